@@ -3,8 +3,7 @@
 use super::command::{Answer, Sequence, SessionId};
 use super::config::Config;
 use super::refusal::Refusal;
-use core::ops::Bound;
-use flotilla_types::{LogTime, Map, Set, SmallMap};
+use flotilla_types::{LogTime, NumberMap, Set, SmallMap};
 use serde::{Deserialize, Serialize};
 
 /// The answers that the cache remembers for one client.
@@ -133,7 +132,7 @@ pub(super) fn encoded_size(answer: &Answer) -> u64 {
 /// Invariant: `order` has one item for each session in `open`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Sessions {
-    open: Map<SessionId, Session>,
+    open: NumberMap<Session>,
     /// The session that was silent for longest comes first.
     order: Set<(LogTime, u64, SessionId)>,
 }
@@ -159,11 +158,11 @@ impl Sessions {
     pub(super) fn insert(&mut self, id: SessionId, session: Session) {
         self.order
             .insert((session.active, session.active_index, id));
-        self.open.insert(id, session);
+        self.open.insert(id.0, session);
     }
 
     pub(super) fn close(&mut self, id: SessionId) -> bool {
-        let Some(session) = self.open.remove(&id) else {
+        let Some(session) = self.open.remove(id.0) else {
             return false;
         };
         self.order
@@ -173,7 +172,7 @@ impl Sessions {
 
     /// Records a sign of the client; false if the session is not open.
     pub(super) fn record_activity(&mut self, id: SessionId, (time, index): (LogTime, u64)) -> bool {
-        let Some(session) = self.open.get_mut(&id) else {
+        let Some(session) = self.open.get_mut(id.0) else {
             return false;
         };
         self.order
@@ -191,7 +190,7 @@ impl Sessions {
         (sequence, acknowledged): (Sequence, Sequence),
         config: &Config,
     ) -> Lookup {
-        let Some(session) = self.open.get_mut(&id) else {
+        let Some(session) = self.open.get_mut(id.0) else {
             return Lookup::Refused(Refusal::SessionExpired { session: id });
         };
         // A late copy of an old request acknowledges less than the session knows already. And no
@@ -201,14 +200,14 @@ impl Sessions {
     }
 
     pub(super) fn remember(&mut self, id: SessionId, sequence: Sequence, answer: Answer) {
-        if let Some(session) = self.open.get_mut(&id) {
+        if let Some(session) = self.open.get_mut(id.0) {
             session.remember(sequence, answer);
         }
     }
 
     /// Forgets that a request was applied. Only a known bug calls this.
     pub(super) fn forget_answer(&mut self, id: SessionId, sequence: Sequence) -> bool {
-        let Some(session) = self.open.get_mut(&id) else {
+        let Some(session) = self.open.get_mut(id.0) else {
             return false;
         };
         let gone = session.answers.remove(&sequence.0);
@@ -235,7 +234,7 @@ impl Sessions {
 
     /// Whether it has expired, closed or not.
     pub(super) fn is_expired(&self, id: SessionId, time: LogTime, config: &Config) -> bool {
-        let session = self.open.get(&id);
+        let session = self.open.get(id.0);
         session.is_none_or(|session| session.active + config.session_timeout <= time)
     }
 
@@ -244,13 +243,13 @@ impl Sessions {
         &self,
         last: Option<SessionId>,
     ) -> impl Iterator<Item = (SessionId, &Session)> {
-        let after = last.map_or(Bound::Unbounded, Bound::Excluded);
-        let rest = self.open.range((after, Bound::Unbounded));
-        rest.map(|(id, session)| (*id, session))
+        let rest = self.open.range(last.map_or(0, |last| last.0)..=u64::MAX);
+        let rest = rest.map(|(id, session)| (SessionId(id), session));
+        rest.filter(move |(id, _)| Some(*id) != last)
     }
 
     pub(super) fn iter(&self) -> impl Iterator<Item = (SessionId, &Session)> {
-        self.open.iter().map(|(id, session)| (*id, session))
+        self.after(None)
     }
 }
 
@@ -261,7 +260,7 @@ impl Sessions {
         let order = self
             .open
             .iter()
-            .map(|(id, one)| (one.active, one.active_index, *id));
+            .map(|(id, one)| (one.active, one.active_index, SessionId(id)));
         assert_eq!(self.order, order.collect());
         for session in self.open.values() {
             assert_eq!(

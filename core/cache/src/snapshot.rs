@@ -15,12 +15,11 @@ use super::command::{EntryId, SessionId};
 use super::config::Config;
 use super::eviction::{Cursor, Eviction, Kept, Remnant};
 use super::session::Session;
-use super::state::Cache;
-use super::store::{CachedValue, Entry, key_hash, shared};
+use super::state::{Cache, State};
+use super::store::{Entries, Entry, Store, entries_after, key_hash};
 use bytes::Bytes;
-use ecow::EcoBytes;
 use flotilla_types::LogTime;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, Serializer};
 
 /// The format that this version writes.
 const FORMAT: u16 = 5;
@@ -31,7 +30,7 @@ const READABLE: [u16; 3] = [former::FORMAT, ORDERED_BY_KEY, FORMAT];
 
 /// The former format has other types for `E`, `K` and `N`.
 #[derive(Serialize, Deserialize)]
-enum Row<E = Box<Eviction>, K = Kept, N = u64> {
+enum Row<'a, E = Box<Eviction>, K = Kept, N = u64> {
     Head {
         time: LogTime,
         capacity: u64,
@@ -39,16 +38,30 @@ enum Row<E = Box<Eviction>, K = Kept, N = u64> {
         eviction: E,
     },
     Key {
-        #[serde(with = "shared")]
-        key: EcoBytes,
-        entry: EntryId,
-        cached: CachedValue,
+        #[serde(borrow)]
+        key: KeyRow<'a>,
         kept: K,
     },
     Session(SessionId, Session),
     Remnant(Remnant),
     /// With the number of keys.
     End(N),
+}
+
+#[derive(Serialize, Deserialize)]
+struct KeyRow<'a> {
+    #[serde(serialize_with = "as_bytes")]
+    key: &'a [u8],
+    entry: EntryId,
+    #[serde(serialize_with = "as_bytes")]
+    value: &'a [u8],
+    version: u64,
+    expires: Option<LogTime>,
+}
+
+/// Serde would write them one by one.
+fn as_bytes<S: Serializer>(bytes: &[u8], to: S) -> Result<S::Ok, S::Error> {
+    to.serialize_bytes(bytes)
 }
 
 /// The next row to encode.
@@ -66,7 +79,9 @@ enum Place {
 /// Writes a snapshot of the cache as it was at the call of [`SnapshotWriter::new`].
 #[derive(Clone, Debug)]
 pub struct SnapshotWriter {
-    cache: Cache,
+    /// Without its store. A snapshot needs no index, and each new key would copy a shard of it.
+    state: State,
+    entries: Entries,
     place: Place,
     /// Encoded bytes that no piece has contained yet.
     rest: Vec<u8>,
@@ -77,7 +92,11 @@ impl SnapshotWriter {
     #[must_use]
     pub fn new(cache: &Cache) -> SnapshotWriter {
         SnapshotWriter {
-            cache: cache.clone(),
+            state: State {
+                store: Store::default(),
+                ..cache.state.clone()
+            },
+            entries: cache.state.store.entries.clone(),
             place: Place::Head,
             rest: FORMAT.to_le_bytes().into(),
         }
@@ -103,7 +122,7 @@ impl SnapshotWriter {
 
     /// Encodes rows of one kind until `rest` has `max_bytes` bytes.
     fn encode_rows(&mut self, max_bytes: usize) {
-        let state = &self.cache.state;
+        let state = &self.state;
         match &self.place {
             Place::Head => {
                 let (time, capacity, entries_created) =
@@ -120,14 +139,16 @@ impl SnapshotWriter {
             }
             Place::Keys(last) => {
                 let mut next = Place::Sessions(None);
-                for (entry, known) in state.store.after(*last) {
-                    let row = Row::Key {
-                        key: known.key.clone(),
+                for (entry, known) in entries_after(&self.entries, *last) {
+                    let key = KeyRow {
+                        key: known.key(),
                         entry,
-                        cached: known.cached.clone(),
-                        kept: state.eviction.kept(entry, known.position),
+                        value: known.value(),
+                        version: known.version,
+                        expires: known.expires,
                     };
-                    encode(&row, &mut self.rest);
+                    let kept = state.eviction.kept(entry, known.position);
+                    encode(&Row::Key { key, kept }, &mut self.rest);
                     if self.rest.len() >= max_bytes {
                         next = Place::Keys(entry);
                         break;
@@ -154,7 +175,7 @@ impl SnapshotWriter {
                 None => self.place = Place::End,
             },
             Place::End => {
-                encode(&Row::End(state.store.len() as u64), &mut self.rest);
+                encode(&Row::End(self.entries.len() as u64), &mut self.rest);
                 self.place = Place::Nothing;
             }
             Place::Nothing => {}
@@ -162,7 +183,7 @@ impl SnapshotWriter {
     }
 }
 
-fn encode(row: &Row, out: &mut Vec<u8>) {
+fn encode(row: &Row<'_>, out: &mut Vec<u8>) {
     let start = out.len() + size_of::<u32>();
     out.extend_from_slice(&[0; size_of::<u32>()]);
     let encoded = postcard::to_extend(row, core::mem::take(out));
@@ -175,8 +196,6 @@ fn encode(row: &Row, out: &mut Vec<u8>) {
 #[derive(Clone, Debug)]
 pub struct SnapshotReader {
     cache: Cache,
-    /// The keys of the present piece, with their hashes.
-    unindexed: Vec<(u64, EntryId)>,
     /// The beginning of an incomplete row.
     rest: Vec<u8>,
     rows: u64,
@@ -202,7 +221,6 @@ impl SnapshotReader {
     pub fn new(config: Config) -> SnapshotReader {
         SnapshotReader {
             cache: Cache::new(config),
-            unindexed: Vec::new(),
             rest: Vec::new(),
             rows: 0,
             stage: Stage::Format,
@@ -266,11 +284,7 @@ impl SnapshotReader {
                 .ok_or(RestoreError::Row { row: self.rows })?;
             read += size_of::<u32>() + len;
         }
-        let added = core::mem::take(&mut self.unindexed);
-        match self.cache.state.store.index(added) {
-            true => Ok(read),
-            false => Err(RestoreError::Contradiction),
-        }
+        Ok(read)
     }
 
     /// Reads a row; `None` if it cannot come here.
@@ -296,7 +310,7 @@ impl SnapshotReader {
     }
 
     /// Adds the row to the cache; false if the row is impossible.
-    fn restore(&mut self, row: Row) -> bool {
+    fn restore(&mut self, row: Row<'_>) -> bool {
         let state = &mut self.cache.state;
         match row {
             Row::Head {
@@ -311,23 +325,18 @@ impl SnapshotReader {
                 state.eviction = *eviction;
                 true
             }
-            Row::Key {
-                key,
-                entry,
-                cached,
-                kept,
-            } => {
-                let possible = entry.0 <= state.entries_created;
-                let hash = key_hash(&key);
-                let known = Entry {
-                    key,
-                    cached,
-                    position: kept.position,
-                };
-                self.unindexed.push((hash, entry));
-                possible
-                    && state.eviction.restore((entry, hash, known.size()), kept)
-                    && state.store.insert_unindexed(entry, known)
+            Row::Key { key: row, kept } => {
+                let known = Entry::new(
+                    row.key,
+                    (row.value, row.version, row.expires),
+                    kept.position,
+                );
+                (1..=state.entries_created).contains(&row.entry.0)
+                    && state.store.find(row.key).is_none()
+                    && state
+                        .eviction
+                        .restore((row.entry, key_hash(row.key), known.size()), kept)
+                    && state.store.insert(row.entry, known)
             }
             Row::Session(id, session) => {
                 let session = session.validated();

@@ -11,7 +11,7 @@ use super::eviction::{Eviction, Features};
 use super::query::{Description, Found, Query};
 use super::refusal::Refusal;
 use super::session::{Lookup, Session, Sessions};
-use super::store::{CachedValue, Entry, Store, key_hash};
+use super::store::{Content, Entry, Store, entries_after, key_hash};
 use bytes::Bytes;
 use flotilla_types::{Duration, Fingerprint, Index, LogTime};
 use serde::Serialize;
@@ -77,18 +77,16 @@ pub enum RemovalReason {
 /// More reads of one key in one entry teach a policy nothing.
 const MAX_READS: u32 = 4;
 
-/// A key, and what the store has there, expired or not.
+/// A key that was looked up for a write.
 struct Place<'a> {
     key: &'a [u8],
-    known: Option<(EntryId, CachedValue)>,
+    former: Former,
 }
 
-impl Place<'_> {
-    /// `None` if the key is absent or has expired.
-    fn live(&self, now: LogTime) -> Option<&CachedValue> {
-        let known = self.known.as_ref().map(|(_, cached)| cached);
-        known.filter(|cached| !cached.is_expired(now))
-    }
+enum Former {
+    Absent,
+    Expired(EntryId),
+    Live { id: EntryId, size: u64 },
 }
 
 /// `Err` if the operation changed nothing; a batch then fails as a whole.
@@ -261,7 +259,7 @@ impl State {
         match operation {
             Operation::Put { key, value, ttl } => {
                 let expires = self.expiry(*ttl);
-                let place = self.place(key);
+                let (place, _) = self.place(key);
                 self.write(place, (value, index.0, expires), out)
             }
             Operation::Delete { key } => Ok(self.delete(key, out)),
@@ -278,8 +276,8 @@ impl State {
                 value,
                 ttl,
             } => {
-                let place = self.place(key);
-                let current = place.live(self.time).map(|cached| cached.version);
+                let (place, known) = self.place(key);
+                let current = known.map(|cached| cached.version);
                 if current != *expected {
                     return Err(Answer::NotSwapped { current });
                 }
@@ -295,8 +293,7 @@ impl State {
                 when,
                 expiry,
             } => {
-                let place = self.place(key);
-                let known = place.live(self.time);
+                let (place, known) = self.place(key);
                 let current = known.map(|cached| cached.version);
                 let holds = match when {
                     Condition::Always => true,
@@ -328,30 +325,37 @@ impl State {
         ttl.map(|ttl| self.time + Duration::micros(ttl.0))
     }
 
-    fn place<'a>(&self, key: &'a [u8]) -> Place<'a> {
-        let known = self.store.find(key);
-        let known = known.map(|(entry, cached)| (entry, cached.clone()));
-        Place { key, known }
+    /// Where a write to the key goes, and what the key has now, unless that has expired.
+    fn place<'a>(&self, key: &'a [u8]) -> (Place<'a>, Option<&Entry>) {
+        let found = self.store.find(key);
+        let live = found
+            .map(|(_, entry)| entry)
+            .filter(|entry| !entry.is_expired(self.time));
+        let former = match (found, live) {
+            (None, _) => Former::Absent,
+            (Some((id, _)), None) => Former::Expired(id),
+            (Some((id, _)), Some(entry)) => Former::Live {
+                id,
+                size: entry.size(),
+            },
+        };
+        (Place { key, former }, live)
     }
 
     /// `None` if the key is absent or has expired.
-    fn live(&self, key: &[u8]) -> Option<(EntryId, &CachedValue)> {
+    fn live(&self, key: &[u8]) -> Option<(EntryId, &Entry)> {
         let found = self.store.find(key);
         found.filter(|(_, cached)| !cached.is_expired(self.time))
     }
 
     /// `None` if the entry is absent or has expired.
-    fn live_at(&self, entry: EntryId) -> Option<&CachedValue> {
-        let cached = self.store.get(entry).map(|known| &known.cached);
+    fn live_at(&self, entry: EntryId) -> Option<&Entry> {
+        let cached = self.store.get(entry);
         cached.filter(|cached| !cached.is_expired(self.time))
     }
 
-    fn write(
-        &mut self,
-        place: Place<'_>,
-        (value, version, expires): (&[u8], u64, Option<LogTime>),
-        out: &mut Applied,
-    ) -> Executed {
+    fn write(&mut self, place: Place<'_>, content: Content<'_>, out: &mut Applied) -> Executed {
+        let (value, version, _) = content;
         let given = (place.key.len() + value.len()) as u64;
         if given > self.capacity {
             let capacity = self.capacity;
@@ -361,29 +365,21 @@ impl State {
             }));
         }
         // A new write to an expired key gets a new entry id.
-        let known = match place.known {
-            Some((entry, former)) if former.is_expired(self.time) => {
+        let known = match place.former {
+            Former::Expired(entry) => {
                 self.remove_and_report(entry, RemovalReason::Expired, out);
                 None
             }
-            Some((entry, former)) => {
-                let before = (place.key.len() + former.value.len()) as u64;
-                let evicted = self.make_room(given.saturating_sub(before), out);
+            Former::Live { id, size } => {
+                let evicted = self.make_room(given.saturating_sub(size), out);
                 // The key itself may have been evicted.
-                let stays = !evicted || self.store.get(entry).is_some();
-                stays.then_some(entry)
+                let stays = !evicted || self.store.get(id).is_some();
+                stays.then_some(id)
             }
-            None => None,
+            Former::Absent => None,
         };
         if let Some(id) = known {
-            let (entry, before) = self.store.update(id, |cached| {
-                if cached.value.len() == value.len() {
-                    cached.value.make_mut().copy_from_slice(value);
-                } else {
-                    cached.value = value.into();
-                }
-                (cached.version, cached.expires) = (version, expires);
-            });
+            let (entry, before) = self.store.update(id, |entry| entry.overwrite(content));
             self.eviction.resize(id, entry.position, (before, given));
             entry.position = self.eviction.access(id, entry.known());
         } else {
@@ -391,16 +387,7 @@ impl State {
             self.entries_created += 1;
             let id = EntryId(self.entries_created);
             let position = self.eviction.insert(id, key_hash(place.key), given);
-            let cached = CachedValue {
-                value: value.into(),
-                version,
-                expires,
-            };
-            let entry = Entry {
-                key: place.key.into(),
-                cached,
-                position,
-            };
+            let entry = Entry::new(place.key, content, position);
             let is_new = self.store.insert(id, entry);
             debug_assert!(is_new, "{id} or its key was there already");
         }
@@ -440,7 +427,7 @@ impl State {
     /// Removes an entry and reports it in `out`.
     fn remove_and_report(&mut self, entry: EntryId, why: RemovalReason, out: &mut Applied) {
         if let Some(gone) = self.remove(entry) {
-            let (size, key) = (gone.size(), Bytes::from_owner(gone.key));
+            let (size, key) = (gone.size(), Bytes::copy_from_slice(gone.key()));
             out.removed.push(Removed { key, size, why });
         }
     }
@@ -461,10 +448,9 @@ impl State {
     }
 
     fn increment(&mut self, index: Index, (key, by): (&Bytes, i64), out: &mut Applied) -> Executed {
-        let place = self.place(key);
-        let cached = place.live(self.time);
+        let (place, cached) = self.place(key);
         let expires = cached.and_then(|cached| cached.expires);
-        let Some(before) = cached.map_or(Some(0), |cached| parse_number(&cached.value)) else {
+        let Some(before) = cached.map_or(Some(0), |cached| parse_number(cached.value())) else {
             return Err(Answer::Refused(Refusal::NotANumber));
         };
         let Some(value) = before.checked_add(by) else {
@@ -481,10 +467,9 @@ impl State {
         (key, value): (&Bytes, &Bytes),
         out: &mut Applied,
     ) -> Executed {
-        let place = self.place(key);
-        let cached = place.live(self.time);
+        let (place, cached) = self.place(key);
         let expires = cached.and_then(|cached| cached.expires);
-        let before = cached.map_or(&[][..], |cached| &cached.value);
+        let before = cached.map_or(&[][..], Entry::value);
         let (given, limit) = ((before.len() + value.len()) as u64, config.value_bytes);
         if given > limit {
             return Err(Answer::Refused(Refusal::ValueTooLong { given, limit }));
@@ -582,7 +567,7 @@ impl State {
             Query::Get { key } => Ok(Found::Value(value(key))),
             Query::GetMany { keys } => {
                 let live = keys.iter().filter_map(|key| self.live(key));
-                let found = live.map(|(_, cached)| cached.value.len() as u64).sum();
+                let found = live.map(|(_, cached)| cached.value().len() as u64).sum();
                 match found > max_bytes {
                     true => Err(Refusal::FoundTooLarge {
                         found,
@@ -600,7 +585,7 @@ impl State {
                 let describe = |key: &Bytes| {
                     self.live(key).map(|(_, cached)| Description {
                         version: cached.version,
-                        bytes: cached.value.len() as u64,
+                        bytes: cached.value().len() as u64,
                         left: cached.expires.map(|expires| expires.since(now)),
                     })
                 };
@@ -618,15 +603,15 @@ impl State {
     /// well, so that a page never takes long.
     fn scan(&self, after: EntryId, (limit, max_bytes): (u32, u64)) -> Found {
         let (mut keys, mut bytes, mut last) = (Vec::new(), 0, after);
-        for ((entry, known), passed) in self.store.after(after).zip(0..) {
+        for ((entry, known), passed) in entries_after(&self.store.entries, after).zip(0..) {
             if passed == limit || bytes >= max_bytes {
                 let next = Some(last);
                 return Found::Scanned { keys, next };
             }
             last = entry;
-            bytes += known.key.len() as u64;
-            if !known.cached.is_expired(self.time) {
-                keys.push(Bytes::from_owner(known.key.clone()));
+            bytes += known.key().len() as u64;
+            if !known.is_expired(self.time) {
+                keys.push(Bytes::copy_from_slice(known.key()));
             }
         }
         Found::Scanned { keys, next: None }
@@ -638,17 +623,17 @@ impl State {
         let all = self.store.with_prefix(prefix).into_iter();
         let later = all
             .map(|(_, known)| known)
-            .filter(|known| after.is_none_or(|after| *known.key > *after));
-        let mut found = later.filter(|known| !known.cached.is_expired(self.time));
+            .filter(|known| after.is_none_or(|after| known.key() > after));
+        let mut found = later.filter(|known| !known.is_expired(self.time));
         let mut keys: Vec<(Bytes, u64)> = Vec::new();
         let mut bytes = 0;
         let more = found.any(|known| {
-            bytes += known.key.len() as u64;
+            bytes += known.key().len() as u64;
             let full = keys.len() as u64 >= u64::from(limit);
             if full || (bytes > max_bytes && !keys.is_empty()) {
                 return true;
             }
-            keys.push((Bytes::from_owner(known.key.clone()), known.cached.version));
+            keys.push((Bytes::copy_from_slice(known.key()), known.version));
             false
         });
         Found::Page { keys, more }
@@ -665,13 +650,13 @@ impl State {
     /// Does nothing if the entry has left.
     pub(super) fn record_use(&mut self, id: EntryId) {
         let entries = &mut self.store.entries;
-        let Some(entry) = entries.get(&id) else {
+        let Some(entry) = entries.get(id.0) else {
             return;
         };
         let position = self.eviction.access(id, entry.known());
         // A change copies what a snapshot or the page's timeline shares, so make none without need.
         if position != entry.position {
-            entries.get_mut(&id).expect("it was just found").position = position;
+            entries.get_mut(id.0).expect("it was just found").position = position;
         }
     }
 }
@@ -717,8 +702,7 @@ impl Cache {
     /// Whether a key that the read finds now will have expired at `until`.
     #[must_use]
     pub fn expires_by(&self, query: &Query, until: LogTime) -> bool {
-        let soon =
-            |cached: &CachedValue| !cached.is_expired(self.state.time) && cached.is_expired(until);
+        let soon = |cached: &Entry| !cached.is_expired(self.state.time) && cached.is_expired(until);
         match query {
             Query::Get { .. } | Query::GetMany { .. } | Query::Describe { .. } => {
                 let mut keys = query.keys().iter();
@@ -750,7 +734,7 @@ impl Cache {
 
     /// `None` if the key is absent or has expired.
     #[must_use]
-    pub fn get(&self, key: &[u8]) -> Option<&CachedValue> {
+    pub fn get(&self, key: &[u8]) -> Option<&Entry> {
         self.state.live(key).map(|(_, cached)| cached)
     }
 
@@ -761,9 +745,8 @@ impl Cache {
     }
 
     /// All keys in order, including expired ones that are not removed yet.
-    pub fn iter(&self) -> impl Iterator<Item = (EntryId, &[u8], &CachedValue)> {
-        let all = self.state.store.with_prefix(&[]).into_iter();
-        all.map(|(entry, known)| (entry, &known.key[..], &known.cached))
+    pub fn iter(&self) -> impl Iterator<Item = (EntryId, &Entry)> {
+        self.state.store.with_prefix(&[]).into_iter()
     }
 
     /// Includes expired keys that are not removed yet.
@@ -796,7 +779,7 @@ impl Cache {
 
     #[must_use]
     pub fn key_of(&self, entry: EntryId) -> Option<&[u8]> {
-        self.state.store.get(entry).map(|known| &known.key[..])
+        self.state.store.get(entry).map(Entry::key)
     }
 
     /// What a model learns about an entry.
@@ -832,7 +815,7 @@ impl Cache {
             let known = self.state.store.get(entry)?;
             Some(Candidate {
                 entry,
-                version: known.cached.version,
+                version: known.version,
                 size: known.size(),
                 features: self.features(entry)?,
             })

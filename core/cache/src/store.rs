@@ -2,39 +2,69 @@
 
 use super::command::EntryId;
 use super::eviction::{self, Position};
+use super::key_index::KeyIndex;
 use super::query::VersionedValue;
-use bytes::Bytes;
-use core::ops::Bound;
+use bytes::{Buf, Bytes};
+use core::hash::{Hash, Hasher};
 use ecow::EcoBytes;
-use flotilla_types::{Fingerprint, LogTime, Map, Set, sort_by_key};
-use serde::{Deserialize, Serialize};
+use flotilla_types::{Fingerprint, LogTime, NumberMap, Set, sort_by_key};
 
-/// The value of a key, with its metadata.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct CachedValue {
-    #[serde(with = "shared")]
-    pub value: EcoBytes,
+/// A key in the cache, with its value.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Entry {
+    /// The key, then the value: a request needs both, and waits for memory only once.
+    bytes: EcoBytes,
+    key_len: usize,
     /// The log index of the latest write.
     pub version: u64,
     /// `None` if it does not expire.
     pub expires: Option<LogTime>,
+    /// Belongs to the eviction policy.
+    pub(super) position: Position,
 }
 
-/// Encodes bytes like [`Bytes`].
-pub(super) mod shared {
-    use ecow::EcoBytes;
-    use serde::{Deserialize, Deserializer, Serializer};
+/// A value with its version and its expiry.
+pub(super) type Content<'a> = (&'a [u8], u64, Option<LogTime>);
 
-    pub fn serialize<S: Serializer>(bytes: &EcoBytes, to: S) -> Result<S::Ok, S::Error> {
-        to.serialize_bytes(bytes)
+impl Entry {
+    pub(super) fn new(
+        key: &[u8],
+        (value, version, expires): Content<'_>,
+        position: Position,
+    ) -> Entry {
+        let mut bytes = EcoBytes::with_capacity(key.len() + value.len());
+        bytes.extend_from_slice(key);
+        bytes.extend_from_slice(value);
+        Entry {
+            bytes,
+            key_len: key.len(),
+            version,
+            expires,
+            position,
+        }
     }
 
-    pub fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<EcoBytes, D::Error> {
-        <&[u8]>::deserialize(from).map(EcoBytes::from)
+    /// In place, if the value is as long as before and no clone has it.
+    pub(super) fn overwrite(&mut self, content: Content<'_>) {
+        let (value, version, expires) = content;
+        if value.len() == self.value().len() {
+            self.bytes.make_mut()[self.key_len..].copy_from_slice(value);
+            (self.version, self.expires) = (version, expires);
+        } else {
+            *self = Entry::new(self.key(), content, self.position);
+        }
     }
-}
 
-impl CachedValue {
+    #[must_use]
+    pub fn key(&self) -> &[u8] {
+        &self.bytes[..self.key_len]
+    }
+
+    #[must_use]
+    pub fn value(&self) -> &[u8] {
+        &self.bytes[self.key_len..]
+    }
+
     /// Whether it has expired at `time`, removed or not.
     #[must_use]
     pub fn is_expired(&self, time: LogTime) -> bool {
@@ -43,43 +73,19 @@ impl CachedValue {
 
     #[must_use]
     pub fn versioned(&self) -> VersionedValue {
+        let mut value = Bytes::from_owner(self.bytes.clone());
+        value.advance(self.key_len);
         VersionedValue {
-            value: Bytes::from_owner(self.value.clone()),
+            value,
             version: self.version,
             expires: self.expires,
         }
     }
-}
 
-/// A key in the cache.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(super) struct Entry {
-    pub(super) key: EcoBytes,
-    pub(super) cached: CachedValue,
-    /// Belongs to the eviction policy.
-    pub(super) position: Position,
-}
-
-pub(super) type Entries = Map<EntryId, Entry>;
-
-impl eviction::Entries for Entries {
-    fn known(&self, entry: EntryId) -> (u64, Position) {
-        self[&entry].known()
-    }
-
-    fn key_hash(&self, entry: EntryId) -> u64 {
-        key_hash(&self[&entry].key)
-    }
-
-    fn set_position(&mut self, entry: EntryId, position: Position) {
-        self.get_mut(&entry).expect("it is there").position = position;
-    }
-}
-
-impl Entry {
     /// Bytes that it uses of the capacity.
-    pub(super) fn size(&self) -> u64 {
-        (self.key.len() + self.cached.value.len()) as u64
+    #[must_use]
+    pub fn size(&self) -> u64 {
+        self.bytes.len() as u64
     }
 
     /// What an eviction policy knows of it.
@@ -88,18 +94,56 @@ impl Entry {
     }
 }
 
+/// By [`EntryId`].
+pub(super) type Entries = NumberMap<Entry>;
+
+impl eviction::Entries for Entries {
+    fn known(&self, entry: EntryId) -> (u64, Position) {
+        self[entry.0].known()
+    }
+
+    fn key_hash(&self, entry: EntryId) -> u64 {
+        key_hash(self[entry.0].key())
+    }
+
+    fn set_position(&mut self, entry: EntryId, position: Position) {
+        self.get_mut(entry.0).expect("it is there").position = position;
+    }
+}
+
 /// All keys, including expired ones that are not removed yet. Cloning is cheap.
 ///
 /// Invariants: `hashes` and `expiries` are indexes of `entries`, and `bytes` is the sum of the
-/// lengths of all keys and values.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+/// lengths of all keys and values. So stores with equal entries are equal.
+#[derive(Clone, Debug, Default)]
 pub(super) struct Store {
     pub(super) entries: Entries,
-    /// To find a key. Numbers are compared where they stand; keys would have to be fetched first, and
-    /// that takes longer than all other work of a write.
-    hashes: Set<(u64, EntryId)>,
+    hashes: KeyIndex,
     expiries: Set<(LogTime, EntryId)>,
     bytes: u64,
+}
+
+impl PartialEq for Store {
+    fn eq(&self, other: &Store) -> bool {
+        self.entries == other.entries
+    }
+}
+
+impl Eq for Store {}
+
+impl Hash for Store {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        self.entries.hash(state);
+    }
+}
+
+/// The entries after this one, oldest first.
+pub(super) fn entries_after(
+    entries: &Entries,
+    last: EntryId,
+) -> impl Iterator<Item = (EntryId, &Entry)> {
+    let later = entries.range(last.0..=u64::MAX);
+    later.filter_map(move |(id, entry)| (id > last.0).then_some((EntryId(id), entry)))
 }
 
 /// Identifies a key where the key itself would be too long.
@@ -109,70 +153,36 @@ pub fn key_hash(key: &[u8]) -> u64 {
 }
 
 impl Store {
-    pub(super) fn find(&self, key: &[u8]) -> Option<(EntryId, &CachedValue)> {
-        let hash = key_hash(key);
-        let mut from = (hash, EntryId(0));
-        while let Some(&(found, entry)) = self.hashes.first_from(&from)
-            && found == hash
-        {
-            let known = &self.entries[&entry];
-            if *known.key == *key {
-                return Some((entry, &known.cached));
-            }
-            from.1 = EntryId(entry.0 + 1);
-        }
-        None
+    pub(super) fn find(&self, key: &[u8]) -> Option<(EntryId, &Entry)> {
+        let candidates = self.hashes.get(key_hash(key));
+        let mut candidates = candidates.map(|id| (id, &self.entries[id.0]));
+        candidates.find(|(_, entry)| entry.key() == key)
     }
 
     pub(super) fn get(&self, entry: EntryId) -> Option<&Entry> {
-        self.entries.get(&entry)
-    }
-
-    /// The entries after this one, oldest first.
-    pub(super) fn after(&self, entry: EntryId) -> impl Iterator<Item = (EntryId, &Entry)> {
-        let later = (Bound::Excluded(entry), Bound::Unbounded);
-        let later = self.entries.range(later);
-        later.map(|(entry, known)| (*entry, known))
+        self.entries.get(entry.0)
     }
 
     /// Adds a key that is not there yet. Returns whether the id is new, too.
     pub(super) fn insert(&mut self, id: EntryId, entry: Entry) -> bool {
-        self.hashes.insert((key_hash(&entry.key), id));
-        self.insert_unindexed(id, entry)
-    }
-
-    /// Adds a key that [`Store::find`] finds only after [`Store::index`].
-    pub(super) fn insert_unindexed(&mut self, id: EntryId, entry: Entry) -> bool {
+        self.hashes.insert(key_hash(entry.key()), id);
         self.bytes += entry.size();
-        if let Some(expires) = entry.cached.expires {
+        if let Some(expires) = entry.expires {
             self.expiries.insert((expires, id));
         }
-        self.entries.insert(id, entry).is_none()
-    }
-
-    /// Adds these hashes of keys to the index. It is quicker for many at once: neighbors in the index
-    /// are then in the processor's cache. Returns false if one of the keys was there before.
-    pub(super) fn index(&mut self, mut added: Vec<(u64, EntryId)>) -> bool {
-        sort_by_key(&mut added, |(hash, _)| *hash);
-        added.into_iter().all(|(hash, id)| {
-            let next = self.hashes.first_from(&(hash, EntryId(0)));
-            let is_alone = next.is_none_or(|(found, _)| *found != hash);
-            let is_new = is_alone || self.find(&self.entries[&id].key).is_none();
-            self.hashes.insert((hash, id));
-            is_new
-        })
+        self.entries.insert(id.0, entry).is_none()
     }
 
     /// Changes the value of an entry that exists. Returns the entry and its former size.
     pub(super) fn update(
         &mut self,
         id: EntryId,
-        change: impl FnOnce(&mut CachedValue),
+        change: impl FnOnce(&mut Entry),
     ) -> (&mut Entry, u64) {
-        let entry = self.entries.get_mut(&id).expect("the entry exists");
-        let (former, size) = (entry.cached.expires, entry.size());
-        change(&mut entry.cached);
-        let expires = entry.cached.expires;
+        let entry = self.entries.get_mut(id.0).expect("the entry exists");
+        let (former, size) = (entry.expires, entry.size());
+        change(entry);
+        let expires = entry.expires;
         self.bytes = self.bytes - size + entry.size();
         if former != expires {
             if let Some(former) = former {
@@ -186,10 +196,10 @@ impl Store {
     }
 
     pub(super) fn remove(&mut self, id: EntryId) -> Option<Entry> {
-        let entry = self.entries.remove(&id)?;
+        let entry = self.entries.remove(id.0)?;
         self.bytes -= entry.size();
-        self.hashes.remove(&(key_hash(&entry.key), id));
-        if let Some(expires) = entry.cached.expires {
+        self.hashes.remove(key_hash(entry.key()), id);
+        if let Some(expires) = entry.expires {
             self.expiries.remove(&(expires, id));
         }
         Some(entry)
@@ -202,11 +212,11 @@ impl Store {
 
     /// The keys with a prefix, in their order. It looks at all keys.
     pub(super) fn with_prefix(&self, prefix: &[u8]) -> Vec<(EntryId, &Entry)> {
-        let all = self.entries.iter().map(|(id, entry)| (*id, entry));
+        let all = entries_after(&self.entries, EntryId(0));
         let mut found: Vec<_> = all
-            .filter(|(_, entry)| entry.key.starts_with(prefix))
+            .filter(|(_, entry)| entry.key().starts_with(prefix))
             .collect();
-        sort_by_key(&mut found, |(_, entry)| &entry.key[..]);
+        sort_by_key(&mut found, |(_, entry)| entry.key());
         found
     }
 
@@ -246,14 +256,13 @@ impl Store {
     /// `entries_created` is the newest entry id that was given out.
     pub(super) fn check_invariants(&self, entries_created: u64) {
         let newest = self.entries.last();
-        assert!(newest.is_none_or(|(newest, _)| newest.0 <= entries_created));
-        let entries = || self.entries.iter();
+        assert!(newest.is_none_or(|(newest, _)| newest <= entries_created));
+        let entries = || self.entries.iter().map(|(id, entry)| (EntryId(id), entry));
         let bytes: u64 = entries().map(|(_, entry)| entry.size()).sum();
         assert_eq!(self.bytes, bytes);
-        let hashes = entries().map(|(id, entry)| (key_hash(&entry.key), *id));
-        assert_eq!(self.hashes, hashes.collect());
-        assert!(entries().all(|(id, entry)| self.find(&entry.key).is_some_and(|it| it.0 == *id)));
-        let mortal = entries().filter_map(|(id, entry)| Some((entry.cached.expires?, *id)));
+        assert_eq!(self.hashes.len(), self.len());
+        assert!(entries().all(|(id, entry)| self.find(entry.key()).is_some_and(|it| it.0 == id)));
+        let mortal = entries().filter_map(|(id, entry)| Some((entry.expires?, id)));
         assert_eq!(self.expiries, mortal.collect());
     }
 }

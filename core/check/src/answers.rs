@@ -4,10 +4,10 @@
 use flotilla_cache::{Answer, Refusal};
 use flotilla_replica::{ClientId, Outcome, Response};
 use flotilla_sim::{
-    Address, Answered, ClientEvent, MessageId, OperationResult, Payload, Place, SimEvent,
-    SimEventKind, Step, World,
+    Address, Answered, ClientEvent, OperationResult, Payload, Place, SimEvent, SimEventKind, Step,
+    World,
 };
-use flotilla_types::{Map, Set, SmallMap};
+use flotilla_types::{NumberMap, Set, SmallMap};
 
 /// The number of a request, as its client counts.
 type Request = u64;
@@ -15,7 +15,7 @@ type Request = u64;
 #[derive(Clone, Debug, Default)]
 pub(super) struct Answers {
     /// Messages in flight that answer a request for good.
-    in_flight: Map<MessageId, Request>,
+    in_flight: NumberMap<Request>,
     clients: SmallMap<ClientId, Received>,
 }
 
@@ -52,19 +52,19 @@ impl Answers {
                     if let Some(Payload::Response(response)) = sent
                         && is_final(response)
                     {
-                        self.in_flight.insert(*message, response.id);
+                        self.in_flight.insert(message.0, response.id);
                     }
                 }
                 (_, SimEventKind::MessageDuplicated { message, copy, .. }) => {
-                    if let Some(request) = self.in_flight.get(message).copied() {
-                        self.in_flight.insert(*copy, request);
+                    if let Some(request) = self.in_flight.get(message.0).copied() {
+                        self.in_flight.insert(copy.0, request);
                     }
                 }
                 (_, SimEventKind::MessageLost { message, .. }) => {
-                    self.in_flight.remove(message);
+                    self.in_flight.remove(message.0);
                 }
                 (Place::Client(client), SimEventKind::Delivered { message, .. }) => {
-                    let request = self.in_flight.remove(message);
+                    let request = self.in_flight.remove(message.0);
                     arrived = request.map(|request| (*client, request));
                 }
                 (Place::Client(client), SimEventKind::Client(ClientEvent::Answered(answered))) => {

@@ -17,7 +17,8 @@ use flotilla_sim::{
 };
 use flotilla_storage::DiskError;
 use flotilla_types::{
-    Fingerprint, Incarnation, Index, Instant, List, Map, NodeId, Position, SmallMap, SmallSet, Term,
+    Fingerprint, Incarnation, Index, Instant, List, Map, NodeId, NumberMap, Position, SmallMap,
+    SmallSet, Term,
 };
 use std::sync::Arc;
 
@@ -37,14 +38,15 @@ pub struct Violation {
 /// Observes a run. Cloning is cheap, so that it can travel in time with the simulation.
 #[derive(Clone, Debug, Default)]
 pub struct Checker {
-    leaders: Map<Term, NodeId>,
+    /// By term.
+    leaders: NumberMap<NodeId>,
     /// Votes by incarnation, because a new incarnation does not remember earlier votes.
     votes: Map<(Term, NodeId, Incarnation), NodeId>,
     /// All entries that any log ever had: a digest of the content, and the term of the previous
     /// entry.
     entries: Map<Position, (u64, Term)>,
     /// What is known about each index.
-    facts: Map<Index, Facts>,
+    facts: NumberMap<Facts>,
     /// The newest index that any server ever committed. Its entry may have left the log in the same
     /// step.
     newest_commit: Index,
@@ -253,10 +255,14 @@ impl Checker {
     }
 
     fn forget(&mut self) {
-        forget_oldest(&mut self.leaders);
+        if self.leaders.len() > MAX_FACTS {
+            self.leaders.pop_first();
+        }
         forget_oldest(&mut self.votes);
         while forget_oldest(&mut self.entries).is_some() {}
-        while let Some((_, facts)) = forget_oldest(&mut self.facts) {
+        while self.facts.len() > MAX_FACTS
+            && let Some(facts) = self.facts.pop_first()
+        {
             if let Some(request) = facts.request {
                 self.requests.remove(&request);
             }
@@ -279,11 +285,11 @@ impl Checker {
     }
 
     fn facts(&mut self, index: Index) -> &mut Facts {
-        self.facts.get_or_insert_with(index, Facts::default)
+        self.facts.get_or_insert_with(index.0, Facts::default)
     }
 
     fn committed(&self, index: Index) -> Option<Committed> {
-        self.facts.get(&index)?.committed
+        self.facts.get(index.0)?.committed
     }
 
     fn count(&mut self, check: Check) {
@@ -463,7 +469,7 @@ impl Checker {
 
     fn on_leader(&mut self, world: &World, node: NodeId, term: Term, failures: &mut Failures) {
         self.count(Check::ElectionSafety);
-        let first = *self.leaders.get_or_insert_with(term, || node);
+        let first = *self.leaders.get_or_insert_with(term.0, || node);
         if first != node {
             let seen = format!("{node} leads term {term}, but {first} was elected in it before");
             failures.push((Check::ElectionSafety, vec![first, node], seen));
@@ -477,7 +483,7 @@ impl Checker {
         let Some((index, committed)) = committed.find(|(_, known)| known.within < term) else {
             return;
         };
-        let last = Position::new(committed.term, *index);
+        let last = Position::new(committed.term, Index(index));
         self.count(Check::LeaderCompleteness);
         // If the logs agree on the last committed entry, they agree on all entries before it (Log
         // Matching).
@@ -699,7 +705,7 @@ impl Checker {
 
     /// Checks a lease after each event of its leader, and all leases after an election.
     fn compare_leases(&mut self, world: &World, step: &Step, failures: &mut Failures) {
-        let newest = self.leaders.last().map(|(term, node)| (*term, *node));
+        let newest = self.leaders.last().map(|(term, node)| (Term(term), *node));
         let mut concerned: SmallSet<NodeId> = SmallSet::new();
         for event in &step.events {
             match (&event.place, &event.kind) {

@@ -7,7 +7,7 @@
 //! agreement.
 
 use flotilla_cache::{EntryId, ReadCount};
-use flotilla_types::{Map, settings};
+use flotilla_types::{NumberMap, settings};
 
 settings! {
     /// How the leader reports reads to all servers, so that they know which keys are in use.
@@ -28,7 +28,7 @@ pub(super) struct ReadDigest {
     reads: u64,
     recorded: u64,
     /// By cache entry: the number of its last recorded read, and how often it was read.
-    waiting: Map<EntryId, (u64, u32)>,
+    waiting: NumberMap<(u64, u32)>,
 }
 
 impl ReadDigest {
@@ -38,11 +38,11 @@ impl ReadDigest {
             return;
         }
         let full = self.waiting.len() as u64 >= u64::from(config.keys_waiting);
-        if full && !self.waiting.contains_key(&entry) {
+        if full && self.waiting.get(entry.0).is_none() {
             return;
         }
         self.recorded += 1;
-        let (last, times) = self.waiting.get_or_insert_with(entry, Default::default);
+        let (last, times) = self.waiting.get_or_insert_with(entry.0, Default::default);
         *last = self.recorded;
         *times = times.saturating_add(1);
     }
@@ -53,12 +53,12 @@ impl ReadDigest {
         let mut order: Vec<(u64, EntryId)> = self
             .waiting
             .iter()
-            .map(|(entry, (last, _))| (*last, *entry))
+            .map(|(entry, (last, _))| (*last, EntryId(entry)))
             .collect();
         order.sort_unstable();
         order.truncate(config.keys_per_entry as usize);
         let taken = order.into_iter().filter_map(|(_, entry)| {
-            let (_, times) = self.waiting.remove(&entry)?;
+            let (_, times) = self.waiting.remove(entry.0)?;
             Some(ReadCount { entry, times })
         });
         taken.collect()
@@ -66,7 +66,7 @@ impl ReadDigest {
 
     /// Another server leads.
     pub(super) fn clear(&mut self) {
-        self.waiting = Map::new();
+        self.waiting = NumberMap::new();
     }
 }
 

@@ -3,7 +3,7 @@
 use super::io::{ClientId, Outcome, Request, Response};
 use flotilla_cache::Query;
 use flotilla_raft::ReadId;
-use flotilla_types::{Index, Map, Term};
+use flotilla_types::{Index, Map, NumberMap, Term};
 
 /// The client and the request to answer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,7 +37,7 @@ impl RequestOrigin {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Proposals {
     term: Term,
-    waiting: Map<Index, RequestOrigin>,
+    waiting: NumberMap<RequestOrigin>,
 }
 
 impl Proposals {
@@ -47,7 +47,7 @@ impl Proposals {
             "abandoned with their term"
         );
         self.term = term;
-        self.waiting.insert(index, origin);
+        self.waiting.insert(index.0, origin);
     }
 
     /// Returns the client if this server proposed the entry.
@@ -55,7 +55,7 @@ impl Proposals {
         if term != self.term {
             return None;
         }
-        self.waiting.remove(&index)
+        self.waiting.remove(index.0)
     }
 
     pub(super) fn len(&self) -> u64 {
@@ -64,7 +64,7 @@ impl Proposals {
 
     /// The newest entry whose client waits.
     pub(super) fn newest(&self) -> Option<Index> {
-        self.waiting.last().map(|(index, _)| *index)
+        self.waiting.last().map(|(index, _)| Index(index))
     }
 
     /// Returns all waiting clients, unless the server still leads the same term.
@@ -82,7 +82,7 @@ impl Proposals {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Reads {
     last: u64,
-    confirming: Map<ReadId, (RequestOrigin, Query)>,
+    confirming: NumberMap<(RequestOrigin, Query)>,
     ready: Map<(Index, ReadId), (RequestOrigin, Query)>,
 }
 
@@ -90,20 +90,20 @@ impl Reads {
     pub(super) fn insert(&mut self, origin: RequestOrigin, query: Query) -> ReadId {
         self.last += 1;
         let read = ReadId(self.last);
-        self.confirming.insert(read, (origin, query));
+        self.confirming.insert(read.0, (origin, query));
         read
     }
 
     /// The read can be answered once `index` is applied.
     pub(super) fn ready_at(&mut self, read: ReadId, index: Index) {
-        if let Some(waiting) = self.confirming.remove(&read) {
+        if let Some(waiting) = self.confirming.remove(read.0) {
             self.ready.insert((index, read), waiting);
         }
     }
 
     /// Consensus could not confirm the read.
     pub(super) fn failed(&mut self, read: ReadId) -> Option<RequestOrigin> {
-        self.confirming.remove(&read).map(|(origin, _)| origin)
+        self.confirming.remove(read.0).map(|(origin, _)| origin)
     }
 
     pub(super) fn len(&self) -> u64 {

@@ -122,7 +122,7 @@ impl Results {
             let values: Vec<(NodeId, Option<&[u8]>)> = running_members(world)
                 .map(|(node, replica)| {
                     let entry = replica.cache().get(key.as_bytes());
-                    (node.id(), entry.map(|entry| &entry.value[..]))
+                    (node.id(), entry.map(|entry| entry.value()))
                 })
                 .collect();
             let is_equal = |found: &Option<&[u8]>| found.is_some_and(|it| it == value.as_bytes());

@@ -4,8 +4,8 @@
 use super::latency::Latency;
 use flotilla_replica::{ClientId, Envelope, ModelRequest, ModelResponse, Request, Response};
 use flotilla_types::{
-    ConfigError, Duration, Fingerprint, Instant, Map, NodeId, Rng, Settings, SmallMap, SmallSet,
-    settings,
+    ConfigError, Duration, Fingerprint, Instant, NodeId, NumberMap, Rng, Settings, SmallMap,
+    SmallSet, settings,
 };
 use serde::{Deserialize, Serialize};
 
@@ -108,7 +108,7 @@ pub struct Network {
     config: NetworkConfig,
     seed: u64,
     links: SmallMap<(Address, Address), Link>,
-    in_flight: Map<MessageId, InFlight>,
+    in_flight: NumberMap<InFlight>,
     sent: u64,
     cuts: SmallSet<(NodeId, NodeId)>,
 }
@@ -128,7 +128,7 @@ struct Link {
 impl Network {
     #[must_use]
     pub fn new(config: NetworkConfig, seed: u64) -> Network {
-        let (links, in_flight) = (SmallMap::new(), Map::new());
+        let (links, in_flight) = (SmallMap::new(), NumberMap::new());
         Network {
             config,
             seed,
@@ -174,7 +174,7 @@ impl Network {
             will_be_lost,
             copy_of: None,
         };
-        self.in_flight.get_or_insert_with(id, || message)
+        self.in_flight.get_or_insert_with(id.0, || message)
     }
 
     /// Draws whether the network duplicates the message that was just sent.
@@ -191,7 +191,7 @@ impl Network {
         original: MessageId,
         (now, step): (Instant, u64),
     ) -> Option<&InFlight> {
-        let original = self.in_flight.get(&original)?.clone();
+        let original = self.in_flight.get(original.0)?.clone();
         let (from, to) = (original.from, original.to);
         let link = self.links.get_mut(&(from, to))?;
         let delay = self.config.latency_between(from, to).draw(&mut link.copies);
@@ -207,17 +207,17 @@ impl Network {
             copy_of: Some(original.id),
             ..original
         };
-        Some(self.in_flight.get_or_insert_with(id, || copy))
+        Some(self.in_flight.get_or_insert_with(id.0, || copy))
     }
 
     /// Removes a message from the network.
     pub fn remove(&mut self, id: MessageId) -> Option<InFlight> {
-        self.in_flight.remove(&id)
+        self.in_flight.remove(id.0)
     }
 
     /// Returns the old and the new time of arrival.
     pub fn delay(&mut self, id: MessageId, by: Duration) -> Option<(Instant, Instant)> {
-        let message = self.in_flight.get_mut(&id)?;
+        let message = self.in_flight.get_mut(id.0)?;
         let before = message.arrives_at;
         message.arrives_at = before + by;
         Some((before, message.arrives_at))
@@ -226,14 +226,14 @@ impl Network {
     /// The message arrives now, even if the network would have lost it. Returns the old time of
     /// arrival.
     pub fn deliver_now(&mut self, id: MessageId, now: Instant) -> Option<Instant> {
-        let message = self.in_flight.get_mut(&id)?;
+        let message = self.in_flight.get_mut(id.0)?;
         message.will_be_lost = false;
         Some(std::mem::replace(&mut message.arrives_at, now))
     }
 
     #[must_use]
     pub fn get(&self, id: MessageId) -> Option<&InFlight> {
-        self.in_flight.get(&id)
+        self.in_flight.get(id.0)
     }
 
     /// Oldest first.

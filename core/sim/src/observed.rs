@@ -82,7 +82,7 @@ fn values(world: &World) -> SmallMap<String, String> {
     };
     let pairs = cache.iter();
     let pairs: Option<_> = pairs
-        .map(|(_, key, entry)| Some((text(key)?, text(&entry.value)?)))
+        .map(|(_, entry)| Some((text(entry.key())?, text(entry.value())?)))
         .collect();
     pairs.unwrap_or_default()
 }

@@ -12,7 +12,7 @@ mod rope;
 mod settings;
 mod time;
 
-pub use collections::{List, Map, Set, SmallMap, SmallSet, sort_by_key};
+pub use collections::{List, Map, NumberMap, Set, SmallMap, SmallSet, sort_by_key};
 pub use error::{ConfigError, check_range, nearest};
 pub use fingerprint::Fingerprint;
 pub use ids::{Address, ClusterId, Incarnation, Index, NodeId, Position, Term};

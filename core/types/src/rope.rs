@@ -1,6 +1,6 @@
 //! Bytes that arrive in pieces.
 
-use crate::{Map, crc32c};
+use crate::{NumberMap, crc32c};
 use bytes::{Bytes, BytesMut};
 use core::hash::{Hash, Hasher};
 
@@ -13,7 +13,7 @@ use core::hash::{Hash, Hasher};
 pub struct Rope {
     /// By the offset at which each piece begins. None is empty. All are missing after
     /// [`Rope::forget`].
-    pieces: Map<u64, Bytes>,
+    pieces: NumberMap<Bytes>,
     len: u64,
     checksum: u32,
 }
@@ -42,7 +42,7 @@ impl Rope {
     /// The offset of the first byte that is here.
     #[must_use]
     pub fn start(&self) -> u64 {
-        self.pieces.first().map_or(self.len, |(offset, _)| *offset)
+        self.pieces.first().map_or(self.len, |(offset, _)| offset)
     }
 
     /// The CRC-32C of all bytes.
@@ -54,7 +54,7 @@ impl Rope {
     /// Drops the bytes, and returns them. The length and the checksum stay.
     pub fn forget(&mut self) -> Rope {
         let only_known = Rope {
-            pieces: Map::new(),
+            pieces: NumberMap::new(),
             ..*self
         };
         core::mem::replace(self, only_known)
@@ -86,10 +86,10 @@ impl Rope {
         if start >= end {
             return Bytes::new();
         }
-        let first = self.pieces.range(..=start).next_back();
-        let first = first.map_or(0, |(offset, _)| *offset);
-        let within = self.pieces.range(first..end).map(|(offset, piece)| {
-            let from = start.saturating_sub(*offset) as usize;
+        let first = self.pieces.range(0..=start).next_back();
+        let first = first.map_or(0, |(offset, _)| offset);
+        let within = self.pieces.range(first..=end - 1).map(|(offset, piece)| {
+            let from = start.saturating_sub(offset) as usize;
             let to = (end - offset).min(piece.len() as u64) as usize;
             piece.slice(from..to)
         });

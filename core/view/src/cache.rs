@@ -3,7 +3,7 @@
 use super::model::{
     CacheEntryView, CacheView, HitsView, ModelView, ServiceModeView, ServiceView, SessionView,
 };
-use flotilla_cache::{Cache, CachedValue, EntryId, PolicyKind, text};
+use flotilla_cache::{Cache, Entry, EntryId, PolicyKind, text};
 use flotilla_replica::Replica;
 use flotilla_sim::{Node, ServiceMode, World};
 
@@ -45,14 +45,14 @@ pub(super) fn cache(node: &Node) -> Option<CacheView> {
     })
 }
 
-fn entry(cache: &Cache, (id, key, value): (EntryId, &[u8], &CachedValue)) -> CacheEntryView {
-    let expires = value.expires.map(|expires| expires.since(cache.time()));
+fn entry(cache: &Cache, (id, entry): (EntryId, &Entry)) -> CacheEntryView {
+    let expires = entry.expires.map(|expires| expires.since(cache.time()));
     let (uses, place) = cache.usage(id).unwrap_or_default();
     CacheEntryView {
-        key: text(key),
-        value: text(&value.value),
-        version: value.version,
-        size: (key.len() + value.value.len()) as u64,
+        key: text(entry.key()),
+        value: text(entry.value()),
+        version: entry.version,
+        size: entry.size(),
         uses,
         place,
         expires_in: expires.map(|expires| expires.as_micros()),

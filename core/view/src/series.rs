@@ -15,6 +15,7 @@ use flotilla_replica::Replica;
 use flotilla_sim::{Address, ClientEvent, Node, Place, SimEventKind, Step, World};
 use flotilla_types::{Duration, Instant, List, NodeId};
 use std::iter::Sum;
+use std::sync::Arc;
 
 /// A run that ends with its scenario has this many spans; a longer one at most twice as many.
 const SPANS: usize = 240;
@@ -27,7 +28,7 @@ const MIN_SPAN: Duration = Duration::millis(10);
 pub(super) struct Series {
     /// The length of a span; zero before the first step.
     span: Duration,
-    rows: List<List<Span>>,
+    rows: List<Arc<[Span]>>,
     /// Of the current span.
     counts: Vec<Counts>,
 }
@@ -125,9 +126,9 @@ impl Series {
 
     /// Makes one span of two.
     fn merge_pairs(&mut self) {
-        let rows: Vec<List<Span>> = self.rows.iter().cloned().collect();
+        let rows: Vec<Arc<[Span]>> = self.rows.iter().cloned().collect();
         let pairs = rows.chunks_exact(2).map(|pair| {
-            let both = pair[0].iter().zip(&pair[1]);
+            let both = pair[0].iter().zip(&*pair[1]);
             both.map(|(first, second)| first.merge(second)).collect()
         });
         self.rows = pairs.collect();

@@ -1,6 +1,6 @@
 //! Remembers the keys of entries that were evicted recently.
 
-use flotilla_types::Map;
+use flotilla_types::{Map, NumberMap};
 use serde::{Deserialize, Serialize};
 
 /// Hashes of keys in order of eviction, limited by the bytes that their entries had.
@@ -9,7 +9,7 @@ pub(super) struct Ghosts {
     #[serde(skip)]
     places: Map<u64, u64>,
     #[serde(skip)]
-    order: Map<u64, (u64, u64)>,
+    order: NumberMap<(u64, u64)>,
     next: u64,
     #[serde(skip)]
     bytes: u64,
@@ -30,8 +30,8 @@ impl Ghosts {
 
     /// The first key at `place` or after it: its place, hash and size.
     pub(super) fn at_or_after(&self, place: u64) -> Option<(u64, (u64, u64))> {
-        let mut rest = self.order.range(place..);
-        rest.next().map(|(place, ghost)| (*place, *ghost))
+        let mut rest = self.order.range(place..=u64::MAX);
+        rest.next().map(|(place, ghost)| (place, *ghost))
     }
 
     /// Restores a key at its former place; false if that is impossible.
@@ -53,7 +53,7 @@ impl Ghosts {
         let Some(place) = self.places.remove(&key_hash) else {
             return false;
         };
-        let (_, size) = self.order.remove(&place).expect("every place is in order");
+        let (_, size) = self.order.remove(place).expect("every place is in order");
         self.bytes -= size;
         true
     }

@@ -4,7 +4,7 @@
 //! are remembered for a while by their hash (ghosts), and continue their history when they return.
 
 use crate::EntryId;
-use flotilla_types::{Map, Set};
+use flotilla_types::{Map, NumberMap, Set};
 use serde::{Deserialize, Serialize};
 
 /// The number of remembered gaps between returns, the latest ones.
@@ -43,10 +43,10 @@ pub struct Features {
 pub(super) struct History {
     tick: u64,
     #[serde(skip)]
-    live: Map<EntryId, Usage>,
+    live: NumberMap<Usage>,
     /// All live entries by consecutive numbers, for random choices; each knows its slot.
     #[serde(skip)]
-    slots: Map<u64, EntryId>,
+    slots: NumberMap<EntryId>,
     /// Live entries by class and latest use, so the first of a class is its least recently used
     /// one.
     #[serde(skip)]
@@ -141,12 +141,12 @@ impl History {
             slot,
         };
         self.classes.insert(usage.place(entry));
-        self.live.insert(entry, usage);
+        self.live.insert(entry.0, usage);
     }
 
     pub(super) fn access(&mut self, entry: EntryId) {
         let burst = self.burst();
-        if let Some(usage) = self.live.get_mut(&entry) {
+        if let Some(usage) = self.live.get_mut(entry.0) {
             self.tick += 1;
             self.classes.remove(&usage.place(entry));
             usage.past.record_use(self.tick, burst);
@@ -155,7 +155,7 @@ impl History {
     }
 
     pub(super) fn resize(&mut self, entry: EntryId, size: u64) {
-        if let Some(usage) = self.live.get_mut(&entry)
+        if let Some(usage) = self.live.get_mut(entry.0)
             && usage.size != size
         {
             self.classes.remove(&usage.place(entry));
@@ -165,15 +165,15 @@ impl History {
     }
 
     pub(super) fn remove(&mut self, entry: EntryId) {
-        let Some(usage) = self.live.remove(&entry) else {
+        let Some(usage) = self.live.remove(entry.0) else {
             return;
         };
         self.classes.remove(&usage.place(entry));
-        let last = self.slots.remove(&(self.slots.len() as u64 - 1));
+        let last = self.slots.remove(self.slots.len() as u64 - 1);
         let newest = last.expect("slots have consecutive numbers");
         if newest != entry {
             self.slots.insert(usage.slot, newest);
-            let moved = self.live.get_mut(&newest);
+            let moved = self.live.get_mut(newest.0);
             moved.expect("what has a slot is live").slot = usage.slot;
         }
         if let Some(former) = self.ghosts.insert(usage.key_hash, usage.past) {
@@ -198,11 +198,11 @@ impl History {
     }
 
     pub(super) fn last_used(&self, entry: EntryId) -> Option<u64> {
-        Some(self.live.get(&entry)?.past.last)
+        Some(self.live.get(entry.0)?.past.last)
     }
 
     pub(super) fn features(&self, entry: EntryId, time_to_expiry: Option<u64>) -> Option<Features> {
-        let usage = self.live.get(&entry)?;
+        let usage = self.live.get(entry.0)?;
         Some(Features {
             recency: self.tick - usage.past.last,
             age: self.tick - usage.past.first,
@@ -240,7 +240,7 @@ impl History {
             let bits = mix(mix(self.tick).wrapping_add(draw));
             ((u128::from(bits) * u128::from(slots)) >> 64) as u64
         });
-        draws.map(|slot| self.slots[&slot])
+        draws.map(|slot| self.slots[slot])
     }
 }
 
@@ -254,7 +254,7 @@ fn mix(bits: u64) -> u64 {
 /// Snapshots.
 impl History {
     pub(super) fn usage(&self, entry: EntryId) -> Option<Usage> {
-        self.live.get(&entry).copied()
+        self.live.get(entry.0).copied()
     }
 
     pub(super) fn ghost_from(&self, key_hash: u64) -> Option<(u64, Past)> {
@@ -274,7 +274,7 @@ impl History {
             ..usage
         };
         self.classes.insert(usage.place(entry));
-        self.live.insert(entry, usage);
+        self.live.insert(entry.0, usage);
         self.slots.insert(usage.slot, entry).is_none() && self.is_possible(usage.past)
     }
 
@@ -291,7 +291,7 @@ impl History {
 
     /// Whether the slots have consecutive numbers.
     pub(super) fn is_whole(&self) -> bool {
-        let last = self.slots.last().map(|(slot, _)| *slot);
+        let last = self.slots.last().map(|(slot, _)| slot);
         last.is_none_or(|last| last == self.slots.len() as u64 - 1)
     }
 }

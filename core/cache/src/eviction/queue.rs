@@ -1,7 +1,7 @@
 //! A queue of entries that knows its size in bytes.
 
 use crate::EntryId;
-use flotilla_types::Map;
+use flotilla_types::NumberMap;
 use serde::{Deserialize, Serialize};
 
 /// Entries in order of arrival, the oldest first. Cloning is cheap.
@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(super) struct Queue {
     #[serde(skip)]
-    order: Map<u64, EntryId>,
+    order: NumberMap<EntryId>,
     next: u64,
     #[serde(skip)]
     bytes: u64,
@@ -34,7 +34,7 @@ impl Queue {
 
     /// Removes the entry at `place`, which has this size.
     pub(super) fn remove(&mut self, place: u64, size: u64) {
-        let removed = self.order.remove(&place);
+        let removed = self.order.remove(place);
         assert!(removed.is_some(), "no entry stands at place {place}");
         self.bytes -= size;
     }

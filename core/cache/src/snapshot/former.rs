@@ -6,10 +6,10 @@ use crate::eviction::{FormerEviction, FormerKept};
 
 pub(super) const FORMAT: u16 = 3;
 
-type FormerRow = Row<FormerEviction, FormerKept, ()>;
+type FormerRow<'a> = Row<'a, FormerEviction, FormerKept, ()>;
 
 /// Reads a row after those of `keys` keys. Returns it with the bytes behind it.
-pub(super) fn read(row: &[u8], keys: usize) -> Option<(Row, &[u8])> {
+pub(super) fn read(row: &[u8], keys: usize) -> Option<(Row<'_>, &[u8])> {
     let (row, rest) = postcard::take_from_bytes::<FormerRow>(row).ok()?;
     let row = match row {
         Row::Head {
@@ -23,15 +23,8 @@ pub(super) fn read(row: &[u8], keys: usize) -> Option<(Row, &[u8])> {
             entries_created,
             eviction: Box::new(eviction.into()),
         },
-        Row::Key {
+        Row::Key { key, kept } => Row::Key {
             key,
-            entry,
-            cached,
-            kept,
-        } => Row::Key {
-            key,
-            entry,
-            cached,
             kept: kept.into(),
         },
         Row::Session(id, session) => Row::Session(id, session),

@@ -6,8 +6,8 @@ use super::super::{
 };
 use crate::naive::{Incomparable, NaiveCache};
 use crate::{
-    Answer, Apply, CachedValue, Condition, Expiry, Query, ReadCount, Sequence, SessionId,
-    TimeToLive, VersionedValue,
+    Answer, Apply, Condition, Entry, Expiry, Query, ReadCount, Sequence, SessionId, TimeToLive,
+    VersionedValue,
 };
 use bytes::Bytes;
 use flotilla_types::{Duration, Index, LogTime};
@@ -172,10 +172,10 @@ fn policy() -> impl Strategy<Value = PolicyKind> {
 
 /// Every client must find the same in both.
 fn same(cache: &Cache, naive: &NaiveCache) -> Result<(), TestCaseError> {
-    let live = |key: &[u8]| cache.get(key).map(CachedValue::versioned);
+    let live = |key: &[u8]| cache.get(key).map(Entry::versioned);
     let keys = cache
         .iter()
-        .filter_map(|(_, key, _)| Some((Bytes::copy_from_slice(key), live(key)?)));
+        .filter_map(|(_, one)| Some((Bytes::copy_from_slice(one.key()), live(one.key())?)));
     let keys: Vec<(Bytes, VersionedValue)> = keys.collect();
     let known: Vec<(Bytes, VersionedValue)> = naive.keys().clone().into_iter().collect();
     prop_assert_eq!(keys, known);

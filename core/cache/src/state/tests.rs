@@ -74,7 +74,7 @@ fn a_repeated_request_gets_the_first_answer_and_changes_nothing() {
     let (cache, answers) = run(Config::default(), &commands);
     assert_eq!(answers[3], answers[1]);
     assert_eq!(
-        cache.get(b"k").map(|cached| &cached.value[..]),
+        cache.get(b"k").map(|cached| cached.value()),
         Some(&b"b"[..])
     );
 }
@@ -153,7 +153,7 @@ fn requests_beyond_the_window_wait_for_acknowledgements() {
     );
     assert_eq!(answers[5], Answer::Written { version: 6 });
     assert_eq!(
-        cache.get(b"k").map(|cached| &cached.value[..]),
+        cache.get(b"k").map(|cached| cached.value()),
         Some(&b"b"[..])
     );
 }
@@ -281,7 +281,7 @@ proptest! {
             }
         }
         let own = |bytes: &[u8]| Bytes::copy_from_slice(bytes);
-        let cached = cache.iter().map(|(_, key, cached)| (own(key), own(&cached.value)));
+        let cached = cache.iter().map(|(_, cached)| (own(cached.key()), own(cached.value())));
         let cached: BTreeMap<Bytes, Bytes> = cached.collect();
         prop_assert_eq!(cached, keys);
     }

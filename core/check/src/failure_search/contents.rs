@@ -96,10 +96,9 @@ impl Contents {
             return None;
         }
         let (cache, time) = (replica.cache(), self.naive.time());
-        let live = cache
-            .iter()
-            .filter(|(_, _, cached)| !cached.is_expired(time));
-        let same = live.map(|(_, key, cached)| (Bytes::copy_from_slice(key), cached.versioned()));
+        let live = cache.iter().filter(|(_, cached)| !cached.is_expired(time));
+        let same =
+            live.map(|(_, cached)| (Bytes::copy_from_slice(cached.key()), cached.versioned()));
         let applied = self.applied;
         if cache.time() != time {
             let shown = cache.time();

@@ -718,7 +718,7 @@ fn only_the_newest_facts_are_remembered() {
         checker.entries.insert(position, (n, Term(1)));
         checker.requests.insert(request, index);
         checker.facts(index).request = Some(request);
-        checker.leaders.insert(Term(n), NodeId(1));
+        checker.leaders.insert(n, NodeId(1));
     }
     for _ in 0..3 {
         checker.forget();
@@ -728,7 +728,7 @@ fn only_the_newest_facts_are_remembered() {
     }
     // A step has at most one new leader.
     assert_eq!(checker.leaders.len(), MAX_FACTS);
-    assert_eq!(checker.leaders.first(), Some((&Term(3), &NodeId(1))));
+    assert_eq!(checker.leaders.first(), Some((3, &NodeId(1))));
     let forgotten = (SessionId(2), Sequence(1));
     assert!(!checker.requests.contains_key(&forgotten));
 }

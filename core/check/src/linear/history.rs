@@ -7,7 +7,7 @@ use super::record::{OperationStatus, Record, WitnessOrder};
 use super::search::{Budget, BudgetSpent, Calls, Linearization, Search, SearchResult};
 use flotilla_replica::ClientId;
 use flotilla_sim::{Answered, Operation, ReadPath};
-use flotilla_types::{Instant, Map, Set, SmallMap, SmallSet};
+use flotilla_types::{Instant, Map, NumberMap, Set, SmallMap, SmallSet};
 use std::sync::Arc;
 
 /// The maximum number of search steps for one answer.
@@ -24,7 +24,7 @@ pub struct History {
     open: SmallMap<(ClientId, u64), Arc<Call>>,
     /// Groups of keys that some call uses together. The name of a group is the number of the first
     /// call that needed it.
-    groups: Map<u64, Arc<Group>>,
+    groups: NumberMap<Arc<Group>>,
     of_key: Map<Arc<str>, u64>,
     of_prefix: Map<Arc<str>, u64>,
     undecided: u64,
@@ -75,9 +75,9 @@ impl History {
     /// Starts with an empty cache: another cluster answers from here on.
     #[must_use]
     pub fn restart(mut self) -> History {
-        let ids: Vec<u64> = self.groups.keys().copied().collect();
+        let ids: Vec<u64> = self.groups.iter().map(|(id, _)| id).collect();
         for id in ids {
-            if let Some(group) = self.groups.get_mut(&id) {
+            if let Some(group) = self.groups.get_mut(id) {
                 Arc::make_mut(group).restart(State::empty());
             }
         }
@@ -101,7 +101,7 @@ impl History {
         let Some(id) = self.group_for(&footprint, began.number) else {
             return;
         };
-        if let Some(group) = self.groups.get_mut(&id) {
+        if let Some(group) = self.groups.get_mut(id) {
             let group = Arc::make_mut(group);
             group.calls.insert(began.number, Arc::clone(&call));
         }
@@ -158,10 +158,10 @@ impl History {
     }
 
     fn merge(&mut self, id: u64, other: u64) {
-        let Some(absorbed) = self.groups.remove(&other) else {
+        let Some(absorbed) = self.groups.remove(other) else {
             return;
         };
-        if let Some(group) = self.groups.get_mut(&id) {
+        if let Some(group) = self.groups.get_mut(id) {
             Arc::make_mut(group).absorb(&absorbed);
         }
         for map in [&mut self.of_key, &mut self.of_prefix] {
@@ -197,7 +197,7 @@ impl History {
             self.record.end(number, answer, OperationStatus::MaybeStale);
             return None;
         };
-        let group = Arc::make_mut(self.groups.get_mut(&id)?);
+        let group = Arc::make_mut(self.groups.get_mut(id)?);
         let outcome = match call::classify(&answered.operation, &answered.result) {
             AnswerKind::Conclusive => Outcome::Answered {
                 ended,
@@ -240,7 +240,7 @@ impl History {
         seen: Result<Option<Contradiction>, BudgetSpent>,
         environment: Environment,
     ) -> Option<Contradiction> {
-        let group = Arc::make_mut(self.groups.get_mut(&id)?);
+        let group = Arc::make_mut(self.groups.get_mut(id)?);
         let seen = match seen {
             Ok(None) => group.fold_answers(environment),
             seen => seen,

@@ -2,7 +2,7 @@
 
 use super::call::{Call, EventTime};
 use flotilla_sim::Answered;
-use flotilla_types::Map;
+use flotilla_types::NumberMap;
 use std::sync::Arc;
 
 /// Older operations are dropped. To see them, go back in time: the record is part of the checker's
@@ -12,7 +12,7 @@ const MAX_KEPT: usize = 1_024;
 /// The latest operations. Cloning is cheap.
 #[derive(Clone, Debug, Default)]
 pub struct Record {
-    calls: Map<u64, Arc<Recorded>>,
+    calls: NumberMap<Arc<Recorded>>,
     dropped: u64,
 }
 
@@ -84,7 +84,7 @@ impl Record {
     }
 
     fn change(&mut self, number: u64, change: impl FnOnce(&mut Recorded)) {
-        if let Some(recorded) = self.calls.get_mut(&number) {
+        if let Some(recorded) = self.calls.get_mut(number) {
             change(Arc::make_mut(recorded));
         }
     }
@@ -115,7 +115,7 @@ impl Record {
     pub(super) fn remove_point(&mut self, number: u64) {
         if self
             .calls
-            .get(&number)
+            .get(number)
             .is_some_and(|one| one.point.is_some())
         {
             self.change(number, |one| one.point = None);

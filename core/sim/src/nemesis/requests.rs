@@ -146,9 +146,9 @@ pub(super) fn write_to_expired(world: &World, rng: &mut Rng) -> Option<Action> {
         return None;
     }
     let all = cache.iter();
-    let expired = all.filter(|(_, _, one)| one.is_expired(cache.time()));
-    let (_, key, cached) = expired.max_by_key(|(entry, _, one)| (one.expires, *entry))?;
-    let key = String::from_utf8(key.to_vec()).ok()?;
+    let expired = all.filter(|(_, one)| one.is_expired(cache.time()));
+    let (_, cached) = expired.max_by_key(|(entry, one)| (one.expires, *entry))?;
+    let key = String::from_utf8(cached.key().to_vec()).ok()?;
     let ttl = Some(Duration::secs(1));
     let value = String::from("2");
     let operation = match rng.below(6) {

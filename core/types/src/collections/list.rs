@@ -1,15 +1,15 @@
 //! A sequence that grows and shrinks at both ends.
 
-use super::map::{Iter, Map};
+use super::number_map::{Item, Iter, NumberMap};
 use core::fmt;
 use core::hash::{Hash, Hasher};
 use core::ops::{Index, IndexMut, Range};
 
-/// A sequence with cheap clones, like [`Map`].
+/// A sequence with cheap clones, like [`NumberMap`].
 #[derive(Clone)]
 pub struct List<T> {
     /// By consecutive numbers.
-    items: Map<u64, T>,
+    items: NumberMap<T>,
     /// The number of the first item.
     start: u64,
 }
@@ -17,14 +17,14 @@ pub struct List<T> {
 impl<T> Default for List<T> {
     fn default() -> List<T> {
         List {
-            items: Map::new(),
-            // Leaves numbers for items that are added before the first one.
-            start: 1 << 63,
+            items: NumberMap::default(),
+            // Leaves numbers for items that are added before the first one, with the same first digits.
+            start: 0x8888_8888_8888_8880,
         }
     }
 }
 
-impl<T> List<T> {
+impl<T: Item> List<T> {
     #[must_use]
     pub fn new() -> List<T> {
         List::default()
@@ -42,17 +42,17 @@ impl<T> List<T> {
 
     #[must_use]
     pub fn get(&self, at: usize) -> Option<&T> {
-        self.items.get(&(self.start + at as u64))
+        self.items.get(self.start + at as u64)
     }
 
     #[must_use]
     pub fn front(&self) -> Option<&T> {
-        self.items.first().map(|(_, item)| item)
+        self.get(0)
     }
 
     #[must_use]
     pub fn back(&self) -> Option<&T> {
-        self.items.last().map(|(_, item)| item)
+        self.get(self.len().checked_sub(1)?)
     }
 
     #[must_use]
@@ -64,13 +64,14 @@ impl<T> List<T> {
     #[must_use]
     pub fn range(&self, places: Range<usize>) -> Items<'_, T> {
         let number = |at: usize| self.start + at as u64;
-        Items(self.items.range(number(places.start)..number(places.end)))
+        Items(
+            self.items
+                .range(number(places.start)..=number(places.end) - 1),
+        )
     }
-}
 
-impl<T: Clone> List<T> {
     pub fn push_back(&mut self, item: T) {
-        self.items.push(self.start + self.len() as u64, item);
+        self.items.insert(self.start + self.len() as u64, item);
     }
 
     pub fn push_front(&mut self, item: T) {
@@ -79,18 +80,18 @@ impl<T: Clone> List<T> {
     }
 
     pub fn pop_front(&mut self) -> Option<T> {
-        let item = self.items.remove(&self.start)?;
+        let item = self.items.remove(self.start)?;
         self.start += 1;
         Some(item)
     }
 
     pub fn pop_back(&mut self) -> Option<T> {
         let last = (self.start + self.len() as u64).checked_sub(1)?;
-        self.items.remove(&last)
+        self.items.remove(last)
     }
 
     pub fn get_mut(&mut self, at: usize) -> Option<&mut T> {
-        self.items.get_mut(&(self.start + at as u64))
+        self.items.get_mut(self.start + at as u64)
     }
 
     /// Removes all items from this place on.
@@ -102,15 +103,10 @@ impl<T: Clone> List<T> {
 }
 
 /// The items of a list in order.
-pub struct Items<'a, T>(Iter<'a, u64, T>);
+#[derive(Clone)]
+pub struct Items<'a, T>(Iter<'a, T>);
 
-impl<T> Clone for Items<'_, T> {
-    fn clone(&self) -> Self {
-        Items(self.0.clone())
-    }
-}
-
-impl<'a, T> Iterator for Items<'a, T> {
+impl<'a, T: Item> Iterator for Items<'a, T> {
     type Item = &'a T;
 
     fn next(&mut self) -> Option<&'a T> {
@@ -118,13 +114,13 @@ impl<'a, T> Iterator for Items<'a, T> {
     }
 }
 
-impl<T> DoubleEndedIterator for Items<'_, T> {
+impl<T: Item> DoubleEndedIterator for Items<'_, T> {
     fn next_back(&mut self) -> Option<Self::Item> {
         self.0.next_back().map(|(_, item)| item)
     }
 }
 
-impl<'a, T> IntoIterator for &'a List<T> {
+impl<'a, T: Item> IntoIterator for &'a List<T> {
     type Item = &'a T;
     type IntoIter = Items<'a, T>;
 
@@ -133,7 +129,7 @@ impl<'a, T> IntoIterator for &'a List<T> {
     }
 }
 
-impl<T: Clone> IntoIterator for List<T> {
+impl<T: Item> IntoIterator for List<T> {
     type Item = T;
     type IntoIter = std::vec::IntoIter<T>;
 
@@ -142,13 +138,13 @@ impl<T: Clone> IntoIterator for List<T> {
     }
 }
 
-impl<T: Clone> Extend<T> for List<T> {
+impl<T: Item> Extend<T> for List<T> {
     fn extend<I: IntoIterator<Item = T>>(&mut self, items: I) {
         items.into_iter().for_each(|item| self.push_back(item));
     }
 }
 
-impl<T: Clone> FromIterator<T> for List<T> {
+impl<T: Item> FromIterator<T> for List<T> {
     fn from_iter<I: IntoIterator<Item = T>>(items: I) -> List<T> {
         let mut list = List::new();
         list.extend(items);
@@ -156,7 +152,7 @@ impl<T: Clone> FromIterator<T> for List<T> {
     }
 }
 
-impl<T> Index<usize> for List<T> {
+impl<T: Item> Index<usize> for List<T> {
     type Output = T;
 
     fn index(&self, at: usize) -> &T {
@@ -164,27 +160,27 @@ impl<T> Index<usize> for List<T> {
     }
 }
 
-impl<T: Clone> IndexMut<usize> for List<T> {
+impl<T: Item> IndexMut<usize> for List<T> {
     fn index_mut(&mut self, at: usize) -> &mut T {
         self.get_mut(at).expect("the list is longer")
     }
 }
 
-impl<T: PartialEq> PartialEq for List<T> {
+impl<T: Item + PartialEq> PartialEq for List<T> {
     fn eq(&self, other: &List<T>) -> bool {
         self.len() == other.len() && self.iter().eq(other)
     }
 }
 
-impl<T: Eq> Eq for List<T> {}
+impl<T: Item + Eq> Eq for List<T> {}
 
-impl<T: Hash> Hash for List<T> {
+impl<T: Item + Hash> Hash for List<T> {
     fn hash<H: Hasher>(&self, state: &mut H) {
         self.iter().for_each(|item| item.hash(state));
     }
 }
 
-impl<T: fmt::Debug> fmt::Debug for List<T> {
+impl<T: Item + fmt::Debug> fmt::Debug for List<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_list().entries(self).finish()
     }

@@ -39,23 +39,9 @@ const fn max<K, T>() -> usize {
     }
 }
 
-/// Where a key stands, or belongs. Memory reads numbers that stand side by side at once, while each step of a
-/// binary search waits for the one before: that was a third of the time of a write to the cache. Keys like
-/// texts, which are compared elsewhere, cost more than that saves.
+/// Where a key stands, or belongs.
 fn place<K: Borrow<Q>, T, Q: Ord + ?Sized>(items: &[(K, T)], key: &Q) -> Result<usize, usize> {
-    if mem::needs_drop::<K>() {
-        return items.binary_search_by(|(known, _)| known.borrow().cmp(key));
-    }
-    let is_less = |(known, _): &&(K, T)| known.borrow() < key;
-    // Keys are often added in their order.
-    let at = match items.last() {
-        Some(last) if is_less(&last) => items.len(),
-        _ => items.iter().filter(is_less).count(),
-    };
-    match items.get(at) {
-        Some((known, _)) if known.borrow() == key => Ok(at),
-        _ => Err(at),
-    }
+    items.binary_search_by(|(known, _)| known.borrow().cmp(key))
 }
 
 /// The child that has the key, if any has it.
@@ -205,22 +191,6 @@ impl<K: Ord + Clone, V: Clone> Node<K, V> {
         }
     }
 
-    /// Inserts an item after all others, without a search.
-    fn push(&mut self, key: K, value: V) -> Rest<K, V> {
-        match self {
-            Node::Leaf(items) => {
-                let rest = insert_at(items, items.len(), (key, value));
-                rest.map(|rest| (rest[0].0.clone(), Node::Leaf(rest)))
-            }
-            Node::Inner(children) => {
-                let end = children.len();
-                let new = children.make_mut()[end - 1].1.push(key, value);
-                let rest = new.and_then(|new| insert_at(children, end, new));
-                rest.map(|rest| (rest[0].0.clone(), Node::Inner(rest)))
-            }
-        }
-    }
-
     fn remove<Q: Ord + ?Sized>(&mut self, key: &Q) -> Option<(K, V)>
     where
         K: Borrow<Q>,
@@ -257,39 +227,6 @@ impl<K: Ord + Clone, V: Clone> Node<K, V> {
             (Node::Leaf(items), Node::Leaf(next)) => items.extend_from_slice(next),
             (Node::Inner(items), Node::Inner(next)) => items.extend_from_slice(next),
             _ => unreachable!("all leaves have the same depth"),
-        }
-    }
-}
-
-impl<K: Ord + Clone, V: Clone + PartialEq> Node<K, V> {
-    /// This node with as many nodes of the other one as have equal items at the same place. `None` if
-    /// there is none, or if it has them already.
-    fn sharing(&self, other: &Node<K, V>) -> Option<Node<K, V>> {
-        match (self, other) {
-            _ if self.is_same(other) => None,
-            (Node::Leaf(items), Node::Leaf(others)) => (items == others).then(|| other.clone()),
-            (Node::Inner(children), Node::Inner(others)) => {
-                let mut shared = None;
-                for (at, (key, child)) in children.iter().enumerate() {
-                    let other = place(others, key).ok().map(|at| &others[at].1);
-                    if let Some(new) = other.and_then(|other| child.sharing(other)) {
-                        let shared = shared.get_or_insert_with(|| children.clone());
-                        shared.make_mut()[at].1 = new;
-                    }
-                }
-                let shared = shared?;
-                let same = shared.len() == others.len()
-                    && shared
-                        .iter()
-                        .zip(&**others)
-                        .all(|(one, other)| one.1.is_same(&other.1));
-                Some(if same {
-                    other.clone()
-                } else {
-                    Node::Inner(shared)
-                })
-            }
-            _ => None,
         }
     }
 }
@@ -366,11 +303,6 @@ impl<K: Ord, V> Map<K, V> {
         items.last().map(|(key, value)| (key, value))
     }
 
-    /// The first item whose key is at least this one.
-    pub(super) fn first_from(&self, key: &K) -> Option<&(K, V)> {
-        self.root.first_from(Bound::Included(key))?.first()
-    }
-
     /// The items with keys in this range, in order.
     pub fn range<Q: Ord + ?Sized>(&self, range: impl RangeBounds<Q>) -> Iter<'_, K, V>
     where
@@ -421,13 +353,6 @@ impl<K: Ord + Clone, V: Clone> Map<K, V> {
         self.add_level(rest);
         self.len += usize::from(former.is_none());
         former
-    }
-
-    /// Inserts an item whose key is greater than all others.
-    pub(super) fn push(&mut self, key: K, value: V) {
-        let rest = self.root.push(key, value);
-        self.add_level(rest);
-        self.len += 1;
     }
 
     /// The root was split: a new one holds its parts.
@@ -497,16 +422,6 @@ impl<K: Ord + Clone, V: Clone> Map<K, V> {
                 .map(|(key, value)| (key.clone(), value.clone())),
         );
         all
-    }
-
-    /// Saves memory if both maps were built alike: equal nodes are then there only once.
-    pub fn share_with(&mut self, other: &Map<K, V>)
-    where
-        V: PartialEq,
-    {
-        if let Some(root) = self.root.sharing(&other.root) {
-            self.root = root;
-        }
     }
 
     /// The value of the key, which is inserted if it is absent.
@@ -718,26 +633,6 @@ mod tests {
                 assert_eq!((ours.next(), ours.next_back()), (None, None));
             }
         }
-    }
-
-    #[test]
-    fn maps_that_were_built_alike_share_what_is_equal() {
-        let (mut one, mut other) = (Map::new(), Map::new());
-        for key in 0..10_000_u64 {
-            one.insert(key * 7_919 % 10_007, key);
-            other.insert(key * 7_919 % 10_007, key);
-        }
-        other.insert(5_000, 1);
-        let before: Vec<_> = one.clone().into_iter().collect();
-        one.share_with(&other);
-        assert!(one.iter().map(|(key, value)| (*key, *value)).eq(before));
-        let shared = |key: &u64| core::ptr::eq(&raw const one[key], &raw const other[key]);
-        let apart = one.keys().filter(|key| !shared(key)).count();
-        assert!(
-            (1..=32).contains(&apart),
-            "{apart} items are in other nodes"
-        );
-        assert_ne!(one, other);
     }
 
     #[test]

@@ -3,12 +3,15 @@
 
 mod list;
 mod map;
+mod number_map;
+mod radix;
 mod set;
 mod small;
 mod sort;
 
 pub use list::List;
 pub use map::Map;
+pub use number_map::NumberMap;
 pub use set::Set;
 pub use small::{SmallMap, SmallSet};
 pub use sort::sort_by_key;

@@ -44,12 +44,6 @@ impl<K: Ord> Set<K> {
         self.0.first().map(|(key, ())| key)
     }
 
-    /// The first key that is at least this one.
-    #[must_use]
-    pub fn first_from(&self, key: &K) -> Option<&K> {
-        self.0.first_from(key).map(|(key, ())| key)
-    }
-
     pub fn iter(&self) -> impl DoubleEndedIterator<Item = &K> {
         self.0.keys()
     }
@@ -75,11 +69,6 @@ impl<K: Ord + Clone> Set<K> {
         K: Borrow<Q>,
     {
         self.0.remove(key).is_some()
-    }
-
-    /// See [`Map::share_with`].
-    pub fn share_with(&mut self, other: &Set<K>) {
-        self.0.share_with(&other.0);
     }
 
     pub fn pop_first(&mut self) -> Option<K> {

@@ -14,7 +14,7 @@ use flotilla_sim::{
     Address, Cause, ClientEvent, InFlight, LossReason, MessageId, Node, Observer, Payload, Place,
     RetryReason, SimEvent, SimEventKind, Step, World,
 };
-use flotilla_types::{Index, Instant, Map, NodeId, SmallMap};
+use flotilla_types::{Index, Instant, NodeId, NumberMap, SmallMap};
 use std::collections::VecDeque;
 
 /// What a run on the page needs besides the simulation.
@@ -36,7 +36,7 @@ impl Observer for RunObserver {
 pub(crate) struct OpenCauses {
     servers: Vec<ServerCauses>,
     clients: Vec<ClientCauses>,
-    in_flight: Map<MessageId, SentMessage>,
+    in_flight: NumberMap<SentMessage>,
     /// The step in which a message from one address to another was last lost.
     lost: SmallMap<(Address, Address), u64>,
     /// The step in which each link was cut, while it is.
@@ -128,7 +128,7 @@ impl OpenCauses {
     pub fn message(&self, id: MessageId) -> Option<&SentMessage> {
         let ended = self.ended.iter().map(|ended| &ended.message);
         let ended = ended.into_iter().find(|message| message.id == id);
-        ended.or_else(|| self.in_flight.get(&id))
+        ended.or_else(|| self.in_flight.get(id.0))
     }
 
     /// The server that a client asked last.
@@ -138,7 +138,7 @@ impl OpenCauses {
 
     /// What a message is, also by the request that it answers.
     pub fn kind(&self, message: &InFlight) -> MessageKind {
-        let known = self.in_flight.get(&message.id);
+        let known = self.in_flight.get(message.id.0);
         known.map_or_else(|| message.payload.kind(), |known| known.kind)
     }
 
@@ -201,7 +201,7 @@ impl OpenCauses {
                 }
             }
             Cause::Arrival(id) => {
-                if let Some(message) = self.in_flight.get(id).cloned() {
+                if let Some(message) = self.in_flight.get(id.0).cloned() {
                     if let Some(step) = message.delivered_now {
                         self.link(step, None, Reason::DeliveredNow(*id));
                     }
@@ -462,13 +462,13 @@ impl OpenCauses {
                 self.message_ended(*message, step, Some(*why));
             }
             (SimEventKind::MessageDelayed { message, until }, _) => {
-                if let Some(message) = self.in_flight.get_mut(message) {
+                if let Some(message) = self.in_flight.get_mut(message.0) {
                     message.arrives_at = *until;
                     message.delayed = Some(step);
                 }
             }
             (SimEventKind::MessageDeliveredNow { message, .. }, _) => {
-                if let Some(message) = self.in_flight.get_mut(message) {
+                if let Some(message) = self.in_flight.get_mut(message.0) {
                     message.arrives_at = world.now();
                     message.delivered_now = Some(step);
                 }
@@ -508,11 +508,11 @@ impl OpenCauses {
             delivered_now: None,
             question,
         };
-        self.in_flight.insert(message.id, message);
+        self.in_flight.insert(message.id.0, message);
     }
 
     fn message_ended(&mut self, id: MessageId, step: u64, lost: Option<LossReason>) {
-        let Some(message) = self.in_flight.remove(&id) else {
+        let Some(message) = self.in_flight.remove(id.0) else {
             return;
         };
         if let Some(question) = message.question.filter(|_| lost.is_none()) {

@@ -122,7 +122,7 @@ fn touch_and_put_set_the_expiry() {
         "a touch does not bring a key back"
     );
     harness.at(60).command(Command::Advance);
-    let left: Vec<_> = harness.cache.iter().map(|(_, key, _)| key).collect();
+    let left: Vec<_> = harness.cache.iter().map(|(_, one)| one.key()).collect();
     assert_eq!(left, [b"mortal"]);
 }
 

@@ -88,7 +88,7 @@ impl Harness {
     /// `None` if the key is absent or has expired.
     pub(super) fn value(&self, key: &str) -> Option<String> {
         let cached = self.cache.get(key.as_bytes())?;
-        Some(String::from_utf8_lossy(&cached.value).into_owned())
+        Some(String::from_utf8_lossy(cached.value()).into_owned())
     }
 }
 

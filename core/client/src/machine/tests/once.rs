@@ -126,7 +126,7 @@ impl ToyServer {
     fn counted(&self, call: u64) -> u64 {
         let held = self.cache.get(&counter(call));
         let text = held.map_or("0".into(), |held| {
-            String::from_utf8_lossy(&held.value).into_owned()
+            String::from_utf8_lossy(held.value()).into_owned()
         });
         text.parse().expect("counters are numbers")
     }

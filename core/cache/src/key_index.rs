@@ -1,0 +1,127 @@
+//! Finds entries by the hashes of their keys.
+//!
+//! The hashes stand in shards, and the index grows by one shard at a time, so no step moves all of them
+//! (Litwin, "Linear Hashing: A New Tool for File and Table Addressing", 1980).
+
+use super::command::EntryId;
+use ecow::EcoVec;
+use flotilla_types::NumberMap;
+
+/// The mean number of entries in a shard, at most.
+const PER_SHARD: usize = 32;
+
+/// In the order of the hashes.
+type Shard = EcoVec<(u64, EntryId)>;
+
+/// Cloning is cheap: a change copies one shard if a clone has it too.
+#[derive(Clone, Debug, Default)]
+pub(super) struct KeyIndex {
+    /// By the last bits of their hashes; numbered from 0 without gaps.
+    shards: NumberMap<Shard>,
+    len: usize,
+}
+
+/// The first place whose hash is at least this one. Hashes are spread evenly, so the search starts near its
+/// end, and mostly waits for memory only once.
+fn place(shard: &[(u64, EntryId)], hash: u64) -> usize {
+    let mut at = (((hash >> 32) * shard.len() as u64) >> 32) as usize;
+    while at < shard.len() && shard[at].0 < hash {
+        at += 1;
+    }
+    while at > 0 && shard[at - 1].0 >= hash {
+        at -= 1;
+    }
+    at
+}
+
+impl KeyIndex {
+    /// The number of the shard that has a hash.
+    fn shard_of(&self, hash: u64) -> u64 {
+        let shards = self.shards.len() as u64;
+        let mask = shards.next_power_of_two() - 1;
+        if hash & mask < shards {
+            hash & mask
+        } else {
+            hash & (mask >> 1)
+        }
+    }
+
+    /// Almost always one entry, or none.
+    pub(super) fn get(&self, hash: u64) -> impl Iterator<Item = EntryId> {
+        let shard = self.shards.get(self.shard_of(hash));
+        let shard = shard.map_or(&[][..], |shard| shard);
+        let rest = shard[place(shard, hash)..].iter();
+        rest.map_while(move |(known, entry)| (*known == hash).then_some(*entry))
+    }
+
+    pub(super) fn insert(&mut self, hash: u64, entry: EntryId) {
+        let shard = self.shard_mut(hash);
+        shard.insert(place(shard, hash), (hash, entry));
+        self.len += 1;
+        if self.len > PER_SHARD * self.shards.len() {
+            self.add_shard();
+        }
+    }
+
+    /// The entry must be there.
+    pub(super) fn remove(&mut self, hash: u64, entry: EntryId) {
+        let shard = self.shard_mut(hash);
+        let at = (place(shard, hash)..shard.len()).find(|at| shard[*at].1 == entry);
+        shard.remove(at.expect("every entry is in the index"));
+        self.len -= 1;
+    }
+
+    fn shard_mut(&mut self, hash: u64) -> &mut Shard {
+        let number = self.shard_of(hash);
+        self.shards.get_or_insert_with(number, Shard::new)
+    }
+
+    /// The new shard takes about half of the one whose number differs from its own in the first bit.
+    fn add_shard(&mut self) {
+        let new = self.shards.len() as u64;
+        let bit = 1 << new.ilog2();
+        let both = self.shards[new ^ bit].clone();
+        for number in [new ^ bit, new] {
+            let half = both.iter().filter(|(hash, _)| hash & bit == number & bit);
+            // With its header, it takes 512 bytes: allocators have room of that size.
+            let mut shard = Shard::with_capacity(PER_SHARD - 1);
+            shard.extend(half.copied());
+            self.shards.insert(number, shard);
+        }
+    }
+
+    pub(super) fn len(&self) -> usize {
+        self.len
+    }
+
+    pub(super) fn share_with(&mut self, other: &KeyIndex) {
+        self.shards.share_with(&other.shards);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{EntryId, KeyIndex, PER_SHARD};
+    use flotilla_types::Fingerprint;
+
+    #[test]
+    fn entries_with_equal_hashes_are_found_and_removed_one_by_one() {
+        let hash = |entry: u64| Fingerprint::of(&(entry / 3));
+        let mut index = KeyIndex::default();
+        for entry in 0..9_000 {
+            assert_eq!(index.get(hash(entry)).count() as u64, entry % 3);
+            index.insert(hash(entry), EntryId(entry));
+        }
+        assert!(
+            index
+                .shards
+                .values()
+                .all(|shard| shard.len() < 4 * PER_SHARD)
+        );
+        for middle in (1..9_000).step_by(3) {
+            index.remove(hash(middle), EntryId(middle));
+            let left = [middle + 1, middle - 1].map(EntryId);
+            assert!(index.get(hash(middle)).eq(left));
+        }
+    }
+}

@@ -1,0 +1,221 @@
+//! The tree of a [`NumberMap`](super::NumberMap): each node branches on one hexadecimal digit.
+//!
+//! It does not know the type of the values. So a program has this code once, and not once for each type.
+
+use core::any::Any;
+use core::mem;
+use ecow::EcoVec;
+use std::sync::Arc;
+
+const DIGIT_BITS: u32 = 4;
+/// The most children or values of a node.
+pub(super) const WIDTH: usize = 1 << DIGIT_BITS;
+
+/// The vector with the values of a leaf, in the order of their numbers.
+pub(super) type Values = Arc<dyn Any + Send + Sync>;
+
+/// Invariants: an inner node has at least two children, and only the root may be an empty leaf. So the numbers
+/// alone decide the shape of the tree.
+#[derive(Clone)]
+pub(super) struct Node {
+    /// The digits that all its numbers begin with, followed by zeros.
+    base: u64,
+    /// The number of bits after the digit on which it branches; 0 in a leaf.
+    shift: u32,
+    /// One bit for each digit that has a child or a value.
+    digits: u32,
+    below: Below,
+}
+
+#[derive(Clone)]
+enum Below {
+    Children(EcoVec<Node>),
+    Values(Values),
+}
+
+/// A value in its leaf.
+#[derive(Clone, Copy)]
+pub(super) struct Found<'a> {
+    pub(super) number: u64,
+    pub(super) values: &'a Values,
+    pub(super) at: usize,
+    pub(super) leaf: &'a Node,
+}
+
+fn base_of(number: u64, shift: u32) -> u64 {
+    number & (u64::MAX << shift << DIGIT_BITS)
+}
+
+impl Node {
+    pub(super) fn empty(values: Values) -> Node {
+        Node {
+            base: 0,
+            shift: 0,
+            digits: 0,
+            below: Below::Values(values),
+        }
+    }
+
+    /// The bit in `digits` that stands for a number; 0 if the number belongs elsewhere.
+    fn bit(&self, number: u64) -> u32 {
+        let digit = (number ^ self.base) >> self.shift;
+        if digit < WIDTH as u64 { 1 << digit } else { 0 }
+    }
+
+    /// The place of a digit's child or value.
+    fn place(&self, bit: u32) -> usize {
+        (self.digits & (bit - 1)).count_ones() as usize
+    }
+
+    #[inline(always)]
+    fn place_of(&self, number: u64) -> Option<usize> {
+        let bit = self.bit(number) & self.digits;
+        (bit != 0).then(|| self.place(bit))
+    }
+
+    pub(super) fn get(&self, number: u64) -> Option<(&Values, usize)> {
+        let at = self.place_of(number)?;
+        match &self.below {
+            Below::Children(children) => children[at].get(number),
+            Below::Values(values) => Some((values, at)),
+        }
+    }
+
+    pub(super) fn get_mut(&mut self, number: u64) -> Option<(&mut Values, usize)> {
+        let at = self.place_of(number)?;
+        match &mut self.below {
+            Below::Children(children) => children.make_mut()[at].get_mut(number),
+            Below::Values(values) => Some((values, at)),
+        }
+    }
+
+    /// Adds a number. Returns the place of its value, and whether the number is new: the caller must then
+    /// insert the value there.
+    pub(super) fn add(&mut self, number: u64, empty: fn() -> Values) -> (&mut Values, usize, bool) {
+        if self.digits == 0 {
+            self.base = base_of(number, 0);
+        } else if self.bit(number) == 0 {
+            self.add_parent(number);
+        }
+        let bit = self.bit(number);
+        let (at, is_new) = (self.place(bit), self.digits & bit == 0);
+        self.digits |= bit;
+        match &mut self.below {
+            Below::Children(children) => {
+                if is_new {
+                    children.insert(at, Node::empty(empty()));
+                }
+                children.make_mut()[at].add(number, empty)
+            }
+            Below::Values(values) => (values, at, is_new),
+        }
+    }
+
+    /// Moves below a new node, which branches on the first digit in which `number` differs.
+    fn add_parent(&mut self, number: u64) {
+        let shift = (number ^ self.base).ilog2() / DIGIT_BITS * DIGIT_BITS;
+        let parent = Node {
+            base: base_of(number, shift),
+            shift,
+            digits: 0,
+            below: Below::Children(EcoVec::new()),
+        };
+        let child = mem::replace(self, parent);
+        self.digits = self.bit(child.base);
+        self.below = Below::Children([child].into());
+    }
+
+    /// If the number is there, `take` must remove the value at the given place.
+    pub(super) fn remove(&mut self, number: u64, take: &mut dyn FnMut(&mut Values, usize)) {
+        let Some(at) = self.place_of(number) else {
+            return;
+        };
+        let bit = self.bit(number);
+        match &mut self.below {
+            Below::Children(children) => {
+                children.make_mut()[at].remove(number, take);
+                if children[at].digits == 0 {
+                    children.remove(at);
+                    self.digits ^= bit;
+                }
+                if children.len() == 1 {
+                    *self = children.remove(0);
+                }
+            }
+            Below::Values(values) => {
+                take(values, at);
+                self.digits ^= bit;
+            }
+        }
+    }
+
+    /// The lowest number that is at least `from`.
+    pub(super) fn first_from(&self, from: u64) -> Option<Found<'_>> {
+        let mut digits = self.digits & !self.bit(from.max(self.base)).wrapping_sub(1);
+        while digits != 0 {
+            let digit = digits.trailing_zeros();
+            if let Some(found) = self.look_at(digit, |child| child.first_from(from)) {
+                return Some(found);
+            }
+            digits ^= 1 << digit;
+        }
+        None
+    }
+
+    /// The highest number that is at most `to`.
+    pub(super) fn last_to(&self, to: u64) -> Option<Found<'_>> {
+        let mut digits = self.digits & (self.bit(to) << 1).wrapping_sub(1);
+        while digits != 0 && to >= self.base {
+            let digit = digits.ilog2();
+            if let Some(found) = self.look_at(digit, |child| child.last_to(to)) {
+                return Some(found);
+            }
+            digits ^= 1 << digit;
+        }
+        None
+    }
+
+    fn look_at<'a>(
+        &'a self,
+        digit: u32,
+        search: impl FnOnce(&'a Node) -> Option<Found<'a>>,
+    ) -> Option<Found<'a>> {
+        let at = self.place(1 << digit);
+        match &self.below {
+            Below::Children(children) => search(&children[at]),
+            Below::Values(values) => Some(Found {
+                number: self.base + u64::from(digit),
+                values,
+                at,
+                leaf: self,
+            }),
+        }
+    }
+
+    /// Replaces each node by an equal one of the other tree, if that has one at the same place. Returns
+    /// whether it is equal as a whole.
+    pub(super) fn share_with(&mut self, other: &Node, equal: fn(&Values, &Values) -> bool) -> bool {
+        if (self.base, self.shift) != (other.base, other.shift) {
+            return false;
+        }
+        let mut is_equal = self.digits == other.digits;
+        match (&mut self.below, &other.below) {
+            (Below::Values(values), Below::Values(others)) => {
+                is_equal &= Arc::ptr_eq(values, others) || equal(values, others);
+            }
+            (Below::Children(children), Below::Children(others)) => {
+                if children.as_ptr() != others.as_ptr() {
+                    for child in children.make_mut() {
+                        let at = other.place_of(child.base);
+                        is_equal &= at.is_some_and(|at| child.share_with(&others[at], equal));
+                    }
+                }
+            }
+            _ => unreachable!("only leaves have the shift 0"),
+        }
+        if is_equal {
+            *self = other.clone();
+        }
+        is_equal
+    }
+}
