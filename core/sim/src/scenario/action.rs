@@ -5,6 +5,7 @@ use super::described::{
     self, Field, FieldError, FieldKind, FieldValue, Row, Unread, Verb, Written, described, table,
 };
 use super::operation::Operation;
+use super::value::{Table, Value};
 use super::workload::Workload;
 use crate::network::MessageId;
 use crate::service::ServiceMode;
@@ -14,7 +15,6 @@ use flotilla_types::{Instant, NodeId};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 use std::sync::LazyLock;
 use strum::{IntoStaticStr, VariantArray, VariantNames};
-use toml::{Table, Value};
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct TimedAction {
@@ -261,7 +261,7 @@ impl Action {
     pub(super) fn written(&self) -> Written {
         let mut fields = vec![("do", self.verb().into())];
         if let Action::Ask { client, operation } = self {
-            fields.push(("client", i64::from(client.0).into()));
+            fields.push(("client", Value::Integer(client.0.into())));
             operation.write_fields(&mut fields);
         } else {
             self.write_fields(&mut fields);
@@ -365,7 +365,8 @@ impl FieldValue for Keep {
         let parts = parts
             .into_iter()
             .filter_map(|(name, part)| Some((name, part?)));
-        Some(table(vec![(name, table(parts.collect()).into())]).into())
+        let parts = Value::Table(table(parts.collect()));
+        Some(Value::Table(table(vec![(name, parts)])))
     }
 }
 

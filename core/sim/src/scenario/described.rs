@@ -3,6 +3,7 @@
 //! and the documents use it too.
 
 use super::action::ReadPath;
+use super::value::{Table, Value};
 use super::workload::{Distribution, Gaps};
 use crate::network::MessageId;
 use crate::service::ServiceMode;
@@ -12,7 +13,6 @@ use flotilla_types::{Duration, NodeId, SmallMap, nearest, prose};
 use serde::Serialize;
 use serde::ser::{SerializeStruct, Serializer};
 use strum::{VariantArray, VariantNames};
-use toml::{Table, Value};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "typescript", derive(tsify::Tsify))]

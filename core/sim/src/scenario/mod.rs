@@ -18,6 +18,7 @@ mod tables;
 #[cfg(test)]
 mod tests;
 mod validate;
+mod value;
 mod workload;
 mod write;
 

@@ -5,13 +5,13 @@ use super::action::{Action, ReadPath};
 use super::described::{self, FieldKind, FieldValue, Row, Unread, Written, described, table};
 use super::model::bounds;
 use super::validate::check_text;
+use super::value::Value;
 use bytes::Bytes;
 use flotilla_cache::{Query, TimeToLive};
 use flotilla_replica::ClientId;
 use flotilla_types::{ConfigError, Duration, NodeId, check_range};
 use serde::{Serialize, Serializer};
 use strum::{IntoStaticStr, VariantNames};
-use toml::Value;
 
 described! {
     /// One request of a client.
@@ -97,7 +97,7 @@ impl FieldValue for Operation {
     }
 
     fn write(&self) -> Option<Value> {
-        Some(table(self.written()).into())
+        Some(Value::Table(table(self.written())))
     }
 }
 

@@ -5,10 +5,10 @@ use super::described::{FieldError, Row};
 use super::model::{Expect, Scenario, bounds};
 use super::syntax::SyntaxError;
 use super::validate::check_totals;
+use super::value::{self, Table, Value};
 use flotilla_cache::PolicyKind;
 use flotilla_types::{ConfigError, Duration, Instant, Mutants, Settings, SmallSet, sort_by_key};
 use std::slice;
-use toml::{Table, Value};
 
 /// The version of the format that this build reads and writes.
 pub const VERSION: i64 = 1;
@@ -48,7 +48,7 @@ impl Scenario {
         }
         let wrong_in =
             |table| move |error| ScenarioError::Syntax(SyntaxError::in_table(text, table, &error));
-        let file = text.parse::<Table>();
+        let file = value::parse(text);
         let mut file = file.map_err(|e| ScenarioError::Syntax(SyntaxError::new(text, &e)))?;
         // Read first, because a later version may have other fields.
         let version = Row::table(&file).field("flotilla", Some(None));
@@ -80,7 +80,11 @@ impl Scenario {
     fn read_outside(file: Row<'_>) -> Result<Scenario, FieldError> {
         let tables = Scenario::new("", 0, 1).tables().map(|(name, _)| name);
         file.check_names(OUTSIDE.into_iter().chain(tables))?;
-        let is_table = |name: &&str| file.fields.get(*name).is_none_or(Value::is_table);
+        let is_table = |name: &&str| {
+            file.fields
+                .get(*name)
+                .is_none_or(|value| value.as_table().is_some())
+        };
         if let Some(name) = tables
             .iter()
             .chain(&["expect"])
@@ -169,8 +173,8 @@ fn read_settings(settings: &mut dyn Settings, table: &Table) -> Result<(), Field
 /// A setting as [`Settings::set`] reads it. Earlier versions wrote delays as tables.
 fn text_of(value: &Value) -> String {
     let part = |value: Option<&Value>| value.and_then(Value::as_str).unwrap_or("?").to_owned();
-    if let Some(range) = value.get("uniform") {
-        format!("{} to {}", part(range.get(0)), part(range.get(1)))
+    if let Some(range) = value.get("uniform").and_then(Value::as_array) {
+        format!("{} to {}", part(range.first()), part(range.get(1)))
     } else if let Some(tail) = value.get("long_tail") {
         let [min, median, p99] = ["min", "median", "p99"].map(|name| part(tail.get(name)));
         format!("{min}, median {median}, 99th percentile {p99}")
@@ -185,13 +189,16 @@ fn text_of(value: &Value) -> String {
 /// S3-FIFO replaces two policies of earlier versions. Returns notices.
 fn replace_removed_policies(file: &mut Table) -> SmallSet<String> {
     let mut notices = SmallSet::new();
-    for (_, value) in file.iter_mut() {
+    for value in file.values_mut() {
         let rows = match value {
             Value::Array(rows) => &mut rows[..],
             table => slice::from_mut(table),
         };
-        for policy in rows.iter_mut().filter_map(|row| row.get_mut("policy")) {
-            if let Some(name @ ("sieve" | "w-tiny-lfu")) = policy.as_str() {
+        for row in rows {
+            if let Value::Table(row) = row
+                && let Some(policy) = row.get_mut("policy")
+                && let Some(name @ ("sieve" | "w-tiny-lfu")) = policy.as_str()
+            {
                 let successor = PolicyKind::S3Fifo.name();
                 notices.insert(format!(
                     "Flotilla no longer has the eviction policy {name}: this scenario uses {successor}."

@@ -5,6 +5,7 @@ use super::action::ReadPath;
 use super::described::{Row, described};
 use super::model::bounds;
 use super::validate::check_text;
+use super::value::Value;
 use flotilla_replica::ClientId;
 use flotilla_types::{ConfigError, Duration, check_range};
 use serde::Serialize;
@@ -110,7 +111,7 @@ impl Workload {
     #[must_use]
     pub fn new(rate: u64, keys: u64) -> Workload {
         let given = [("rate", rate), ("keys", keys)];
-        let given = given.map(|(name, number)| (name.into(), (number as i64).into()));
+        let given = given.map(|(name, number)| (name.into(), Value::Integer(number as i64)));
         let workload = Workload::read_fields(Row::table(&given.into_iter().collect()));
         workload.expect("all other fields have defaults")
     }

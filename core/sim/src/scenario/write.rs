@@ -4,6 +4,7 @@ use super::action::TimedAction;
 use super::described::table;
 use super::model::Scenario;
 use super::parse::VERSION;
+use super::value::Value;
 use core::fmt::Write;
 use flotilla_types::{Duration, Setting};
 
@@ -73,7 +74,7 @@ fn written(given: &str) -> String {
 }
 
 fn quoted(text: &str) -> String {
-    toml::Value::String(text.into()).to_string()
+    Value::from(text).to_string()
 }
 
 fn action_row(timed: &TimedAction) -> String {
