@@ -7,7 +7,7 @@
 //! agreement.
 
 use flotilla_cache::{EntryId, ReadCount};
-use flotilla_types::{NumberMap, settings};
+use flotilla_types::{NumberMap, settings, sort_by_key};
 
 settings! {
     /// How the leader reports reads to all servers, so that they know which keys are in use.
@@ -55,7 +55,7 @@ impl ReadDigest {
             .iter()
             .map(|(entry, (last, _))| (*last, EntryId(entry)))
             .collect();
-        order.sort_unstable();
+        sort_by_key(&mut order, |(last, _)| *last);
         order.truncate(config.keys_per_entry as usize);
         let taken = order.into_iter().filter_map(|(_, entry)| {
             let (_, times) = self.waiting.remove(entry.0)?;

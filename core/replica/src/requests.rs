@@ -1,7 +1,7 @@
 //! Requests that wait for an answer.
 
 use super::io::{ClientId, Outcome, Request, Response};
-use flotilla_cache::Query;
+use flotilla_cache::{Query, StampedCommand};
 use flotilla_raft::ReadId;
 use flotilla_types::{Index, Map, NumberMap, Term};
 
@@ -37,21 +37,32 @@ impl RequestOrigin {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Proposals {
     term: Term,
-    waiting: NumberMap<RequestOrigin>,
+    /// With the commands, so that it need not decode what it has encoded.
+    waiting: NumberMap<(RequestOrigin, StampedCommand)>,
 }
 
 impl Proposals {
-    pub(super) fn insert(&mut self, term: Term, index: Index, origin: RequestOrigin) {
+    pub(super) fn insert(
+        &mut self,
+        term: Term,
+        index: Index,
+        origin: RequestOrigin,
+        command: StampedCommand,
+    ) {
         assert!(
             self.waiting.is_empty() || self.term == term,
             "abandoned with their term"
         );
         self.term = term;
-        self.waiting.insert(index.0, origin);
+        self.waiting.insert(index.0, (origin, command));
     }
 
-    /// Returns the client if this server proposed the entry.
-    pub(super) fn applied(&mut self, term: Term, index: Index) -> Option<RequestOrigin> {
+    /// Returns the client and the command if this server proposed the entry.
+    pub(super) fn applied(
+        &mut self,
+        term: Term,
+        index: Index,
+    ) -> Option<(RequestOrigin, StampedCommand)> {
         if term != self.term {
             return None;
         }
@@ -73,7 +84,7 @@ impl Proposals {
             return Vec::new();
         }
         let waiting = std::mem::take(&mut self.waiting);
-        waiting.values().copied().collect()
+        waiting.values().map(|(origin, _)| *origin).collect()
     }
 }
 

@@ -518,10 +518,11 @@ impl Replica {
             "entries are applied in order, and {index} does not follow {}",
             self.applied.index
         );
+        let (origin, proposed) = self.proposals.applied(term, index).unzip();
         let stamped = match &entry.payload {
             Payload::Noop | Payload::Membership(_) => None,
             Payload::Command(bytes) => {
-                let Ok(stamped) = StampedCommand::decode(bytes) else {
+                let Ok(stamped) = proposed.map_or_else(|| StampedCommand::decode(bytes), Ok) else {
                     out.events.push(Event::UnknownCommand { index });
                     self.failed = Some(StopError::UnknownCommand { index });
                     return 0;
@@ -563,7 +564,7 @@ impl Replica {
             });
             self.report_removals(index, applied.removed, applied.sessions_expired, out);
         }
-        if let Some(origin) = self.proposals.applied(term, index) {
+        if let Some(origin) = origin {
             let outcome = Outcome::Applied {
                 index,
                 answer: applied.answer,

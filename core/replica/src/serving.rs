@@ -49,9 +49,12 @@ impl Replica {
             let refused = Outcome::Refused(Refusal::BatchInBatch);
             return out.answers.push(origin.response(refused));
         }
-        let commands = [self.stamped(now, command).encode()];
-        match self.raft.propose(now, &commands, &mut self.output) {
-            Ok(at) => self.proposals.insert(at.term, at.index, origin),
+        let stamped = self.stamped(now, command);
+        match self
+            .raft
+            .propose(now, &[stamped.encode()], &mut self.output)
+        {
+            Ok(at) => self.proposals.insert(at.term, at.index, origin, stamped),
             Err(ProposeRefusal::NotLeader) => self.redirect(origin, out),
             Err(ProposeRefusal::HandingOver { to }) => {
                 self.answer_busy(origin, Busy::HandingOver { to }, out);
