@@ -260,8 +260,11 @@ impl Client {
         if self.paused.is_some() {
             return None;
         }
-        let workload = self.workload.as_ref().map(RunningWorkload::wakes_at);
-        self.protocol_deadline.into_iter().chain(workload).min()
+        let Some(workload) = &self.workload else {
+            return self.protocol_deadline;
+        };
+        let next = workload.wakes_at();
+        Some(self.protocol_deadline.map_or(next, |at| at.min(next)))
     }
 
     pub fn on_deadline(&mut self, now: Instant, out: &mut ClientOutput) {

@@ -17,6 +17,9 @@ use std::sync::Arc;
 pub struct Node {
     pub(super) id: NodeId,
     pub(super) status: Status,
+    /// That of the replica, by its own clock. It is kept here because the world asks for it at every step.
+    deadline: Option<Instant>,
+    changes: u64,
     pub(super) device: Device,
     pub(super) clock: Clock,
     pub(super) input_queue: InputQueue,
@@ -76,6 +79,8 @@ impl Node {
         Node {
             id,
             status,
+            deadline: None,
+            changes: 0,
             device,
             clock: Clock::default(),
             input_queue: InputQueue::default(),
@@ -107,7 +112,7 @@ impl Node {
         if self.input_queue.is_paused() {
             return None;
         }
-        let deadline = || Some(self.clock.when(self.replica()?.deadline()?));
+        let deadline = || Some(self.clock.when(self.deadline()?));
         self.input_queue.ready_at().or_else(deadline)
     }
 
@@ -117,6 +122,27 @@ impl Node {
         if let Status::Up(replica) = &mut self.status {
             Arc::make_mut(replica).set_election_timer(fires_at);
         }
+        self.note_change();
+    }
+
+    /// Must follow every change of the replica.
+    pub(super) fn note_change(&mut self) {
+        self.deadline = self.replica().and_then(Replica::deadline);
+        self.changes += 1;
+    }
+
+    /// See [`Replica::deadline`].
+    #[must_use]
+    pub fn deadline(&self) -> Option<Instant> {
+        let replica = self.replica()?;
+        debug_assert_eq!(self.deadline, replica.deadline());
+        self.deadline
+    }
+
+    /// Grows whenever the replica may have changed.
+    #[must_use]
+    pub fn changes(&self) -> u64 {
+        self.changes
     }
 
     /// The incarnation that the server takes if it finds that its disk has lost data. The machine

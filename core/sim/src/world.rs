@@ -74,6 +74,9 @@ enum Due {
     },
 }
 
+/// Few steps have more events.
+const USUAL_EVENTS: usize = 8;
+
 /// The source of the next step.
 enum Next {
     Action,
@@ -142,6 +145,7 @@ impl World {
         }
         self.now = time;
         self.steps += 1;
+        self.events.reserve(USUAL_EVENTS);
         let cause = self.handle(next)?;
         self.update_alerts(time);
         let events = std::mem::take(&mut self.events);
@@ -163,26 +167,25 @@ impl World {
 
     fn next(&self) -> Option<(Instant, Next)> {
         let soonest = Instant(self.now.0 + 1);
-        let queued = self
-            .queue
-            .keys()
-            .next()
-            .map(|key| (key.0, Next::Queue(*key)));
-        let nodes = self
-            .nodes
-            .iter()
-            .filter_map(|node| Some((node.wakes_at()?, Next::Node(node.id))));
-        let clients = self
-            .clients
-            .iter()
-            .filter_map(|client| Some((client.deadline()?, Next::Client(client.id()))));
-        // `min_by_key` keeps the first of equals: the queue, then servers, then clients.
-        let earliest = queued
-            .into_iter()
-            .chain(nodes)
-            .chain(clients)
-            .map(|(at, next)| (at.max(soonest), next));
-        let rest = earliest.min_by_key(|(at, _)| *at);
+        let first = self.queue.first();
+        let mut rest = first.map(|(key, _)| (key.0.max(soonest), Next::Queue(*key)));
+        // The first of equals stays: the queue, then servers, then clients.
+        let mut earliest = rest.as_ref().map_or(Instant(u64::MAX), |(at, _)| *at);
+        let mut consider = |at: Option<Instant>, next| {
+            if let Some(at) = at
+                && at < earliest
+                && soonest < earliest
+            {
+                earliest = at.max(soonest);
+                rest = Some((earliest, next));
+            }
+        };
+        for node in &self.nodes {
+            consider(node.wakes_at(), Next::Node(node.id));
+        }
+        for client in &self.clients {
+            consider(client.deadline(), Next::Client(client.id()));
+        }
         let action = self.scenario.actions.get(self.next_action);
         match (action, rest) {
             (Some(action), Some((at, _))) if action.at < at => {
@@ -293,6 +296,7 @@ impl World {
         match started {
             Ok(replica) => {
                 node.status = Status::Up(Arc::new(replica));
+                node.note_change();
                 self.carry_out_effects(id, effects);
             }
             Err(error) => {
@@ -341,6 +345,7 @@ impl World {
         replica.step(now, input, &mut effects);
         let failure = replica.failure().cloned();
         let (ended, superseded) = (replica.has_shut_down(), replica.superseded());
+        node.note_change();
         self.carry_out_effects(id, effects);
         if ended {
             // An orderly shutdown has stored everything, so the crash loses nothing.

@@ -14,6 +14,7 @@ pub(super) struct RunningWorkload {
     /// The seed from which each key's value size is drawn.
     sizes: u64,
     began: Instant,
+    ends_at: Option<Instant>,
     next: Instant,
     drawn: u64,
 }
@@ -26,6 +27,7 @@ impl RunningWorkload {
             rng: Rng::new(seed),
             sizes: seed,
             began: now,
+            ends_at: workload.duration.map(|duration| now + duration),
             next: now,
             drawn: 0,
         };
@@ -35,15 +37,11 @@ impl RunningWorkload {
 
     /// When it sends the next request, or ends.
     pub(super) fn wakes_at(&self) -> Instant {
-        self.ends_at().map_or(self.next, |end| self.next.min(end))
+        self.ends_at.map_or(self.next, |end| self.next.min(end))
     }
 
     pub(super) fn is_over(&self) -> bool {
-        self.ends_at().is_some_and(|end| self.next >= end)
-    }
-
-    fn ends_at(&self) -> Option<Instant> {
-        self.workload.duration.map(|duration| self.began + duration)
+        self.ends_at.is_some_and(|end| self.next >= end)
     }
 
     /// The next operation, and the write that follows if it is a read that finds nothing.
@@ -53,17 +51,17 @@ impl RunningWorkload {
         self.drawn += 1;
         let number = self.place(at) + 1;
         let key = format!("{}{number}", self.workload.prefix);
-        let put = self.put(&key);
         if self.rng.below(100) >= self.workload.reads_percent {
-            return (put, None);
+            return (self.put(&key), None);
         }
+        let on_miss = self.workload.read_through.then(|| self.put(&key));
         let path = self.workload.path;
         let get = Operation::Get {
             key,
             node: None,
             path,
         };
-        (get, self.workload.read_through.then_some(put))
+        (get, on_miss)
     }
 
     fn gap(&mut self) -> Duration {
@@ -118,7 +116,7 @@ impl RunningWorkload {
         let size = size as usize;
         let mut value = format!("v{}", self.drawn);
         value.truncate(size);
-        value.extend(std::iter::repeat_n('.', size - value.len()));
+        value += &".".repeat(size - value.len());
         Operation::Put {
             key: key.into(),
             value,

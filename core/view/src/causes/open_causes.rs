@@ -76,6 +76,8 @@ fn update<T: PartialEq>(slot: &mut Option<Since<T>>, value: Option<T>, step: u64
 /// Steps in which things started at a server. Those of the leader are empty on followers.
 #[derive(Clone, Debug, Default)]
 struct ServerCauses {
+    /// [`Node::changes`] at the last comparison.
+    changes: u64,
     /// When it wants to be woken, by its own clock.
     deadline: Option<Since<Instant>>,
     election_timer: Option<Since<Timer>>,
@@ -586,11 +588,12 @@ impl ServerCauses {
 
     /// Records which parts of the server's state are new after a step.
     fn compare(&mut self, node: &Node, step: u64) {
-        let Some(replica) = node.replica() else {
+        let Some(replica) = node.replica().filter(|_| self.changes != node.changes()) else {
             return;
         };
+        self.changes = node.changes();
         let raft = replica.raft();
-        update(&mut self.deadline, replica.deadline(), step);
+        update(&mut self.deadline, node.deadline(), step);
         let (timer, heartbeat) = match raft.role() {
             Role::Follower(follower) => (Some(follower.timer), None),
             Role::PreCandidate(asking) => (Some(asking.timer), None),
