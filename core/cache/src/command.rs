@@ -377,7 +377,9 @@ pub struct DecodeError {
 }
 
 /// More than most commands need besides their data, in bytes.
-const MOST_METADATA: usize = 40;
+const MOST_METADATA: usize = 32;
+/// The same for each of their operations.
+const OPERATION_METADATA: usize = 8;
 
 impl StampedCommand {
     /// A command without a stamp: no time passes, and no reads are counted.
@@ -394,11 +396,14 @@ impl StampedCommand {
     #[must_use]
     pub fn encode(&self) -> Bytes {
         let data = match &self.command {
-            Command::Apply(apply) => apply.operation.size() as usize,
+            Command::Apply(apply) => {
+                apply.operation.size() as usize + apply.operation.count() * OPERATION_METADATA
+            }
             _ => 0,
         };
-        let bytes = postcard::to_extend(self, Vec::with_capacity(data + MOST_METADATA));
-        bytes.expect("every command can be encoded").into()
+        let mut bytes = Vec::with_capacity(data + MOST_METADATA);
+        postcard::to_io(self, &mut bytes).expect("every command can be encoded");
+        bytes.into()
     }
 
     /// Reads what [`StampedCommand::encode`] wrote.

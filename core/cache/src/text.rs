@@ -16,8 +16,11 @@ const TEXT: usize = 40;
 pub fn text(bytes: impl AsRef<[u8]>) -> String {
     let bytes = bytes.as_ref();
     match core::str::from_utf8(bytes) {
-        Ok(text) if text.chars().count() <= TEXT => text.into(),
-        Ok(text) => format!("{}…", text.chars().take(TEXT).collect::<String>()),
+        Ok(text) if text.len() <= TEXT => text.into(),
+        Ok(text) => match text.char_indices().nth(TEXT) {
+            Some((end, _)) => [&text[..end], "…"].concat(),
+            None => text.into(),
+        },
         Err(_) => format!("({} bytes)", bytes.len()),
     }
 }

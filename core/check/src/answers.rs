@@ -7,7 +7,7 @@ use flotilla_sim::{
     Address, Answered, ClientEvent, OperationResult, Payload, Place, SimEvent, SimEventKind, Step,
     World,
 };
-use flotilla_types::{NumberMap, Set, SmallMap};
+use flotilla_types::{NumberMap, SmallMap};
 
 /// The number of a request, as its client counts.
 type Request = u64;
@@ -22,7 +22,7 @@ pub(super) struct Answers {
 #[derive(Clone, Debug, Default)]
 struct Received {
     /// The newest requests with an answer.
-    answered: Set<Request>,
+    answered: NumberMap<()>,
     /// The newest request that was forgotten.
     forgotten: Request,
     /// Answers that the client did not use, at most one for each request.
@@ -83,11 +83,12 @@ impl Answers {
             return (0, wrong);
         };
         let received = self.received(client);
-        let is_first = request > received.forgotten && received.answered.insert(request);
+        let is_first =
+            request > received.forgotten && received.answered.insert(request, ()).is_none();
         if received.answered.len() > REMEMBERED
-            && let Some(oldest) = received.answered.first().copied()
+            && let Some((oldest, ())) = received.answered.first()
         {
-            received.answered.remove(&oldest);
+            received.answered.remove(oldest);
             received.forgotten = oldest;
         }
         // A paused client reads its answers later.

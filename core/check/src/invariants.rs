@@ -61,7 +61,7 @@ pub struct Checker {
     /// The value of `acknowledged` when each open operation was invoked, and the number of such
     /// operations. The key is the client and the time; of operations invoked at the same time, the
     /// first one counts.
-    invoked: Map<(ClientId, Instant), (Index, u32)>,
+    invoked: SmallMap<(ClientId, Instant), (Index, u32)>,
     /// The run and commit index of each server after its latest step.
     commits: SmallMap<NodeId, (u64, Index)>,
     /// Servers whose files a fault removed or replaced.

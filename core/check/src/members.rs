@@ -1,12 +1,12 @@
 //! Checks that each server uses the latest membership in its log.
 
 use flotilla_raft::{Membership, Payload, Raft};
-use flotilla_types::{Index, Map, Position, Term, sort_by_key};
+use flotilla_types::{Index, Position, SmallMap, Term, sort_by_key};
 use std::sync::Arc;
 
 /// The newest memberships that any log ever had.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Members(Map<Position, Arc<Membership>>);
+pub(super) struct Members(SmallMap<Position, Arc<Membership>>);
 
 /// Older ones are in snapshots on every server.
 const REMEMBERED: usize = 256;

@@ -6,7 +6,7 @@ use crate::lease::Lease;
 use crate::quorum::majority;
 use crate::reads::LeaderReads;
 use crate::{
-    AppendOutcome, AppendRequest, AppendResponse, BugEffect, CommitReason, Conflict, Event,
+    AppendOutcome, AppendRequest, AppendResponse, BugEffect, CommitReason, Conflict, Entry, Event,
     EventLevel, FollowReason, Leader, Message, Output, Payload, Persist, Progress, ProgressState,
     Raft, Role,
 };
@@ -99,15 +99,11 @@ impl Raft {
     }
 
     pub(super) fn append_own(&mut self, payload: Payload, out: &mut Output) -> Position {
-        let position = self.log.append(self.term, payload);
-        let entry = self
-            .log
-            .get(position.index)
-            .expect("it was appended just now");
-        let payload = entry.payload.clone();
-        out.records.push(Persist::Entry(entry.clone()));
+        let position = self.log.append(self.term, payload.clone());
         self.durability.log_issued(position.index);
         self.adopt_membership(position.index, &payload, out);
+        out.records
+            .push(Persist::Entry(Entry { position, payload }));
         position
     }
 

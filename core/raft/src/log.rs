@@ -152,7 +152,10 @@ impl Log {
     #[must_use]
     pub fn slice(&self, first: Index, count: u64, bytes: u64) -> Vec<Entry> {
         if first == self.last && count > 0 {
-            return self.entries.back().cloned().into_iter().collect();
+            return self
+                .entries
+                .back()
+                .map_or(Vec::new(), |last| vec![last.clone()]);
         }
         let before = first.prev().unwrap_or(Index::ZERO);
         let mut room = bytes;

@@ -110,12 +110,16 @@ fn majority_result(voters: &[NodeId], vote: &impl Fn(NodeId) -> Option<bool>) ->
 }
 
 fn held_by_majority(voters: &[NodeId], matched: &impl Fn(NodeId) -> Index) -> Index {
-    let mut held: SmallVec<[Index; 9]> = voters.iter().map(|node| matched(*node)).collect();
-    if held.is_empty() {
-        return Index::ZERO;
+    let held: SmallVec<[Index; 9]> = voters.iter().map(|node| matched(*node)).collect();
+    // With so few voters, counting is quicker than sorting.
+    let mut highest = Index::ZERO;
+    for index in &held {
+        let holders = held.iter().filter(|other| *other >= index);
+        if *index > highest && holders.count() >= majority(voters.len()) {
+            highest = *index;
+        }
     }
-    held.sort_unstable();
-    held[voters.len() - majority(voters.len())]
+    highest
 }
 
 #[cfg(test)]

@@ -14,7 +14,7 @@ use crate::{
 };
 use flotilla_types::{
     Address, Duration, Fingerprint, Incarnation, Index, Instant, Mutant, Mutants, NodeId, Position,
-    Rng, Term,
+    Rng, Term, earlier,
 };
 use std::sync::Arc;
 
@@ -293,15 +293,14 @@ impl Raft {
                 let reads = follower
                     .reads
                     .next_timeout(self.config.election_timeout_max);
-                timer.into_iter().chain(reads).min()
+                earlier(timer, reads)
             }
             Role::PreCandidate(pre_candidate) => Some(pre_candidate.timer.fires_at),
             Role::Candidate(candidate) => Some(candidate.timer.fires_at),
             Role::Leader(leader) => {
                 let hand_over = leader.hand_over.as_ref().map(|hand_over| hand_over.until);
                 let pieces = self.snapshot_piece_due(leader);
-                let others = hand_over.into_iter().chain(pieces);
-                others.chain([leader.heartbeat_at]).min()
+                earlier(earlier(hand_over, pieces), Some(leader.heartbeat_at))
             }
         }
     }

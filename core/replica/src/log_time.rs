@@ -12,7 +12,7 @@ use super::requests::RequestOrigin;
 use super::server::Replica;
 use flotilla_cache::{Command, Query, StampedCommand};
 use flotilla_raft::Role;
-use flotilla_types::{Duration, Index, Instant, LogTime, Mutant, Term, settings};
+use flotilla_types::{Duration, Index, Instant, LogTime, Mutant, Term, earlier, settings};
 
 settings! {
     /// How log time advances.
@@ -90,12 +90,10 @@ impl Replica {
         if self.time_advance.in_flight.is_some() || self.raft.handing_over_to().is_some() {
             return None;
         }
-        let wanted = self.time_advance.waiting.iter().map(|(until, _, _)| *until);
         // For keys that have expired already, any entry is enough.
-        let held = self.cache.next_expiry().into_iter();
-        let due = held.chain(self.cache.next_session_expiry()).min();
+        let due = earlier(self.cache.next_expiry(), self.cache.next_session_expiry());
         let overdue = due.is_some_and(|due| due <= self.cache.time());
-        if overdue || wanted.min().is_some() {
+        if overdue || !self.time_advance.waiting.is_empty() {
             return Some(self.time_advance.again_at);
         }
         let resolution = self.config.log_time.resolution.as_micros();

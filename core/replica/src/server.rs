@@ -27,7 +27,9 @@ use flotilla_raft::{
 use flotilla_storage::{
     self, Disk, DiskError, Identity, Quarantine, RecoveryError, SnapshotMark, Wal,
 };
-use flotilla_types::{Address, Incarnation, Index, Instant, Mutant, NodeId, Position, Term};
+use flotilla_types::{
+    Address, Incarnation, Index, Instant, Mutant, NodeId, Position, Term, earlier,
+};
 use std::collections::VecDeque;
 use std::sync::Arc;
 
@@ -324,11 +326,11 @@ impl Replica {
             return None;
         }
         let shutdown = self.shutdown.as_ref().and_then(|shutdown| shutdown.until);
-        let deadlines = self.raft.deadline().into_iter().chain(shutdown);
+        let deadlines = earlier(self.raft.deadline(), shutdown);
         let late = self.model_client.deadline();
         let at_once = self.has_more_to_apply.then_some(self.called_at);
-        let others = self.advance_at().into_iter().chain(late).chain(at_once);
-        deadlines.chain(others).min()
+        let others = earlier(self.advance_at(), earlier(late, at_once));
+        earlier(deadlines, others)
     }
 
     /// For teaching only: see [`Raft::set_election_timer`].

@@ -11,7 +11,7 @@ use flotilla_cache::SessionId;
 use flotilla_client::{CallId, CallResult};
 use flotilla_replica::{ClientId, Request, Response};
 use flotilla_types::{
-    ConfigError, Duration, Instant, List, NodeId, Rng, Settings, SmallMap, settings,
+    ConfigError, Duration, Instant, List, NodeId, Rng, Settings, SmallMap, earlier, settings,
 };
 use serde::Serialize;
 use std::sync::Arc;
@@ -260,11 +260,8 @@ impl Client {
         if self.paused.is_some() {
             return None;
         }
-        let Some(workload) = &self.workload else {
-            return self.protocol_deadline;
-        };
-        let next = workload.wakes_at();
-        Some(self.protocol_deadline.map_or(next, |at| at.min(next)))
+        let workload = self.workload.as_ref().map(RunningWorkload::wakes_at);
+        earlier(self.protocol_deadline, workload)
     }
 
     pub fn on_deadline(&mut self, now: Instant, out: &mut ClientOutput) {

@@ -2,28 +2,20 @@
 
 use flotilla_types::Set;
 
-/// Counts distinct items that come roughly in order. Only the newest ones are remembered, so a very
+/// Counts the distinct numbers of each cluster, which come roughly in order.
+/// Only the newest ones are remembered, so a very
 /// late repetition counts again.
-#[derive(Clone, Debug)]
-pub(super) struct DistinctCounter<T: Ord> {
+#[derive(Clone, Debug, Default)]
+pub(super) struct DistinctCounter {
     count: u64,
-    newest: Set<T>,
+    newest: Set<(u64, u64)>,
 }
 
 const NEWEST: usize = 4_096;
 
-impl<T: Ord> Default for DistinctCounter<T> {
-    fn default() -> DistinctCounter<T> {
-        DistinctCounter {
-            count: 0,
-            newest: Set::new(),
-        }
-    }
-}
-
-impl<T: Ord + Clone> DistinctCounter<T> {
-    pub(super) fn insert(&mut self, one: T) {
-        self.count += u64::from(self.newest.insert(one));
+impl DistinctCounter {
+    pub(super) fn insert(&mut self, cluster: u64, number: u64) {
+        self.count += u64::from(self.newest.insert((cluster, number)));
         if self.newest.len() > NEWEST {
             self.newest.pop_first();
         }
@@ -42,8 +34,8 @@ mod tests {
     fn items_are_counted_once_and_only_the_newest_are_remembered() {
         let mut counter = DistinctCounter::default();
         for n in 0..10_000 {
-            counter.insert(n);
-            counter.insert(n / 2 * 2);
+            counter.insert(0, n);
+            counter.insert(0, n / 2 * 2);
         }
         assert_eq!(counter.count(), 10_000);
         assert_eq!(counter.newest.len(), NEWEST);

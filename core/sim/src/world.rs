@@ -25,9 +25,7 @@ use super::step::{Cause, DuplicationReason, LossReason, Place, SimEvent, SimEven
 use flotilla_cache::Execution;
 use flotilla_replica::{ClientId, DiskQueue, Effects, Input, Member, Replica, Write};
 use flotilla_storage::DiskOp;
-use flotilla_types::{
-    ClusterId, Fingerprint, Incarnation, Index, Instant, NodeId, Rng, SmallMap, Term,
-};
+use flotilla_types::{ClusterId, Fingerprint, Incarnation, Instant, NodeId, Rng, SmallMap};
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
@@ -52,10 +50,10 @@ pub struct World {
     /// By name.
     pub(super) saved_disks: SmallMap<String, Arc<SavedDisk>>,
     /// The terms that had a leader, with the number of the cluster.
-    leader_terms: DistinctCounter<(u64, Term)>,
+    leader_terms: DistinctCounter,
     lease_reads: u64,
     /// Entries that repeat an applied request, with the number of the cluster.
-    repeated_requests: DistinctCounter<(u64, Index)>,
+    repeated_requests: DistinctCounter,
     fingerprint: Fingerprint,
     pub(super) events: Vec<SimEvent>,
 }
@@ -438,7 +436,7 @@ impl World {
     fn count_event(&mut self, id: NodeId, event: &flotilla_replica::Event) {
         match event {
             flotilla_replica::Event::Raft(flotilla_raft::Event::BecameLeader { term, .. }) => {
-                self.leader_terms.insert((self.recreations, *term));
+                self.leader_terms.insert(self.recreations, term.0);
             }
             flotilla_replica::Event::Raft(flotilla_raft::Event::SnapshotInstalled { .. }) => {
                 self.node_mut(id).snapshots_installed += 1;
@@ -451,7 +449,7 @@ impl World {
                 taken: Execution::Duplicate,
                 ..
             } => {
-                self.repeated_requests.insert((self.recreations, *index));
+                self.repeated_requests.insert(self.recreations, index.0);
             }
             _ => {}
         }

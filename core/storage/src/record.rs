@@ -128,8 +128,7 @@ impl Record {
     pub fn encode(&self, out: &mut Vec<u8>) {
         let start = out.len();
         out.extend_from_slice(&[0; HEAD]);
-        let encoded = postcard::to_extend(self, core::mem::take(out));
-        *out = encoded.expect("postcard can encode every record");
+        postcard::to_io(self, &mut *out).expect("postcard can encode every record");
         let (head, body) = out[start..].split_at_mut(HEAD);
         let len = body.len();
         assert!(

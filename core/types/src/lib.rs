@@ -21,4 +21,4 @@ pub use rng::Rng;
 pub use rope::Rope;
 pub use settings::prose;
 pub use settings::{Setting, SettingKind, SettingValue, Settings};
-pub use time::{Duration, DurationError, Instant, LogTime};
+pub use time::{Duration, DurationError, Instant, LogTime, earlier};

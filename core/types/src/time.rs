@@ -194,6 +194,15 @@ impl<'de> Deserialize<'de> for Duration {
     }
 }
 
+/// The earlier of two times, where `None` is never.
+#[must_use]
+pub fn earlier<T: Ord>(one: Option<T>, other: Option<T>) -> Option<T> {
+    match (one, other) {
+        (Some(one), Some(other)) => Some(one.min(other)),
+        (one, other) => one.or(other),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::Duration;

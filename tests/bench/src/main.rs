@@ -42,29 +42,28 @@ const CONTENDERS: [Contender; 3] = [
 ];
 
 fn main() -> ExitCode {
-    if std::env::args().nth(1).as_deref() == Some("hit-ratio") {
-        return hit_ratio::run();
-    }
-    if std::env::args().nth(1).as_deref() == Some("server") {
-        return match server::run() {
-            Ok(()) => ExitCode::SUCCESS,
-            Err(error) => {
+    let quick = std::env::args().any(|arg| arg == "--quick");
+    let rounds = if quick { 3 } else { ROUNDS };
+    match std::env::args().nth(1).unwrap_or_default().as_str() {
+        "consensus" => consensus(if quick { PROPOSALS / 10 } else { PROPOSALS }, rounds),
+        "reads" => reads::compare(if quick { 2_000 } else { 50_000 }, rounds),
+        "simulation" => world::compare(if quick { 10 } else { 60 }, rounds),
+        "hit-ratio" => return hit_ratio::run(),
+        "server" => {
+            if let Err(error) = server::run() {
                 eprintln!("error: {error:#}");
-                ExitCode::FAILURE
+                return ExitCode::FAILURE;
             }
-        };
+        }
+        unknown => {
+            eprintln!("error: there is no benchmark `{unknown}`; `cargo xtask help` lists them");
+            return ExitCode::FAILURE;
+        }
     }
-    speed();
     ExitCode::SUCCESS
 }
 
-fn speed() {
-    let quick = std::env::args().any(|arg| arg == "--quick");
-    let (proposals, rounds) = if quick {
-        (PROPOSALS / 10, 3)
-    } else {
-        (PROPOSALS, ROUNDS)
-    };
+fn consensus(proposals: u64, rounds: usize) {
     println!("{proposals} proposals of 128 bytes, median of {rounds} interleaved runs");
     println!(
         "{:>8} {:>7}  {:<22} {:>14}  ratio",
@@ -75,10 +74,6 @@ fn speed() {
             compare(servers, window, proposals, rounds);
         }
     }
-    println!();
-    reads::compare(if quick { 2_000 } else { 50_000 }, rounds);
-    println!();
-    world::compare(if quick { 10 } else { 60 }, rounds);
 }
 
 fn compare(servers: u64, window: u64, proposals: u64, rounds: usize) {

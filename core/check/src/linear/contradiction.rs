@@ -4,7 +4,7 @@ use super::call::{Call, Footprint, Response};
 use super::search::{Budget, Calls, Linearization, Search, SearchResult};
 use bytes::Bytes;
 use core::fmt;
-use flotilla_types::{Map, Set, SmallSet, sort_by_key};
+use flotilla_types::{SmallSet, sort_by_key};
 use std::sync::Arc;
 
 /// Operations whose answers contradict each other, whatever the other answers were.
@@ -25,7 +25,7 @@ const PARTS: usize = 1_500;
 pub(super) fn smallest(
     (search, orders): (&Search<'_>, &[Linearization]),
     call: &Call,
-    writers: &Map<u64, Arc<Call>>,
+    writers: &Calls,
 ) -> Contradiction {
     let answered = search.answered();
     let earlier = answered.iter().map(|one| one.number());
@@ -144,18 +144,18 @@ fn possible(
         ..*search
     };
     let mut budget = Budget(MAX_STEPS);
-    let mut now: Set<Linearization> = orders.iter().cloned().collect();
+    let mut now: SmallSet<Linearization> = orders.iter().cloned().collect();
     for other in part.answered() {
         if other.number() == call.number() {
             break;
         }
-        let mut after = Set::new();
+        let mut after = SmallSet::new();
         for order in now.iter() {
             after.extend(part.extensions(order, other, &mut budget).ok()?);
         }
         now = after;
     }
-    let mut before = Set::new();
+    let mut before = SmallSet::new();
     for order in now.iter() {
         before.extend(part.orders_before(order, call, &mut budget).ok()?);
     }

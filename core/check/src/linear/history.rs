@@ -7,7 +7,7 @@ use super::record::{OperationStatus, Record, WitnessOrder};
 use super::search::{Budget, BudgetSpent, Calls, Linearization, Search, SearchResult};
 use flotilla_replica::ClientId;
 use flotilla_sim::{Answered, Operation, ReadPath};
-use flotilla_types::{Instant, Map, NumberMap, Set, SmallMap, SmallSet};
+use flotilla_types::{Instant, Map, NumberMap, SmallMap, SmallSet};
 use std::sync::Arc;
 
 /// The maximum number of search steps for one answer.
@@ -44,7 +44,7 @@ struct Group {
     /// must be found.
     witness: Option<Linearization>,
     /// Folded calls that wrote the present values.
-    writers: Map<u64, Arc<Call>>,
+    writers: Calls,
 }
 
 impl History {
@@ -292,7 +292,7 @@ impl Group {
             orders: vec![Linearization::new(State::empty())],
             calls: Calls::new(),
             witness: None,
-            writers: Map::new(),
+            writers: Calls::new(),
         }
     }
 
@@ -306,7 +306,7 @@ impl Group {
             .map(|(number, call)| (number, Arc::new(call.without_answer())))
             .collect();
         self.witness = None;
-        self.writers = Map::new();
+        self.writers = Calls::new();
     }
 
     /// Whether the answer to a call says anything: the group has not restarted since the call began.
@@ -325,8 +325,8 @@ impl Group {
                 .collect::<Vec<_>>()
         };
         self.orders = self.orders.iter().flat_map(both).collect();
-        self.calls = self.calls.union(&other.calls);
-        self.writers = self.writers.union(&other.writers);
+        self.calls.extend(other.calls.clone());
+        self.writers.extend(other.writers.clone());
         self.witness = None;
     }
 
@@ -417,7 +417,7 @@ impl Group {
                 calls: &self.calls,
                 environment,
             };
-            let mut after = Set::new();
+            let mut after = SmallSet::new();
             for order in &self.orders {
                 after.extend(search.extensions(order, &call, &mut budget)?);
             }
@@ -453,7 +453,7 @@ impl Group {
 
     /// Drops linearizations that differ from another one only in additional calls of unknown
     /// outcome without a visible effect.
-    fn without_redundant(&self, orders: Set<Linearization>) -> Vec<Linearization> {
+    fn without_redundant(&self, orders: SmallSet<Linearization>) -> Vec<Linearization> {
         let is_outcome_unknown = |number: u64| {
             self.calls
                 .get(&number)

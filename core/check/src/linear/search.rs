@@ -4,10 +4,10 @@ use super::call::{Call, EffectIndex, Footprint};
 use super::model::{Context, Environment, State};
 use super::record::WitnessOrder;
 use core::iter;
-use flotilla_types::{Map, Set, SmallSet, sort_by_key};
+use flotilla_types::{SmallMap, SmallSet, sort_by_key};
 use std::sync::Arc;
 
-pub(super) type Calls = Map<u64, Arc<Call>>;
+pub(super) type Calls = SmallMap<u64, Arc<Call>>;
 
 /// A linearization of the calls so far. Fields that compare fast come first.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -122,7 +122,7 @@ impl Search<'_> {
         let mut first: Vec<SearchNode> =
             from.iter().rev().map(|order| (0, order.clone())).collect();
         let mut later: Vec<SearchNode> = Vec::new();
-        let mut seen = Set::new();
+        let mut seen = SmallSet::new();
         loop {
             let next = match first.pop() {
                 Some((at, order)) if at == answered.len() => return SearchResult::Witness(order),
@@ -186,9 +186,9 @@ impl Search<'_> {
     ) -> Result<Vec<Linearization>, BudgetSpent> {
         let concurrent = self.concurrent_with(order, call);
         let others = relevant(call, &concurrent.calls);
-        let mut seen = Set::from_iter([order.clone()]);
+        let mut seen = SmallSet::from_iter([order.clone()]);
         let mut waiting = vec![order.clone()];
-        let mut found = Set::new();
+        let mut found = SmallSet::new();
         while let Some(order) = waiting.pop() {
             if order.done.contains(&call.number()) {
                 found.insert(order.without_answered(call));
@@ -249,10 +249,10 @@ impl Search<'_> {
         order: &Linearization,
         call: &Call,
         budget: &mut Budget,
-    ) -> Result<Set<Linearization>, BudgetSpent> {
+    ) -> Result<SmallSet<Linearization>, BudgetSpent> {
         let concurrent = self.concurrent_with(order, call);
         let others = relevant(call, &concurrent.calls);
-        let mut seen = Set::from_iter([order.clone()]);
+        let mut seen = SmallSet::from_iter([order.clone()]);
         let mut waiting = vec![order.clone()];
         while let Some(order) = waiting.pop() {
             for other in &others {

@@ -42,7 +42,7 @@ pub fn run(place: &Path) -> Result<()> {
         let processor = (after.processor - before.processor).as_micros() as f64;
         row(
             &format!("processor time of all three for each write, {load}"),
-            format!("{:.0} us", processor / writes as f64),
+            format!("{:.1} us", processor / writes as f64),
         );
     }
     let leader = cluster.wait_for_leader()?;
@@ -76,7 +76,7 @@ pub fn run(place: &Path) -> Result<()> {
         longest_step(&cluster)?,
     );
     row(
-        "memory of one server for each of them",
+        "memory of one server for each of them, with 116 bytes of data",
         format!("{} bytes", more / 3 / u64::from(KEYS)),
     );
     let other = cluster.nodes().find(|node| *node != leader);
@@ -106,7 +106,7 @@ fn start(cluster: &mut Cluster, node: usize) -> Result<String> {
     cluster.start(node)?;
     wait_for("the server to answer", || cluster.info(node, "process_id"))?;
     let used = Usage::of(&[cluster.process(node)?.id()])?.processor;
-    Ok(format!("{:.1} s", used.as_secs_f64()))
+    Ok(format!("{:.2} s", used.as_secs_f64()))
 }
 
 /// In microseconds. The file has its blocks already, like a segment of the log.
@@ -171,7 +171,7 @@ fn fill(cluster: &Cluster, leader: usize) -> Result<()> {
         for batch in 0..PIPELINE {
             let from = first + batch * BATCH;
             let keys: Vec<String> = (from..from + BATCH)
-                .map(|key| format!("k{key:07}"))
+                .map(|key| format!("key:{key:012}"))
                 .collect();
             let pairs = keys.iter().flat_map(|key| [key.as_str(), &value]);
             client.send(&["MSET"].into_iter().chain(pairs).collect::<Vec<_>>())?;
