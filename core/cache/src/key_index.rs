@@ -4,6 +4,7 @@
 //! (Litwin, "Linear Hashing: A New Tool for File and Table Addressing", 1980).
 
 use super::command::EntryId;
+use core::hint::black_box;
 use ecow::EcoVec;
 use flotilla_types::NumberMap;
 
@@ -21,10 +22,14 @@ pub(super) struct KeyIndex {
     len: usize,
 }
 
-/// The first place whose hash is at least this one. Hashes are spread evenly, so the search starts near its
-/// end, and mostly waits for memory only once.
+/// Hashes are spread evenly, so this is near the place of a hash.
+fn guess(shard: &[(u64, EntryId)], hash: u64) -> usize {
+    (((hash >> 32) * shard.len() as u64) >> 32) as usize
+}
+
+/// The first place whose hash is at least this one.
 fn place(shard: &[(u64, EntryId)], hash: u64) -> usize {
-    let mut at = (((hash >> 32) * shard.len() as u64) >> 32) as usize;
+    let mut at = guess(shard, hash);
     while at < shard.len() && shard[at].0 < hash {
         at += 1;
     }
@@ -46,10 +51,26 @@ impl KeyIndex {
         }
     }
 
+    fn shard(&self, hash: u64) -> &[(u64, EntryId)] {
+        self.shards
+            .get(self.shard_of(hash))
+            .map_or(&[], |shard| shard)
+    }
+
+    /// See [`Store::prefetch`](super::store::Store::prefetch).
+    pub(super) fn prefetch(&self, hashes: &[u64]) {
+        let shards = Vec::from_iter(hashes.iter().map(|hash| self.shard(*hash)));
+        for (shard, hash) in shards.into_iter().zip(hashes) {
+            let at = guess(shard, *hash);
+            for near in [at.saturating_sub(2), at + 2] {
+                black_box(shard.get(near).copied());
+            }
+        }
+    }
+
     /// Almost always one entry, or none.
     pub(super) fn get(&self, hash: u64) -> impl Iterator<Item = EntryId> {
-        let shard = self.shards.get(self.shard_of(hash));
-        let shard = shard.map_or(&[][..], |shard| shard);
+        let shard = self.shard(hash);
         let rest = shard[place(shard, hash)..].iter();
         rest.map_while(move |(known, entry)| (*known == hash).then_some(*entry))
     }

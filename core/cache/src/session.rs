@@ -238,6 +238,10 @@ impl Sessions {
         session.is_none_or(|session| session.active + config.session_timeout <= time)
     }
 
+    pub(super) fn len(&self) -> usize {
+        self.open.len()
+    }
+
     /// The sessions after `last`, in order.
     pub(super) fn after(
         &self,

@@ -28,6 +28,9 @@ const ORDERED_BY_KEY: u16 = 4;
 /// The formats that this version reads.
 const READABLE: [u16; 3] = [former::FORMAT, ORDERED_BY_KEY, FORMAT];
 
+/// See [`Store::prefetch`].
+const KEYS_AT_ONCE: usize = 128;
+
 /// The former format has other types for `E`, `K` and `N`.
 #[derive(Serialize, Deserialize)]
 enum Row<'a, E = Box<Eviction>, K = Kept, N = u64> {
@@ -195,6 +198,8 @@ fn encode(row: &Row<'_>, out: &mut Vec<u8>) {
 #[derive(Clone, Debug)]
 pub struct SnapshotReader {
     cache: Cache,
+    /// Keys that were read, and are not in the store yet.
+    keys: Vec<(EntryId, Entry)>,
     /// The beginning of an incomplete row.
     rest: Vec<u8>,
     rows: u64,
@@ -221,6 +226,7 @@ impl SnapshotReader {
         SnapshotReader {
             cache: Cache::new(config),
             rest: Vec::new(),
+            keys: Vec::new(),
             rows: 0,
             stage: Stage::Format,
             format: FORMAT,
@@ -282,14 +288,34 @@ impl SnapshotReader {
             self.read_row(row)
                 .ok_or(RestoreError::Row { row: self.rows })?;
             read += size_of::<u32>() + len;
+            if self.keys.len() == KEYS_AT_ONCE {
+                self.store_keys()?;
+            }
         }
+        self.store_keys()?;
         Ok(read)
+    }
+
+    fn keys_read(&self) -> usize {
+        self.cache.len() + self.keys.len()
+    }
+
+    fn store_keys(&mut self) -> Result<(), RestoreError> {
+        let store = &mut self.cache.state.store;
+        let hashes = self.keys.iter().map(|(_, entry)| key_hash(entry.key()));
+        store.prefetch(&Vec::from_iter(hashes));
+        for (id, entry) in self.keys.drain(..) {
+            if store.find(entry.key()).is_some() || !store.insert(id, entry) {
+                return Err(RestoreError::Contradiction);
+            }
+        }
+        Ok(())
     }
 
     /// Reads a row; `None` if it cannot come here.
     fn read_row(&mut self, row: &[u8]) -> Option<()> {
         let (row, rest) = match self.format {
-            former::FORMAT => former::read(row, self.cache.len())?,
+            former::FORMAT => former::read(row, self.keys_read())?,
             _ => postcard::take_from_bytes::<Row>(row).ok()?,
         };
         let stage = match &row {
@@ -330,12 +356,10 @@ impl SnapshotReader {
                     (row.value, row.version, row.expires),
                     kept.position,
                 );
+                let for_policy = (row.entry, key_hash(row.key), known.size());
+                self.keys.push((row.entry, known));
                 (1..=state.entries_created).contains(&row.entry.0)
-                    && state.store.find(row.key).is_none()
-                    && state
-                        .eviction
-                        .restore((row.entry, key_hash(row.key), known.size()), kept)
-                    && state.store.insert(row.entry, known)
+                    && state.eviction.restore(for_policy, kept)
             }
             Row::Session(id, session) => {
                 let session = session.validated();
@@ -345,7 +369,7 @@ impl SnapshotReader {
                 })
             }
             Row::Remnant(remnant) => state.eviction.remember(&remnant),
-            Row::End(keys) => keys == state.store.len() as u64,
+            Row::End(keys) => keys == self.keys_read() as u64,
         }
     }
 }

@@ -495,6 +495,7 @@ impl State {
             .any(|operation| self.may_fail(operation))
             .then(|| self.clone());
         let removed = out.removed.len();
+        self.prefetch(operations);
         let mut answers = Vec::with_capacity(operations.len());
         let mut found = 0;
         for (operation, at) in operations.iter().zip(0..) {
@@ -512,6 +513,14 @@ impl State {
             }
         }
         Ok(Answer::Batch(answers))
+    }
+
+    fn prefetch(&self, operations: &[Operation]) {
+        if operations.len() > 1 {
+            let keys = operations.iter().filter_map(Operation::key);
+            self.store
+                .prefetch(&Vec::from_iter(keys.map(|key| key_hash(key))));
+        }
     }
 
     fn may_fail(&self, operation: &Operation) -> bool {
@@ -545,6 +554,7 @@ impl State {
         operations: &[Operation],
         out: &mut Applied,
     ) -> Answer {
+        self.prefetch(operations);
         let mut answers = Vec::with_capacity(operations.len());
         let mut found = 0;
         for operation in operations {
@@ -840,6 +850,11 @@ impl Cache {
     #[must_use]
     pub fn random_entry(&self) -> Option<EntryId> {
         self.state.eviction.random_entries(1).first().copied()
+    }
+
+    #[must_use]
+    pub fn session_count(&self) -> usize {
+        self.state.sessions.len()
     }
 
     pub fn sessions(&self) -> impl Iterator<Item = (SessionId, &Session)> {

@@ -6,6 +6,7 @@ use super::key_index::KeyIndex;
 use super::query::VersionedValue;
 use bytes::{Buf, Bytes};
 use core::hash::{Hash, Hasher};
+use core::hint::black_box;
 use ecow::EcoBytes;
 use flotilla_types::{Fingerprint, LogTime, NumberMap, Set, sort_by_key};
 
@@ -157,6 +158,21 @@ impl Store {
         let candidates = self.hashes.get(key_hash(key));
         let mut candidates = candidates.map(|id| (id, &self.entries[id.0]));
         candidates.find(|(_, entry)| entry.key() == key)
+    }
+
+    /// Brings the keys with these hashes into the processor's cache. To find one key, the processor waits for
+    /// index, entry and bytes, one after the other. Here it waits for those of many keys at the same time.
+    pub(super) fn prefetch(&self, hashes: &[u64]) {
+        self.hashes.prefetch(hashes);
+        let ids = Vec::from_iter(
+            hashes
+                .iter()
+                .filter_map(|hash| self.hashes.get(*hash).next()),
+        );
+        let entries = Vec::from_iter(ids.iter().filter_map(|id| self.get(*id)));
+        for entry in entries {
+            black_box((entry.bytes.first().copied(), entry.bytes.last().copied()));
+        }
     }
 
     pub(super) fn get(&self, entry: EntryId) -> Option<&Entry> {

@@ -17,6 +17,7 @@ pub fn text(bytes: impl AsRef<[u8]>) -> String {
     let bytes = bytes.as_ref();
     match core::str::from_utf8(bytes) {
         Ok(text) if text.len() <= TEXT => text.into(),
+        Ok(text) if text.is_ascii() => [&text[..TEXT], "…"].concat(),
         Ok(text) => match text.char_indices().nth(TEXT) {
             Some((end, _)) => [&text[..end], "…"].concat(),
             None => text.into(),

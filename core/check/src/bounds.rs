@@ -56,7 +56,7 @@ fn state(cache: &Cache) -> [Measure; 2] {
         max: cache.capacity(),
     };
     let sessions = Measure {
-        amount: cache.sessions().count() as u64,
+        amount: cache.session_count() as u64,
         what: "client sessions",
         max: cache.config().sessions,
     };

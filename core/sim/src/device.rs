@@ -105,7 +105,7 @@ impl Device {
             let Some(write) = queue.writes.front() else {
                 return Progress::Idle;
             };
-            let (id, next) = (write.id, write.ops.get(queue.done).cloned());
+            let (id, next) = (write.id, write.ops.get(queue.done));
             match next {
                 None => {
                     queue.writes.pop_front();
@@ -118,6 +118,7 @@ impl Device {
                     return Progress::Syncing(Duration(slowed));
                 }
                 Some(op) => {
+                    let op = op.clone();
                     queue.done += 1;
                     if let Err(error) = self.disk_mut().execute(op) {
                         return Progress::Failed(id, error);

@@ -94,7 +94,7 @@ impl<V: Item> NumberMap<V> {
     pub fn range(&self, numbers: RangeInclusive<u64>) -> Iter<'_, V> {
         let rest = Rest {
             root: self.root.as_ref(),
-            leaf: None,
+            next: None,
             from: *numbers.start(),
             to: *numbers.end(),
         };
@@ -181,8 +181,8 @@ pub struct Iter<'a, V>(Rest<'a>, PhantomData<V>);
 struct Rest<'a> {
     /// `None` after the last number.
     root: Option<&'a Node>,
-    /// The leaf of the number before `from`: it probably has the next one, too.
-    leaf: Option<&'a Node>,
+    /// The first value from `from` on, if its leaf is known.
+    next: Option<Found<'a>>,
     from: u64,
     to: u64,
 }
@@ -190,10 +190,9 @@ struct Rest<'a> {
 impl<'a> Rest<'a> {
     fn take_first(&mut self) -> Option<Found<'a>> {
         let root = self.root?;
-        let near = self.leaf.and_then(|leaf| leaf.first_from(self.from));
-        let found = near.or_else(|| root.first_from(self.from))?;
+        let found = self.next.or_else(|| root.first_from(self.from))?;
         if found.number < self.to {
-            (self.from, self.leaf) = (found.number + 1, Some(found.leaf));
+            (self.from, self.next) = (found.number + 1, found.next());
         } else {
             self.root = None;
         }

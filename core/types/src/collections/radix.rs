@@ -39,7 +39,21 @@ pub(super) struct Found<'a> {
     pub(super) number: u64,
     pub(super) values: &'a Values,
     pub(super) at: usize,
-    pub(super) leaf: &'a Node,
+    /// The digits of the values after it.
+    later: u32,
+}
+
+impl<'a> Found<'a> {
+    /// The next value of the same leaf.
+    #[inline]
+    pub(super) fn next(self) -> Option<Found<'a>> {
+        (self.later != 0).then(|| Found {
+            number: base_of(self.number, 0) + u64::from(self.later.trailing_zeros()),
+            values: self.values,
+            at: self.at + 1,
+            later: self.later & (self.later - 1),
+        })
+    }
 }
 
 fn base_of(number: u64, shift: u32) -> u64 {
@@ -64,10 +78,15 @@ impl Node {
 
     /// The place of a digit's child or value.
     fn place(&self, bit: u32) -> usize {
-        (self.digits & (bit - 1)).count_ones() as usize
+        let before = self.digits & (bit - 1);
+        // Mostly no digit is missing, and some processors take long to count bits.
+        match before == bit - 1 {
+            true => bit.trailing_zeros() as usize,
+            false => before.count_ones() as usize,
+        }
     }
 
-    #[inline(always)]
+    #[inline]
     fn place_of(&self, number: u64) -> Option<usize> {
         let bit = self.bit(number) & self.digits;
         (bit != 0).then(|| self.place(bit))
@@ -122,7 +141,9 @@ impl Node {
         };
         let child = mem::replace(self, parent);
         self.digits = self.bit(child.base);
-        self.below = Below::Children([child].into());
+        let mut children = EcoVec::with_capacity(2);
+        children.push(child);
+        self.below = Below::Children(children);
     }
 
     /// If the number is there, `take` must remove the value at the given place.
@@ -187,7 +208,7 @@ impl Node {
                 number: self.base + u64::from(digit),
                 values,
                 at,
-                leaf: self,
+                later: self.digits & (u32::MAX << digit << 1),
             }),
         }
     }
