@@ -1,7 +1,7 @@
 //! What a server did can be repeated from its recording.
 #![cfg(unix)]
 
-use anyhow::{Result, ensure};
+use anyhow::{Context, Result, ensure};
 use flotilla::record::{ReplayError, replay};
 use flotilla_soak::client::Reply;
 use flotilla_soak::cluster::{Cluster, wait_for};
@@ -12,9 +12,13 @@ use std::path::Path;
 use std::process::Command;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_flotilla");
-/// Small files, so that there are many.
-const SETTINGS: [&str; 2] = ["storage.segment_bytes=4096", "snapshot.entries=100"];
-const WRITES: usize = 300;
+/// Small files, so that there are many, and a small cache, so that it evicts.
+const SETTINGS: [&str; 3] = [
+    "cache.capacity_bytes=4096",
+    "storage.segment_bytes=4096",
+    "snapshot.entries=100",
+];
+const WRITES: usize = 500;
 
 /// Without the zeros of unused space.
 fn files(folder: &Path) -> Result<BTreeMap<String, bytes::Bytes>> {
@@ -30,8 +34,12 @@ fn files(folder: &Path) -> Result<BTreeMap<String, bytes::Bytes>> {
         .collect()
 }
 
-/// Writes, with elections in the middle until n1 leads.
-fn use_cluster(cluster: &mut Cluster) -> Result<()> {
+/// Records n1 while clients read and write, with elections in the middle until it leads.
+fn record(cluster: &mut Cluster, file: &Path) -> Result<()> {
+    cluster.start_with(1, &["--record", &file.display().to_string()])?;
+    cluster.start(2)?;
+    cluster.start(3)?;
+    cluster.wait_until_whole()?;
     for number in 0..WRITES {
         let mut leads = number != WRITES / 2;
         while !leads {
@@ -43,11 +51,49 @@ fn use_cluster(cluster: &mut Cluster) -> Result<()> {
             cluster.signal(paused, "CONT")?;
             leads = next == 1;
         }
-        let node = number % 3 + 1;
-        let (key, value) = (format!("key-{}", number % 50), "x".repeat(number));
-        let set = cluster.client(node)?.ask(&["SET", &key, &value])?;
-        assert_eq!(set, Reply::Status("OK".into()));
+        let (key, older) = (number % 300, number / 2);
+        let value = "x".repeat(number % 40);
+        let other = match number % 5 {
+            0 => format!("DEL key-{older}"),
+            1 => format!("APPEND key-{older} y"),
+            2 => format!("PEXPIRE key-{older} 50"),
+            3 => format!("MSET key-{older} a key-{key} b"),
+            _ => "INCR counter".into(),
+        };
+        let mut client = cluster.client(number % 3 + 1)?;
+        client.send(&["SET", &format!("key-{key}"), &value])?;
+        client.send(&other.split(' ').collect::<Vec<_>>())?;
+        assert_eq!(client.receive()?, Reply::Status("OK".into()));
+        client.receive()?;
+        client.ask(&["GET", &format!("key-{older}")])?;
     }
+    cluster.stop(1)
+}
+
+/// A change that only makes the server faster changes none of its outputs.
+#[test]
+fn the_recording_of_an_earlier_version_repeats_every_output() -> Result<()> {
+    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/earlier.recording");
+    if std::env::var_os("UPDATE_EXPECT").is_some() && replay(&fs::read(&file)?, |_| {}).is_err() {
+        fs::remove_file(&file)?;
+        let place = tempfile::tempdir()?;
+        record(
+            &mut Cluster::new(Path::new(PROGRAM), place.path(), 3, &SETTINGS)?,
+            &file,
+        )?;
+    }
+    let mut answers = 0;
+    let (replica, steps) = replay(&fs::read(&file)?, |effects| {
+        answers += effects.answers.len()
+    })
+    .context("if the outputs are meant to change, run `cargo xtask bless`")?;
+    println!(
+        "{steps} steps, {answers} answers, {} bytes in the cache",
+        replica.cache().bytes()
+    );
+    ensure!(steps > 2_000 && answers > 100 && replica.has_shut_down());
+    ensure!(replica.term().0 > 1 && replica.raft().snapshot().is_some());
+    ensure!(replica.cache().bytes() > replica.cache().capacity() * 9 / 10);
     Ok(())
 }
 
@@ -78,12 +124,7 @@ fn a_recording_repeats_every_output() -> Result<()> {
     }
 
     let file = place.path().join("n1.recording");
-    cluster.start_with(1, &["--record", &file.display().to_string()])?;
-    cluster.start(2)?;
-    cluster.start(3)?;
-    cluster.wait_until_whole()?;
-    use_cluster(&mut cluster)?;
-    cluster.stop(1)?;
+    record(&mut cluster, &file)?;
 
     let recording = fs::read(&file)?;
     let mut disk = Directory::open(&again)?;

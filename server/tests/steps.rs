@@ -209,6 +209,7 @@ fn no_step_does_more_because_there_are_many_keys() -> Result<()> {
     cluster.run_until("single writes", all)?;
     let each = (cluster.allocations - before) as f64 / SINGLE as f64;
     println!("{each:.1} allocations of the leader for a write");
+    ensure!(each <= 4.0);
     cluster.start(3, Incarnation(2))?;
     let installed = |cluster: &Cluster<'_>| cluster.servers[2].0.cache().len() as u64 == KEYS;
     most = most.max(cluster.run_until("an empty server gets all keys", installed)?);
