@@ -12,8 +12,8 @@ use xshell::{Cmd, Shell, cmd};
 
 use crate::install;
 
-/// What rustc's wasm target uses by default, and so every browser that runs the page.
-const WASM_FEATURES: [&str; 8] = [
+/// What rustc's wasm target uses by default, and what `.cargo/config.toml` adds.
+const WASM_FEATURES: [&str; 9] = [
     "--enable-bulk-memory",
     "--enable-bulk-memory-opt",
     "--enable-call-indirect-overlong",
@@ -22,6 +22,15 @@ const WASM_FEATURES: [&str; 8] = [
     "--enable-nontrapping-float-to-int",
     "--enable-reference-types",
     "--enable-sign-ext",
+    "--enable-simd",
+];
+
+/// For the size after gzip. It finds what functions share only if they stay whole, and stand together.
+const WASM_PASSES: [&str; 4] = [
+    "-Oz",
+    "--one-caller-inline-max-function-size=0",
+    "--skip-pass=merge-similar-functions",
+    "--reorder-functions-by-name",
 ];
 
 /// Builds the site into `dist/`, with the core in a profile of Cargo: `page` for publishing.
@@ -95,10 +104,12 @@ pub(crate) fn bindings(sh: &Shell, profile: &str) -> Result<()> {
     cmd!(sh, "{bindgen} {compiled} {bindings}").run()?;
     if profile == "page" {
         let wasm = bindings.join("flotilla_web_bg.wasm");
-        // Functions that are alike stand together, so that gzip finds what they share.
-        let order = "--reorder-functions-by-name";
-        let optimize = ["www/node_modules/binaryen/bin/wasm-opt", "-Oz", order];
-        cmd!(sh, "node {optimize...} {WASM_FEATURES...} {wasm} -o {wasm}").run()?;
+        let optimize = "www/node_modules/binaryen/bin/wasm-opt";
+        cmd!(
+            sh,
+            "node {optimize} {WASM_PASSES...} {WASM_FEATURES...} {wasm} -o {wasm}"
+        )
+        .run()?;
     }
     Ok(fs::write(made_from, hash)?)
 }
