@@ -79,7 +79,7 @@ test('size of the core', () => {
   const name = readdirSync(join(SITE, 'assets')).find((name) => name.endsWith('.wasm')) ?? '';
   const file = readFileSync(join(SITE, 'assets', name));
   const size = gzipSync(file, { level: 9 }).length;
-  row('wasm, gzip', `${kb(size)} (${kb(file.length)} raw)`, '850 kB', size <= 850_000);
+  row('wasm, gzip', `${kb(size)} (${kb(file.length)} raw)`, '500 kB', size <= 500_000);
 });
 
 /** Opens the page and returns the moment after the frame that first showed a cluster. */

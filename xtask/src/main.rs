@@ -31,7 +31,11 @@ Usage: cargo xtask COMMAND
   inspect DIR     Print what a server's data directory contains, without changing it
   check-history FILE
                   Say whether a history of any key-value store is linearizable
-  bench           Measure consensus, reads and the simulation
+  bench           Print the figures at the top of docs/performance.md
+  bench consensus Measure consensus beside raft-rs
+  bench reads     Measure each kind of read
+  bench simulation
+                  Measure the simulation, native and in WebAssembly
   bench hit-ratio Measure eviction policies
   bench server    Measure three servers beside etcd and Redis
     --work          Only what the servers count about their own work
@@ -90,6 +94,7 @@ fn run() -> Result<()> {
                         .run()?)
                 })
             }
+            None => Box::new(bench),
             other => return delegate("flotilla-bench", other, args),
         },
         "play" => {
@@ -159,6 +164,29 @@ fn help(_: &Shell) -> Result<()> {
     Ok(())
 }
 
+/// Builds everything first, so that the figures follow each other.
+fn bench(sh: &Shell) -> Result<()> {
+    install::redis_and_etcd(sh)?;
+    site::build(sh, "page")?;
+    build_server()?;
+    let page = site::in_browser(sh, "bench")?;
+    let steps = ["test", "--locked", "-p", "flotilla", "--test", "steps"];
+    let counted = cmd!(sh, "cargo {steps...} -- --nocapture").read()?;
+    for part in [&["consensus"][..], &["simulation"], &["server", "--work"]] {
+        cmd!(
+            sh,
+            "cargo run --release --locked -p flotilla-bench -- {part...}"
+        )
+        .run()?;
+    }
+    let allocations = counted.lines().find(|line| line.contains("allocations"));
+    println!(
+        "\n{}",
+        allocations.context("the test `steps` counts allocations")?
+    );
+    Ok(page.args(["--", "--grep=size of the core|seeking"]).run()?)
+}
+
 fn bless(sh: &Shell) -> Result<()> {
     let tests = [
         "--test",
@@ -167,6 +195,8 @@ fn bless(sh: &Shell) -> Result<()> {
         "consensus",
         "--test",
         "documents",
+        "--test",
+        "record",
     ];
     cmd!(sh, "cargo test --locked --workspace {tests...}")
         .env("UPDATE_EXPECT", "1")

@@ -214,7 +214,7 @@ impl Raft {
         if !settled || leader.hand_over.is_some() {
             return;
         }
-        let membership = Arc::clone(self.membership());
+        let membership = self.membership();
         if let Some(next) = membership.leave_joint() {
             self.append_membership(now, next, out);
         } else if !membership.is_voter(self.id) {
@@ -222,7 +222,7 @@ impl Raft {
         } else if let Some(next) = self.next_rejoin_step(now, out) {
             self.append_membership(now, next, out);
         } else if let Some(next) = membership.joint()
-            && self.learners_caught_up(now, &membership, out)
+            && self.learners_caught_up(now, membership, out)
         {
             self.append_membership(now, self.with_incarnations_of_new_voters(next), out);
         }

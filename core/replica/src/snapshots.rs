@@ -263,8 +263,8 @@ fn unusable(covers: Position, error: impl ToString) -> StartError {
 /// The head of a snapshot, which lists the members, is shorter.
 const HEAD_BYTES: u64 = 16 << 10;
 
-/// How much of a file is read at once. Many keys together are indexed in less time.
-const PIECE: u64 = 16 << 20;
+/// How much of a snapshot a start reads at once.
+const PIECE: u64 = 1 << 20;
 
 /// Reads a snapshot from its file, piece by piece.
 pub(super) fn restore_file(

@@ -41,6 +41,10 @@ const CONTENDERS: [Contender; 3] = [
     },
 ];
 
+/// The one of the server.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 fn main() -> ExitCode {
     let quick = std::env::args().any(|arg| arg == "--quick");
     let rounds = if quick { 3 } else { ROUNDS };

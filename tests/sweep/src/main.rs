@@ -26,6 +26,10 @@ use std::process::ExitCode;
 /// The exit code for a wrong command line.
 const UNUSABLE: u8 = 2;
 
+/// The one of the server.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 fn main() -> ExitCode {
     let done = match Cli::parse().command {
         Command::Sweep(args) => sweep::run(&args),
