@@ -4,16 +4,11 @@
 //! creates its view of the memory again. That took half the time of a busy run.
 
 use cap::Cap;
+use std::alloc::System;
 
 /// Counts the bytes in use: a wasm module can't return memory, so its size does not shrink.
-#[cfg(target_arch = "wasm32")]
 #[global_allocator]
-static ALLOCATOR: Cap<talc::wasm::WasmDynamicTalc> =
-    Cap::new(talc::wasm::new_wasm_dynamic_allocator(), usize::MAX);
-
-#[cfg(not(target_arch = "wasm32"))]
-#[global_allocator]
-static ALLOCATOR: Cap<std::alloc::System> = Cap::new(std::alloc::System, usize::MAX);
+static ALLOCATOR: Cap<System> = Cap::new(System, usize::MAX);
 
 /// With more in use, the core keeps less of what lies far back.
 const PLENTY: usize = 176 << 20;
