@@ -1,4 +1,4 @@
-//! A simulated client: its queued operations, its workload and the history of its answers.
+//! A simulated client: its queued operations, its workload and its last answer.
 //!
 //! Sessions, retries and redirects are those of [`flotilla_client::Client`], which real programs
 //! use too. Start with [`Client::on_deadline`] and [`Client::on_response`].
@@ -79,8 +79,7 @@ pub struct Client {
     protocol_deadline: Option<Instant>,
     queue: List<Queued>,
     in_flight: SmallMap<CallId, SentOperation>,
-    /// The newest answers.
-    history: List<Arc<Answered>>,
+    last_answer: Option<Arc<Answered>>,
     answers: Answers,
     workload: Option<RunningWorkload>,
     paused: Option<Paused>,
@@ -111,7 +110,7 @@ struct SentOperation {
     invoked_at: Instant,
 }
 
-/// How many operations ended, and how. All of them count, also those that the history no longer has.
+/// How many operations ended, and how.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Answers {
     pub all: u64,
@@ -136,10 +135,6 @@ impl Answers {
         }
     }
 }
-
-/// The history has at least this many of the newest answers, and at most twice as many: a run may last for
-/// days.
-const KEPT: usize = 50;
 
 /// A workload skips its operations while so many wait.
 const MAX_QUEUED: usize = 10_000;
@@ -188,7 +183,7 @@ impl Client {
             protocol_deadline: None,
             queue: List::new(),
             in_flight: SmallMap::new(),
-            history: List::new(),
+            last_answer: None,
             answers: Answers::default(),
             workload: None,
             paused: None,
@@ -404,20 +399,8 @@ impl Client {
             result,
         });
         self.answers.count(&answered.result);
-        self.history.push_back(answered.clone());
-        if self.history.len() == 2 * KEPT {
-            self.discard_past(KEPT);
-        }
+        self.last_answer = Some(Arc::clone(&answered));
         out.events.push(ClientEvent::Answered(answered));
-    }
-}
-
-impl Client {
-    /// Keeps only the newest `answers` answers.
-    pub fn discard_past(&mut self, answers: usize) {
-        let old = self.history.len().saturating_sub(answers);
-        let kept = self.history.range(old..self.history.len());
-        self.history = kept.cloned().collect();
     }
 }
 
@@ -455,10 +438,9 @@ impl Client {
         self.protocol.target()
     }
 
-    /// The answered operations that are still remembered, oldest first.
     #[must_use]
-    pub fn history(&self) -> &List<Arc<Answered>> {
-        &self.history
+    pub fn last_answer(&self) -> Option<&Answered> {
+        self.last_answer.as_deref()
     }
 
     #[must_use]

@@ -682,14 +682,10 @@ impl World {
         Arc::make_mut(&mut self.scenario).actions.push(action);
     }
 
-    /// Discards the actions that are done and all but the newest `answers` answers of each client.
-    /// The future of the run does not change.
-    pub(super) fn discard_past(&mut self, answers: usize) {
+    /// Discards the actions that are done. The future of the run does not change.
+    pub(super) fn discard_past(&mut self) {
         let done = std::mem::take(&mut self.next_action);
         Arc::make_mut(&mut self.scenario).actions.drain(..done);
-        for client in &mut self.clients {
-            client.discard_past(answers);
-        }
     }
 
     #[must_use]

@@ -254,7 +254,7 @@ fn progress(raft: &Raft) -> Vec<ProgressView> {
 pub(super) fn client(client: &Client, asked: Option<NodeId>) -> ClientView {
     let current = client.current();
     let reads_from = current.and_then(|(operation, _)| operation.read()?.0);
-    let last = client.history().back();
+    let last = client.last_answer();
     ClientView {
         id: client.id().0,
         session: client.session().map(|session| session.0),

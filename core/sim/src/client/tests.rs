@@ -97,7 +97,7 @@ fn operations_are_sent_one_after_the_other() {
         sent = bench.applied(&sent[0], Answer::Written { version: 9 });
     }
     bench.applied(&sent[0], Answer::Written { version: 9 });
-    let last = bench.client.history().back().expect("30 are over");
+    let last = bench.client.last_answer().expect("30 are over");
     assert_eq!(*last.operation, put("a-30"));
     assert_eq!(bench.client.in_flight(), 0);
 }
@@ -141,7 +141,12 @@ fn a_miss_is_followed_by_a_write_of_that_key() {
     let Some((Operation::Put { key, .. }, _)) = bench.client.current() else {
         panic!("no write follows: {:?}", bench.client.current());
     };
-    let read = bench.client.history()[0].operation.clone();
+    let read = bench
+        .client
+        .last_answer()
+        .expect("it was answered")
+        .operation
+        .clone();
     let path = ReadPath::Quorum;
     let (key, node) = (key.clone(), None);
     assert_eq!(*read, Operation::Get { key, node, path });
@@ -154,7 +159,7 @@ fn a_hit_is_counted_and_nothing_is_written() {
     assert!(bench.found(&sent[0], Some("x")).is_empty());
     assert_eq!((bench.client.hits(), bench.client.misses()), (1, 0));
     assert!(matches!(
-        bench.client.history()[0].result,
+        bench.client.last_answer().expect("it was answered").result,
         OperationResult::Found { .. }
     ));
 }

@@ -41,9 +41,8 @@ const RESTART_AGAIN_AFTER: Duration = Duration::secs(5);
 /// How many reads such a server gets.
 const PROBE_READS: u64 = 40;
 
-/// How often an endurance run discards its past, and how many answers of each client it keeps.
+/// How often an endurance run discards its past.
 const DISCARD_EVERY: Instant = Instant(60_000_000);
-const ANSWERS_KEPT: usize = 100;
 
 #[derive(Clone, Debug)]
 pub struct Nemesis {
@@ -175,7 +174,7 @@ impl FaultyRun {
         };
         let at = self.world.now();
         if self.discards_at.is_some_and(|due| due <= at) {
-            self.world.discard_past(ANSWERS_KEPT);
+            self.world.discard_past();
             self.discards_at = Some(Instant(at.0 + DISCARD_EVERY.0));
         }
         for action in self.nemesis.inject_waiting(&self.world) {

@@ -185,7 +185,7 @@ fn a_clock_jump_back_is_detected_at_the_next_input() {
         .filter(|(_, jump)| matches!(jump, ClockJump::Back { .. }));
     assert!(backwards.count() >= 2, "{found:?}");
     assert_eq!(
-        three.clients()[0].history().len(),
+        three.clients()[0].answers().all,
         20,
         "the cluster still works"
     );

@@ -69,7 +69,7 @@ fn a_trimmed_log_fits_on_a_small_disk() {
     });
     run(&mut world, Duration::secs(5));
     assert!(world.nodes().iter().all(|node| node.replica().is_some()));
-    assert_eq!(world.clients()[0].history().len(), 40);
+    assert_eq!(world.clients()[0].answers().all, 40);
     assert!(
         used(&world).iter().all(|bytes| *bytes <= CAPACITY),
         "{:?}",

@@ -150,7 +150,7 @@ fn a_failed_sync_stops_a_server_but_a_slow_disk_does_not() {
     assert_eq!(world.node(N1).device().disk().failing_syncs(), 0);
     assert_eq!(world.node(N3).device().slowness(), 20);
     assert!(world.node(N3).replica().is_some());
-    assert_eq!(world.clients()[0].history().len(), 20, "two are enough");
+    assert_eq!(world.clients()[0].answers().all, 20, "two are enough");
 }
 
 #[test]

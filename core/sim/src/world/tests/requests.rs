@@ -2,8 +2,8 @@
 
 use super::{at, run, world};
 use crate::{
-    Action, ActionRefusal, Operation, OperationResult, ReadPath, Scenario, SimEventKind, Step,
-    Workload, World,
+    Action, ActionRefusal, ClientEvent, Operation, OperationResult, ReadPath, Scenario,
+    SimEventKind, Step, Workload, World,
 };
 use flotilla_cache::{Answer, PolicyKind, Refusal};
 use flotilla_replica::{ClientId, OperatorRefusal};
@@ -14,12 +14,16 @@ const C1: ClientId = ClientId(1);
 /// The results of these actions, one every 100 ms, on a single client.
 fn results(actions: &[Action]) -> Vec<OperationResult> {
     let mut world = acting(actions, |_| {});
-    run(&mut world, Duration::secs(5));
-    let history = world.clients()[0].history();
-    history
-        .iter()
-        .map(|answered| answered.result.clone())
-        .collect()
+    results_in(&run(&mut world, Duration::secs(5)))
+}
+
+fn results_in(steps: &[Step]) -> Vec<OperationResult> {
+    let events = steps.iter().flat_map(|step| &step.events);
+    let results = events.filter_map(|event| match &event.kind {
+        SimEventKind::Client(ClientEvent::Answered(answered)) => Some(answered.result.clone()),
+        _ => None,
+    });
+    results.collect()
 }
 
 fn acting(actions: &[Action], change: impl FnOnce(&mut Scenario)) -> World {
@@ -298,17 +302,12 @@ fn workloads_stop_and_depend_only_on_the_seed() {
             assert!(client.hits() > client.misses() && client.misses() > 0);
         }
     }
-    let operations = |client: usize| {
-        let history = one.clients()[client].history().iter();
-        history
-            .map(|answered| answered.operation.clone())
-            .collect::<Vec<_>>()
+    let last_sent = |client: usize| {
+        one.clients()[client]
+            .last_answer()
+            .map(|last| &last.operation)
     };
-    assert_ne!(
-        operations(0),
-        operations(1),
-        "each draws from its own stream"
-    );
+    assert_ne!(last_sent(0), last_sent(1), "each draws from its own stream");
     assert_eq!(one.fingerprint(), same.fingerprint());
     assert_ne!(one.fingerprint(), other.fingerprint());
 }
@@ -329,15 +328,13 @@ fn a_client_gives_up_at_its_deadline() {
         scenario.clients.deadline = Duration::millis(700);
         scenario.network.client_latency = crate::Latency::Constant(Duration::secs(1));
     });
-    run(&mut world, Duration::secs(5));
-    let history = world.clients()[0].history();
+    let results = results_in(&run(&mut world, Duration::secs(5)));
     let given_up = OperationResult::GivenUp {
         may_have_been_applied: false,
     };
-    let results: Vec<_> = history.iter().map(|answered| &answered.result).collect();
     assert_eq!(
         results,
-        [&given_up, &given_up],
+        [given_up.clone(), given_up],
         "no session was opened in time"
     );
 }
