@@ -251,6 +251,11 @@ impl Playground {
         to_js(&self.0.comparison())
     }
 
+    #[wasm_bindgen(js_name = cacheEntries, unchecked_return_type = "CacheEntryView[]")]
+    pub fn cache_entries(&self, server: u32) -> Result<JsValue, JsError> {
+        to_js(&self.0.cache_entries(server))
+    }
+
     #[wasm_bindgen(unchecked_return_type = "MessageDetail | undefined")]
     pub fn message(&self, id: f64) -> Result<JsValue, JsError> {
         to_js(&self.0.message(id as u64))

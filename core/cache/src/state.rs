@@ -754,6 +754,13 @@ impl Cache {
         self.state.live(key).map(|(entry, _)| entry)
     }
 
+    /// It looks at all keys.
+    #[must_use]
+    pub fn last_written(&self) -> Option<&[u8]> {
+        let all = self.state.store.entries.values();
+        all.max_by_key(|entry| entry.version).map(Entry::key)
+    }
+
     /// All keys in order, including expired ones that are not removed yet.
     pub fn iter(&self) -> impl Iterator<Item = (EntryId, &Entry)> {
         self.state.store.with_prefix(&[]).into_iter()

@@ -31,11 +31,7 @@ pub(super) fn cache(node: &Node) -> Option<CacheView> {
         keys: cache.len() as u64,
         policy: cache.policy(),
         log_time: cache.time().0,
-        entries: cache
-            .iter()
-            .take(MAX_KEYS)
-            .map(|value| entry(cache, value))
-            .collect(),
+        last_written: cache.last_written().map(text),
         victims: victims
             .filter_map(|entry| cache.key_of(entry))
             .map(text)
@@ -43,6 +39,11 @@ pub(super) fn cache(node: &Node) -> Option<CacheView> {
         sessions: sessions.collect(),
         model: (cache.policy() == PolicyKind::Learned).then(|| model(node, replica)),
     })
+}
+
+pub(super) fn entries(cache: &Cache) -> Vec<CacheEntryView> {
+    let first = cache.iter().take(MAX_KEYS);
+    first.map(|one| entry(cache, one)).collect()
 }
 
 fn entry(cache: &Cache, (id, entry): (EntryId, &Entry)) -> CacheEntryView {

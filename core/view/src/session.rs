@@ -8,11 +8,11 @@
 use super::causes::{self, RunObserver};
 use super::diagram::{Diagram, WindowQuery};
 use super::model::{
-    ComparisonView, EventView, ExportView, MessageDetail, SavedTest, ScenarioView, SeriesView,
-    SettingChange, SettingsTable, WhyView, WindowView,
+    CacheEntryView, ComparisonView, EventView, ExportView, MessageDetail, SavedTest, ScenarioView,
+    SeriesView, SettingChange, SettingsTable, WhyView, WindowView,
 };
-use super::{export, messages, saved, series, settings};
-use flotilla_sim::{Action, MessageId, Scenario, ScenarioError, Step, Timeline};
+use super::{cache, export, messages, saved, series, settings};
+use flotilla_sim::{Action, MessageId, Node, Scenario, ScenarioError, Step, Timeline};
 use flotilla_types::{ConfigError, Index, Instant};
 
 mod actions;
@@ -196,6 +196,17 @@ impl Session {
     pub fn comparison(&self) -> ComparisonView {
         let (world, now) = (self.timeline.world(), self.timeline.cursor());
         series::compare(&self.timeline.observer().series, world, now)
+    }
+
+    /// The first keys of a server in their order; none while it is down. They would be half of an update, so the
+    /// page asks only while it shows them.
+    #[must_use]
+    pub fn cache_entries(&self, server: u32) -> Vec<CacheEntryView> {
+        let mut nodes = self.timeline.world().nodes().iter();
+        let replica = nodes
+            .find(|node| node.id().0 == server)
+            .and_then(Node::replica);
+        replica.map_or(Vec::new(), |replica| cache::entries(replica.cache()))
     }
 
     /// None if the message is not in flight.

@@ -1,10 +1,18 @@
 <script lang="ts">
-import type { NodeDetail, NodeView } from '../core/core';
+import { getPage } from '../app/page.svelte';
+import type { CacheEntryView, NodeDetail, NodeView } from '../core/core';
 import { formatCount, formatDuration, formatTime } from '../drawing/words';
 import CacheMap from './CacheMap.svelte';
 
 let { node, detail }: { node: NodeView; detail: NodeDetail } = $props();
 const cache = $derived(detail.cache ?? undefined);
+const { session } = getPage();
+let entries: readonly CacheEntryView[] = $state.raw([]);
+$effect(() => {
+  void session.ask('cacheEntries', detail.id).then((found) => {
+    entries = found;
+  });
+});
 const MAX_ROWS = 100;
 /** So few keys say more than a map of their sizes, which comes below them. */
 const FEW = 12;
@@ -16,9 +24,9 @@ const expiryText = (left: number | null | undefined): string =>
   <p class="soft">The cache is empty while n{node.id} is down. It returns with the next start.</p>
 {:else}
   {#if cache.keys > FEW}
-    <CacheMap {cache} />
+    <CacheMap {cache} {entries} />
   {/if}
-  {#if cache.entries.length > 0}
+  {#if entries.length > 0}
     <table aria-label="Keys">
       <thead>
         <tr>
@@ -30,7 +38,7 @@ const expiryText = (left: number | null | undefined): string =>
         </tr>
       </thead>
       <tbody>
-        {#each cache.entries.slice(0, MAX_ROWS) as entry (entry.key)}
+        {#each entries.slice(0, MAX_ROWS) as entry (entry.key)}
           <tr data-key={entry.key}>
             <td>{entry.key}</td>
             <td class="value">{entry.value}</td>
@@ -41,14 +49,14 @@ const expiryText = (left: number | null | undefined): string =>
         {/each}
       </tbody>
     </table>
-    {#if cache.keys > Math.min(MAX_ROWS, cache.entries.length)}
+    {#if cache.keys > Math.min(MAX_ROWS, entries.length)}
       <p class="soft">
-        {formatCount(cache.keys - Math.min(MAX_ROWS, cache.entries.length), 'more key')}
+        {formatCount(cache.keys - Math.min(MAX_ROWS, entries.length), 'more key')}
       </p>
     {/if}
   {/if}
   {#if cache.keys <= FEW}
-    <CacheMap {cache} />
+    <CacheMap {cache} {entries} />
   {/if}
   {#if cache.sessions.length > 0}
     <table aria-label="Client sessions">

@@ -1,15 +1,15 @@
 <script lang="ts">
-import type { CacheView } from '../core/core';
+import type { CacheEntryView, CacheView } from '../core/core';
 import { cacheBlocks } from '../drawing/cache';
 import { formatBytes, formatCount, formatDuration } from '../drawing/words';
 
 /** Each key as a block: its size, how much it is used, and which one is evicted next. */
-let { cache }: { cache: CacheView } = $props();
+let { cache, entries }: { cache: CacheView; entries: readonly CacheEntryView[] } = $props();
 
 let width = $state(0);
 const ROW = 26;
 const ROWS = 5;
-const blocks = $derived(cacheBlocks(cache.entries, cache.victims, cache.capacity));
+const blocks = $derived(cacheBlocks(entries, cache.victims, cache.capacity));
 let selected = $state<string>();
 const shown = $derived(blocks.find((block) => block.entry.key === selected)?.entry);
 </script>
@@ -52,7 +52,7 @@ const shown = $derived(blocks.find((block) => block.entry.key === selected)?.ent
       : shown.expiresIn === 0
         ? ', expired'
         : `, expires in ${formatDuration(shown.expiresIn)}`}
-  {:else if cache.entries.length > 0}
+  {:else if entries.length > 0}
     Darker means used more often. A number says which key is evicted next.
   {/if}
 </p>

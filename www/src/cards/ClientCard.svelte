@@ -1,7 +1,7 @@
 <script lang="ts">
 import Play from '@lucide/svelte/icons/play';
 import { getPage } from '../app/page.svelte';
-import type { CacheEntryView, ClientView, Operation } from '../core/core';
+import type { ClientView, Operation } from '../core/core';
 import Facts from '../ui/Facts.svelte';
 import PanelBody from '../ui/PanelBody.svelte';
 import PanelHeader from '../ui/PanelHeader.svelte';
@@ -13,11 +13,8 @@ const { session, panel, lessons } = getPage();
 
 const lastWritten = $derived(
   session.details
-    .flatMap(({ cache }) => cache?.entries ?? [])
-    .reduce<CacheEntryView | undefined>(
-      (last, entry) => (last && last.version >= entry.version ? last : entry),
-      undefined,
-    )?.key,
+    .flatMap(({ cache }) => cache ?? [])
+    .toSorted((one, other) => other.logTime - one.logTime)[0]?.lastWritten ?? undefined,
 );
 const open = $derived(client.current != null);
 /** Only Play brings the answer. */

@@ -15,8 +15,8 @@ border! {
         pub policy: PolicyKind,
         /// The time of the newest applied entry, by which keys expire.
         pub log_time: u64,
-        /// By key; bounded.
-        pub entries: Vec<CacheEntryView>,
+        /// The key with the newest write.
+        pub last_written: Option<String>,
         /// The keys to be evicted next, in this order; bounded.
         pub victims: Vec<String>,
         pub sessions: Vec<SessionView>,
