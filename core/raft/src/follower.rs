@@ -192,15 +192,15 @@ impl Raft {
         if let Some(first) = fresh.peek().map(|entry| entry.position) {
             self.remove_conflicting(first, out);
             for entry in fresh {
-                let (index, payload) = (entry.position.index, entry.payload.clone());
-                out.records.push(Persist::Entry(entry.clone()));
+                let index = entry.position.index;
                 assert!(
                     !self.has_no_mutants() || entry.position.term >= self.log.last().term,
                     "terms in a log never decrease"
                 );
-                self.log.push(entry);
+                self.log.push(entry.clone());
                 self.durability.log_issued(index);
-                self.adopt_membership(index, &payload, out);
+                self.adopt_membership(index, &entry.payload, out);
+                out.records.push(Persist::Entry(entry));
             }
             let last = self.log.last();
             out.report(|| Event::EntriesAppended {

@@ -293,8 +293,13 @@ impl<K: Ord, V> Map<K, V> {
 
     #[must_use]
     pub fn first(&self) -> Option<(&K, &V)> {
-        let items = self.root.first_from::<K>(Bound::Unbounded)?;
-        items.first().map(|(key, value)| (key, value))
+        let mut node = &self.root;
+        loop {
+            match node {
+                Node::Leaf(items) => return items.first().map(|(key, value)| (key, value)),
+                Node::Inner(children) => node = &children[0].1,
+            }
+        }
     }
 
     #[must_use]

@@ -137,7 +137,10 @@ impl<V: Item> NumberMap<V> {
         let values = write(values);
         if is_new {
             self.len += 1;
-            let room = if values.len() < FEW { FEW } else { WIDTH };
+            // A leaf that starts at its first digit will probably get all others, too.
+            let is_few =
+                values.len() < FEW && !(self.len > WIDTH && number.is_multiple_of(WIDTH as u64));
+            let room = if is_few { FEW } else { WIDTH };
             values.reserve_exact(room - values.len());
         }
         (values, at, is_new)
