@@ -1,7 +1,7 @@
 //! Flotilla's consensus in the loop.
 
 use bytes::Bytes;
-use flotilla_core::raft::{Config, Membership, Message, Output, Raft, Restored, Role};
+use flotilla_core::raft::{Config, EventLevel, Membership, Message, Output, Raft, Restored, Role};
 use flotilla_core::types::{Index, Instant, NodeId};
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -13,7 +13,7 @@ struct Cluster {
     now: Instant,
 }
 
-pub(crate) fn run(servers: u64, window: u64, proposals: u64) {
+pub(crate) fn run(level: EventLevel, servers: u64, window: u64, proposals: u64) {
     let ids: Vec<NodeId> = (1..=servers as u32).map(NodeId).collect();
     let config = Arc::new(Config::default());
     let start = |id: &NodeId| {
@@ -26,7 +26,8 @@ pub(crate) fn run(servers: u64, window: u64, proposals: u64) {
         Raft::new(*id, setup, restored, Instant::ZERO)
     };
     let servers = ids.iter().map(start).collect();
-    let (mail, out) = (VecDeque::new(), Output::default());
+    let (mail, mut out) = (VecDeque::new(), Output::default());
+    out.level = level;
     let mut cluster = Cluster {
         servers,
         mail,

@@ -14,6 +14,7 @@ mod reads;
 mod server;
 mod world;
 
+use flotilla_core::raft::EventLevel;
 use std::process::ExitCode;
 use std::time::Instant;
 
@@ -26,10 +27,15 @@ struct Contender {
     run: fn(servers: u64, window: u64, proposals: u64),
 }
 
-const CONTENDERS: [Contender; 3] = [
+const CONTENDERS: [Contender; 4] = [
     Contender {
         name: "flotilla",
-        run: flotilla::run,
+        // As the server runs it. raft-rs logs nothing either.
+        run: |servers, window, count| flotilla::run(EventLevel::Rare, servers, window, count),
+    },
+    Contender {
+        name: "flotilla, all events",
+        run: |servers, window, count| flotilla::run(EventLevel::All, servers, window, count),
     },
     Contender {
         name: "raft-rs, defaults",
