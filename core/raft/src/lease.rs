@@ -27,10 +27,10 @@ const REMEMBERED_ROUNDS: usize = 256;
 impl Lease {
     pub(super) fn begin_round(&mut self, now: Instant) {
         self.round += 1;
-        self.began.push_back((self.round, now));
-        if self.began.len() > REMEMBERED_ROUNDS {
+        if self.began.len() == REMEMBERED_ROUNDS {
             self.began.pop_front();
         }
+        self.began.push_back((self.round, now));
     }
 
     /// `None` if the round is no longer remembered.

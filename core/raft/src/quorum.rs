@@ -111,9 +111,10 @@ fn majority_result(voters: &[NodeId], vote: &impl Fn(NodeId) -> Option<bool>) ->
 
 fn held_by_majority(voters: &[NodeId], matched: &impl Fn(NodeId) -> Index) -> Index {
     let held: SmallVec<[Index; 9]> = voters.iter().map(|node| matched(*node)).collect();
+    let held = &held[..];
     // With so few voters, counting is quicker than sorting.
     let mut highest = Index::ZERO;
-    for index in &held {
+    for index in held {
         let holders = held.iter().filter(|other| *other >= index);
         if *index > highest && holders.count() >= majority(voters.len()) {
             highest = *index;

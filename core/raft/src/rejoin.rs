@@ -105,6 +105,10 @@ impl Raft {
         membership.is_voter(self.id) && !membership.counts(self.address())
     }
 
+    fn knows_only_first_incarnations(&self) -> bool {
+        self.heard_incarnations.is_empty() && self.membership().incarnations.is_empty()
+    }
+
     pub(super) fn has_vote_in(&self, membership: &Membership) -> bool {
         membership.counts(self.address())
     }
@@ -113,7 +117,7 @@ impl Raft {
     #[must_use]
     pub fn votes_on_hold(&self) -> Vec<NodeId> {
         let membership = self.membership();
-        if self.heard_incarnations.is_empty() && membership.incarnations.is_empty() {
+        if self.knows_only_first_incarnations() {
             return Vec::new();
         }
         let on_hold = |node: &NodeId| {
@@ -241,6 +245,9 @@ impl Raft {
 impl Raft {
     /// The next membership on the way to count every vote again. The present one must be committed.
     pub(super) fn next_rejoin_step(&self, now: Instant, out: &mut Output) -> Option<Membership> {
+        if self.knows_only_first_incarnations() {
+            return None;
+        }
         let membership = self.membership();
         let voters = membership.voters.iter().chain(&membership.outgoing);
         let lost = voters.copied().filter_map(|node| {

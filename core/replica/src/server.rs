@@ -69,7 +69,7 @@ pub struct Replica {
     pub(super) log_queue: LogQueue,
     pub(super) snapshot_queue: SnapshotQueue,
     /// The content of a leader's snapshot, until consensus installs it.
-    pub(super) received_state: Option<RestoredState>,
+    pub(super) received_state: Option<Box<RestoredState>>,
     /// Files that recovery set aside, in this run and before.
     pub(super) quarantine: Quarantine,
     /// Durable snapshot files that the log does not name yet, oldest first.

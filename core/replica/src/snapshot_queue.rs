@@ -52,16 +52,16 @@ pub(super) struct SnapshotJob {
     source: Source,
 }
 
-/// The origin of the pieces.
+/// The origin of the pieces. Boxes keep a replica small: the page has a copy for each checkpoint.
 #[derive(Clone, Debug)]
 enum Source {
     /// This server's cache at the time of the snapshot. Encoded pieces are added to the snapshot.
-    Own(SnapshotEncoder),
+    Own(Box<SnapshotEncoder>),
     /// A snapshot from a leader, written up to `offset`. The server reads it in pieces of the same
     /// size, one ahead, and installs it at the end.
     Leader {
         offset: u64,
-        restoration: Restoration,
+        restoration: Box<Restoration>,
         /// The checksum of the whole, while more of it is on its way.
         arriving: Option<u32>,
     },
@@ -73,7 +73,7 @@ pub(super) struct SavedSnapshot {
     pub(super) mark: SnapshotMark,
     pub(super) snapshot: Snapshot,
     /// The content of a leader's snapshot; `None` for this server's own.
-    pub(super) restored: Option<RestoredState>,
+    pub(super) restored: Option<Box<RestoredState>>,
     /// The state that was encoded, which shares less and less with the present one.
     pub(super) encoded: Option<Discarded>,
 }
@@ -85,7 +85,7 @@ impl SnapshotJob {
         encoder: SnapshotEncoder,
     ) -> SnapshotJob {
         let snapshot = Snapshot::new(covers, membership, Rope::default());
-        SnapshotJob::new(identity, snapshot, Source::Own(encoder))
+        SnapshotJob::new(identity, snapshot, Source::Own(Box::new(encoder)))
     }
 
     /// `data` is what is there. `arriving` is the checksum of the whole if that is not all.
@@ -99,7 +99,7 @@ impl SnapshotJob {
         let snapshot = Snapshot::new(restoration.covers, membership, data);
         let source = Source::Leader {
             offset: 0,
-            restoration,
+            restoration: Box::new(restoration),
             arriving,
         };
         SnapshotJob::new(identity, snapshot, source)
@@ -132,7 +132,9 @@ impl SnapshotJob {
         let snapshot = self.snapshot;
         let (restored, encoded) = match self.source {
             Source::Own(encoder) => (None, Some(Discarded::new(encoder))),
-            Source::Leader { restoration, .. } => (Some(restoration.finish(&snapshot.data)?), None),
+            Source::Leader { restoration, .. } => {
+                (Some(Box::new(restoration.finish(&snapshot.data)?)), None)
+            }
         };
         let saved = SavedSnapshot {
             mark,

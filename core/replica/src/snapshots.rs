@@ -48,7 +48,7 @@ impl Replica {
         let bytes = self.cache.bytes();
         out.events.push(Event::SnapshotTaken { covers, bytes, why });
         let mutant = Mutant::SnapshotWithoutSessions;
-        if self.has_mutant(mutant) && self.cache.sessions().count() > 0 {
+        if self.has_mutant(mutant) && self.cache.session_count() > 0 {
             let effect = BugEffect::SessionsLeftOut { covers };
             out.events.push(Event::KnownBug { mutant, effect });
         }

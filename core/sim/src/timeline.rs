@@ -116,7 +116,7 @@ fn replay_cost(step: &Step) -> u64 {
 
 /// Writing this many bytes takes about as long as an ordinary step.
 const BYTES_PER_STEP: u64 = 1_024;
-/// A replay of so many ordinary steps takes less than a tenth of a second in a browser.
+/// A replay of so many ordinary steps takes about 50 ms in a browser.
 const FARTHEST: u64 = 3_100;
 /// The page shows the steps before a destination, and people go back to them. So one moment is kept
 /// at least this many steps before it, and at most three times as many.

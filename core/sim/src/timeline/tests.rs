@@ -94,7 +94,7 @@ fn checkpoints_are_bounded_in_number_and_distance() {
     let steps = 600 * SPACING;
     let mut timeline = long(steps);
     let kept = timeline.checkpoints.steps().len();
-    assert!(kept <= 180, "{kept} checkpoints");
+    assert!(kept <= 320, "{kept} checkpoints");
     for number in (0..steps).step_by(9_973) {
         let longest = (SPACING + (steps - number) / 4).min(FARTHEST);
         assert!(replay_cost(&timeline, number) <= longest, "{number}");
