@@ -13,6 +13,7 @@ use super::refusal::Refusal;
 use super::session::{Lookup, Session, Sessions};
 use super::store::{Content, Entry, Store, entries_after, key_hash};
 use bytes::Bytes;
+use core::cmp::Reverse;
 use flotilla_types::{Duration, Fingerprint, Index, LogTime};
 use serde::Serialize;
 
@@ -754,11 +755,11 @@ impl Cache {
         self.state.live(key).map(|(entry, _)| entry)
     }
 
-    /// It looks at all keys.
+    /// Of the keys of one batch, the first in their order. It looks at all keys.
     #[must_use]
-    pub fn last_written(&self) -> Option<&[u8]> {
+    pub fn last_written(&self) -> Option<&Entry> {
         let all = self.state.store.entries.values();
-        all.max_by_key(|entry| entry.version).map(Entry::key)
+        all.max_by_key(|entry| (entry.version, Reverse(entry.key())))
     }
 
     /// All keys in order, including expired ones that are not removed yet.

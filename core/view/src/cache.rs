@@ -31,7 +31,9 @@ pub(super) fn cache(node: &Node) -> Option<CacheView> {
         keys: cache.len() as u64,
         policy: cache.policy(),
         log_time: cache.time().0,
-        last_written: cache.last_written().map(text),
+        last_written: cache
+            .last_written()
+            .map(|entry| (entry.version, text(entry.key()))),
         victims: victims
             .filter_map(|entry| cache.key_of(entry))
             .map(text)

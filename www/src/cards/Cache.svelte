@@ -7,12 +7,14 @@ import CacheMap from './CacheMap.svelte';
 let { node, detail }: { node: NodeView; detail: NodeDetail } = $props();
 const cache = $derived(detail.cache ?? undefined);
 const { session } = getPage();
-let entries: readonly CacheEntryView[] = $state.raw([]);
+let listed = $state.raw<{ id: number; entries: readonly CacheEntryView[] }>();
 $effect(() => {
-  void session.ask('cacheEntries', detail.id).then((found) => {
-    entries = found;
+  const { id } = detail;
+  void session.ask('cacheEntries', id).then((entries) => {
+    listed = { id, entries };
   });
 });
+const entries = $derived(listed?.id === detail.id ? listed.entries : []);
 const MAX_ROWS = 100;
 /** So few keys say more than a map of their sizes, which comes below them. */
 const FEW = 12;

@@ -13,8 +13,8 @@ const { session, panel, lessons } = getPage();
 
 const lastWritten = $derived(
   session.details
-    .flatMap(({ cache }) => cache ?? [])
-    .toSorted((one, other) => other.logTime - one.logTime)[0]?.lastWritten ?? undefined,
+    .flatMap(({ cache }) => (cache?.lastWritten ? [cache.lastWritten] : []))
+    .toSorted(([one], [other]) => other - one)[0]?.[1],
 );
 const open = $derived(client.current != null);
 /** Only Play brings the answer. */

@@ -15,8 +15,8 @@ border! {
         pub policy: PolicyKind,
         /// The time of the newest applied entry, by which keys expire.
         pub log_time: u64,
-        /// The key with the newest write.
-        pub last_written: Option<String>,
+        /// The log index of the newest write, and its key.
+        pub last_written: Option<(u64, String)>,
         /// The keys to be evicted next, in this order; bounded.
         pub victims: Vec<String>,
         pub sessions: Vec<SessionView>,
