@@ -1,7 +1,8 @@
 //! Finds entries by the hashes of their keys.
 //!
 //! The hashes stand in shards, and the index grows by one shard at a time, so no step moves all of them
-//! (Litwin, "Linear Hashing: A New Tool for File and Table Addressing", 1980).
+//! (Litwin, "Linear Hashing: A New Tool for File and Table Addressing", 1980). It never shrinks. The hash has no
+//! secret, so a client that searches for keys of one shard can make that shard long, and its changes slow.
 
 use super::command::EntryId;
 use core::hint::black_box;
@@ -29,6 +30,9 @@ fn guess(shard: &[(u64, EntryId)], hash: u64) -> usize {
 
 /// The first place whose hash is at least this one.
 fn place(shard: &[(u64, EntryId)], hash: u64) -> usize {
+    if shard.len() > 4 * PER_SHARD {
+        return shard.partition_point(|(known, _)| *known < hash);
+    }
     let mut at = guess(shard, hash);
     while at < shard.len() && shard[at].0 < hash {
         at += 1;
@@ -124,6 +128,14 @@ impl KeyIndex {
 mod tests {
     use super::{EntryId, KeyIndex, PER_SHARD};
     use flotilla_types::Fingerprint;
+
+    #[test]
+    fn hashes_that_all_belong_to_one_shard_are_found() {
+        let mut index = KeyIndex::default();
+        let hash = |entry: u64| (entry * 7 % 1_000) << 20;
+        (0..1_000).for_each(|entry| index.insert(hash(entry), EntryId(entry)));
+        assert!((0..1_000).all(|entry| index.get(hash(entry)).eq([EntryId(entry)])));
+    }
 
     #[test]
     fn entries_with_equal_hashes_are_found_and_removed_one_by_one() {

@@ -6,7 +6,7 @@
 //! rows determine, such as the order of expiry, are not stored. Equal states give equal bytes, whatever
 //! the size of the pieces.
 //!
-//! [`SnapshotWriter`] has a clone of the cache, which shares its structure with the original, and
+//! [`SnapshotWriter`] has a clone of all that it writes, which shares its structure with the cache, and
 //! encodes only what the next piece needs. [`SnapshotReader`] buffers at most one incomplete row.
 
 mod former;

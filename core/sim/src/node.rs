@@ -125,7 +125,7 @@ impl Node {
         self.note_change();
     }
 
-    /// Must follow every change of the replica.
+    /// Must follow each start and each step of the replica, and each change of its timer.
     pub(super) fn note_change(&mut self) {
         self.deadline = self.replica().and_then(Replica::deadline);
         self.changes += 1;
@@ -139,7 +139,7 @@ impl Node {
         self.deadline
     }
 
-    /// Grows whenever the replica may have changed.
+    /// If this is as before, a replica that runs is as before.
     #[must_use]
     pub fn changes(&self) -> u64 {
         self.changes
