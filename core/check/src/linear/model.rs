@@ -6,7 +6,6 @@
 
 use super::call::{Call, Footprint, Response, Value, known_version};
 use bytes::Bytes;
-use core::ops::Bound;
 use flotilla_cache::Answer;
 use flotilla_sim::Operation;
 use flotilla_types::{Duration, Instant, Map};
@@ -118,8 +117,7 @@ impl State {
         &'s self,
         prefix: &'s str,
     ) -> impl Iterator<Item = (&'s Arc<str>, &'s Arc<Known>)> {
-        let from = (Bound::Included(prefix), Bound::Unbounded);
-        let onward = self.keys.range::<str>(from);
+        let onward = self.keys.range(Arc::from(prefix)..);
         onward.take_while(move |(key, _)| key.starts_with(prefix))
     }
 

@@ -133,33 +133,6 @@ impl<K, V> Node<K, V> {
             }
         }
     }
-
-    /// The items of the last leaf that has any up to this bound.
-    fn last_to<Q: Ord + ?Sized>(&self, to: Bound<&Q>) -> Option<&[(K, V)]>
-    where
-        K: Borrow<Q>,
-    {
-        match self {
-            Node::Leaf(items) => Some(&items[..end(items, to)]).filter(|items| !items.is_empty()),
-            Node::Inner(children) => {
-                let last = match to {
-                    Bound::Unbounded => children.len() - 1,
-                    Bound::Included(key) | Bound::Excluded(key) => child(children, key),
-                };
-                let mut children = children[..=last].iter().rev();
-                children.find_map(|(_, child)| child.last_to(to))
-            }
-        }
-    }
-}
-
-/// How many of the items are up to this bound.
-fn end<K: Borrow<Q>, V, Q: Ord + ?Sized>(items: &[(K, V)], to: Bound<&Q>) -> usize {
-    match to {
-        Bound::Unbounded => items.len(),
-        Bound::Included(key) => place(items, key).map_or_else(|after| after, |at| at + 1),
-        Bound::Excluded(key) => place(items, key).unwrap_or_else(|after| after),
-    }
 }
 
 impl<K: Ord + Clone, V: Clone> Node<K, V> {
@@ -302,51 +275,29 @@ impl<K: Ord, V> Map<K, V> {
         }
     }
 
-    #[must_use]
-    pub fn last(&self) -> Option<(&K, &V)> {
-        let items = self.root.last_to::<K>(Bound::Unbounded)?;
-        items.last().map(|(key, value)| (key, value))
+    /// The items with keys in this range, in order.
+    pub fn range(&self, range: impl RangeBounds<K>) -> impl Iterator<Item = (&K, &V)> {
+        let rest = self.iter_from(range.start_bound());
+        rest.take_while(move |(key, _)| range.contains(key))
     }
 
-    /// The items with keys in this range, in order.
-    pub fn range<Q: Ord + ?Sized>(&self, range: impl RangeBounds<Q>) -> Iter<'_, K, V>
-    where
-        K: Borrow<Q>,
-    {
-        let front = self
-            .root
-            .first_from(range.start_bound())
-            .unwrap_or_default();
-        let within = end(front, range.end_bound());
-        let mut back: &[(K, V)] = &[];
-        if within == front.len() && !front.is_empty() {
-            let last = self.root.last_to(range.end_bound());
-            back = last.expect("it has at least the items of `front`");
-            if core::ptr::eq(
-                &raw const front[within - 1],
-                &raw const back[back.len() - 1],
-            ) {
-                back = &[];
-            }
-        }
+    fn iter_from(&self, from: Bound<&K>) -> Iter<'_, K, V> {
         Iter {
             root: &self.root,
-            apart: !back.is_empty(),
-            front: &front[..within],
-            back,
+            leaf: self.root.first_from(from).unwrap_or_default(),
         }
     }
 
     #[must_use]
     pub fn iter(&self) -> Iter<'_, K, V> {
-        self.range::<K>(..)
+        self.iter_from(Bound::Unbounded)
     }
 
-    pub fn keys(&self) -> impl DoubleEndedIterator<Item = &K> {
+    pub fn keys(&self) -> impl Iterator<Item = &K> {
         self.iter().map(|(key, _)| key)
     }
 
-    pub fn values(&self) -> impl DoubleEndedIterator<Item = &V> {
+    pub fn values(&self) -> impl Iterator<Item = &V> {
         self.iter().map(|(_, value)| value)
     }
 }
@@ -441,58 +392,22 @@ impl<K: Ord + Clone, V: Clone> Map<K, V> {
 /// The items of a map in order.
 pub struct Iter<'a, K, V> {
     root: &'a Node<K, V>,
-    front: &'a [(K, V)],
-    back: &'a [(K, V)],
-    /// Whether leaves between `front` and `back` may be left. Both are not empty then.
-    apart: bool,
-}
-
-impl<K, V> Clone for Iter<'_, K, V> {
-    fn clone(&self) -> Self {
-        Iter { ..*self }
-    }
+    /// The rest of a leaf; empty only at the end.
+    leaf: &'a [(K, V)],
 }
 
 impl<'a, K: Ord, V> Iterator for Iter<'a, K, V> {
     type Item = (&'a K, &'a V);
 
     fn next(&mut self) -> Option<(&'a K, &'a V)> {
-        let part = if self.front.is_empty() {
-            &mut self.back
-        } else {
-            &mut self.front
+        let ((key, value), rest) = self.leaf.split_first()?;
+        self.leaf = match rest {
+            [] => self
+                .root
+                .first_from(Bound::Excluded(key))
+                .unwrap_or_default(),
+            rest => rest,
         };
-        let ((key, value), rest) = part.split_first()?;
-        *part = rest;
-        if rest.is_empty() && self.apart {
-            let next = self.root.first_from(Bound::Excluded(key));
-            let next = next.expect("the items of `back` follow");
-            self.apart = next.as_ptr() != self.back.as_ptr();
-            if self.apart {
-                self.front = next;
-            }
-        }
-        Some((key, value))
-    }
-}
-
-impl<K: Ord, V> DoubleEndedIterator for Iter<'_, K, V> {
-    fn next_back(&mut self) -> Option<Self::Item> {
-        let part = if self.back.is_empty() {
-            &mut self.front
-        } else {
-            &mut self.back
-        };
-        let ((key, value), rest) = part.split_last()?;
-        *part = rest;
-        if rest.is_empty() && self.apart {
-            let next = self.root.last_to(Bound::Excluded(key));
-            let next = next.expect("the items of `front` precede");
-            self.apart = next.as_ptr_range().end != self.front.as_ptr_range().end;
-            if self.apart {
-                self.back = next;
-            }
-        }
         Some((key, value))
     }
 }
@@ -612,9 +527,7 @@ mod tests {
 
     fn check(map: &Map<u64, u64>, model: &BTreeMap<u64, u64>, rng: &mut Rng) {
         assert!(map.iter().eq(model.iter()));
-        assert!(map.iter().rev().eq(model.iter().rev()));
         assert_eq!(map.first(), model.first_key_value());
-        assert_eq!(map.last(), model.last_key_value());
         assert_eq!(
             *map,
             model.iter().map(|(key, value)| (*key, *value)).collect()
@@ -629,13 +542,6 @@ mod tests {
                 (Bound::Excluded(start), Bound::Unbounded),
             ] {
                 assert!(map.range(range).eq(model.range(range)));
-                assert!(map.range(range).rev().eq(model.range(range).rev()));
-                let (mut ours, mut theirs) = (map.range(range), model.range(range));
-                while let Some(next) = theirs.next() {
-                    assert_eq!(ours.next(), Some(next));
-                    assert_eq!(ours.next_back(), theirs.next_back());
-                }
-                assert_eq!((ours.next(), ours.next_back()), (None, None));
             }
         }
     }

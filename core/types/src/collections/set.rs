@@ -32,27 +32,16 @@ impl<K: Ord> Set<K> {
     }
 
     #[must_use]
-    pub fn contains<Q: Ord + ?Sized>(&self, key: &Q) -> bool
-    where
-        K: Borrow<Q>,
-    {
-        self.0.contains_key(key)
-    }
-
-    #[must_use]
     pub fn first(&self) -> Option<&K> {
         self.0.first().map(|(key, ())| key)
     }
 
-    pub fn iter(&self) -> impl DoubleEndedIterator<Item = &K> {
+    pub fn iter(&self) -> impl Iterator<Item = &K> {
         self.0.keys()
     }
 
     /// The keys in this range, in order.
-    pub fn range<Q: Ord + ?Sized>(&self, range: impl RangeBounds<Q>) -> impl Iterator<Item = &K>
-    where
-        K: Borrow<Q>,
-    {
+    pub fn range(&self, range: impl RangeBounds<K>) -> impl Iterator<Item = &K> {
         self.0.range(range).map(|(key, ())| key)
     }
 }
@@ -79,23 +68,6 @@ impl<K: Ord + Clone> Set<K> {
 impl<K: Ord + Clone> FromIterator<K> for Set<K> {
     fn from_iter<I: IntoIterator<Item = K>>(keys: I) -> Set<K> {
         Set(keys.into_iter().map(|key| (key, ())).collect())
-    }
-}
-
-impl<K: Ord + Clone> IntoIterator for Set<K> {
-    type Item = K;
-    type IntoIter = std::vec::IntoIter<K>;
-
-    fn into_iter(self) -> Self::IntoIter {
-        Vec::from_iter(self.iter().cloned()).into_iter()
-    }
-}
-
-impl<K: Ord + Clone> Extend<K> for Set<K> {
-    fn extend<I: IntoIterator<Item = K>>(&mut self, keys: I) {
-        for key in keys {
-            self.insert(key);
-        }
     }
 }
 
