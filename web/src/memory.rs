@@ -11,7 +11,7 @@ use std::alloc::System;
 static ALLOCATOR: Cap<System> = Cap::new(System, usize::MAX);
 
 /// With more in use, the core keeps less of what lies far back.
-const PLENTY: usize = 192 << 20;
+const PLENTY: usize = 200 << 20;
 
 /// Whether memory must be saved.
 pub(crate) fn is_plenty() -> bool {

@@ -3,8 +3,8 @@
 //! The cursor is a time and may lie between two steps: everything up to it has happened. Going back
 //! keeps the explored future, because it will happen again. A new action discards it.
 //!
-//! Checkpoints are close together near the moment shown and near the latest one, and the farther
-//! apart the farther away they are (`checkpoints.rs`). So the way to a distant moment may be long:
+//! Once memory must be saved, checkpoints stay close together only near the moment shown and near the
+//! latest one (`checkpoints.rs`). So the way to a distant moment may be long:
 //! [`Timeline::go_towards`] goes it in parts.
 
 mod checkpoints;
@@ -116,8 +116,6 @@ fn replay_cost(step: &Step) -> u64 {
 
 /// Writing this many bytes takes about as long as an ordinary step.
 const BYTES_PER_STEP: u64 = 1_024;
-/// A replay of so many ordinary steps takes about 50 ms in a browser.
-const FARTHEST: u64 = 3_100;
 /// The page shows the steps before a destination, and people go back to them. So one moment is kept
 /// at least this many steps before it, and at most three times as many.
 const NEARBY: u64 = 48;
@@ -132,7 +130,7 @@ impl<O: Observer> Timeline<O> {
             replay_cost: 0,
         };
         Timeline {
-            checkpoints: Checkpoints::new(present.clone(), FARTHEST),
+            checkpoints: Checkpoints::new(present.clone(), checkpoints::SPACING),
             present,
             nearby: None,
             cursor: Instant::ZERO,

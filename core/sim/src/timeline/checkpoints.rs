@@ -13,8 +13,8 @@ pub struct Checkpoints<T> {
     farthest: u64,
 }
 
-/// The smallest distance between checkpoints, in ordinary steps. Replaying it takes some milliseconds.
-pub(super) const SPACING: u64 = 1_500;
+/// The smallest distance between checkpoints, in ordinary steps. Replaying it takes about 30 ms in a browser.
+pub(super) const SPACING: u64 = 2_400;
 /// The distance to the next checkpoint is this part of the distance from where people are.
 const NEAR: u64 = 4;
 /// A replay of so many ordinary steps takes about half a second in a browser.

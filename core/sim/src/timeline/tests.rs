@@ -1,7 +1,7 @@
 //! Any moment is the same, however it is reached.
 
 use super::checkpoints::SPACING;
-use super::{FARTHEST, NEARBY, Timeline};
+use super::{NEARBY, Timeline};
 use crate::Cause;
 use crate::{Action, Operation, Scenario, TimedAction, World};
 use flotilla_replica::ClientId;
@@ -88,16 +88,14 @@ fn long(steps: u64) -> Timeline<()> {
     timeline
 }
 
-/// The longest replay grows with the distance, up to a limit.
 #[test]
 fn checkpoints_are_bounded_in_number_and_distance() {
     let steps = 600 * SPACING;
     let mut timeline = long(steps);
     let kept = timeline.checkpoints.steps().len();
-    assert!(kept <= 320, "{kept} checkpoints");
+    assert!(kept <= 602, "{kept} checkpoints");
     for number in (0..steps).step_by(9_973) {
-        let longest = (SPACING + (steps - number) / 4).min(FARTHEST);
-        assert!(replay_cost(&timeline, number) <= longest, "{number}");
+        assert!(replay_cost(&timeline, number) < SPACING, "{number}");
     }
     assert_eq!(timeline.thinned_before(), None, "no replay is long");
     let mut before = timeline.checkpoints.steps().len();
@@ -173,10 +171,10 @@ fn stepping_back_from_a_destination_is_fast() {
 #[test]
 fn an_expensive_step_has_a_checkpoint() {
     let mut scenario = parse("");
-    scenario.server.snapshot.piece_bytes = 2_000_000;
+    scenario.server.snapshot.piece_bytes = 3_000_000;
     let mut timeline = Timeline::new(scenario, ());
     let (client, value) = (ClientId(1), "v".repeat(60_000));
-    for n in 0..30 {
+    for n in 0..45 {
         let (key, value) = (format!("k{n}"), value.clone());
         let put = Operation::Put {
             key,
@@ -191,7 +189,7 @@ fn an_expensive_step_has_a_checkpoint() {
     let take = Action::TakeSnapshot { node: NodeId(1) };
     let step = timeline.act(take).expect("there are three servers");
     let replay_cost = timeline.present.replay_cost - before;
-    assert!(replay_cost > SPACING, "1.8 MB cost {replay_cost} steps");
+    assert!(replay_cost > SPACING, "2.7 MB cost {replay_cost} steps");
     assert!(timeline.checkpoints.steps().contains(&step.number));
 }
 
