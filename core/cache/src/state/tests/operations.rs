@@ -22,11 +22,11 @@ fn the_version_of_a_key_is_the_log_index_of_its_write() {
             Some(version)
         );
     }
-    let before = harness.cache.get(b"k").cloned();
+    let before = harness.cache.get(b"k").map(|one| one.versioned());
     harness.execute(get("k"));
     harness.execute(put("other", "x"));
     assert_eq!(
-        harness.cache.get(b"k").cloned(),
+        harness.cache.get(b"k").map(|one| one.versioned()),
         before,
         "reads and others change nothing"
     );
@@ -118,13 +118,20 @@ fn touch_changes_only_the_expiry() {
         Answer::Touched { existed: false }
     );
     harness.at(10).execute(put("k", "a"));
-    let before = harness.cache.get(b"k").cloned().expect("just written");
+    let before = harness
+        .cache
+        .get(b"k")
+        .map(|one| one.versioned())
+        .expect("just written");
     for (ttl, expires) in [(Some(7), Some(LogTime(27))), (None, None)] {
         let answer = harness.at(20).execute(touch("k", ttl));
         assert_eq!(answer, Answer::Touched { existed: true });
         let mut expected = before.clone();
         expected.expires = expires;
-        assert_eq!(harness.cache.get(b"k"), Some(&expected));
+        assert_eq!(
+            harness.cache.get(b"k").map(|one| one.versioned()),
+            Some(expected)
+        );
     }
 }
 
