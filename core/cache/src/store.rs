@@ -115,7 +115,7 @@ impl eviction::Entries for Entries {
 /// All keys, including expired ones that are not removed yet. Cloning is cheap.
 ///
 /// Invariants: `hashes` and `expiries` are indexes of `entries`, and `bytes` is the sum of the
-/// lengths of all keys and values. So stores with equal entries are equal.
+/// lengths of all keys and values.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Store {
     pub(super) entries: Entries,
@@ -124,9 +124,11 @@ pub(super) struct Store {
     bytes: u64,
 }
 
+/// Without `hashes`: its shards depend on how many keys there once were.
 impl PartialEq for Store {
     fn eq(&self, other: &Store) -> bool {
-        self.entries == other.entries
+        (&self.entries, &self.expiries, self.bytes)
+            == (&other.entries, &other.expiries, other.bytes)
     }
 }
 
@@ -134,7 +136,7 @@ impl Eq for Store {}
 
 impl Hash for Store {
     fn hash<H: Hasher>(&self, state: &mut H) {
-        self.entries.hash(state);
+        (&self.entries, &self.expiries, self.bytes).hash(state);
     }
 }
 
