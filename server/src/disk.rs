@@ -72,7 +72,7 @@ impl DiskThreads {
         let _ = self.reads.tasks.send(Task::Read(envelope));
     }
 
-    /// The message comes back as [`Event::Complete`].
+    /// The result is [`Event::Complete`] or [`Event::ReadFailed`].
     pub fn read_entries(&self, read: EntryRead) {
         let _ = self.reads.tasks.send(Task::ReadEntries(read));
     }
@@ -130,10 +130,8 @@ fn work(mut directory: Directory, tasks: &mpsc::Receiver<Task>, inbox: &Inbox) -
                 continue;
             }
             Task::ReadEntries(read) => {
-                match read.complete(&directory) {
-                    Ok(envelope) => _ = inbox.send(Event::Complete(envelope)),
-                    Err(error) => tracing::warn!("can't send old entries: {error}"),
-                }
+                let read = read.complete(&directory);
+                inbox.send(read.map_or_else(Event::ReadFailed, Event::Complete));
                 continue;
             }
         };

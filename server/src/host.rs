@@ -12,7 +12,8 @@ use crate::resp::Reply;
 use crate::timed::{Clock, TimedReplica};
 use flotilla_raft::{AppendOutcome, Message};
 use flotilla_replica::{
-    DiskQueue, Effects, Envelope, Input, OperatorCommand, Outcome, Request, Response, WriteId,
+    DiskQueue, Effects, Envelope, Input, OperatorCommand, Outcome, ReadError, Request, Response,
+    WriteId,
 };
 use flotilla_storage::DiskError;
 use flotilla_types::{Duration, Incarnation, Instant, NodeId};
@@ -123,8 +124,9 @@ pub enum Event {
         link: Link,
     },
     Message(Envelope),
-    /// A message to another server has the bytes of the snapshot that it lacked.
+    /// A message to another server has the entries, or the bytes of the snapshot, that it lacked.
     Complete(Envelope),
+    ReadFailed(ReadError),
     /// A request that another server has passed on.
     Request(Request),
     Closed {
@@ -313,6 +315,7 @@ impl Host {
                 _ => self.inputs.push(Input::Message(envelope)),
             },
             Event::Complete(envelope) => self.send(envelope),
+            Event::ReadFailed(failed) => self.inputs.push(Input::ReadFailed(failed)),
             Event::Request(request) => self.inputs.push(Input::Request(request)),
             Event::Closed { connection } => {
                 self.askers.retain(|_, (known, _)| *known != connection);

@@ -415,6 +415,18 @@ impl Raft {
         self.snapshot = Some(snapshot);
         out.records.push(Persist::Snapshot(covers));
         self.durability.log_issued(self.log.last().index);
+        self.compact_log(cut, covers, out);
+    }
+
+    /// Drops the entries that the newest snapshot covers. A follower that lacks one gets the snapshot.
+    pub fn drop_trailing_entries(&mut self, now: Instant, out: &mut Output) {
+        if let Some(covers) = self.snapshot.as_ref().map(|held| held.covers) {
+            self.compact_log(covers.index, covers, out);
+            self.replicate(now, out);
+        }
+    }
+
+    fn compact_log(&mut self, cut: Index, covers: Position, out: &mut Output) {
         let before = self.log.len();
         let mutant = Mutant::LogKeptForEver;
         if !self.has_mutant(mutant) {

@@ -154,6 +154,11 @@ pub enum Event {
         mutant: Mutant,
         effect: BugEffect,
     },
+    /// A follower lacks entries that are damaged on the leader's disk.
+    EntriesUnreadable {
+        first: Index,
+        error: DiskError,
+    },
 }
 
 /// What a server did wrong because of a known bug, beside those of consensus
@@ -220,4 +225,5 @@ pub enum SnapshotReason {
         bytes: u64,
         limit: u64,
     },
+    EntriesUnreadable,
 }

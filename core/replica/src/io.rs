@@ -27,6 +27,7 @@ pub enum Input {
     Operator(OperatorCommand),
     /// The model service answered, or is unreachable.
     Model(ModelResponse),
+    ReadFailed(ReadError),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -201,14 +202,23 @@ pub struct EntryRead {
     pub(super) entries: EntryRange,
 }
 
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct ReadError {
+    /// The first entry of the message.
+    pub first: Index,
+    pub error: DiskError,
+}
+
 impl EntryRead {
     /// Returns the message with its entries.
     ///
     /// # Errors
-    /// The host need not send anything then: consensus treats the message as lost.
-    pub fn complete(mut self, disk: &dyn Disk) -> Result<Envelope, DiskError> {
+    /// The host reports it as [`Input::ReadFailed`].
+    pub fn complete(mut self, disk: &dyn Disk) -> Result<Envelope, ReadError> {
         if let Message::AppendRequest(append) = &mut self.envelope.message {
-            let stored = self.entries.read(disk, append.to_read)?;
+            let first = append.previous.index.next();
+            let stored = self.entries.read(disk, append.to_read);
+            let stored = stored.map_err(|error| ReadError { first, error })?;
             append.entries = stored.into_iter().map_while(codec::entry).collect();
             append.to_read = 0;
         }

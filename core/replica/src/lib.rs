@@ -38,8 +38,8 @@ pub use config::{Config, Member, SnapshotConfig};
 pub use event::{BugEffect, Event, OperatorRefusal, SnapshotReason};
 pub use io::{
     Busy, ClientId, Consistency, Discarded, DiskQueue, Effects, EntryRead, Envelope, Input,
-    ModelError, ModelRequest, ModelResponse, OperatorCommand, Outcome, Request, RequestBody,
-    Response, Score, Scored, Staleness, Write, WriteId,
+    ModelError, ModelRequest, ModelResponse, OperatorCommand, Outcome, ReadError, Request,
+    RequestBody, Response, Score, Scored, Staleness, Write, WriteId,
 };
 pub use log_time::LogTimeConfig;
 pub use metrics::{FollowerMetrics, Metrics, RoleKind, Sent};

@@ -287,6 +287,7 @@ impl Replica {
             Input::Deadline => self.raft.on_deadline(now, &mut self.output),
             Input::Operator(command) => self.on_operator(now, command, out),
             Input::Model(response) => self.on_model(now, response, out),
+            Input::ReadFailed(failed) => self.on_read_failed(now, failed, out),
         }
     }
 

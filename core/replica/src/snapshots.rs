@@ -4,7 +4,7 @@ use super::applied_digest::AppliedDigest;
 use super::codec::{self, CacheDecoder, SnapshotEncoder, SnapshotHead};
 use super::config::{Config, Member};
 use super::event::{BugEffect, Event, SnapshotReason};
-use super::io::{Discarded, Effects};
+use super::io::{Discarded, Effects, ReadError};
 use super::server::{Replica, StartError};
 use super::snapshot_queue::SnapshotJob;
 use flotilla_cache::Cache;
@@ -27,6 +27,21 @@ impl Replica {
             return;
         };
         self.take_snapshot(why, out);
+    }
+
+    /// Replaces entries that the disk has lost by a snapshot. If none covers them, this takes two
+    /// calls: the leader repeats the read with each heartbeat.
+    pub(super) fn on_read_failed(&mut self, now: Instant, failed: ReadError, out: &mut Effects) {
+        let ReadError { first, error } = failed;
+        if first < self.raft.log().first() || self.snapshot_queue.is_busy() {
+            return;
+        }
+        out.events.push(Event::EntriesUnreadable { first, error });
+        if first <= self.snapshot_at {
+            self.raft.drop_trailing_entries(now, &mut self.output);
+        } else {
+            self.take_snapshot(SnapshotReason::EntriesUnreadable, out);
+        }
     }
 
     /// Begins to write a snapshot. Consensus drops old entries once it is durable.

@@ -399,10 +399,12 @@ impl World {
             self.send(Address::Node(id), to, Payload::Peer(envelope));
         }
         for read in effects.reads {
-            // Without an answer, the leader asks again.
-            if let Ok(envelope) = read.complete(self.node(id).device.disk()) {
-                let to = Address::Node(envelope.to);
-                self.send(Address::Node(id), to, Payload::Peer(envelope));
+            match read.complete(self.node(id).device.disk()) {
+                Ok(envelope) => {
+                    let to = Address::Node(envelope.to);
+                    self.send(Address::Node(id), to, Payload::Peer(envelope));
+                }
+                Err(failed) => self.input(id, Input::ReadFailed(failed)),
             }
         }
         for response in effects.answers {

@@ -20,12 +20,12 @@ impl EntryRange {
     /// Reads the first `count` entries, or all if there are fewer.
     ///
     /// # Errors
-    /// The file may be gone: a snapshot covers the entries by now.
+    /// The file is damaged, or it is gone because a snapshot covers the entries by now.
     pub fn read(&self, disk: &dyn Disk, count: u64) -> Result<Vec<LogEntry>, DiskError> {
         let bytes = disk.read_part(&self.file, self.offset, self.end - self.offset)?;
         let (mut rest, mut entries) = (&bytes[..], Vec::new());
         let mut next = self.first;
-        while next <= self.last && (entries.len() as u64) < count && !rest.is_empty() {
+        while next <= self.last && (entries.len() as u64) < count {
             let (record, len) = Record::decode(rest).map_err(|error| DiskError::Failed {
                 file: self.file.clone(),
                 reason: error.to_string(),

@@ -126,3 +126,12 @@ fn entries_of_a_removed_file_are_an_error() {
         .map_err(|error| error.to_string());
     assert_eq!(error, Err("there is no file wal-00000001.log".into()));
 }
+
+#[test]
+fn entries_of_a_file_that_ends_too_soon_are_an_error() {
+    let mut run = Run::new(1);
+    let before = run.server.disk.clone();
+    run.append();
+    let range = run.server.wal.find(Index(1)).expect("it was written");
+    assert!(range.read(&before, 5).is_err());
+}

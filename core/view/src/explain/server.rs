@@ -119,6 +119,10 @@ pub(super) fn explain(node: NodeId, event: &Event) -> Explanation {
                     "It has applied {applied} bytes since the last one, and the limit is {limit}. {}",
                     consensus::snapshot(*covers, *bytes)
                 ),
+                SnapshotReason::EntriesUnreadable => format!(
+                    "It replaces the entries that {node} can't read. {}",
+                    consensus::snapshot(*covers, *bytes)
+                ),
                 SnapshotReason::Requested => format!(
                     "An operator asked for it. {}",
                     consensus::snapshot(*covers, *bytes)
@@ -201,6 +205,11 @@ pub(super) fn explain(node: NodeId, event: &Event) -> Explanation {
         )
         .by(mutant.name(), mutant.source()),
         Event::KnownBug { mutant, effect } => known_bugs::replica(node, *mutant, effect),
+        Event::EntriesUnreadable { error, .. } => story(
+            "entries-unreadable",
+            format!("{node} can't read old entries, so it will send a snapshot."),
+            Some(sentence(error)),
+        ),
         Event::DiskFailed { error } => story(
             "disk-failed",
             format!("{node} stops: its disk has failed to store a write."),

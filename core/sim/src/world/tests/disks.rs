@@ -77,9 +77,8 @@ fn a_trimmed_log_fits_on_a_small_disk() {
     );
 }
 
-#[test]
-fn a_follower_gets_old_entries_from_the_leaders_disk() {
-    let node = NodeId(3);
+/// Stops just before `node` restarts. It lacks entries that the others have only on their disks.
+fn behind_what_is_in_memory(node: NodeId) -> World {
     let mut world = small(|scenario| {
         scenario.disk.capacity_bytes = Capacity::Unlimited;
         scenario.server.raft.memory_bytes = 10_000;
@@ -87,6 +86,38 @@ fn a_follower_gets_old_entries_from_the_leaders_disk() {
         scenario.actions.push(at(3_000, Action::Restart { node }));
     });
     run(&mut world, Duration::millis(2_900));
+    world
+}
+
+#[test]
+fn a_follower_gets_a_snapshot_if_the_leaders_log_is_damaged() {
+    let follower = NodeId(3);
+    let mut world = behind_what_is_in_memory(follower);
+    let node = world.leader().expect("two of three servers run");
+    let replica = |world: &World, id| world.node(id).replica().expect("it runs").clone();
+    let oldest = replica(&world, node).wal().segments().next().cloned();
+    let oldest = oldest.expect("a log has a segment");
+    let (file, offset) = (oldest.file(), oldest.len / 2);
+    world.add_action(at(
+        2_950,
+        Action::Corrupt {
+            node,
+            file,
+            offset,
+            bit: 0,
+        },
+    ));
+    run(&mut world, Duration::secs(6));
+    let applied = |id| replica(&world, id).applied();
+    assert_eq!(applied(follower), applied(node));
+    assert_eq!(world.node(follower).snapshots_installed(), 1);
+    assert_eq!(world.leader(), Some(node));
+}
+
+#[test]
+fn a_follower_gets_old_entries_from_the_leaders_disk() {
+    let node = NodeId(3);
+    let mut world = behind_what_is_in_memory(node);
     let leader = world.leader().expect("two of three servers run");
     let log = |world: &World, id| {
         let replica = world.node(id).replica().expect("it runs");
