@@ -2,10 +2,11 @@
 
 use super::event_log::Recorded;
 use super::{Session, checks, views};
-use crate::model::{ClientView, EventView, Frame, MessageView, NodeDetail, NodeView, PageUpdate};
+use crate::model::{EventView, Frame, MessageView, NodeDetail, PageUpdate};
 use crate::{cache, screen};
 use flotilla_sim::Step;
-use flotilla_types::SmallMap;
+use flotilla_types::{Fingerprint, SmallMap};
+use serde::Serialize;
 
 /// How many important events the page gets after a jump.
 const EVENTS_AFTER_JUMP: usize = 300;
@@ -32,11 +33,11 @@ pub struct Look {
 /// What the page has.
 #[derive(Debug)]
 pub(super) struct PageState {
-    nodes: Vec<NodeView>,
-    details: SmallMap<u32, NodeDetail>,
+    nodes: SentViews,
+    details: SentViews,
     /// The place of the server whose details are compared next.
     next_detail: usize,
-    clients: Vec<ClientView>,
+    clients: SentViews,
     /// Messages in flight, oldest first.
     messages: Vec<MessageView>,
     events: NewEvents,
@@ -58,10 +59,10 @@ enum NewEvents {
 impl Default for PageState {
     fn default() -> PageState {
         PageState {
-            nodes: Vec::new(),
-            details: SmallMap::new(),
+            nodes: SentViews::default(),
+            details: SentViews::default(),
             next_detail: 0,
-            clients: Vec::new(),
+            clients: SentViews::default(),
             messages: Vec::new(),
             events: NewEvents::Replacing(0),
             partial_events: false,
@@ -117,10 +118,13 @@ impl Session {
         let markers = &self.log.markers;
         let sent = self.page.sent_markers.replace(markers.len());
         let world = self.timeline.world();
-        let nodes = world.nodes().iter().map(screen::node).collect();
+        let nodes = world.nodes().iter().map(screen::node);
+        let nodes = nodes.filter(|view| self.page.nodes.update(view.id, view));
+        let nodes = nodes.collect();
         let causes = &self.timeline.observer().open_causes;
         let clients = world.clients().iter();
         let clients = clients.map(|client| screen::client(client, causes.asked(client.id())));
+        let clients = clients.filter(|view| self.page.clients.update(view.id, view));
         let clients = clients.collect();
         let (messages, messages_gone) =
             changed_messages(&mut self.page.messages, screen::messages(world, causes));
@@ -154,8 +158,8 @@ impl Session {
             } else {
                 Vec::new()
             },
-            nodes: changed(&mut self.page.nodes, nodes),
-            clients: changed(&mut self.page.clients, clients),
+            nodes,
+            clients,
         }
     }
 
@@ -208,22 +212,21 @@ impl Session {
     fn detail(&mut self, place: usize) -> Option<NodeDetail> {
         let (world, now) = (self.timeline.world(), self.timeline.cursor());
         let detail = screen::node_detail(world, world.nodes().get(place)?, now);
-        let sent = &mut self.page.details;
-        if sent.get(&detail.id) == Some(&detail) {
-            return None;
-        }
-        sent.insert(detail.id, detail.clone());
-        Some(detail)
+        let is_new = self.page.details.update(detail.id, &detail);
+        is_new.then_some(detail)
     }
 }
 
-/// The views that differ from those at the same place in `sent`, which then becomes `now`.
-fn changed<T: PartialEq + Clone>(sent: &mut Vec<T>, now: Vec<T>) -> Vec<T> {
-    let views = now.iter().enumerate();
-    let new = views.filter(|(place, view)| sent.get(*place) != Some(*view));
-    let new = new.map(|(_, view)| view.clone()).collect();
-    *sent = now;
-    new
+/// A digest of what the page has of each server or client.
+#[derive(Debug, Default)]
+struct SentViews(SmallMap<u32, u64>);
+
+impl SentViews {
+    /// Returns false if the page has this view already.
+    fn update(&mut self, id: u32, view: &impl Serialize) -> bool {
+        let digest = Fingerprint::of(&serde_json::to_string(view).expect("views are JSON"));
+        self.0.insert(id, digest) != Some(digest)
+    }
 }
 
 /// Messages that are new or changed, and the numbers of those that are gone. Both lists are sorted by
