@@ -706,24 +706,16 @@ impl Checker {
     /// Checks a lease after each event of its leader, and all leases after an election.
     fn compare_leases(&mut self, world: &World, step: &Step, failures: &mut Failures) {
         let newest = self.leaders.last().map(|(term, node)| (Term(term), *node));
-        let mut concerned: SmallSet<NodeId> = SmallSet::new();
-        for event in &step.events {
-            match (&event.place, &event.kind) {
-                (
-                    _,
-                    SimEventKind::Replica(flotilla_replica::Event::Raft(
-                        flotilla_raft::Event::BecameLeader { .. },
-                    )),
-                ) => {
-                    concerned.extend(world.nodes().iter().map(Node::id));
-                }
-                (Place::Node(node), SimEventKind::Replica(_)) => {
-                    concerned.insert(*node);
-                }
-                _ => {}
-            }
-        }
-        for node in concerned {
+        let is_concerned = |node: &NodeId| {
+            step.events.iter().any(|event| match &event.kind {
+                SimEventKind::Replica(flotilla_replica::Event::Raft(
+                    flotilla_raft::Event::BecameLeader { .. },
+                )) => true,
+                SimEventKind::Replica(_) => event.place == Place::Node(*node),
+                _ => false,
+            })
+        };
+        for node in world.nodes().iter().map(Node::id).filter(is_concerned) {
             let result = self.leases.compare(world, node, newest);
             if result.is_some() {
                 self.count(Check::LeaseExcludes);

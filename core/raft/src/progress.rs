@@ -178,10 +178,11 @@ impl Progress {
 
     /// Panics if an invariant is broken.
     pub(super) fn check_invariants(&self) {
-        assert!(self.matched < self.next, "{self:?}");
+        let (node, matched, next) = (self.node, self.matched, self.next);
+        assert!(matched < next, "{node}: matched {matched} < next {next}");
         if let ProgressState::Replicate { inflight } = &self.state {
             let bytes: u64 = inflight.appends.iter().map(|(_, bytes)| bytes).sum();
-            assert_eq!(inflight.bytes, bytes, "{self:?}");
+            assert_eq!(inflight.bytes, bytes, "bytes in flight to {node}");
         }
     }
 

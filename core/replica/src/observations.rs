@@ -4,7 +4,6 @@
 use super::alerts_config::AlertsConfig;
 use flotilla_raft::{ClockJump, Progress, Raft, Role};
 use flotilla_types::{Index, Instant, NodeId, Term};
-use smallvec::SmallVec;
 
 /// Updated at the end of every step.
 #[derive(Clone, Debug, Default)]
@@ -20,7 +19,7 @@ pub(super) struct Observations {
     pub(super) leaderless_since: Option<Instant>,
     pub(super) stall: Stall,
     /// Followers that are far behind, and since when. Empty unless this server leads.
-    pub(super) behind: SmallVec<[(NodeId, Instant); 4]>,
+    pub(super) behind: Vec<(NodeId, Instant)>,
     /// The latest jump of this server's clock.
     pub(super) clock_jump: Option<(Instant, ClockJump)>,
 }

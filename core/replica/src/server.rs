@@ -30,7 +30,6 @@ use flotilla_storage::{
 use flotilla_types::{
     Address, Incarnation, Index, Instant, Mutant, NodeId, Position, Term, earlier,
 };
-use std::collections::VecDeque;
 use std::sync::Arc;
 
 /// What an operation counts as at least, in bytes. See [`flotilla_raft::Config::apply_bytes`].
@@ -73,7 +72,7 @@ pub struct Replica {
     /// Files that recovery set aside, in this run and before.
     pub(super) quarantine: Quarantine,
     /// Durable snapshot files that the log does not name yet, oldest first.
-    pub(super) unnamed: VecDeque<SnapshotMark>,
+    pub(super) unnamed: Vec<SnapshotMark>,
     pub(super) proposals: Proposals,
     pub(super) reads: Reads,
     pub(super) time_advance: TimeAdvance,
@@ -206,7 +205,7 @@ impl Replica {
             snapshot_queue,
             received_state: None,
             quarantine,
-            unnamed: VecDeque::new(),
+            unnamed: Vec::new(),
             proposals: Proposals::default(),
             reads: Reads::default(),
             time_advance: TimeAdvance::default(),
@@ -607,8 +606,9 @@ impl Replica {
 
 /// Returns the file of the snapshot that consensus uses now. Files that it skipped stay unnamed,
 /// and recovery sets them aside.
-fn take_mark(unnamed: &mut VecDeque<SnapshotMark>, covers: Position) -> SnapshotMark {
-    while let Some(mark) = unnamed.pop_front() {
+fn take_mark(unnamed: &mut Vec<SnapshotMark>, covers: Position) -> SnapshotMark {
+    while !unnamed.is_empty() {
+        let mark = unnamed.remove(0);
         if mark.position == covers {
             return mark;
         }

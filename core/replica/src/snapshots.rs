@@ -168,7 +168,7 @@ impl Replica {
             out.discarded.push(Discarded::new(bytes));
         }
         out.discarded.extend(saved.encoded);
-        self.unnamed.push_back(saved.mark);
+        self.unnamed.push(saved.mark);
         match saved.restored {
             None => self
                 .raft

@@ -6,7 +6,6 @@ use super::stored::StoredState;
 use flotilla_replica::{DiskQueue, Write, WriteId};
 use flotilla_storage::DiskError;
 use flotilla_types::{Duration, Rng};
-use std::collections::VecDeque;
 use std::sync::{Arc, OnceLock};
 
 #[derive(Clone, Debug)]
@@ -29,7 +28,7 @@ pub struct Device {
 /// The writes of one lane. The first one is in progress.
 #[derive(Clone, Debug, Default)]
 struct LaneQueue {
-    writes: VecDeque<Write>,
+    writes: Vec<Write>,
     /// How many operations of the first write are done.
     done: usize,
 }
@@ -94,7 +93,7 @@ impl Device {
     /// Returns true if the lane was idle, so that the caller must drive it.
     pub fn submit(&mut self, write: Write) -> bool {
         let lane = self.lane(write.id.queue);
-        lane.writes.push_back(write);
+        lane.writes.push(write);
         lane.writes.len() == 1
     }
 
@@ -102,13 +101,13 @@ impl Device {
     pub fn drive(&mut self, lane: DiskQueue) -> Progress {
         loop {
             let queue = self.lane(lane);
-            let Some(write) = queue.writes.front() else {
+            let Some(write) = queue.writes.first() else {
                 return Progress::Idle;
             };
             let (id, next) = (write.id, write.ops.get(queue.done));
             match next {
                 None => {
-                    queue.writes.pop_front();
+                    queue.writes.remove(0);
                     queue.done = 0;
                     return Progress::Durable(id);
                 }
@@ -131,7 +130,7 @@ impl Device {
     /// The sync that the lane waited for is done. Returns the write and its error if it failed.
     pub fn synced(&mut self, lane: DiskQueue) -> Option<(WriteId, DiskError)> {
         let queue = self.lane(lane);
-        let write = queue.writes.front()?;
+        let write = queue.writes.first()?;
         let (id, op) = (write.id, write.ops.get(queue.done).cloned()?);
         queue.done += 1;
         self.disk_mut().execute(op).err().map(|error| (id, error))

@@ -23,7 +23,6 @@ use super::wal::{LogState, Wal, segment_file};
 use bytes::Bytes;
 use flotilla_types::{Incarnation, Index, Position, SmallMap, Term};
 use serde::Serialize;
-use std::collections::VecDeque;
 
 /// Whether the disk has everything that the server acknowledged.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
@@ -275,8 +274,8 @@ struct State {
     commit: Index,
     snapshot: Option<SnapshotFile>,
     /// The snapshots whose files stay, the one in use last.
-    marks: VecDeque<SnapshotMark>,
-    entries: VecDeque<LogEntry>,
+    marks: Vec<SnapshotMark>,
+    entries: Vec<LogEntry>,
 }
 
 impl State {
@@ -294,7 +293,7 @@ impl State {
     }
 
     fn last(&self) -> Position {
-        let last = self.entries.back();
+        let last = self.entries.last();
         last.map_or(self.covers(), |entry| entry.position)
     }
 
@@ -362,7 +361,7 @@ impl Assembled {
         snapshots: &Snapshots<'_>,
         writer: Identity,
     ) -> Result<(), RecoveryError> {
-        while let Some(mark) = self.state.marks.back() {
+        while let Some(mark) = self.state.marks.last() {
             match snapshots.load(mark)? {
                 Ok(found) => {
                     self.findings.push(used(&found, writer.incarnation));
@@ -375,7 +374,7 @@ impl Assembled {
                 }),
                 Err(error) => self.unusable.push((mark.file.clone(), error)),
             }
-            self.state.marks.pop_back();
+            self.state.marks.pop();
         }
         Ok(())
     }
@@ -388,7 +387,7 @@ impl Assembled {
         if found.term > term {
             self.findings.push(Finding::TermBehind { found, term });
         }
-        if let Some(first) = self.state.entries.front().map(|entry| entry.position) {
+        if let Some(first) = self.state.entries.first().map(|entry| entry.position) {
             self.findings.push(Finding::EntriesFound { first, last });
         }
         let (commit, last) = (self.state.commit, last.index);

@@ -10,7 +10,6 @@ use super::record::{
 };
 use super::report::{Fault, Finding};
 use flotilla_types::{Index, Position, Term};
-use std::collections::VecDeque;
 
 /// The log keeps the files of this many named snapshots.
 pub(super) const SNAPSHOTS_KEPT: usize = 2;
@@ -28,10 +27,10 @@ pub(super) struct LogPart {
     pub(super) base: Index,
     base_term: Term,
     /// Contiguous from `base`.
-    pub(super) entries: VecDeque<LogEntry>,
+    pub(super) entries: Vec<LogEntry>,
     pub(super) hard_state: HardState,
     pub(super) commit: Index,
-    pub(super) snapshots: VecDeque<SnapshotMark>,
+    pub(super) snapshots: Vec<SnapshotMark>,
     /// Snapshot records that contradict the log. They do not end the part, because the snapshot
     /// alone is a good state.
     pub(super) contradictions: Vec<Finding>,
@@ -44,7 +43,7 @@ impl LogPart {
             segments: Vec::new(),
             base: header.last.index,
             base_term: header.last.term,
-            entries: VecDeque::new(),
+            entries: Vec::new(),
             hard_state: header.hard_state,
             commit: header.commit,
             snapshots: kept(&header.snapshots),
@@ -54,7 +53,7 @@ impl LogPart {
 
     pub(super) fn last(&self) -> Position {
         let base = Position::new(self.base_term, self.base);
-        self.entries.back().map_or(base, |entry| entry.position)
+        self.entries.last().map_or(base, |entry| entry.position)
     }
 
     pub(super) fn add_segment(&mut self, segment: SegmentLen) {
@@ -115,7 +114,7 @@ impl LogPart {
             self.base_term = Term::ZERO;
         }
         self.entries.truncate(before.since(self.base) as usize);
-        self.entries.push_back(entry);
+        self.entries.push(entry);
         Ok(())
     }
 
@@ -165,15 +164,15 @@ impl LogPart {
     }
 
     fn keep_snapshot(&mut self, mark: SnapshotMark) {
-        self.snapshots.push_back(mark);
+        self.snapshots.push(mark);
         if self.snapshots.len() > SNAPSHOTS_KEPT {
-            self.snapshots.pop_front();
+            self.snapshots.remove(0);
         }
     }
 }
 
 /// The snapshots whose files exist. A header may name one more, whose file was removed since.
-fn kept(named: &[SnapshotMark]) -> VecDeque<SnapshotMark> {
+fn kept(named: &[SnapshotMark]) -> Vec<SnapshotMark> {
     let first = named.len().saturating_sub(SNAPSHOTS_KEPT);
     named[first..].iter().cloned().collect()
 }

@@ -13,7 +13,6 @@ use super::report::{AsideReason, Fault, Finding, RecoveryError};
 use super::wal::{Segment, segment_file, segment_sequence};
 use bytes::Bytes;
 use flotilla_types::{ClusterId, SmallSet, Term};
-use std::collections::VecDeque;
 
 /// A segment file with its header, before its records are checked.
 pub(super) struct SegmentFile {
@@ -148,7 +147,7 @@ pub(super) struct Reading {
     pub(super) current: Option<LogPart>,
     /// Older parts, each up to a gap or damage, oldest first.
     pub(super) earlier: Vec<LogPart>,
-    pub(super) segments: VecDeque<Segment>,
+    pub(super) segments: Vec<Segment>,
     /// The numbers of damaged segments.
     pub(super) damaged: Vec<u64>,
     pub(super) findings: Vec<Finding>,
@@ -235,7 +234,7 @@ impl Reading {
             let (sequence, len) = (segment.sequence, segment.len);
             part.add_segment(SegmentLen { sequence, len });
         }
-        self.segments.push_back(segment);
+        self.segments.push(segment);
     }
 
     /// Decides whether a bad record is a torn write or damage.

@@ -8,7 +8,6 @@ use super::record::{
 };
 use super::replay::SNAPSHOTS_KEPT;
 use flotilla_types::{Index, Position};
-use std::collections::VecDeque;
 
 /// Turns records into operations on segment files.
 ///
@@ -20,7 +19,7 @@ pub struct Wal {
     identity: Identity,
     config: Config,
     /// Oldest first. The last one is open if `open` is set.
-    segments: VecDeque<Segment>,
+    segments: Vec<Segment>,
     /// False after recovery: the next write begins a new segment.
     open: bool,
     /// The number of the next segment. No file has this number or a higher one.
@@ -110,7 +109,7 @@ pub(super) struct LogState {
     /// The last entry.
     pub(super) last: Position,
     /// The named snapshots whose files are kept, newest last.
-    pub(super) snapshots: VecDeque<SnapshotMark>,
+    pub(super) snapshots: Vec<SnapshotMark>,
 }
 
 impl LogState {
@@ -135,7 +134,7 @@ impl LogState {
 
     fn add_snapshot(&mut self, mark: &SnapshotMark) {
         self.commit = self.commit.max(mark.position.index);
-        self.snapshots.push_back(mark.clone());
+        self.snapshots.push(mark.clone());
     }
 }
 
@@ -144,7 +143,7 @@ impl Wal {
     pub(super) fn resume(
         identity: Identity,
         config: &Config,
-        (segments, next): (VecDeque<Segment>, u64),
+        (segments, next): (Vec<Segment>, u64),
         state: LogState,
     ) -> Wal {
         Wal {
@@ -165,7 +164,7 @@ impl Wal {
         next: u64,
         (state, records): (LogState, &[Record]),
     ) -> (Wal, Vec<DiskOp>) {
-        let mut wal = Wal::resume(identity, config, (VecDeque::new(), next), state);
+        let mut wal = Wal::resume(identity, config, (Vec::new(), next), state);
         let ops = wal.append(records);
         (wal, ops)
     }
@@ -181,13 +180,13 @@ impl Wal {
         // Large writes are not copied to make room.
         let mut bytes = Vec::with_capacity(payloads.map(|len| len + SMALL_RECORD).sum());
         let full = |last: &Segment| last.len >= self.config.segment_bytes;
-        let begins = !self.open || self.segments.back().is_none_or(full);
+        let begins = !self.open || self.segments.last().is_none_or(full);
         if begins {
             self.begin_segment(&mut bytes);
         }
         let segment = self
             .segments
-            .back_mut()
+            .last_mut()
             .expect("one was begun if there was none");
         if !begins {
             let (sequence, offset) = (segment.sequence, segment.len);
@@ -228,7 +227,7 @@ impl Wal {
             snapshots: self.state.snapshots.iter().cloned().collect(),
         };
         Record::Segment(header).encode(bytes);
-        self.segments.push_back(Segment::new(sequence));
+        self.segments.push(Segment::new(sequence));
         self.next += 1;
         self.open = true;
     }
@@ -239,11 +238,10 @@ impl Wal {
     pub fn trim(&mut self) -> Vec<DiskOp> {
         let mut ops = Vec::new();
         while self.state.snapshots.len() > SNAPSHOTS_KEPT {
-            if let Some(old) = self.state.snapshots.pop_front() {
-                ops.push(DiskOp::Remove { file: old.file });
-            }
+            let old = self.state.snapshots.remove(0);
+            ops.push(DiskOp::Remove { file: old.file });
         }
-        let older = self.state.snapshots.front();
+        let older = self.state.snapshots.first();
         let kept = self.state.snapshots.len() == SNAPSHOTS_KEPT;
         let covered = older.filter(|_| kept).map(|mark| mark.position.index);
         let Some(covered) = covered else {
@@ -257,7 +255,7 @@ impl Wal {
             ops.push(DiskOp::Remove {
                 file: oldest.file(),
             });
-            self.segments.pop_front();
+            self.segments.remove(0);
         }
         if !ops.is_empty() {
             ops.push(DiskOp::SyncDir);

@@ -182,7 +182,7 @@ fn unfinished(world: &World, node: &Node) -> Vec<String> {
     }
     let lasting = node.alerts().iter().map(|raised| &raised.alert);
     let lasting = lasting.filter(|alert| !is_justified(world, alert));
-    why.extend(lasting.map(|alert| format!("an alert lasts: {alert:?}")));
+    why.extend(lasting.map(|alert| format!("the alert {} lasts", alert.key().kind.name())));
     why.into_iter()
         .map(|one| format!("{}: {one}", node.id()))
         .collect()

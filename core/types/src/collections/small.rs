@@ -6,7 +6,6 @@ use core::marker::PhantomData;
 use core::ops::{Bound, Index, Range, RangeBounds};
 use serde::de::{MapAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
-use smallvec::SmallVec;
 
 /// An ordered map in one sorted vector. Each type of map needs its own copy of the code, and this
 /// code is a tenth of that of `BTreeMap`; but with thousands of items, changes take long.
@@ -268,9 +267,9 @@ impl<'de, K: Ord + Deserialize<'de>, V: Deserialize<'de>> Visitor<'de> for Items
     }
 }
 
-/// An ordered set in one sorted vector, like [`SmallMap`]. Up to two items need no allocation.
+/// An ordered set in one sorted vector, like [`SmallMap`].
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct SmallSet<K>(SmallVec<[K; 2]>);
+pub struct SmallSet<K>(Vec<K>);
 
 impl<K> Default for SmallSet<K> {
     fn default() -> SmallSet<K> {
@@ -281,7 +280,7 @@ impl<K> Default for SmallSet<K> {
 impl<K> SmallSet<K> {
     #[must_use]
     pub fn new() -> SmallSet<K> {
-        SmallSet(SmallVec::new())
+        SmallSet(Vec::new())
     }
 }
 
@@ -348,7 +347,7 @@ impl<K: Ord> FromIterator<K> for SmallSet<K> {
 
 impl<K> IntoIterator for SmallSet<K> {
     type Item = K;
-    type IntoIter = smallvec::IntoIter<[K; 2]>;
+    type IntoIter = std::vec::IntoIter<K>;
 
     fn into_iter(self) -> Self::IntoIter {
         self.0.into_iter()

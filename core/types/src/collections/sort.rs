@@ -3,11 +3,22 @@
 use core::cmp::Ordering;
 
 /// Sorts by a key. Items with equal keys keep their order.
-pub fn sort_by_key<T, K: Ord>(items: &mut Vec<T>, key: impl Fn(&T) -> K) {
+pub fn sort_by_key<T, K: Ord>(items: &mut [T], key: impl Fn(&T) -> K) {
     let compare = |one: usize, other: usize| key(&items[one]).cmp(&key(&items[other]));
     let order = order(items.len(), &compare);
-    let mut rest: Vec<Option<T>> = items.drain(..).map(Some).collect();
-    items.extend(order.into_iter().filter_map(|at| rest[at].take()));
+    arrange(order, &mut |one, other| items.swap(one, other));
+}
+
+/// Brings the item from `order[at]` to each place `at`.
+fn arrange(mut order: Vec<usize>, swap: &mut dyn FnMut(usize, usize)) {
+    for start in 0..order.len() {
+        let mut at = start;
+        while order[at] != start {
+            swap(at, order[at]);
+            at = core::mem::replace(&mut order[at], at);
+        }
+        order[at] = at;
+    }
 }
 
 /// The places of so many items in their order.

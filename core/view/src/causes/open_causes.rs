@@ -15,7 +15,6 @@ use flotilla_sim::{
     RetryReason, SimEvent, SimEventKind, Step, World,
 };
 use flotilla_types::{Index, Instant, NodeId, NumberMap, SmallMap};
-use std::collections::VecDeque;
 
 /// What a run on the page needs besides the simulation.
 #[derive(Clone, Debug, Default)]
@@ -96,12 +95,12 @@ struct ServerCauses {
     /// Votes for it in the current election.
     votes: Vec<(NodeId, u64)>,
     /// Writes in progress, oldest first.
-    writes: VecDeque<(WriteId, u64)>,
+    writes: Vec<(WriteId, u64)>,
     /// The last entry that each server has stored, as this leader knows.
     stored: Vec<(NodeId, Since<Index>)>,
     log_end: Index,
     /// Entries that it added as a leader and that are not committed: first, last, step.
-    proposed: VecDeque<(Index, Index, u64)>,
+    proposed: Vec<(Index, Index, u64)>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -531,7 +530,7 @@ impl OpenCauses {
 impl ServerCauses {
     fn record(&mut self, step: u64, what: &SimEventKind) {
         match what {
-            SimEventKind::WriteIssued { write, .. } => self.writes.push_back((*write, step)),
+            SimEventKind::WriteIssued { write, .. } => self.writes.push((*write, step)),
             SimEventKind::WriteDurable { write } => self.writes.retain(|(known, _)| known != write),
             SimEventKind::Crashed { .. }
             | SimEventKind::Killed { .. }
@@ -615,7 +614,7 @@ impl ServerCauses {
         update(&mut self.leads, Some(()), step);
         self.stopped_leading = None;
         if end > before {
-            self.proposed.push_back((before.next(), end, step));
+            self.proposed.push((before.next(), end, step));
         }
         self.record_stored(replica.id(), raft.durable_last(), step);
         for progress in &leader.progress {

@@ -8,7 +8,6 @@ use crate::explain::ms;
 use crate::model::BranchView;
 use flotilla_sim::{Branch, Cause, Place, Step};
 use flotilla_types::{ConfigError, Instant, sort_by_key};
-use std::collections::VecDeque;
 
 /// Besides the current one. The oldest is deleted first.
 const MAX_KEPT: usize = 32;
@@ -46,7 +45,7 @@ pub(super) struct Label {
 #[derive(Debug)]
 pub(super) struct Branches {
     shown: Label,
-    kept: VecDeque<KeptBranch>,
+    kept: Vec<KeptBranch>,
     /// The highest id so far.
     newest: u32,
 }
@@ -57,7 +56,7 @@ impl Default for Branches {
         let started = None;
         Branches {
             shown: Label { id, name, started },
-            kept: VecDeque::new(),
+            kept: Vec::new(),
             newest: id,
         }
     }
@@ -75,9 +74,9 @@ impl Branches {
     }
 
     fn keep(&mut self, branch: KeptBranch) {
-        self.kept.push_back(branch);
+        self.kept.push(branch);
         if self.kept.len() > MAX_KEPT {
-            self.kept.pop_front();
+            self.kept.remove(0);
         }
     }
 
@@ -166,7 +165,6 @@ impl Session {
         let place = self.branches.place(id)?;
         let former = self.current_branch();
         let wanted = self.branches.kept.remove(place);
-        let wanted = wanted.expect("it was found there");
         self.show(&wanted.branch);
         self.branches.shown = wanted.label.clone();
         self.branches.keep(former);
