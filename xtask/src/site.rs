@@ -12,6 +12,8 @@ use xshell::{Cmd, Shell, cmd};
 
 use crate::install;
 
+const TARGET: &str = "wasm32-unknown-unknown";
+
 /// What rustc's wasm target uses by default, and what `.cargo/config.toml` adds.
 const WASM_FEATURES: [&str; 9] = [
     "--enable-bulk-memory",
@@ -25,12 +27,34 @@ const WASM_FEATURES: [&str; 9] = [
     "--enable-simd",
 ];
 
-/// For the size after gzip. It finds what functions share only if they stay whole, and stand together.
-const WASM_PASSES: [&str; 4] = [
-    "-Oz",
+/// The published core is built for its size after gzip, which finds what functions share only if they stay
+/// whole and alike. `docs/performance.md` says what each option saves.
+const LLVM_OPTIONS: [&str; 6] = [
+    // 300 times the usual costs. The fixed bonus for a function with one caller then counts little.
+    "inline-instr-cost=1500",
+    "inline-call-penalty=7500",
+    "inline-threshold=1500",
+    // One instruction for each copy.
+    "max-store-memcpy=1",
+    // These passes keep values in further locals, or repeat parts of loops.
+    "disable-lsr",
+    "opt-disable=licm,gvn,indvars,loop-rotate,loop-unroll-full,simple-loop-unswitch",
+];
+
+/// For `wasm-opt`, with the same aim.
+const WASM_PASSES: [&str; 11] = [
     "--one-caller-inline-max-function-size=0",
     "--skip-pass=merge-similar-functions",
-    "--reorder-functions-by-name",
+    "--skip-pass=local-cse",
+    "--skip-pass=memory-packing",
+    // The first kB of memory is the far end of the stack.
+    "--low-memory-unused",
+    "-Oz",
+    "--flatten",
+    "--rereloop",
+    "-Oz",
+    "-Oz",
+    "--dealign",
 ];
 
 /// Builds the site into `dist/`, with the core in a profile of Cargo: `page` for publishing.
@@ -64,6 +88,7 @@ pub(crate) fn play(sh: &Shell, profile: &str, port: Option<u16>, open: bool) -> 
 /// Compiles the core and writes its bindings to where the page imports them.
 pub(crate) fn bindings(sh: &Shell, profile: &str) -> Result<()> {
     install::toolchain(sh)?;
+    let options = (profile == "page").then(|| llvm_options(sh)).transpose()?;
     // The core is compiled meanwhile: for much of that time it keeps only one processor busy.
     let install = cmd!(
         sh,
@@ -72,16 +97,20 @@ pub(crate) fn bindings(sh: &Shell, profile: &str) -> Result<()> {
     let install = start(install.env("PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD", "1"))
         .context("install Node.js 20.19 or later, with npm, from nodejs.org")?;
     let bindgen = start(cmd!(sh, "cargo build --locked -p flotilla-bindgen"))?;
-    let target = "wasm32-unknown-unknown";
     let core = [
         "-p",
         "flotilla-web",
         "--target",
-        target,
+        TARGET,
         "--profile",
         profile,
     ];
-    let core = cmd!(sh, "cargo build --locked {core...}").run();
+    // Cargo skips link-time optimization if it also builds the `rlib`, which only the tests need.
+    let core = cmd!(
+        sh,
+        "cargo rustc --locked --crate-type=cdylib {core...} {options...}"
+    )
+    .run();
     for (command, mut child) in [install, bindgen] {
         ensure!(child.wait()?.success(), "`{command}` failed");
     }
@@ -91,9 +120,9 @@ pub(crate) fn bindings(sh: &Shell, profile: &str) -> Result<()> {
     let program = env::current_exe()?;
     let debug = program.parent().context("a program is in a folder")?;
     let folder = if profile == "dev" { "debug" } else { profile };
-    let compiled = debug.join(format!("../{target}/{folder}/flotilla_web.wasm"));
+    let compiled = debug.join(format!("../{TARGET}/{folder}/flotilla_web.wasm"));
     let mut hash = DefaultHasher::new();
-    (fs::read(&compiled)?, profile).hash(&mut hash);
+    (fs::read(&compiled)?, profile, WASM_PASSES).hash(&mut hash);
     let hash = hash.finish().to_string();
     let bindings = sh.current_dir().join("www/src/wasm");
     let made_from = bindings.join(".made-from");
@@ -110,8 +139,25 @@ pub(crate) fn bindings(sh: &Shell, profile: &str) -> Result<()> {
             "node {optimize} {WASM_PASSES...} {WASM_FEATURES...} {wasm} -o {wasm}"
         )
         .run()?;
+        let arrange = debug.join("arrange-wasm");
+        cmd!(sh, "{arrange} {wasm}").run()?;
     }
     Ok(fs::write(made_from, hash)?)
+}
+
+/// An argument for Cargo with those of [`LLVM_OPTIONS`] that this version of Rust has.
+fn llvm_options(sh: &Shell) -> Result<String> {
+    let mut flags = Vec::new();
+    for option in LLVM_OPTIONS {
+        let flag = format!("-Cllvm-args=-{option}");
+        let tried = cmd!(sh, "rustc {flag} --print=cfg").ignore_status();
+        if tried.output()?.status.success() {
+            flags.push(flag);
+        } else {
+            eprintln!("note: this version of Rust lacks {flag}, so the page will be larger");
+        }
+    }
+    Ok(format!("--config=target.{TARGET}.rustflags={flags:?}"))
 }
 
 /// Starts a command and returns it with its text.
