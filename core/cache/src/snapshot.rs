@@ -301,15 +301,8 @@ impl SnapshotReader {
     }
 
     fn store_keys(&mut self) -> Result<(), RestoreError> {
-        let store = &mut self.cache.state.store;
-        let hashes = self.keys.iter().map(|(_, entry)| key_hash(entry.key()));
-        store.prefetch(&Vec::from_iter(hashes));
-        for (id, entry) in self.keys.drain(..) {
-            if store.find(entry.key()).is_some() || !store.insert(id, entry) {
-                return Err(RestoreError::Contradiction);
-            }
-        }
-        Ok(())
+        let are_new = self.cache.state.store.insert_all(&mut self.keys);
+        are_new.then_some(()).ok_or(RestoreError::Contradiction)
     }
 
     /// Reads a row; `None` if it cannot come here.

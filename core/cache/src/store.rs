@@ -157,7 +157,11 @@ pub fn key_hash(key: &[u8]) -> u64 {
 
 impl Store {
     pub(super) fn find(&self, key: &[u8]) -> Option<(EntryId, &Entry)> {
-        let candidates = self.hashes.get(key_hash(key));
+        self.find_hashed(key_hash(key), key)
+    }
+
+    fn find_hashed(&self, hash: u64, key: &[u8]) -> Option<(EntryId, &Entry)> {
+        let candidates = self.hashes.get(hash);
         let mut candidates = candidates.map(|id| (id, &self.entries[id.0]));
         candidates.find(|(_, entry)| entry.key() == key)
     }
@@ -183,7 +187,20 @@ impl Store {
 
     /// Adds a key that is not there yet. Returns whether the id is new, too.
     pub(super) fn insert(&mut self, id: EntryId, entry: Entry) -> bool {
-        self.hashes.insert(key_hash(entry.key()), id);
+        self.insert_hashed(key_hash(entry.key()), id, entry)
+    }
+
+    /// Takes all entries. Returns false, and stops, at a key or an id that is there already.
+    pub(super) fn insert_all(&mut self, entries: &mut Vec<(EntryId, Entry)>) -> bool {
+        let hashes = Vec::from_iter(entries.iter().map(|(_, entry)| key_hash(entry.key())));
+        self.hashes.prefetch(&hashes);
+        entries.drain(..).zip(hashes).all(|((id, entry), hash)| {
+            self.find_hashed(hash, entry.key()).is_none() && self.insert_hashed(hash, id, entry)
+        })
+    }
+
+    fn insert_hashed(&mut self, hash: u64, id: EntryId, entry: Entry) -> bool {
+        self.hashes.insert(hash, id);
         self.bytes += entry.size();
         if let Some(expires) = entry.expires {
             self.expiries.insert((expires, id));

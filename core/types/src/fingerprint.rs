@@ -45,9 +45,10 @@ impl Hasher for Fingerprint {
         }
         let rest = words.remainder();
         if !rest.is_empty() {
-            let mut last = [0u8; 8];
-            last[..rest.len()].copy_from_slice(rest);
-            self.word(u64::from_le_bytes(last) ^ ((rest.len() as u64) << 56));
+            let last = rest
+                .iter()
+                .rfold(0, |last, byte| last << 8 | u64::from(*byte));
+            self.word(last ^ ((rest.len() as u64) << 56));
         }
     }
 
