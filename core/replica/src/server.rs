@@ -419,23 +419,22 @@ impl Replica {
 
     /// Carries out the output of consensus.
     fn process_output(&mut self, now: Instant, out: &mut Effects) {
-        let mut output = std::mem::take(&mut self.output);
-        for event in output.events.drain(..) {
+        for event in self.output.events.drain(..) {
             self.observations.record_event(now, &event);
             out.events.push(Event::Raft(event));
         }
-        self.persist(&mut output);
-        self.send(&mut output, out);
-        let received = output.received.take();
+        self.persist();
+        self.send(out);
+        let received = self.output.received.take();
         if self.member.snapshots_in_files {
             self.store_arrived(received.is_some(), out);
         } else if let Some(received) = received {
             self.store_received(received, out);
         }
-        if let Some(covers) = output.installed.take() {
+        if let Some(covers) = self.output.installed.take() {
             self.install(covers, out);
         }
-        for (read, outcome) in output.reads.drain(..) {
+        for (read, outcome) in std::mem::take(&mut self.output.reads) {
             match outcome {
                 ReadOutcome::At(index) => self.reads.ready_at(read, index),
                 ReadOutcome::Failed => {
@@ -445,7 +444,6 @@ impl Replica {
                 }
             }
         }
-        self.output = output;
         self.abandon_proposals(out);
         self.raft.unload_log(self.applied.index);
         self.apply_committed(now, out);
@@ -462,17 +460,17 @@ impl Replica {
             .observe(now, &self.raft, self.applied.index, &self.config.alerts);
     }
 
-    fn persist(&mut self, output: &mut Output) {
+    fn persist(&mut self) {
         let issued = self.raft.records_issued();
-        let count = output.records.len() as u64;
-        for (persist, number) in output.records.drain(..).zip(issued - count + 1..) {
+        let count = self.output.records.len() as u64;
+        for (persist, number) in self.output.records.drain(..).zip(issued - count + 1..) {
             let record = codec::record(persist, |covers| take_mark(&mut self.unnamed, covers));
             self.log_queue.push(record, number);
         }
     }
 
-    fn send(&mut self, output: &mut Output, out: &mut Effects) {
-        for (to, message) in output.messages.drain(..) {
+    fn send(&mut self, out: &mut Effects) {
+        for (to, message) in self.output.messages.drain(..) {
             let envelope = Envelope {
                 cluster: self.member.cluster,
                 from: self.member.node,

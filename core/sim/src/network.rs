@@ -108,7 +108,7 @@ pub struct Network {
     config: NetworkConfig,
     seed: u64,
     links: SmallMap<(Address, Address), Link>,
-    in_flight: NumberMap<InFlight>,
+    in_flight: NumberMap<Box<InFlight>>,
     sent: u64,
     cuts: SmallSet<(NodeId, NodeId)>,
 }
@@ -163,7 +163,7 @@ impl Network {
             arrives_at = arrives_at.max(link.newest_arrival);
             link.newest_arrival = arrives_at;
         }
-        let message = InFlight {
+        let message = Box::new(InFlight {
             id,
             from,
             to,
@@ -173,7 +173,7 @@ impl Network {
             arrives_at,
             will_be_lost,
             copy_of: None,
-        };
+        });
         self.in_flight.get_or_insert_with(id.0, || message)
     }
 
@@ -191,7 +191,7 @@ impl Network {
         original: MessageId,
         (now, step): (Instant, u64),
     ) -> Option<&InFlight> {
-        let original = self.in_flight.get(original.0)?.clone();
+        let original = self.get(original)?.clone();
         let (from, to) = (original.from, original.to);
         let link = self.links.get_mut(&(from, to))?;
         let delay = self.config.latency_between(from, to).draw(&mut link.copies);
@@ -207,11 +207,11 @@ impl Network {
             copy_of: Some(original.id),
             ..original
         };
-        Some(self.in_flight.get_or_insert_with(id.0, || copy))
+        Some(self.in_flight.get_or_insert_with(id.0, || Box::new(copy)))
     }
 
     /// Removes a message from the network.
-    pub fn remove(&mut self, id: MessageId) -> Option<InFlight> {
+    pub fn remove(&mut self, id: MessageId) -> Option<Box<InFlight>> {
         self.in_flight.remove(id.0)
     }
 
@@ -233,12 +233,12 @@ impl Network {
 
     #[must_use]
     pub fn get(&self, id: MessageId) -> Option<&InFlight> {
-        self.in_flight.get(id.0)
+        self.in_flight.get(id.0).map(Box::as_ref)
     }
 
     /// Oldest first.
     pub fn in_flight(&self) -> impl Iterator<Item = &InFlight> {
-        self.in_flight.values()
+        self.in_flight.values().map(Box::as_ref)
     }
 
     /// Cuts one direction between two servers. Returns false if it was cut already.

@@ -24,7 +24,7 @@ pub struct Step {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 pub enum Cause {
     /// By the scenario or by hand.
-    Action(Action),
+    Action(Box<Action>),
     /// The first start of a server.
     Boot(NodeId),
     Arrival(MessageId),

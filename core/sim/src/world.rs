@@ -200,7 +200,7 @@ impl World {
                 let action = self.scenario.actions.get(self.next_action)?.action.clone();
                 self.next_action += 1;
                 super::actions::act(self, &action);
-                Some(Cause::Action(action))
+                Some(Cause::Action(Box::new(action)))
             }
             Next::Queue(key) => Some(match self.queue.remove(&key)? {
                 Due::Boot(node) => {
@@ -495,9 +495,9 @@ impl World {
         }
         match message.to {
             Address::Node(node) if !self.node(node).input_queue.is_idle() => {
-                self.queue_input(node, WaitingInput::Message(Box::new(message)));
+                self.queue_input(node, WaitingInput::Message(message));
             }
-            _ => self.deliver(message),
+            _ => self.deliver(*message),
         }
     }
 

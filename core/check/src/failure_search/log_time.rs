@@ -137,10 +137,12 @@ fn stepped(world: &World, step: &Step) -> Option<NodeId> {
         return None;
     }
     // Operators may leave no other trace.
-    match step.cause {
-        Cause::Action(Action::ConfigureCache { .. }) => return world.leader(),
-        Cause::Action(Action::TakeSnapshot { node }) => return Some(node),
-        _ => {}
+    if let Cause::Action(action) = &step.cause {
+        match **action {
+            Action::ConfigureCache { .. } => return world.leader(),
+            Action::TakeSnapshot { node } => return Some(node),
+            _ => {}
+        }
     }
     step.events
         .iter()

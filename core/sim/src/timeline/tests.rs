@@ -300,7 +300,11 @@ fn actions_between_actions_of_the_same_time_replay() {
             timeline.step_forward();
         }
         let step = timeline.act(Action::Heal {}).expect("always possible");
-        assert_eq!(step.cause, Cause::Action(Action::Heal {}), "right away");
+        assert_eq!(
+            step.cause,
+            Cause::Action(Box::new(Action::Heal {})),
+            "right away"
+        );
         for _ in 0..100 {
             timeline.step_forward();
         }

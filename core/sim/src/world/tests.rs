@@ -397,7 +397,7 @@ fn an_action_follows_the_events_of_the_same_time() {
     let steps = run(&mut world, Duration::millis(901));
     let healed = steps
         .iter()
-        .position(|step| step.cause == Cause::Action(Action::Heal {}));
+        .position(|step| step.cause == Cause::Action(Box::new(Action::Heal {})));
     let healed = healed.expect("it was due");
     assert_eq!(steps[healed].time, Instant(moment.0 + 1));
     assert_eq!(steps[healed - 1].time, moment);

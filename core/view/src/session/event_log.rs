@@ -74,7 +74,9 @@ impl EventLog {
         }
         let markers = step.events.iter().filter_map(|event| marker(step, event));
         self.markers.extend(markers);
-        if let Cause::Action(Action::Ask { .. }) = &step.cause {
+        if let Cause::Action(action) = &step.cause
+            && let Action::Ask { .. } = **action
+        {
             self.markers.push(Marker {
                 time: step.time.0,
                 kind: MarkerKind::Request,

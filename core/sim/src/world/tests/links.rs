@@ -26,7 +26,7 @@ fn duplicated() -> (MessageId, MessageId, Vec<Step>) {
         scenario.actions.push(at(1_200, duplicate));
     });
     let after = run(&mut world, Duration::secs(2));
-    let duplicate = Cause::Action(Action::Duplicate { message });
+    let duplicate = Cause::Action(Box::new(Action::Duplicate { message }));
     let step = after.iter().find(|step| step.cause == duplicate);
     let event = &step.expect("the action was due").events[0];
     assert_eq!(event.place, Place::World);

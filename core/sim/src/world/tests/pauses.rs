@@ -273,7 +273,7 @@ fn a_message_delivered_now_arrives_in_the_next_step() {
     let action = Action::Deliver { message };
     world.add_action(at(0, action.clone()));
     let step = world.step().expect("the action");
-    assert_eq!(step.cause, Cause::Action(action));
+    assert_eq!(step.cause, Cause::Action(Box::new(action)));
     let instead_of = would;
     let delivered_now = SimEventKind::MessageDeliveredNow {
         message,

@@ -85,7 +85,7 @@ fn a_search_finds_commits_only_at_the_leader() {
 
 #[test]
 fn a_search_finds_faults_but_not_repairs() {
-    let crash = Cause::Action(Action::crash(NodeId(2)));
+    let crash = Cause::Action(Box::new(Action::crash(NodeId(2))));
     let wanted = all(SCENARIO, |_, step| step.cause == crash);
     check(SCENARIO, EventFilter::Fault, &wanted);
 }
