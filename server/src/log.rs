@@ -17,9 +17,7 @@ pub fn event(event: &Event) {
             error!("can't read the leader's snapshot up to entry {covers}: {error}");
         }
         Event::DiskFailed { error } => error!("{error}"),
-        Event::EntriesUnreadable { first, error } => {
-            error!("can't read the log from entry {first} on, and will send a snapshot: {error}");
-        }
+        Event::EntriesUnreadable(failed) => error!("{failed}; sends a snapshot instead"),
         Event::Superseded { by } => {
             warn!("the cluster continues with incarnation {by} of this server");
         }

@@ -107,12 +107,12 @@ fn rare() -> Vec<SimEvent> {
             index: Index(12),
             membership: Arc::new(Membership::of_voters(&[first, second])),
         }),
-        SimEventKind::Replica(Replica::EntriesUnreadable {
+        SimEventKind::Replica(Replica::EntriesUnreadable(replica::ReadError {
             first: Index(12),
             error: DiskError::NotFound {
                 file: "wal-00000002.log".into(),
             },
-        }),
+        })),
         SimEventKind::Replica(Replica::DiskFailed { error: full() }),
         SimEventKind::Replica(Replica::CommittedConflict {
             error: CommittedConflict {

@@ -1,6 +1,6 @@
 //! Everything that a replica reports.
 
-use super::io::{Busy, ClientId, Staleness};
+use super::io::{Busy, ClientId, ReadError, Staleness};
 use super::model_service::AnswerFlaw;
 use flotilla_cache::{Command, Execution, Refusal, Removed, SessionId};
 use flotilla_storage::{DiskError, Finding};
@@ -155,10 +155,7 @@ pub enum Event {
         effect: BugEffect,
     },
     /// A follower lacks entries that are damaged on the leader's disk.
-    EntriesUnreadable {
-        first: Index,
-        error: DiskError,
-    },
+    EntriesUnreadable(ReadError),
 }
 
 /// What a server did wrong because of a known bug, beside those of consensus

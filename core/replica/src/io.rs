@@ -202,7 +202,8 @@ pub struct EntryRead {
     pub(super) entries: EntryRange,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, thiserror::Error)]
+#[error("can't read the log from entry {first} on: {error}")]
 pub struct ReadError {
     /// The first entry of the message.
     pub first: Index,

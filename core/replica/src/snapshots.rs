@@ -32,11 +32,11 @@ impl Replica {
     /// Replaces entries that the disk has lost by a snapshot. If none covers them, this takes two
     /// calls: the leader repeats the read with each heartbeat.
     pub(super) fn on_read_failed(&mut self, now: Instant, failed: ReadError, out: &mut Effects) {
-        let ReadError { first, error } = failed;
+        let first = failed.first;
         if first < self.raft.log().first() || self.snapshot_queue.is_busy() {
             return;
         }
-        out.events.push(Event::EntriesUnreadable { first, error });
+        out.events.push(Event::EntriesUnreadable(failed));
         if first <= self.snapshot_at {
             self.raft.drop_trailing_entries(now, &mut self.output);
         } else {

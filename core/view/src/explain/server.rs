@@ -205,10 +205,10 @@ pub(super) fn explain(node: NodeId, event: &Event) -> Explanation {
         )
         .by(mutant.name(), mutant.source()),
         Event::KnownBug { mutant, effect } => known_bugs::replica(node, *mutant, effect),
-        Event::EntriesUnreadable { error, .. } => story(
+        Event::EntriesUnreadable(failed) => story(
             "entries-unreadable",
             format!("{node} can't read old entries, so it will send a snapshot."),
-            Some(sentence(error)),
+            Some(sentence(&failed.error)),
         ),
         Event::DiskFailed { error } => story(
             "disk-failed",
