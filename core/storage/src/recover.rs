@@ -658,7 +658,7 @@ impl Recovery<'_> {
             hard_state: state.hard_state,
             commit: state.commit,
             snapshot: state.snapshot,
-            entries: state.entries.into(),
+            entries: state.entries,
             wal,
             repairs: self.repairs,
             report: self.report,

@@ -174,7 +174,7 @@ impl LogPart {
 /// The snapshots whose files exist. A header may name one more, whose file was removed since.
 fn kept(named: &[SnapshotMark]) -> Vec<SnapshotMark> {
     let first = named.len().saturating_sub(SNAPSHOTS_KEPT);
-    named[first..].iter().cloned().collect()
+    named[first..].to_vec()
 }
 
 /// The highest term that a record mentions.

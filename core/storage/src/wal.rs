@@ -224,7 +224,7 @@ impl Wal {
             hard_state: self.state.hard_state,
             commit: self.state.commit,
             last: self.state.last,
-            snapshots: self.state.snapshots.iter().cloned().collect(),
+            snapshots: self.state.snapshots.clone(),
         };
         Record::Segment(header).encode(bytes);
         self.segments.push(Segment::new(sequence));
