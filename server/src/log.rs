@@ -46,6 +46,10 @@ fn raft_event(event: &RaftEvent) {
             why: FollowReason::QuorumLost { heard, .. },
         } => warn!("steps down in term {term}: it reaches only {heard:?}"),
         RaftEvent::SnapshotInstalled { .. } => info!("installed the leader's snapshot"),
+        RaftEvent::SnapshotDamaged { covers } => warn!(
+            "the leader's snapshot up to entry {covers} has a wrong checksum. If this repeats, its \
+             file is damaged: restart the leader"
+        ),
         RaftEvent::VoteRestored { .. } => info!("a vote counts again: {event:?}"),
         RaftEvent::TooManyVotesOnHold { .. } => {
             error!(
