@@ -15,7 +15,6 @@ const MAX_VICTIMS: usize = 8;
 pub(super) fn cache(node: &Node) -> Option<CacheView> {
     let replica = node.replica()?;
     let cache = replica.cache();
-    let victims = cache.next_victims(MAX_VICTIMS).into_iter();
     let sessions = cache
         .sessions()
         .take(MAX_KEYS)
@@ -34,21 +33,18 @@ pub(super) fn cache(node: &Node) -> Option<CacheView> {
         last_written: cache
             .last_written()
             .map(|entry| (entry.version, text(entry.key()))),
-        victims: victims
-            .filter_map(|entry| cache.key_of(entry))
-            .map(text)
-            .collect(),
         sessions: sessions.collect(),
         model: (cache.policy() == PolicyKind::Learned).then(|| model(node, replica)),
     })
 }
 
 pub(super) fn entries(cache: &Cache) -> Vec<CacheEntryView> {
+    let victims = cache.next_victims(MAX_VICTIMS);
     let first = cache.iter().take(MAX_KEYS);
-    first.map(|one| entry(cache, one)).collect()
+    first.map(|one| entry(cache, one, &victims)).collect()
 }
 
-fn entry(cache: &Cache, (id, entry): (EntryId, &Entry)) -> CacheEntryView {
+fn entry(cache: &Cache, (id, entry): (EntryId, &Entry), victims: &[EntryId]) -> CacheEntryView {
     let expires = entry.expires.map(|expires| expires.since(cache.time()));
     let (uses, place) = cache.usage(id).unwrap_or_default();
     CacheEntryView {
@@ -58,6 +54,7 @@ fn entry(cache: &Cache, (id, entry): (EntryId, &Entry)) -> CacheEntryView {
         size: entry.size(),
         uses,
         place,
+        eviction_rank: victims.iter().position(|it| *it == id).map(|at| at + 1),
         expires_in: expires.map(|expires| expires.as_micros()),
     }
 }

@@ -9,7 +9,7 @@ let { cache, entries }: { cache: CacheView; entries: readonly CacheEntryView[] }
 let width = $state(0);
 const ROW = 26;
 const ROWS = 5;
-const blocks = $derived(cacheBlocks(entries, cache.victims, cache.capacity));
+const blocks = $derived(cacheBlocks(entries, cache.capacity));
 let selected = $state<string>();
 const shown = $derived(blocks.find((block) => block.entry.key === selected)?.entry);
 </script>
@@ -26,9 +26,10 @@ const shown = $derived(blocks.find((block) => block.entry.key === selected)?.ent
   aria-label="Keys by size and use"
 >
   {#each blocks as block (block.entry.key)}
+    {@const rank = block.entry.evictionRank}
     <button
       class="heat-{block.heat}"
-      class:next={block.evictionRank !== undefined}
+      class:next={rank != null}
       aria-pressed={selected === block.entry.key}
       style:width="{Math.max(9, Math.floor(block.share * width * ROWS))}px"
       style:height="{ROW - 2}px"
@@ -37,10 +38,10 @@ const shown = $derived(blocks.find((block) => block.entry.key === selected)?.ent
       aria-label="{block.entry.key}, {formatCount(block.entry.size, 'byte')}, {formatCount(
         block.entry.uses,
         'use',
-      )}{block.evictionRank ? `, number ${block.evictionRank} to be evicted` : ''}"
+      )}{rank ? `, number ${rank} to be evicted` : ''}"
       onclick={() => (selected = selected === block.entry.key ? undefined : block.entry.key)}
     >
-      {block.evictionRank ?? ''}
+      {rank ?? ''}
     </button>
   {/each}
 </div>

@@ -5,8 +5,6 @@ export interface Block {
   entry: CacheEntryView;
   /** From 0, used least, to 4, used most. Compares keys of one cache: each level has a fifth of them. */
   heat: number;
-  /** 1 is evicted next. */
-  evictionRank: number | undefined;
   /** Its share of the capacity. */
   share: number;
 }
@@ -14,22 +12,14 @@ export interface Block {
 /** Smaller blocks would be hard to see and click. */
 const MIN_SHARE = 1 / 400;
 
-export function cacheBlocks(
-  entries: readonly CacheEntryView[],
-  victims: readonly string[],
-  capacity: number,
-): Block[] {
+export function cacheBlocks(entries: readonly CacheEntryView[], capacity: number): Block[] {
   const ranked = [...entries].sort((a, b) => a.uses - b.uses || a.place - b.place);
   const heats = new Map(
     ranked.map((entry, place) => [entry.key, Math.floor((place * 5) / ranked.length)]),
   );
-  return entries.map((entry) => {
-    const place = victims.indexOf(entry.key);
-    return {
-      entry,
-      heat: heats.get(entry.key) ?? 0,
-      evictionRank: place < 0 ? undefined : place + 1,
-      share: Math.max(MIN_SHARE, entry.size / Math.max(1, capacity)),
-    };
-  });
+  return entries.map((entry) => ({
+    entry,
+    heat: heats.get(entry.key) ?? 0,
+    share: Math.max(MIN_SHARE, entry.size / Math.max(1, capacity)),
+  }));
 }

@@ -17,8 +17,6 @@ border! {
         pub log_time: u64,
         /// The log index of the newest write, and its key.
         pub last_written: Option<(u64, String)>,
-        /// The keys to be evicted next, in this order; bounded.
-        pub victims: Vec<String>,
         pub sessions: Vec<SessionView>,
         /// What this server knows of the model; none unless the model chooses what to evict.
         pub model: Option<ModelView>,
@@ -36,6 +34,8 @@ border! {
         pub uses: u8,
         /// In the policy's queue; with LRU, higher ones were used later.
         pub place: u64,
+        /// 1 is evicted next. Only the first few have one.
+        pub eviction_rank: Option<usize>,
         /// Microseconds of log time; 0 if it has expired and is not removed yet.
         pub expires_in: Option<u64>,
     }
