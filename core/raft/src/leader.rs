@@ -156,6 +156,7 @@ impl Raft {
             ProgressState::Probe { waiting } => {
                 if !*waiting {
                     *waiting = true;
+                    follower.read_round = (!in_memory).then(|| self.round());
                     let append = self.append_from(follower.next, self.config.append_entries);
                     out.messages
                         .push((follower.node, Message::AppendRequest(append)));
@@ -292,8 +293,12 @@ impl Raft {
         match &response.outcome {
             AppendOutcome::Accepted { matched } if *matched > last => return,
             AppendOutcome::Accepted { matched } => {
+                let awaits_read = follower.awaits_read(response.round);
                 if follower.acknowledge(*matched, round) {
                     self.advance_commit(now, out);
+                } else if awaits_read {
+                    // If each repeated answer started a read, each would be repeated for all later entries.
+                    follower.state = ProgressState::Probe { waiting: true };
                 }
             }
             AppendOutcome::Rejected(conflict) => {

@@ -23,6 +23,8 @@ pub struct Progress {
     /// The leader's newest round when it last received an acknowledgement of `matched`. The follower
     /// receives messages of later rounds after it sent that.
     pub matched_round: u64,
+    /// The round in which the latest probe left, if its entries came from the disk.
+    pub read_round: Option<u64>,
     pub clock: ClockReadings,
     /// Since when it is not a member. The leader still sends it the entry that says so.
     pub removed_at: Option<Instant>,
@@ -149,6 +151,7 @@ impl Progress {
             round: 0,
             heard_at: now,
             matched_round: 0,
+            read_round: None,
             clock: ClockReadings::default(),
             removed_at: None,
         }
@@ -174,6 +177,11 @@ impl Progress {
             ProgressState::Snapshot(_) => {}
         }
         is_new
+    }
+
+    /// Whether entries from the disk are in flight that left in this round or later.
+    pub(super) fn awaits_read(&self, round: u64) -> bool {
+        self.state == (ProgressState::Probe { waiting: true }) && self.read_round >= Some(round)
     }
 
     /// Panics if an invariant is broken.

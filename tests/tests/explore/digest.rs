@@ -147,11 +147,12 @@ fn progress(progress: &Progress, clocks: Clocks, to: &mut Fingerprint) {
         heard_at,
         clock: _,
         matched_round,
+        read_round,
         removed_at,
     } = progress;
     (node, matched, next, removed_at.is_some()).hash(to);
     if clocks == Clocks::Shared {
-        (round, matched_round, heard_at, removed_at).hash(to);
+        (round, matched_round, read_round, heard_at, removed_at).hash(to);
     }
     match state {
         ProgressState::Probe { waiting } => (0, waiting).hash(to),

@@ -358,7 +358,7 @@ fn the_known_bug_that_answers_a_new_leader_for_an_old_one_says_so() {
 }
 
 /// How many entries such a message has depends on what the host reads, so the next one waits for the
-/// answer.
+/// answer. A copy of an answer starts no further message; a lost one is repeated after a heartbeat.
 #[test]
 fn entries_that_are_only_on_the_disk_leave_in_one_message_at_a_time() {
     let config = Config {
@@ -384,14 +384,21 @@ fn entries_that_are_only_on_the_disk_leave_in_one_message_at_a_time() {
         {
             let before = append.previous.index;
             reads.push((before.0, append.to_read));
+            if reads.len() == 2 {
+                cluster.wake(N1);
+                continue;
+            }
             // It may read fewer.
             let stored = cluster.server(N2).log().range(before, before.plus(2));
             append.entries = stored.cloned().collect();
         }
         cluster.with(to, |server, now, out| {
+            if to == N1 {
+                server.on_message(now, from, message.clone(), out);
+            }
             server.on_message(now, from, message, out)
         });
     }
-    assert_eq!(reads, [(1, 3), (3, 3), (5, 1)]);
+    assert_eq!(reads, [(1, 3), (3, 3), (3, 3), (5, 1)]);
     assert_eq!(cluster.server(N3).log().last(), at(1, 6));
 }
