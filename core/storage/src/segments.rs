@@ -281,10 +281,7 @@ impl Reading {
             }
             // The header was applied before.
             Record::Segment(_) if offset == 0 => return Ok(()),
-            _ => {
-                let last = self.current.as_ref().map(|part| part.last().index);
-                segment.add(&record, offset as u64, last.unwrap_or_default());
-            }
+            _ => segment.add(&record, offset as u64),
         }
         if let Some(part) = &mut self.current {
             self.findings.extend(part.apply(record)?);

@@ -38,6 +38,8 @@ pub struct Segment {
     /// Where readers can begin, in order: the index of an entry and its offset. The entries up to
     /// the next such place are contiguous, unless later ones have replaced them.
     pub(super) places: Vec<(Index, u64)>,
+    /// The entry that was written last. The log may end earlier, if a snapshot has replaced it since.
+    newest: Index,
 }
 
 /// How far apart readers can begin, in bytes.
@@ -50,6 +52,7 @@ impl Segment {
             len: 0,
             entries: None,
             places: Vec::new(),
+            newest: Index::ZERO,
         }
     }
 
@@ -65,8 +68,8 @@ impl Segment {
         }
     }
 
-    /// Adds what it must know about the record at this offset. `last` is the last entry before it.
-    pub(super) fn add(&mut self, record: &Record, offset: u64, last: Index) {
+    /// Adds what it must know about the record at this offset.
+    pub(super) fn add(&mut self, record: &Record, offset: u64) {
         let Record::Entry(entry) = record else {
             return;
         };
@@ -75,9 +78,10 @@ impl Segment {
         self.entries = Some((low.min(index), high.max(index)));
         while self.places.pop_if(|(first, _)| *first >= index).is_some() {}
         let near = |(_, begin): &(Index, u64)| offset - begin < STRETCH;
-        if index != last.next() || !self.places.last().is_some_and(near) {
+        if index != self.newest.next() || !self.places.last().is_some_and(near) {
             self.places.push((index, offset));
         }
+        self.newest = index;
     }
 }
 
@@ -195,7 +199,7 @@ impl Wal {
         for record in records {
             let offset = segment.len + bytes.len() as u64;
             record.encode(&mut bytes);
-            segment.add(record, offset, self.state.last.index);
+            segment.add(record, offset);
             self.state.apply(record);
         }
         segment.len += bytes.len() as u64;

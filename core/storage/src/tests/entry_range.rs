@@ -43,7 +43,10 @@ impl Run {
                 self.trimmed();
             }
             2 => {
-                self.last += 5;
+                // The snapshot may end before the log that it replaces.
+                self.term += 1;
+                self.server.write(&[term(self.term)]);
+                self.last = self.rng.between(self.commit + 1, self.last + 2);
                 self.commit = self.last;
                 self.server.install(at(self.term, self.last));
                 self.server.trim();
@@ -70,7 +73,7 @@ impl Run {
         let mut records = Vec::new();
         for _ in 0..self.rng.between(1, 8) {
             self.last += 1;
-            let bytes = self.rng.below(30_000) as usize;
+            let bytes = self.rng.below(30_000) as usize >> self.rng.below(3);
             records.push(Record::Entry(LogEntry {
                 position: at(self.term, self.last),
                 kind: 1,
