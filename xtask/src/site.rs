@@ -28,7 +28,7 @@ const WASM_FEATURES: [&str; 9] = [
 ];
 
 /// The published core is built for its size after gzip, which finds what functions share only if they stay
-/// whole and alike. `docs/performance.md` says what each option saves.
+/// whole and alike. `docs/performance.md` says what the options save.
 const LLVM_OPTIONS: [&str; 6] = [
     // 300 times the usual costs. The fixed bonus for a function with one caller then counts little.
     "inline-instr-cost=1500",
