@@ -17,6 +17,8 @@ import {
 
 const requests = (page: Page) => page.getByRole('region', { name: 'Requests', exact: true });
 const bars = (page: Page) => page.locator('[data-operation]');
+/** The last request of `MANY`. */
+const lastBar = (page: Page) => page.locator('[data-operation][data-tip*="get k7"]');
 const menu = (page: Page) => requests(page).locator('button[aria-haspopup="menu"]');
 
 const MANY = `${SMALL.replace('60s', '5s')}actions = [
@@ -61,6 +63,8 @@ async function openMany(page: Page): Promise<void> {
   await page.keyboard.press('Escape');
   await page.keyboard.press('End');
   await expect.poll(() => time(page)).toBe(5_000_000);
+  // The requests come after the moment, and until then the view has those of a moment on the way.
+  await expect(lastBar(page)).toBeVisible();
 }
 
 const edge = async (bar: ReturnType<typeof bars>, side: 'left' | 'right'): Promise<number> => {
@@ -109,9 +113,7 @@ test('dragging and keys show earlier requests', async ({ page }) => {
   await openMany(page);
   const drawing = requests(page).locator('[data-from]');
   const from = async (): Promise<number> => Number(await drawing.getAttribute('data-from'));
-  await expect(bars(page).last()).toBeVisible();
   const newest = await from();
-  const last = await bars(page).last().getAttribute('data-operation');
   const box = await drawing.boundingBox();
   const [x, y] = [(box?.x ?? 0) + 300, (box?.y ?? 0) + 40];
   const end = await time(page);
@@ -123,25 +125,21 @@ test('dragging and keys show earlier requests', async ({ page }) => {
   expect(await time(page), 'a drag is no click').toBe(end);
   await requests(page).getByRole('group').focus();
   for (let press = 0; press < 8; press += 1) await page.keyboard.press('PageUp');
-  await expect(page.locator(`[data-operation="${last}"]`)).toHaveCount(0);
+  await expect(lastBar(page)).toHaveCount(0);
   await menu(page).click();
   await choose(page, 'Newest requests');
-  await expect(page.locator(`[data-operation="${last}"]`)).toHaveCount(1);
+  await expect(lastBar(page)).toHaveCount(1);
 });
 
 test('earlier requests stay while time goes on', async ({ page }) => {
   await openMany(page);
-  await expect(bars(page).last()).toBeVisible();
-  const last = page.locator(
-    `[data-operation="${await bars(page).last().getAttribute('data-operation')}"]`,
-  );
   await menu(page).click();
   await choose(page, 'Earlier requests');
-  await expect(last).toHaveCount(0);
+  await expect(lastBar(page)).toHaveCount(0);
   const end = await time(page);
   await page.keyboard.press('ArrowLeft');
   await expect.poll(() => time(page)).toBeLessThan(end);
-  await expect(last).toHaveCount(0);
+  await expect(lastBar(page)).toHaveCount(0);
 });
 
 test('all requests stand in a list', async ({ page }) => {
@@ -200,7 +198,7 @@ count = 64
     new Set(await bars(page).evaluateAll((all) => all.map((one) => one.getAttribute('y')))).size;
   expect(await rows()).toBeLessThan(40);
   const last = bars(page).and(page.locator('[data-tip^="c64 "]'));
-  await expect(last).toHaveCount(0);
+  await expect(lastBar(page)).toHaveCount(0);
   await names.last().scrollIntoViewIfNeeded();
   await expect(last.first()).toBeVisible();
 });
