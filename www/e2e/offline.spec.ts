@@ -71,9 +71,18 @@ test('a new version is announced, and replaces the old one at the next load', as
 }) => {
   const host = await Host.open('/flotilla/');
   try {
-    await visit(page, host.address);
+    // If a tab is opened after the first visit, Chromium takes a minute to look for a new version.
     const other = await context.newPage();
+    await visit(page, host.address);
+    // While a tab loads its files through the old worker, the new one may have to wait for minutes.
+    await other.addInitScript(() => {
+      const { register } = ServiceWorkerContainer.prototype;
+      ServiceWorkerContainer.prototype.register = function (...given) {
+        return register.apply(this, given).finally(() => Object.assign(window, { loaded: true }));
+      };
+    });
     await visit(other, host.address);
+    await other.waitForFunction(() => 'loaded' in window);
     host.publish('second');
     const notice = page.getByText('New version available');
     // The browser may still be checking because of the second visit, and have seen only the old version.
