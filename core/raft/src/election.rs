@@ -403,10 +403,18 @@ impl Raft {
         let timer = match &self.role {
             Role::Follower(follower) => follower.timer,
             Role::PreCandidate(pre_candidate) => pre_candidate.timer,
+            Role::Candidate(_) if self.needs_no_other_vote() => return None,
             Role::Candidate(candidate) => candidate.timer,
             Role::Leader(_) => return None,
         };
         self.may_campaign().then_some(timer)
+    }
+
+    /// Such a candidate waits only for its disk. Each further election would wait as long again, so a
+    /// disk that is slower than the timer would keep it from ever leading.
+    pub(super) fn needs_no_other_vote(&self) -> bool {
+        let quorum = self.membership().quorum();
+        quorum.is_quorum(|node| node == self.id)
     }
 
     /// Moves the end of the election timer, once. Only simulations need this, to show what happens

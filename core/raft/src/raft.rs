@@ -296,6 +296,7 @@ impl Raft {
                 earlier(timer, reads)
             }
             Role::PreCandidate(pre_candidate) => Some(pre_candidate.timer.fires_at),
+            Role::Candidate(_) if self.needs_no_other_vote() => None,
             Role::Candidate(candidate) => Some(candidate.timer.fires_at),
             Role::Leader(leader) => {
                 let hand_over = leader.hand_over.as_ref().map(|hand_over| hand_over.until);

@@ -80,15 +80,7 @@ fn running(node: &Node, replica: &Replica) -> NodeView {
     let raft = replica.raft();
     // Servers know only their own clocks.
     let shown_at = |reading: Instant| node.clock().when(reading).0;
-    let timer = match raft.role() {
-        Role::Follower(follower) => Some(follower.timer),
-        Role::PreCandidate(asking) => Some(asking.timer),
-        Role::Candidate(candidate) => Some(candidate.timer),
-        Role::Leader(_) => None,
-    };
     let last = raft.log().last();
-    // A server that may not become leader has a timer, but never uses it.
-    let timer = timer.filter(|_| raft.may_campaign());
     NodeView {
         id: node.id().0,
         status: NodeStatus::Up,
@@ -109,7 +101,7 @@ fn running(node: &Node, replica: &Replica) -> NodeView {
         commit: raft.commit().0,
         applied: replica.applied().index.0,
         snapshot: raft.snapshot().map(|snapshot| position(snapshot.covers)),
-        timer: timer.map(|timer| TimerView {
+        timer: raft.election_timer().map(|timer| TimerView {
             set_at: shown_at(timer.set_at),
             fires_at: shown_at(timer.fires_at),
         }),

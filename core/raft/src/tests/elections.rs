@@ -5,7 +5,7 @@ use crate::{
     CampaignReason, CampaignType, Config, Event, Membership, Message, Persist, PreVoteRequest,
     Raft, ReadId, ReadOutcome, ReadVia, Restored, Role, VoteRefusal, VoteRequest, VoteResponse,
 };
-use flotilla_types::{Index, Instant, NodeId, Position, Term};
+use flotilla_types::{Duration, Index, Instant, NodeId, Position, Term};
 use std::sync::Arc;
 
 fn vote_request(term: u64) -> Message {
@@ -122,16 +122,32 @@ fn a_pre_vote_of_an_earlier_term_does_not_count() {
 }
 
 #[test]
-fn a_single_server_leads_only_once_its_vote_is_durable() {
+fn a_single_server_leads_once_its_vote_is_durable_however_long_that_takes() {
     let mut cluster = Cluster::new(&[&[]]);
     cluster.fast_disks = false;
     cluster.wake(N1);
+    for _ in 0..1_000 {
+        cluster.now = cluster.now + Duration::millis(1);
+        cluster.with(N1, |server, now, out| server.on_deadline(now, out));
+    }
+    assert!(matches!(cluster.server(N1).role(), Role::Candidate(_)));
+    assert_eq!(cluster.server(N1).election_timer(), None);
+    cluster.with(N1, |server, now, out| server.on_durable(now, 1, out));
+    assert!(matches!(cluster.server(N1).role(), Role::Leader(_)));
+    assert_eq!(cluster.server(N1).term(), Term(1));
+}
+
+#[test]
+fn a_durable_vote_of_an_earlier_term_is_not_the_vote_of_the_candidate() {
+    let mut cluster = Cluster::new(&[&[], &[], &[]]);
+    cluster.fast_disks = false;
     cluster.wake(N1);
-    for (record, leads) in [(1, false), (2, true)] {
+    cluster.wake(N1);
+    assert_eq!(cluster.server(N1).term(), Term(2));
+    let own = |event: &Event| matches!(event, Event::VoteCounted { from: N1, .. });
+    for (record, counts) in [(1, false), (2, true)] {
         cluster.with(N1, |server, now, out| server.on_durable(now, record, out));
-        let server = cluster.server(N1);
-        assert_eq!(server.term(), Term(2));
-        assert_eq!(matches!(server.role(), Role::Leader(_)), leads, "{record}");
+        assert_eq!(cluster.events(N1).iter().any(own), counts, "{record}");
     }
 }
 
