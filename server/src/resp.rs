@@ -122,8 +122,12 @@ fn line_end(input: &[u8]) -> Result<Option<usize>, ProtocolError> {
 /// Reads a decimal number as Redis writes it: without a plus sign, spaces or leading zeros.
 #[must_use]
 pub fn number(text: &[u8]) -> Option<i64> {
-    let number: i64 = std::str::from_utf8(text).ok()?.parse().ok()?;
-    (number.to_string().as_bytes() == text).then_some(number)
+    match text {
+        [b'0'] | [b'1'..=b'9', ..] | [b'-', b'1'..=b'9', ..] => {
+            std::str::from_utf8(text).ok()?.parse().ok()
+        }
+        _ => None,
+    }
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -215,7 +219,7 @@ fn line(out: &mut Vec<u8>, kind: impl std::fmt::Display, text: impl std::fmt::Di
 
 #[cfg(test)]
 mod tests {
-    use super::{MAX_LINE, Parser, ProtocolError, Reply, Version};
+    use super::{MAX_LINE, Parser, ProtocolError, Reply, Version, number};
     use bytes::{Bytes, BytesMut};
 
     /// The commands in `input`, delivered in pieces of `piece` bytes.
@@ -255,6 +259,26 @@ mod tests {
         assert_eq!(refused(&[b'a'; MAX_LINE + 1]), "too big inline request");
         let unended = b"*1\r\n$1\r\nabc\r\n";
         assert_eq!(refused(unended), "expected a line end after a string");
+    }
+
+    #[test]
+    fn a_number_has_only_one_spelling() {
+        for one in [0, 7, -7, 100, i64::MAX, i64::MIN] {
+            assert_eq!(number(one.to_string().as_bytes()), Some(one));
+        }
+        for text in [
+            "",
+            "-",
+            "-0",
+            "+7",
+            "07",
+            "-07",
+            " 7",
+            "7 ",
+            "9223372036854775808",
+        ] {
+            assert_eq!(number(text.as_bytes()), None, "{text:?}");
+        }
     }
 
     #[test]
