@@ -24,12 +24,23 @@ const WATCHED: Duration = Duration::from_secs(2);
 
 pub fn run(place: &Path) -> Result<()> {
     fs::create_dir(place)?;
+    println!("| Flotilla's servers | |");
+    println!("|---|--:|");
+    under_load(&place.join("load"))?;
+    with_many_keys(&place.join("keys"))
+}
+
+fn new_cluster(place: &Path) -> Result<Cluster> {
+    fs::create_dir(place)?;
     // So that the servers take a few snapshots while the keys arrive.
     let mut cluster = Cluster::new(&built_server()?, place, 3, &["snapshot.entries=4000"])?;
     cluster.start_all()?;
     cluster.wait_until_whole()?;
-    println!("| Flotilla's servers | |");
-    println!("|---|--:|");
+    Ok(cluster)
+}
+
+fn under_load(place: &Path) -> Result<()> {
+    let mut cluster = new_cluster(place)?;
     for (connections, pipeline) in [(50, 1), (50, 16)] {
         let before = Usage::of(&cluster.processes())?;
         let (messages, writes) = messages(&cluster, connections, pipeline)?;
@@ -65,7 +76,12 @@ pub fn run(place: &Path) -> Result<()> {
             format!("{}, {}", millis(gaps[KILLS / 2]), millis(gaps[KILLS - 1]))
         },
     );
+    Ok(())
+}
 
+/// The cluster is new: after other work, it would have some of the keys and their memory already.
+fn with_many_keys(place: &Path) -> Result<()> {
+    let mut cluster = new_cluster(place)?;
     let leader = cluster.wait_for_leader()?;
     let before = Usage::of(&cluster.processes())?;
     fill(&cluster, leader)?;
@@ -101,10 +117,13 @@ fn row(what: &str, value: String) {
     println!("| {what} | {value} |");
 }
 
-/// Returns the processor time until the server answers.
+/// Returns the processor time until the server has all keys. It answers before that.
 fn start(cluster: &mut Cluster, node: usize) -> Result<String> {
     cluster.start(node)?;
-    wait_for("the server to answer", || cluster.info(node, "process_id"))?;
+    let has_all = |keys: &u64| *keys == u64::from(KEYS);
+    wait_for("all keys", || {
+        number(cluster, node, "cache_keys").ok().filter(has_all)
+    })?;
     let used = Usage::of(&[cluster.process(node)?.id()])?.processor;
     Ok(format!("{:.2} s", used.as_secs_f64()))
 }
