@@ -38,7 +38,7 @@ Usage: cargo xtask COMMAND
                   Measure the simulation, native and in WebAssembly
   bench hit-ratio Measure eviction policies
   bench server    Measure three servers beside etcd and Redis
-    --work          Only what the servers count about their own work
+    --work          Only their processor time, memory, messages and longest steps
   bench page      Measure the page in a browser
     --minutes N     Watch its memory for N minutes (without it: 1)
     --only NAME     Run only the measurements with NAME in their title

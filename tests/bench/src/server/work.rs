@@ -1,10 +1,11 @@
-//! What Flotilla's servers count about their own work, while they have many keys.
+//! What Flotilla's servers use under load and with many keys. Redis does the same work right afterwards,
+//! which shows how fast the machine is.
 
 use super::process::Usage;
 use super::{Load, Operation, redis};
 use anyhow::{Context, Result, ensure};
-use flotilla_soak::client::Reply;
-use flotilla_soak::cluster::{Cluster, built_server, wait_for};
+use flotilla_soak::client::{Client, Reply};
+use flotilla_soak::cluster::{Cluster, PATIENCE, built_server, wait_for};
 use std::fs::{self, File};
 use std::io::{Seek, Write};
 use std::path::Path;
@@ -21,13 +22,51 @@ const PROBES: usize = 500;
 const KILLS: usize = 7;
 /// How long a client watches each time.
 const WATCHED: Duration = Duration::from_secs(2);
+const PIPELINED: Load = Load {
+    operation: Operation::Set,
+    connections: 50,
+    pipeline: 16,
+};
 
 pub fn run(place: &Path) -> Result<()> {
     fs::create_dir(place)?;
-    println!("| Flotilla's servers | |");
+    println!("| three Flotilla servers | |");
     println!("|---|--:|");
     under_load(&place.join("load"))?;
-    with_many_keys(&place.join("keys"))
+    with_many_keys(&place.join("keys"))?;
+    println!("\n| one Redis server | |");
+    println!("|---|--:|");
+    redis_under_load(&place.join("redis-load"))?;
+    redis_with_many_keys(&place.join("redis-keys"))
+}
+
+fn redis_under_load(place: &Path) -> Result<()> {
+    fs::create_dir(place)?;
+    let (server, port) = redis::start(place)?;
+    let writes = redis::run(port, PIPELINED)?.requests;
+    let used = Usage::of(&[server.id()])?.processor;
+    time_of_write_row(PIPELINED, used, writes);
+    Ok(())
+}
+
+fn redis_with_many_keys(place: &Path) -> Result<()> {
+    fs::create_dir(place)?;
+    let (server, port) = redis::start(place)?;
+    let before = Usage::of(&[server.id()])?;
+    let mut client = Client::connect(port, PATIENCE)?;
+    fill(&mut client)?;
+    memory_row(Usage::of(&[server.id()])?.memory - before.memory);
+    wait_for("the snapshot of Redis", || {
+        (client.info("aof_rewrite_in_progress").ok()? == "0").then_some(())
+    })?;
+    drop(server);
+    let (server, port) = redis::start(place)?;
+    let mut client = Client::connect(port, PATIENCE)?;
+    wait_for("all keys", || {
+        (client.ask(&["DBSIZE"]).ok()? == Reply::Integer(KEYS.into())).then_some(())
+    })?;
+    start_row(Usage::of(&[server.id()])?.processor);
+    Ok(())
 }
 
 fn new_cluster(place: &Path) -> Result<Cluster> {
@@ -41,20 +80,19 @@ fn new_cluster(place: &Path) -> Result<Cluster> {
 
 fn under_load(place: &Path) -> Result<()> {
     let mut cluster = new_cluster(place)?;
-    for (connections, pipeline) in [(50, 1), (50, 16)] {
+    for pipeline in [1, PIPELINED.pipeline] {
+        let load = Load {
+            pipeline,
+            ..PIPELINED
+        };
         let before = Usage::of(&cluster.processes())?;
-        let (messages, writes) = messages(&cluster, connections, pipeline)?;
+        let (messages, writes) = messages(&cluster, load)?;
         let after = Usage::of(&cluster.processes())?;
-        let load = format!("{connections} connections, pipeline {pipeline}");
         row(
-            &format!("messages between servers for each write, {load}"),
+            &format!("messages between servers for each write, {}", name(load)),
             format!("{:.2}", messages as f64 / writes as f64),
         );
-        let processor = (after.processor - before.processor).as_micros() as f64;
-        row(
-            &format!("processor time of all three for each write, {load}"),
-            format!("{:.1} us", processor / writes as f64),
-        );
+        time_of_write_row(load, after.processor - before.processor, writes);
     }
     let leader = cluster.wait_for_leader()?;
     row(
@@ -84,24 +122,18 @@ fn with_many_keys(place: &Path) -> Result<()> {
     let mut cluster = new_cluster(place)?;
     let leader = cluster.wait_for_leader()?;
     let before = Usage::of(&cluster.processes())?;
-    fill(&cluster, leader)?;
+    fill(&mut cluster.client(leader)?)?;
     cluster.wait_until_whole()?;
     let more = Usage::of(&cluster.processes())?.memory - before.memory;
     row(
         &format!("longest step while {KEYS} keys arrive, in processor time"),
         longest_step(&cluster)?,
     );
-    row(
-        "memory of one server for each of them, with 116 bytes of data",
-        format!("{} bytes", more / 3 / u64::from(KEYS)),
-    );
+    memory_row(more / 3);
     let other = cluster.nodes().find(|node| *node != leader);
     let other = other.context("there are three")?;
     cluster.stop(other)?;
-    row(
-        "processor time of a start with them",
-        start(&mut cluster, other)?,
-    );
+    start_row(start(&mut cluster, other)?);
     cluster.kill(other)?;
     fs::remove_dir_all(cluster.folder(other))?;
     start(&mut cluster, other)?;
@@ -117,15 +149,42 @@ fn row(what: &str, value: String) {
     println!("| {what} | {value} |");
 }
 
+fn name(load: Load) -> String {
+    format!(
+        "{} connections, pipeline {}",
+        load.connections, load.pipeline
+    )
+}
+
+fn time_of_write_row(load: Load, used: Duration, writes: u64) {
+    row(
+        &format!("processor time for each write, {}", name(load)),
+        format!("{:.1} us", used.as_micros() as f64 / writes as f64),
+    );
+}
+
+fn memory_row(bytes: u64) {
+    row(
+        &format!("memory of one server for each of {KEYS} keys with 116 bytes of data"),
+        format!("{} bytes", bytes / u64::from(KEYS)),
+    );
+}
+
+fn start_row(used: Duration) {
+    row(
+        "processor time of a start with them",
+        format!("{:.2} s", used.as_secs_f64()),
+    );
+}
+
 /// Returns the processor time until the server has all keys. It answers before that.
-fn start(cluster: &mut Cluster, node: usize) -> Result<String> {
+fn start(cluster: &mut Cluster, node: usize) -> Result<Duration> {
     cluster.start(node)?;
     let has_all = |keys: &u64| *keys == u64::from(KEYS);
     wait_for("all keys", || {
         number(cluster, node, "cache_keys").ok().filter(has_all)
     })?;
-    let used = Usage::of(&[cluster.process(node)?.id()])?.processor;
-    Ok(format!("{:.2} s", used.as_secs_f64()))
+    Ok(Usage::of(&[cluster.process(node)?.id()])?.processor)
 }
 
 /// In microseconds. The file has its blocks already, like a segment of the log.
@@ -167,24 +226,18 @@ fn kill_leader(cluster: &mut Cluster) -> Result<u64> {
     Ok(longest)
 }
 
-fn messages(cluster: &Cluster, connections: u32, pipeline: u32) -> Result<(u64, u64)> {
+fn messages(cluster: &Cluster, load: Load) -> Result<(u64, u64)> {
     let sent = || -> Result<u64> {
         let all = cluster.nodes();
         all.map(|node| number(cluster, node, "messages_sent")).sum()
     };
     let leader = cluster.wait_for_leader()?;
     let before = sent()?;
-    let load = Load {
-        operation: Operation::Set,
-        connections,
-        pipeline,
-    };
     let seen = redis::run(cluster.port(leader), load)?;
     Ok((sent()? - before, seen.requests))
 }
 
-fn fill(cluster: &Cluster, leader: usize) -> Result<()> {
-    let mut client = cluster.client(leader)?;
+fn fill(client: &mut Client) -> Result<()> {
     let value = "x".repeat(super::VALUE);
     for first in (0..KEYS).step_by((BATCH * PIPELINE) as usize) {
         for batch in 0..PIPELINE {
