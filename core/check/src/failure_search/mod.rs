@@ -33,7 +33,7 @@ use flotilla_replica::Event;
 use flotilla_sim::{
     Endurance, FaultyRun, Mode, Observer, Place, Scenario, SimEventKind, Step, World,
 };
-use flotilla_types::{Duration, Instant, Mutants};
+use flotilla_types::{Duration, Instant, Mutants, Rng};
 use late::Late;
 use leases::Leases;
 use log_time::LogTimes;
@@ -44,7 +44,7 @@ use std::sync::Arc;
 
 /// Runs that become idle take far fewer steps than this.
 const MAX_STEPS: u64 = 400_000;
-/// The interval between tests for an idle cluster.
+/// The mean interval between tests for an idle cluster.
 const IDLE_TEST_INTERVAL: Duration = Duration::millis(500);
 
 /// Runs one seed or scenario to a [`Verdict`].
@@ -164,7 +164,9 @@ impl CheckedRun {
                 let at = self.world().now();
                 return Some(Verdict::Failed(Failure::NotIdle { at, why }));
             }
-            self.idle_test_at = self.idle_test_at + IDLE_TEST_INTERVAL;
+            // At a fixed interval, every test could meet the keep-alive of a client.
+            let wait = Rng::new(self.idle_test_at.0).between(1, 2 * IDLE_TEST_INTERVAL.0);
+            self.idle_test_at = self.idle_test_at + Duration(wait);
             return None;
         }
         let step = self.run.step()?;

@@ -1,7 +1,7 @@
 use super::*;
 use flotilla_replica::ClientId;
 use flotilla_sim::{Action, Operation, TimedAction};
-use flotilla_types::{Mutants, Rng};
+use flotilla_types::Mutants;
 use proptest::prelude::*;
 use std::collections::BTreeSet;
 
@@ -20,6 +20,14 @@ fn a_sound_core_passes_in_every_mode() {
             assert_eq!(verdict, Verdict::Passed, "{mode:?} {seed}\n{text}");
         }
     }
+}
+
+#[test]
+fn a_cluster_is_found_idle_between_regular_keep_alives() {
+    let (run, verdict) = run_seed(Mode::Calm, 77_000_471);
+    let keep_alive = run.world().scenario().clients.keep_alive;
+    assert_eq!(IDLE_TEST_INTERVAL.0 % keep_alive.0, 0);
+    assert_eq!(verdict, Verdict::Passed);
 }
 
 /// Shrinking must not remove so many servers that the lost disks are no longer a minority.
