@@ -214,7 +214,9 @@ impl Waiting {
 
     fn late(&mut self, world: &World, client: &Client) -> Option<String> {
         let (id, now, config) = (client.id(), world.now(), &world.scenario().clients);
-        if client.paused_until().is_some() {
+        // The simulation takes one step in a microsecond, and many messages may come before the client's turn.
+        let is_due = client.deadline().is_some_and(|at| at <= now);
+        if is_due || client.paused_until().is_some() {
             return None;
         }
         let is_late = |since: Instant, most: Duration| now > since + most + TOLERANCE;

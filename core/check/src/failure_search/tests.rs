@@ -30,6 +30,12 @@ fn a_cluster_is_found_idle_between_regular_keep_alives() {
     assert_eq!(verdict, Verdict::Passed);
 }
 
+/// In this run, a leader and a follower exchange 10,000 messages in 15 ms.
+#[test]
+fn a_client_is_not_late_while_messages_take_every_step() {
+    assert_eq!(run_seed(Mode::Storm, 77_000_493).1, Verdict::Passed);
+}
+
 /// Shrinking must not remove so many servers that the lost disks are no longer a minority.
 #[test]
 fn a_cluster_that_lost_half_of_its_disks_need_not_become_idle() {
