@@ -1,7 +1,7 @@
 use super::*;
 use flotilla_replica::ClientId;
 use flotilla_sim::{Action, Operation, TimedAction};
-use flotilla_types::Mutants;
+use flotilla_types::{Mutants, Rng};
 use proptest::prelude::*;
 use std::collections::BTreeSet;
 
