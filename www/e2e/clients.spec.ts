@@ -198,7 +198,7 @@ count = 64
     new Set(await bars(page).evaluateAll((all) => all.map((one) => one.getAttribute('y')))).size;
   expect(await rows()).toBeLessThan(40);
   const last = bars(page).and(page.locator('[data-tip^="c64 "]'));
-  await expect(lastBar(page)).toHaveCount(0);
+  await expect(last).toHaveCount(0);
   await names.last().scrollIntoViewIfNeeded();
   await expect(last.first()).toBeVisible();
 });
