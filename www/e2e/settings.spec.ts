@@ -79,7 +79,7 @@ test('a faster heartbeat takes effect at the same moment, and only it is saved',
   await page.getByRole('button', { name: `Reset ${HEARTBEAT} to 50ms` }).click();
   await expect(box(page, HEARTBEAT)).toHaveValue('50ms');
   await expect(field(page, HEARTBEAT)).not.toContainText('changed');
-  expect(await saved(page)).toBe(before);
+  await expect.poll(() => saved(page)).toBe(before);
 });
 
 test('a shorter heartbeat interval means more heartbeats', async ({ page }) => {
