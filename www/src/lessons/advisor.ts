@@ -92,6 +92,7 @@ export const lesson: Lesson = {
         'Fewer reads find their key. But all three caches are still equal, because every eviction goes through the log. And no write waits for the model.',
       ],
       source: 'Flotilla architecture, eviction',
+      logs: true,
       goals: [
         { says: 'Play until all three caches are equal', when: cachesEqual, highlight: [PLAY] },
         {

@@ -60,6 +60,7 @@ export const lesson: Lesson = {
         "The crash took the server's memory, and its cache with it. Its disk still has the term, its vote and its log. Write two more keys while it is down.",
       ],
       source: 'Raft paper, figure 2',
+      logs: true,
       goals: [
         {
           says: 'Commit two more entries',
@@ -77,6 +78,7 @@ export const lesson: Lesson = {
         'Restart the server. It reads its disk and continues in the term it remembers. If it forgot its vote, it could vote twice, and one term could get two leaders.',
       ],
       source: 'Raft paper, section 5.2 and figure 2',
+      logs: true,
       goals: [
         {
           says: 'Restart the server',
@@ -99,6 +101,7 @@ export const lesson: Lesson = {
         'The leader tracks which entry each follower needs next. It also names the entry before it, and the follower accepts only if it has that one. So logs that match at one entry match everywhere before it.',
       ],
       source: 'Raft paper, section 5.3',
+      logs: true,
       goals: [
         {
           says: 'Play until all three servers are equal',
@@ -114,6 +117,7 @@ export const lesson: Lesson = {
         'Crash a server that has received an entry but not stored it. Then bring it back and get all three servers equal.',
       ],
       source: 'Raft paper, figure 2',
+      logs: true,
       goals: [
         {
           says: 'Crash a server before its disk has stored an entry',

@@ -56,6 +56,7 @@ export const lesson: Lesson = {
         'Isolate a third server and write again. The leader adds the entry to its log, but two copies of five are not a majority. After 300 ms without a majority, the leader **steps down**.',
       ],
       source: 'Raft dissertation, section 6.2',
+      logs: true,
       goals: [
         {
           says: 'Isolate a third server, but not the leader',

@@ -66,6 +66,7 @@ export const lesson: Lesson = {
         'n1 starts **term** 1 and votes for itself. Each server votes once per term, and only for a candidate whose log of writes is at least as complete as its own.',
       ],
       source: 'Raft paper, sections 5.2 and 5.4.1',
+      logs: true,
       goals: [
         {
           says: 'Play until another server sends its vote',

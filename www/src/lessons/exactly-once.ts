@@ -101,6 +101,7 @@ export const lesson: Lesson = {
         'The log now contains the same increment twice. Read `visits` to see whether it was counted twice.',
       ],
       source: 'Raft dissertation, section 6.3',
+      logs: true,
       goals: [
         {
           says: 'Read `visits`',

@@ -24,6 +24,7 @@ export const lesson: Lesson = {
         'n1 leads term 3. It is copying an entry from term 1 that only two of five servers had. Soon a third one will have stored it.',
       ],
       source: 'Raft paper, section 5.4.2 and figure 8',
+      logs: true,
       goals: [
         {
           says: 'Play until three of five servers have stored the old entry',
@@ -40,6 +41,7 @@ export const lesson: Lesson = {
         'Three of five servers have stored the entry, but n1 does not commit it. n5 is down, and its disk has a different entry at the same index, from term 2.',
       ],
       source: 'Raft paper, section 5.4.2 and figure 8',
+      logs: true,
       goals: [
         {
           asks: 'Why does n1 wait?',
@@ -71,6 +73,7 @@ export const lesson: Lesson = {
         'Show that n1 is right to wait. Make n5 the leader, and it will overwrite the entry that three servers have stored.',
       ],
       source: 'Raft paper, figure 8 (d)',
+      logs: true,
       goals: [
         {
           says: 'Have an entry removed that a majority had stored',

@@ -34,6 +34,7 @@ export const lesson: Lesson = {
         'A client is writing keys, and three servers keep copies. n1, with the crown, is the **leader**: every write goes through it. Crash it.',
       ],
       source: 'Raft paper, section 5',
+      logs: true,
       goals: [
         {
           says: 'Crash the leader',
@@ -50,6 +51,7 @@ export const lesson: Lesson = {
         'The other two hear nothing from n1. After 150 to 300 ms, one of them asks to be the new leader. Two of three votes are enough.',
       ],
       source: 'Raft paper, section 5.2',
+      logs: true,
       goals: [
         { says: 'Play until a new leader is elected', when: newLeaderElected, highlight: [PLAY] },
       ],
@@ -62,6 +64,7 @@ export const lesson: Lesson = {
         'Read `key-3`, which the client wrote before the crash. The new leader has it. The client gets its answer only after two of three servers have stored the write.',
       ],
       source: 'Raft paper, sections 5.3 and 5.4',
+      logs: true,
       goals: [
         {
           says: 'Click client c2 and get `key-3`',

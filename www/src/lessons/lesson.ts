@@ -96,6 +96,8 @@ export interface Step {
   readonly source?: string;
   /** Simulated time per real time. */
   readonly speed?: number;
+  /** The text is about logs, entries or snapshots: phones show the logs, too. */
+  readonly logs?: boolean;
   /** A scenario to open for this step. */
   readonly open?: Opening;
 }

@@ -34,6 +34,7 @@ export const lesson: Lesson = {
         "Isolate the leader, then set `boat` to `one` with client c1. c1 still reaches the old leader, which adds an entry to its log. But it can't send that entry to any other server.",
       ],
       source: 'Raft paper, section 5.3',
+      logs: true,
       goals: [
         {
           says: 'Isolate the leader',
@@ -56,6 +57,7 @@ export const lesson: Lesson = {
         'The other two servers elect a leader, and its first entry gets the same index. Now two logs disagree. Look for one column with two colors.',
       ],
       source: 'Raft paper, section 5.3 and figure 7',
+      logs: true,
       goals: [
         { says: 'Play until there is a new leader', when: newLeaderElected, highlight: [PLAY] },
         { says: 'Play until two logs disagree at one index', when: logConflict, highlight: [LOGS] },
@@ -75,6 +77,7 @@ export const lesson: Lesson = {
         'Heal the network. The new leader finds the last entry that both logs share, and the old leader replaces everything after it. A leader never removes entries from its own log.',
       ],
       source: 'Raft paper, section 5.3',
+      logs: true,
       goals: [
         { says: 'Heal the network', when: (context) => context.cuts.length === 0, show: [heal] },
         {
@@ -93,6 +96,7 @@ export const lesson: Lesson = {
         'Write something, and make a server remove the entry. Then get your write acknowledged all the same.',
       ],
       source: 'Raft paper, sections 5.3 and 8',
+      logs: true,
       goals: [
         {
           says: 'Have an entry removed and a write acknowledged',

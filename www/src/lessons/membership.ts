@@ -63,6 +63,7 @@ export const lesson: Lesson = {
         "n4's log is empty, so its vote would only slow down every decision. It joins as a **learner**: it receives the log, but it can't vote until it has caught up.",
       ],
       source: 'Raft dissertation, section 4.2.1',
+      logs: true,
       goals: [
         {
           says: 'Play until n4 has caught up',

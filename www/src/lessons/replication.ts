@@ -33,6 +33,7 @@ export const lesson: Lesson = {
         'Client c1 wants to write a value. Set the key `fruit` to anything you like, send it and press Play. The leader adds your write to its **log** as a new entry.',
       ],
       source: 'Raft paper, section 5.3',
+      logs: true,
       goals: [
         {
           says: 'Send the write',
@@ -54,6 +55,7 @@ export const lesson: Lesson = {
         "The leader sends the entry to both followers and writes it to its own disk at the same time. A dashed cell is an entry that a server's disk has not stored yet.",
       ],
       source: 'Raft paper, section 5.3; dissertation, section 10.2.1',
+      logs: true,
       goals: [
         {
           says: 'Play until the leader sends the entry',
@@ -74,6 +76,7 @@ export const lesson: Lesson = {
         'If a follower with a dashed cell lost power now, that entry would be gone. So it waits for its disk, and only then tells the leader that the entry is **stored**.',
       ],
       source: 'Raft paper, figure 2',
+      logs: true,
       goals: [
         {
           says: 'Play until a follower answers "stored"',
@@ -89,6 +92,7 @@ export const lesson: Lesson = {
         'Once the leader knows that two of three servers have stored the entry, it is **committed**: every future leader will have it. The leader applies it to its cache and answers the client. Now the write is **acknowledged**.',
       ],
       source: 'Raft paper, sections 5.3 and 5.4',
+      logs: true,
       goals: [
         {
           says: 'Play until the leader commits the entry',
@@ -110,6 +114,7 @@ export const lesson: Lesson = {
         "The followers have the entry but don't know yet that it is committed. The leader tells them in its next message. Then they apply it too, and all three caches are equal.",
       ],
       source: 'Raft paper, section 5.3',
+      logs: true,
       goals: [
         {
           says: 'Play until all three servers have applied the entry',
@@ -126,6 +131,7 @@ export const lesson: Lesson = {
       title: 'Challenge: two copies are enough',
       text: ['Get a write acknowledged while one running server has never received it.'],
       source: 'Raft paper, section 5.3',
+      logs: true,
       goals: [
         {
           says: 'Isolate a follower, then get a write acknowledged',

@@ -59,6 +59,7 @@ export const lesson: Lesson = {
         'Twelve writes are about to arrive. After 20 entries, a server takes a **snapshot** of its cache and drops the entries it covers, except the last four. Write a few more keys and watch.',
       ],
       source: 'Raft paper, section 7',
+      logs: true,
       goals: [
         {
           says: 'Play until a server drops entries',
@@ -76,6 +77,7 @@ export const lesson: Lesson = {
         'Crash a follower. Then write about 30 more keys, until the leader has dropped the entry that the follower needs next.',
       ],
       source: 'Raft paper, section 7',
+      logs: true,
       goals: [
         {
           says: 'Crash a follower',
@@ -99,6 +101,7 @@ export const lesson: Lesson = {
         'Restart the follower. The leader looks for the entry that it needs next, but that entry is gone. So the leader sends its snapshot, in pieces of 256 bytes.',
       ],
       source: 'Raft paper, section 7 and figure 13',
+      logs: true,
       goals: [
         {
           says: 'Restart the follower',
@@ -121,6 +124,7 @@ export const lesson: Lesson = {
         'The follower keeps its old state while the pieces arrive. The snapshot takes over only when it is complete, its checksum matches, and the disk has stored it.',
       ],
       source: 'Raft paper, figure 13',
+      logs: true,
       goals: [
         {
           says: 'Play until the snapshot is installed',
@@ -138,6 +142,7 @@ export const lesson: Lesson = {
         'Crash a server while it is receiving a snapshot. Then get all three servers equal again.',
       ],
       source: 'Raft paper, figure 13',
+      logs: true,
       goals: [
         {
           says: 'Crash a server that has received part of a snapshot',
