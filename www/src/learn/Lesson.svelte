@@ -3,7 +3,9 @@ import Check from '@lucide/svelte/icons/check';
 import X from '@lucide/svelte/icons/x';
 import { untrack } from 'svelte';
 import { getPage } from '../app/page.svelte';
+import { capitalize } from '../drawing/words';
 import { isQuestion } from '../lessons/lesson';
+import { goalKey } from '../lessons/lesson-state';
 import Prose from '../ui/Prose.svelte';
 import SheetHandle from '../ui/SheetHandle.svelte';
 import Words from '../ui/Words.svelte';
@@ -26,6 +28,8 @@ const over = $derived(lessons.progress?.over === true && at === steps - 1);
 const stateOf = (place: number): 'met' | 'now' | 'later' =>
   place < lessons.met ? 'met' : place === lessons.met ? 'now' : 'later';
 const STATE_TEXTS = { met: 'done: ', now: '', later: 'later: ' } as const;
+/** Without the word that praises the learner. */
+const reasonOf = (because: string): string => capitalize(because.replace(/^Right\W+/, ''));
 /** For screen readers: the current goal, or that the step is done. */
 const announcement = $derived.by(() => {
   if (step === undefined) return '';
@@ -135,11 +139,13 @@ $effect(() => {
                       {/if}
                     {/each}
                   {:else if state === 'met'}
-                    {#each goal.choices
-                      .filter((choice) => choice.right !== false)
-                      .slice(0, 1) as right (right.text)}
+                    {@const answer = lessons.progress?.answers[goalKey(at, place)]}
+                    {@const right = answer && goal.choices[answer.choice]}
+                    {#if right && answer.shown}
+                      <p>The answer is: <strong>{right.text}.</strong> {reasonOf(right.because)}</p>
+                    {:else if right}
                       <p><strong>{right.text}.</strong> {right.because}</p>
-                    {/each}
+                    {/if}
                   {/if}
                 </div>
               {:else}

@@ -5,12 +5,23 @@
 import type { EventView } from '../core/core';
 import { type GoalContext, isQuestion, type Lesson, type RunState, type Step } from './lesson';
 
+/** The right choice of a question. */
+export interface Answer {
+  readonly choice: number;
+  /** By "Show me", not by the learner. */
+  readonly shown: boolean;
+}
+
+export const goalKey = (step: number, goal: number): string => `${step}.${goal}`;
+
 /** Each change is a new object. */
 export interface Progress {
   /** The step that is open. */
   readonly at: number;
   /** How many goals of each step are met; they are met in order. */
   readonly met: readonly number[];
+  /** By `goalKey`. */
+  readonly answers: Readonly<Record<string, Answer>>;
   /** All steps are done. */
   readonly over: boolean;
 }
@@ -19,6 +30,9 @@ export interface Progress {
 const STARTED_AT = 1_000;
 /** How many events are remembered for one goal. */
 const MAX_EVENTS = 2_000;
+
+const allMet = ({ steps }: Lesson, met: readonly number[]): boolean =>
+  steps.every((step, place) => (met[place] ?? 0) >= step.goals.length);
 
 export class LessonState {
   readonly lesson: Lesson;
@@ -37,7 +51,16 @@ export class LessonState {
 
   constructor(lesson: Lesson) {
     this.lesson = lesson;
-    this.progress = { at: 0, met: lesson.steps.map(() => 0), over: false };
+    this.progress = { at: 0, met: lesson.steps.map(() => 0), answers: {}, over: false };
+  }
+
+  /** Where a link says. The lesson may have had other steps and goals when the link was made. */
+  static resumed(lesson: Lesson, { at, met, answers }: Omit<Progress, 'over'>): LessonState {
+    const state = new LessonState(lesson);
+    const fitted = lesson.steps.map((step, place) => Math.min(met[place] ?? 0, step.goals.length));
+    state.progress = { at, met: fitted, answers, over: allMet(lesson, fitted) };
+    state.openStep(at);
+    return state;
   }
 
   get step(): Step {
@@ -49,6 +72,11 @@ export class LessonState {
   /** The current goal; undefined if the step is done. */
   get goal(): Step['goals'][number] | undefined {
     return this.step.goals[this.progress.met[this.progress.at] ?? 0];
+  }
+
+  get goalKey(): string {
+    const { at, met } = this.progress;
+    return goalKey(at, met[at] ?? 0);
   }
 
   get stepDone(): boolean {
@@ -72,7 +100,7 @@ export class LessonState {
     const met = this.progress.met.map((count, place) =>
       place < step ? count : place === step ? goal : 0,
     );
-    this.progress = { at: step, met, over: false };
+    this.progress = { ...this.progress, at: step, met, over: false };
     this.#before = undefined;
   }
 
@@ -141,11 +169,24 @@ export class LessonState {
 
   /** Answers the current question; returns whether the choice is right. */
   answer(choice: number, run: RunState): boolean {
+    return this.#accept({ choice, shown: false }, run);
+  }
+
+  /** Shows the answer to the current question; returns whether it has one in this run. */
+  reveal(run: RunState): boolean {
     const { goal } = this;
     if (goal === undefined || !isQuestion(goal)) return false;
-    const { right = false } = goal.choices[choice] ?? {};
+    return goal.choices.some((_, choice) => this.#accept({ choice, shown: true }, run));
+  }
+
+  #accept(answer: Answer, run: RunState): boolean {
+    const { goal } = this;
+    if (goal === undefined || !isQuestion(goal)) return false;
+    const { right = false } = goal.choices[answer.choice] ?? {};
     const context = this.contextOf(run);
     if (!(typeof right === 'function' ? right(context) : right)) return false;
+    const answers = { ...this.progress.answers, [this.goalKey]: answer };
+    this.progress = { ...this.progress, answers };
     this.#completeGoal(run);
     return true;
   }
@@ -154,8 +195,7 @@ export class LessonState {
   #completeGoal(previous: RunState): void {
     const { at, met } = this.progress;
     const now = met.map((count, place) => (place === at ? count + 1 : count));
-    const over = this.lesson.steps.every((step, place) => (now[place] ?? 0) >= step.goals.length);
-    this.progress = { at, met: now, over };
+    this.progress = { ...this.progress, met: now, over: allMet(this.lesson, now) };
     this.#before = previous;
     this.#wentBack = false;
     this.#since = this.#newEvents;

@@ -4,24 +4,13 @@ import type { Action } from '../core/core';
 import { formatTime } from '../drawing/words';
 import { RUN_CLOSED, type Session } from '../session/session.svelte';
 import { GROUPS, lessonEntry } from './catalogue';
-import { isIsolated, PLAY } from './conditions';
 import { Demo } from './demo';
-import {
-  isQuestion,
-  type Lesson,
-  type LessonEntry,
-  type Opening,
-  type RunState,
-  type Step,
-} from './lesson';
-import { LessonState, type Progress } from './lesson-state';
+import { highlightsOf } from './highlights';
+import { isQuestion, type Lesson, type LessonEntry, type RunState, type Step } from './lesson';
+import { LessonRuns, openerOf, scenarioText } from './lesson-runs';
+import { goalKey, LessonState, type Progress } from './lesson-state';
 import { type LessonMemory, loadMemory, saveMemory } from './memory';
-
-/** Loaded when a lesson needs them. */
-const SCENARIOS = import.meta.glob<string>(
-  ['./stages/*.toml', '../../../tests/scenarios/another-life*.toml'],
-  { query: '?raw', import: 'default' },
-);
+import type { LessonPlace, Moment } from './place';
 
 const DEFAULT_SPEED = 1 / 50;
 /** A step that begins this far from the moment shown says so, in microseconds. */
@@ -75,19 +64,16 @@ export class Lessons {
 
   readonly #session: Session;
   #state: LessonState | undefined;
+  #runs: LessonRuns | undefined;
   #demo: Demo | undefined;
-  /** `session.opened` of the lesson's run: another run ends the lesson. */
-  #opened: number | undefined;
-  /** Until the run has reached this moment, goals are not checked. */
-  #startTime: number | undefined;
+  /** The lesson that was asked for last. */
+  #wanted: LessonEntry | undefined;
+  /** `session.opened` of the run beside which the first lesson is offered. */
+  #offeredWith: number | undefined;
   /** The run when the current goal was set. */
-  #goalStart:
-    | { goal: unknown; toml: string; time: number; step: number; actions: readonly string[] }
-    | undefined;
-  /** When each goal was set, and which step had opened that run. */
-  #begins = new Map<unknown, { time: number; step: number; openedFor: number }>();
-  /** The run is on its way to a step's moment: until then, goals are not checked. */
-  #returning = false;
+  #goalStart: (Moment & { key: string; toml: string; actions: readonly string[] }) | undefined;
+  /** When each goal was set, by `goalKey`. */
+  #begins = new Map<string, Moment>();
   /** What the learner did for each met goal. */
   #done: readonly DoneGoal[] = [];
   /** Where the learner was when the run had other actions: on the branches that were left. */
@@ -95,8 +81,6 @@ export class Lessons {
   #switched = false;
   /** The run's actions at the last update. */
   #actions: readonly string[] = [];
-  /** The last step that has opened a scenario. */
-  #openedFor = -1;
 
   constructor(session: Session) {
     this.#session = session;
@@ -109,8 +93,9 @@ export class Lessons {
 
   /** Starts the lesson in the address, or offers the first one unless there was a visit before. */
   async startPage(visitedBefore: boolean): Promise<void> {
-    const address = new URLSearchParams(location.search);
-    const id = address.get('lesson');
+    // A link has opened it.
+    if (this.lesson !== undefined) return;
+    const id = new URLSearchParams(location.search).get('lesson');
     if (id === null) {
       if (!visitedBefore) this.#offerFirst();
     } else if (lessonEntry(id) === undefined) {
@@ -130,14 +115,13 @@ export class Lessons {
 
   /** Opens the scenario of the first lesson, without the lesson. */
   async openFirst(): Promise<boolean> {
-    const text = SCENARIOS['./stages/lesson-crash.toml'];
-    return text !== undefined && this.#session.open(text(), { time: 650_000, step: undefined });
+    return this.#session.open(scenarioText('lesson-crash'), { time: 650_000, step: undefined });
   }
 
   #offerFirst(): void {
     if (!this.isFirstVisit) return;
     this.offered = true;
-    this.#opened = this.#session.opened;
+    this.#offeredWith = this.#session.opened;
     const reducedMotion = matchMedia('(prefers-reduced-motion: reduce)').matches;
     if (!reducedMotion && !this.#session.playing) this.#session.togglePlay();
   }
@@ -150,7 +134,7 @@ export class Lessons {
   async crashTheLeader(): Promise<void> {
     await this.begin(FIRST_LESSON, true);
     const { leader } = this.#session;
-    if (leader === undefined) return;
+    if (leader === undefined || this.lesson?.id !== FIRST_LESSON) return;
     await this.#session.act({ do: 'crash', node: leader.id });
     this.#updateNow();
     this.nextStep();
@@ -164,119 +148,171 @@ export class Lessons {
 
   /** With `keepsRun`, the run shown is the lesson's own. */
   async begin(id: string, keepsRun = false): Promise<void> {
-    const entry = lessonEntry(id);
-    if (entry === undefined) return;
-    this.decline();
-    let lesson: Lesson;
-    try {
-      lesson = await entry.load();
-    } catch (error) {
-      this.#session.problem = { title: "This lesson didn't load", text: errorText(error) };
-      return;
-    }
-    this.#state = new LessonState(lesson);
-    this.#begins.clear();
-    this.#places.clear();
-    this.#done = [];
-    this.lesson = lesson;
-    this.#openedFor = -1;
-    this.#enterStep();
-    if (keepsRun) {
-      this.#startTime = undefined;
-      this.#follow();
-    } else await this.#open(lesson.opening);
-    if (this.lesson !== lesson) return;
-    this.#setAddress(id);
+    const { opened } = this.#session;
+    const lesson = await this.#load(id);
+    if (lesson === undefined) return;
+    const runs = this.#start(new LessonState(lesson));
+    if (keepsRun && opened === this.#session.opened) runs.keepShown();
+    await runs.show(0, undefined);
+    if (this.#runs !== runs) return;
+    setAddress(id, '');
     // Going to the moment at which the lesson begins has cleared it.
     if (!keepsRun && this.#session.former) this.#session.notice = RUN_CLOSED;
   }
 
+  /** Where the learner is, for a link; undefined outside a lesson and while its run is opened. */
+  get place(): LessonPlace | undefined {
+    const [state, runs, start] = [this.#state, this.#runs, this.#goalStart];
+    if (state === undefined || runs === undefined || start === undefined) return undefined;
+    const { at, met, answers } = state.progress;
+    return {
+      id: state.lesson.id,
+      at,
+      met,
+      answers,
+      begins: Object.fromEntries(this.#begins),
+      runs: Object.fromEntries(runs.left),
+      goalStart: { time: start.time, step: start.step, toml: start.toml },
+    };
+  }
+
+  /** Continues a lesson with the run and at the moment of a link. Returns whether that opens. */
+  async resume(place: LessonPlace, toml: string, moment: Moment): Promise<boolean> {
+    const lesson = await this.#load(place.id);
+    if (lesson === undefined) return false;
+    const state = LessonState.resumed(lesson, place);
+    const { at } = state.progress;
+    const runs = this.#start(state);
+    this.#begins = new Map(Object.entries(place.begins));
+    for (const [opener, left] of Object.entries(place.runs)) runs.left.set(Number(opener), left);
+    this.#goalStart = { ...place.goalStart, key: state.goalKey, actions: [] };
+    void runs.show(at, place.goalStart, toml);
+    // A goal compares the run with what it was when the goal was set.
+    void runs.request(async () => {
+      state.contextOf(this.#runNow());
+      return true;
+    });
+    await runs.show(at, moment);
+    if (this.#runs !== runs) return false;
+    setAddress(lesson.id, location.hash);
+    return true;
+  }
+
+  /** Undefined also if another lesson is asked for meanwhile. */
+  async #load(id: string): Promise<Lesson | undefined> {
+    const entry = lessonEntry(id);
+    if (entry === undefined) return undefined;
+    this.#wanted = entry;
+    this.decline();
+    try {
+      const lesson = await entry.load();
+      return this.#wanted === entry ? lesson : undefined;
+    } catch (error) {
+      this.#session.problem = { title: "This lesson didn't load", text: errorText(error) };
+      return undefined;
+    }
+  }
+
+  #start(state: LessonState): LessonRuns {
+    this.#runs?.close();
+    this.#runs = new LessonRuns(this.#session, state.lesson, (failed) =>
+      failed ? this.leave() : this.#updateNow(),
+    );
+    this.#state = state;
+    this.lesson = state.lesson;
+    this.highlights = [];
+    this.missed = undefined;
+    this.#goalStart = undefined;
+    this.#begins.clear();
+    this.#forgetActions();
+    this.#enterStep();
+    return this.#runs;
+  }
+
   leave(): void {
     this.#stopShowing();
+    this.#runs?.close();
+    this.#runs = undefined;
     this.#state = undefined;
     this.lesson = undefined;
     this.progress = undefined;
     this.highlights = [];
-    this.#setAddress(undefined);
+    setAddress(undefined, '');
   }
 
   /**
-   * Opens the next step for 1, the previous one for -1, at the moment at which it begins: if time has run on
-   * meanwhile, what the step waits for may have passed.
+   * Opens the next step for 1, the previous one for -1, in its run and at the moment at which it begins: if time
+   * has run on meanwhile, what the step waits for may have passed.
    */
-  go(by: number): void {
-    const state = this.#state;
-    if (state === undefined) return;
-    state.openStep(state.progress.at + by);
+  async go(by: number): Promise<void> {
+    const [session, state, runs] = [this.#session, this.#state, this.#runs];
+    if (state === undefined || runs === undefined) return;
+    const from = { at: state.progress.at, time: session.time };
+    state.openStep(from.at + by);
+    const { at } = state.progress;
+    const sameRun = openerOf(state.lesson, at) === openerOf(state.lesson, from.at);
+    if (!sameRun) this.#forgetActions();
+    this.#goalStart = undefined;
     this.#enterStep();
-    void this.#returnToStep(state);
-  }
-
-  async #returnToStep(state: LessonState): Promise<void> {
-    const session = this.#session;
-    const begin = this.#begins.get(state.goal ?? state.step.goals[0]);
-    if (begin?.openedFor === this.#openedFor && begin.step !== session.step) {
-      const away = Math.abs(session.time - begin.time);
-      this.#returning = true;
-      await session.goTo(begin.time, begin.step).finally(() => {
-        this.#returning = false;
-      });
-      if (away > FAR) session.notice = `This step begins at ${formatTime(begin.time)}.`;
-    }
-    if (this.#state === state) this.#updateNow();
+    const begin = this.#begins.get(state.goalKey) ?? this.#begins.get(goalKey(at, 0));
+    await runs.show(at, begin);
+    if (sameRun && begin?.step === session.step && Math.abs(from.time - begin.time) > FAR)
+      session.notice = `This step begins at ${formatTime(begin.time)}.`;
   }
 
   nextStep(): void {
-    if (this.stepDone) this.go(1);
+    if (this.stepDone) void this.go(1);
   }
 
   /** The request to a client that the current goal waits for. */
   requestTo(client: number): Action | undefined {
     const { goal } = this;
     if (goal === undefined || isQuestion(goal)) return undefined;
-    const run = untrack(() => this.#run());
+    const run = this.#runNow();
     return goal.show
       ?.map((step) => step.act?.(run))
       .find((action) => action !== undefined && 'client' in action && action.client === client);
   }
 
-  answer(choice: number): void {
-    const right =
-      this.#state?.answer(
-        choice,
-        untrack(() => this.#run()),
-      ) ?? false;
-    this.wrong = right ? undefined : choice;
-    if (right) this.#onGoalMet();
+  async answer(choice: number): Promise<void> {
+    const state = await this.#stateOnArrival();
+    if (state === undefined) return;
+    if (state.answer(choice, this.#runNow())) this.#onAnswered();
+    else this.wrong = choice;
+  }
+
+  /** Waits until the run is the one that the current goal is about. Undefined if the goal is another by then. */
+  async #stateOnArrival(): Promise<LessonState | undefined> {
+    const { goal } = this;
+    await this.#runs?.arrived;
+    return goal === this.goal ? this.#state : undefined;
+  }
+
+  #onAnswered(): void {
+    this.#onGoalMet();
+    this.#updateNow();
   }
 
   /** Returns to the moment at which the current goal was set, and takes back what was done since. */
-  async tryAgain(): Promise<void> {
-    const [session, start] = [this.#session, this.#goalStart];
-    if (start === undefined) return;
+  tryAgain(): void {
     this.#stopShowing();
-    this.#state?.restartGoal();
-    if (session.toml() === start.toml) return session.goTo(start.time, start.step);
-    this.#opened = undefined;
-    await session.open(start.toml, start);
-    session.notice = '';
-    this.#follow();
+    const [state, start] = [this.#state, this.#goalStart];
+    if (state === undefined || start === undefined) return;
+    state.restartGoal();
+    void this.#runs?.show(state.progress.at, start, start.toml);
   }
 
   /** "Show me" */
   async show(): Promise<void> {
     const { goal } = this;
     if (goal === undefined) return;
+    const session = this.#session;
+    if (session.step !== this.#goalStart?.step) this.tryAgain();
     if (isQuestion(goal)) {
-      const run = untrack(() => this.#run());
-      const right = goal.choices.findIndex((_, place) => this.#state?.answer(place, run));
-      this.wrong = undefined;
-      if (right >= 0) this.#onGoalMet();
+      if ((await this.#stateOnArrival())?.reveal(this.#runNow())) this.#onAnswered();
       return;
     }
-    const session = this.#session;
-    if (session.step !== this.#goalStart?.step) await this.tryAgain();
-    if (goal !== this.goal) return;
+    // It begins with the first update, and none comes before the run has arrived.
     this.#demo = new Demo(goal.show ?? [], {
       act: (action) => {
         if (session.playing) session.togglePlay();
@@ -293,36 +329,9 @@ export class Lessons {
     this.#updateNow();
   }
 
-  async #open(opening: Opening): Promise<void> {
-    const [session, state] = [this.#session, this.#state];
-    this.#opened = undefined;
-    try {
-      const file = `${opening.scenario}.toml`;
-      const text = SCENARIOS[`./stages/${file}`] ?? SCENARIOS[`../../../tests/scenarios/${file}`];
-      if (text === undefined) throw new Error(`there is no scenario ${opening.scenario}`);
-      // The text is not awaited here, so that what is opened meanwhile is opened after this.
-      if (!(await session.open(text()))) throw new Error("Its scenario doesn't open.");
-    } catch (error) {
-      session.problem ??= { title: "This lesson can't continue", text: errorText(error) };
-      return this.leave();
-    }
-    if (this.#state !== state) return;
-    this.#startTime = opening.at;
-    this.#follow();
-    const { at = 0 } = opening;
-    // A key that is pressed meanwhile stops the run on its way.
-    for (let tries = 0; tries < 5 && this.#state === state && session.time < at; tries += 1)
-      await session.goTo(at);
-  }
-
-  #follow(): void {
-    this.#opened = this.#session.opened;
-    this.#updateNow();
-  }
-
   /** Sets the goal at the moment shown, before the learner can do anything. */
   #updateNow(): void {
-    this.#update(untrack(() => this.#run()));
+    this.#update(this.#runNow());
   }
 
   #enterStep(): void {
@@ -330,21 +339,23 @@ export class Lessons {
     const state = this.#state;
     if (state === undefined) return;
     this.progress = state.progress;
-    const { step } = state;
-    if (state.stepDone) return;
-    this.#session.speed = speedOf(step);
-    if (step.open !== undefined && this.#openedFor < state.progress.at) {
-      this.#openedFor = state.progress.at;
-      this.#places.clear();
-      this.#done = [];
-      void this.#open(step.open);
-    }
+    if (!state.stepDone) this.#session.speed = speedOf(state.step);
+  }
+
+  /** They belong to one run. */
+  #forgetActions(): void {
+    this.#places.clear();
+    this.#done = [];
   }
 
   #stopShowing(): void {
     this.#demo = undefined;
     this.showing = false;
     this.wrong = undefined;
+  }
+
+  #runNow(): RunState {
+    return untrack(() => this.#run());
   }
 
   /** An effect that reads this runs for each moment shown. */
@@ -369,21 +380,17 @@ export class Lessons {
   }
 
   #update(run: RunState): void {
-    const state = this.#state;
+    const [state, runs] = [this.#state, this.#runs];
     const acted = this.#session.lastByHand !== undefined;
-    if (this.offered && (acted || this.#session.opened !== this.#opened)) this.decline();
-    if (state === undefined || this.#opened === undefined || this.#returning) return;
-    if (this.#session.opened !== this.#opened) {
+    if (this.offered && (acted || this.#session.opened !== this.#offeredWith)) this.decline();
+    if (state === undefined || runs === undefined || runs.moving) return;
+    if (runs.replaced) {
       this.leave();
       return;
     }
     if (this.#session.branches.switching) {
       this.#switched = true;
       return;
-    }
-    if (this.#startTime !== undefined) {
-      if (run.time < this.#startTime) return;
-      this.#startTime = undefined;
     }
     const actions = (this.#session.scenario?.actions ?? []).map(
       ({ time, label }) => `${time} ${label}`,
@@ -399,18 +406,19 @@ export class Lessons {
       this.#done = [...this.#done, { step: at, goal, actions: done }];
       met = true;
     }
-    const { goal } = state;
+    const { goal, goalKey: key } = state;
     const { time, step } = run;
-    if (this.#goalStart?.goal !== goal) {
-      this.#goalStart = { goal, toml: this.#session.toml(), time, step, actions };
-      this.#setBegin(goal);
+    if (this.#goalStart?.key !== key) {
+      this.#goalStart = { key, toml: this.#session.toml(), time, step, actions };
+      if (goal !== undefined) this.#begins.set(key, { time, step });
     }
     this.moved = step !== this.#goalStart?.step;
     if (met) this.#onGoalMet();
     else if (!state.stepDone) this.#demo?.update(state.contextOf(run));
     const missed = goal === undefined || isQuestion(goal) ? undefined : goal.missed;
     this.missed = missed?.when(state.contextOf(run)) ? missed.says : undefined;
-    this.#updateHighlights(run);
+    const highlights = highlightsOf(goal, run);
+    if (highlights.join() !== this.highlights.join()) this.highlights = highlights;
   }
 
   /**
@@ -442,29 +450,23 @@ export class Lessons {
     this.#enterStep();
   }
 
-  #updateHighlights(run: RunState): void {
-    const goal = this.#state?.goal;
-    const elements = goal === undefined || isQuestion(goal) ? [] : (goal.highlight ?? []);
-    const highlights = elements.flatMap((find) => inCard(find(run), goal, run) ?? []);
-    if (highlights.join() !== this.highlights.join()) this.highlights = highlights;
-  }
-
   #onGoalMet(): void {
     const state = this.#state;
     if (state === undefined) return;
     this.#stopShowing();
     this.progress = state.progress;
     if (!state.stepDone) return;
-    this.#setBegin(state.lesson.steps[state.progress.at + 1]?.goals[0]);
+    this.#setBeginOf(state.progress.at + 1);
     if (this.#session.playing) this.#session.togglePlay();
     if (state.progress.over) this.#complete(state.lesson.id);
   }
 
-  /** The goal is set where the current one was. A question needs no time, so it counts from where it was asked. */
-  #setBegin(goal: unknown): void {
-    if (goal === undefined || this.#goalStart === undefined) return;
+  /** A step begins where the one before has ended. A question needs no time, so it ends where it was asked. */
+  #setBeginOf(at: number): void {
+    const next = this.lesson?.steps[at];
+    if (next === undefined || next.open !== undefined || this.#goalStart === undefined) return;
     const { time, step } = this.#goalStart;
-    this.#begins.set(goal, { time, step, openedFor: this.#openedFor });
+    this.#begins.set(goalKey(at, 0), { time, step });
   }
 
   #complete(id: string): void {
@@ -476,36 +478,14 @@ export class Lessons {
     this.memory = memory;
     saveMemory(memory);
   }
-
-  #setAddress(id: string | undefined): void {
-    const url = new URL(location.href);
-    if (id === undefined) url.searchParams.delete('lesson');
-    else url.searchParams.set('lesson', id);
-    url.hash = '';
-    history.replaceState(history.state, '', url);
-  }
 }
 
-/**
- * While the card of a highlighted server is open: the button in it that does what the goal waits for. The same
- * button would undo it, so after that it is Play.
- */
-function inCard(
-  selector: string | undefined,
-  goal: LessonState['goal'],
-  run: RunState,
-): string | undefined {
-  const node = run.nodes.find(({ id }) => selector === `[data-node="${id}"]`);
-  if (goal === undefined || isQuestion(goal) || node === undefined) return selector;
-  const { id } = node;
-  const actions = goal.show?.flatMap((step) => step.act?.(run) ?? []);
-  const does = actions?.find((action) => 'node' in action && action.node === id)?.do;
-  if (does === 'isolate' && isIsolated(run, id)) return PLAY(run);
-  const { selected } = run;
-  if (selected === undefined || !('node' in selected) || selected.node !== id) return selector;
-  // The same button crashes and restarts.
-  const fault = does === 'restart' ? 'crash' : does;
-  return fault === 'crash' || fault === 'isolate' ? `[data-fault="${fault}"]` : selector;
+function setAddress(id: string | undefined, fragment: string): void {
+  const url = new URL(location.href);
+  if (id === undefined) url.searchParams.delete('lesson');
+  else url.searchParams.set('lesson', id);
+  url.hash = fragment;
+  history.replaceState(history.state, '', url);
 }
 
 const errorText = (error: unknown): string =>

@@ -182,6 +182,8 @@ export class Session {
   #engine = new Engine((reason) => this.#onCoreStopped(reason));
   /** Counts the runs: answers about an earlier one are ignored. */
   run = $state(0);
+  /** `opened` of the run on the screen, which is the one that a command is meant for. */
+  #onScreen = 0;
   /** The scenario file of the moment shown. */
   #savedToml = '';
   readonly catalogue = new Catalogue(this);
@@ -324,8 +326,14 @@ export class Session {
     return done;
   }
 
+  /** Has no effect and returns undefined if another scenario is opened before its turn comes. */
+  #runCommand<T>(title: string, command: () => Promise<T>): Promise<T | undefined> {
+    const meantFor = this.#onScreen;
+    return this.#runInTurn(title, async () => (meantFor === this.opened ? command() : undefined));
+  }
+
   /** If it fails, shows the problem and returns undefined. */
-  async #runCommand<T>(title: string, command: () => Promise<T>): Promise<T | undefined> {
+  async #runInTurn<T>(title: string, command: () => Promise<T>): Promise<T | undefined> {
     this.busy += 1;
     try {
       return await this.#enqueue(command);
@@ -390,7 +398,7 @@ export class Session {
     const loading = Promise.resolve(text);
     // If it fails, the command below handles that: until then, the error must not count as unhandled.
     loading.catch(() => undefined);
-    const opened = await this.#runCommand(title, async () => {
+    const opened = await this.#runInTurn(title, async () => {
       const content = await loading;
       const first = await this.#engine.open(content, { servers: 0 });
       this.origin = origin ?? content;
@@ -400,13 +408,13 @@ export class Session {
       await this.#showNewRun(first);
       this.playing = false;
       this.problem = undefined;
-      return true;
+      return this.opened;
     });
     if (opened === undefined) return false;
     this.former = former;
     if (at?.time !== undefined) await this.goTo(at.time, at.step);
     // `goTo` has cleared it.
-    this.notice = this.scenario?.notice || (former ? RUN_CLOSED : '');
+    if (opened === this.opened) this.notice = this.scenario?.notice || (former ? RUN_CLOSED : '');
     return true;
   }
 
@@ -467,6 +475,9 @@ export class Session {
       STARTED_AT,
       MAX_START_STEPS,
     );
+    // A `goTo` for the scenario before must not take in one for this.
+    if (this.#onScreen !== this.opened) this.#goal = undefined;
+    this.#onScreen = this.opened;
     this.target = undefined;
     this.nodes = [];
     this.clients = [];
@@ -683,12 +694,13 @@ export class Session {
     ...args: Args<M>
   ): Promise<void> {
     const wanted = this.target ?? this.time;
-    const { playing } = this;
+    const { playing, opened } = this;
     const changed = this.go(method, ...args);
     // Both at once, so that nothing is asked of the run before it has come this far again.
     const shown = this.goTo(wanted);
     const left = await changed;
     await shown;
+    if (opened !== this.opened) return;
     this.left = left;
     // The visitor may have done something else meanwhile.
     if (this.notice === '') this.notice = says || branchNotice(left);

@@ -1,0 +1,109 @@
+/** The text of a lesson and the run beside it belong together: while runs load, after Back, and in links. */
+import type { Page } from '@playwright/test';
+import type { Action } from '../src/core/core';
+import { lessonEntry } from '../src/lessons/catalogue';
+import { command, expect, open, SMALL, server, settled, test, time } from './cluster';
+
+declare const flotilla: {
+  speed: number;
+  scenario: { name: string };
+  open: (text: string) => Promise<boolean>;
+  act: (action: Action) => Promise<boolean>;
+  goTo: (time: number) => Promise<void>;
+};
+
+const lesson = (page: Page) => page.getByRole('region', { name: 'Lesson' });
+const button = (page: Page, name: string) =>
+  lesson(page).getByRole('button', { name, exact: true });
+const metGoals = (page: Page) => page.locator('[data-goal="met"]');
+const runName = (page: Page) => page.evaluate(() => flotilla.scenario.name);
+
+async function begin(page: Page, id: string): Promise<void> {
+  await page.goto(`./?lesson=${id}`);
+  await expect(page.locator(`[data-lesson="${id}"]`)).toBeVisible();
+  await settled(page);
+}
+
+/** Presses Show me for the current goal, and lets time pass faster than the step does. */
+async function showGoal(page: Page): Promise<void> {
+  const met = await metGoals(page).count();
+  await lesson(page).evaluate((panel) => {
+    flotilla.speed = Math.max(flotilla.speed, 1 / 2);
+    // The goal may have been met since it was counted.
+    panel.querySelector<HTMLElement>('[aria-pressed="false"]')?.click();
+  });
+  await expect(metGoals(page).nth(met).or(button(page, 'Next')).first()).toBeVisible();
+}
+
+async function showSteps(page: Page, count: number): Promise<void> {
+  for (let done = 0; done < count; done += 1) {
+    while (!(await button(page, 'Next').isVisible())) await showGoal(page);
+    await button(page, 'Next').click();
+  }
+}
+
+test('commands for a run that is being replaced have no effect on the next one', async ({
+  page,
+}) => {
+  await open(page);
+  await page.evaluate(
+    (text) =>
+      Promise.all([
+        flotilla.open(text),
+        flotilla.act({ do: 'crash', node: 1 }),
+        flotilla.goTo(2_000_000),
+      ]),
+    SMALL,
+  );
+  expect(await time(page)).toBe(1_000);
+  await expect(server(page, 1)).toHaveAttribute('data-state', 'follower');
+});
+
+test('Show me while a lesson loads shows that lesson, not the one before', async ({ page }) => {
+  await begin(page, 'replication');
+  await command(page, 'Crash n2');
+  await expect(server(page, 2)).toHaveAttribute('data-state', 'down');
+  const held = new Promise<() => Promise<void>>((resolve) => {
+    void page.route(/another-life-believed/, (route) => resolve(() => route.continue()));
+  });
+  await command(page, `Lesson: ${lessonEntry('another-life')?.title}`);
+  const release = await held;
+  await button(page, 'Show me').click();
+  await release();
+  await expect(metGoals(page).first()).toBeVisible();
+  await expect(page.locator('[data-lesson="another-life"]')).toBeVisible();
+  expect(await runName(page)).toBe('Snapshot from the future, with the bug');
+});
+
+test('Back and Next open the run that a step belongs to, as it was left', async ({ page }) => {
+  await begin(page, 'another-life');
+  await showSteps(page, 5);
+  await expect.poll(() => runName(page)).toBe('Three servers');
+  await showGoal(page);
+  await expect(server(page, 3)).toHaveAttribute('data-state', 'down');
+
+  await button(page, 'Back').click();
+  await expect.poll(() => runName(page)).toBe('Snapshot from the future');
+  await expect.poll(() => time(page)).toBeGreaterThan(12_000_000);
+  await button(page, 'Back').click();
+  await expect.poll(() => runName(page)).toBe('Snapshot from the future, with the bug');
+
+  await showSteps(page, 2);
+  await expect.poll(() => runName(page)).toBe('Three servers');
+  await expect(server(page, 3)).toHaveAttribute('data-state', 'down');
+  await expect(metGoals(page)).toHaveCount(1);
+});
+
+test('Show me names the answer to a question, and does not call it right', async ({ page }) => {
+  await begin(page, 'advisor');
+  const question = lesson(page).locator('[data-goal="now"] .question');
+  while (!(await question.isVisible())) {
+    if (await button(page, 'Next').isVisible()) await button(page, 'Next').click();
+    else await showGoal(page);
+  }
+  // The first answer depends on the run, and is wrong in this one.
+  const answer = await question.getByRole('button').last().textContent();
+  await button(page, 'Show me').click();
+  await expect(lesson(page).locator('.question')).toContainText(`The answer is: ${answer}`);
+  await expect(lesson(page).locator('.question')).not.toContainText(/Right|No:/);
+});

@@ -1,0 +1,65 @@
+/** Where a learner is in a lesson, as links hold it. Old links stay valid: fields may only be added. */
+import type { Answer } from './lesson-state';
+
+export interface Moment {
+  readonly time: number;
+  readonly step: number;
+}
+
+export interface LessonPlace {
+  readonly id: string;
+  /** The step that is open. */
+  readonly at: number;
+  /** How many goals of each step are met. */
+  readonly met: readonly number[];
+  /** By `goalKey`. */
+  readonly answers: Readonly<Record<string, Answer>>;
+  /** When each goal was set, by `goalKey`. */
+  readonly begins: Readonly<Record<string, Moment>>;
+  /** The scenario files of the lesson's other runs, by the step that opens them. */
+  readonly runs: Readonly<Record<string, string>>;
+  /** The run when the current goal was set. */
+  readonly goalStart: Moment & { readonly toml: string };
+}
+
+/** Throws if the text is not a `LessonPlace` as JSON. */
+export function parsePlace(json: string): LessonPlace {
+  const { id, at, met, answers, begins, runs, goalStart } = fields(JSON.parse(json));
+  return {
+    id: text(id),
+    at: whole(at),
+    met: Object.values(fields(met)).map(whole),
+    answers: each(answers, answer),
+    begins: each(begins, moment),
+    runs: each(runs, text),
+    goalStart: { ...moment(goalStart), toml: text(fields(goalStart).toml) },
+  };
+}
+
+function fields(value: unknown): Record<string, unknown> {
+  if (typeof value !== 'object' || value === null) throw new TypeError('not an object');
+  return { ...value };
+}
+
+function whole(value: unknown): number {
+  if (typeof value === 'number' && Number.isSafeInteger(value) && value >= 0) return value;
+  throw new TypeError('not a whole number');
+}
+
+function text(value: unknown): string {
+  if (typeof value !== 'string') throw new TypeError('not a text');
+  return value;
+}
+
+function moment(value: unknown): Moment {
+  const { time, step } = fields(value);
+  return { time: whole(time), step: whole(step) };
+}
+
+function answer(value: unknown): Answer {
+  const { choice, shown } = fields(value);
+  return { choice: whole(choice), shown: shown === true };
+}
+
+const each = <T>(value: unknown, parse: (one: unknown) => T): Record<string, T> =>
+  Object.fromEntries(Object.entries(fields(value)).map(([key, one]) => [key, parse(one)]));
