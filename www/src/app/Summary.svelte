@@ -10,7 +10,7 @@ import {
 import { getPage } from './page.svelte';
 
 /** Describes the stage for screen readers. */
-const { session } = getPage();
+const { session, lessons } = getPage();
 
 /** While time runs, screen readers read a key event this often, in milliseconds. */
 const SPEAK_EVERY = 2_500;
@@ -26,7 +26,7 @@ const events = $derived(
   session.history.past.slice(-RECENT).filter((event) => event.weight === 'story'),
 );
 const event = $derived(
-  !session.playing && session.target === undefined ? session.present : events.at(-1),
+  !session.playing && session.target === undefined ? lessons.present : events.at(-1),
 );
 $effect(() => {
   const text = event?.caption ?? '';

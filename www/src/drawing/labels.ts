@@ -12,7 +12,7 @@ import {
   type StageLayout,
 } from './geometry';
 import { isHeartbeat } from './kinds';
-import { shorten } from './words';
+import { shorten, withoutPadding } from './words';
 
 const MAX_LETTERS = 20;
 /** Approximate, in pixels. */
@@ -42,7 +42,7 @@ function labelPlaces(
   direction: Point,
   { middle, left, right: end }: Pick<StageLayout, 'middle' | 'left' | 'right'>,
 ): readonly [Label, ...Label[]] {
-  const text = isHeartbeat(message.kind) ? '' : shorten(message.label, MAX_LETTERS);
+  const text = isHeartbeat(message.kind) ? '' : shorten(withoutPadding(message.label), MAX_LETTERS);
   const width = text.length * LETTER_WIDTH;
   const [first, last] = [left + width / 2 + EDGE, end - width / 2 - EDGE];
   const x = Math.max(first, Math.min(last, at.x)) - at.x;

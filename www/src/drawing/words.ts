@@ -57,6 +57,9 @@ export function formatBytes(bytes: number): string {
 export const shorten = (text: string, letters: number): string =>
   text.length > letters ? `${text.slice(0, letters - 1)}…` : text;
 
+/** `set k7 to v17…`: workloads fill their values up with dots. */
+export const withoutPadding = (text: string): string => text.replace(/\.{4,}…?/g, '…');
+
 /** `set key-10`, if the request is `set key-10 to 5`. The server that is asked is never cut off. */
 export function withoutValue(request: string): string {
   const [, what = request, from = ''] = /^(.*?)( from n\d+)/.exec(request) ?? [];

@@ -47,6 +47,7 @@ export const lesson: Lesson = {
         'The cache is full, so every new key pushes out an old one. The leader asks a **model** which keys are worth least. Click the model and watch.',
       ],
       source: 'Flotilla architecture, eviction',
+      endsOn: ['model-answered'],
       goals: [
         {
           says: 'Click the model',
@@ -70,6 +71,7 @@ export const lesson: Lesson = {
         'Switch the model to "lies". It now recommends the keys that clients want most. Its answers look valid, so the leader follows them.',
       ],
       source: 'Flotilla architecture, eviction',
+      endsOn: ['removed'],
       goals: [
         {
           says: 'Switch the model to "lies"',
@@ -93,6 +95,7 @@ export const lesson: Lesson = {
       ],
       source: 'Flotilla architecture, eviction',
       logs: true,
+      endsOn: ['removed'],
       goals: [
         { says: 'Play until all three caches are equal', when: cachesEqual, highlight: [PLAY] },
         {
@@ -125,6 +128,7 @@ export const lesson: Lesson = {
         'Now pick an answer that can\'t be right, such as "not a number". The leader checks every answer and falls back to a fixed rule. After three bad answers, it stops asking for a while.',
       ],
       source: 'Flotilla architecture, eviction',
+      endsOn: ['model-paused'],
       goals: [
         {
           says: 'Switch the model to an invalid answer',
@@ -152,6 +156,7 @@ export const lesson: Lesson = {
         "Make the leader give up on a model that doesn't answer. Then repair the model, and play until the leader uses it again.",
       ],
       source: 'Flotilla architecture, eviction',
+      endsOn: ['model-back'],
       goals: [
         {
           says: 'Play until the leader stops asking a model that is silent or down',

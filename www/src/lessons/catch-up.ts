@@ -79,6 +79,7 @@ export const lesson: Lesson = {
       ],
       source: 'Raft paper, section 5.2 and figure 2',
       logs: true,
+      endsOn: ['recovered'],
       goals: [
         {
           says: 'Restart the server',
@@ -102,6 +103,7 @@ export const lesson: Lesson = {
       ],
       source: 'Raft paper, section 5.3',
       logs: true,
+      endsOn: ['applied'],
       goals: [
         {
           says: 'Play until all three servers are equal',
@@ -118,6 +120,7 @@ export const lesson: Lesson = {
       ],
       source: 'Raft paper, figure 2',
       logs: true,
+      endsOn: ['applied'],
       goals: [
         {
           says: 'Crash a server before its disk has stored an entry',

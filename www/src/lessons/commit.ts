@@ -57,6 +57,7 @@ export const lesson: Lesson = {
       ],
       source: 'Raft dissertation, section 6.2',
       logs: true,
+      endsOn: ['quorum-lost'],
       goals: [
         {
           says: 'Isolate a third server, but not the leader',

@@ -83,6 +83,7 @@ export const lesson: Lesson = {
         "n1 leads term 1. It sends a **heartbeat** every 50 ms, and each one resets the followers' timers. While heartbeats arrive, no follower starts an election.",
       ],
       source: 'Raft paper, section 5.2',
+      endsOn: ['sent'],
       goals: [
         {
           says: 'Play until both others have heard from n1',

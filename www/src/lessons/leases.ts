@@ -54,6 +54,7 @@ export const lesson: Lesson = {
         'Set `harbor` to `open`, then read it. The leader has the value, but it could have been replaced without knowing. So it asks the others first: one round trip for every read.',
       ],
       source: 'Raft dissertation, section 6.4',
+      endsOn: ['read-confirmed'],
       goals: [
         {
           says: 'Get the write acknowledged',
@@ -77,6 +78,7 @@ export const lesson: Lesson = {
         'Every server that hears from the leader waits 300 ms before it votes for another one. So the leader has a **lease**: until it ends, it can answer reads alone. Read `harbor` by lease.',
       ],
       source: 'Raft dissertation, section 6.4.1',
+      endsOn: ['lease-read'],
       goals: [
         {
           says: 'Get an answer by lease',
@@ -94,6 +96,7 @@ export const lesson: Lesson = {
         'Isolate the leader and read by lease again, right away. It answers, although it reaches no other server. That is safe: until the lease ends, no other leader can be elected.',
       ],
       source: 'Raft dissertation, section 6.4.1',
+      endsOn: ['lease-read'],
       goals: [
         {
           says: 'Isolate the leader',
@@ -116,6 +119,7 @@ export const lesson: Lesson = {
         "No follower can renew the lease now. Wait until it ends, then read by lease once more. The leader has to ask a majority again, and it can't reach one.",
       ],
       source: 'Raft dissertation, section 6.4.1',
+      endsOn: ['lease-refused', 'quorum-lost'],
       goals: [
         {
           says: 'Play until the lease ends',

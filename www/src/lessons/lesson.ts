@@ -98,6 +98,8 @@ export interface Step {
   readonly speed?: number;
   /** The text is about logs, entries or snapshots: phones show the logs, too. */
   readonly logs?: boolean;
+  /** Kinds of events. When the step is done, the caption tells the last of them, whatever else has happened. */
+  readonly endsOn?: readonly string[];
   /** A scenario to open for this step. */
   readonly open?: Opening;
 }

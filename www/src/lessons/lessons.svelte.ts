@@ -1,10 +1,11 @@
 /** The lesson that is open on the page: connects its state with the run. */
 import { untrack } from 'svelte';
-import type { Action } from '../core/core';
+import type { Action, EventView } from '../core/core';
 import { formatTime } from '../drawing/words';
 import { RUN_CLOSED, type Session } from '../session/session.svelte';
 import { GROUPS, lessonEntry } from './catalogue';
 import { Demo } from './demo';
+import { StepEnding } from './ending.svelte';
 import { highlightsOf } from './highlights';
 import { isQuestion, type Lesson, type LessonEntry, type RunState, type Step } from './lesson';
 import { LessonRuns, openerOf, scenarioText } from './lesson-runs';
@@ -63,6 +64,7 @@ export class Lessons {
   });
 
   readonly #session: Session;
+  readonly #ending: StepEnding;
   #state: LessonState | undefined;
   #runs: LessonRuns | undefined;
   #demo: Demo | undefined;
@@ -89,6 +91,12 @@ export class Lessons {
       void session.branches.switching;
       untrack(() => this.#update(run));
     });
+    this.#ending = new StepEnding(session, this);
+  }
+
+  /** What the caption tells. */
+  get present(): EventView | undefined {
+    return this.#ending.event ?? this.#session.present;
   }
 
   /** Starts the lesson in the address, or offers the first one unless there was a visit before. */

@@ -35,6 +35,7 @@ export const lesson: Lesson = {
       ],
       source: 'Raft paper, section 5.3',
       logs: true,
+      endsOn: ['appended'],
       goals: [
         {
           says: 'Isolate the leader',
@@ -78,6 +79,7 @@ export const lesson: Lesson = {
       ],
       source: 'Raft paper, section 5.3',
       logs: true,
+      endsOn: ['truncated'],
       goals: [
         { says: 'Heal the network', when: (context) => context.cuts.length === 0, show: [heal] },
         {

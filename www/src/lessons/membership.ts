@@ -64,6 +64,7 @@ export const lesson: Lesson = {
       ],
       source: 'Raft dissertation, section 4.2.1',
       logs: true,
+      endsOn: ['caught-up'],
       goals: [
         {
           says: 'Play until n4 has caught up',

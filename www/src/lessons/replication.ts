@@ -34,6 +34,7 @@ export const lesson: Lesson = {
       ],
       source: 'Raft paper, section 5.3',
       logs: true,
+      endsOn: ['appended'],
       goals: [
         {
           says: 'Send the write',
@@ -56,6 +57,7 @@ export const lesson: Lesson = {
       ],
       source: 'Raft paper, section 5.3; dissertation, section 10.2.1',
       logs: true,
+      endsOn: ['appended'],
       goals: [
         {
           says: 'Play until the leader sends the entry',
@@ -77,6 +79,7 @@ export const lesson: Lesson = {
       ],
       source: 'Raft paper, figure 2',
       logs: true,
+      endsOn: ['sent'],
       goals: [
         {
           says: 'Play until a follower answers "stored"',
@@ -115,6 +118,7 @@ export const lesson: Lesson = {
       ],
       source: 'Raft paper, section 5.3',
       logs: true,
+      endsOn: ['applied'],
       goals: [
         {
           says: 'Play until all three servers have applied the entry',

@@ -60,6 +60,7 @@ export const lesson: Lesson = {
       ],
       source: 'Raft paper, section 7',
       logs: true,
+      endsOn: ['compacted'],
       goals: [
         {
           says: 'Play until a server drops entries',
@@ -78,6 +79,7 @@ export const lesson: Lesson = {
       ],
       source: 'Raft paper, section 7',
       logs: true,
+      endsOn: ['compacted'],
       goals: [
         {
           says: 'Crash a follower',
@@ -102,6 +104,7 @@ export const lesson: Lesson = {
       ],
       source: 'Raft paper, section 7 and figure 13',
       logs: true,
+      endsOn: ['snapshot-sent'],
       goals: [
         {
           says: 'Restart the follower',
@@ -125,6 +128,7 @@ export const lesson: Lesson = {
       ],
       source: 'Raft paper, figure 13',
       logs: true,
+      endsOn: ['snapshot-installed'],
       goals: [
         {
           says: 'Play until the snapshot is installed',
@@ -143,6 +147,7 @@ export const lesson: Lesson = {
       ],
       source: 'Raft paper, figure 13',
       logs: true,
+      endsOn: ['snapshot-installed'],
       goals: [
         {
           says: 'Crash a server that has received part of a snapshot',

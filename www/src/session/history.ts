@@ -71,6 +71,16 @@ export function currentEvent(history: History, hasRun: boolean): EventView | und
   return fault ?? event;
 }
 
+/**
+ * Whether the drawing has moved on from an event. A client shows its own request, so what it did is outdated by
+ * whatever follows. What a server did is outdated when it does the same again: it commits the next entry.
+ */
+export function isOutdated(event: EventView, { past }: History): boolean {
+  if (event.place.startsWith('c')) return true;
+  const last = past.findLast(({ place, kind }) => place === event.place && kind === event.kind);
+  return last !== undefined && last.step > event.step;
+}
+
 function importantEvent(history: History, hasRun: boolean): EventView | undefined {
   const isShown = ({ weight, kind }: EventView): boolean =>
     weight === 'story' || ALSO_SHOWN.has(kind);

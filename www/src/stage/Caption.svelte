@@ -1,7 +1,8 @@
 <script lang="ts">
 import { getPage } from '../app/page.svelte';
 import type { EventView } from '../core/core';
-import { formatTime, lastCommitted, leadersText } from '../drawing/words';
+import { formatTime, lastCommitted, leadersText, withoutPadding } from '../drawing/words';
+import { isOutdated } from '../session/history';
 import { RUN_CLOSED, STARTED_AT } from '../session/session.svelte';
 import { phone, touch } from '../ui/phone';
 import Words from '../ui/Words.svelte';
@@ -12,7 +13,7 @@ import Problem from './Problem.svelte';
  * it, so that both can be read.
  */
 const page = getPage();
-const { session, tool, scenarios, offline, panel, focus } = page;
+const { session, tool, scenarios, offline, panel, focus, lessons } = page;
 
 /** In milliseconds. Its buttons need time to be read and reached. */
 const HIDE_NOTICE_AFTER = 12_000;
@@ -48,18 +49,19 @@ $effect(() => {
   return () => clearTimeout(timer);
 });
 
-/** While time runs, each event stays long enough to be read. */
+/** While time runs, each event stays long enough to be read, unless the drawing contradicts it by then. */
 let event: EventView | undefined = $state.raw();
 let former: EventView | undefined;
 let shownAt = 0;
 $effect(() => {
-  const next = session.present;
+  const next = lessons.present;
   const show = (): void => {
     if (next?.id !== event?.id) [former, shownAt] = [event, performance.now()];
     event = next;
   };
   const wait = shownAt + MIN_EVENT_TIME - performance.now();
-  if (session.moving && event && next && wait > 0 && next.id > event.id) {
+  const stays = event && next && next.id > event.id && !isOutdated(event, session.history);
+  if (session.moving && wait > 0 && stays) {
     const timer = setTimeout(show, wait);
     return () => clearTimeout(timer);
   }
@@ -77,7 +79,7 @@ const summary = $derived.by(() => {
   return `${leadersText(session.nodes)}${committed}`;
 });
 const actor = $derived(event?.caption.startsWith(event.place) ? event.place : '');
-const rest = $derived(event?.caption.slice(actor.length) ?? '');
+const rest = $derived(withoutPadding(event?.caption.slice(actor.length) ?? ''));
 
 function compare(id: number): void {
   panel.open('branches');
