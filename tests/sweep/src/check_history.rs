@@ -2,7 +2,7 @@
 
 use crate::cli::CheckHistoryArgs;
 use crate::file;
-use crate::history::{self, History};
+use crate::history::{Content, FailedCas, History, NilRead, Reading};
 use anyhow::{Context, Result, bail};
 use console::style;
 use flotilla_core::check::kv::{
@@ -15,33 +15,84 @@ use std::io::{self, Write};
 pub fn run(args: &CheckHistoryArgs) -> Result<bool> {
     let name = args.file.display();
     let text = file::read(&args.file)?;
-    let history = history::read(&text).with_context(|| format!("can't read {name}"))?;
+    let unreadable = || format!("can't read {name}");
+    let content = Content::parse(&text).with_context(unreadable)?;
+    let history = content.history(&args.reading).with_context(unreadable)?;
     let found = match kv::check(&history.calls) {
         Ok(found) => found,
         Err(TooManyOrders) => bail!(
             "undecided: too many operations have no answer, or overlap; check a shorter part of {name}"
         ),
     };
-    let text = match &found {
+    let verdict = match &found {
         None => format!(
-            "{} One order explains all answers: {} operations on {}.\n",
+            "{} One order explains all answers: {}.\n",
             style("Linearizable.").green(),
-            history.calls.len(),
-            keys(&history.calls)
+            size(&history)
         ),
         Some(found) => explain(&history, found),
     };
+    let others = other_readings(&args.reading, found.as_ref());
+    let differs = others.iter().find_map(|(reading, why)| {
+        let other = content.history(reading).ok()?;
+        if other.calls == history.calls {
+            return None;
+        }
+        let verdict = match (kv::check(&other.calls), &found) {
+            (Ok(None), Some(_)) => "it is linearizable",
+            (Ok(Some(_)), None) => "it is not linearizable",
+            (Err(TooManyOrders), _) => "the search takes too long",
+            (Ok(_), _) => return None,
+        };
+        Some(format!("With `{reading}`, {verdict}. {why}\n"))
+    });
+    let text = format!("{verdict}{}{}", differs.unwrap_or_default(), history.notes);
     // `head` closes the pipe early, which is not an error.
     io::stdout().write_all(text.as_bytes()).ok();
     Ok(found.is_none())
 }
 
-fn keys(calls: &[Call]) -> String {
-    let keys: BTreeSet<&str> = calls.iter().map(|call| call.key.as_str()).collect();
-    match keys.len() {
-        1 => "one key".into(),
-        count => format!("{count} keys"),
-    }
+/// The readings of other checkers that could give the opposite verdict, each with what it assumes.
+fn other_readings(chosen: &Reading, found: Option<&Contradiction>) -> Vec<(Reading, String)> {
+    const CAS: &str = "For Jepsen, a failed cas only did not take place; for porcupine, it proves that the value differed.";
+    const NIL: &str = "For Knossos, a read of nil fits every value.";
+    const ZERO: &str = "Many tests start their registers at 0.";
+    let with = |failed_cas, nil_read, initial: Option<&str>| Reading {
+        failed_cas,
+        nil_read,
+        initial: initial.map(Into::into),
+    };
+    let (cas, nil, initial) = (
+        chosen.failed_cas,
+        chosen.nil_read,
+        chosen.initial.as_deref(),
+    );
+    let zero = initial.or(Some("0"));
+    let mut others = match found {
+        None => vec![(with(FailedCas::Mismatch, nil, initial), CAS.into())],
+        Some(_) => vec![
+            (with(FailedCas::NoEffect, nil, initial), CAS.into()),
+            (with(cas, NilRead::Any, initial), NIL.into()),
+            (with(cas, nil, zero), ZERO.into()),
+            (with(cas, NilRead::Any, zero), format!("{NIL} {ZERO}")),
+        ],
+    };
+    others.retain(|(other, _)| other != chosen);
+    others
+}
+
+fn size(history: &History) -> String {
+    let keys: BTreeSet<&str> = history.calls.iter().map(|call| call.key.as_str()).collect();
+    let in_file = history
+        .sources
+        .iter()
+        .filter(|source| source.lines.is_some());
+    let counted = |count, noun| match count {
+        1 => format!("one {noun}"),
+        count => format!("{count} {noun}s"),
+    };
+    let operations = counted(in_file.count(), "operation");
+    format!("{operations} on {}", counted(keys.len(), "key"))
 }
 
 fn explain(history: &History, found: &Contradiction) -> String {
@@ -80,13 +131,15 @@ fn rows(history: &History, places: &[usize]) -> Vec<String> {
     let times: BTreeSet<(i128, bool)> = times.collect();
     let column = |time| times.range(..time).count() * 2;
     let hidden = common_start(calls());
+    let quote = if history.has_edn_values { "" } else { "\"" };
     let rows: Vec<[String; 4]> = places
         .iter()
         .map(|place| {
             let (call, source) = (&history.calls[*place], &history.sources[*place]);
             let lines = match source.lines {
-                (line, Some(end)) => format!("lines {line}, {end}"),
-                (line, None) => format!("line {line}"),
+                Some((line, Some(end))) => format!("lines {line}, {end}"),
+                Some((line, None)) => format!("line {line}"),
+                None => "--initial".into(),
             };
             let client = match source.client.as_str() {
                 "" => String::new(),
@@ -95,7 +148,7 @@ fn rows(history: &History, places: &[usize]) -> Vec<String> {
             let from = column((call.began, false));
             let to = column((ended(call), true));
             let bar = format!("{}├{}┤", " ".repeat(from), "─".repeat(to - from - 1));
-            [lines, client, says(call, &hidden), bar]
+            [lines, client, says(call, &hidden, quote), bar]
         })
         .collect();
     let width = |column: usize| {
@@ -132,7 +185,7 @@ fn common_start<'a>(calls: impl Iterator<Item = &'a Call>) -> String {
     })
 }
 
-fn says(call: &Call, hidden: &str) -> String {
+fn says(call: &Call, hidden: &str, quote: &str) -> String {
     let text = |text: &str| {
         let (before, rest) = match text.strip_prefix(hidden) {
             Some(rest) if !hidden.is_empty() => ("…", rest),
@@ -140,8 +193,8 @@ fn says(call: &Call, hidden: &str) -> String {
         };
         let end = rest.char_indices().nth(LONG).map(|(end, _)| end);
         match end {
-            Some(end) => format!("\"{before}{}…\"", &rest[..end]),
-            None => format!("\"{before}{rest}\""),
+            Some(end) => format!("{quote}{before}{}…{quote}", &rest[..end]),
+            None => format!("{quote}{before}{rest}{quote}"),
         }
     };
     let value = |value: &Value| value.as_deref().map_or("nothing".into(), text);

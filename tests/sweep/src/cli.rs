@@ -1,5 +1,6 @@
 //! The command line.
 
+use crate::history::Reading;
 use clap::{Args, Parser, Subcommand, ValueEnum};
 use flotilla_core::sim::{Endurance, Mode, bounds};
 use flotilla_core::types::{Duration, Mutant};
@@ -153,9 +154,11 @@ pub struct InspectArgs {
 
 #[derive(Debug, Args)]
 pub struct CheckHistoryArgs {
-    /// JSON lines or a Jepsen log; `-` reads standard input
+    /// Operations in JSON, or Jepsen's history.edn, history.txt or jepsen.log; `-` reads standard input
     #[arg(value_name = "FILE")]
     pub file: PathBuf,
+    #[command(flatten)]
+    pub reading: Reading,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]

@@ -1,19 +1,52 @@
 //! Reads text files that people name on the command line.
 
-use anyhow::{Context, Result, anyhow};
+use anyhow::{Context, Result, anyhow, ensure};
 use std::fs;
-use std::io::{self, ErrorKind};
+use std::io::{self, Read};
 use std::path::Path;
 
-/// `-` stands for standard input.
+/// The text without byte order marks, with `\n` at the end of each line. `-` stands for standard input.
 pub fn read(file: &Path) -> Result<String> {
-    let text = match file.as_os_str() == "-" {
-        true => io::read_to_string(io::stdin()),
-        false => fs::read_to_string(file),
+    let text = bytes(file).map_err(Into::into).and_then(decode);
+    let text = text.with_context(|| format!("can't read {}", file.display()))?;
+    let text = text.replace("\r\n", "\n").replace('\r', "\n");
+    // Files that were joined have a mark at the start of each part.
+    Ok(text
+        .trim_start_matches('\u{feff}')
+        .replace("\n\u{feff}", "\n"))
+}
+
+fn bytes(file: &Path) -> io::Result<Vec<u8>> {
+    if file.as_os_str() != "-" {
+        return fs::read(file);
+    }
+    let mut bytes = Vec::new();
+    io::stdin().read_to_end(&mut bytes)?;
+    Ok(bytes)
+}
+
+fn decode(bytes: Vec<u8>) -> Result<String> {
+    let text = match bytes[..] {
+        // Windows PowerShell writes UTF-16 when it redirects output.
+        [0xff, 0xfe, ..] => utf16(&bytes, u16::from_le_bytes)?,
+        [0xfe, 0xff, ..] => utf16(&bytes, u16::from_be_bytes)?,
+        _ => String::from_utf8(bytes).map_err(|error| {
+            let valid = &error.as_bytes()[..error.utf8_error().valid_up_to()];
+            let line = valid.split(|byte| *byte == b'\n').count();
+            anyhow!("line {line} is not in UTF-8: unpack the file, or save it in this encoding")
+        })?,
     };
-    let text = text.map_err(|error| match error.kind() {
-        ErrorKind::InvalidData => anyhow!("it is not in UTF-8: save it in this encoding"),
-        _ => error.into(),
-    });
-    text.with_context(|| format!("can't read {}", file.display()))
+    // UTF-16 without a mark, or UTF-32. Later zeros may be what a log quotes.
+    ensure!(
+        !text.chars().take(2).any(|letter| letter == '\0'),
+        "it has zero bytes, so it is not a text in UTF-8: save it in this encoding"
+    );
+    Ok(text)
+}
+
+fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Result<String> {
+    let (pairs, odd) = bytes.as_chunks();
+    let units: Vec<u16> = pairs.iter().copied().map(unit).collect();
+    let text = String::from_utf16(&units).ok().filter(|_| odd.is_empty());
+    text.context("it begins like UTF-16, but is damaged or cut off")
 }

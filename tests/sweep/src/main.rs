@@ -7,7 +7,6 @@
 
 mod check_history;
 mod cli;
-mod edn;
 mod file;
 mod history;
 mod inspect;

@@ -1,0 +1,145 @@
+//! Reads Jepsen's events from maps in EDN, the notation of Clojure: `history.edn`, and files of Knossos.
+
+use super::Content;
+use super::items::Items;
+use super::jepsen::Event;
+use super::notes::{NO_OPERATION, Notes};
+use anyhow::{Context, Result, anyhow, bail, ensure};
+use clojure_reader::edn::{self, Edn};
+use clojure_reader::error::{Code, Error};
+
+const EXAMPLE: &str = "{:process 0, :type :invoke, :f :write, :value 1}";
+/// As in `serde_json`.
+const MAX_DEPTH: usize = 128;
+
+/// Whether the text begins with a map of keywords, which may have a tag like `#jepsen.history.Op`.
+pub fn is_map(text: &str) -> bool {
+    let is_name = |letter: char| letter.is_alphanumeric() || "._-/".contains(letter);
+    let tagged = text.strip_prefix('#');
+    let map = tagged.map_or(text, |tag| tag.trim_start_matches(is_name).trim_start());
+    let fields = map.strip_prefix('{');
+    fields.is_some_and(|fields| fields.trim_start().starts_with(':'))
+}
+
+pub fn read(text: &str) -> Result<Content<'_>> {
+    let (mut events, mut notes) = (Vec::new(), Notes::default());
+    let mut items = Items::new(text);
+    while let Some(rest) = items.next()? {
+        let line = items.line;
+        if !is_map(rest) {
+            let skipped = items.take_line();
+            let is_damaged = skipped.contains(['{', '}']) || skipped.contains(":process");
+            ensure!(
+                !is_damaged,
+                "line {line}: an event is a map, like {EXAMPLE}"
+            );
+            notes.add(NO_OPERATION, line);
+            continue;
+        }
+        let (map, after) = edn::read(rest).map_err(|error| {
+            // Where a bracket is missing, the parser notices it only later.
+            let ahead = error.ptr.filter(|_| error.code != Code::UnexpectedEOF);
+            let place = items.place(ahead.unwrap_or(0));
+            anyhow!("{place}: {}, in the map from line {line}", reason(&error))
+        })?;
+        items.take(rest.len() - after.len());
+        check_depth(&map, MAX_DEPTH).with_context(|| format!("line {line}"))?;
+        events.push(event(line, &map).with_context(|| format!("line {line}"))?);
+    }
+    Ok(Content::Events(events, notes))
+}
+
+pub fn event<'a>(line: usize, map: &Edn<'a>) -> Result<Event<'a>> {
+    let map = match map {
+        Edn::Tagged(_, map) => map,
+        map => map,
+    };
+    let Edn::Map(fields) = map else {
+        bail!("an event is a map, like {EXAMPLE}");
+    };
+    let nil = Edn::Nil;
+    let field = |name: &'static str| fields.get(&Edn::Key(name.into())).unwrap_or(&nil);
+    let needed = |wanted: &'static str| {
+        let value = field(wanted);
+        ensure!(
+            *value != Edn::Nil,
+            "`{wanted}` is missing; an event is like {EXAMPLE}"
+        );
+        Ok(name(value))
+    };
+    Ok(Event {
+        line,
+        index: match field("index") {
+            Edn::Int(index) => Some(*index),
+            _ => None,
+        },
+        client: needed("process")?,
+        kind: needed("type")?,
+        function: needed("f")?,
+        key: field("key").clone(),
+        value: field("value").clone(),
+        has_error: *field("error") != Edn::Nil,
+    })
+}
+
+/// The first value of a text, and what follows it.
+pub fn first(text: &str) -> Result<(Edn<'_>, &str)> {
+    let (value, rest) = edn::read(text).map_err(|error| anyhow!(reason(&error)))?;
+    check_depth(&value, MAX_DEPTH)?;
+    Ok((value, rest))
+}
+
+/// The library parses any depth, but copies and prints values by recursion.
+fn check_depth(value: &Edn, left: usize) -> Result<()> {
+    ensure!(left > 0, "a value is nested more than {MAX_DEPTH} deep");
+    let check = |inner| check_depth(inner, left - 1);
+    match value {
+        Edn::Vector(all) | Edn::List(all) => all.iter().try_for_each(check),
+        Edn::Set(all) => all.iter().try_for_each(check),
+        Edn::Map(all) => all.keys().chain(all.values()).try_for_each(check),
+        Edn::Tagged(_, inner) => check(inner),
+        _ => Ok(()),
+    }
+}
+
+fn reason(error: &Error) -> String {
+    match error.code {
+        Code::UnexpectedEOF => "a value, a closing bracket or a closing quote is missing".into(),
+        Code::UnmatchedDelimiter(bracket) => format!("`{bracket}` closes nothing that is open"),
+        Code::HashMapDuplicateKey => "a map has the same key twice".into(),
+        Code::SetDuplicateKey => "a set has the same element twice".into(),
+        Code::InvalidEscape => r#"this escape is none of \t, \r, \n, \\ and \""#.into(),
+        Code::InvalidNumber | Code::InvalidRadix(_) => {
+            "this begins like a number but is none; a text needs quotes".into()
+        }
+        _ => "this is not valid EDN".into(),
+    }
+}
+
+/// A keyword without its colon, or a text without its quotes.
+pub fn name(value: &Edn) -> String {
+    match value {
+        Edn::Key(name) | Edn::Str(name) => name.trim_start_matches(':').into(),
+        other => other.to_string(),
+    }
+}
+
+/// The elements of a vector or a list.
+pub fn elements<'v, 'a>(value: &'v Edn<'a>) -> Option<&'v [Edn<'a>]> {
+    match value {
+        Edn::Vector(elements) | Edn::List(elements) => Some(elements),
+        _ => None,
+    }
+}
+
+/// Equal values give equal texts: in Clojure, `1N` equals `1`, and `(1 2)` equals `[1 2]`.
+pub fn printed(value: &Edn) -> String {
+    let plain = |value: &Edn| match value {
+        Edn::BigInt(number) => number.to_string(),
+        other => other.to_string(),
+    };
+    match elements(value) {
+        Some(all) => format!("[{}]", all.iter().map(plain).collect::<Vec<_>>().join(" ")),
+        None => plain(value),
+    }
+}

@@ -1,0 +1,93 @@
+//! Walks through the values of a file in EDN or JSON, which may stand in one pair of brackets.
+//!
+//! Libraries parse each value. They don't tell in which line it begins.
+
+use anyhow::{Result, bail};
+
+pub struct Items<'a> {
+    text: &'a str,
+    rest: &'a str,
+    /// Where `rest` begins, from 1.
+    pub line: usize,
+    /// The bracket that must end the file, and the line of the one that began it.
+    closing: Option<(char, usize)>,
+    has_begun: bool,
+}
+
+impl<'a> Items<'a> {
+    pub fn new(text: &'a str) -> Items<'a> {
+        Items {
+            text,
+            rest: text,
+            line: 1,
+            closing: None,
+            has_begun: false,
+        }
+    }
+
+    /// The text from the next value on. The caller must [`take`](Items::take) that value.
+    pub fn next(&mut self) -> Result<Option<&'a str>> {
+        self.skip_blanks();
+        if !self.has_begun && self.rest.starts_with(['[', '(']) {
+            let closing = if self.rest.starts_with('[') { ']' } else { ')' };
+            self.closing = Some((closing, self.line));
+            self.take(1);
+            self.skip_blanks();
+        }
+        self.has_begun = true;
+        match self.closing {
+            Some((closing, line)) if self.rest.is_empty() => {
+                bail!(
+                    "line {line}: the `{closing}` for this bracket is missing; is the file cut off?"
+                )
+            }
+            Some((closing, _)) if self.rest.starts_with(closing) => {
+                self.take(1);
+                self.skip_blanks();
+                if !self.rest.is_empty() {
+                    let place = self.place(0);
+                    bail!("{place}: text follows the closing `{closing}`; a file has one history");
+                }
+                Ok(None)
+            }
+            _ => Ok((!self.rest.is_empty()).then_some(self.rest)),
+        }
+    }
+
+    pub fn take(&mut self, bytes: usize) {
+        let (taken, rest) = self.rest.split_at(bytes);
+        self.line += taken.matches('\n').count();
+        self.rest = rest;
+    }
+
+    /// Takes the rest of a line that stands before or between the values, and returns it.
+    pub fn take_line(&mut self) -> &'a str {
+        let line = self.rest.split('\n').next().unwrap_or_default();
+        self.take(line.len());
+        self.has_begun = self.closing.is_some();
+        line
+    }
+
+    /// Line and column, this many bytes ahead.
+    pub fn place(&self, ahead: usize) -> String {
+        let end = self.text.len() - self.rest.len() + ahead;
+        let before = self.text.char_indices().take_while(|(at, _)| *at < end);
+        let (line, column) = before.fold((1, 1), |(line, column), (_, letter)| match letter {
+            '\n' => (line + 1, 1),
+            _ => (line, column + 1),
+        });
+        format!("line {line}, column {column}")
+    }
+
+    /// In EDN, commas are white space, and `;` begins a comment.
+    fn skip_blanks(&mut self) {
+        loop {
+            let is_blank = |letter: char| letter.is_whitespace() || letter == ',';
+            self.take(self.rest.len() - self.rest.trim_start_matches(is_blank).len());
+            if !self.rest.starts_with(';') {
+                return;
+            }
+            self.take(self.rest.find('\n').unwrap_or(self.rest.len()));
+        }
+    }
+}

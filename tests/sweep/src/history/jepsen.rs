@@ -1,0 +1,156 @@
+//! Makes operations of Jepsen's events.
+//!
+//! A process invokes one operation at a time. `ok` says that it took effect, `fail` that it did not, and
+//! `info` that the process does not know. Checkers differ in what else they conclude: see [`Reading`].
+
+use super::edn::{self, elements};
+use super::notes::{NEMESIS, NO_ANSWER, Notes};
+use super::values::Values;
+use super::{FailedCas, Function, History, Reading};
+use anyhow::{Context, Result, bail, ensure};
+use clojure_reader::edn::Edn;
+use flotilla_core::check::kv::{Answer, Call};
+use std::collections::{BTreeMap, BTreeSet};
+
+pub struct Event<'a> {
+    pub line: usize,
+    /// Its place in the history, if Jepsen has numbered it.
+    pub index: Option<i64>,
+    pub client: String,
+    pub kind: String,
+    pub function: String,
+    pub key: Edn<'a>,
+    pub value: Edn<'a>,
+    pub has_error: bool,
+}
+
+/// An event with its place in the file, which is its time.
+type Timed<'e> = (i128, &'e Event<'e>);
+
+/// An invocation, and its completion if the file has one.
+pub struct Pair<'e> {
+    pub function: Function,
+    pub request: Timed<'e>,
+    answer: Option<Timed<'e>>,
+}
+
+pub fn history(events: &[Event], reading: &Reading, mut notes: Notes) -> Result<History> {
+    let pairs = pairs(events, &mut notes)?;
+    ensure!(!pairs.is_empty(), "it contains no operation of a client");
+    let values = Values::of(&pairs, &mut notes);
+    let mut history = History {
+        has_edn_values: !values.are_texts,
+        ..History::default()
+    };
+    for pair in &pairs {
+        let (began, request) = pair.request;
+        let at = |event: &Event| format!("line {}", event.line);
+        let (key, value) = values.split(request).with_context(|| at(request))?;
+        let operation = values.operation(pair.function, value);
+        let operation = operation.with_context(|| at(request))?;
+        let ended = match pair.answer {
+            Some((time, event)) if event.kind == "ok" => {
+                let answer = values.answer(pair, event, reading);
+                let answer = answer.with_context(|| at(event))?;
+                answer.map(|answer| (time, answer))
+            }
+            Some((time, event)) if event.kind == "fail" => {
+                // Old logs have the error in the place of the value.
+                let has_error = event.has_error || elements(&event.value).is_none();
+                let compared = pair.function == Function::Cas && !has_error;
+                if !compared || reading.failed_cas == FailedCas::NoEffect {
+                    notes.add("Failed, so it had no effect", request.line);
+                    continue;
+                }
+                Some((time, Answer::Changed(false)))
+            }
+            _ => {
+                notes.add(NO_ANSWER, request.line);
+                None
+            }
+        };
+        let lines = (request.line, pair.answer.map(|(_, event)| event.line));
+        let call = Call {
+            key,
+            operation,
+            began,
+            ended,
+        };
+        history.add(request.client.clone(), Some(lines), call);
+    }
+    if let Some(initial) = &reading.initial {
+        write_first(&mut history, &values, initial).context("--initial")?;
+    }
+    history.notes = notes;
+    Ok(history)
+}
+
+/// Each key gets the value before the first event.
+fn write_first(history: &mut History, values: &Values, text: &str) -> Result<()> {
+    let (value, rest) = edn::first(text)?;
+    ensure!(rest.trim().is_empty(), "`{text}` is more than one value");
+    let operation = values.operation(Function::Put, &value)?;
+    let keys: BTreeSet<String> = history.calls.iter().map(|call| call.key.clone()).collect();
+    for key in keys {
+        let call = Call {
+            key,
+            operation: operation.clone(),
+            began: -1,
+            ended: Some((-1, Answer::Done)),
+        };
+        history.add(String::new(), None, call);
+    }
+    Ok(())
+}
+
+fn pairs<'e>(events: &'e [Event<'e>], notes: &mut Notes) -> Result<Vec<Pair<'e>>> {
+    let mut pairs: Vec<Pair> = Vec::new();
+    // By client, the place in `pairs` of its request without an answer.
+    let mut open: BTreeMap<&str, usize> = BTreeMap::new();
+    let mut index = None;
+    for (time, event) in (0..).zip(events) {
+        let Event { line, client, .. } = event;
+        ensure!(
+            event.index.is_none() || event.index >= index,
+            "line {line}: its index is lower than the one before; a file has one history, in its order"
+        );
+        index = event.index.or(index);
+        match (event.kind.as_str(), open.remove(client.as_str())) {
+            _ if client == "nemesis" => notes.add(NEMESIS, *line),
+            ("invoke", None) => {
+                let function = Function::named(&event.function);
+                open.insert(client, pairs.len());
+                pairs.push(Pair {
+                    function: function.with_context(|| format!("line {line}"))?,
+                    request: (time, event),
+                    answer: None,
+                });
+            }
+            ("invoke", Some(place)) => {
+                let before = pairs[place].request.1.line;
+                bail!(
+                    "line {line}: client {client} has no answer to its request in line {before} yet"
+                )
+            }
+            ("ok" | "fail" | "info", Some(place)) => {
+                let (_, request) = pairs[place].request;
+                ensure!(
+                    request.function == event.function,
+                    "line {line}: client {client} gets an answer to {}, but asked for {} in line {}",
+                    event.function,
+                    request.function,
+                    request.line
+                );
+                pairs[place].answer = Some((time, event));
+            }
+            ("info", None) => notes.add("Skipped, an info that answers no request", *line),
+            ("ok" | "fail", None) => {
+                bail!("line {line}: client {client} gets an answer, but has not asked anything")
+            }
+            (other, _) => {
+                bail!("line {line}: `{other}` is not a type; use invoke, ok, fail or info")
+            }
+        }
+    }
+    Ok(pairs)
+}

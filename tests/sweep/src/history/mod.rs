@@ -1,0 +1,122 @@
+//! Reads histories of any key-value store.
+//!
+//! A file has either whole operations with their times (`json.rs`), or Jepsen's events: a request and its
+//! answer are two, and their order is the time. Events come as EDN (`edn.rs`), as lines of a log (`log.rs`)
+//! or as JSON, and `jepsen.rs` makes operations of them, with `values.rs` and the options in `reading.rs`.
+//! Whatever is left out gets a note (`notes.rs`).
+
+mod edn;
+mod items;
+mod jepsen;
+mod json;
+mod log;
+mod notes;
+mod reading;
+mod values;
+
+pub use notes::Notes;
+pub use reading::{FailedCas, NilRead, Reading};
+
+use anyhow::{Result, bail, ensure};
+use flotilla_core::check::kv::Call;
+use items::Items;
+use jepsen::Event;
+
+/// The operations of all clients, and where each stands in the file.
+#[derive(Clone, Debug, Default)]
+pub struct History {
+    pub calls: Vec<Call>,
+    pub sources: Vec<Source>,
+    /// Each value is in EDN, so that 1 and "1" differ. Otherwise it is a plain text.
+    pub has_edn_values: bool,
+    pub notes: Notes,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Source {
+    pub client: String,
+    /// The line of the request, and of the answer if that has its own. `None` for a key's initial value.
+    pub lines: Option<(usize, Option<usize>)>,
+}
+
+impl History {
+    fn add(&mut self, client: String, lines: Option<(usize, Option<usize>)>, call: Call) {
+        self.calls.push(call);
+        self.sources.push(Source { client, lines });
+    }
+}
+
+/// What a file contains.
+pub enum Content<'a> {
+    Operations(History),
+    Events(Vec<Event<'a>>, Notes),
+}
+
+impl<'a> Content<'a> {
+    /// Lines must end with `\n`.
+    pub fn parse(text: &'a str) -> Result<Content<'a>> {
+        let first = Items::new(text).next().ok().flatten();
+        let is_edn = |text: &str| edn::is_map(text.trim_start().trim_start_matches(['[', '(']));
+        let is_json = |text: &str| text.trim_start().starts_with('{') && !is_edn(text);
+        // A log quotes maps, too, and a title may stand above any format.
+        if log::has_logged_events(text) {
+            log::read(text)
+        } else if first.is_some_and(is_json) {
+            json::read(text)
+        } else if !first.is_some_and(is_edn) && log::has_events(text) {
+            log::read(text)
+        } else if first.is_some_and(is_edn) || text.lines().any(is_edn) {
+            edn::read(text)
+        } else if text.lines().any(is_json) {
+            json::read(text)
+        } else {
+            bail!(
+                "it contains no operation; write one in each line, like {}, or give Jepsen's \
+                 history.edn, history.txt or jepsen.log",
+                json::EXAMPLE
+            )
+        }
+    }
+
+    pub fn history(&self, reading: &Reading) -> Result<History> {
+        match self {
+            Content::Events(events, notes) => jepsen::history(events, reading, notes.clone()),
+            Content::Operations(history) => {
+                ensure!(
+                    *reading == Reading::default(),
+                    "it has whole operations, and `{reading}` is only for Jepsen's events"
+                );
+                Ok(history.clone())
+            }
+        }
+    }
+}
+
+/// What both kinds of files can ask of a store.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Function {
+    Get,
+    Put,
+    Append,
+    Cas,
+    Delete,
+    Add,
+}
+
+impl Function {
+    fn named(name: &str) -> Result<Function> {
+        Ok(match name.to_lowercase().as_str() {
+            "get" | "read" => Function::Get,
+            "put" | "write" => Function::Put,
+            "append" => Function::Append,
+            "cas" => Function::Cas,
+            "delete" => Function::Delete,
+            "add" => Function::Add,
+            "txn" => bail!("transactions can't be checked here, only operations on one key"),
+            _ => bail!(
+                "there is no operation `{name}`; use get, put, append, cas, delete or add \
+                 (or read and write)"
+            ),
+        })
+    }
+}

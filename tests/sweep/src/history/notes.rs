@@ -1,0 +1,40 @@
+//! Says which lines of a file were left out, or read in a way that the file does not spell out.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+
+/// Further ranges of lines are counted.
+const MAX_RANGES: usize = 5;
+
+#[derive(Clone, Debug, Default)]
+pub struct Notes(BTreeMap<String, BTreeSet<usize>>);
+
+pub const NO_OPERATION: &str = "Skipped, not an operation";
+pub const NEMESIS: &str = "Skipped, from the nemesis";
+pub const NO_ANSWER: &str = "No answer, so it may take effect later or never";
+
+impl Notes {
+    pub fn add(&mut self, what: &str, line: usize) {
+        self.0.entry(what.into()).or_default().insert(line);
+    }
+}
+
+impl fmt::Display for Notes {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        for (what, lines) in &self.0 {
+            let lines: Vec<usize> = lines.iter().copied().collect();
+            let mut ranges = lines.chunk_by(|line, next| line + 1 == *next);
+            let shown = ranges.by_ref().take(MAX_RANGES).map(|range| match range {
+                [first, .., last] => format!("{first}-{last}"),
+                _ => range[0].to_string(),
+            });
+            let shown = shown.collect::<Vec<_>>().join(", ");
+            let noun = if lines.len() == 1 { "line" } else { "lines" };
+            match ranges.flatten().count() {
+                0 => writeln!(f, "{what}: {noun} {shown}.")?,
+                more => writeln!(f, "{what}: {noun} {shown} and {more} more.")?,
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,53 @@
+//! What Jepsen's events don't say themselves, and checkers assume in different ways.
+
+use clap::{Args, ValueEnum};
+use std::fmt;
+
+#[derive(Args, Clone, Debug, Default, PartialEq, Eq)]
+#[command(next_help_heading = "For Jepsen's events")]
+pub struct Reading {
+    /// What a cas means that failed without an error
+    #[arg(long, value_enum, value_name = "MEANING", default_value_t)]
+    pub failed_cas: FailedCas,
+    /// What a read means that returns nil
+    #[arg(long, value_enum, value_name = "MEANING", default_value_t)]
+    pub nil_read: NilRead,
+    /// The value of each key at the start, in EDN [default: none]
+    #[arg(long, value_name = "VALUE", allow_negative_numbers = true)]
+    pub initial: Option<String>,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
+pub enum FailedCas {
+    /// It did not take place, as for Jepsen and Knossos
+    #[default]
+    NoEffect,
+    /// The key had another value, as for porcupine
+    Mismatch,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
+pub enum NilRead {
+    /// The key was absent, as for porcupine
+    #[default]
+    Absent,
+    /// The key had any value, as for Knossos
+    Any,
+}
+
+/// The options that choose this reading.
+impl fmt::Display for Reading {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let initial = self.initial.as_ref();
+        let options = [
+            (self.failed_cas == FailedCas::Mismatch).then(|| "--failed-cas mismatch".into()),
+            (self.nil_read == NilRead::Any).then(|| "--nil-read any".into()),
+            initial.map(|value| format!("--initial {value}")),
+        ];
+        let options: Vec<String> = options.into_iter().flatten().collect();
+        match options.is_empty() {
+            true => write!(f, "--failed-cas no-effect"),
+            false => write!(f, "{}", options.join(" ")),
+        }
+    }
+}

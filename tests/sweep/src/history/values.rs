@@ -1,0 +1,147 @@
+//! What the values in Jepsen's events mean. Jepsen itself leaves that to each test.
+
+use super::edn::{elements, printed};
+use super::jepsen::{Event, Pair};
+use super::{Function, NilRead, Notes, Reading};
+use anyhow::{Context, Result, bail, ensure};
+use clojure_reader::edn::Edn;
+use flotilla_core::check::kv::{Answer, Operation, Value};
+use std::mem;
+
+/// How the events of one history write their keys and values.
+pub struct Values {
+    /// Each value is `[key value]`, as `jepsen.independent` and Maelstrom write it.
+    have_keys: bool,
+    /// Something is appended, which the checker can do only with texts.
+    pub are_texts: bool,
+    /// Something is added. Jepsen's tests of sets use the same word.
+    are_numbers: bool,
+    /// Porcupine's histories say `get` and `put`, and write "" for a key that is absent.
+    empty_is_absent: bool,
+}
+
+fn two<'v, 'a>(value: &'v Edn<'a>) -> Option<&'v [Edn<'a>; 2]> {
+    elements(value)?.try_into().ok()
+}
+
+impl Values {
+    pub fn of(pairs: &[Pair], notes: &mut Notes) -> Values {
+        let shows_key = |pair: &&Pair| {
+            let (_, request) = pair.request;
+            let parts = two(&request.value).filter(|_| request.key == Edn::Nil);
+            parts.is_some_and(|[first, second]| match pair.function {
+                // The value that it writes may be a pair.
+                Function::Put => false,
+                Function::Cas => two(first).is_none() && two(second).is_some(),
+                Function::Get | Function::Append | Function::Delete | Function::Add => true,
+            })
+        };
+        let with_key = pairs.iter().find(shows_key);
+        if let Some(pair) = with_key {
+            let note = "Each value is read as [key value], like this one";
+            notes.add(note, pair.request.1.line);
+        }
+        let has = |function| pairs.iter().any(|pair| pair.function == function);
+        let says = |name| pairs.iter().any(|pair| pair.request.1.function == name);
+        Values {
+            have_keys: with_key.is_some(),
+            are_texts: has(Function::Append),
+            are_numbers: has(Function::Add),
+            empty_is_absent: has(Function::Append) || says("get") || says("put"),
+        }
+    }
+
+    /// The key and the value of an event.
+    pub fn split<'e>(&self, event: &'e Event<'e>) -> Result<(String, &'e Edn<'e>)> {
+        match (self.have_keys, two(&event.value), &event.key) {
+            (true, Some([key, value]), _) => Ok((printed(key), value)),
+            (true, None, _) => bail!(
+                "other values are [key value], but this one is {}",
+                event.value
+            ),
+            (false, _, Edn::Nil) => Ok((String::new(), &event.value)),
+            (false, _, key) => Ok((printed(key), &event.value)),
+        }
+    }
+
+    fn value(&self, value: &Edn) -> Result<Value> {
+        let is_number = matches!(value, Edn::Int(_) | Edn::BigInt(_));
+        match value {
+            Edn::Nil => Ok(None),
+            Edn::Str(text) if text.is_empty() && self.empty_is_absent => Ok(None),
+            Edn::Str(text) if self.are_texts => Ok(Some(text.to_string())),
+            _ if self.are_texts => bail!("append works only on texts, and {value} is none"),
+            _ if self.are_numbers && !is_number => {
+                bail!("add works only on whole numbers, and {value} is none")
+            }
+            _ => Ok(Some(printed(value))),
+        }
+    }
+
+    pub fn operation(&self, function: Function, value: &Edn) -> Result<Operation> {
+        Ok(match function {
+            Function::Get => Operation::Get,
+            Function::Put => self.value(value)?.map_or(Operation::Delete, Operation::Put),
+            // To append nothing changes nothing, like a read whose answer does not count.
+            Function::Append => self.value(value)?.map_or(Operation::Get, Operation::Append),
+            Function::Delete => Operation::Delete,
+            Function::Add => {
+                let number = printed(value).parse().ok();
+                Operation::Add(number.context("add needs a whole number")?)
+            }
+            Function::Cas => {
+                let wrong =
+                    || format!("cas needs the old and the new value, like [1 2], not {value}");
+                let [from, to] = two(value).with_context(wrong)?;
+                Operation::CompareAndSet {
+                    from: self.value(from)?,
+                    to: self.value(to)?.with_context(wrong)?,
+                }
+            }
+        })
+    }
+
+    /// What an `ok` says; `None` if every order explains it.
+    pub fn answer(&self, pair: &Pair, event: &Event, reading: &Reading) -> Result<Option<Answer>> {
+        let (_, request) = pair.request;
+        let (key, asked) = self.split(request)?;
+        let (sent, got) = (&request.value, &event.value);
+        let mismatch = || {
+            format!(
+                "the answer {got} does not fit the request {sent} in line {}",
+                request.line
+            )
+        };
+        // A client may leave the request as it is, or put a word like "OK" in its place.
+        let is_other =
+            mem::discriminant(sent) == mem::discriminant(got) && printed(sent) != printed(got);
+        ensure!(
+            event.key == Edn::Nil || event.key == request.key,
+            "the key differs from that of the request in line {}",
+            request.line
+        );
+        Ok(match pair.function {
+            Function::Get => {
+                let (other_key, found) = self.split(event)?;
+                // Such a request names keys in a way that is unknown here.
+                let is_query = matches!(
+                    asked,
+                    Edn::Vector(_) | Edn::List(_) | Edn::Map(_) | Edn::Set(_) | Edn::Tagged(..)
+                );
+                let fits = (!self.have_keys || key == other_key) && (!is_query || asked == found);
+                ensure!(fits, mismatch());
+                match (found, reading.nil_read) {
+                    (Edn::Nil, NilRead::Any) => None,
+                    _ => Some(Answer::Found(self.value(found)?)),
+                }
+            }
+            Function::Put | Function::Cas if is_other => bail!(mismatch()),
+            Function::Cas if *got == Edn::Bool(false) => bail!(mismatch()),
+            Function::Cas => Some(Answer::Changed(true)),
+            Function::Append if self.value(asked)?.is_none() => None,
+            Function::Put | Function::Append | Function::Delete | Function::Add => {
+                Some(Answer::Done)
+            }
+        })
+    }
+}
