@@ -106,6 +106,7 @@ pub(super) fn act(world: &mut World, action: &Action) {
         Action::Tear { node, file, bytes } => world.tear(*node, file, *bytes),
         Action::RemoveFile { node, file } => world.remove_file(*node, file),
         Action::WipeDisk { node } => world.wipe_disk(*node),
+        Action::AddForeignSnapshot { node } => world.add_foreign_snapshot(*node),
         Action::ResizeDisk { node, bytes } => world.resize_disk(*node, *bytes),
         Action::SlowDisk { node, factor } => world.slow_disk(*node, *factor),
         Action::FailSyncs { node, count } => world.fail_syncs(*node, *count),

@@ -1,7 +1,7 @@
 //! A branch of a run: its scenario with every action, from the file and by hand.
 
 use super::scenario::{Scenario, TimedAction};
-use flotilla_types::{ConfigError, Instant};
+use flotilla_types::{ConfigError, Instant, Mutants};
 use std::sync::Arc;
 
 /// Everything that is needed to replay one branch of a run.
@@ -49,6 +49,11 @@ impl Branch {
         scenario.actions.insert(place, timed);
         self.ids.insert(place, id);
         Ok(())
+    }
+
+    /// The run then differs from its start.
+    pub fn set_mutants(&mut self, mutants: Mutants) {
+        Arc::make_mut(&mut self.scenario).mutants = mutants;
     }
 
     /// The actions that the other branch does not have.

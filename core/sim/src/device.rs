@@ -14,6 +14,7 @@ pub struct Device {
     disk: SimDisk,
     /// Read when it is first asked for, and forgotten when the disk changes.
     stored: OnceLock<Option<Arc<StoredState>>>,
+    changes: u64,
     config: DiskConfig,
     /// How many times as long as configured a sync takes.
     slowness: u32,
@@ -52,6 +53,7 @@ impl Device {
         Device {
             disk: SimDisk::new(config.capacity_bytes),
             stored: OnceLock::new(),
+            changes: 0,
             config,
             slowness: 1,
             latencies,
@@ -68,7 +70,14 @@ impl Device {
 
     pub fn disk_mut(&mut self) -> &mut SimDisk {
         self.stored.take();
+        self.changes += 1;
         &mut self.disk
+    }
+
+    /// If this is as before on the same branch of a run, the disk is as before.
+    #[must_use]
+    pub fn changes(&self) -> u64 {
+        self.changes
     }
 
     /// What a server would find here after a crash. Reads the whole disk once after each change, so

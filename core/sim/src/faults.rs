@@ -226,7 +226,7 @@ impl World {
     }
 
     /// Refuses the action if the server runs: its files must not change then.
-    fn refuse_if_running(&mut self, id: NodeId) -> bool {
+    pub(super) fn refuse_if_running(&mut self, id: NodeId) -> bool {
         let runs = self.node(id).replica().is_some();
         if runs {
             self.refuse(ActionRefusal::MustNotRun { node: id });

@@ -20,6 +20,7 @@ mod disk;
 mod distinct;
 mod expect;
 mod faults;
+mod foreign_snapshot;
 mod hit_history;
 mod input_queue;
 mod latency;
@@ -30,6 +31,7 @@ mod node;
 mod observed;
 mod scenario;
 mod service;
+mod start;
 mod step;
 mod stored;
 mod timeline;
@@ -64,6 +66,7 @@ pub use scenario::{
     Scenario, ScenarioError, SyntaxError, TimedAction, VERSION, Verb, Workload, bounds,
 };
 pub use service::{ModelService, ServiceConfig, ServiceMode};
+pub use start::LastStart;
 pub use step::{
     ActionRefusal, Cause, DuplicationReason, LossReason, Place, SimEvent, SimEventKind, Step,
 };

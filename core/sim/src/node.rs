@@ -6,6 +6,7 @@ use super::device::Device;
 use super::disk::CrashReport;
 use super::input_queue::InputQueue;
 use super::scenario::Keep;
+use super::start::LastStart;
 use flotilla_raft::CommittedConflict;
 use flotilla_replica::{Replica, StartError, StopError};
 use flotilla_storage::{DiskError, Finding};
@@ -30,6 +31,7 @@ pub struct Node {
     /// Whether the machine has power. If only the process was killed, it has.
     pub(super) powered: bool,
     pub(super) last_crash: Option<Arc<LastCrash>>,
+    pub(super) last_start: Option<Arc<LastStart>>,
 }
 
 /// What the latest crash did to the disk.
@@ -90,6 +92,7 @@ impl Node {
             alerts: Alerts::default(),
             powered: false,
             last_crash: None,
+            last_start: None,
         }
     }
 
@@ -190,6 +193,11 @@ impl Node {
     #[must_use]
     pub fn last_crash(&self) -> Option<&LastCrash> {
         self.last_crash.as_deref()
+    }
+
+    #[must_use]
+    pub fn last_start(&self) -> Option<&LastStart> {
+        self.last_start.as_deref()
     }
 
     #[must_use]

@@ -7,7 +7,7 @@ use super::network::{Address, MessageId};
 use super::scenario::Action;
 use super::service::ServiceMode;
 use flotilla_replica::{Alert, AlertKey, ClientId, DiskQueue, StartError, StopError, WriteId};
-use flotilla_types::{ClusterId, Duration, Instant, NodeId};
+use flotilla_types::{ClusterId, Duration, Instant, NodeId, Position};
 use serde::Serialize;
 
 /// Simulated time grows with every step, so a time names a step.
@@ -256,6 +256,10 @@ pub enum SimEventKind {
     TimersSet {
         /// Each server, and when its timer fires in simulated time.
         timers: Vec<(NodeId, Instant)>,
+    },
+    ForeignSnapshotAdded {
+        covers: Position,
+        cluster: ClusterId,
     },
 }
 

@@ -18,12 +18,12 @@ use super::faults::SavedDisk;
 use super::hit_history::{HitCount, HitHistory};
 use super::input_queue::{QueuedInput, WaitingInput};
 use super::network::{Address, InFlight, MessageId, Network, Payload};
-use super::node::{Failure, Node, Status};
+use super::node::{Node, Status};
 use super::scenario::{Keep, Scenario, TimedAction};
 use super::service::{ModelService, ServiceMode};
 use super::step::{Cause, DuplicationReason, LossReason, Place, SimEvent, SimEventKind, Step};
 use flotilla_cache::Execution;
-use flotilla_replica::{ClientId, DiskQueue, Effects, Input, Member, Replica, Write};
+use flotilla_replica::{ClientId, DiskQueue, Effects, Input, Replica, Write};
 use flotilla_storage::DiskOp;
 use flotilla_types::{ClusterId, Fingerprint, Incarnation, Instant, NodeId, Rng, SmallMap};
 use std::hash::{Hash, Hasher};
@@ -34,7 +34,7 @@ use std::sync::Arc;
 #[derive(Clone, Debug)]
 pub struct World {
     scenario: Arc<Scenario>,
-    config: Arc<flotilla_replica::Config>,
+    pub(super) config: Arc<flotilla_replica::Config>,
     now: Instant,
     steps: u64,
     queue: SmallMap<(Instant, u64), Due>,
@@ -257,53 +257,6 @@ impl World {
         &mut self.nodes[id.0 as usize - 1]
     }
 
-    pub(super) fn start(&mut self, id: NodeId) {
-        let now = self.node(id).clock.at(self.now);
-        let cluster = self.cluster();
-        let first = self.scenario.voters.unwrap_or(self.scenario.nodes);
-        // Servers that are not among the first voters learn the members from the leader.
-        let first = if id.0 <= first { first } else { 0 };
-        let voters = (1..=first).map(NodeId).collect();
-        let member = Member {
-            cluster,
-            node: id,
-            incarnation: self.node(id).next_incarnation(),
-            voters,
-            mutants: self.scenario.mutants,
-            snapshots_in_files: false,
-        };
-        let config = Arc::clone(&self.config);
-        let seed = self.scenario.seed;
-        let node = self.node_mut(id);
-        node.powered = true;
-        node.runs += 1;
-        let run = node.runs;
-        let seed = Fingerprint::of(&(seed, "replica", id, run));
-        let mut effects = Effects::default();
-        let disk = node.device.disk();
-        let started = Replica::start(config, member, seed, disk, (now, &mut effects));
-        self.record(Place::Node(id), SimEventKind::Started { run });
-        let findings = effects.events.iter().filter_map(|event| match event {
-            flotilla_replica::Event::Recovery(finding) => Some(finding.clone()),
-            _ => None,
-        });
-        let findings = findings.collect();
-        let node = self.node_mut(id);
-        node.alerts.mark_stale();
-        node.add_recovery(findings);
-        match started {
-            Ok(replica) => {
-                node.status = Status::Up(Arc::new(replica));
-                node.note_change();
-                self.carry_out_effects(id, effects);
-            }
-            Err(error) => {
-                node.status = Status::Failed(Failure::Start(error.clone()));
-                self.record(Place::Node(id), SimEventKind::StartFailed { error });
-            }
-        }
-    }
-
     /// Gives an input to a running server, or queues it if the server is paused or slow.
     pub(super) fn input(&mut self, id: NodeId, input: Input) {
         if self.node(id).replica().is_none() {
@@ -385,7 +338,7 @@ impl World {
         }
     }
 
-    fn carry_out_effects(&mut self, id: NodeId, effects: Effects) {
+    pub(super) fn carry_out_effects(&mut self, id: NodeId, effects: Effects) {
         for event in effects.events {
             self.count_event(id, &event);
             self.record(Place::Node(id), SimEventKind::Replica(event));

@@ -99,14 +99,21 @@ impl SimDisk {
     /// Replaces all files with those of a copy.
     pub fn restore(&mut self, image: &DiskImage) {
         (self.names, self.files) = (SmallMap::new(), SmallMap::new());
+        (self.durable_names, self.changes) = (SmallMap::new(), List::new());
+        self.add(image);
+        self.log_was_durable = self.log_was_durable || self.has_log();
+    }
+
+    /// Adds the files of a copy. They replace those of the same name.
+    pub(crate) fn add(&mut self, image: &DiskImage) {
         for (name, file) in &image.files {
+            // It fails only if there is no such file.
+            let _ = self.remove_durably(name);
             self.next_file += 1;
             self.names.insert(name.clone(), self.next_file);
+            self.durable_names.insert(name.clone(), self.next_file);
             self.files.insert(self.next_file, file.clone());
         }
-        self.durable_names = self.names.clone();
-        self.changes = List::new();
-        self.log_was_durable = self.log_was_durable || self.has_log();
     }
 
     fn damaged(&mut self, file: &str) -> Result<&mut File, DamageError> {

@@ -198,6 +198,9 @@ described! {
         /// A client sends one request, which stands in the same row: `do = "put", client = 1`.
         #[cfg_attr(feature = "typescript", serde(skip))]
         Ask { client: ClientId, operation: Operation },
+        /// Puts a snapshot of another cluster on a server's disk, 1000 entries ahead of all logs. The
+        /// server must be down.
+        AddForeignSnapshot { node: NodeId },
     }
 }
 

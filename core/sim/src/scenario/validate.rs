@@ -40,6 +40,7 @@ impl Action {
             | Action::TakeSnapshot { node }
             | Action::Kill { node }
             | Action::WipeDisk { node }
+            | Action::AddForeignSnapshot { node }
             | Action::Pause { node }
             | Action::Resume { node } => server("node", *node),
             Action::SlowServer { node, factor } => {

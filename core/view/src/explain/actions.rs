@@ -45,6 +45,7 @@ pub(crate) fn label(action: &Action) -> String {
         | Action::Tear { node, .. }
         | Action::RemoveFile { node, .. }
         | Action::WipeDisk { node }
+        | Action::AddForeignSnapshot { node }
         | Action::ResizeDisk { node, .. }
         | Action::SlowDisk { node, .. }
         | Action::FailSyncs { node, .. }
@@ -143,6 +144,9 @@ pub(crate) fn sentence(action: &Action) -> String {
         }
         Action::FailSyncs { node, count } => {
             faults::syncs_will_fail(Place::Node(*node), *count).caption
+        }
+        Action::AddForeignSnapshot { node } => {
+            format!("A snapshot of another cluster is put on {node}'s disk.")
         }
         Action::KeepImage { node, .. } => format!("A copy of {node}'s disk is saved."),
         Action::RestoreImage { node, .. } => {

@@ -214,6 +214,14 @@ pub(super) fn explain(place: Place, what: &SimEventKind) -> Explanation {
                 moment(*saved_at)
             )),
         ),
+        SimEventKind::ForeignSnapshotAdded { covers, cluster } => story(
+            "image",
+            format!("A snapshot of another cluster is put on {place}'s disk."),
+            Some(format!(
+                "It covers everything up to entry {} of cluster {cluster}.",
+                covers.index
+            )),
+        ),
         SimEventKind::ClusterRecreated { cluster, except } => faults::recreated(*cluster, except),
         SimEventKind::Paused => story(
             "paused",

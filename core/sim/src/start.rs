@@ -1,0 +1,108 @@
+//! Starts a server, and keeps what it found, so that its recovery can be shown later.
+
+use super::disk::SimDisk;
+use super::node::{Failure, Node, Status};
+use super::step::{Place, SimEventKind};
+use super::world::World;
+use flotilla_replica::{Effects, Event, Member, Replica, StartError};
+use flotilla_storage::Identity;
+use flotilla_types::{ClusterId, Fingerprint, Index, Instant, NodeId, Position};
+use std::sync::Arc;
+
+/// Recovery is a pure function: given `disk` and `identity`, it returns the same report again.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct LastStart {
+    pub step: u64,
+    pub at: Instant,
+    /// What the host told the server about itself.
+    pub identity: Identity,
+    /// As the server found it.
+    pub disk: SimDisk,
+    /// The highest commit index of the running servers: the server has to catch up to it.
+    pub cluster_commit: Index,
+    /// With a known bug: the snapshot that the server used without a check, and its cluster.
+    pub trusted: Option<(Position, ClusterId)>,
+    pub error: Option<StartError>,
+}
+
+impl World {
+    pub(super) fn start(&mut self, id: NodeId) {
+        let now = self.node(id).clock.at(self.now());
+        let cluster = self.cluster();
+        let first = self.scenario().voters.unwrap_or(self.scenario().nodes);
+        // Servers that are not among the first voters learn the members from the leader.
+        let first = if id.0 <= first { first } else { 0 };
+        let voters = (1..=first).map(NodeId).collect();
+        let member = Member {
+            cluster,
+            node: id,
+            incarnation: self.node(id).next_incarnation(),
+            voters,
+            mutants: self.scenario().mutants,
+            snapshots_in_files: false,
+        };
+        let identity = Identity {
+            cluster,
+            node: id,
+            incarnation: member.incarnation,
+        };
+        let config = Arc::clone(&self.config);
+        let seed = self.scenario().seed;
+        let node = self.node_mut(id);
+        node.powered = true;
+        node.runs += 1;
+        let run = node.runs;
+        let seed = Fingerprint::of(&(seed, "replica", id, run));
+        let mut effects = Effects::default();
+        let disk = node.device.disk();
+        let started = Replica::start(config, member, seed, disk, (now, &mut effects));
+        self.record(Place::Node(id), SimEventKind::Started { run });
+        let findings = effects.events.iter().filter_map(|event| match event {
+            Event::Recovery(finding) => Some(finding.clone()),
+            _ => None,
+        });
+        let findings = findings.collect();
+        let last_start = self.note_start(identity, &effects.events, started.as_ref().err());
+        let node = self.node_mut(id);
+        node.last_start = Some(Arc::new(last_start));
+        node.alerts.mark_stale();
+        node.add_recovery(findings);
+        match started {
+            Ok(replica) => {
+                node.status = Status::Up(Arc::new(replica));
+                node.note_change();
+                self.carry_out_effects(id, effects);
+            }
+            Err(error) => {
+                node.status = Status::Failed(Failure::Start(error.clone()));
+                self.record(Place::Node(id), SimEventKind::StartFailed { error });
+            }
+        }
+    }
+
+    /// Must be called before the repairs of the start are written.
+    fn note_start(
+        &self,
+        identity: Identity,
+        events: &[Event],
+        error: Option<&StartError>,
+    ) -> LastStart {
+        let running = self.nodes.iter().filter_map(Node::replica);
+        let commits = running.map(|replica| replica.raft().commit());
+        LastStart {
+            step: self.steps(),
+            at: self.now(),
+            identity,
+            disk: self.node(identity.node).device.disk().clone(),
+            cluster_commit: commits.max().unwrap_or_default(),
+            trusted: events.iter().find_map(|event| match event {
+                Event::ForeignSnapshotTrusted {
+                    covers, cluster, ..
+                } => Some((*covers, *cluster)),
+                _ => None,
+            }),
+            error: error.cloned(),
+        }
+    }
+}
