@@ -7,7 +7,7 @@
 use flotilla_core::sim::{Action, Operation, Scenario};
 use flotilla_core::types::Instant;
 use flotilla_core::view::{
-    EventFilter, HistoryQuery, Look, ScenarioInfo, Session, SettingChange, SettingRefusal,
+    EventFilter, HistoryQuery, Look, ScenarioInfo, Session, SettingChange, SettingRefusal, Stops,
     WindowQuery,
 };
 use js_sys::{Error, JSON};
@@ -119,6 +119,11 @@ impl Playground {
         Ok(serde_json::to_string(&update)?)
     }
 
+    /// A `LogsView` as JSON text.
+    pub fn logs(&mut self) -> Result<String, JsError> {
+        Ok(serde_json::to_string(&self.0.logs())?)
+    }
+
     /// Like every method with `max_steps`, returns whether it is done. If not, call it again.
     #[wasm_bindgen(js_name = runUntil)]
     pub fn run_until(&mut self, time: f64, max_steps: u32) -> bool {
@@ -131,6 +136,20 @@ impl Playground {
         self.make_room();
         self.0
             .run_until_message(instant(time), u64::from(max_steps))
+    }
+
+    #[wasm_bindgen(js_name = runUntilStop)]
+    pub fn run_until_stop(
+        &mut self,
+        time: f64,
+        #[wasm_bindgen(unchecked_param_type = "Stops")] stops: JsValue,
+        max_steps: u32,
+    ) -> Result<bool, JsError> {
+        let stops: Stops = serde_wasm_bindgen::from_value(stops)?;
+        self.make_room();
+        Ok(self
+            .0
+            .run_until_stop(instant(time), stops, u64::from(max_steps)))
     }
 
     #[wasm_bindgen(js_name = stepForward)]
@@ -328,6 +347,11 @@ impl Playground {
     #[wasm_bindgen(js_name = setMutants)]
     pub fn set_mutants(&mut self, names: Vec<String>) -> Result<(), JsError> {
         Ok(self.0.set_mutants(&names)?)
+    }
+
+    #[wasm_bindgen(js_name = trustSnapshots)]
+    pub fn trust_snapshots(&mut self, trust: bool) -> Result<String, JsError> {
+        Ok(self.0.trust_snapshots(trust)?)
     }
 
     #[wasm_bindgen(unchecked_return_type = "HistoryView")]

@@ -218,7 +218,7 @@ fn indexes(disk: &SimDisk, file: &str) -> Option<(Index, Index)> {
 }
 
 /// Index and term in the name of a snapshot.
-fn snapshot_index(name: &str) -> Option<(u64, u64)> {
+pub(super) fn snapshot_index(name: &str) -> Option<(u64, u64)> {
     let middle = name.strip_prefix("snapshot-")?.strip_suffix(".snap")?;
     let (index, term) = middle.split_once('-')?;
     Some((index.parse().ok()?, term.parse().ok()?))

@@ -5,6 +5,7 @@
 //!
 //! - `model/` has the data that crosses to the page. `screen.rs`, `messages.rs`, `disk.rs`, `cache.rs`,
 //!   `metrics.rs` and `series/` make it from the simulation.
+//! - `logs/` draws what each server has, `recovery/` what it does with its disk when it starts.
 //! - `explain/` has the texts for events, `causes/` finds out why they happened.
 //! - `diagram/` draws the run as a sequence diagram.
 //! - `failure_search.rs` searches random runs for failed checks.
@@ -22,9 +23,11 @@ mod export;
 mod facts;
 mod failure_search;
 mod inspection;
+mod logs;
 mod messages;
 mod metrics;
 mod model;
+mod recovery;
 mod saved;
 mod screen;
 mod series;
@@ -39,4 +42,4 @@ pub use inspection::{
 };
 pub use model::*;
 pub use session::checks::checks;
-pub use session::{EventFilter, Look, Session};
+pub use session::{EventFilter, Look, Session, Stops};

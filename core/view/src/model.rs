@@ -14,7 +14,9 @@ mod diagram;
 mod disk;
 mod event;
 mod failure_search;
+mod logs;
 mod message;
+mod recovery;
 mod scenario;
 mod series;
 mod server;
@@ -39,7 +41,11 @@ pub use failure_search::{
     SizeView,
 };
 pub use flotilla_sim::MessageKind;
+pub use logs::{
+    BarLook, BarView, EntriesLook, EntriesView, LogRow, LogRowKind, LogsView, ServerLog, Tone,
+};
 pub use message::{Field, MessageDetail, MessageView};
+pub use recovery::{ComparedView, RecoveryPhase, RecoveryView};
 pub use scenario::{
     ActionView, SavedTest, ScenarioInfo, ScenarioView, SettingChange, SettingRefusal, SettingView,
     SettingsTable,

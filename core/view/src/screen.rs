@@ -126,7 +126,7 @@ fn running(node: &Node, replica: &Replica) -> NodeView {
 }
 
 /// What a start found on the disk is stored. Raft counts it only once the repairs of that start are.
-fn stored_last(raft: &Raft) -> Index {
+pub(super) fn stored_last(raft: &Raft) -> Index {
     if raft.is_unsynced() {
         raft.log().last().index
     } else {

@@ -3,10 +3,11 @@
 //! [`Session`] owns the timeline. Each subject has a file of its own: `page.rs` sends what changed on
 //! the screen, `event_log.rs` keeps events and marks, `search.rs` goes to the next event of a kind,
 //! `actions.rs` takes actions back, `branches.rs` keeps other histories of the run, `comparison.rs`
-//! compares two of them, and `checks.rs` has checks, clients' requests and known bugs.
+//! compares two of them, `recovery.rs` has logs and recoveries, and `checks.rs` has checks, clients' requests and known bugs.
 
 use super::causes::{self, RunObserver};
 use super::diagram::{Diagram, WindowQuery};
+use super::logs::Logs;
 use super::model::{
     CacheEntryView, ComparisonView, EventView, ExportView, MessageDetail, SavedTest, ScenarioView,
     SeriesView, SettingChange, SettingsTable, WhyView, WindowView,
@@ -23,6 +24,7 @@ mod comparison;
 mod event_log;
 pub(super) mod idle;
 mod page;
+mod recovery;
 mod search;
 #[cfg(test)]
 mod tests;
@@ -34,6 +36,7 @@ use event_log::EventLog;
 pub(super) use event_log::{event_id, marker, views};
 pub use page::Look;
 use page::PageState;
+pub use recovery::Stops;
 pub use search::EventFilter;
 use search::Search;
 
@@ -42,6 +45,7 @@ pub struct Session {
     timeline: Timeline<RunObserver>,
     log: EventLog,
     page: PageState,
+    logs: Logs,
     diagram: Diagram,
     search: Option<Search>,
     branches: Branches,
@@ -55,6 +59,7 @@ impl Session {
             timeline: Timeline::new(scenario, RunObserver::default()),
             log: EventLog::default(),
             page: PageState::default(),
+            logs: Logs::default(),
             diagram: Diagram::default(),
             search: None,
             branches: Branches::default(),
@@ -177,6 +182,7 @@ impl Session {
     fn forget_after(&mut self, step: u64) {
         self.log.forget_after(&self.timeline, step);
         self.page.replace_markers();
+        self.logs = Logs::default();
     }
 
     fn record(&mut self, step: &Step) {

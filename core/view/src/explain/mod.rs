@@ -161,7 +161,7 @@ fn moment(at: Instant) -> String {
 }
 
 /// `128 bytes`, `16 MiB`.
-fn size(bytes: u64) -> String {
+pub(crate) fn size(bytes: u64) -> String {
     const KIB: u64 = 1 << 10;
     const MIB: u64 = 1 << 20;
     match bytes {
@@ -191,7 +191,7 @@ pub(crate) fn count(n: u64, one: &str, many: &str) -> String {
 }
 
 /// `n1, n2 and n3`.
-fn list(items: impl IntoIterator<Item = impl Display>) -> String {
+pub(crate) fn list(items: impl IntoIterator<Item = impl Display>) -> String {
     let mut items: Vec<String> = items.into_iter().map(|item| item.to_string()).collect();
     match items.pop() {
         None => "none".into(),

@@ -4,8 +4,8 @@
 use super::CheckedRun;
 use crate::causes::RunObserver;
 use crate::explain::{alerts, explain, weight};
-use crate::facts;
 use crate::model::{EventView, Marker, MarkerKind, Weight};
+use crate::{facts, recovery};
 use flotilla_raft::{CommitReason, Event as RaftEvent};
 use flotilla_replica::Event as ReplicaEvent;
 use flotilla_sim::{Action, Cause, Place, SimEvent, SimEventKind, Step, Timeline, World};
@@ -74,6 +74,14 @@ impl EventLog {
         }
         let markers = step.events.iter().filter_map(|event| marker(step, event));
         self.markers.extend(markers);
+        self.markers
+            .extend(recovery::key_server(world, step).map(|node| Marker {
+                time: step.time.0,
+                kind: MarkerKind::Disk,
+                label: format!("{node} recovers"),
+                node: Some(node.0),
+                term: None,
+            }));
         if let Cause::Action(action) = &step.cause
             && let Action::Ask { .. } = **action
         {
@@ -176,6 +184,7 @@ pub(crate) fn marker(step: &Step, event: &SimEvent) -> Option<Marker> {
         | SimEventKind::FileTorn { .. }
         | SimEventKind::FileRemoved { .. }
         | SimEventKind::DiskWiped { .. }
+        | SimEventKind::ForeignSnapshotAdded { .. }
         | SimEventKind::DiskRestored { .. } => {
             (MarkerKind::Disk, format!("{place}'s disk changed"))
         }

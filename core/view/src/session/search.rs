@@ -4,11 +4,12 @@
 //! number of steps and returns whether the search has ended. [`Session::search_result`] then says how.
 
 use super::idle;
-use super::{CheckedRun, Session};
+use super::{CheckedRun, Session, Stops};
 use crate::causes::RunObserver;
 use crate::explain::explain;
 use crate::explain::search as words;
 use crate::model::SearchResult;
+use crate::recovery;
 use flotilla_raft::Event as RaftEvent;
 use flotilla_sim::{Cause, LossReason, Place, Replay, SimEventKind, Step};
 use flotilla_types::{Duration, Instant, NodeId};
@@ -35,7 +36,8 @@ pub enum EventFilter {
     /// A server, disk, clock or the network fails. Messages that a cut link drops do not count
     /// again.
     Fault,
-    /// An election, commit, fault or failed check.
+    /// An election, commit, fault or failed check, or a recovery that sets something aside or holds the
+    /// vote.
     KeyEvent,
 }
 
@@ -75,7 +77,8 @@ impl EventFilter {
                     EventFilter::Fault,
                     EventFilter::Commit,
                 ];
-                kinds.into_iter().find_map(|kind| kind.find(step, checks))
+                let found = kinds.into_iter().find_map(|kind| kind.find(step, checks));
+                found.or_else(|| Some(explain(recovery::key_event(step)?).caption))
             }
         }
     }
@@ -126,6 +129,7 @@ fn is_fault(what: &SimEventKind) -> bool {
                 | SimEventKind::DiskSlowed { .. }
                 | SimEventKind::SyncsWillFail { .. }
                 | SimEventKind::DiskRestored { .. }
+                | SimEventKind::ForeignSnapshotAdded { .. }
                 | SimEventKind::ClusterRecreated { .. }
                 | SimEventKind::ModelServiceChanged { .. }
                 | SimEventKind::Paused
@@ -167,13 +171,11 @@ impl Session {
     /// Runs until `time`, but stops when a message is in flight, or after `max_steps`. Returns true
     /// at `time` or a message, so that skipping idle time misses no message.
     pub fn run_until_message(&mut self, time: Instant, max_steps: u64) -> bool {
-        for _ in 0..max_steps {
-            let in_flight = self.timeline.world().network().in_flight().next().is_some();
-            if in_flight || self.advance_to(time) || self.next_step().is_none() {
-                return true;
-            }
-        }
-        false
+        let stops = Stops {
+            message: true,
+            ..Stops::default()
+        };
+        self.run_until_stop(time, stops, max_steps)
     }
 
     /// Goes to the next event of a kind, simulating at most `max_steps` steps in this call. Returns
@@ -296,7 +298,7 @@ impl Session {
     }
 
     /// If no event is left before `until`, goes there and returns true.
-    fn advance_to(&mut self, until: Instant) -> bool {
+    pub(super) fn advance_to(&mut self, until: Instant) -> bool {
         let next = self.timeline.world().next_time();
         let reached = next.is_none_or(|next| next > until);
         reached && self.run_until(until, 1)

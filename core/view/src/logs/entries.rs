@@ -1,0 +1,73 @@
+//! Lists of entries in which neighbors that look alike are one item. They are ordered by index.
+
+use crate::model::{EntriesLook, EntriesView};
+use flotilla_types::{Position, sort_by_key};
+
+impl EntriesView {
+    pub(crate) fn new((first, last): (u64, u64), term: u64, look: EntriesLook) -> EntriesView {
+        EntriesView {
+            first,
+            last,
+            term,
+            look,
+            differs: false,
+        }
+    }
+
+    pub(crate) fn stored(at: Position) -> EntriesView {
+        EntriesView::new((at.index.0, at.index.0), at.term.0, EntriesLook::Stored)
+    }
+
+    /// None if it has no entry from `first` to `last`.
+    fn within(self, first: u64, last: u64) -> Option<EntriesView> {
+        let (first, last) = (self.first.max(first), self.last.min(last));
+        (first <= last).then_some(EntriesView {
+            first,
+            last,
+            ..self
+        })
+    }
+}
+
+/// Adds entries after all others.
+pub(crate) fn push(list: &mut Vec<EntriesView>, next: EntriesView) {
+    let look = |one: &EntriesView| (one.term, one.look, one.differs);
+    match list.last_mut() {
+        Some(last) if last.last + 1 == next.first && look(last) == look(&next) => {
+            last.last = next.last;
+        }
+        _ => list.push(next),
+    }
+}
+
+pub(crate) fn within(list: &[EntriesView], first: u64, last: u64) -> Vec<EntriesView> {
+    let parts = list.iter().filter_map(|one| one.within(first, last));
+    parts.collect()
+}
+
+/// Marks the entries from `first` to `last` as different. Those that the list lacks are added as
+/// `lacking`.
+pub(crate) fn mark(list: &mut Vec<EntriesView>, (first, last): (u64, u64), lacking: EntriesLook) {
+    let mut marked = within(list, first, last);
+    let ends = marked.iter().map(|one| one.last + 1);
+    let begins = marked.iter().map(|one| one.first);
+    let gaps = [first]
+        .into_iter()
+        .chain(ends)
+        .zip(begins.chain([last + 1]));
+    let gaps = gaps.filter(|(from, next)| from < next);
+    let gaps = gaps.map(|(from, next)| EntriesView::new((from, next - 1), 0, lacking));
+    marked.extend(gaps.collect::<Vec<_>>());
+    sort_by_key(&mut marked, |one| one.first);
+    marked.iter_mut().for_each(|one| one.differs = true);
+    let before = within(list, 0, first.saturating_sub(1));
+    *list = [before, marked, within(list, last + 1, u64::MAX)].concat();
+}
+
+/// `11`, `11 to 14`.
+pub(crate) fn range_text(first: u64, last: u64) -> String {
+    match first == last {
+        true => first.to_string(),
+        false => format!("{first} to {last}"),
+    }
+}

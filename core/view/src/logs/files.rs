@@ -1,0 +1,309 @@
+//! What the files of a disk hold, whether recovery will use it or not.
+
+use super::entries::{push, range_text, within};
+use super::short_name;
+use crate::disk::snapshot_index;
+use crate::model::{BarLook, BarView, EntriesLook, EntriesView, LogRow, LogRowKind};
+use flotilla_storage::{
+    Disk, Ending, Identity, Record, SnapshotError, SurveyedSegment, SurveyedSnapshot, survey,
+};
+use flotilla_types::{Index, Position, Term, sort_by_key};
+
+/// No log is that long, and the page can't count further.
+const MAX_INDEX: u64 = 1 << 53;
+
+#[derive(Clone, Debug)]
+pub(crate) struct Files {
+    /// The server that has the disk now.
+    identity: Identity,
+    /// Newest first.
+    pub snapshots: Vec<SnapshotFound>,
+    /// Oldest first.
+    pub segments: Vec<SegmentFound>,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct SnapshotFound {
+    pub file: String,
+    /// As its name says.
+    pub covers: Position,
+    /// The owner, or why it can't be read.
+    pub content: Result<Identity, SnapshotError>,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct SegmentFound {
+    pub file: String,
+    /// None if its header can't be read.
+    pub owner: Option<Identity>,
+    /// The last entry before it, as its header says.
+    pub follows: Option<u64>,
+    /// The records that change the log, each with its offset in the file.
+    changes: Vec<(u64, Change)>,
+    ending: Ending,
+}
+
+#[derive(Clone, Copy, Debug)]
+enum Change {
+    /// They replace all entries from their first on.
+    Entries(EntriesView),
+    /// A leader's snapshot replaces all entries.
+    Reset,
+}
+
+impl Files {
+    /// Of a disk that fails a read, nothing is known.
+    pub(crate) fn read(disk: &dyn Disk, identity: Identity) -> Files {
+        let survey = survey(disk).unwrap_or_default();
+        let snapshots = survey.snapshots.into_iter().filter_map(SnapshotFound::of);
+        let mut snapshots: Vec<_> = snapshots.collect();
+        sort_by_key(&mut snapshots, |one| u64::MAX - one.covers.index.0);
+        let segments = survey.segments.iter();
+        Files {
+            identity,
+            snapshots,
+            segments: segments.map(|one| SegmentFound::of(disk, one)).collect(),
+        }
+    }
+
+    /// The files with these names.
+    pub(crate) fn only(&self, wanted: impl Fn(&str) -> bool) -> Files {
+        let mut files = self.clone();
+        files.snapshots.retain(|one| wanted(&one.file));
+        files.segments.retain(|one| wanted(&one.file));
+        files
+    }
+
+    /// `cluster a41f` or `n2`; none for the server's own data.
+    fn stranger(&self, owner: Identity) -> Option<String> {
+        if owner.cluster != self.identity.cluster {
+            return Some(format!("cluster {}", short_name(owner.cluster)));
+        }
+        (owner.node != self.identity.node).then(|| owner.node.to_string())
+    }
+
+    /// Of every file that names one.
+    pub(crate) fn owners(&self) -> impl Iterator<Item = Identity> {
+        let snapshots = self
+            .snapshots
+            .iter()
+            .filter_map(|one| one.content.clone().ok());
+        snapshots.chain(self.segments.iter().filter_map(|one| one.owner))
+    }
+
+    /// Whether every finished snapshot and every durable record can be read.
+    pub(crate) fn is_intact(&self) -> bool {
+        let is_damaged = |one: &SegmentFound| matches!(one.ending, Ending::Damaged { .. });
+        let is_readable = |one: &SnapshotFound| one.content.is_ok() || one.file.ends_with(".tmp");
+        !self.segments.iter().any(is_damaged) && self.snapshots.iter().all(is_readable)
+    }
+
+    fn is_own(&self, owner: Identity) -> bool {
+        owner.is_same_server(self.identity)
+    }
+
+    /// The server's own row, with the snapshot that a start would use, and a row for each other thing.
+    pub(crate) fn rows(&self, used: Option<Position>) -> Vec<LogRow> {
+        let is_own = |one: &&SnapshotFound| one.content.as_ref().is_ok_and(|it| self.is_own(*it));
+        let mut intact = self.snapshots.iter().filter(is_own);
+        let used = intact.find(|one| Some(one.covers) == used);
+        let covered = used.map_or(0, |used| used.covers.index.0);
+        let mut own = LogRow {
+            bars: used.map(|used| self.bar(used)).into_iter().collect(),
+            entries: within(&self.log(), covered + 1, u64::MAX),
+            ..LogRow::default()
+        };
+        own.note = own_note(&own);
+        // A server keeps the snapshot before the newest, which says nothing new.
+        let matters = |one: &&SnapshotFound| !is_own(one) || one.covers.index.0 > covered;
+        let others = self.snapshots.iter().filter(matters);
+        let others = others.filter(|one| !self.is_foreign(one)).take(2);
+        let others = others.map(|one| vec![self.bar(one)]);
+        let others = others.chain(Some(self.foreign_bars()).filter(|bars| !bars.is_empty()));
+        let mut rows = vec![own];
+        rows.extend(others.map(|bars| LogRow {
+            kind: LogRowKind::Disk,
+            bars,
+            note: "on its disk".into(),
+            ..LogRow::default()
+        }));
+        if rows.len() > 1 && rows[0].bars.is_empty() && rows[0].entries.is_empty() {
+            rows.remove(0);
+            rows[0].kind = LogRowKind::Own;
+        }
+        rows
+    }
+
+    pub(crate) fn is_foreign(&self, snapshot: &SnapshotFound) -> bool {
+        let content = snapshot.content.as_ref();
+        content.is_ok_and(|owner| !self.is_own(*owner))
+    }
+
+    pub(crate) fn bar(&self, snapshot: &SnapshotFound) -> BarView {
+        let last = snapshot.covers.index;
+        let fault = match &snapshot.content {
+            _ if snapshot.file.ends_with(".tmp") => "unfinished",
+            Err(SnapshotError::Checksum) => "wrong checksum",
+            Err(SnapshotError::Format { .. }) => "another format",
+            Err(_) => "damaged",
+            Ok(owner) => {
+                let foreign =
+                    |of| BarView::new(last, format!("snapshot of {of}"), BarLook::Foreign);
+                return self
+                    .stranger(*owner)
+                    .map_or(BarView::snapshot(last), foreign);
+            }
+        };
+        let label = format!("snapshot to {last}, {fault}");
+        BarView::new(last, label, BarLook::Unusable)
+    }
+
+    /// The newest snapshot of another owner, and what their log has after it.
+    pub(crate) fn foreign_bars(&self) -> Vec<BarView> {
+        let snapshot = self.snapshots.iter().find(|one| self.is_foreign(one));
+        let covered = snapshot.map_or(0, |one| one.covers.index.0);
+        let stranger = |one: &SegmentFound| self.stranger(one.owner?);
+        let theirs = self.segments.iter().filter(|one| stranger(one).is_some());
+        let log = within(&log_of(theirs), covered + 1, u64::MAX);
+        let log = self.segments.iter().find_map(stranger).and_then(|owner| {
+            let label = format!("log of {owner}");
+            let Some((first, last)) = log.first().zip(log.last()) else {
+                return snapshot.is_none().then(|| BarView::file(label));
+            };
+            Some(BarView {
+                first: first.first,
+                ..BarView::new(Index(last.last), label, BarLook::Foreign)
+            })
+        });
+        let snapshot = snapshot.map(|one| self.bar(one));
+        snapshot.into_iter().chain(log).collect()
+    }
+
+    /// The entries in the server's own segments, also those that a snapshot covers.
+    pub(crate) fn log(&self) -> Vec<EntriesView> {
+        log_of(self.own_segments())
+    }
+
+    fn own_segments(&self) -> impl Iterator<Item = &SegmentFound> {
+        let segments = self.segments.iter();
+        segments.filter(|one| one.owner.is_none_or(|owner| self.is_own(owner)))
+    }
+
+    /// The last index of the log as it was before the record at an offset of a file.
+    pub(crate) fn last_before(&self, file: &str, offset: u64) -> u64 {
+        let mut last = 0;
+        for segment in self.own_segments().take_while(|one| *one.file <= *file) {
+            last = segment.follows.unwrap_or(last);
+            for (at, change) in &segment.changes {
+                if let Change::Entries(entries) = change
+                    && (segment.file != file || *at < offset)
+                {
+                    last = entries.last;
+                }
+            }
+        }
+        last
+    }
+}
+
+fn log_of<'a>(segments: impl Iterator<Item = &'a SegmentFound>) -> Vec<EntriesView> {
+    let mut log: Vec<EntriesView> = Vec::new();
+    let mut ending = Ending::Whole;
+    let mut last = 0;
+    for segment in segments {
+        if let Some(follows) = segment.follows {
+            continue_after(&mut log, follows);
+            last = follows;
+        }
+        for (_, change) in &segment.changes {
+            match change {
+                Change::Reset => log.clear(),
+                Change::Entries(entries) => {
+                    continue_after(&mut log, entries.first - 1);
+                    push(&mut log, *entries);
+                    last = entries.last;
+                }
+            }
+        }
+        ending = segment.ending;
+    }
+    if matches!(ending, Ending::Torn { .. }) {
+        let next = (last + 1, last + 1);
+        log.push(EntriesView::new(next, 0, EntriesLook::Unreadable));
+    }
+    log
+}
+
+/// Removes the entries after `index`. Those that the log lacks up to there are missing.
+fn continue_after(log: &mut Vec<EntriesView>, index: u64) {
+    match log.last().map(|last| last.last) {
+        Some(last) if last > index => *log = within(log, 0, index),
+        Some(last) if last < index => {
+            let lacking = EntriesView::new((last + 1, index), 0, EntriesLook::Missing);
+            push(log, lacking);
+        }
+        _ => {}
+    }
+}
+
+/// `44 on its disk, the last write half done`
+fn own_note(row: &LogRow) -> String {
+    let of = |look| row.entries.iter().filter(move |one| one.look == look);
+    let stored = of(EntriesLook::Stored).map(|one| one.last);
+    let last = stored.chain(row.bars.iter().map(|bar| bar.last)).max();
+    let missing = of(EntriesLook::Missing).next();
+    let parts = [
+        Some(last.map_or("no entries on its disk".into(), |last| {
+            format!("{last} on its disk")
+        })),
+        missing.map(|one| format!("{} can't be read", range_text(one.first, one.last))),
+        of(EntriesLook::Unreadable)
+            .next()
+            .map(|_| "the last write is incomplete".into()),
+    ];
+    parts.into_iter().flatten().collect::<Vec<_>>().join(", ")
+}
+
+impl SnapshotFound {
+    fn of(surveyed: SurveyedSnapshot) -> Option<SnapshotFound> {
+        let file = surveyed.info.name;
+        let (index, term) = snapshot_index(file.trim_end_matches(".tmp"))?;
+        Some(SnapshotFound {
+            covers: Position::new(Term(term), Index(index)),
+            content: surveyed.content.map(|content| content.identity),
+            file,
+        })
+    }
+}
+
+impl SegmentFound {
+    fn of(disk: &dyn Disk, surveyed: &SurveyedSegment) -> SegmentFound {
+        let bytes = disk.read(&surveyed.info.name).unwrap_or_default();
+        let end = match surveyed.ending {
+            Ending::Torn { valid } => bytes.len().min(valid as usize),
+            Ending::Whole | Ending::Damaged { .. } => bytes.len(),
+        };
+        let (mut changes, mut offset) = (Vec::new(), 0);
+        while offset < end {
+            // After damage, the next intact record may begin at any byte.
+            let found = Record::decode(&bytes[offset..end]).ok();
+            let change = match &found {
+                Some((Record::Entry(entry), _)) => (1..MAX_INDEX)
+                    .contains(&entry.position.index.0)
+                    .then(|| Change::Entries(EntriesView::stored(entry.position))),
+                Some((Record::Reset(_), _)) => Some(Change::Reset),
+                _ => None,
+            };
+            changes.extend(change.map(|change| (offset as u64, change)));
+            offset += found.map_or(1, |(_, len)| len);
+        }
+        let header = surveyed.header.as_ref();
+        SegmentFound {
+            file: surveyed.info.name.clone(),
+            owner: header.map(|header| header.identity),
+            follows: header.map(|header| header.last.index.0.min(MAX_INDEX)),
+            changes,
+            ending: surveyed.ending,
+        }
+    }
+}

@@ -1,0 +1,106 @@
+//! The rows of the log strip. `running.rs` makes them from a server's memory, `files.rs` from a disk,
+//! and `entries.rs` keeps entries that look alike together.
+
+pub(crate) mod entries;
+pub(crate) mod files;
+mod running;
+#[cfg(test)]
+pub(crate) mod tests;
+
+use super::model::{BarLook, BarView, LogRow, LogsView, ServerLog};
+use super::recovery::Recovery;
+use files::Files;
+use flotilla_sim::{Node, World};
+use flotilla_storage::Identity;
+use flotilla_types::{ClusterId, Incarnation, Index, NodeId, SmallMap};
+
+/// What takes a whole disk to read is kept from frame to frame. It holds for one branch of a run.
+#[derive(Debug, Default)]
+pub(crate) struct Logs {
+    /// Of servers that are down, with the cluster and the number of changes to the disk.
+    disks: SmallMap<NodeId, Kept<(ClusterId, u64), Vec<LogRow>>>,
+    /// With the step of the start.
+    recoveries: SmallMap<NodeId, Kept<u64, Option<Recovery>>>,
+}
+
+type Kept<K, V> = Option<(K, V)>;
+
+/// The kept value, made anew if its key has changed.
+fn kept<K: PartialEq, V>(slot: &mut Kept<K, V>, key: K, make: impl FnOnce() -> V) -> &V {
+    slot.take_if(|(known, _)| *known != key);
+    &slot.get_or_insert_with(|| (key, make())).1
+}
+
+impl Logs {
+    pub(crate) fn view(&mut self, world: &World) -> LogsView {
+        let servers = world.nodes().iter().map(|node| self.server(world, node));
+        LogsView {
+            cluster: short_name(world.cluster()),
+            servers: servers.collect(),
+        }
+    }
+
+    /// None after an ordinary start.
+    pub(crate) fn recovery(&mut self, node: &Node) -> Option<&Recovery> {
+        let start = node.last_start()?;
+        let slot = self.recoveries.get_or_default(node.id());
+        kept(slot, start.step, || Recovery::of(start)).as_ref()
+    }
+
+    fn server(&mut self, world: &World, node: &Node) -> ServerLog {
+        let mut rows = match node.replica() {
+            Some(replica) => running::rows(world, node, replica),
+            None => self.on_disk(world, node).clone(),
+        };
+        let recovery = self.recovery(node);
+        // The files of another cluster that were set aside in it tell nothing of this one.
+        let recovery = recovery.filter(|recovery| recovery.cluster() == world.cluster());
+        rows.extend(recovery.map_or(Vec::new(), |recovery| recovery.set_aside(node)));
+        ServerLog {
+            id: node.id().0,
+            rows,
+            recovery: recovery.and_then(|recovery| recovery.view(world, node)),
+        }
+    }
+
+    fn on_disk(&mut self, world: &World, node: &Node) -> &Vec<LogRow> {
+        let device = node.device();
+        let read = || {
+            let identity = Identity {
+                cluster: world.cluster(),
+                node: node.id(),
+                incarnation: Incarnation::FIRST,
+            };
+            let used = device.stored().and_then(|stored| stored.snapshot);
+            Files::read(device.disk(), identity).rows(used)
+        };
+        let slot = self.disks.get_or_default(node.id());
+        kept(slot, (world.cluster(), device.changes()), read)
+    }
+}
+
+/// Enough to tell the few clusters of a run apart: `7c02`.
+pub(crate) fn short_name(cluster: ClusterId) -> String {
+    format!("{:04x}", cluster.0 >> 48)
+}
+
+impl BarView {
+    pub(crate) fn new(last: Index, label: String, look: BarLook) -> BarView {
+        BarView {
+            first: last.0.min(1),
+            last: last.0,
+            label,
+            look,
+            percent: None,
+            differs: false,
+        }
+    }
+
+    pub(crate) fn snapshot(last: Index) -> BarView {
+        BarView::new(last, format!("snapshot to {last}"), BarLook::Intact)
+    }
+
+    pub(crate) fn file(label: String) -> BarView {
+        BarView::new(Index::ZERO, label, BarLook::File)
+    }
+}

@@ -1,0 +1,169 @@
+//! The rows of a running server.
+
+use super::entries::{push, range_text};
+use super::short_name;
+use crate::explain::count;
+use crate::model::{BarLook, BarView, EntriesLook, EntriesView, LogRow, LogRowKind, Tone};
+use crate::screen::stored_last;
+use flotilla_raft::{IncomingSnapshot, Log, Raft};
+use flotilla_replica::Replica;
+use flotilla_sim::{Node, World};
+use flotilla_types::Index;
+
+/// Older terms than these are not told apart.
+const MAX_TERMS: usize = 48;
+/// From this many committed entries that wait for the cache, the applied index is marked.
+const FAR_BEHIND: u64 = 20;
+
+pub(super) fn rows(world: &World, node: &Node, replica: &Replica) -> Vec<LogRow> {
+    let raft = replica.raft();
+    let (commit, applied) = (raft.commit(), replica.applied().index);
+    let foreign = foreign_cache(node, replica);
+    let skipped = foreign
+        .as_ref()
+        .map_or(Index::ZERO, |_| commit.min(applied));
+    let reference = reference(world).unwrap_or(raft);
+    let snapshot = raft.snapshot().map(|snapshot| snapshot.covers.index);
+    let mut own = LogRow {
+        bars: snapshot.map(BarView::snapshot).into_iter().collect(),
+        entries: entries(raft, reference.log(), skipped),
+        commit: Some(commit.0),
+        ..LogRow::default()
+    };
+    own.note = note(&own, raft, reference);
+    if skipped > Index::ZERO {
+        (own.note, own.tone) = (format!("{commit} committed, all skipped"), Tone::Bad);
+    }
+    if foreign.is_none() && (applied > commit || commit.since(applied) >= FAR_BEHIND) {
+        own.applied = Some(applied.0);
+        own.tone = if applied > commit {
+            Tone::Bad
+        } else {
+            own.tone
+        };
+    }
+    let incoming = raft.incoming();
+    let mut rows = match incoming.filter(|incoming| incoming.covers.index > commit) {
+        Some(incoming) => transfer(raft, incoming, own, reference),
+        None => vec![own],
+    };
+    rows.extend(foreign);
+    rows
+}
+
+/// The server that the others are compared with: the leader, or else the one with the most complete log.
+fn reference(world: &World) -> Option<&Raft> {
+    let running = world.nodes().iter().filter_map(Node::replica);
+    let leader = world.leader();
+    let rank = |raft: &&Raft| (Some(raft.id()) == leader, raft.term(), raft.log().last());
+    running.map(Replica::raft).max_by_key(rank)
+}
+
+/// With the known bug: the snapshot of another cluster that the cache still consists of.
+fn foreign_cache(node: &Node, replica: &Replica) -> Option<LogRow> {
+    let start = node.last_start()?;
+    let (covers, cluster) = start.trusted?;
+    let label = format!("snapshot of cluster {}", short_name(cluster));
+    let keys = count(replica.cache().len() as u64, "key", "keys");
+    (cluster != start.identity.cluster && replica.applied() == covers).then(|| LogRow {
+        kind: LogRowKind::Cache,
+        bars: vec![BarView::new(covers.index, label, BarLook::Foreign)],
+        applied: Some(covers.index.0),
+        note: format!("{keys}, none of this cluster"),
+        tone: Tone::Bad,
+        ..LogRow::default()
+    })
+}
+
+/// Goes back from the newest entry, each time to the nearest index at which something changes.
+fn entries(raft: &Raft, reference: &Log, skipped: Index) -> Vec<EntriesView> {
+    let (log, stored) = (raft.log(), stored_last(raft));
+    let mut newest_first = Vec::new();
+    let mut last = log.last().index;
+    while let Some(begin) = log.first_of_term_at(last) {
+        if newest_first.len() == MAX_TERMS {
+            let older = (log.first().0, last.0);
+            newest_first.push(EntriesView::new(older, 0, EntriesLook::Stored));
+            break;
+        }
+        let theirs = reference.first_of_term_at(last);
+        let ends = [stored, skipped, reference.last().index].into_iter();
+        let after_ends = ends.filter(|end| *end < last).map(Index::next);
+        let first = after_ends
+            .chain(theirs.map(|theirs| theirs.index))
+            .fold(begin.index, Index::max);
+        let look = match last {
+            _ if last <= skipped => EntriesLook::Skipped,
+            _ if last <= stored => EntriesLook::Stored,
+            _ => EntriesLook::Unstored,
+        };
+        newest_first.push(EntriesView {
+            differs: theirs.is_some_and(|theirs| theirs.term != begin.term),
+            ..EntriesView::new((first.0, last.0), begin.term.0, look)
+        });
+        last = first.prev().unwrap_or_default();
+    }
+    let mut list = Vec::new();
+    for one in newest_first.into_iter().rev() {
+        push(&mut list, one);
+    }
+    list
+}
+
+/// `10 committed, 11 stored, 12 to 14 not stored yet`
+fn note(row: &LogRow, raft: &Raft, reference: &Raft) -> String {
+    let (commit, last) = (raft.commit().0, raft.log().last().index.0);
+    let (stored, all) = (stored_last(raft), reference.log().last().index);
+    if last == 0 {
+        return "no entries".into();
+    }
+    if raft.is_vote_on_hold() && stored < all {
+        return format!("{stored} of {all} stored");
+    }
+    let open = super::entries::within(&row.entries, commit + 1, last);
+    let part = |wanted: &dyn Fn(&EntriesView) -> bool, are: &str| {
+        let mut those = open.iter().filter(|one| wanted(one));
+        let first = those.next()?;
+        let last = those.next_back().unwrap_or(first);
+        Some(format!("{} {are}", range_text(first.first, last.last)))
+    };
+    let wrong = open
+        .iter()
+        .find(|one| one.differs)
+        .map_or(0, |one| one.term);
+    let is = |look| move |one: &EntriesView| !one.differs && one.look == look;
+    let parts = [
+        Some(format!("{commit} committed")),
+        part(&|one| one.differs, &format!("from term {wrong}")),
+        part(&is(EntriesLook::Stored), "stored"),
+        part(&is(EntriesLook::Unstored), "not stored yet"),
+    ];
+    parts.into_iter().flatten().collect::<Vec<_>>().join(", ")
+}
+
+/// The snapshot that arrives, above the log that it will replace.
+fn transfer(raft: &Raft, incoming: &IncomingSnapshot, log: LogRow, sender: &Raft) -> Vec<LogRow> {
+    let (arrived, total) = (incoming.data.len(), incoming.total);
+    let bar = BarView {
+        percent: Some(arrived * 100 / total.max(1)),
+        ..BarView::snapshot(incoming.covers.index)
+    };
+    let snapshot = LogRow {
+        bars: vec![bar],
+        note: match incoming.is_complete() {
+            true => "has arrived, not stored yet".into(),
+            false => format!("{arrived} of {total} bytes have arrived"),
+        },
+        ..LogRow::default()
+    };
+    let last = raft.log().last().index;
+    let mut log = LogRow {
+        kind: LogRowKind::Log,
+        ..log
+    };
+    if last.next() < sender.log().first() {
+        log.note = format!("{} no longer has entry {}", sender.id(), last.next());
+    }
+    let log = (last > Index::ZERO).then_some(log);
+    [snapshot].into_iter().chain(log).collect()
+}

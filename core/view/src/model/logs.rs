@@ -1,0 +1,115 @@
+//! The log strip: what each server has, in rows that share an axis of indexes.
+
+use super::{RecoveryView, border};
+use serde::Serialize;
+
+border! {
+    #[non_exhaustive]
+    pub struct LogsView {
+        /// The short name of the cluster: `7c02`.
+        pub cluster: String,
+        pub servers: Vec<ServerLog>,
+    }
+
+    #[non_exhaustive]
+    pub struct ServerLog {
+        pub id: u32,
+        /// Never empty; the first is the server's own.
+        pub rows: Vec<LogRow>,
+        /// None after an ordinary start, and once the server has crashed again.
+        pub recovery: Option<RecoveryView>,
+    }
+
+    #[derive(Default)]
+    #[non_exhaustive]
+    pub struct LogRow {
+        pub kind: LogRowKind,
+        pub bars: Vec<BarView>,
+        /// By index. They lie on the bars.
+        pub entries: Vec<EntriesView>,
+        /// Where the row's server knows it.
+        pub commit: Option<u64>,
+        /// Only if it is beyond the commit index, or far behind it.
+        pub applied: Option<u64>,
+        /// The row in words: `10 committed, 11 stored`.
+        pub note: String,
+        pub tone: Tone,
+    }
+
+    #[derive(Copy, Default)]
+    #[non_exhaustive]
+    pub enum LogRowKind {
+        #[default]
+        Own,
+        /// The server's log, while its own row shows a snapshot that does not continue it.
+        Log,
+        /// More files on its disk.
+        Disk,
+        SetAside,
+        /// What its cache was made from, if that is not its own log.
+        Cache,
+    }
+
+    #[derive(Copy, Default)]
+    #[non_exhaustive]
+    pub enum Tone {
+        #[default]
+        Plain,
+        Warn,
+        Bad,
+    }
+
+    /// A snapshot, a log of another owner, or a file without entries.
+    #[non_exhaustive]
+    pub struct BarView {
+        /// The first and last index that it covers; both are 0 if it covers none.
+        pub first: u64,
+        pub last: u64,
+        /// `snapshot to 40`.
+        pub label: String,
+        pub look: BarLook,
+        /// How much has arrived of a snapshot in transfer.
+        pub percent: Option<u64>,
+        /// It is not what recovery expects.
+        pub differs: bool,
+    }
+
+    #[derive(Copy)]
+    #[non_exhaustive]
+    pub enum BarLook {
+        Intact,
+        /// Of another cluster or another server.
+        Foreign,
+        /// Damaged, unfinished or missing.
+        Unusable,
+        /// It covers no entries.
+        File,
+    }
+
+    /// Entries in a row that look alike.
+    #[derive(Copy)]
+    #[non_exhaustive]
+    pub struct EntriesView {
+        pub first: u64,
+        pub last: u64,
+        /// 0 if it is not known.
+        pub term: u64,
+        pub look: EntriesLook,
+        /// From the leader's entries, or from what recovery expects.
+        pub differs: bool,
+    }
+
+    #[derive(Copy)]
+    #[non_exhaustive]
+    pub enum EntriesLook {
+        Stored,
+        /// In memory only.
+        Unstored,
+        /// Committed, but the cache never applies them.
+        Skipped,
+        /// They should be on the disk, but are damaged or gone.
+        Missing,
+        /// Bytes after the last entry that can't be read. Nothing tells whether they were an entry.
+        Unreadable,
+    }
+}

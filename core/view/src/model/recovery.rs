@@ -1,0 +1,44 @@
+//! A recovery in steps. They explain one step of the core, and are none of the run.
+
+use super::{LogRow, border};
+use serde::Serialize;
+
+border! {
+    #[non_exhaustive]
+    pub struct RecoveryView {
+        /// The step of the run in which the server started.
+        pub step: u64,
+        pub time: u64,
+        /// Whether it set something aside, put the vote on hold or refused to start.
+        pub is_key_event: bool,
+        /// Read, compare, decide and, unless the start was refused, catch up.
+        pub phases: Vec<RecoveryPhase>,
+        /// Whether nothing is left of the last phase at the moment shown.
+        pub is_over: bool,
+        /// Whether the server trusted a snapshot without a check, which is a known bug. None if there
+        /// is no snapshot to trust.
+        pub trusted: Option<bool>,
+    }
+
+    #[non_exhaustive]
+    pub struct RecoveryPhase {
+        /// `Compare`.
+        pub title: String,
+        pub caption: String,
+        /// Empty except in the comparison.
+        pub table: Vec<ComparedView>,
+        /// Paragraphs.
+        pub text: Vec<String>,
+        /// The server's rows. Empty while it catches up: then they are those of the moment shown.
+        pub rows: Vec<LogRow>,
+    }
+
+    #[non_exhaustive]
+    pub struct ComparedView {
+        /// `cluster`.
+        pub what: String,
+        pub found: String,
+        pub expected: String,
+        pub differs: bool,
+    }
+}

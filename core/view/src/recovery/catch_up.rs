@@ -1,0 +1,92 @@
+//! The last step of a recovery, which follows the run.
+
+use super::Recovery;
+use crate::model::RecoveryPhase;
+use crate::screen::stored_last;
+use flotilla_replica::Replica;
+use flotilla_sim::World;
+use flotilla_storage::cases::Outcome;
+use flotilla_types::Index;
+
+pub(super) fn is_done(replica: &Replica, target: Index) -> bool {
+    let raft = replica.raft();
+    let has_joined = raft.leader().is_some() || raft.commit() > target;
+    let may_vote = !raft.is_vote_on_hold() && raft.membership_index() <= raft.commit();
+    has_joined && may_vote && raft.commit().min(stored_last(raft)) >= target
+}
+
+pub(super) fn phase(world: &World, replica: &Replica, recovery: &Recovery) -> RecoveryPhase {
+    let trusted = recovery.found.trusted == Some(true);
+    let was_on_hold = recovery.found.outcome == Outcome::VoteOnHold && !trusted;
+    let (caption, text) = match is_done(replica, recovery.target) {
+        true => done(replica, was_on_hold, trusted),
+        false => on_the_way(world, replica),
+    };
+    RecoveryPhase {
+        title: if was_on_hold {
+            "Catch up and vote again"
+        } else {
+            "Catch up"
+        }
+        .into(),
+        caption,
+        table: Vec::new(),
+        text: vec![text],
+        rows: Vec::new(),
+    }
+}
+
+/// A caption, and more about it.
+fn done(replica: &Replica, was_on_hold: bool, trusted: bool) -> (String, String) {
+    let (node, commit) = (replica.id(), replica.raft().commit());
+    let applied = replica.applied().index;
+    match (trusted, was_on_hold) {
+        (true, _) if applied > commit => (
+            format!("{node} stores the new entries and applies none of them."),
+            format!(
+                "Entry {commit} is committed, but {node} believes that it has applied {applied}. A read \
+                 from {node} finds no key of this cluster."
+            ),
+        ),
+        (true, _) => (
+            format!("{node} takes part as if nothing had happened."),
+            "Its vote counts, so it can help to elect a leader that lacks committed entries."
+                .into(),
+        ),
+        (false, true) => (
+            format!("{node} has caught up, so its vote counts again."),
+            format!("It has every committed entry up to {commit}, and its vote counts again."),
+        ),
+        (false, false) => (
+            format!("{node} has caught up."),
+            format!("It has every committed entry up to {commit}. Its vote was never on hold."),
+        ),
+    }
+}
+
+fn on_the_way(world: &World, replica: &Replica) -> (String, String) {
+    let (node, stored) = (replica.id(), stored_last(replica.raft()));
+    let leader = world.leader().and_then(|id| world.node(id).replica());
+    let Some(leader) = leader else {
+        let text = match replica.raft().is_vote_on_hold() {
+            true => {
+                "Only a leader can send what it lacks, and its own vote can't help to elect one."
+            }
+            false => "Only a leader can send what it lacks.",
+        };
+        return (format!("{node} waits for a leader."), text.into());
+    };
+    let (from, last) = (leader.id(), leader.raft().log().last().index);
+    let caption = match replica.raft().leader() {
+        None => format!("{node} waits to hear from {from}."),
+        Some(_) if stored < leader.raft().commit() => format!("{from} sends what {node} lacks."),
+        Some(_) if replica.raft().is_vote_on_hold() => {
+            format!("{node} waits for the entry that restores its vote.")
+        }
+        Some(_) => format!("{node} waits to learn what is committed."),
+    };
+    (
+        caption,
+        format!("{node} has stored {stored} of the {last} entries of {from}."),
+    )
+}

@@ -1,0 +1,193 @@
+//! The third step of a recovery: what the server starts with, and what it sets aside.
+
+use crate::explain::{entries as entries_text, list, size};
+use crate::logs::entries::{push, range_text};
+use crate::logs::files::Files;
+use crate::logs::short_name;
+use crate::model::{BarLook, BarView, EntriesView, LogRow, LogRowKind, RecoveryPhase, Tone};
+use flotilla_storage::cases::Case;
+use flotilla_storage::{AsideReason, Completeness, Disk, Finding, Recovered, RecoveryError};
+use flotilla_types::{ClusterId, Index, NodeId, Position};
+
+fn phase(caption: String, text: Vec<String>, rows: Vec<LogRow>) -> RecoveryPhase {
+    RecoveryPhase {
+        title: "Decide what to use".into(),
+        caption,
+        table: Vec::new(),
+        text,
+        rows,
+    }
+}
+
+/// `marked` are the rows of the comparison.
+pub(super) fn refused(node: NodeId, error: &RecoveryError, marked: &[LogRow]) -> RecoveryPhase {
+    let mut rows = marked.to_vec();
+    for row in rows.iter_mut().filter(|row| row.tone != Tone::Plain) {
+        (row.note, row.tone) = ("start refused; nothing changed".into(), Tone::Bad);
+    }
+    let text = vec![
+        "It uses nothing, and changes nothing.".into(),
+        error.case().row().explanation.into(),
+    ];
+    phase(
+        format!("{node} refuses to start, and changes nothing."),
+        text,
+        rows,
+    )
+}
+
+/// Returns the rows of what is set aside, too.
+pub(super) fn started(
+    disk: &dyn Disk,
+    files: &Files,
+    recovered: &Recovered,
+    gravest: Case,
+) -> (RecoveryPhase, Vec<LogRow>) {
+    let node = recovered.identity.node;
+    let aside: Vec<(&str, &AsideReason)> = set_aside(recovered).collect();
+    let is_aside = |name: &str| aside.iter().any(|(file, _)| *file == name);
+    let sizes = disk.list().into_iter().filter(|info| is_aside(&info.name));
+    let bytes = size(sizes.map(|info| info.len).sum());
+    let amount = match aside.len() {
+        1 => format!("1 file, {bytes}"),
+        many => format!("{many} files, {bytes}"),
+    };
+    let mut aside_rows = aside_rows(&files.only(is_aside), &aside, recovered);
+    if let Some(first) = aside_rows.first_mut() {
+        first.note = format!("{amount}; nothing deleted");
+    }
+    let on_hold = recovered.completeness != Completeness::Complete;
+    let (own, kept) = (own_row(recovered), kept(recovered));
+    let caption = match (&kept, aside.is_empty(), on_hold) {
+        (None, false, _) => format!("{node} sets the data aside and deletes nothing."),
+        (None, true, true) => format!("{node} starts empty, with its vote on hold."),
+        (Some(_), _, true) => format!("{node} keeps what it can trust, and puts its vote on hold."),
+        (Some(_), false, false) => {
+            format!("{node} sets aside what it can't use, and keeps the rest.")
+        }
+        (_, true, false) => format!("{node} continues with what is intact. Its vote still counts."),
+    };
+    let decided = [
+        Some(kept.map_or("It starts with an empty log.".into(), |kept| {
+            format!("It keeps {kept}.")
+        })),
+        (!aside.is_empty()).then(|| format!("It sets aside {amount}.")),
+        on_hold.then(|| {
+            let incarnation = recovered.identity.incarnation;
+            format!("It is now incarnation {incarnation}, whose vote is on hold.")
+        }),
+    ];
+    let decided = decided.into_iter().flatten().collect::<Vec<_>>().join(" ");
+    let text = vec![decided, gravest.row().explanation.into()];
+    let rows = [vec![own], aside_rows.clone()].concat();
+    (phase(caption, text, rows), aside_rows)
+}
+
+/// With the known bug.
+pub(super) fn trusted(
+    recovered: &Recovered,
+    (covers, cluster): (Position, ClusterId),
+) -> RecoveryPhase {
+    let (node, last) = (recovered.identity.node, covers.index);
+    let mut rows = vec![own_row(recovered)];
+    let consequence = if cluster == recovered.identity.cluster {
+        (rows[0].note, rows[0].tone) = ("may vote, as if nothing were missing".into(), Tone::Bad);
+        "It may vote at once, although it may have lost entries that it had acknowledged.".into()
+    } else {
+        let label = format!("snapshot of cluster {}", short_name(cluster));
+        rows.push(LogRow {
+            kind: LogRowKind::Cache,
+            bars: vec![BarView::new(last, label, BarLook::Foreign)],
+            applied: Some(last.0),
+            note: format!("takes every entry to {last} as applied"),
+            tone: Tone::Bad,
+            ..LogRow::default()
+        });
+        format!("It believes that it has applied every entry to {last}, so it will skip them all.")
+    };
+    let caption = format!("{node} trusts the snapshot. This is the known bug.");
+    let text = vec![
+        format!("It fills its cache from the snapshot to entry {last}."),
+        consequence,
+    ];
+    phase(caption, text, rows)
+}
+
+fn set_aside(recovered: &Recovered) -> impl Iterator<Item = (&str, &AsideReason)> {
+    recovered
+        .report
+        .steps
+        .iter()
+        .filter_map(|finding| match finding {
+            Finding::SetAside { file, why, .. } => Some((file.as_str(), why)),
+            _ => None,
+        })
+}
+
+fn covered(recovered: &Recovered) -> Index {
+    let snapshot = recovered.snapshot.as_ref();
+    snapshot.map_or(Index::ZERO, |file| file.mark.position.index)
+}
+
+/// `the snapshot to 38 and entries 39 to 45`
+fn kept(recovered: &Recovered) -> Option<String> {
+    let covered = covered(recovered);
+    let snapshot = (covered > Index::ZERO).then(|| format!("the snapshot to {covered}"));
+    let last = recovered.entries.last();
+    let entries = last.map(|last| entries_text(covered.next(), last.position.index));
+    let both: Vec<String> = snapshot.into_iter().chain(entries).collect();
+    (!both.is_empty()).then(|| list(both))
+}
+
+fn own_row(recovered: &Recovered) -> LogRow {
+    let (covered, commit) = (covered(recovered), recovered.commit);
+    let mut row = LogRow {
+        bars: Vec::from_iter((covered > Index::ZERO).then(|| BarView::snapshot(covered))),
+        commit: Some(commit.0),
+        ..LogRow::default()
+    };
+    for entry in &recovered.entries {
+        push(&mut row.entries, EntriesView::stored(entry.position));
+    }
+    let last = row.entries.last().map_or(covered.0, |last| last.last);
+    row.note = match recovered.completeness {
+        _ if last == 0 => "no entries yet".into(),
+        Completeness::MayBeIncomplete(_) => format!("waits for entries from {}", last + 1),
+        Completeness::Complete if commit > covered => {
+            format!("applies {} again", range_text(covered.0 + 1, commit.0))
+        }
+        Completeness::Complete => format!("{commit} committed"),
+    };
+    row
+}
+
+/// `files` are those that are set aside.
+fn aside_rows(files: &Files, aside: &[(&str, &AsideReason)], recovered: &Recovered) -> Vec<LogRow> {
+    let log = files.log();
+    // An intact snapshot that is older than the one in use says nothing new beside the log.
+    let mut snapshots = files.snapshots.iter().filter(|one| !files.is_foreign(one));
+    let snapshot = snapshots.find(|one| {
+        log.is_empty() || one.content.is_err() || one.covers.index > covered(recovered)
+    });
+    let bars = [
+        files.foreign_bars(),
+        Vec::from_iter(snapshot.map(|one| files.bar(one))),
+    ];
+    let parts = bars
+        .map(|bars| (bars, Vec::new()))
+        .into_iter()
+        .chain([(Vec::new(), log)]);
+    let mut parts: Vec<_> = parts
+        .filter(|(bars, log)| bars.len() + log.len() > 0)
+        .collect();
+    if let (true, Some((file, _))) = (parts.is_empty(), aside.first()) {
+        parts.push((vec![BarView::file((*file).into())], Vec::new()));
+    }
+    let rows = parts.into_iter().map(|(bars, entries)| LogRow {
+        kind: LogRowKind::SetAside,
+        bars,
+        entries,
+        ..LogRow::default()
+    });
+    rows.collect()
+}

@@ -1,0 +1,469 @@
+//! The comparison: for each finding of a recovery, what was expected instead, and where it is drawn.
+
+use crate::explain::count;
+use crate::logs::entries::{self, range_text};
+use crate::logs::files::Files;
+use crate::logs::short_name;
+use crate::model::{BarLook, BarView, ComparedView, EntriesLook, LogRow, LogRowKind, Tone};
+use flotilla_storage::cases::Case;
+use flotilla_storage::{
+    AsideReason, DiskError, FORMAT, Fault, Finding, Identity, RecoveryError, SnapshotError,
+    segment_sequence,
+};
+use flotilla_types::Position;
+
+/// Something on a disk that is not as it should be.
+#[derive(Clone, Debug)]
+pub(super) struct Difference {
+    pub case: Case,
+    /// Continues `n3 finds that`.
+    pub phrase: String,
+    pub compared: ComparedView,
+    pub place: Place,
+}
+
+/// What the picture marks.
+#[derive(Clone, Debug)]
+pub(super) enum Place {
+    /// From the first to the last, and how those look that the log lacks.
+    Entries((u64, u64), EntriesLook),
+    /// A snapshot that contradicts the log, and the entry that shows it.
+    SnapshotAndEntry(Position, u64),
+    /// All data of another owner.
+    Foreign,
+    Bar(BarView),
+}
+
+/// What is compared, what the disk has, and what it should have.
+type Compared<'a> = (&'a str, String, String);
+
+fn difference(case: Case, phrase: String, compared: Compared, place: Place) -> Difference {
+    let (what, found, expected) = compared;
+    let compared = ComparedView {
+        what: what.into(),
+        found,
+        expected,
+        differs: true,
+    };
+    Difference {
+        case,
+        phrase,
+        compared,
+        place,
+    }
+}
+
+/// `log file 3`
+fn file_name(file: &str) -> String {
+    segment_sequence(file).map_or("a snapshot".into(), |number| format!("log file {number}"))
+}
+
+fn file(label: String) -> Place {
+    Place::Bar(BarView::file(label))
+}
+
+fn entry(index: u64) -> Place {
+    Place::Entries((index, index), EntriesLook::Unreadable)
+}
+
+fn missing(first: u64, last: u64) -> Place {
+    Place::Entries((first, last), EntriesLook::Missing)
+}
+
+/// Finds the differences on one disk.
+pub(super) struct Comparison<'a> {
+    pub files: &'a Files,
+    pub identity: Identity,
+}
+
+impl Comparison<'_> {
+    pub(super) fn refusal(&self, error: &RecoveryError) -> Difference {
+        let (phrase, compared, place) = match error {
+            RecoveryError::Disk(
+                DiskError::NotFound { file: name }
+                | DiskError::Full { file: name }
+                | DiskError::Failed { file: name, .. },
+            ) => (
+                format!("{} can't be read", file_name(name)),
+                ("disk", "fails".into(), "readable".into()),
+                file(format!("{}, unreadable", file_name(name))),
+            ),
+            RecoveryError::OtherServer { found, .. } => (
+                format!("its data belongs to {}", found.node),
+                self.owner(*found),
+                Place::Foreign,
+            ),
+            RecoveryError::Format { file: name, given } => (
+                format!("{} has another format", file_name(name)),
+                match segment_sequence(name) {
+                    Some(_) => ("format", given.to_string(), FORMAT.to_string()),
+                    None => ("format", given.to_string(), "another".into()),
+                },
+                file(format!("{}, format {given}", file_name(name))),
+            ),
+        };
+        difference(error.case(), phrase, compared, place)
+    }
+
+    /// None if the finding is as it should be, or only follows from another one.
+    pub(super) fn of(&self, finding: &Finding) -> Option<Difference> {
+        let (phrase, compared, place) = self
+            .of_owner(finding)
+            .or_else(|| self.of_segments(finding))
+            .or_else(|| of_indexes(finding))?;
+        Some(difference(finding.case(), phrase, compared, place))
+    }
+
+    fn owner(&self, found: Identity) -> Compared<'static> {
+        let own = self.identity;
+        match found.cluster == own.cluster {
+            true => ("server", found.node.to_string(), own.node.to_string()),
+            false => (
+                "cluster",
+                short_name(found.cluster),
+                short_name(own.cluster),
+            ),
+        }
+    }
+
+    fn incarnation_of(&self, segment: Option<&str>) -> String {
+        let segments = self.files.segments.iter().rev();
+        let mut those = segments.filter(|one| segment.is_none_or(|file| one.file == file));
+        let owner = those.find_map(|one| one.owner);
+        owner.map_or("unknown".into(), |owner| owner.incarnation.to_string())
+    }
+
+    fn of_owner(&self, finding: &Finding) -> Option<(String, Compared<'static>, Place)> {
+        Some(match finding {
+            Finding::DataMissing { .. } => (
+                "its disk is empty, although it has run before".into(),
+                ("log files", "none".into(), "at least one".into()),
+                file("no files".into()),
+            ),
+            Finding::Superseded { by } => (
+                "the cluster no longer accepts its data".into(),
+                (
+                    "incarnation",
+                    self.incarnation_of(None),
+                    format!("{by} or later"),
+                ),
+                file(format!("note: incarnation {by} or later")),
+            ),
+            Finding::OtherCluster { cluster } => {
+                let has_snapshot = !self.files.snapshots.is_empty();
+                let what = if has_snapshot { "snapshot" } else { "log" };
+                let cluster = *cluster;
+                let found = Identity {
+                    cluster,
+                    ..self.identity
+                };
+                let phrase = format!("its {what} belongs to another cluster");
+                (phrase, self.owner(found), Place::Foreign)
+            }
+            Finding::LogMissing { snapshots } => (
+                format!(
+                    "it has no log, only {}",
+                    count(*snapshots, "snapshot", "snapshots")
+                ),
+                ("log files", "none".into(), "at least one".into()),
+                file("no log".into()),
+            ),
+            Finding::StraySegment { file: name, found } => {
+                let phrase = format!("{} is not part of its log", file_name(name));
+                if found.cluster != self.identity.cluster {
+                    return Some((phrase, self.owner(*found), Place::Foreign));
+                }
+                let found = found.incarnation;
+                let label = format!("{} of incarnation {found}", file_name(name));
+                (
+                    phrase,
+                    ("incarnation", found.to_string(), "a later one".into()),
+                    file(label),
+                )
+            }
+            Finding::SetAside { file, why, .. } => return self.of_file(file, why),
+            _ => return None,
+        })
+    }
+
+    fn of_file(&self, name: &str, why: &AsideReason) -> Option<(String, Compared<'static>, Place)> {
+        let snapshot = self.files.snapshots.iter().find(|one| one.file == name);
+        let bar = snapshot.map(|one| Place::Bar(self.files.bar(one)));
+        let bar = bar.unwrap_or_else(|| file(name.into()));
+        let last = snapshot.map_or(0, |one| one.covers.index.0);
+        let it = format!("its snapshot to {last}");
+        Some(match why {
+            AsideReason::ObsoleteNote => (
+                "a note is about an earlier incarnation".into(),
+                ("notes", name.into(), "none".into()),
+                file(format!("note: {name}")),
+            ),
+            AsideReason::EarlierIncarnation => (
+                "it still has files of an earlier log".into(),
+                (
+                    "incarnation",
+                    self.incarnation_of(Some(name)),
+                    self.incarnation_of(None),
+                ),
+                file("files of an earlier log".into()),
+            ),
+            AsideReason::SnapshotUnnamed => (
+                format!("its log doesn't name {it}"),
+                (
+                    "snapshot",
+                    format!("{last}, not named"),
+                    "named in the log".into(),
+                ),
+                bar,
+            ),
+            AsideReason::SnapshotUnfinished => (
+                format!("{it} is unfinished"),
+                ("snapshot", format!("{last}, unfinished"), "finished".into()),
+                bar,
+            ),
+            AsideReason::SnapshotForeign { found } => {
+                let phrase = match found.cluster == self.identity.cluster {
+                    true => format!("a snapshot belongs to {}", found.node),
+                    false => "a snapshot belongs to another cluster".into(),
+                };
+                (phrase, self.owner(*found), Place::Foreign)
+            }
+            AsideReason::SnapshotDamaged { error } => {
+                let compared = match error {
+                    SnapshotError::Length { found, expected } => (
+                        "snapshot",
+                        format!("{found} bytes"),
+                        format!("{expected} bytes"),
+                    ),
+                    SnapshotError::NotTheNamed { .. } => {
+                        ("snapshot", "another one".into(), "the named one".into())
+                    }
+                    _ => ("checksums", "wrong".into(), "right".into()),
+                };
+                (format!("{it} is damaged"), compared, bar)
+            }
+            AsideReason::OtherCluster
+            | AsideReason::Stray
+            | AsideReason::OldLog
+            | AsideReason::DamageCovered => return None,
+        })
+    }
+
+    fn of_segments(&self, finding: &Finding) -> Option<(String, Compared<'static>, Place)> {
+        Some(match finding {
+            Finding::TornTail { file, valid, lost } => (
+                "its last write is incomplete".into(),
+                (
+                    "last write",
+                    format!("{lost} bytes of it"),
+                    "complete".into(),
+                ),
+                entry(self.files.last_before(file, *valid) + 1),
+            ),
+            Finding::SegmentUnfinished { file: name, bytes } => (
+                format!("{} is unfinished", file_name(name)),
+                (
+                    "file header",
+                    format!("{bytes} bytes of it"),
+                    "complete".into(),
+                ),
+                file(format!("{}, unfinished", file_name(name))),
+            ),
+            Finding::Damaged {
+                file: name,
+                offset,
+                fault,
+                covered,
+            } => {
+                let last = self.files.last_before(name, *offset);
+                let (phrase, compared, place) = damage(last, *offset, *fault);
+                match covered {
+                    false => (phrase, compared, place),
+                    true => {
+                        let name = file_name(name);
+                        (
+                            format!("{name} is damaged"),
+                            compared,
+                            file(format!("{name}, damaged")),
+                        )
+                    }
+                }
+            }
+            Finding::SegmentMissing {
+                file: name,
+                covered: false,
+            } => {
+                let last = self.files.last_before(name, 0);
+                let next = self.files.segments.iter().find(|one| one.file > *name);
+                let had = next.and_then(|next| next.follows).filter(|had| *had > last);
+                let name = file_name(name);
+                (
+                    format!("{name} is missing"),
+                    ("log files", format!("no {name}"), "no gap".into()),
+                    had.map_or_else(
+                        || file(format!("{name}, missing")),
+                        |had| missing(last + 1, had),
+                    ),
+                )
+            }
+            _ => return None,
+        })
+    }
+}
+
+/// `last` is the last entry before the bad record.
+fn damage(last: u64, offset: u64, fault: Fault) -> (String, Compared<'static>, Place) {
+    let damaged = match last {
+        0 => "its log is damaged from the start".into(),
+        _ => format!("its log is damaged after entry {last}"),
+    };
+    let next = entry(last + 1);
+    match fault {
+        Fault::Record(_) => {
+            let found = format!("wrong at byte {offset}");
+            (damaged, ("checksums", found, "right".into()), next)
+        }
+        Fault::Misplaced => {
+            let found = format!("wrong at byte {offset}");
+            (damaged, ("order", found, "right".into()), next)
+        }
+        Fault::IndexSkipped { after, found } => (
+            format!("entry {found} follows entry {after}"),
+            ("next entry", found.to_string(), after.next().to_string()),
+            next,
+        ),
+        Fault::TermWentDown { after, found } => (
+            format!("term {found} follows term {after} in its log"),
+            ("next term", found.to_string(), format!("{after} or later")),
+            next,
+        ),
+        Fault::CommittedReplaced { found } => (
+            format!("its committed entry {found} was replaced"),
+            ("next entry", found.to_string(), (last + 1).to_string()),
+            entry(found.0.max(1)),
+        ),
+    }
+}
+
+/// Intact data whose indexes and terms don't fit together.
+fn of_indexes(finding: &Finding) -> Option<(String, Compared<'static>, Place)> {
+    let term = |at: &Position| format!("term {}", at.term);
+    Some(match finding {
+        Finding::TermBehind { found, term } => (
+            format!(
+                "entry {} is from a term that it never recorded",
+                found.index
+            ),
+            ("term", term.to_string(), format!("{} or later", found.term)),
+            entry(found.index.0),
+        ),
+        Finding::SnapshotMissing { covers, .. } => {
+            let last = covers.index;
+            let label = format!("snapshot to {last}, missing");
+            (
+                format!("its snapshot to {last} is missing"),
+                ("snapshot", "missing".into(), format!("to {last}")),
+                Place::Bar(BarView::new(last, label, BarLook::Unusable)),
+            )
+        }
+        Finding::SnapshotAhead { covers, last } => (
+            "its snapshot covers more than its log has".into(),
+            (
+                "last entry",
+                last.index.to_string(),
+                format!("{} or later", covers.index),
+            ),
+            Place::SnapshotAndEntry(*covers, last.index.0),
+        ),
+        Finding::SnapshotTermBehind { covers, last } => (
+            "its snapshot ends in an earlier term than its log".into(),
+            ("snapshot", term(covers), format!("{} or later", term(last))),
+            Place::SnapshotAndEntry(*covers, last.index.0),
+        ),
+        Finding::SnapshotConflict { covers, held } => (
+            format!("snapshot and log disagree about entry {}", held.index),
+            ("entry", term(held), term(covers)),
+            Place::SnapshotAndEntry(*covers, held.index.0),
+        ),
+        Finding::Gap { covered, first } => {
+            let lacking = (covered.0 + 1, first.0.saturating_sub(1));
+            (
+                format!(
+                    "nothing usable covers entries {}",
+                    range_text(lacking.0, lacking.1)
+                ),
+                ("first entry", first.to_string(), covered.next().to_string()),
+                missing(lacking.0, lacking.1),
+            )
+        }
+        Finding::CommitBeyondLog { commit, last } => (
+            format!("its log ends before the committed entry {commit}"),
+            ("last entry", last.to_string(), format!("{commit} or later")),
+            missing(last.0 + 1, commit.0),
+        ),
+        Finding::CommitRaised { from, to } => (
+            "its snapshot is ahead of its commit index".into(),
+            ("committed", from.to_string(), format!("{to} or more")),
+            Place::Bar(BarView::snapshot(*to)),
+        ),
+        _ => return None,
+    })
+}
+
+impl Difference {
+    /// Marks it in the rows of its disk, in a new row if they don't show it yet.
+    pub(super) fn mark(&self, rows: &mut Vec<LogRow>, files: &Files, tone: Tone) {
+        let place = match &self.place {
+            Place::Entries(range, lacking) => {
+                entries::mark(&mut rows[0].entries, *range, *lacking);
+                0
+            }
+            Place::Foreign => {
+                let bars = files.foreign_bars();
+                let places = bars.iter().map(|bar| mark_bar(rows, bar));
+                places.last().unwrap_or(0)
+            }
+            Place::Bar(bar) => mark_bar(rows, bar),
+            Place::SnapshotAndEntry(covers, index) => {
+                let place = mark_bar(rows, &BarView::snapshot(covers.index));
+                rows[place].note = format!("its last entry is from term {}", covers.term);
+                let mut log = files.log();
+                log.retain(|one| one.look == EntriesLook::Stored);
+                if *index > 0 {
+                    entries::mark(&mut log, (*index, *index), EntriesLook::Missing);
+                }
+                rows[0].entries.clear();
+                rows.push(LogRow {
+                    kind: LogRowKind::Log,
+                    entries: log,
+                    ..LogRow::default()
+                });
+                rows.len() - 1
+            }
+        };
+        // The gravest difference is marked first.
+        if rows[place].tone == Tone::Plain {
+            (rows[place].note, rows[place].tone) = (self.phrase.clone(), tone);
+        }
+    }
+}
+
+/// Returns the place of its row.
+fn mark_bar(rows: &mut Vec<LogRow>, wanted: &BarView) -> usize {
+    let is_it = |bar: &BarView| (&bar.label, bar.last) == (&wanted.label, wanted.last);
+    let is_empty = |row: &LogRow| row.bars.is_empty() && row.entries.is_empty();
+    let known = rows.iter().position(|row| row.bars.iter().any(is_it));
+    let place = known.or(rows.iter().position(is_empty)).unwrap_or_else(|| {
+        rows.push(LogRow {
+            kind: LogRowKind::Disk,
+            ..LogRow::default()
+        });
+        rows.len() - 1
+    });
+    let bars = &mut rows[place].bars;
+    bars.extend(known.is_none().then(|| wanted.clone()));
+    for bar in bars.iter_mut().filter(|bar| is_it(bar)) {
+        bar.differs = true;
+    }
+    place
+}

@@ -1,0 +1,313 @@
+//! A recovery in four steps: read, compare, decide, catch up.
+//!
+//! The core decides in one step. The first three steps here are made from the disk that the server found
+//! and from the report that recovery returns for it; the fourth follows the run. `differences.rs` has the
+//! comparison, `decision.rs` what is used and what is set aside, and `catch_up.rs` the last step.
+
+mod catch_up;
+mod decision;
+mod differences;
+#[cfg(test)]
+mod tests;
+
+use super::explain::{count, list};
+use super::logs::files::Files;
+use super::logs::short_name;
+use super::model::{ComparedView, LogRow, RecoveryPhase, RecoveryView, Tone};
+use differences::{Comparison, Difference};
+use flotilla_replica::{Event, StartError};
+use flotilla_sim::{LastStart, Node, Place, SimEvent, SimEventKind, Step, World};
+use flotilla_storage::cases::{Case, Outcome};
+use flotilla_storage::{
+    AsideReason, Config, Disk, Finding, Identity, Recovered, RecoveryError, recover,
+    segment_sequence,
+};
+use flotilla_types::{ClusterId, Index, Instant, NodeId, Position, sort_by_key};
+
+/// More rows would not fit the table. The gravest come first.
+const MAX_DIFFERENCES: usize = 3;
+
+#[derive(Clone, Debug)]
+pub(crate) struct Recovery {
+    step: u64,
+    time: Instant,
+    /// The commit index that the server has to reach.
+    target: Index,
+    found: Found,
+}
+
+/// What follows from the disk alone.
+#[derive(Clone, Debug)]
+struct Found {
+    identity: Identity,
+    /// The gravest of all findings.
+    outcome: Outcome,
+    trusted: Option<bool>,
+    /// Read, compare, decide.
+    phases: [RecoveryPhase; 3],
+    set_aside: Vec<LogRow>,
+}
+
+/// The event that tells a recovery which sets something aside, holds the vote or is refused.
+pub(crate) fn key_event(step: &Step) -> Option<&SimEvent> {
+    let gravity = |event: &SimEvent| match &event.kind {
+        SimEventKind::Replica(Event::Recovery(finding)) => Some(finding.case().outcome()),
+        SimEventKind::Replica(Event::ForeignSnapshotTrusted { .. }) => Some(Outcome::VoteOnHold),
+        SimEventKind::StartFailed {
+            error: StartError::Recovery(_),
+        } => Some(Outcome::Refused),
+        _ => None,
+    };
+    let grave = |event: &&SimEvent| gravity(event) >= Some(Outcome::SetAside);
+    // The first of the gravest.
+    let events = step.events.iter().filter(grave).rev();
+    events.max_by_key(|event| gravity(event))
+}
+
+/// The server whose recovery is a key event of this step; `world` is the state after it. The known bug
+/// trusts every snapshot, but that matters only if a check would have found something.
+pub(crate) fn key_server(world: &World, step: &Step) -> Option<NodeId> {
+    let Place::Node(id) = key_event(step)?.place else {
+        return None;
+    };
+    let start = world.node(id).last_start()?;
+    let is_key = || Recovery::of(start).is_some_and(|recovery| recovery.is_key_event());
+    (start.trusted.is_none() || is_key()).then_some(id)
+}
+
+impl Recovery {
+    /// None for an ordinary start.
+    pub(crate) fn of(start: &LastStart) -> Option<Recovery> {
+        if !matches!(start.error, None | Some(StartError::Recovery(_))) {
+            return None;
+        }
+        Some(Recovery {
+            step: start.step,
+            time: start.at,
+            target: start.cluster_commit,
+            found: Found::on(&start.disk, start.identity, start.trusted)?,
+        })
+    }
+
+    pub(crate) fn cluster(&self) -> ClusterId {
+        self.found.identity.cluster
+    }
+
+    fn is_key_event(&self) -> bool {
+        self.found.outcome >= Outcome::SetAside
+    }
+
+    /// The rows of what it has set aside, while the disk has such files or is about to.
+    pub(crate) fn set_aside(&self, node: &Node) -> Vec<LogRow> {
+        let kept = match node.replica() {
+            Some(replica) => replica.quarantine().files().next().is_some(),
+            None => !flotilla_storage::list_quarantine(node.device().disk(), &[]).is_empty(),
+        };
+        let rows = self.found.set_aside.iter().filter(|_| kept);
+        rows.cloned().collect()
+    }
+
+    /// Whether the server has caught up, or never will with this start.
+    pub(crate) fn is_over(&self, node: &Node) -> bool {
+        let replica = node.replica();
+        replica.is_none_or(|replica| catch_up::is_done(replica, self.target))
+    }
+
+    /// None once the server has crashed again.
+    pub(crate) fn view(&self, world: &World, node: &Node) -> Option<RecoveryView> {
+        let mut phases = self.found.phases.to_vec();
+        if self.found.outcome != Outcome::Refused {
+            phases.push(catch_up::phase(world, node.replica()?, self));
+        }
+        Some(RecoveryView {
+            step: self.step,
+            time: self.time.0,
+            is_key_event: self.is_key_event(),
+            phases,
+            is_over: self.is_over(node),
+            trusted: self.found.trusted,
+        })
+    }
+}
+
+impl Found {
+    /// `trusted` is the snapshot that the known bug has used.
+    fn on(
+        disk: &dyn Disk,
+        identity: Identity,
+        trusted: Option<(Position, ClusterId)>,
+    ) -> Option<Found> {
+        let result = recover(disk, identity, &Config::default());
+        let outcome = match &result {
+            Ok(recovered) => recovered
+                .report
+                .steps
+                .iter()
+                .map(|one| one.case().outcome())
+                .max()?,
+            Err(_) => Outcome::Refused,
+        };
+        if outcome == Outcome::Used {
+            return None;
+        }
+        let files = Files::read(disk, identity);
+        let differences = differences(&files, identity, &result);
+        let gravest = differences.first()?;
+        let used = match &result {
+            Ok(recovered) => recovered.snapshot.as_ref().map(|file| file.mark.position),
+            Err(_) => files.snapshots.first().map(|newest| newest.covers),
+        };
+        let read = read(identity.node, disk, &files, files.rows(used));
+        let mut compare = compare(identity, &files, &differences, read.rows.clone());
+        let (decide, set_aside) = match (&result, trusted) {
+            (Err(error), _) => (
+                decision::refused(identity.node, error, &compare.rows),
+                Vec::new(),
+            ),
+            (Ok(recovered), None) => decision::started(disk, &files, recovered, gravest.case),
+            (Ok(recovered), Some(trusted)) => {
+                compare.title = "Compare: the bug skips this".into();
+                compare.caption =
+                    format!("{} doesn't notice that {}.", identity.node, gravest.phrase);
+                (decision::trusted(recovered, trusted), Vec::new())
+            }
+        };
+        let can_trust = result.is_ok() && files.snapshots.iter().any(|one| one.content.is_ok());
+        Some(Found {
+            identity,
+            outcome,
+            // The known bug matters where a check would have held the vote or found foreign data.
+            trusted: (trusted.is_some() || can_trust && matters_to_trust(&differences))
+                .then_some(trusted.is_some()),
+            phases: [read, compare, decide],
+            set_aside,
+        })
+    }
+}
+
+fn matters_to_trust(differences: &[Difference]) -> bool {
+    let mut cases = differences.iter().map(|one| one.case);
+    cases.any(|case| case.outcome() == Outcome::VoteOnHold || case == Case::SnapshotForeign)
+}
+
+/// The gravest first, each case once.
+fn differences(
+    files: &Files,
+    identity: Identity,
+    result: &Result<Recovered, RecoveryError>,
+) -> Vec<Difference> {
+    let comparison = Comparison { files, identity };
+    let findings = match result {
+        Ok(recovered) => &recovered.report.steps,
+        Err(error) => return vec![comparison.refusal(error)],
+    };
+    let has = |case| findings.iter().any(|one| one.case() == case);
+    // These follow from another finding, which says more.
+    let follows = |finding: &&Finding| match finding {
+        Finding::SetAside { why, .. } => match why {
+            AsideReason::SnapshotUnnamed => has(Case::NewIncarnation),
+            AsideReason::SnapshotForeign { .. } => has(Case::OtherCluster),
+            AsideReason::ObsoleteNote => has(Case::Superseded),
+            _ => false,
+        },
+        Finding::Gap { .. } => [Case::Damage, Case::LogContradiction, Case::SegmentMissing]
+            .into_iter()
+            .any(has),
+        Finding::CommitRaised { .. } => [
+            Case::SnapshotAhead,
+            Case::SnapshotTermBehind,
+            Case::SnapshotConflict,
+        ]
+        .into_iter()
+        .any(has),
+        _ => false,
+    };
+    let mut all: Vec<Difference> = Vec::new();
+    for finding in findings.iter().filter(|one| !follows(one)) {
+        if all.iter().all(|known| known.case != finding.case()) {
+            all.extend(comparison.of(finding));
+        }
+    }
+    sort_by_key(&mut all, |one| {
+        Outcome::Refused as u64 - one.case.outcome() as u64
+    });
+    all.truncate(MAX_DIFFERENCES);
+    all
+}
+
+fn read(node: NodeId, disk: &dyn Disk, files: &Files, rows: Vec<LogRow>) -> RecoveryPhase {
+    let names = disk.list().into_iter();
+    let segments = names
+        .filter_map(|info| segment_sequence(&info.name))
+        .count();
+    let snapshots = files.snapshots.iter().map(|one| one.covers.index);
+    let snapshots = match snapshots.len() {
+        0 => "no snapshot".into(),
+        1 => format!("a snapshot to entry {}", list(snapshots)),
+        2 | 3 => format!("snapshots to {}", list(snapshots.rev())),
+        many => format!("{many} snapshots"),
+    };
+    let segments = count(segments as u64, "log file", "log files");
+    let there = format!("{segments} and {snapshots}");
+    RecoveryPhase {
+        title: "Read what is there".into(),
+        caption: format!("{node} finds {there}."),
+        table: Vec::new(),
+        text: vec![format!("Its disk has {there}.")],
+        rows,
+    }
+}
+
+/// `differences` is not empty.
+fn compare(
+    identity: Identity,
+    files: &Files,
+    differences: &[Difference],
+    mut rows: Vec<LogRow>,
+) -> RecoveryPhase {
+    for difference in differences {
+        difference.mark(&mut rows, files, Tone::Warn);
+    }
+    let has_data = !files.snapshots.is_empty() || !files.segments.is_empty();
+    let always = [
+        ("checksums", "right".into()),
+        ("server", identity.node.to_string()),
+        ("cluster", short_name(identity.cluster)),
+    ];
+    let gravest = &differences[0];
+    // Nothing is called right that any file has wrong, even a file that no difference names.
+    let is_known = |what: &str| match what {
+        "server" => files.owners().all(|owner| owner.node == identity.node),
+        "cluster" => files
+            .owners()
+            .all(|owner| owner.cluster == identity.cluster),
+        _ => files.is_intact(),
+    };
+    let agree = always.into_iter().filter(|(what, _)| {
+        has_data && is_known(what) && differences.iter().all(|one| one.compared.what != *what)
+    });
+    let agree = agree.map(|(what, value): (&str, String)| ComparedView {
+        what: what.into(),
+        found: value.clone(),
+        expected: value,
+        differs: false,
+    });
+    let foreign = files.snapshots.iter().find(|one| files.is_foreign(one));
+    let newest = foreign.filter(|_| gravest.compared.what == "cluster");
+    let why = match (gravest.case, newest) {
+        (Case::OtherCluster | Case::SnapshotForeign, Some(newest)) => {
+            let last = newest.covers.index;
+            format!("Entry {last} of another cluster says nothing about the entries of this one.")
+        }
+        (case, _) => case.row().situation.into(),
+    };
+    RecoveryPhase {
+        title: "Compare".into(),
+        caption: format!("{} finds that {}.", identity.node, gravest.phrase),
+        table: agree
+            .chain(differences.iter().map(|one| one.compared.clone()))
+            .collect(),
+        text: vec![why],
+        rows,
+    }
+}

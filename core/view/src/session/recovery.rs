@@ -1,0 +1,77 @@
+//! What the page needs to show disks and recoveries.
+
+use super::Session;
+use crate::model::LogsView;
+use crate::recovery;
+use flotilla_types::{ConfigError, Instant, Mutant, Mutants};
+use serde::Deserialize;
+
+/// What ends a run early.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
+#[cfg_attr(feature = "typescript", derive(tsify::Tsify))]
+#[serde(rename_all = "camelCase")]
+#[non_exhaustive]
+pub struct Stops {
+    /// A message is in flight.
+    pub message: bool,
+    /// A recovery sets something aside, holds the vote or is refused.
+    pub recovery: bool,
+    /// The recovery of this server is over.
+    #[cfg_attr(feature = "typescript", tsify(optional))]
+    pub caught_up: Option<u32>,
+}
+
+impl Session {
+    /// The rows of the log strip and the recoveries, at the moment shown.
+    pub fn logs(&mut self) -> LogsView {
+        self.logs.view(self.timeline.world())
+    }
+
+    /// Like [`Session::run_until`], but also done right after a step that `stops` names.
+    pub fn run_until_stop(&mut self, time: Instant, stops: Stops, max_steps: u64) -> bool {
+        if stops == Stops::default() {
+            return self.run_until(time, max_steps);
+        }
+        for _ in 0..max_steps {
+            let in_flight = || self.timeline.world().network().in_flight().next().is_some();
+            if stops.message && in_flight() || self.advance_to(time) {
+                return true;
+            }
+            let Some(step) = self.next_step() else {
+                return true;
+            };
+            let recovers = || recovery::key_server(self.timeline.world(), &step).is_some();
+            if stops.recovery && recovers() || stops.caught_up.is_some_and(|id| self.is_over(id)) {
+                return true;
+            }
+        }
+        false
+    }
+
+    fn is_over(&mut self, server: u32) -> bool {
+        let mut nodes = self.timeline.world().nodes().iter();
+        let node = nodes.find(|node| node.id().0 == server);
+        node.and_then(|node| Some(self.logs.recovery(node)?.is_over(node))) != Some(false)
+    }
+
+    /// Continues on a branch on which servers trust a snapshot without a check, or no longer do. It
+    /// differs from the start; otherwise this is like [`Session::remove_action`].
+    ///
+    /// # Errors
+    /// This build has no known bugs.
+    pub fn trust_snapshots(&mut self, trust: bool) -> Result<String, ConfigError> {
+        let bug = Mutant::RecoveryIgnoresIdentity;
+        let mut branch = self.timeline.branch();
+        let others = branch.scenario().mutants.iter().filter(|one| *one != bug);
+        let names = others
+            .chain(trust.then_some(bug))
+            .map(|one| one.name().into());
+        branch.set_mutants(Mutants::named(&names.collect::<Vec<_>>())?);
+        let name = if trust {
+            "Trusts the snapshot"
+        } else {
+            "Checks the snapshot"
+        };
+        Ok(self.change_to(&branch, Instant::ZERO, name))
+    }
+}
