@@ -22,7 +22,8 @@ import { Page, setPage } from './page.svelte';
 import Summary from './Summary.svelte';
 
 const page = setPage(new Page());
-const { session, scenarios, panel, views, lessons, tool } = page;
+const { session, scenarios, panel, views, lessons, tool, recovery } = page;
+recovery.follow(() => page.isAboutRecovery);
 const medium = new MediaQuery('max-width: 1099px');
 /** Lessons and panels lie at the bottom, below the cluster, instead of beside it. */
 const sheets = new MediaQuery(
@@ -61,6 +62,12 @@ const CAPTION_HEIGHT = 68;
 const NOTICE_HEIGHT = 12;
 const captionHeight = $derived(CAPTION_HEIGHT + (session.notice === '' ? 0 : NOTICE_HEIGHT));
 const asks = $derived(tool.fault !== undefined || session.problem !== undefined);
+/** Small screens have room for the logs only while a text is about them. */
+const showsLogs = $derived(
+  (!phone.current && !flat.current) ||
+    panel.shown === 'recovery' ||
+    (phone.current && lessons.step?.logs === true && panel.shown !== 'logs'),
+);
 let height = $state(0);
 /** The first card leaves room for the caption only on a tall phone. */
 const aboveLesson = $derived(
@@ -94,7 +101,7 @@ const covered = $derived.by(() => {
 onMount(() => {
   let frame = 0;
   const draw = (now: number): void => {
-    session.tick(now);
+    if (!recovery.holdsTime(now)) session.tick(now);
     frame = requestAnimationFrame(draw);
   };
   Promise.all([session.library('scenarios'), scenarios.find()]).then(
@@ -205,7 +212,7 @@ function release(event: MouseEvent): void {
   </main>
   <footer>
     {#if !atHome}
-      {#if !phone.current && !flat.current}
+      {#if showsLogs}
         <LogStrip explains={explained === 'entry'} />
       {/if}
       <TimeBar />

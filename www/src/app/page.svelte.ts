@@ -7,6 +7,7 @@ import type { Point } from '../drawing/geometry';
 import { Lessons } from '../lessons/lessons.svelte';
 import { Offline } from '../offline/offline.svelte';
 import { Focus } from '../session/focus.svelte';
+import { RecoverySteps } from '../session/recovery.svelte';
 import { SequenceDiagram } from '../session/sequence.svelte';
 import { Session } from '../session/session.svelte';
 import { ThemeChoice } from '../session/theme.svelte';
@@ -30,6 +31,10 @@ export interface ViewNotice {
   run: () => void;
 }
 
+/** The id of a lesson and of its scenario, and the group of that. */
+const SNAPSHOT_STORY = 'another-life';
+const RECOVERY_SCENARIOS = 'Disks that forget';
+
 const LETTER_KEYS = 'flotilla.letter-keys';
 function storedLetterKeys(): string | null {
   try {
@@ -43,8 +48,9 @@ export class Page {
   readonly session = new Session();
   readonly scenarios = new Scenarios(this.session);
   readonly panel = new Panel(this.session);
+  readonly recovery = new RecoverySteps(this.session, this.panel);
   readonly views = new Views();
-  readonly tool = new FaultTool(this.session);
+  readonly tool = new FaultTool(this.session, this.recovery);
   readonly zoom = new Zoom(this.session);
   readonly focus = new Focus(this.session);
   readonly diagram = new SequenceDiagram(this.session);
@@ -73,6 +79,14 @@ export class Page {
 
   /** Of the lesson or the run. */
   readonly title = $derived(this.lessons.title ?? this.session.scenario?.name ?? '');
+
+  /** The scenario or the lesson is about recovery. By its name, so that a link to it counts, too. */
+  readonly isAboutRecovery = $derived(
+    this.lessons.lesson?.id === SNAPSHOT_STORY ||
+      this.scenarios.builtIn.some(
+        ({ group, name }) => group === RECOVERY_SCENARIOS && name === this.session.scenario?.name,
+      ),
+  );
 
   constructor() {
     const { session, panel, focus, diagram, zoom, views, lessons } = this;
@@ -116,6 +130,13 @@ export class Page {
   /** Opens a built-in scenario with its story. */
   async openScenario(id: string): Promise<void> {
     if (await this.scenarios.openBuiltIn(id)) this.panel.open('about');
+  }
+
+  /** Opens the scenario that started the project, at the first step of its recovery. */
+  async showReconciliation(): Promise<void> {
+    if (!(await this.scenarios.openBuiltIn(SNAPSHOT_STORY))) return;
+    this.views.show('cluster');
+    await this.recovery.showFirst();
   }
 
   setLetterKeys(on: boolean): void {

@@ -7,6 +7,8 @@ export type PanelId =
   /** The story of a scenario that was just opened. */
   | 'about'
   | 'why'
+  /** The steps of a recovery. */
+  | 'recovery'
   | 'events'
   | 'checks'
   | 'messages'

@@ -1,10 +1,13 @@
 <script lang="ts">
+import { getPage } from '../app/page.svelte';
 import type { NodeDetail, NodeView } from '../core/core';
 import { capitalize, ruleText } from '../drawing/words';
 import Words from '../ui/Words.svelte';
 
 /** What the server found on its disk at the last start, and what it did with it. */
 let { node, detail }: { node: NodeView; detail: NodeDetail } = $props();
+const { recovery } = getPage();
+const steps = $derived(recovery.of(node.id));
 const worst = $derived(
   detail.recovery.reduce<NodeDetail['recovery'][number] | undefined>(
     (most, step) => (most && most.gravity >= step.gravity ? most : step),
@@ -31,6 +34,11 @@ const worst = $derived(
     {/if}
   </p>
 {/if}
+{#if steps}
+  <p>
+    <button class="quiet" onclick={() => recovery.show(node.id, steps.time)}>Show the steps</button>
+  </p>
+{/if}
 {#if worst}
   <h3>At the last start</h3>
 {/if}
@@ -44,7 +52,11 @@ const worst = $derived(
       </span>
     </li>
   {:else}
-    <li class="soft">n{node.id} has not started from its disk yet. Crash it, then restart it.</li>
+    <li class="soft">
+      {steps?.trusted
+        ? `n${node.id} trusted its snapshot without a check. This is the known bug.`
+        : `n${node.id} has not started from its disk yet. Crash it, then restart it.`}
+    </li>
   {/each}
 </ol>
 

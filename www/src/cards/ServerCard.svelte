@@ -24,7 +24,7 @@ import Recovery from './Recovery.svelte';
 
 let { node }: { node: NodeView } = $props();
 const page = getPage();
-const { session, panel, tool, lessons } = page;
+const { session, panel, tool, lessons, recovery } = page;
 
 const VIEWS: Record<Section, Component<{ node: NodeView; detail: NodeDetail }>> = {
   others: OtherServers,
@@ -54,6 +54,7 @@ const numbers = $derived(
       ['Last entry', node.last, hintOf('Last entry')],
       ['Stored', node.durable, hintOf('Stored')],
       ['Committed', node.commit, hintOf('Committed')],
+      ['Applied', node.applied, hintOf('Applied')],
       node.lease
         ? ['Lease', left(node.lease.until) ?? 'ended', hintOf('Lease left')]
         : [
@@ -105,7 +106,9 @@ const values = $derived.by((): Partial<Record<Section, string>> => {
             ? 'vote on hold'
             : 'repaired, caught up'
           : (detail.recovery.find((step) => step.gravity === worst)?.outcome ?? '')
-      : 'first start',
+      : recovery.of(node.id)?.trusted
+        ? 'trusted its snapshot'
+        : 'first start',
     members: voters ? formatCount(voters, 'voter') : '',
     clock: clockText(node.clock, session.time),
     metrics: '',
@@ -168,7 +171,7 @@ const rows = $derived(
         <dl class="numbers">
           {#each numbers as [name, value, hint] (name)}
             <div data-tip={hint}>
-              <dd>{value}</dd>
+              <dd class:bad={name === 'Applied' && node.applied > node.commit}>{value}</dd>
               <dt>{name}</dt>
             </div>
           {/each}

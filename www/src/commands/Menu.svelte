@@ -40,7 +40,7 @@ function close(): void {
 
 {#snippet choice(item: Item)}
   <DropdownMenu.Item
-    class="menu-item"
+    class={['menu-item', item.wide && 'wide']}
     disabled={item.disabled ?? false}
     data-tip={item.tip}
     onSelect={() => void item.run?.()}
@@ -133,6 +133,9 @@ function close(): void {
   outline: none;
   white-space: nowrap;
   user-select: none;
+}
+:global(.menu-item.wide) {
+  column-span: all;
 }
 :global(.menu-item[data-highlighted]) {
   background: var(--hover);

@@ -15,6 +15,7 @@ import Download from '@lucide/svelte/icons/download';
 import FolderOpen from '@lucide/svelte/icons/folder-open';
 import GitBranch from '@lucide/svelte/icons/git-branch';
 import GraduationCap from '@lucide/svelte/icons/graduation-cap';
+import HardDrive from '@lucide/svelte/icons/hard-drive';
 import Keyboard from '@lucide/svelte/icons/keyboard';
 import ListIcon from '@lucide/svelte/icons/list';
 import Mail from '@lucide/svelte/icons/mail';
@@ -193,6 +194,13 @@ export const COMMANDS: readonly Command[] = [
   },
   ...newClusterCommands,
   {
+    id: 'reconciliation',
+    name: 'Snapshot reconciliation: watch a recovery',
+    icon: HardDrive,
+    keywords: 'reconcile steps another cluster future set aside disk',
+    run: (page) => page.showReconciliation(),
+  },
+  {
     id: 'next-step',
     name: 'Next step of the lesson',
     icon: GraduationCap,
@@ -212,14 +220,14 @@ export const COMMANDS: readonly Command[] = [
     name: 'One event back',
     icon: ChevronLeft,
     key: '←',
-    run: ({ session }) => session.stepBack(),
+    run: ({ recovery }) => recovery.back(),
   },
   {
     id: 'forward',
     name: 'One event forward',
     icon: ChevronRight,
     key: '→',
-    run: ({ session }) => session.stepForward(),
+    run: ({ recovery }) => recovery.forward(),
   },
   {
     id: 'back-20',

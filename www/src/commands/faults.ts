@@ -7,6 +7,7 @@ import Hourglass from '@lucide/svelte/icons/hourglass';
 import OctagonX from '@lucide/svelte/icons/octagon-x';
 import Pause from '@lucide/svelte/icons/pause';
 import Power from '@lucide/svelte/icons/power';
+import Replace from '@lucide/svelte/icons/replace';
 import Scissors from '@lucide/svelte/icons/scissors';
 import SkipForward from '@lucide/svelte/icons/skip-forward';
 import Split from '@lucide/svelte/icons/split';
@@ -34,7 +35,7 @@ interface FaultType<On extends string, Id extends string> {
 }
 export type ServerFault = FaultType<
   'server',
-  'crash' | 'kill' | 'pause' | 'slow' | 'isolate' | 'clock' | 'disk' | 'snapshot'
+  'crash' | 'kill' | 'pause' | 'slow' | 'isolate' | 'clock' | 'disk' | 'foreign' | 'snapshot'
 >;
 export type MessageFault = FaultType<'message', 'drop' | 'delay' | 'duplicate' | 'deliver'>;
 export type NetworkFault = FaultType<'network', 'partition' | 'cut'>;
@@ -98,6 +99,13 @@ export const SERVER_FAULTS: readonly ServerFault[] = [
       { id: 'slow', name: 'slow' },
       { id: 'normal', name: 'normal' },
     ],
+  },
+  {
+    id: 'foreign',
+    name: 'Restart with a snapshot of another cluster',
+    tip: 'It finds that snapshot beside its log. Its recovery is shown step by step',
+    icon: Replace,
+    on: 'server',
   },
   { id: 'snapshot', name: 'Take snapshot', key: 'S', icon: Camera, on: 'server' },
 ];
@@ -173,6 +181,12 @@ export function serverActions(
       return [clockAction(node.id, choice)];
     case 'disk':
       return diskActions(context, choice);
+    case 'foreign':
+      return [
+        ...(node.status === 'down' ? [] : [{ do: 'crash', node: node.id } as const]),
+        { do: 'add_foreign_snapshot', node: node.id },
+        { do: 'restart', node: node.id },
+      ];
     case 'snapshot':
       return [{ do: 'take_snapshot', node: node.id }];
   }

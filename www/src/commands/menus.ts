@@ -27,6 +27,8 @@ export interface Item {
   checked?: boolean;
   /** Stands before it; the item looks like a button. */
   before?: string;
+  /** In a menu with columns, it stands below both. */
+  wide?: boolean;
   /** A submenu. */
   entries?: readonly Item[];
 }
@@ -96,6 +98,7 @@ export const breakMenu = (page: Page): MenuEntry[] => [
   ...items(page, 'partition', 'cut', 'heal'),
   { heading: 'Messages' },
   ...items(page, 'drop', 'delay', 'duplicate', 'deliver'),
+  { ...item(page, 'foreign'), wide: true },
 ];
 
 export const goMenu = (page: Page, forward: boolean): MenuEntry[] =>

@@ -58,7 +58,16 @@ function serverResults(page: Page, node: NodeView): SearchResult[] {
     if (!fault.choices) {
       const run = (): unknown => tool.useOnServer(fault, node, '');
       const own = session.selectedNode?.id === node.id ? key : undefined;
-      return [{ name: `${name} n${node.id}`, icon, key: own, keywords: `the ${leads}`, run }];
+      const [verb, ...more] = fault.id === 'foreign' ? name.split(' ') : [name];
+      return [
+        {
+          name: [verb, `n${node.id}`, ...more].join(' '),
+          icon,
+          key: own,
+          keywords: `the ${leads}`,
+          run,
+        },
+      ];
     }
     return fault.choices.map(({ id, name: choice }) => ({
       name: `${name}${fault.id === 'slow' ? '' : ' of'} n${node.id}: ${choice}`,

@@ -1,5 +1,6 @@
 /** The fault that a person has chosen and not used yet: it waits for a click on its target. */
 import type { MessageView, NodeView } from '../core/core';
+import type { RecoverySteps } from '../session/recovery.svelte';
 import type { Session } from '../session/session.svelte';
 import { type Fault, messageAction, type ServerFault, serverActions } from './faults';
 
@@ -9,9 +10,11 @@ export class FaultTool {
   /** For a partition: the servers of one side. */
   side: readonly number[] = $state.raw([]);
   readonly #session: Session;
+  readonly #recovery: RecoverySteps;
 
-  constructor(session: Session) {
+  constructor(session: Session, recovery: RecoverySteps) {
     this.#session = session;
+    this.#recovery = recovery;
   }
 
   /** Uses the fault on the selected server or message; without one, waits for a click. */
@@ -76,6 +79,8 @@ export class FaultTool {
       return;
     }
     if (!(await session.act(...actions))) return;
+    const recovery = fault.id === 'foreign' ? this.#recovery.of(node.id) : undefined;
+    if (recovery) await this.#recovery.show(node.id, recovery.time);
     // Each link is healed by an action of its own, and the caption tells only the last one.
     if (actions.length > 1 && fault.id === 'isolate')
       session.notice = `n${node.id} is connected again.`;

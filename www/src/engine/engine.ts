@@ -3,7 +3,7 @@
  * If the core panics, or its worker fails or falls silent, the page needs another engine.
  */
 
-import type { PageUpdate } from '../core/core';
+import type { LogsView, PageUpdate } from '../core/core';
 import type {
   Args,
   CoreAnswer,
@@ -199,6 +199,7 @@ export class Engine {
   }
 }
 
-function parse<T>({ update, ...rest }: RawUpdate<T>): Update<T> {
-  return { ...rest, ...(JSON.parse(update) as PageUpdate) };
+function parse<T>({ update, logs, ...rest }: RawUpdate<T>): Update<T> {
+  const parsed = logs === undefined ? undefined : (JSON.parse(logs) as LogsView);
+  return { ...rest, ...(JSON.parse(update) as PageUpdate), logs: parsed };
 }

@@ -2,7 +2,14 @@
  * Messages between the page and the worker that owns the core. Each request has a number, and so has
  * its answer. The methods are those of the core's `Playground`, by name: a new one needs nothing here.
  */
-import type { Library, PageUpdate, Playground, ScenarioView, SettingsTable } from '../core/core';
+import type {
+  Library,
+  LogsView,
+  PageUpdate,
+  Playground,
+  ScenarioView,
+  SettingsTable,
+} from '../core/core';
 
 type AsFunction<F> = F extends (...args: infer _) => unknown ? F : never;
 type FunctionNames<T> = {
@@ -74,12 +81,15 @@ export interface RawUpdate<T = unknown> {
   result: T;
   /** `PageUpdate` as JSON. */
   update: string;
+  /** `LogsView` as JSON. Absent if it is the same as in the last update. */
+  logs?: string;
   /** Absent if it is the same as in the last update. */
   scenarioFile?: { toml: string; scenario: ScenarioView; settings: SettingsTable[] };
 }
 
 /** What the page shows after a method was called. */
-export type Update<T = unknown> = Omit<RawUpdate<T>, 'update'> & PageUpdate;
+export type Update<T = unknown> = Omit<RawUpdate<T>, 'update' | 'logs'> &
+  PageUpdate & { logs: LogsView | undefined };
 
 export type CoreAnswer =
   /** The core is loaded. */

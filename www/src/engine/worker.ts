@@ -27,6 +27,7 @@ type AnyFunction = (...args: readonly unknown[]) => unknown;
 let playground: Playground | undefined;
 /** The scenario file that the page has. */
 let sentToml = '';
+let sentLogs = '';
 
 /** The `run` request that is being answered. */
 let currentRun: { options: UpdateOptions; drawn: boolean; halted: boolean } | undefined;
@@ -42,6 +43,7 @@ function answer(request: Exclude<CoreRequest, { do: 'run' }>): unknown {
       playground?.free();
       playground = next;
       sentToml = '';
+      sentLogs = '';
       return updateWithFile(next, undefined, request.options);
     }
     case 'ask':
@@ -116,7 +118,11 @@ function call(on: Playground, method: Method, args: readonly unknown[]): unknown
 
 function update(on: Playground, result: unknown, options: UpdateOptions): RawUpdate {
   const { servers, message, server, newestOnly } = options;
-  return { result, update: on.update(servers, message, server, newestOnly) };
+  const next = { result, update: on.update(servers, message, server, newestOnly) };
+  const logs = on.logs();
+  if (logs === sentLogs) return next;
+  sentLogs = logs;
+  return { ...next, logs };
 }
 
 /** Adds the scenario file if it has changed. */

@@ -8,18 +8,18 @@ import {
   happened,
   happenedWhere,
   leader,
+  logElement,
   onServer,
   PLAY,
   playUntil,
   put,
   restart,
-  STATUS,
   selected,
   server,
   serverElement,
   writeAcknowledged,
 } from './conditions';
-import type { FindServer, Lesson } from './lesson';
+import type { FindElement, FindServer, Lesson } from './lesson';
 
 const third = server(3);
 /** A voter with a new incarnation: it had lost its data. */
@@ -27,6 +27,9 @@ const renewedVoter: FindServer = (run) =>
   run.nodes.find(
     (node) => node.status === 'up' && node.incarnation > 1 && node.standing === 'voter',
   );
+
+const itsLog = logElement(third);
+const NEXT: FindElement = (run) => (run.playing ? undefined : '[data-recovery-next]');
 
 export const lesson: Lesson = {
   id: 'another-life',
@@ -36,8 +39,9 @@ export const lesson: Lesson = {
     {
       title: 'Index 1119',
       text: [
-        'n3 has just taken a snapshot that covers 1119 entries. Now it loses power. What you are about to see happened in a real cluster, and it is why Flotilla exists.',
+        'n3 has just taken a snapshot that covers 1119 entries: the dark bar in its log. Now it loses power. What you are about to see happened in a real cluster, and it is why Flotilla exists.',
       ],
+      logs: true,
       source: 'Flotilla README, the case that started the project',
       goals: [
         {
@@ -46,7 +50,11 @@ export const lesson: Lesson = {
           show: [{ select: third }],
           highlight: [serverElement(third)],
         },
-        { says: 'Play until n3 loses power', when: happened('crashed', third), highlight: [PLAY] },
+        {
+          says: 'Play until n3 loses power',
+          when: happened('crashed', third),
+          highlight: [itsLog, PLAY],
+        },
       ],
       hint: 'Click n3, then press Play.',
       speed: 1 / 50,
@@ -55,18 +63,20 @@ export const lesson: Lesson = {
       title: 'A new cluster',
       text: [
         'While n3 is down, an operator wipes the other two servers and starts a new cluster. Clients write new keys. The new log reaches index 287.',
+        'n3 still has the snapshot of the old cluster on its disk. It is drawn hatched.',
       ],
+      logs: true,
       source: 'Flotilla README, the case that started the project',
       goals: [
         {
           says: 'Play until the new cluster starts',
           when: happened('recreated'),
-          highlight: [PLAY],
+          highlight: [itsLog, PLAY],
         },
         {
           says: 'Play until its log reaches index 287',
           when: exists(leader, (node) => node.commit >= 287),
-          highlight: [PLAY],
+          highlight: [logElement(leader), PLAY],
         },
       ],
       hint: 'Press Play. This takes about two simulated seconds.',
@@ -77,6 +87,7 @@ export const lesson: Lesson = {
       text: [
         'n3 starts with its old disk and trusts the snapshot it finds. It believes that it has applied everything up to index 1119. So it skips every entry of the new cluster.',
       ],
+      logs: true,
       source: 'Raft paper, figure 2 (lastApplied)',
       goals: [
         {
@@ -85,12 +96,12 @@ export const lesson: Lesson = {
           highlight: [PLAY],
         },
         {
-          says: 'Play until n3 claims to have applied more than is committed',
-          when: exists(third, (node) => node.status === 'up' && node.applied > node.commit),
-          highlight: [serverElement(third), STATUS],
+          says: 'Go through its steps until n3 has skipped entry 287',
+          when: exists(third, (node) => node.commit >= 287 && node.applied > node.commit),
+          highlight: [itsLog, NEXT],
         },
       ],
-      hint: 'Click n3, open Metrics, and compare Committed with Applied.',
+      hint: 'Press Next in the steps of n3, or the right arrow key. Watch its row in the logs.',
       speed: 1 / 5,
     },
     {
@@ -98,6 +109,7 @@ export const lesson: Lesson = {
       text: [
         'n3 follows the leader, stores entries and votes. No log shows an error. Now read `new-1-2` from n3: the other two servers have this key.',
       ],
+      logs: true,
       source: 'Raft paper, section 8',
       goals: [
         {
@@ -143,21 +155,22 @@ export const lesson: Lesson = {
       text: [
         'Now every file and every message names its cluster. n3 sees that its data belongs to another one and sets it aside, without deleting anything. It votes again only after it has caught up.',
       ],
+      logs: true,
       source: 'Flotilla architecture, recovery',
       open: { scenario: 'another-life', at: 12_450_000 },
       goals: [
         {
-          says: 'Play until n3 sets its old data aside',
+          says: 'Play until n3 restarts and checks its disk',
           when: happened('set-aside', third),
-          highlight: [serverElement(third), PLAY],
+          highlight: [itsLog, PLAY],
         },
         {
-          says: 'Play until n3 has caught up and can vote',
+          says: 'Go through its steps until n3 has caught up and can vote',
           when: exists(third, (node) => node.standing === 'voter' && node.incarnation > 1),
-          highlight: [serverElement(third), PLAY],
+          highlight: [itsLog, NEXT],
         },
       ],
-      hint: 'Click n3. Its Recovery section says what it found and what it did.',
+      hint: 'Press Next in the steps of n3, or the right arrow key. Back shows a step again.',
       speed: 1 / 20,
     },
     {
@@ -165,6 +178,7 @@ export const lesson: Lesson = {
       text: [
         'Bring a server back with data from an old cluster, and watch it recover. Crash n3, start a new cluster without it, then restart it.',
       ],
+      logs: true,
       source: 'Flotilla architecture, recovery',
       open: { scenario: 'lesson-three', at: 600_000 },
       goals: [
@@ -180,7 +194,7 @@ export const lesson: Lesson = {
           highlight: [serverElement(third)],
         },
         {
-          says: 'Restart the server and play until it sets its data aside',
+          says: 'Restart the server, so that it checks its disk',
           when: happened('set-aside'),
           show: [
             playUntil(exists(leader)),
@@ -190,9 +204,9 @@ export const lesson: Lesson = {
           ],
         },
         {
-          says: 'Play until it can vote again',
+          says: 'Go through its steps until it can vote again',
           when: exists(renewedVoter),
-          highlight: [serverElement(third), PLAY],
+          highlight: [NEXT],
         },
       ],
       hint: 'Write a key first, so that n3 has data. "New cluster without n3" is in n3\'s Disk section.',

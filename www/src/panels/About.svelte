@@ -7,7 +7,8 @@ import { phone } from '../ui/phone';
 import Words from '../ui/Words.svelte';
 
 /** What happens in a scenario and why. */
-const { session, panel } = getPage();
+const page = getPage();
+const { session, panel } = page;
 /** On phones, the text lies where events are told. */
 $effect(() => {
   if (phone.current && session.playing) untrack(panel.close);
@@ -20,4 +21,9 @@ const paragraphs = $derived(session.scenario?.about.split('\n\n') ?? []);
   {#each paragraphs as paragraph (paragraph)}
     <p><Words text={paragraph} /></p>
   {/each}
+  {#if page.isAboutRecovery}
+    <p>
+      <button class="solid" onclick={() => page.recovery.showFirst()}>Go to the recovery</button>
+    </p>
+  {/if}
 </PanelBody>

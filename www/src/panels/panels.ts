@@ -6,6 +6,7 @@ export const PANELS: Record<PanelId, () => Promise<{ default: Component }>> = {
   card: () => import('../cards/Card.svelte'),
   about: () => import('./About.svelte'),
   why: () => import('./Why.svelte'),
+  recovery: () => import('./RecoverySteps.svelte'),
   events: () => import('./Events.svelte'),
   checks: () => import('./Checks.svelte'),
   messages: () => import('./Messages.svelte'),

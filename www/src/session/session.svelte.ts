@@ -13,6 +13,7 @@ import type {
   Expectation,
   Frame,
   HitsView,
+  LogsView,
   Marker,
   MessageDetail,
   MessageView,
@@ -23,6 +24,7 @@ import type {
   SettingChange,
   SettingRefusal,
   SettingsTable,
+  Stops,
   ViolationView,
 } from '../core/core';
 import { formatTime } from '../drawing/words';
@@ -109,6 +111,8 @@ export class Session {
   /** Going to an earlier moment takes longer: to save memory, the core keeps fewer states of it. */
   thinnedBefore: number | undefined = $state();
   nodes: readonly NodeView[] = $state.raw([]);
+  /** The rows of the log strip, and the servers' recoveries. */
+  logs: LogsView | undefined = $state.raw();
   clients: readonly ClientView[] = $state.raw([]);
   service: ServiceView | undefined = $state.raw();
   /** Hits and misses of reads, over time. */
@@ -130,6 +134,8 @@ export class Session {
   speed = $state(DEFAULT_SPEED);
   /** Whether idle time passes faster. */
   hurry = $state(true);
+  /** While time runs, the moments that are shown exactly, so that the page can pause there. */
+  stops: Omit<Stops, 'message'> = { recovery: false };
   /** The moment that a run in progress leads to. */
   target: number | undefined = $state();
   notice = $state('');
@@ -606,9 +612,7 @@ export class Session {
     };
     // Skipping idle time ends at the next message, however slow the machine is.
     const idle = this.hurry && !unlimited && this.messages.length === 0;
-    const [method, speedup] = idle
-      ? (['runUntilMessage', IDLE_SPEEDUP] as const)
-      : (['runUntil', 1] as const);
+    const speedup = idle ? IDLE_SPEEDUP : 1;
     const elapsed = Math.min(MAX_TICK, Math.max(0, now - this.#tickedAt));
     this.#tickedAt = now;
     let until = unlimited ? speed : this.time + elapsed * 1000 * speed * speedup + this.#remainder;
@@ -620,8 +624,9 @@ export class Session {
       this.#updateOptions(),
       haltIfChanged,
       FIRST_UPDATE_PLAYING,
-      method,
+      'runUntilStop',
       whole,
+      { ...this.stops, message: idle },
     );
     if (done && (unlimited || (ends && this.time >= this.endTime))) this.playing = false;
     if (!this.playing && this.#queued === 0)
@@ -742,7 +747,7 @@ export class Session {
     return { servers: due ? 1 : 0, server, message, newestOnly: true };
   }
 
-  #show({ frame, details, message, scenarioFile }: Update): void {
+  #show({ frame, logs, details, message, scenarioFile }: Update): void {
     if (scenarioFile !== undefined) {
       this.#savedToml = scenarioFile.toml;
       this.scenario = scenarioFile.scenario;
@@ -756,6 +761,7 @@ export class Session {
     this.thinnedBefore = frame.thinnedBefore ?? undefined;
     if (this.underway) this.reached = frame.searchedTo ?? frame.time;
     this.nodes = mergeById(this.nodes, frame.nodes);
+    this.logs = logs ?? this.logs;
     this.clients = mergeById(this.clients, frame.clients);
     this.service = frame.service;
     this.found = frame.hits;

@@ -13,7 +13,7 @@ import Problem from './Problem.svelte';
  * it, so that both can be read.
  */
 const page = getPage();
-const { session, tool, scenarios, offline, panel, focus, lessons } = page;
+const { session, tool, scenarios, offline, panel, focus, lessons, recovery } = page;
 
 /** In milliseconds. Its buttons need time to be read and reached. */
 const HIDE_NOTICE_AFTER = 12_000;
@@ -73,13 +73,29 @@ const asked = (): EventView | undefined =>
   session.moving && performance.now() - shownAt < REACTION_TIME ? (former ?? event) : event;
 /** Instead of an event that has long passed: how the cluster stands. */
 const summary = $derived.by(() => {
-  if (!session.playing || session.speed < FAST) return undefined;
+  if (!session.playing || session.speed < FAST || recovery.view) return undefined;
   const commit = lastCommitted(session.nodes);
   const committed = commit > 0 ? ` Entry ${commit} is committed.` : '';
   return `${leadersText(session.nodes)}${committed}`;
 });
-const actor = $derived(event?.caption.startsWith(event.place) ? event.place : '');
-const rest = $derived(withoutPadding(event?.caption.slice(actor.length) ?? ''));
+/** A recovery whose steps are offered: at its event, and while it keeps a vote on hold. */
+const offered = $derived.by(() => {
+  if (recovery.view) return undefined;
+  const all = session.nodes.flatMap((node) => {
+    const steps = recovery.of(node.id);
+    return steps ? [{ node, steps }] : [];
+  });
+  const told = all.find(({ steps }) => steps.step === event?.step);
+  return told ?? all.find(({ node }) => node.standing === 'voteOnHold');
+});
+/** "Has read its disk" would hide that something was set aside. */
+const sentence = $derived.by(() => {
+  const isHidden = event?.kind === 'recovered' && offered?.steps.step === event.step;
+  const phase = recovery.phase ?? (isHidden ? offered.steps.phases[1] : undefined);
+  return phase?.caption ?? event?.caption ?? '';
+});
+const actor = $derived(/^[nc]\d+/.exec(sentence)?.[0] ?? '');
+const rest = $derived(withoutPadding(sentence.slice(actor.length)));
 
 function compare(id: number): void {
   panel.open('branches');
@@ -163,7 +179,21 @@ function compare(id: number): void {
       <span data-present={event.kind}><b>{actor}</b><Words text={rest} /></span>
     {/if}
   </p>
-  {#if !summary && !replacesWhy && (panel.shown !== 'why' || event.id !== focus.askedEvent)}
+  {#if offered && !replacesWhy}
+    {@const { node, steps } = offered}
+    <button
+      class="quiet"
+      data-tip="What n{node.id} found on its disk, and what it did"
+      data-tip-side="bottom"
+      onclick={() => recovery.show(node.id, steps.time)}
+    >
+      {steps.step === event.step ? 'Show the steps' : `Recovery of n${node.id}`}
+    </button>
+  {/if}
+  {#if !summary &&
+    !replacesWhy &&
+    !(offered && phone.current) &&
+    (panel.shown !== 'why' || event.id !== focus.askedEvent)}
     <button
       class="quiet"
       data-tip="What led to this (W)"

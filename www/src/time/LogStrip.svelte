@@ -1,149 +1,131 @@
 <script lang="ts">
+import { prefersReducedMotion } from 'svelte/motion';
+import { fly } from 'svelte/transition';
 import { getPage } from '../app/page.svelte';
-import type { NodeView } from '../core/core';
-import { entriesText } from '../drawing/disk';
-import { termClass } from '../drawing/geometry';
+import type { LogRowKind, NodeView, LogRow as Row } from '../core/core';
+import { GAP, lastOf, logAxis, textWidth } from '../drawing/log-axis';
 import { roleText } from '../drawing/words';
+import LogRow from './LogRow.svelte';
 
-/** The logs of all servers, aligned by index. For first visitors, dashed entries are explained. */
+/** What all servers have, aligned by index. For first visitors, dashed entries are explained. */
 let { explains = false }: { explains?: boolean } = $props();
 const page = getPage();
-const { session, panel, tool } = page;
+const { session, panel, tool, recovery } = page;
+const hatch = $props.id();
 
-const COLUMNS = 15;
-/** The width of the gray cell for older entries, in columns. */
-const OLDER_COLUMNS = 2;
+const ROW_NAMES: Record<LogRowKind, string> = {
+  own: '',
+  log: 'its log',
+  disk: 'also there',
+  setAside: 'set aside',
+  cache: 'its cache',
+};
+/** In pixels: the ruler above the rows, and a line of text below one. */
+const RULER = 18;
+const TEXT_LINE = 15;
 
 let width = $state(0);
-/** In pixels. On wide screens, the entries are as wide as the timeline. */
-const left = $derived(width < 700 ? 88 : 140);
-const right = $derived(width < 1000 ? 0 : 394);
-/** The index under the pointer, highlighted in all rows. */
+/** Names, and the notes at the right, have columns only where there is room. */
+const narrow = $derived(width < 660);
+const hasNotes = $derived(width > 1000);
+/** On wide screens, the entries are as wide as the timeline. */
+const left = $derived(narrow ? 28 : 140);
 let hovered: number | undefined = $state();
 
-const nodes = $derived(session.nodes);
-const pitch = $derived(Math.max(35, Math.min(64, Math.floor((width - right - left) / COLUMNS))));
-const columns = $derived(Math.max(4, Math.floor((width - right - left) / pitch)));
-const row = $derived(nodes.length > 5 ? 16 : nodes.length > 4 ? 22 : 26);
-const cell = $derived(row - (nodes.length > 5 ? 4 : 5));
-const compact = $derived(nodes.length > 5);
+const count = $derived(session.nodes.length);
+const pitch = $derived(count > 5 ? 16 : count > 4 ? 22 : 26);
+const cell = $derived(pitch - (count > 5 ? 4 : 5));
+const compact = $derived(count > 5);
 
-const up = (node: NodeView): boolean => node.status === 'up';
-const leads = (node: NodeView): boolean => up(node) && node.role === 'leader';
-/** The log that the others are compared with: that of the leader, if there is one. */
-const reference = $derived(
-  nodes.filter(up).reduce<NodeView | undefined>((best, node) => {
-    if (best === undefined) return node;
-    const [a, b] = [Number(leads(node)), Number(leads(best))];
-    return a * 1e6 + node.term > b * 1e6 + best.term ||
-      (a === b && node.term === best.term && node.last > best.last)
-      ? node
-      : best;
-  }, undefined),
-);
-const last = $derived(Math.max(0, ...nodes.filter(up).map((node) => node.last)));
-/** Entries up to this index are one gray cell. */
-const older = $derived(last > columns ? last - columns + OLDER_COLUMNS : 0);
-const x = (index: number): number =>
-  left + (older > 0 ? index - older - 1 + OLDER_COLUMNS : index - 1) * pitch;
-/** A server that lacks some of the older entries has a shorter cell. */
-const olderWidth = (index: number): number =>
-  (OLDER_COLUMNS * pitch - 5) * Math.min(1, Math.max(0.3, index / Math.max(1, older)));
-/** Older entries, or what a snapshot has replaced: one gray cell up to this index. */
-const grayTo = (node: NodeView): number => Math.max(Math.min(older, node.last), node.first - 1);
-const grayWidth = (node: NodeView): number =>
-  node.first - 1 > older ? x(node.first) - 5 - left : olderWidth(node.last);
-
-function termAt(node: NodeView | undefined, index: number): number | undefined {
-  if (node === undefined || index > node.last) return undefined;
-  return node.recentTerms[node.recentTerms.length - 1 - (node.last - index)];
+/** Its word is left out for an ordinary follower. */
+function stateOf(node: NodeView): { text: string; tone: string } {
+  if (recovery.checks(node)) return { text: 'recovering', tone: 'warn' };
+  const text = roleText(node, session.time);
+  if (node.status !== 'up') return { text, tone: session.time > 0 ? 'bad' : 'plain' };
+  if (node.standing === 'voteOnHold') return { text, tone: 'warn' };
+  return { text: node.role === 'leader' ? text : '', tone: 'plain' };
 }
 
-const rows = $derived(
-  nodes.map((node) => {
-    const cells = up(node)
-      ? Array.from({ length: Math.max(0, node.last - grayTo(node)) }, (_, at) => {
-          const index = grayTo(node) + 1 + at;
-          const term = termAt(node, index);
-          const leaders = termAt(reference, index);
-          return {
-            index,
-            term: term ?? 0,
-            committed: index <= node.commit,
-            stored: index <= node.durable,
-            differs: term !== undefined && leaders !== undefined && term !== leaders,
-          };
-        })
-      : [];
-    return { node, cells, status: statusText(node, cells) };
+const servers = $derived.by(() => {
+  let y = RULER;
+  return session.nodes.map((node, at) => {
+    const state = stateOf(node);
+    const top = y;
+    const all = recovery.rowsOf(node) ?? session.logs?.servers[at]?.rows ?? [];
+    const rows = all.map((row) => {
+      const isOwn = row.kind === 'own';
+      const name = isOwn ? state.text : ROW_NAMES[row.kind];
+      // Without a column for notes, those that matter stand below their row.
+      const matters = all.length > 1 || row.tone !== 'plain' || state.tone !== 'plain';
+      const below = hasNotes || !matters ? [] : [narrow ? name : '', row.note].filter(Boolean);
+      const placed = { row, name, y, below: below.join(': ') };
+      y += pitch + (below.length > 0 || row.applied != null ? TEXT_LINE : 0);
+      return placed;
+    });
+    return { node, state, rows, top, height: y - top };
+  });
+});
+/** While time runs, rows come and go. The strip doesn't shrink then, so that the cluster stands still. */
+let tallest = 0;
+const height = $derived.by(() => {
+  const needed = servers.reduce((sum, server) => sum + server.height, RULER);
+  tallest = session.playing ? Math.max(tallest, needed) : needed;
+  return tallest;
+});
+
+const isForeign = (row: Row): boolean => row.bars.some(({ look }) => look === 'foreign');
+const allRows = $derived(servers.flatMap(({ rows }) => rows.map(({ row }) => row)));
+/** The own rows of running servers; if there are none, those of all. */
+const current = $derived.by(() => {
+  const running = servers.filter(({ node }) => node.status === 'up' && !recovery.checks(node));
+  const own = (running.length > 0 ? running : servers).flatMap(({ rows }) => rows[0]?.row ?? []);
+  return own.filter((row) => !isForeign(row));
+});
+const axis = $derived(
+  logAxis(left, width - left - (hasNotes ? 394 : 0), {
+    head: Math.max(0, ...current.map(lastOf)),
+    far: Math.max(0, ...allRows.map(lastOf)),
+    focus: recovery.focus,
+    hasBars: allRows.some(({ bars }) => bars.length > 0),
   }),
 );
-
-interface Cell {
-  index: number;
-  term: number;
-  committed: boolean;
-  stored: boolean;
-  differs: boolean;
-}
-
-/** `10 committed, 11 stored, 12 to 14 not stored yet` */
-function statusText(node: NodeView, cells: readonly Cell[]): string {
-  if (!up(node)) return '';
-  if (node.last === 0) return entriesText(node, undefined);
-  const open = cells.filter((one) => !one.committed);
-  const wrong = open.filter((one) => one.differs);
-  const others = open.filter((one) => !one.differs);
-  const parts = [
-    { of: wrong, are: `from term ${wrong[0]?.term}` },
-    { of: others.filter((one) => one.stored), are: 'stored' },
-    { of: others.filter((one) => !one.stored), are: 'not stored yet' },
-  ].flatMap(({ of, are }) => {
-    const [first, end] = [of[0]?.index, of.at(-1)?.index];
-    if (first === undefined) return [];
-    return [`${first === end ? first : `${first} to ${end}`} ${are}`];
-  });
-  return [`${node.commit} committed`, ...parts].join(', ');
-}
 
 /** The known leaders, by term. */
 const leaders = $derived(
   new Map(
-    session.markers.flatMap(({ term, node }) => (term == null ? [] : [[term, node] as const])),
+    session.markers.flatMap(({ term, node, time }) =>
+      term == null || time > session.time ? [] : [[term, node] as const],
+    ),
   ),
 );
-const terms = $derived(
-  Array.from({ length: last - older }, (_, at) => older + 1 + at).flatMap((index) => {
-    const term = termAt(reference, index);
-    if (term === undefined || (index > older + 1 && term === termAt(reference, index - 1)))
-      return [];
-    const leader = leaders.get(term);
-    return [{ index, text: `term ${term}${leader ? `, n${leader} leads` : ''}` }];
-  }),
-);
-/** Only those that have enough space. */
-const visibleTerms = $derived(
-  terms.filter(({ index, text }, at) => {
-    const next = terms[at + 1];
-    return next === undefined || (next.index - index) * pitch > text.length * 6.4;
-  }),
-);
+/** The terms of the leader's log, or else of the longest, and the cluster beside data of another. */
+const ruler = $derived.by(() => {
+  const leader = servers.find(({ node }) => node.id === session.leader?.id)?.rows[0]?.row;
+  const log = leader ?? current.toSorted((a, b) => lastOf(b) - lastOf(a))[0];
+  const shown = (log?.entries ?? []).filter(
+    ({ first, last, term }) => term > 0 && last > axis.older && first <= axis.newest,
+  );
+  const terms = shown
+    .filter(({ term }, at) => term !== shown[at - 1]?.term)
+    .map(({ first, term }) => ({
+      x: axis.end(Math.max(first - 1, axis.older)),
+      text: `term ${term}${leaders.has(term) ? `, n${leaders.get(term)} leads` : ''}`,
+    }));
+  const cluster = { x: left, text: `cluster ${session.logs?.cluster}` };
+  const all = allRows.some(isForeign) ? [cluster, ...terms] : terms;
+  return all.filter(({ x, text }, at) => x + textWidth(text) < (all[at + 1]?.x ?? width));
+});
 
-/** One line through all rows: committed up to here. */
+/** One line through the rows: committed up to here. */
 const line = $derived.by(() => {
   let path = '';
-  let joined = false;
-  rows.forEach(({ node, cells }, at) => {
-    const y = 18 + at * row - 2.5;
-    if (!up(node) || (cells.length === 0 && node.commit === 0)) {
-      joined = false;
-      return;
-    }
-    const end =
-      node.commit < older ? left + olderWidth(node.commit) + 2.5 : x(node.commit + 1) - 2.5;
-    path += `${joined ? 'H' : 'M'}${end}${joined ? '' : ` ${y}`}V${y + row}`;
-    joined = true;
-  });
+  let bottom: number | undefined;
+  for (const { row, y } of servers.flatMap(({ rows }) => rows)) {
+    if (row.commit == null || lastOf(row) === 0) continue;
+    const x = axis.end(row.commit) - GAP / 2;
+    path += `${bottom === y ? `H${x}` : `M${x} ${y - 2.5}`}V${y + pitch - 2.5}`;
+    bottom = y + pitch;
+  }
   return path;
 });
 
@@ -159,8 +141,11 @@ function entryAt({ target }: Event): number | undefined {
   const cell = target instanceof Element ? target.closest<SVGElement>('[data-entry]') : null;
   return cell === null ? undefined : Number(cell.dataset.entry);
 }
-function label({ node, status }: (typeof rows)[number]): string {
-  return `Log of n${node.id}: ${up(node) ? status : 'on its disk'}`;
+function label({ node, rows }: (typeof servers)[number]): string {
+  const texts = rows.map(({ row }) =>
+    [ROW_NAMES[row.kind], ...row.bars.map((bar) => bar.label), row.note].filter(Boolean).join(', '),
+  );
+  return `Log of n${node.id}: ${texts.join('; ')}`;
 }
 function entryText(id: number, index: number): string {
   const entry = session.details
@@ -176,37 +161,54 @@ function onkeydown(event: KeyboardEvent): void {
   const next = all[(all.indexOf(document.activeElement) + by + all.length) % all.length];
   if (next instanceof SVGElement) next.focus();
 }
+/** What is set aside slides down from the row above. */
+const slide = (kind: LogRowKind): { y: number; opacity: number; duration: number } => ({
+  y: -pitch,
+  opacity: 1,
+  duration: kind === 'setAside' && !prefersReducedMotion.current ? 500 : 0,
+});
 </script>
 
 <div class="logs" bind:clientWidth={width}>
   <!-- svelte-ignore a11y_no_noninteractive_element_interactions -->
   <svg
     {width}
-    height={18 + nodes.length * row}
+    {height}
     role="list"
     aria-label="Logs"
     data-arrows
     {onkeydown}
     onpointerleave={() => (hovered = undefined)}
   >
-    {#each visibleTerms as term (term.index)}
-      <text class="soft ruler" x={x(term.index)} y="11">{term.text}</text>
+    <defs>
+      <pattern
+        id={hatch}
+        width="7"
+        height="7"
+        patternUnits="userSpaceOnUse"
+        patternTransform="rotate(45)"
+      >
+        <rect class="hatch" width="2.4" height="7" />
+      </pattern>
+    </defs>
+    {#each ruler as { x, text } (text)}
+      <text class="soft small" {x} y="11">{text}</text>
     {/each}
-    {#if explains && width > 1000}
-      <g class="entry waits" transform="translate({width - 320} 1)">
-        <rect width="22" height="11" rx="3" />
-        <text class="soft ruler explains" x="29" y="10">not stored yet</text>
+    {#if explains && hasNotes}
+      <g transform="translate({width - 320} 1)">
+        <rect class="unstored" width="22" height="11" rx="3" />
+        <text class="soft small explains" x="29" y="10">not stored yet</text>
       </g>
     {/if}
-    {#each rows as one, at (one.node.id)}
-      {@const { node, cells, status } = one}
-      {@const y = 18 + at * row}
+    {#each width > 0 ? servers : [] as server, at (server.node.id)}
+      {@const { node, state, top } = server}
+      {@const baseline = cell / 2 + 4.5}
       <!-- svelte-ignore a11y_no_noninteractive_tabindex, a11y_no_noninteractive_element_interactions -->
       <!-- biome-ignore lint/a11y/noInteractiveElementToNoninteractiveRole: Enter opens the log -->
       <g
         role="listitem"
         tabindex={at === 0 ? 0 : -1}
-        aria-label={label(one)}
+        aria-label={label(server)}
         class:marked={tool.fault?.id === 'partition' && tool.side.includes(node.id)}
         data-log={node.id}
         onclick={(event) => open(node, entryAt(event))}
@@ -214,60 +216,60 @@ function onkeydown(event: KeyboardEvent): void {
           if (event.key === 'Enter') open(node, node.last);
         }}
       >
-        <rect class="row" x="-8" y={y - 2} width={width + 16} height={row - 1} rx="6" />
-        <text class="name" class:small={compact} x="0" y={y + cell / 2 + 4.5}>
-          n{node.id}
-          {#if !up(node) || leads(node)}
-            <tspan class="soft" dx="3">{roleText(node, session.time)}</tspan>
-          {/if}
-        </text>
-        {#if !up(node)}
-          <text class="soft note" x={left} y={y + cell / 2 + 4.5}>
-            {entriesText(node, session.placeOf(node).detail)} on its disk
-          </text>
-        {:else if grayTo(node) > 0}
-          <rect
-            class="older"
-            x={left}
-            {y}
-            width={grayWidth(node)}
-            height={cell}
-            rx="5"
-            data-entry={grayTo(node)}
-          />
-          {#if !compact}
-            {@const width = grayWidth(node)}
-            <text class="index" x={left + width / 2} y={y + cell / 2 + 4.3}>
-              {width < 60 ? '' : node.first > older ? 'snapshot ' : '1 '}to
-              {grayTo(node)}
-            </text>
-          {/if}
-        {/if}
-        {#each cells as entry (entry.index)}
-          <!-- svelte-ignore a11y_no_static_element_interactions -->
-          <g
-            class="entry {termClass(entry.term)}"
-            class:committed={entry.committed}
-            class:waits={!entry.stored}
-            class:differs={entry.differs}
-            class:over={hovered === entry.index}
-            data-entry={entry.index}
-            data-tip={hovered === entry.index ? entryText(node.id, entry.index) : ''}
-            onpointerenter={() => (hovered = entry.index)}
-          >
-            <rect x={x(entry.index)} {y} width={pitch - 5} height={cell} rx={compact ? 4 : 5} />
-            {#if !compact}
-              <text class="index" x={x(entry.index) + (pitch - 5) / 2} y={y + cell / 2 + 4.3}>
-                {entry.index}
+        <rect class="row" x="-8" y={top - 2} width={width + 16} height={server.height - 1} rx="6" />
+        {#each server.rows as { row, name, y, below }, place (`${row.kind} ${place}`)}
+          <g transform="translate(0 {y})" data-row={row.kind}>
+            {#if place === 0}
+              <text class="name" class:small={compact} y={baseline}>
+                n{node.id}
+                {#if name && !narrow}
+                  <tspan class="soft {state.tone}" dx="3">{name}</tspan>
+                {/if}
               </text>
+            {:else}
+              <path class="belongs" d="M7 -3V{cell / 2}h10" />
+              {#if !narrow}
+                <text class="soft note" class:small={compact} x="24" y={baseline}>{name}</text>
+              {/if}
+            {/if}
+            <g in:fly={slide(row.kind)}>
+              <LogRow
+                {row}
+                {axis}
+                {compact}
+                {hatch}
+                height={cell}
+                pale={node.status !== 'up' || row.kind === 'setAside'}
+                entryText={(index) => entryText(node.id, index)}
+                bind:hovered
+              />
+            </g>
+            {#if hasNotes}
+              <text class="soft note {row.tone}" x={width - 370} y={baseline}>{row.note}</text>
+            {:else if below && row.applied == null}
+              <text class="soft small {row.tone}" x={left} y={cell + 13}>{below}</text>
+            {:else if below}
+              <text class="soft small {row.tone}" x={left} y={cell + 13}>{name}</text>
             {/if}
           </g>
         {/each}
-        {#if width > 1000}
-          <text class="soft note" x={width - 370} y={y + cell / 2 + 4.5}>{status}</text>
-        {/if}
       </g>
     {/each}
+    {#if axis.breakAt !== undefined}
+      {#each servers.flatMap(({ rows }) => rows) as { y, row } (y)}
+        {@const [x, from, long] = [axis.breakAt, y - 2.5, pitch]}
+        {#if hasNotes || lastOf(row) > axis.newest}
+          <g data-axis-break>
+            <path class="gap" d="M{x} {from}v{long}h6v{-long}z" />
+            <path
+              class="edges"
+              d="M{x} {from}l2 {long / 4}l-4 {long / 2}l2 {long / 4}m6 0l-2 {-long / 4}l4 {-long /
+                2}l-2 {-long / 4}"
+            />
+          </g>
+        {/if}
+      {/each}
+    {/if}
     <path class="line" d={line} />
   </svg>
 </div>
@@ -285,18 +287,8 @@ text {
   fill: var(--ink);
   font-size: 14px;
 }
-text.soft,
-tspan.soft {
-  fill: var(--soft);
-}
-.ruler {
-  font-size: 12px;
-}
 .name {
   font-weight: 600;
-}
-.name.small {
-  font-size: 12px;
 }
 tspan {
   font-weight: 400;
@@ -304,6 +296,21 @@ tspan {
 .note {
   font-size: 13px;
   font-variant-numeric: tabular-nums;
+}
+.small {
+  font-size: 12px;
+}
+.soft {
+  fill: var(--soft);
+}
+.warn {
+  fill: var(--warn);
+}
+.bad {
+  fill: var(--bad);
+}
+text:is(.warn, .bad) {
+  font-weight: 500;
 }
 [data-log] {
   cursor: pointer;
@@ -319,44 +326,25 @@ tspan {
   stroke: var(--ink);
   stroke-width: 2;
 }
-.index {
-  font-size: 12px;
-  font-weight: 500;
-  text-anchor: middle;
-  font-variant-numeric: tabular-nums;
-  pointer-events: none;
+.hatch {
+  fill: color-mix(in srgb, var(--snapshot) 45%, transparent);
 }
-.older {
-  fill: color-mix(in srgb, var(--ink) 12%, var(--ground));
-}
-.entry rect {
-  fill: color-mix(in srgb, var(--term) 36%, var(--ground));
-}
-.entry.committed rect {
-  fill: var(--term);
-}
-.entry.committed .index {
-  fill: var(--on-term);
-}
-.entry.waits rect {
+.unstored,
+.belongs,
+.edges {
   fill: none;
-  pointer-events: all;
   stroke: var(--soft);
+  stroke-width: 1.2;
+}
+.unstored {
   stroke-width: 1.5;
   stroke-dasharray: 3 3;
 }
-.entry.waits .index {
-  fill: var(--soft);
+.gap {
+  fill: var(--ground);
 }
-.entry.differs rect {
-  stroke: var(--bad);
-  stroke-width: 1.8;
-  stroke-dasharray: none;
-}
-.entry.over rect {
-  stroke: var(--ink);
-  stroke-width: 1.5;
-  stroke-dasharray: none;
+.edges {
+  stroke-width: 1;
 }
 .line {
   fill: none;
@@ -364,6 +352,9 @@ tspan {
   stroke-width: 2.2;
   stroke-linecap: round;
   stroke-linejoin: round;
+}
+.line,
+[data-axis-break] {
   pointer-events: none;
 }
 </style>

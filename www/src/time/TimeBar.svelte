@@ -11,7 +11,7 @@ import PlayButton from './PlayButton.svelte';
 import Timeline from './Timeline.svelte';
 
 const page = getPage();
-const { session, lessons } = page;
+const { session, lessons, recovery } = page;
 
 function go(event: MouseEvent & { currentTarget: HTMLElement }, forward: boolean): void {
   event.preventDefault();
@@ -25,7 +25,7 @@ function go(event: MouseEvent & { currentTarget: HTMLElement }, forward: boolean
       class="bare"
       aria-label="One event back"
       data-tip={nameWithKey('back')}
-      onclick={() => session.stepBack()}
+      onclick={() => recovery.back()}
       oncontextmenu={(event) => go(event, false)}
     >
       <ChevronLeft />
@@ -35,7 +35,7 @@ function go(event: MouseEvent & { currentTarget: HTMLElement }, forward: boolean
       class="bare"
       aria-label="One event forward"
       data-tip={nameWithKey('forward')}
-      onclick={() => session.stepForward()}
+      onclick={() => recovery.forward()}
       oncontextmenu={(event) => go(event, true)}
     >
       <ChevronRight />

@@ -1,9 +1,11 @@
 <script lang="ts">
 import { untrack } from 'svelte';
 import { getPage } from '../app/page.svelte';
+import type { Item } from '../commands/menus';
 import type { ActionView } from '../core/core';
 import type { Span } from '../drawing/time-axis';
 import { formatTime } from '../drawing/words';
+import { isRecovery } from '../session/recovery.svelte';
 import { ACTION_WAITS } from '../session/session.svelte';
 
 /**
@@ -31,11 +33,13 @@ const SHOW_ALL_WIDTH = 76;
 /** A shorter bracket would look like a part of the position. */
 const MIN_BRACKET = 40;
 
+const RECOVERY_WEIGHT = 4;
+
 interface Mark {
   time: number;
   name: string;
   failed: boolean;
-  /** The name of the mark that matters most is shown: a failed check, an action, an event, a request. */
+  /** The name of the mark that matters most is shown: a recovery, a failed check, an action, an event, a request. */
   weight: number;
   actions: readonly ActionView[];
   more: number;
@@ -57,7 +61,7 @@ const marks = $derived.by((): Mark[] => {
     );
     const failed = marker.kind === 'violation';
     const name = failed ? 'check failed' : marker.label;
-    const weight = failed ? 3 : own.length > 0 ? 2 : 1;
+    const weight = isRecovery(marker) ? RECOVERY_WEIGHT : failed ? 3 : own.length > 0 ? 2 : 1;
     return [{ time: marker.time, name, failed, weight, actions: own }];
   });
   const known = new Set(events.flatMap(({ actions }) => actions));
@@ -75,8 +79,9 @@ const marks = $derived.by((): Mark[] => {
     if (!within(mark.time)) continue;
     const before = seen.at(-1);
     if (before && (share(mark.time) - share(before.time)) * width < MIN_DISTANCE) {
-      const { name, failed, weight } = mark;
-      if (weight > before.weight) Object.assign(before, { name, failed, weight });
+      const { name, weight } = mark;
+      if (weight > before.weight) Object.assign(before, { name, weight });
+      before.failed ||= mark.failed;
       before.actions = [...before.actions, ...mark.actions];
       before.more += 1;
     } else seen.push({ ...mark, more: 0 });
@@ -203,10 +208,24 @@ function onclick(event: MouseEvent): void {
     at: { x: event.clientX, y: event.clientY },
     entries: clickedActions.flatMap((action) => [
       { heading: `${action.label}, ${formatTime(action.time)}` },
+      ...recoveryAfter(action),
       { name: 'Go to just before it', run: () => session.goTo(action.time - 1) },
       { name: 'Take it back', run: () => session.removeAction(action.id) },
     ]),
   };
+}
+
+function recoveryAfter(action: ActionView): Item[] {
+  const { node, time = 0 } =
+    session.markers.find(
+      (marker) =>
+        isRecovery(marker) &&
+        action.label === `n${marker.node} restarted` &&
+        Math.abs(marker.time - action.time) <= ACTION_WAITS,
+    ) ?? {};
+  return node == null
+    ? []
+    : [{ name: 'Show the steps', run: () => page.recovery.show(node, time) }];
 }
 
 function release(): void {
@@ -253,6 +272,7 @@ $effect(() => {
       <span
         class="mark"
         class:failed={mark.failed}
+        class:recovery={mark.weight === RECOVERY_WEIGHT}
         class:movable={mark.actions.length > 0}
         style:left={percent(mark.time)}
         data-mark={mark.name}
@@ -498,7 +518,7 @@ i {
     order: -1;
     grid-column: 1 / 3;
   }
-  .mark {
+  .mark:where(:not(.recovery)) {
     color: transparent;
   }
   .again .wide {

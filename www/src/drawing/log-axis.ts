@@ -1,0 +1,146 @@
+/**
+ * The axis of indexes that all rows of the log strip share. From the left: older entries folded into one cell,
+ * a cell for each entry, and after a break whatever lies far beyond them.
+ */
+import type { BarView, EntriesView, LogRow } from '../core/core';
+
+/** Between two cells, in pixels. */
+export const GAP = 5;
+const COLUMNS = 15;
+/** Wide enough for `snapshot to 1119`. */
+const OLDER_COLUMNS = 3;
+/** A log that ends this near to the others needs no break. */
+const NEAR = 4;
+/** The average width of a letter of a label, in pixels. */
+const LETTER = 6.2;
+
+export interface LogAxis {
+  left: number;
+  /** From cell to cell, in pixels. */
+  pitch: number;
+  /** The entries after `older`, up to `newest`, have cells. */
+  older: number;
+  newest: number;
+  /** Where the axis breaks, if it does. */
+  breakAt: number | undefined;
+  /** Where an index ends, with the gap after it. */
+  end(index: number): number;
+}
+
+/** What the axis has to hold. */
+export interface Extent {
+  /** The newest entry of the running servers. */
+  head: number;
+  /** The highest index of all. */
+  far: number;
+  /** An index that must have a cell. */
+  focus: number | undefined;
+  /** A bar needs room for its label, however short it is. */
+  hasBars: boolean;
+}
+
+export const lastOf = ({ bars, entries }: LogRow): number =>
+  Math.max(0, ...bars.map(({ last }) => last), entries.at(-1)?.last ?? 0);
+
+export function logAxis(left: number, width: number, extent: Extent): LogAxis {
+  const { far, focus, hasBars } = extent;
+  const pitch = Math.max(35, Math.min(64, Math.floor(width / COLUMNS)));
+  const columns = Math.max(8, Math.floor(width / pitch));
+  const head = far - extent.head <= NEAR ? far : extent.head;
+  const folds = hasBars || far > columns;
+  const room = folds ? columns - OLDER_COLUMNS : columns;
+  const farColumns = columns > 12 ? 3 : 2;
+  const isHidden = (cells: number): boolean => focus !== undefined && focus <= head - cells;
+  const breaks = far > Math.max(head, room) || isHidden(room);
+  const cells = breaks ? room - farColumns : room;
+  const last = isHidden(cells) ? (focus ?? 0) + Math.floor(cells / 2) : breaks ? head : far;
+  const older = Math.max(0, last - cells);
+  const newest = older + cells;
+  const olderWidth = older > 0 || hasBars ? OLDER_COLUMNS * pitch : 0;
+  const cellsEnd = left + olderWidth + cells * pitch;
+  // What ends within a folded part leaves room for the labels before and after it.
+  const end = (index: number): number => {
+    if (index < older) return left + (index <= 0 ? 0 : olderWidth * (0.4 + (0.3 * index) / older));
+    if (index <= newest) return left + olderWidth + (index - older) * pitch;
+    return cellsEnd + farColumns * pitch * (0.6 + (0.4 * (index - newest)) / (far - newest));
+  };
+  return { left, pitch, older, newest, end, breakAt: breaks ? cellsEnd + pitch * 0.3 : undefined };
+}
+
+export const textWidth = (text: string): number => text.length * LETTER;
+/** The first text that has room. */
+const fitting = (width: number, ...texts: string[]): string =>
+  texts.find((text) => textWidth(text) + 6 <= width) ?? '';
+
+/** An entry, or many that are folded into one cell. */
+export interface Cell extends EntriesView {
+  x: number;
+  width: number;
+  text: string;
+  folded: boolean;
+}
+
+export function placeCells(row: LogRow, axis: LogAxis): Cell[] {
+  const covered = Math.max(0, ...row.bars.map(({ last }) => last));
+  const place = (one: EntriesView): Cell => {
+    const x = axis.end(one.first - 1);
+    const text = one.look === 'unreadable' ? '?' : String(one.last);
+    return { ...one, x, width: axis.end(one.last) - GAP - x, text, folded: false };
+  };
+  const fold = (from: number, to: number): Cell[] => {
+    const those = row.entries.filter(({ first, last }) => last >= from && first <= to);
+    const [oldest, newest] = [those[0], those.at(-1)];
+    if (oldest === undefined || newest === undefined || from > to) return [];
+    const [first, last] = [Math.max(from, oldest.first), Math.min(to, newest.last)];
+    const look = those.every((one) => one.look === oldest.look) ? oldest.look : 'stored';
+    const differs = those.some((one) => one.differs);
+    const cell = place({ first, last, term: 0, look, differs });
+    const range = first === last ? `${last}` : `${first} to ${last}`;
+    const long = look === 'skipped' ? `${range} skipped` : range;
+    return [
+      { ...cell, text: fitting(cell.width, long, range, `to ${last}`, `${last}`), folded: true },
+    ];
+  };
+  const single = row.entries.flatMap((one) => {
+    const first = Math.max(one.first, axis.older + 1);
+    const length = Math.max(0, Math.min(one.last, axis.newest) - first + 1);
+    return Array.from({ length }, (_, at) =>
+      place({ ...one, first: first + at, last: first + at }),
+    );
+  });
+  const after = Math.max(covered, axis.newest) + 1;
+  return [...fold(covered + 1, axis.older), ...single, ...fold(after, Number.POSITIVE_INFINITY)];
+}
+
+export interface Bar extends BarView {
+  x: number;
+  width: number;
+  /** As much of its label as has room. */
+  text: string;
+  /** Where the first entry lies on it, or its end. */
+  free: number;
+}
+
+/** The end of a hatched bar has its index. */
+export const INDEX_WIDTH = 44;
+
+export function placeBars(row: LogRow, cells: readonly Cell[], axis: LogAxis): Bar[] {
+  return row.bars.map((bar) => {
+    const { first, last, label, look, percent } = bar;
+    const x = first <= 1 ? axis.left : axis.end(first - 1);
+    const width = look === 'file' ? textWidth(label) + 20 : axis.end(last) - GAP - x;
+    const free = Math.min(x + width, cells[0]?.x ?? Number.POSITIVE_INFINITY);
+    const done = percent == null ? '' : `: ${percent}%`;
+    const text =
+      look === 'foreign'
+        ? fitting(width - INDEX_WIDTH - 12, label, label.replace(/^.* of /, ''))
+        : fitting(
+            free - x,
+            label + done,
+            label.replace('snapshot ', '') + done,
+            `to ${last}`,
+            `${last}`,
+          );
+    return { ...bar, x, width, text, free };
+  });
+}

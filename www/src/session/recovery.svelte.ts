@@ -1,0 +1,199 @@
+/**
+ * The recovery whose steps are open. The first three explain one moment of the run, so time stands still
+ * during them; in the last one it runs until the server has caught up.
+ */
+import { untrack } from 'svelte';
+import { prefersReducedMotion } from 'svelte/motion';
+import type { Panel } from '../app/panel.svelte';
+import type { LogRow, Marker, NodeView, RecoveryView } from '../core/core';
+import { lastOf } from '../drawing/log-axis';
+import type { Session } from './session.svelte';
+
+const [READ, COMPARE, DECIDE, CATCH_UP] = [0, 1, 2, 3];
+/** After Play, each of the first steps is shown this long, in milliseconds. */
+const PHASE_TIME = 3_000;
+/** A server catches up within some ten milliseconds. */
+const CATCH_UP_SPEED = 1 / 50;
+/** How long a server that doesn't catch up is waited for, in microseconds. */
+const MAX_WAIT = 10_000_000;
+
+export const isRecovery = ({ kind, label, node }: Marker): boolean =>
+  kind === 'disk' && label === `n${node} recovers`;
+
+export class RecoverySteps {
+  readonly #session: Session;
+  readonly #panel: Panel;
+  /** Whose start, and when. On another branch, the same time may have another step. */
+  #start: { server: number; time: number } | undefined = $state.raw();
+  #phase = $state(READ);
+  /** The run is on its way to that start. */
+  #arriving = $state(false);
+  #shownAt = 0;
+  /** Before it was slowed down for the last step. */
+  #speed: number | undefined;
+
+  readonly server = $derived(this.#start?.server);
+  /** Undefined unless its panel is shown. */
+  readonly view: RecoveryView | undefined = $derived.by(() => {
+    const found = this.#panel.shown === 'recovery' ? this.of(this.server) : undefined;
+    return found?.time === this.#start?.time ? found : undefined;
+  });
+  /** From 0. */
+  readonly at = $derived.by(() =>
+    this.view && this.#session.step > this.view.step ? this.view.phases.length - 1 : this.#phase,
+  );
+  readonly phase = $derived(this.view?.phases[this.at]);
+  readonly isLast = $derived(this.at + 1 === this.view?.phases.length);
+  /** Nothing is left to show. */
+  readonly isOver = $derived(this.isLast && this.view?.isOver === true);
+  /** The index at which something differs, while the disk is shown. */
+  readonly focus = $derived.by(() => {
+    const rows = this.at < CATCH_UP ? (this.view?.phases[COMPARE]?.rows ?? []) : [];
+    const marked = rows.flatMap((row) => [
+      ...row.entries.filter(({ differs }) => differs).map(({ first }) => first),
+      ...row.bars.filter((bar) => bar.differs && bar.look !== 'foreign').map(({ last }) => last),
+    ]);
+    const own = rows.filter((row) => row.entries.length > 0).map(lastOf);
+    return [...marked, ...own].find((index) => index > 0);
+  });
+
+  constructor(session: Session, panel: Panel) {
+    this.#session = session;
+    this.#panel = panel;
+  }
+
+  /** The latest recovery of a server, unless its start was an ordinary one. */
+  of(server: number | undefined): RecoveryView | undefined {
+    return this.#session.logs?.servers.find(({ id }) => id === server)?.recovery ?? undefined;
+  }
+
+  /** Whether the server is shown before its decision. */
+  checks(node: NodeView): boolean {
+    return this.view !== undefined && node.id === this.server && this.at < DECIDE;
+  }
+
+  /** Undefined if the server is drawn as it is at the moment shown. */
+  rowsOf(node: NodeView): LogRow[] | undefined {
+    return node.id === this.server && this.at < CATCH_UP ? this.phase?.rows : undefined;
+  }
+
+  /** From now on, follows the run. While `pauses`, it stops at a recovery and opens its steps. */
+  follow(pauses: () => boolean): void {
+    const session = this.#session;
+    $effect(() => {
+      const catchesUp = this.at === CATCH_UP && this.view?.isOver === false;
+      const recovery = pauses() && this.view?.isOver !== false;
+      session.stops = { recovery, ...(catchesUp && this.server && { caughtUp: this.server }) };
+      if (!catchesUp) untrack(() => this.#restoreSpeed());
+    });
+    let [before, wasOver] = [session.step, true];
+    $effect(() => {
+      const { step, logs } = session;
+      const { view, isOver } = this;
+      untrack(() => {
+        const here = logs?.servers.find(({ recovery }) => recovery?.step === step);
+        const isNew = step > before && here?.recovery?.isKeyEvent && view?.isOver !== false;
+        if (isNew && !this.#arriving && pauses()) this.#open(here.id, session.time);
+        else if (isOver && !wasOver && session.playing) session.togglePlay();
+        [before, wasOver] = [step, view === undefined || view.isOver];
+      });
+    });
+    // The run has left the recovery.
+    $effect(() => {
+      const waits = this.#arriving || session.branches.switching || session.underway;
+      if (this.#panel.shown === 'recovery' && !this.view && !waits) untrack(this.#panel.back);
+    });
+  }
+
+  #open(server: number, time: number, phase = READ): void {
+    if (this.#session.playing) this.#session.togglePlay();
+    this.#start = { server, time };
+    this.#go(phase);
+    this.#panel.close();
+    this.#panel.open('recovery');
+  }
+
+  #go(phase: number): void {
+    this.#phase = phase;
+    this.#shownAt = performance.now();
+  }
+
+  /** Goes to a server's start and opens its steps. */
+  async show(server: number, time: number): Promise<void> {
+    await this.#arrive(() => this.#session.goTo(time));
+    if (this.of(server)?.time === time) this.#open(server, time);
+  }
+
+  /** Goes to the first recovery of the run that is a key event. */
+  async showFirst(): Promise<void> {
+    const session = this.#session;
+    const first = (): Marker | undefined => session.markers.find(isRecovery);
+    const stops = { message: false, recovery: true };
+    if (!first()) await this.#arrive(() => session.way('runUntilStop', session.endTime, stops));
+    const { node, time = 0 } = first() ?? {};
+    if (node != null) await this.show(node, time);
+  }
+
+  async #arrive(work: () => Promise<unknown>): Promise<void> {
+    this.#arriving = true;
+    await work().finally(() => {
+      this.#arriving = false;
+    });
+  }
+
+  /** The next step; without one, the next event. */
+  async forward(): Promise<void> {
+    const [session, { view, server }] = [this.#session, this];
+    if (view === undefined || server === undefined || this.isOver) return session.stepForward();
+    const skips = this.isLast || prefersReducedMotion.current;
+    this.#go(Math.min(CATCH_UP, this.at + 1));
+    if (this.at < CATCH_UP || view.isOver) return;
+    if (skips) {
+      const stops = { message: false, recovery: false, caughtUp: server };
+      await session.way('runUntilStop', session.time + MAX_WAIT, stops);
+      return;
+    }
+    this.#speed = session.speed;
+    session.speed = Math.min(session.speed, CATCH_UP_SPEED);
+    if (!session.playing) session.togglePlay();
+  }
+
+  /** The step before; without one, the event before. */
+  async back(): Promise<void> {
+    const { view } = this;
+    if (view === undefined || this.at === READ) return this.#session.stepBack();
+    this.#go(this.at - 1);
+    await this.#session.goTo(view.time, view.step);
+  }
+
+  #restoreSpeed(): void {
+    if (this.#session.speed === CATCH_UP_SPEED) this.#session.speed = this.#speed ?? CATCH_UP_SPEED;
+    this.#speed = undefined;
+  }
+
+  /** For each animation frame. After Play, the steps follow each other; returns whether time must wait. */
+  holdsTime(now: number): boolean {
+    if (this.view === undefined || this.isLast) return false;
+    if (!this.#session.playing) this.#shownAt = now;
+    else if (now - this.#shownAt > PHASE_TIME) void this.forward();
+    return this.#session.playing;
+  }
+
+  /** Shows the decision on a branch with the known bug, or without it. */
+  async switchTrust(): Promise<void> {
+    const [session, start, trust] = [this.#session, this.#start, !this.view?.trusted];
+    if (start === undefined) return;
+    let left: string | undefined;
+    await this.#arrive(async () => {
+      // Both at once, so that nothing is asked of the run before it has come this far again.
+      [left] = await Promise.all([session.go('trustSnapshots', trust), session.goTo(start.time)]);
+      this.#go(DECIDE);
+    });
+    if (left === undefined) return;
+    await session.branches.refresh();
+    session.left = left;
+    session.notice = this.view
+      ? `The known bug is ${trust ? 'on' : 'off'} in this branch.`
+      : 'With this change, the run differs before that recovery.';
+  }
+}

@@ -1,0 +1,249 @@
+<script lang="ts">
+import type { LogRow } from '../core/core';
+import { termClass } from '../drawing/geometry';
+import {
+  GAP,
+  INDEX_WIDTH,
+  type LogAxis,
+  placeBars,
+  placeCells,
+  textWidth,
+} from '../drawing/log-axis';
+
+/** The bars and entries of one row of the log strip, from y = 0. */
+interface Props {
+  row: LogRow;
+  axis: LogAxis;
+  height: number;
+  /** Too low for digits. */
+  compact: boolean;
+  /** No running server uses it. */
+  pale: boolean;
+  /** The id of the pattern for data of another owner. */
+  hatch: string;
+  /** The index under the pointer, highlighted in all rows. */
+  hovered: number | undefined;
+  entryText: (index: number) => string;
+}
+let { row, axis, height, compact, pale, hatch, hovered = $bindable(), entryText }: Props = $props();
+
+const cells = $derived(placeCells(row, axis));
+const bars = $derived(placeBars(row, cells, axis));
+const baseline = $derived(height / 2 + 4.3);
+const radius = $derived(compact ? 4 : 5);
+</script>
+
+{#snippet label(x: number, width: number, text: string)}
+  <rect class="label" {x} y="3" {width} height={height - 6} rx="3" />
+  <text x={x + width / 2} y={baseline}>{text}</text>
+{/snippet}
+
+<g class="{row.kind} {row.tone}" class:pale>
+  {#each bars as bar (bar.first)}
+    {@const { x, width, free, text, percent } = bar}
+    <!-- Entries lie on it, so it shows around them. -->
+    {@const around = free < x + width ? 2 : 0}
+    <g
+      class="bar {bar.look}"
+      class:differs={bar.differs}
+      class:arrives={percent != null}
+      data-snapshot={bar.look === 'file' ? undefined : bar.last}
+      data-look={bar.look}
+      data-tip={bar.look === 'foreign' ? `${bar.label}, to entry ${bar.last}` : bar.label}
+    >
+      <rect
+        class="shape"
+        {x}
+        y={-around}
+        width={width + around}
+        height={height + 2 * around}
+        rx={radius + around / 2}
+        style:fill={bar.look === 'foreign' ? `url(#${hatch})` : undefined}
+      />
+      {#if percent != null}
+        <rect class="arrived" {x} width={(width * percent) / 100} {height} rx={radius} />
+      {/if}
+      {#if !compact}
+        {#if bar.look === 'foreign'}
+          {#if text}
+            {@render label(x + 6, textWidth(text) + 6, text)}
+          {/if}
+          {@const index = Math.min(INDEX_WIDTH - 6, width - 6)}
+          {@render label(
+            x + width - index - Math.min(6, (width - index) / 2),
+            index,
+            `${bar.last}`,
+          )}
+        {:else if percent != null}
+          {@const room = Math.min(width - 6, textWidth(text) + 6)}
+          {@render label(x + 3, room, text)}
+        {:else}
+          <text x={free - Math.min(free - x, textWidth(text) + 20) / 2} y={baseline}>{text}</text>
+        {/if}
+      {/if}
+    </g>
+  {/each}
+  {#each cells as cell (cell.folded ? -cell.first : cell.first)}
+    {@const { x, width, last, folded } = cell}
+    {@const over = !folded && hovered === last}
+    <!-- svelte-ignore a11y_no_static_element_interactions -->
+    <g
+      class="entry {cell.look} {termClass(cell.term)}"
+      class:folded
+      class:committed={!folded && last <= (row.commit ?? 0)}
+      class:differs={cell.differs}
+      class:over
+      data-entry={last}
+      data-tip={over ? entryText(last) : ''}
+      onpointerenter={() => (hovered = folded ? undefined : last)}
+    >
+      <rect class="shape" {x} {width} {height} rx={radius} />
+      {#if !compact}
+        <text x={x + width / 2} y={baseline}>{cell.text}</text>
+      {/if}
+      {#if cell.look === 'skipped' && !folded}
+        <path class="struck" d="M{x + 4} {height / 2}h{width - 8}" />
+      {/if}
+    </g>
+  {/each}
+  {#if row.applied != null}
+    {@const x = Math.max(axis.left, axis.end(row.applied) - GAP - 6)}
+    {@const after = x - axis.left < 90}
+    <g class="applied" data-applied={row.applied}>
+      <path d="M{x} {height + 2}l5 7h-10z" />
+      <text x={x + (after ? 10 : -10)} y={height + 13} style:text-anchor={after ? 'start' : 'end'}>
+        applied {row.applied}
+      </text>
+    </g>
+  {/if}
+</g>
+
+<style>
+/* Each look sets some of these, and a later rule wins. */
+.bar,
+.entry {
+  --outline: none;
+  --thick: 1.2;
+  --dashes: none;
+  --text: var(--ink);
+}
+.shape {
+  fill: var(--fill);
+  stroke: var(--outline);
+  stroke-width: var(--thick);
+  stroke-dasharray: var(--dashes);
+}
+text {
+  fill: var(--text);
+  font-size: 12px;
+  font-weight: 500;
+  text-anchor: middle;
+  font-variant-numeric: tabular-nums;
+  pointer-events: none;
+}
+
+.intact {
+  --fill: var(--snapshot);
+  --text: var(--on-snapshot);
+}
+.intact:where(.pale *) {
+  --fill: color-mix(in srgb, var(--snapshot) 28%, var(--ground));
+  --text: var(--ink);
+}
+.foreign {
+  --outline: var(--soft);
+}
+.foreign:where(.pale *) {
+  fill-opacity: 0.65;
+}
+.unusable,
+.file,
+.arrives {
+  --fill: var(--ground);
+  --text: var(--ink);
+}
+.unusable,
+.file,
+.arrives,
+.bar:where(.setAside *) {
+  --outline: var(--soft);
+  --dashes: 4 3;
+}
+.bar:where(.cache *) {
+  --outline: var(--bad);
+  --thick: 1.8;
+}
+.arrived {
+  fill: var(--snapshot);
+}
+.label {
+  fill: var(--ground);
+}
+.label,
+.label + text {
+  fill-opacity: 1;
+}
+
+.stored {
+  --fill: color-mix(in srgb, var(--term) 36%, var(--ground));
+}
+.stored:where(.committed) {
+  --fill: var(--term);
+  --text: var(--on-term);
+}
+.stored:where(.pale *) {
+  --fill: color-mix(in srgb, var(--term) 20%, var(--ground));
+  --outline: var(--wire);
+  --text: var(--soft);
+}
+.skipped {
+  --fill: color-mix(in srgb, var(--term) 22%, var(--ground));
+  --outline: var(--bad);
+}
+.folded {
+  --fill: var(--ground);
+  --outline: var(--wire);
+  --text: var(--soft);
+}
+.folded:where(.skipped) {
+  --text: var(--bad);
+}
+.unstored,
+.missing,
+.unreadable {
+  --fill: var(--ground);
+  --outline: var(--warn);
+  --thick: 1.5;
+  --dashes: 3 3;
+  --text: var(--soft);
+}
+.unstored {
+  --outline: var(--soft);
+}
+.struck {
+  stroke: var(--bad);
+  stroke-width: 1.3;
+}
+
+.differs {
+  --outline: var(--bad);
+  --thick: 1.8;
+}
+.differs:where(.warn *) {
+  --outline: var(--warn);
+  --thick: 2.4;
+}
+.over {
+  --outline: var(--ink);
+  --thick: 1.5;
+  --dashes: none;
+}
+
+.applied {
+  --text: var(--ink);
+  fill: var(--text);
+}
+.applied:where(.bad *) {
+  --text: var(--bad);
+}
+</style>
