@@ -35,7 +35,7 @@ const item = (page: Page, name: string): Locator => page.getByRole('menuitem', {
 test.describe('on the first visit', () => {
   test.use({ storageState: { cookies: [], origins: [] } });
 
-  test('a newcomer crashes the leader, names the next, and says why an entry is committed', async ({
+  test('the leader is crashed, the next one is named, and Why? explains a commit', async ({
     page,
   }) => {
     await page.goto('./');
@@ -53,7 +53,7 @@ test.describe('on the first visit', () => {
   });
 });
 
-test('a newcomer goes back to a crash and prevents it', async ({ page }) => {
+test('a crash is prevented by going back to it', async ({ page }) => {
   await open(page);
   await drop(page, 'small.toml', SMALL);
   await stepUntil(page, '[data-state="leader"]');
@@ -72,7 +72,7 @@ test('a newcomer goes back to a crash and prevents it', async ({ page }) => {
   expect(await counted('Prevent the crash')).toEqual({ clicks: 2, keys: 0 });
 });
 
-test('a newcomer reads a key from a certain server', async ({ page }) => {
+test('a key is read from a certain server', async ({ page }) => {
   await open(page);
   await drop(page, 'small.toml', SMALL);
   await stepUntil(page, '[data-state="leader"]');
@@ -90,7 +90,7 @@ test('a newcomer reads a key from a certain server', async ({ page }) => {
   expect(await counted('Read from n3')).toEqual({ clicks: 3, keys: 0 });
 });
 
-test('a newcomer puts the leader of five on the smaller side of a partition', async ({ page }) => {
+test('the leader of five is put on the smaller side of a partition', async ({ page }) => {
   await open(page);
   // A server that is down still counts as one of five.
   const crash = 'actions = [{ at = "10ms", do = "crash", node = 1 }]\n';
@@ -149,7 +149,7 @@ test('an expert changes the heartbeat interval without a mouse', async ({ page }
   expect(await counted('Heartbeat interval')).toEqual({ clicks: 0, keys: 17 });
 });
 
-test('on a phone, a newcomer finds the speed, the legend, and why a read gets no answer', async ({
+test('on a phone, the speed, the legend and why a read gets no answer can be found', async ({
   page,
 }) => {
   await page.setViewportSize({ width: 390, height: 844 });

@@ -225,7 +225,7 @@ dt {
   color: var(--soft);
 }
 dd {
-  font-size: 19px;
+  font-size: 17px;
   font-weight: 600;
   line-height: 1.3;
   white-space: nowrap;

@@ -136,6 +136,8 @@ function close(): void {
 }
 :global(.menu-item.wide) {
   column-span: all;
+  margin-top: 8px;
+  box-shadow: 0 -5px 0 -4px var(--line);
 }
 :global(.menu-item[data-highlighted]) {
   background: var(--hover);

@@ -9,6 +9,8 @@ export const GAP = 5;
 const COLUMNS = 15;
 /** Wide enough for `snapshot to 1119`. */
 const OLDER_COLUMNS = 3;
+/** The same for a snapshot and the older entries after it, side by side. */
+const OLDER_COLUMNS_WITH_BAR = 5;
 /** A log that ends this near to the others needs no break. */
 const NEAR = 4;
 /** The average width of a letter of a label, in pixels. */
@@ -35,20 +37,23 @@ export interface Extent {
   far: number;
   /** An index that must have a cell. */
   focus: number | undefined;
-  /** A bar needs room for its label, however short it is. */
-  hasBars: boolean;
+  /** Where the shortest bar ends. It needs room for its label. */
+  shortestBar: number | undefined;
 }
 
 export const lastOf = ({ bars, entries }: LogRow): number =>
   Math.max(0, ...bars.map(({ last }) => last), entries.at(-1)?.last ?? 0);
 
 export function logAxis(left: number, width: number, extent: Extent): LogAxis {
-  const { far, focus, hasBars } = extent;
+  const { far, focus, shortestBar } = extent;
+  const hasBars = shortestBar !== undefined;
   const pitch = Math.max(35, Math.min(64, Math.floor(width / COLUMNS)));
   const columns = Math.max(8, Math.floor(width / pitch));
   const head = far - extent.head <= NEAR ? far : extent.head;
   const folds = hasBars || far > columns;
-  const room = folds ? columns - OLDER_COLUMNS : columns;
+  const foldsBar = hasBars && columns > 12 && shortestBar < head - columns + OLDER_COLUMNS;
+  const olderColumns = foldsBar ? OLDER_COLUMNS_WITH_BAR : OLDER_COLUMNS;
+  const room = folds ? columns - olderColumns : columns;
   const farColumns = columns > 12 ? 3 : 2;
   const isHidden = (cells: number): boolean => focus !== undefined && focus <= head - cells;
   const breaks = far > Math.max(head, room) || isHidden(room);
@@ -56,11 +61,12 @@ export function logAxis(left: number, width: number, extent: Extent): LogAxis {
   const last = isHidden(cells) ? (focus ?? 0) + Math.floor(cells / 2) : breaks ? head : far;
   const older = Math.max(0, last - cells);
   const newest = older + cells;
-  const olderWidth = older > 0 || hasBars ? OLDER_COLUMNS * pitch : 0;
+  const olderWidth = older > 0 || hasBars ? olderColumns * pitch : 0;
   const cellsEnd = left + olderWidth + cells * pitch;
   // What ends within a folded part leaves room for the labels before and after it.
   const end = (index: number): number => {
-    if (index < older) return left + (index <= 0 ? 0 : olderWidth * (0.4 + (0.3 * index) / older));
+    if (index < older)
+      return left + (index <= 0 ? 0 : olderWidth * (0.42 + (0.28 * index) / older));
     if (index <= newest) return left + olderWidth + (index - older) * pitch;
     return cellsEnd + farColumns * pitch * (0.6 + (0.4 * (index - newest)) / (far - newest));
   };
@@ -126,21 +132,14 @@ export const INDEX_WIDTH = 44;
 
 export function placeBars(row: LogRow, cells: readonly Cell[], axis: LogAxis): Bar[] {
   return row.bars.map((bar) => {
-    const { first, last, label, look, percent } = bar;
+    const { first, last, label, look } = bar;
     const x = first <= 1 ? axis.left : axis.end(first - 1);
     const width = look === 'file' ? textWidth(label) + 20 : axis.end(last) - GAP - x;
     const free = Math.min(x + width, cells[0]?.x ?? Number.POSITIVE_INFINITY);
-    const done = percent == null ? '' : `: ${percent}%`;
     const text =
       look === 'foreign'
         ? fitting(width - INDEX_WIDTH - 12, label, label.replace(/^.* of /, ''))
-        : fitting(
-            free - x,
-            label + done,
-            label.replace('snapshot ', '') + done,
-            `to ${last}`,
-            `${last}`,
-          );
+        : fitting(free - x, label, label.replace('snapshot ', ''), `to ${last}`, `${last}`);
     return { ...bar, x, width, text, free };
   });
 }

@@ -1,4 +1,4 @@
-/** The case that started the project: a snapshot from another cluster. */
+/** A server restarts with a snapshot of another cluster. */
 import {
   act,
   all,
@@ -39,10 +39,10 @@ export const lesson: Lesson = {
     {
       title: 'Index 1119',
       text: [
-        'n3 has just taken a snapshot that covers 1119 entries: the dark bar in its log. Now it loses power. What you are about to see happened in a real cluster, and it is why Flotilla exists.',
+        'n3 has just taken a snapshot that covers 1119 entries: the dark bar in its log. Now it loses power.',
       ],
       logs: true,
-      source: 'Flotilla README, the case that started the project',
+      source: 'Raft paper, section 7',
       goals: [
         {
           says: 'Click n3',
@@ -66,7 +66,7 @@ export const lesson: Lesson = {
         'n3 still has the snapshot of the old cluster on its disk. It is drawn hatched.',
       ],
       logs: true,
-      source: 'Flotilla README, the case that started the project',
+      source: 'Raft paper, section 7',
       goals: [
         {
           says: 'Play until the new cluster starts',
@@ -156,7 +156,7 @@ export const lesson: Lesson = {
         'Now every file and every message names its cluster. n3 sees that its data belongs to another one and sets it aside, without deleting anything. It votes again only after it has caught up.',
       ],
       logs: true,
-      source: 'Flotilla architecture, recovery',
+      source: 'docs/storage.md, recovery',
       open: { scenario: 'another-life', at: 12_450_000 },
       goals: [
         {
@@ -179,7 +179,7 @@ export const lesson: Lesson = {
         'Bring a server back with data from an old cluster, and watch it recover. Crash n3, start a new cluster without it, then restart it.',
       ],
       logs: true,
-      source: 'Flotilla architecture, recovery',
+      source: 'docs/storage.md, recovery',
       open: { scenario: 'lesson-three', at: 600_000 },
       goals: [
         {
@@ -214,5 +214,5 @@ export const lesson: Lesson = {
     },
   ],
   close:
-    "The old workaround was to delete the server's data at every start. The fix is to name the cluster in every file.",
+    'An index says nothing without its cluster. So every file names its cluster, and a server sets aside what is not its own.',
 };

@@ -69,7 +69,7 @@ export const GROUPS: readonly LessonGroup[] = [
       {
         id: 'another-life',
         title: 'The snapshot from the future',
-        about: 'The bug that started this project: a server trusted an old snapshot.',
+        about: 'A server restarts with a snapshot of another cluster.',
         minutes: 5,
         load: () => import('./another-life').then((module) => module.lesson),
       },

@@ -88,10 +88,11 @@ const offered = $derived.by(() => {
   const told = all.find(({ steps }) => steps.step === event?.step);
   return told ?? all.find(({ node }) => node.standing === 'voteOnHold');
 });
-/** "Has read its disk" would hide that something was set aside. */
+/** The events of every restart would hide that something was set aside. */
 const sentence = $derived.by(() => {
-  const isHidden = event?.kind === 'recovered' && offered?.steps.step === event.step;
-  const phase = recovery.phase ?? (isHidden ? offered.steps.phases[1] : undefined);
+  const isUsual = event?.kind === 'recovered' || event?.kind === 'restarted';
+  const hidden = isUsual && offered?.steps.step === event?.step ? offered?.steps : undefined;
+  const phase = recovery.phase ?? (hidden?.isKeyEvent ? hidden.phases[1] : undefined);
   return phase?.caption ?? event?.caption ?? '';
 });
 const actor = $derived(/^[nc]\d+/.exec(sentence)?.[0] ?? '');

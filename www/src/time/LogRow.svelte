@@ -41,6 +41,7 @@ const radius = $derived(compact ? 4 : 5);
 <g class="{row.kind} {row.tone}" class:pale>
   {#each bars as bar (bar.first)}
     {@const { x, width, free, text, percent } = bar}
+    {@const middle = free - Math.min(free - x, textWidth(text) + 20) / 2}
     <!-- Entries lie on it, so it shows around them. -->
     {@const around = free < x + width ? 2 : 0}
     <g
@@ -60,9 +61,6 @@ const radius = $derived(compact ? 4 : 5);
         rx={radius + around / 2}
         style:fill={bar.look === 'foreign' ? `url(#${hatch})` : undefined}
       />
-      {#if percent != null}
-        <rect class="arrived" {x} width={(width * percent) / 100} {height} rx={radius} />
-      {/if}
       {#if !compact}
         {#if bar.look === 'foreign'}
           {#if text}
@@ -74,12 +72,16 @@ const radius = $derived(compact ? 4 : 5);
             index,
             `${bar.last}`,
           )}
-        {:else if percent != null}
-          {@const room = Math.min(width - 6, textWidth(text) + 6)}
-          {@render label(x + 3, room, text)}
         {:else}
-          <text x={free - Math.min(free - x, textWidth(text) + 20) / 2} y={baseline}>{text}</text>
+          <text x={middle} y={baseline}>{text}</text>
         {/if}
+      {/if}
+      {#if percent != null}
+        <!-- It cuts off what has not arrived, and the label changes its color there. -->
+        <svg class="arrived" {x} width={(width * percent) / 100} {height} aria-hidden="true">
+          <rect {width} {height} rx={radius} />
+          <text x={middle - x} y={baseline}>{compact ? '' : text}</text>
+        </svg>
       {/if}
     </g>
   {/each}
@@ -174,6 +176,8 @@ text {
   --thick: 1.8;
 }
 .arrived {
+  --text: var(--on-snapshot);
+  overflow: hidden;
   fill: var(--snapshot);
 }
 .label {

@@ -16,7 +16,7 @@ const hatch = $props.id();
 const ROW_NAMES: Record<LogRowKind, string> = {
   own: '',
   log: 'its log',
-  disk: 'also there',
+  disk: 'its disk',
   setAside: 'set aside',
   cache: 'its cache',
 };
@@ -81,12 +81,13 @@ const current = $derived.by(() => {
   const own = (running.length > 0 ? running : servers).flatMap(({ rows }) => rows[0]?.row ?? []);
   return own.filter((row) => !isForeign(row));
 });
+const barEnds = $derived(allRows.flatMap(({ bars }) => bars.flatMap(({ last }) => last || [])));
 const axis = $derived(
   logAxis(left, width - left - (hasNotes ? 394 : 0), {
     head: Math.max(0, ...current.map(lastOf)),
     far: Math.max(0, ...allRows.map(lastOf)),
     focus: recovery.focus,
-    hasBars: allRows.some(({ bars }) => bars.length > 0),
+    shortestBar: barEnds.length > 0 ? Math.min(...barEnds) : undefined,
   }),
 );
 

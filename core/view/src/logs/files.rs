@@ -124,12 +124,11 @@ impl Files {
         rows.extend(others.map(|bars| LogRow {
             kind: LogRowKind::Disk,
             bars,
-            note: "on its disk".into(),
             ..LogRow::default()
         }));
         if rows.len() > 1 && rows[0].bars.is_empty() && rows[0].entries.is_empty() {
             rows.remove(0);
-            rows[0].kind = LogRowKind::Own;
+            (rows[0].kind, rows[0].note) = (LogRowKind::Own, "on its disk".into());
         }
         rows
     }

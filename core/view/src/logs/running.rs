@@ -144,15 +144,16 @@ fn note(row: &LogRow, raft: &Raft, reference: &Raft) -> String {
 /// The snapshot that arrives, above the log that it will replace.
 fn transfer(raft: &Raft, incoming: &IncomingSnapshot, log: LogRow, sender: &Raft) -> Vec<LogRow> {
     let (arrived, total) = (incoming.data.len(), incoming.total);
+    let percent = arrived * 100 / total.max(1);
     let bar = BarView {
-        percent: Some(arrived * 100 / total.max(1)),
+        percent: Some(percent),
         ..BarView::snapshot(incoming.covers.index)
     };
     let snapshot = LogRow {
         bars: vec![bar],
         note: match incoming.is_complete() {
-            true => "has arrived, not stored yet".into(),
-            false => format!("{arrived} of {total} bytes have arrived"),
+            true => "the snapshot has arrived, not stored yet".into(),
+            false => format!("{percent}% of the snapshot has arrived"),
         },
         ..LogRow::default()
     };

@@ -107,9 +107,9 @@ fn a_snapshot_in_transfer_fills_up_above_the_log() {
         seen.extend(new);
     }
     expect![[r#"
-        Own: [Intact 1-107 snapshot to 107 19%] Plain "512 of 2653 bytes have arrived"
+        Own: [Intact 1-107 snapshot to 107 19%] Plain "19% of the snapshot has arrived"
         Log: (Stored 1-62 t1) |62 Plain "n2 no longer has entry 63"
-        Own: [Intact 1-107 snapshot to 107 38%] Plain "1024 of 2653 bytes have arrived"
+        Own: [Intact 1-107 snapshot to 107 38%] Plain "38% of the snapshot has arrived"
         Log: (Stored 1-62 t1) |62 Plain "n2 no longer has entry 63"
     "#]]
     .assert_eq(&seen.concat());
@@ -144,7 +144,7 @@ fn a_snapshot_of_another_cluster_is_set_aside_and_the_server_catches_up() {
     let mut session = run(FOREIGN, "", 2_500);
     expect![[r#"
         Own: (Stored 1-12 t1) Plain "12 on its disk"
-        Disk: [Foreign 1-1012 snapshot of cluster 1fa2] Plain "on its disk"
+        Disk: [Foreign 1-1012 snapshot of cluster 1fa2] Plain ""
     "#]]
     .assert_eq(&rows(&mut session, 3));
     assert!(session.run_until_stop(END, AT_RECOVERY, u64::MAX));

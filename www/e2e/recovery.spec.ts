@@ -1,0 +1,195 @@
+/** The log strip, and the steps of a recovery. `core/view` tests what each case draws and says. */
+import type { Page } from '@playwright/test';
+import type { LogRow } from '../src/core/core';
+import { type Extent, GAP, logAxis, placeBars, placeCells } from '../src/drawing/log-axis';
+import {
+  accessible,
+  caption,
+  card,
+  choose,
+  drop,
+  expect,
+  fits,
+  goTo,
+  open,
+  openHome,
+  panel,
+  play,
+  present,
+  SMALL,
+  scenario,
+  server,
+  settled,
+  test,
+  time,
+} from './cluster';
+
+const row = (page: Page, kind: string) => page.locator(`[data-log="3"] [data-row="${kind}"]`);
+const phase = (page: Page) => page.locator('[data-phase][aria-current="step"]');
+const button = (page: Page, name: string) => page.getByRole('button', { name, exact: true });
+
+function place(row: Pick<LogRow, 'bars' | 'entries'>, extent: Partial<Extent>, width = 714) {
+  const all = { head: 48, far: 48, focus: undefined, shortestBar: row.bars[0]?.last, ...extent };
+  const whole: LogRow = {
+    kind: 'own',
+    commit: undefined,
+    applied: undefined,
+    note: '',
+    tone: 'plain',
+    ...row,
+  };
+  const axis = logAxis(0, width, all);
+  const cells = placeCells(whole, axis);
+  return { axis, cells, bars: placeBars(whole, cells, axis) };
+}
+const entries = (first: number, last: number): LogRow['entries'] => [
+  { first, last, term: 1, look: 'stored', differs: false },
+];
+const snapshot = (last: number): LogRow['bars'] => [
+  {
+    first: 1,
+    last,
+    label: `snapshot to ${last}`,
+    look: 'intact',
+    percent: undefined,
+    differs: false,
+  },
+];
+
+test('a bar ends where its snapshot ends, below the entries that the log still has', () => {
+  const { bars, cells } = place({ bars: snapshot(42), entries: entries(39, 48) }, {});
+  const [bar, cell] = [bars[0], cells.find(({ last }) => last === 42)];
+  expect((bar?.x ?? 0) + (bar?.width ?? 0)).toBe((cell?.x ?? -1) + (cell?.width ?? 0));
+  expect([bar?.text, bar?.free, cells[0]?.text]).toEqual(['snapshot to 42', cells[0]?.x, '39']);
+});
+
+test('the axis holds every index in order, and has a cell for what differs', () => {
+  for (const width of [330, 714, 2000]) {
+    for (const [head, far, focus] of [
+      [3, 3],
+      [3, 1119],
+      [287, 1119],
+      [287, 289],
+      [287, 287, 40],
+    ]) {
+      const extent = { head: head ?? 0, far: far ?? 0, focus };
+      const { axis, cells } = place({ bars: [], entries: entries(1, extent.far) }, extent, width);
+      const told = `${width} px, ${JSON.stringify(extent)}`;
+      cells.forEach((cell, at) => {
+        expect(cell.first, told).toBe((cells[at - 1]?.last ?? 0) + 1);
+        expect(cell.width, told).toBeGreaterThan(GAP);
+      });
+      expect(cells.at(-1)?.last, told).toBe(far);
+      expect(axis.end(extent.far), told).toBeLessThanOrEqual(width);
+      const single = cells.filter(({ folded }) => !folded).map(({ last }) => last);
+      expect(single, told).toContain(focus ?? head);
+      expect(axis.breakAt !== undefined, told).toBe(far === 1119 || focus !== undefined);
+    }
+  }
+});
+
+test('three actions lead to four steps, and each changes the picture', async ({ page }) => {
+  await open(page);
+  await openHome(page);
+  await page.locator('[data-scenario="another-life"]').click();
+  await button(page, 'Go to the recovery').click();
+  await expect(phase(page)).toContainText('Read what is there');
+  await expect(row(page, 'own').locator('[data-snapshot="1119"]')).toContainText(
+    /of cluster \w{4}/,
+  );
+  await expect(page.locator('[data-log="1"] [data-entry="287"]')).toBeVisible();
+  await expect(server(page, 3)).toContainText('recovering');
+  await expect(page.locator('[data-mark="n3 recovers"]')).toHaveText('n3 recovers');
+  await expect(page.locator('[data-log] .differs')).toHaveCount(0);
+
+  await page.keyboard.press('ArrowRight');
+  await expect(present(page)).toHaveText('n3 finds that its snapshot belongs to another cluster.');
+  await expect(row(page, 'own').locator('[data-snapshot="1119"].differs')).toBeVisible();
+  await expect(panel(page).locator('tr.differs')).toContainText('cluster');
+  await accessible(page, 'the comparison');
+
+  await button(page, 'Next').click();
+  await expect(row(page, 'setAside').locator('[data-snapshot="1119"]')).toBeVisible();
+  await expect(row(page, 'own')).toHaveText(/n3\s+vote on hold\s*no entries yet/);
+  expect(await time(page)).toBe(12_500_000);
+
+  await button(page, 'Next').click();
+  await expect(present(page)).toHaveText('n3 has caught up, so its vote counts again.');
+  await expect(play(page, 'Play')).toBeVisible();
+  await expect(row(page, 'own').locator('[data-entry="287"]')).toBeVisible();
+  expect(await time(page), 'it pauses before the next writes').toBeLessThan(13_000_000);
+
+  await page.keyboard.press('ArrowLeft');
+  await expect(phase(page)).toContainText('Decide what to use');
+  expect(await time(page)).toBe(12_500_000);
+
+  await button(page, 'What if it trusted the snapshot?').click();
+  await expect(row(page, 'cache').locator('[data-applied="1119"]')).toBeVisible();
+  expect(await time(page)).toBe(12_500_000);
+  await page.keyboard.press('ArrowRight');
+  await expect(row(page, 'own').locator('.skipped[data-entry="287"]')).toBeVisible();
+  await expect(button(page, 'Done')).toBeVisible();
+  await card(page, 3);
+  await expect(panel(page).locator('dl')).toContainText(/1119\s*Applied/);
+  await page.keyboard.press('p');
+  await expect(panel(page)).toContainText(
+    /Trusts the snapshot.*Original|Original.*Trusts the snapshot/s,
+  );
+});
+
+test('a scenario about recovery pauses there, at any speed', async ({ page }) => {
+  await open(page);
+  await scenario(page, 'log-lost');
+  await page.keyboard.press('Control+k');
+  const field = page.getByRole('combobox', { name: 'Find anything' });
+  for (const word of ['reconcile', 'recovery', 'snapshot']) {
+    await field.fill(word);
+    await expect(page.getByRole('option').first(), word).toContainText('Snapshot reconciliation');
+  }
+  await field.fill('Highest speed');
+  await page.keyboard.press('Enter');
+  await expect(phase(page)).toContainText('Read what is there');
+  await expect(play(page, 'Play')).toBeVisible();
+  expect(await time(page)).toBe(4_000_000);
+  await expect(page.locator('[data-log="2"]'), 'a crashed server').toContainText('62 on its disk');
+
+  await page.keyboard.press('ArrowLeft');
+  await expect(panel(page)).toHaveCount(0);
+});
+
+test('in any other run, the caption offers the steps, but not for an ordinary restart', async ({
+  page,
+}) => {
+  await open(page);
+  const actions = `actions = [
+    { at = "1s", do = "crash", node = 3 }, { at = "1100ms", do = "restart", node = 3 },
+    { at = "2s", do = "crash", node = 3 }, { at = "2s", do = "wipe_disk", node = 3 },
+    { at = "2100ms", do = "restart", node = 3 },
+  ]`;
+  await drop(page, 'wiped.toml', SMALL + actions);
+  await goTo(page, 1_100_000);
+  await expect(caption(page).getByRole('button')).toHaveText(['Why?']);
+  await goTo(page, 2_050_000);
+  await page.keyboard.press('n');
+  expect(await time(page)).toBe(2_100_000);
+  await expect(panel(page)).toHaveCount(0);
+  await button(page, 'Show the steps').click();
+  await expect(phase(page)).toContainText('no log files');
+  await expect(panel(page), 'it has none').not.toContainText('trusted the snapshot');
+});
+
+test('on a phone, any server restarts with a snapshot of another cluster', async ({ page }) => {
+  await page.setViewportSize({ width: 390, height: 844 });
+  await open(page);
+  await drop(page, 'small.toml', SMALL);
+  await goTo(page, 1_000_000);
+  await button(page, 'Break something').click();
+  await choose(page, 'Restart with a snapshot of another cluster');
+  await server(page, 3).click();
+  await expect(row(page, 'disk').locator('[data-look="foreign"]')).toBeInViewport();
+  await button(page, 'Next').click();
+  await button(page, 'Next').click();
+  await expect(row(page, 'setAside')).toContainText('nothing deleted');
+  await settled(page);
+  await fits(page);
+});
