@@ -6,8 +6,6 @@ export default defineConfig({
   fullyParallel: true,
   workers: 2,
   forbidOnly: true,
-  // One that passes only the second time is told as flaky, and is a defect of the page or of the test.
-  retries: 1,
   timeout: 180_000,
   // A busy machine of two cores needs longer than a person would wait.
   expect: { timeout: 20_000 },

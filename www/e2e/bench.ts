@@ -5,7 +5,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { type Browser, type CDPSession, type Page, test } from '@playwright/test';
+import { type Browser, type CDPSession, expect, type Page, test } from '@playwright/test';
 import { ADDRESS } from './browser';
 import { CROWD, scenario as choose, open as visit } from './cluster';
 
@@ -261,6 +261,33 @@ async function memory(page: Page, devtools: CDPSession): Promise<{ all: number; 
   });
   return { all: most(used), js: usedSize / 2 ** 20 };
 }
+
+test('the sequence of a hundred thousand events', async ({ browser }) => {
+  const page = await open(browser, MILLION);
+  await page.evaluate(() => flotilla.goTo(5_000_000));
+  await page.keyboard.press('v');
+  await page.keyboard.press('0');
+  const field = page.locator('[data-drawn]');
+  const number = async (name: string): Promise<number> =>
+    Number(await field.getAttribute(`data-${name}`));
+  // Each message is two events: it is sent and it arrives. The others are marks.
+  const events = async (): Promise<number> =>
+    2 * (await number('messages')) + (await number('marks'));
+  await expect.poll(events, { timeout: 60_000 }).toBeGreaterThan(100_000);
+  await field.hover();
+  const times: number[] = [];
+  // Each turn of the wheel draws it again.
+  for (let turn = 0; turn < 20; turn += 1) {
+    await page.mouse.wheel(0, turn % 2 === 0 ? -60 : 60);
+    await page.evaluate(
+      () => new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done))),
+    );
+    times.push(await number('drawn'));
+  }
+  const found = `${ms(median(times))} (longest of ${times.length}: ${ms(most(times))})`;
+  row(`sequence of ${await events()} events, drawn in`, found, '32 ms', median(times) <= 32);
+  await page.close();
+});
 
 test('memory', async ({ browser }) => {
   const page = await open(browser);

@@ -2,6 +2,9 @@
 import { AxeBuilder } from '@axe-core/playwright';
 import { test as base, expect, type Locator, type Page } from '@playwright/test';
 
+declare const flotilla: { stepForward: () => Promise<void> };
+declare const scheduler: { yield: () => Promise<void> };
+
 /** A test whose page must tell no error to the console. */
 export const test = base.extend<{ quiet: undefined }>({
   quiet: [
@@ -120,7 +123,8 @@ export async function goTo(page: Page, moment: number): Promise<void> {
 
 /** Axe finds nothing on the page, or in a part of it. */
 export async function accessible(page: Page, state?: string, part?: string): Promise<void> {
-  const axe = new AxeBuilder({ page });
+  // The page has no frames, and only violations are read: both save most of the time of a scan.
+  const axe = new AxeBuilder({ page }).setLegacyMode().options({ resultTypes: ['violations'] });
   const found = await (part ? axe.include(part) : axe).analyze();
   const told = found.violations.map((one) => `${one.id}: ${one.nodes[0]?.html}`);
   expect(told, state).toEqual([]);
@@ -148,14 +152,22 @@ export async function fasten(page: Page, times: number): Promise<void> {
   await page.keyboard.press('Escape');
 }
 
-/** Steps by the keyboard until something is seen. */
+/** Goes event by event until something is seen. The loop runs in the page, which is many times quicker. */
 export async function stepUntil(page: Page, selector: string, most = 600): Promise<void> {
-  for (let steps = 0; steps < most; steps += 1) {
-    await settled(page);
-    if ((await page.locator(selector).count()) > 0) return;
-    await page.keyboard.press('ArrowRight');
-  }
-  throw new Error(`${selector} was not seen within ${most} steps`);
+  await settled(page);
+  const isSeen = await page.evaluate(
+    async ([wanted, limit]) => {
+      for (let steps = 0; steps < limit; steps += 1) {
+        if (document.querySelector(wanted)) return true;
+        await flotilla.stepForward();
+        // The page is drawn after the command is done.
+        await scheduler.yield();
+      }
+      return false;
+    },
+    [selector, most] as const,
+  );
+  expect(isSeen, `${selector} is seen within ${most} steps`).toBe(true);
 }
 
 /** A vote request that has left its sender, so that its `.reach` can be clicked. */

@@ -93,9 +93,7 @@ bare(
 
     const dialog = page.getByRole('alertdialog');
     await expect(dialog).toContainText('the commit index went back from 9 to 7');
-    await expect
-      .poll(() => savedBy(page))
-      .toMatch(/do = "crash", node = 2 .*\n.*do = "isolate", node = 3/);
+    expect(await savedBy(page)).toMatch(/do = "crash", node = 2 .*\n.*do = "isolate", node = 3/);
 
     await dialog.getByRole('button', { name: 'Continue from' }).click();
     await expect(dialog).toHaveCount(0);

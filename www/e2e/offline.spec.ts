@@ -85,11 +85,10 @@ test('a new version is announced, and replaces the old one at the next load', as
     await other.waitForFunction(() => 'loaded' in window);
     host.publish('second');
     const notice = page.getByText('New version available');
-    // The browser may still be checking because of the second visit, and have seen only the old version.
-    await expect(async () => {
-      await askForUpdate(page);
-      await expect(notice).toBeVisible({ timeout: 5_000 });
-    }).toPass();
+    // The first request may only join a check that the browser began before, and that sees the old version.
+    await askForUpdate(page);
+    await askForUpdate(page);
+    await expect(notice).toBeVisible();
     // The other tab first tells that it has continued the run.
     await other.keyboard.press('ArrowRight');
     await expect(other.getByText('New version available')).toBeVisible();

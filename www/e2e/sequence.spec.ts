@@ -2,6 +2,7 @@
 import type { Locator, Page } from '@playwright/test';
 import {
   accessible,
+  CROWD,
   drop,
   expect,
   fasten,
@@ -183,46 +184,16 @@ test('rows and kinds of messages can be hidden, and a table has the same', async
   await expect(page.locator('[data-present="leader"]')).toBeVisible();
 });
 
-test('a hundred thousand events stay fluid', async ({ page }) => {
-  test.setTimeout(400_000);
+test('in a busy run, near arrows become one', async ({ page }) => {
   await open(page);
-  const busy = `${SMALL.replace('60s', '600s').replace('nodes = 3', 'nodes = 5')}actions = [
-    { at = "300ms", do = "workload", rate = 400, keys = 100, for = "600s" } ]
-[clients]
-count = 2
-`;
-  await drop(page, 'busy.toml', busy);
+  await drop(page, 'crowd.toml', CROWD.replace('600s', '2s'));
+  await page.keyboard.press('End');
   await view(page, 'Sequence').click();
   await choose(page, /^Disk writes/);
-  await fasten(page, 40);
-  await playUntil(page, async () => {
-    await expect.poll(() => step(page), { timeout: 300_000 }).toBeGreaterThan(68_000);
-  });
   await choose(page, /^Show all/);
-  // Each message is two events: it is sent and it arrives. The others are marks.
-  const events = async (): Promise<number> =>
-    2 * (await number(page, 'messages')) + (await number(page, 'marks'));
-  await expect.poll(events, { timeout: 60_000 }).toBeGreaterThan(100_000);
+  await expect.poll(() => number(page, 'messages')).toBeGreaterThan(4_000);
+  expect(await number(page, 'marks')).toBeGreaterThan(0);
   expect(await number(page, 'arrows')).toBeLessThanOrEqual(4_000);
-  // Each turn of the wheel draws it again.
-  const box = await field(page).boundingBox();
-  if (box === null) throw new Error('the view has no size');
-  const times: number[] = [];
-  for (let turn = 0; turn < 20; turn += 1) {
-    await page.mouse.move(box.x + box.width * 0.5, box.y + box.height * 0.5);
-    await page.mouse.wheel(0, turn % 2 === 0 ? -60 : 60);
-    await page.evaluate(
-      () => new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done))),
-    );
-    times.push(await number(page, 'drawn'));
-  }
-  times.sort((a, b) => a - b);
-  const [middle, worst] = [times[10] ?? 0, times[19] ?? 0];
-  const arrows = await number(page, 'arrows');
-  console.log(
-    `sequence: ${await events()} events as ${arrows} arrows, drawn in ${middle} ms, ${worst} ms at worst`,
-  );
-  expect(middle).toBeLessThan(32);
 });
 
 for (const width of [390, 1280]) {

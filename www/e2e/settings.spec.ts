@@ -77,9 +77,20 @@ test('a faster heartbeat takes effect at the same moment, and only it is saved',
   await expect(box(page, HEARTBEAT)).toHaveValue('10ms');
 
   await page.getByRole('button', { name: `Reset ${HEARTBEAT} to 50ms` }).click();
+  expect(await saved(page)).toBe(before);
   await expect(box(page, HEARTBEAT)).toHaveValue('50ms');
   await expect(field(page, HEARTBEAT)).not.toContainText('changed');
-  await expect.poll(() => saved(page)).toBe(before);
+});
+
+test('Ctrl S saves a change that the core has yet to answer', async ({ page }) => {
+  await openSettings(page, `${SMALL}[raft]\nheartbeat_interval = "10ms"\n`);
+  const saving = page.waitForEvent('download');
+  await page.getByRole('button', { name: `Reset ${HEARTBEAT} to 50ms` }).evaluate(async (reset) => {
+    reset.dispatchEvent(new MouseEvent('click', { bubbles: true }));
+    await Promise.resolve();
+    dispatchEvent(new KeyboardEvent('keydown', { key: 's', ctrlKey: true }));
+  });
+  expect(await readFile(await (await saving).path(), 'utf8')).not.toContain('heartbeat');
 });
 
 test('a shorter heartbeat interval means more heartbeats', async ({ page }) => {

@@ -196,6 +196,8 @@ export class Session {
   readonly branches = new Branches(this);
   /** The scenario file with the action that made the core panic. */
   #crashedToml: string | undefined;
+  /** Resolves when that action is in the file. */
+  #crashSaved: Promise<void> | undefined;
   /** The action that the core has not answered yet. */
   #currentAction: Action | undefined;
   /** Actions that the scenario file lacks, because the core has not answered them yet. */
@@ -369,7 +371,7 @@ export class Session {
     this.#engine = new Engine((next) => this.#onCoreStopped(next));
     const action = this.#currentAction;
     if (action === undefined) return;
-    this.#engine.library('withAction', this.#savedToml, this.time, action).then(
+    this.#crashSaved = this.#engine.library('withAction', this.#savedToml, this.time, action).then(
       (toml) => {
         this.#crashedToml = toml;
       },
@@ -502,6 +504,14 @@ export class Session {
   /** The run as a scenario file. After a panic, it contains the fatal action. */
   toml(): string {
     return this.#crashedToml ?? this.#savedToml;
+  }
+
+  /** The same with every change that was asked for, even if the core has not answered yet. */
+  async finalToml(): Promise<string> {
+    while (this.#queued > 0) await this.#queue;
+    const toml = this.panic ? undefined : await this.#engine.ask('toml').catch(() => undefined);
+    await this.#crashSaved;
+    return toml ?? this.toml();
   }
 
   // Time.
