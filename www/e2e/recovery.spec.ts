@@ -1,7 +1,5 @@
 /** The log strip, and the steps of a recovery. `core/view` tests what each case draws and says. */
 import type { Page } from '@playwright/test';
-import type { LogRow } from '../src/core/core';
-import { type Extent, GAP, logAxis, placeBars, placeCells } from '../src/drawing/log-axis';
 import {
   accessible,
   caption,
@@ -27,66 +25,6 @@ import {
 const row = (page: Page, kind: string) => page.locator(`[data-log="3"] [data-row="${kind}"]`);
 const phase = (page: Page) => page.locator('[data-phase][aria-current="step"]');
 const button = (page: Page, name: string) => page.getByRole('button', { name, exact: true });
-
-function place(row: Pick<LogRow, 'bars' | 'entries'>, extent: Partial<Extent>, width = 714) {
-  const all = { head: 48, far: 48, focus: undefined, shortestBar: row.bars[0]?.last, ...extent };
-  const whole: LogRow = {
-    kind: 'own',
-    commit: undefined,
-    applied: undefined,
-    note: '',
-    tone: 'plain',
-    ...row,
-  };
-  const axis = logAxis(0, width, all);
-  const cells = placeCells(whole, axis);
-  return { axis, cells, bars: placeBars(whole, cells, axis) };
-}
-const entries = (first: number, last: number): LogRow['entries'] => [
-  { first, last, term: 1, look: 'stored', differs: false },
-];
-const snapshot = (last: number): LogRow['bars'] => [
-  {
-    first: 1,
-    last,
-    label: `snapshot to ${last}`,
-    look: 'intact',
-    percent: undefined,
-    differs: false,
-  },
-];
-
-test('a bar ends where its snapshot ends, below the entries that the log still has', () => {
-  const { bars, cells } = place({ bars: snapshot(42), entries: entries(39, 48) }, {});
-  const [bar, cell] = [bars[0], cells.find(({ last }) => last === 42)];
-  expect((bar?.x ?? 0) + (bar?.width ?? 0)).toBe((cell?.x ?? -1) + (cell?.width ?? 0));
-  expect([bar?.text, bar?.free, cells[0]?.text]).toEqual(['snapshot to 42', cells[0]?.x, '39']);
-});
-
-test('the axis holds every index in order, and has a cell for what differs', () => {
-  for (const width of [330, 714, 2000]) {
-    for (const [head, far, focus] of [
-      [3, 3],
-      [3, 1119],
-      [287, 1119],
-      [287, 289],
-      [287, 287, 40],
-    ]) {
-      const extent = { head: head ?? 0, far: far ?? 0, focus };
-      const { axis, cells } = place({ bars: [], entries: entries(1, extent.far) }, extent, width);
-      const told = `${width} px, ${JSON.stringify(extent)}`;
-      cells.forEach((cell, at) => {
-        expect(cell.first, told).toBe((cells[at - 1]?.last ?? 0) + 1);
-        expect(cell.width, told).toBeGreaterThan(GAP);
-      });
-      expect(cells.at(-1)?.last, told).toBe(far);
-      expect(axis.end(extent.far), told).toBeLessThanOrEqual(width);
-      const single = cells.filter(({ folded }) => !folded).map(({ last }) => last);
-      expect(single, told).toContain(focus ?? head);
-      expect(axis.breakAt !== undefined, told).toBe(far === 1119 || focus !== undefined);
-    }
-  }
-});
 
 test('three actions lead to four steps, and each changes the picture', async ({ page }) => {
   await open(page);

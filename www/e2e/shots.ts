@@ -5,7 +5,7 @@
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Browser, type Page, test } from '@playwright/test';
-import { card, goTo, leader, open, scenario, settled, stepUntil } from './cluster';
+import { card, command, goTo, leader, open, scenario, settled, stepUntil } from './cluster';
 
 const SIZES = [
   { width: 390, height: 844 },
@@ -75,6 +75,10 @@ const GUIDE: Record<string, (page: Page) => Promise<unknown>> = {
   disk: async (page) => {
     await nextLeader(page);
     await card(page, 3, 'Disk');
+  },
+  recovery: async (page) => {
+    await command(page, 'Snapshot reconciliation');
+    await page.getByRole('button', { name: 'Next' }).click();
   },
   partition: async (page) => {
     await scenario(page, 'minority-leader');
