@@ -6,7 +6,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from '@playwright/test';
 import type { PageUpdate } from '../src/core/core';
-import { GROUPS } from '../src/lessons/catalogue';
+import { GROUPS, lessonEntry } from '../src/lessons/catalogue';
 import { Demo } from '../src/lessons/demo';
 import { isQuestion, type Lesson, type Opening, type RunState } from '../src/lessons/lesson';
 import { LessonState } from '../src/lessons/lesson-state';
@@ -236,6 +236,16 @@ for (const entry of GROUPS.flatMap((group) => group.lessons)) {
     }
   });
 }
+
+test('Show me meets the challenge of election from any moment', async () => {
+  const lesson = await lessonEntry('election')?.load();
+  if (lesson === undefined) throw new Error('there is no lesson election');
+  // The step before goes back in time by any amount.
+  for (let at = 100_000; at < 700_000; at += 7_000) {
+    const opening = { ...lesson.opening, at };
+    walkThrough({ ...lesson, opening, steps: lesson.steps.slice(-1) });
+  }
+});
 
 /** Parts of what the challenges ask for. */
 const PARTS = [

@@ -1,5 +1,6 @@
 /** Elections: timers, votes, terms, heartbeats, and going back in time. */
 import {
+  act,
   any,
   atLeast,
   BACK,
@@ -118,9 +119,14 @@ export const lesson: Lesson = {
           when: leadersAtOnce(2),
           missed: {
             when: happened('quorum-lost'),
-            says: 'Nearly: the old leader has noticed that it is alone, just before another server was elected. Try again, and isolate it at another moment.',
+            says: 'Nearly: the old leader has noticed that it is alone, just before another server was elected. Try again: isolate it, then choose Spread election timers under Break something.',
           },
-          show: [playUntil(exists(leader)), onServer(leader, 'isolate')],
+          // With random timers, the election can take longer than the old leader needs to notice.
+          show: [
+            playUntil(exists(leader)),
+            onServer(leader, 'isolate'),
+            act(() => ({ do: 'spread_timers' })),
+          ],
           highlight: [serverElement(leader)],
         },
       ],
