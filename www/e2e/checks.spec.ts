@@ -64,6 +64,16 @@ test('a failed check says what went wrong, and Show goes there', async ({ page }
   await expect(status(page)).not.toHaveText('Check failed');
 });
 
+test('an expectation that is not met heads the panel that it opens', async ({ page }) => {
+  await open(page);
+  await drop(page, 'unmet.toml', `${SMALL.replace('60s', '1s')}[expect]\nelections_at_most = 0\n`);
+  await page.keyboard.press('End');
+  await expect(status(page)).toHaveText('Expectation not met');
+  await openChecks(page);
+  await expect(panel(page).locator('header')).toHaveText('Checks 1 expectation not met');
+  await expect(panel(page).locator('[data-met="false"]')).toBeInViewport();
+});
+
 test('checks are read by keyboard', async ({ page }) => {
   await open(page);
   await status(page).focus();

@@ -6,6 +6,7 @@ import Search from '@lucide/svelte/icons/search';
 import Share from '@lucide/svelte/icons/share';
 import TriangleAlert from '@lucide/svelte/icons/triangle-alert';
 import { moreMenu, runMenu } from '../commands/menus';
+import { unmetExpectations } from '../drawing/checks';
 import { formatCount } from '../drawing/words';
 import { search } from '../failure-search/search.svelte';
 import { phone } from '../ui/phone';
@@ -19,9 +20,8 @@ const title = $derived(phone.current ? page.title.replace(/^(Lesson \d+): .*/, '
 const alerts = $derived(session.nodes.reduce((sum, node) => sum + node.alerts.length, 0));
 /** The first that applies. The bug of a lesson stays hidden until its question is answered. */
 const status = $derived.by(() => {
-  const unmet = !session.changedByHand && session.expectations.some((one) => !one.met);
   if (session.violations.length > 0) return { says: 'Check failed', look: 'bad' };
-  if (unmet) return { says: 'Expectation not met', look: 'bad' };
+  if (unmetExpectations(session).length > 0) return { says: 'Expectation not met', look: 'bad' };
   if ((session.scenario?.mutants.length ?? 0) > 0 && !lessons.hidesBug) {
     return { says: 'Known bug is on', look: 'bad' };
   }

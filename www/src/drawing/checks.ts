@@ -1,5 +1,5 @@
 /** The result of each check, in words. */
-import type { CheckInfo, CheckState, ViolationView } from '../core/core';
+import type { CheckInfo, CheckState, Expectation, ViolationView } from '../core/core';
 import { formatCount, formatTime } from './words';
 
 export type Standing = CheckState['standing'];
@@ -28,6 +28,12 @@ export function checkResults(
     return [{ info, standing: state.standing, compared: state.compared, first, last, times }];
   });
 }
+
+/** A run that was changed by hand may end differently, so nothing is expected of it. */
+export const unmetExpectations = (run: {
+  changedByHand: boolean;
+  expectations: readonly Expectation[];
+}): Expectation[] => (run.changedByHand ? [] : run.expectations.filter((one) => !one.met));
 
 const STANDING_TEXTS: Record<Standing, string> = {
   nothing: 'nothing to check yet',

@@ -10,6 +10,7 @@ import {
   failureText,
   isFailed,
   standingText,
+  unmetExpectations,
 } from '../drawing/checks';
 import { formatCount, formatTime, sourceText } from '../drawing/words';
 import PanelBody from '../ui/PanelBody.svelte';
@@ -34,7 +35,12 @@ const bugs = $derived(
           session.catalogue.mutants.find((one) => one.name === name) ?? { name, description: name },
       ),
 );
+const unmet = $derived(unmetExpectations(session));
+const otherExpectations = $derived(session.expectations.filter((one) => !unmet.includes(one)));
+/** The same comes first as in the header's button that opens this panel. */
 const about = $derived.by(() => {
+  if (failed.length === 0 && unmet.length > 0)
+    return `${formatCount(unmet.length, 'expectation')} not met`;
   const result = failed.length > 0 ? `${failed.length} of ${all.length} failed` : 'all pass';
   return alerts.length > 0 ? `${result}, ${formatCount(alerts.length, 'alert')}` : result;
 });
@@ -90,6 +96,13 @@ let opened = $state<string>();
   {:else}
     {@render knownBugs()}
   {/each}
+  {#each unmet as one (one.what)}
+    <section class="note failed" data-met="false">
+      <b>Expectation not met</b>
+      <p>Expected: {one.what}</p>
+      <p>Found: {one.found}</p>
+    </section>
+  {/each}
   {#if alerts.length > 0}
     <section aria-label="Alerts">
       <h3>{formatCount(alerts.length, 'alert')}</h3>
@@ -130,14 +143,14 @@ let opened = $state<string>();
       {/if}
     {/each}
   </section>
-  {#if session.expectations.length > 0}
+  {#if otherExpectations.length > 0}
     <section class="list" aria-label="Expectations">
       <p class="soft small">
         This scenario expects at its end{session.changedByHand
           ? ' (you have changed the run, so it may end differently)'
           : ''}:
       </p>
-      {#each session.expectations as one (one.what)}
+      {#each otherExpectations as one (one.what)}
         <p class="expected" class:bad={!one.met} data-met={one.met}>
           {#if one.met}
             <Check />
