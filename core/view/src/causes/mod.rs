@@ -13,7 +13,9 @@ pub(crate) use open_causes::{OpenCauses, RunObserver};
 
 use super::explain::causes as words;
 use super::messages::new_labels;
-use super::model::{CauseView, CommitView, EventView, ReasonView, VoterView, Weight, WhyView};
+use super::model::{
+    CauseView, CommitView, EventView, MarkerKind, ReasonView, VoterView, Weight, WhyView,
+};
 use super::session::{marker, views};
 use flotilla_raft::{CommitReason, Event as RaftEvent};
 use flotilla_replica::Event as ReplicaEvent;
@@ -185,7 +187,9 @@ fn commit(world: &World, step: &Step) -> Option<CommitView> {
 /// The step in a few words: what it is known for, else how it led on.
 fn short(known: &Known, reasons: &[Reason]) -> String {
     let step = &known.step;
-    let marker = step.events.iter().find_map(|event| marker(step, event));
+    // An alert is noticed in some step, and leads to nothing.
+    let mut markers = step.events.iter().filter_map(|event| marker(step, event));
+    let marker = markers.find(|marker| marker.kind != MarkerKind::Alert);
     let label = |message: &SentMessage| known.sent.get(&message.id).map_or("", |label| &**label);
     let sent = reasons.iter().find_map(|reason| match reason {
         Reason::Sent(message) | Reason::InFlight(message) => Some((message, label(message))),

@@ -329,16 +329,15 @@ impl OpenCauses {
                     }
                 }
                 CampaignReason::PreVoteWon { .. } => self.votes(node, step, explains),
-                CampaignReason::NoMajority { .. } | CampaignReason::AskedByLeader { .. } => {}
+                CampaignReason::NoMajority { .. } => self.missing_votes(world, node, explains),
+                CampaignReason::AskedByLeader { .. } => {}
             },
             flotilla_raft::Event::BecameLeader { .. } => self.votes(node, step, explains),
             flotilla_raft::Event::BecameFollower {
                 why: FollowReason::QuorumLost { heard, .. },
                 ..
             } => {
-                let voters = world.node(node).replica();
-                let voters = voters.map(|server| server.raft().membership().voters.clone());
-                let voters = voters.unwrap_or_default().into_iter();
+                let voters = voters(world, node).into_iter();
                 for silent in voters.filter(|voter| !heard.contains(voter)) {
                     self.silence((silent, Address::Node(node)), 0, explains);
                 }
@@ -357,6 +356,19 @@ impl OpenCauses {
         let votes = self.server(node).votes.clone();
         for (voter, counted) in votes.into_iter().filter(|(_, counted)| *counted < step) {
             self.link(counted, explains, Reason::Vote { node, voter });
+        }
+    }
+
+    /// The faults that keep voters from answering a server that asks again.
+    fn missing_votes(&mut self, world: &World, node: NodeId, explains: Option<usize>) {
+        let mut missing = voters(world, node);
+        let votes = &self.server(node).votes;
+        missing.retain(|voter| votes.iter().all(|(known, _)| known != voter));
+        let asking = Address::Node(node);
+        for voter in missing {
+            if !self.fault((voter, asking), explains) {
+                self.cut(asking, Address::Node(voter), explains);
+            }
         }
     }
 
@@ -396,13 +408,7 @@ impl OpenCauses {
     /// Why nothing was heard from a server since step `since`.
     fn silence(&mut self, (from, to): (NodeId, Address), since: u64, explains: Option<usize>) {
         let link = (Address::Node(from), to);
-        if let Some(step) = self.server(from).down {
-            return self.link(step, explains, Reason::Down { node: from });
-        }
-        if let Some(step) = self.server(from).paused {
-            return self.link(step, explains, Reason::Paused { node: from });
-        }
-        if self.cut(link.0, to, explains) {
+        if self.fault((from, to), explains) {
             return;
         }
         if let Some(step) = self.lost.get(&link).filter(|step| **step > since) {
@@ -421,6 +427,18 @@ impl OpenCauses {
         if let Some(late) = late.cloned() {
             self.link(late.sent_step, explains, Reason::InFlight(late));
         }
+    }
+
+    /// Links to the fault that keeps a server from being heard. Returns whether there is one.
+    fn fault(&mut self, (from, to): (NodeId, Address), explains: Option<usize>) -> bool {
+        if let Some(step) = self.server(from).down {
+            self.link(step, explains, Reason::Down { node: from });
+        } else if let Some(step) = self.server(from).paused {
+            self.link(step, explains, Reason::Paused { node: from });
+        } else {
+            return self.cut(Address::Node(from), to, explains);
+        }
+        true
     }
 
     fn cut(&mut self, from: Address, to: Address, explains: Option<usize>) -> bool {
@@ -525,6 +543,13 @@ impl OpenCauses {
         }
         self.ended.push(EndedMessage { message, lost });
     }
+}
+
+/// As this server knows them.
+fn voters(world: &World, node: NodeId) -> Vec<NodeId> {
+    let replica = world.node(node).replica();
+    let voters = replica.map(|server| server.raft().membership().voters.clone());
+    voters.unwrap_or_default()
 }
 
 impl ServerCauses {

@@ -422,6 +422,44 @@ fn an_election_leads_back_to_votes_timeout_and_crash() {
     );
 }
 
+/// The chain through all earlier attempts can be longer than an answer.
+#[test]
+fn an_election_that_is_tried_again_names_the_faults_at_once() {
+    let (timeline, steps) = run(r#"
+        flotilla = 1
+        name = "alone"
+        seed = 11
+        end = "4s"
+        nodes = 5
+        actions = [
+          { at = "500ms", do = "crash", node = 1 },
+          { at = "500ms", do = "pause", node = 2 },
+          { at = "500ms", do = "cut", from = 3, to = 4 },
+          { at = "500ms", do = "isolate", node = 5 },
+        ]
+    "#);
+    let asks_again = find(&steps, |event| {
+        let SimEventKind::Replica(flotilla_replica::Event::Raft(raft)) = &event.kind else {
+            return false;
+        };
+        event.place == Place::Node(NodeId(3))
+            && matches!(raft, flotilla_raft::Event::BecamePreCandidate { .. })
+    });
+    let why = why(&timeline, asks_again, 400).expect("there is such an event");
+    let attempts = why.causes.iter().take_while(|cause| cause.origin.is_none());
+    let attempts: BTreeSet<&str> = attempts.map(|cause| &*cause.short).collect();
+    assert_eq!(attempts, ["n3 set its election timer"].into(), "no alert");
+    let silent = why.reasons.iter();
+    let silent = silent.filter(|reason| reason.kind == ReasonKind::Silence);
+    let sentences: Vec<&str> = silent.map(|reason| &*reason.sentence).collect();
+    expect![[r#"
+        n1 has been down since then.
+        n2 has been paused since then.
+        The link from n3 to n4 has been cut since then.
+        The link from n5 to n3 has been cut since then."#]]
+    .assert_eq(&sentences.join("\n"));
+}
+
 #[test]
 fn a_committed_write_leads_back_to_the_request() {
     let (timeline, steps) = run(CRASH);
