@@ -6,6 +6,7 @@ import {
   command,
   drop,
   expect,
+  goTo,
   leader,
   open,
   panel,
@@ -257,4 +258,37 @@ test('a click on Why? that comes just after the sentence has changed means the o
   );
   const entry = /entry \d+/.exec(read)?.[0] ?? '';
   await expect(panel(page)).toContainText(new RegExp(`Why did n\\d commit ${entry}\\?`));
+});
+
+test('repetitions are one row, and the fault that started them stands above the list', async ({
+  page,
+}) => {
+  await open(page);
+  // So many events lie in between that the chain of timers is not followed back to the fault.
+  await drop(page, 'busy.toml', BUSY.replace('"4s"', '"20s"').replace('for = "3s"', 'for = "19s"'));
+  await goTo(page, 19_000_000);
+  await stepUntil(page, '[data-present="pre-candidate"]');
+  await page.keyboard.press('w');
+  await expect(cause(page, 'n2 set its election timer')).toHaveText([/\d\d times since/]);
+  const faults = why(page).getByRole('list', { name: 'Faults' }).getByRole('button');
+  await expect(faults).toHaveText([/n2/, /n3/]);
+  await faults.first().click();
+  await expect(page.locator('[data-present="cut"]')).toBeVisible();
+});
+
+test('the chain is drawn in Sequence only while the answer is open', async ({ page }) => {
+  await elect(page);
+  await page.keyboard.press('v');
+  await expect(page.locator('[data-drawn]')).toHaveAttribute('data-arrows', /^[1-9]/);
+  const drawn = (): Promise<string> =>
+    page.locator('canvas').evaluate(async (canvas: HTMLCanvasElement) => {
+      await new Promise(requestAnimationFrame);
+      return canvas.toDataURL();
+    });
+  const without = await drawn();
+  await page.keyboard.press('w');
+  await expect(answer(page)).toBeVisible();
+  await expect.poll(async () => (await drawn()) === without).toBe(false);
+  await page.keyboard.press('Escape');
+  await expect.poll(async () => (await drawn()) === without).toBe(true);
 });

@@ -1,6 +1,6 @@
 /** Draws the sequence diagram. Of many arrows, those that look alike are drawn in one stroke. */
 
-import type { BandRole, BandView, WhyView, WindowView } from '../core/core';
+import type { BandRole, BandView, ReasonView, WindowView } from '../core/core';
 import { TERM_COLORS } from './geometry';
 import {
   arrowEnds,
@@ -9,6 +9,7 @@ import {
   markAcross,
   type Point,
   pointAt,
+  reasonEnds,
 } from './sequence';
 import { pixelAt, ticks } from './time-axis';
 import { CANVAS_FONT, withoutValue } from './words';
@@ -58,7 +59,8 @@ export interface Scene {
   /** The selected event. */
   event: number | undefined;
   hovered: Hit | undefined;
-  why: WhyView | undefined;
+  /** Of the answer to "Why?". */
+  chain: readonly ReasonView[];
   /** The part that the pointer selects, in microseconds. */
   selection: { from: number; to: number } | undefined;
 }
@@ -91,11 +93,12 @@ export function drawDiagram(
   clipToTime(ctx, layout);
   drawRows(ctx, layout, scene, palette);
   const texts = drawBands(ctx, layout, scene, palette);
-  drawArrows(ctx, layout, scene, palette);
+  const labeled = drawArrows(ctx, layout, scene, palette);
+  drawChain(ctx, layout, scene, palette);
+  drawLabels(ctx, layout, labeled, palette);
   drawMarks(ctx, layout, scene, palette, texts);
   drawCuts(ctx, layout, scene, palette);
   fadeFuture(ctx, layout, scene, palette);
-  if (scene.why) drawCauses(ctx, layout, scene.view, scene.why, palette);
   drawPointed(ctx, layout, scene, palette);
   drawFailures(ctx, layout, scene, palette);
   drawSelection(ctx, layout, scene, palette);
@@ -287,7 +290,8 @@ function sortArrows(
   return colors;
 }
 
-function drawArrows(ctx: Context, layout: DiagramLayout, scene: Scene, palette: Palette): void {
+/** Returns those that get a label. */
+function drawArrows(ctx: Context, layout: DiagramLayout, scene: Scene, palette: Palette): Arrow[] {
   const colors = sortArrows(layout, scene.view, palette);
   const count = scene.view.arrows.id.length;
   const strong = count <= MAX_STRONG;
@@ -307,9 +311,7 @@ function drawArrows(ctx: Context, layout: DiagramLayout, scene: Scene, palette: 
     }
     ctx.fill();
   }
-  if (!strong) return;
-  const all = [...colors.values()].flatMap((group) => group.arrived);
-  drawLabels(ctx, layout, all, palette);
+  return strong ? [...colors.values()].flatMap((group) => group.arrived) : [];
 }
 
 function drawLines(ctx: Context, lines: readonly Line[]): void {
@@ -500,21 +502,8 @@ function fadeFuture(ctx: Context, layout: DiagramLayout, { now }: Scene, palette
   ctx.globalAlpha = 1;
 }
 
-function drawCauses(
-  ctx: Context,
-  layout: DiagramLayout,
-  view: WindowView,
-  why: WhyView,
-  palette: Palette,
-): void {
-  const lanes = new Map(view.lanes.map((name, lane) => [name, layout.lanes[lane]]));
-  const reasons = [...why.reasons, ...why.causes.flatMap((cause) => cause.leadsTo)];
-  const lines = reasons.flatMap((reason) => {
-    const to = lanes.get(reason.to);
-    const from = lanes.get(reason.from) ?? to;
-    if (from === undefined || to === undefined) return [];
-    return [{ from: pointAt(layout, reason.since, from), to: pointAt(layout, reason.until, to) }];
-  });
+function drawChain(ctx: Context, layout: DiagramLayout, scene: Scene, palette: Palette): void {
+  const lines = scene.chain.flatMap((reason) => reasonEnds(layout, scene.view, reason) ?? []);
   for (const [width, color] of [
     [7, palette.stage],
     [3, palette.ink],

@@ -1,5 +1,5 @@
 /** The layout of the sequence diagram: a row for each client and server, along which time runs. */
-import type { WindowView } from '../core/core';
+import type { ReasonView, WindowView } from '../core/core';
 import { pixelAt, type Span, type TimeAxis } from './time-axis';
 
 export interface DiagramLayout extends TimeAxis {
@@ -122,17 +122,41 @@ export function arrowEnds(
   const [sender, receiver] = [arrows.from[at] ?? -1, arrows.to[at] ?? -1];
   const [from, to] = [layout.lanes[sender], layout.lanes[receiver]];
   if (from === undefined || to === undefined) return undefined;
-  const half = (lane: number): number => (lane < layout.servers ? layout.band / 2 : 0);
   const way = Math.sign(to - from);
   const lost = arrows.fate[at] === 1;
   const [sentAt, endedAt] = [arrows.sentAt[at] ?? 0, arrows.endedAt[at] ?? 0];
   // A message that is lost as soon as it is sent ends on its way.
-  const end = lost ? (sentAt === endedAt ? (from + to) / 2 : to) : to - way * half(receiver);
+  const end = lost
+    ? sentAt === endedAt
+      ? (from + to) / 2
+      : to
+    : to - way * halfBand(layout, receiver);
   return {
-    from: pointAt(layout, sentAt, from + way * half(sender)),
+    from: pointAt(layout, sentAt, from + way * halfBand(layout, sender)),
     to: pointAt(layout, endedAt, end),
   };
 }
+
+/** Like an arrow; within one lane, along the edge of its band, where the band has no text. */
+export function reasonEnds(
+  layout: DiagramLayout,
+  view: WindowView,
+  reason: ReasonView,
+): { from: Point; to: Point } | undefined {
+  const last = view.lanes.indexOf(reason.to);
+  const own = view.lanes.indexOf(reason.from);
+  const first = layout.lanes[own] === undefined ? last : own;
+  const [from, to] = [layout.lanes[first], layout.lanes[last]];
+  if (from === undefined || to === undefined) return undefined;
+  const way = Math.sign(to - from);
+  return {
+    from: pointAt(layout, reason.since, from + (way || 1) * halfBand(layout, first)),
+    to: pointAt(layout, reason.until, to + (-way || 1) * halfBand(layout, last)),
+  };
+}
+
+const halfBand = (layout: DiagramLayout, lane: number): number =>
+  lane < layout.servers ? layout.band / 2 : 0;
 
 function distanceToLine(at: Point, from: Point, to: Point): number {
   const [dx, dy] = [to.x - from.x, to.y - from.y];

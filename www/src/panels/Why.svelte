@@ -1,5 +1,6 @@
 <script lang="ts">
 import Undo from '@lucide/svelte/icons/undo-2';
+import { onMount } from 'svelte';
 import { getPage } from '../app/page.svelte';
 import { takeBackName } from '../commands/commands';
 import type { CauseView, EventView, MarkerKind } from '../core/core';
@@ -18,6 +19,7 @@ const NOT_EXPLAINED: ReadonlySet<MarkerKind> = new Set(['request', 'violation', 
 
 /** Why an event happened: the reason with its numbers, and what led to it, newest first. */
 const { focus, session, panel } = getPage();
+onMount(() => focus.watch());
 /** The most important event of a cause; a vote rather than the new term before it. */
 const first = ({ events }: CauseView): EventView | undefined =>
   events.find((event) => event.weight === 'story') ??
@@ -129,6 +131,19 @@ function takeBack(id: number): void {
         </p>
       {/if}
     </div>
+    {#if focus.faults.length > 0 && !chosen}
+      <h3>It started with</h3>
+      <ul class="faults" aria-label="Faults">
+        {#each focus.faults as { id, time, caption } (id)}
+          <li>
+            <button onclick={() => focus.select(id, time)}>
+              <span class="what origin"><Words text={caption} /></span>
+              <span class="soft small num">{formatTime(time)}</span>
+            </button>
+          </li>
+        {/each}
+      </ul>
+    {/if}
     {#if answer.causes.length > 0}
       <h3>
         {#if chosen}
@@ -142,7 +157,7 @@ function takeBack(id: number): void {
       </h3>
     {/if}
     <ol>
-      {#each answer.causes as cause (cause.step)}
+      {#each focus.rows as { cause, times, since } (cause.step)}
         <li>
           <button
             data-cause={cause.step}
@@ -151,6 +166,9 @@ function takeBack(id: number): void {
           >
             <span class="what" class:origin={cause.origin}>
               {cause.short}
+              {#if times > 1}
+                <span class="soft small">{times} times since {formatTime(since)}</span>
+              {/if}
               {#if cause.step === session.step}
                 {#each cause.leadsTo as reason (`${reason.effect} ${reason.sentence}`)}
                   <span class="soft small" data-way={reason.kind}>{reason.sentence}</span>
@@ -165,8 +183,10 @@ function takeBack(id: number): void {
         </li>
       {/each}
     </ol>
-    {#if answer.more}
+    {#if focus.hasEarlier}
       <p><button class="quiet" onclick={() => focus.showEarlier()}>Show earlier</button></p>
+    {:else if answer.more}
+      <p class="soft">Earlier causes are too far back to follow.</p>
     {:else if answer.causes.length > 0}
       <p class="soft">This is where it started.</p>
     {/if}
@@ -235,7 +255,11 @@ ol::before {
   width: 1.5px;
   background: var(--line);
 }
-ol button {
+.faults {
+  margin: 0 -8px;
+}
+ol button,
+.faults button {
   display: flex;
   align-items: baseline;
   gap: 14px;

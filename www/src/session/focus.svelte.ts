@@ -1,11 +1,15 @@
 /** The selected event, in the list and in the diagram, and why it happened. */
-import type { WhyView } from '../core/core';
+import type { EventView, ReasonView, WhyView } from '../core/core';
+import { foldRepetitions, isFault, recentCauses, silencesBeyond } from '../drawing/causes';
 import type { Session } from './session.svelte';
 
 /** An event's number is its step times this, plus its place in the step. */
 const EVENTS_PER_STEP = 1_000;
-/** How many causes are shown at first. */
+/** The most that the core gives. Repetitions are folded, so a few rows can take many causes. */
+const MAX_CAUSES = 400;
+/** How many rows are shown at first. */
 const CHAIN_LENGTH = 12;
+const MAX_FAULTS = 3;
 
 export const stepOf = (event: number): number => Math.floor(event / EVENTS_PER_STEP);
 /** The first event of a step: for a message that arrives, its arrival. */
@@ -23,8 +27,23 @@ export class Focus {
   /** True also if the current branch has no such event: then `answer` is undefined. */
   answered = $state(false);
 
+  /** The faults that led to the event, newest first. */
+  faults: readonly EventView[] = $state.raw([]);
+  readonly #allRows = $derived(foldRepetitions(this.answer?.causes ?? []));
+  #maxRows = $state(CHAIN_LENGTH);
+  readonly rows = $derived(this.#allRows.slice(0, this.#maxRows));
+  readonly hasEarlier = $derived(this.#allRows.length > this.#maxRows);
+  /** How the causes of the rows lead to each other, while the answer is on the screen. */
+  readonly chain: readonly ReasonView[] = $derived.by(() => {
+    if (this.#panels === 0 || this.answer === undefined) return [];
+    const oldest = Math.min(...this.rows.map((row) => row.since));
+    const causes = this.answer.causes.filter((cause) => cause.time >= oldest);
+    return [...this.answer.reasons, ...causes.flatMap((cause) => cause.leadsTo)];
+  });
+
   #selected: number | undefined = $state();
-  #maxCauses = CHAIN_LENGTH;
+  /** Panels that show the answer: one may open while another still closes. */
+  #panels = $state(0);
 
   constructor(private readonly session: Session) {}
 
@@ -37,23 +56,31 @@ export class Focus {
   /** Reads what led to an event. */
   why(event: number | undefined = this.event ?? this.session.present?.id): void {
     if (event === undefined) return;
-    this.#maxCauses = CHAIN_LENGTH;
+    this.#maxRows = CHAIN_LENGTH;
     if (this.askedEvent !== event) {
       this.answer = undefined;
       this.answered = false;
     }
     this.askedEvent = event;
-    void this.#read();
+    this.refresh();
   }
 
   showEarlier(): void {
-    this.#maxCauses += 2 * CHAIN_LENGTH;
-    void this.#read();
+    this.#maxRows += 2 * CHAIN_LENGTH;
+  }
+
+  /** The answer is on the screen until the returned function is called. Only then is it read. */
+  watch(): () => void {
+    this.#panels += 1;
+    this.refresh();
+    return () => {
+      this.#panels -= 1;
+    };
   }
 
   /** Call this after the run has changed. */
   refresh(): void {
-    if (this.askedEvent !== undefined) void this.#read();
+    if (this.#panels > 0) void this.#read();
   }
 
   close(): void {
@@ -64,9 +91,20 @@ export class Focus {
   async #read(): Promise<void> {
     const askedEvent = this.askedEvent;
     if (askedEvent === undefined) return;
-    const answer = await this.session.ask('why', askedEvent, this.#maxCauses);
+    const answer = await this.session.ask('why', askedEvent, MAX_CAUSES);
+    const faults = answer ? await this.#faultsOf(answer) : [];
     if (this.askedEvent !== askedEvent) return;
     this.answer = answer;
+    this.faults = faults;
     this.answered = true;
+  }
+
+  async #faultsOf(answer: WhyView): Promise<EventView[]> {
+    const faults = recentCauses(answer).flatMap(({ events }) => events.find(isFault) ?? []);
+    for (const step of silencesBeyond(answer).slice(0, MAX_FAULTS)) {
+      const event = (await this.session.ask('why', firstEventOf(step), 0))?.event;
+      if (event && isFault(event)) faults.push(event);
+    }
+    return faults.slice(0, MAX_FAULTS);
   }
 }

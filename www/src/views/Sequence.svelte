@@ -67,7 +67,7 @@ $effect(() => {
     violations: session.violations,
     event: focus.event,
     hovered,
-    why: focus.answer,
+    chain: focus.chain,
     selection: diagram.selection,
   };
   const current = layout;

@@ -1,0 +1,76 @@
+/** The chain of an answer to "Why?", made short enough to read. */
+import type { CauseView, EventView, WhyView } from '../core/core';
+
+/** A cause, and the same ones before it. */
+export interface CauseRow {
+  /** The newest of them. */
+  cause: CauseView;
+  times: number;
+  /** When the oldest happened. */
+  since: number;
+}
+
+/** An election that is tried again takes about this many causes each time. */
+const MAX_ROUND = 8;
+
+/** A cause that is repeated is one row, and so is each cause of a round that is repeated. */
+export function foldRepetitions(causes: readonly CauseView[]): CauseRow[] {
+  const rows: CauseRow[] = [];
+  for (let at = 0; at < causes.length; ) {
+    const { length, times } = longestRepetition(causes, at);
+    const last = at + (times - 1) * length;
+    for (const [place, cause] of causes.slice(at, at + length).entries())
+      rows.push({ cause, times, since: causes[last + place]?.time ?? cause.time });
+    at = last + length;
+  }
+  return rows;
+}
+
+/** The round that begins at `at` and saves the most rows. */
+function longestRepetition(
+  causes: readonly CauseView[],
+  at: number,
+): { length: number; times: number } {
+  let best = { length: 1, times: 1 };
+  for (let length = 1; length <= MAX_ROUND; length += 1) {
+    let end = at + length;
+    while (end < causes.length && causes[end]?.short === causes[end - length]?.short) end += 1;
+    const times = Math.floor((end - at) / length);
+    if (length * (times - 1) > best.length * (best.times - 1)) best = { length, times };
+  }
+  return best;
+}
+
+const FAULTS: ReadonlySet<string> = new Set([
+  'crashed',
+  'killed',
+  'shut-down',
+  'stopped',
+  'start-failed',
+  'paused',
+  'cut',
+  'dropped',
+  'delayed',
+]);
+
+export const isFault = ({ kind }: EventView): boolean => FAULTS.has(kind);
+
+/**
+ * The causes back to a leader's regular heartbeat. A fault before that led to its election, and the cluster has
+ * worked since.
+ */
+export function recentCauses({ causes }: WhyView): readonly CauseView[] {
+  const heartbeat = causes.findIndex(
+    ({ events, leadsTo }) =>
+      events.some(({ kind }) => kind === 'leader') && leadsTo.some(({ kind }) => kind === 'timer'),
+  );
+  return heartbeat < 0 ? causes : causes.slice(0, heartbeat);
+}
+
+/** Steps at which a server fell silent, and which lie further back than the answer goes. */
+export function silencesBeyond(why: WhyView): number[] {
+  const oldest = why.causes.at(-1)?.step ?? why.event.step;
+  const reasons = [...why.reasons, ...recentCauses(why).flatMap((cause) => cause.leadsTo)];
+  const beyond = reasons.filter(({ kind, cause }) => kind === 'silence' && cause < oldest);
+  return [...new Set(beyond.map(({ cause }) => cause))].sort((a, b) => b - a);
+}
