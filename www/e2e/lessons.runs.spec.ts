@@ -2,7 +2,7 @@
 import type { Page } from '@playwright/test';
 import type { Action } from '../src/core/core';
 import { lessonEntry } from '../src/lessons/catalogue';
-import { command, expect, open, SMALL, server, settled, test, time } from './cluster';
+import { command, expect, open, SMALL, server, settled, step, test, time } from './cluster';
 
 declare const flotilla: {
   speed: number;
@@ -92,6 +92,32 @@ test('Back and Next open the run that a step belongs to, as it was left', async 
   await expect.poll(() => runName(page)).toBe('Three servers');
   await expect(server(page, 3)).toHaveAttribute('data-state', 'down');
   await expect(metGoals(page)).toHaveCount(1);
+});
+
+test('a link that is copied in a lesson opens at the same step, goal and moment', async ({
+  page,
+  context,
+}) => {
+  await begin(page, 'election');
+  await showSteps(page, 1);
+  const stepBegins = await time(page);
+  await showGoal(page);
+  // The goal needs three servers: Show me has to take this back.
+  for (const name of ['Crash n2', 'Crash n3']) await command(page, name);
+  await expect(server(page, 3)).toHaveAttribute('data-state', 'down');
+  await page.getByRole('button', { name: 'Share' }).click();
+  await page.getByRole('button', { name: 'Copy link' }).click();
+  await expect(page).toHaveURL(/#s1=/);
+
+  const other = await context.newPage();
+  await other.goto(page.url());
+  await expect(server(other, 3)).toHaveAttribute('data-state', 'down');
+  await expect(other.locator('[data-lesson="election"][data-step="2"]')).toBeVisible();
+  await expect(metGoals(other)).toHaveCount(1);
+  expect([await time(other), await step(other)]).toEqual([await time(page), await step(page)]);
+  await showGoal(other);
+  await button(other, 'Back').click();
+  await expect.poll(() => time(other)).toBeLessThan(stepBegins);
 });
 
 test('Show me names the answer to a question, and does not call it right', async ({ page }) => {

@@ -68,6 +68,7 @@ const LINKS: [what: string, hash: string, why: RegExp][] = [
   ['that is too long', `#s1=${'A'.repeat(70_000)}`, /too long/],
   ['that unpacks to too much', `#s1=${packed('# '.repeat(400_000))}`, /more than 256 KiB/],
   ['whose moment is no number', `#s1=${whole}&t=soon`, /whole number/],
+  ['whose lesson has no step', `#s1=${whole}&l=${packed('{"id":"election"}')}`, /damaged/],
   ['whose scenario is invalid', `#s1=${packed('flotilla = 1\nnodes = 0\n')}`, /nodes|name|seed/],
   ['whose scenario is not TOML', `#s1=${packed('flotilla = = 1')}`, /line|expected/],
   ['of a later kind of scenario', `#s1=${packed(SMALL.replace('= 1', '= 99'))}`, /99/],

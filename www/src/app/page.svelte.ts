@@ -46,7 +46,8 @@ function storedLetterKeys(): string | null {
 
 export class Page {
   readonly session = new Session();
-  readonly scenarios = new Scenarios(this.session);
+  readonly lessons = new Lessons(this.session);
+  readonly scenarios = new Scenarios(this.session, this.lessons);
   readonly panel = new Panel(this.session);
   readonly recovery = new RecoverySteps(this.session, this.panel);
   readonly views = new Views();
@@ -54,7 +55,6 @@ export class Page {
   readonly zoom = new Zoom(this.session);
   readonly focus = new Focus(this.session);
   readonly diagram = new SequenceDiagram(this.session);
-  readonly lessons = new Lessons(this.session);
   readonly theme = new ThemeChoice();
   readonly offline = new Offline();
 

@@ -1,8 +1,10 @@
 /**
- * A run as the fragment of a link: `#s1=<scenario, deflated, base64url>&t=<µs>&n=<step>`.
+ * A run as the fragment of a link: `#s1=<scenario, deflated, base64url>&t=<µs>&n=<step>`. In a lesson,
+ * `&l=<its place as JSON, deflated with the scenario as dictionary, base64url>` follows.
  * The number after `s` is the version of this format; the scenario has a version of its own.
  */
-import { deflateSync, Inflate, strFromU8, strToU8 } from 'fflate';
+import { deflateSync, Inflate, type InflateStreamOptions, strFromU8, strToU8 } from 'fflate';
+import { type LessonPlace, parsePlace } from '../lessons/place';
 
 /** A scenario file and the moment to open it at. */
 interface SharedRun {
@@ -10,6 +12,7 @@ interface SharedRun {
   /** If undefined, the run opens at its start. */
   time: number | undefined;
   step: number | undefined;
+  lesson: LessonPlace | undefined;
 }
 
 /** Of the fragment, in characters. */
@@ -18,16 +21,17 @@ const MAX_LINK_LENGTH = 64 << 10;
 const MAX_SCENARIO_BYTES = 256 << 10;
 
 const VERSION = 1;
+const DAMAGED = 'The link is damaged. Copy it again, up to its end.';
 const kib = (bytes: number): string => `${Math.ceil(bytes / 1024)} KiB`;
 
 export function toFragment(shared: SharedRun): string {
-  const packed = deflateSync(strToU8(shared.toml), { level: 9 });
-  let binary = '';
-  for (const byte of packed) binary += String.fromCharCode(byte);
-  const text = btoa(binary).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
+  const scenario = strToU8(shared.toml);
+  const text = encodeBase64(deflateSync(scenario, { level: 9 }));
+  const place = shared.lesson && strToU8(JSON.stringify(shared.lesson));
+  const lesson = place ? `&l=${encodeBase64(deflateSync(place, { dictionary: scenario }))}` : '';
   const step = shared.step === undefined ? '' : `&n=${shared.step}`;
   const time = shared.time === undefined ? '' : `&t=${Math.floor(shared.time)}`;
-  const fragment = `#s${VERSION}=${text}${time}${step}`;
+  const fragment = `#s${VERSION}=${text}${time}${step}${lesson}`;
   if (fragment.length > MAX_LINK_LENGTH) {
     throw new Error(
       `this session is too long for a link (${kib(fragment.length)}, at most ${kib(MAX_LINK_LENGTH)}); save it as a file instead`,
@@ -57,11 +61,25 @@ export function fromFragment(fragment: string): SharedRun | undefined {
     );
   }
   const parameters = new URLSearchParams(rest);
+  const toml = inflate(decodeBase64(text));
   return {
-    toml: inflate(decodeBase64(text)),
+    toml,
     time: parseWholeNumber('t', parameters.get('t')),
     step: parseWholeNumber('n', parameters.get('n')),
+    lesson: parseLesson(parameters.get('l'), toml),
   };
+}
+
+export const isInLesson = (fragment: string): boolean => fragment.includes('&l=');
+
+function parseLesson(text: string | null, toml: string): LessonPlace | undefined {
+  if (text === null) return undefined;
+  const json = inflate(decodeBase64(text), { dictionary: strToU8(toml) });
+  try {
+    return parsePlace(json);
+  } catch {
+    throw new Error(DAMAGED);
+  }
 }
 
 /** Throws if a file is too large to be read. */
@@ -81,6 +99,12 @@ function parseWholeNumber(name: string, text: string | null): number | undefined
   return Number(text);
 }
 
+function encodeBase64(bytes: Uint8Array): string {
+  let binary = '';
+  for (const byte of bytes) binary += String.fromCharCode(byte);
+  return btoa(binary).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
+}
+
 function decodeBase64(text: string): Uint8Array {
   const bad = /[^A-Za-z0-9_-]/.exec(text);
   if (bad !== null) {
@@ -97,11 +121,11 @@ function decodeBase64(text: string): Uint8Array {
 }
 
 /** Inflates piece by piece, so that a small link cannot become a huge text. */
-function inflate(packed: Uint8Array): string {
+function inflate(packed: Uint8Array, options: InflateStreamOptions = {}): string {
   const parts: Uint8Array[] = [];
   let size = 0;
   let complete = false;
-  const stream = new Inflate((part, last) => {
+  const stream = new Inflate(options, (part, last) => {
     size += part.length;
     if (size > MAX_SCENARIO_BYTES) throw new TooLarge();
     parts.push(part.slice());
@@ -118,7 +142,7 @@ function inflate(packed: Uint8Array): string {
         `the link unfolds to more than ${kib(MAX_SCENARIO_BYTES)}, the most that a scenario may have`,
       );
     }
-    throw new Error('The link is damaged. Copy it again, up to its end.');
+    throw new Error(DAMAGED);
   }
   if (!complete || size === 0) {
     throw new Error('the link is damaged: it ends too early. Was it copied to its end?');

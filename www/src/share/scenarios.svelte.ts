@@ -1,8 +1,10 @@
 /** Opens, saves and shares scenarios: built-in ones, links, files, and the run of the last visit. */
 import type { ScenarioInfo } from '../core/core';
+import { lessonEntry } from '../lessons/catalogue';
+import type { Lessons } from '../lessons/lessons.svelte';
 import type { Session } from '../session/session.svelte';
 import { copy, readFile, saveToml, stem } from './files';
-import { checkFileSize, fromFragment, toFragment } from './link';
+import { checkFileSize, fromFragment, isInLesson, toFragment } from './link';
 import { RunStorage, type SavedRun } from './saved-run';
 
 /** These begin with seconds of writes. They open shortly before something else happens. */
@@ -18,11 +20,13 @@ export class Scenarios {
   /** Where the run of the last visit continued, until something else is opened. */
   #continuedAt = $state<number | undefined>();
   readonly #session: Session;
+  readonly #lessons: Lessons;
   #picker: HTMLInputElement | undefined;
   readonly #storage = new RunStorage();
 
-  constructor(session: Session) {
+  constructor(session: Session, lessons: Lessons) {
     this.#session = session;
+    this.#lessons = lessons;
   }
 
   /** The page still shows the run of the last visit, at the moment where it ended. */
@@ -37,9 +41,9 @@ export class Scenarios {
     this.#continuedAt = undefined;
   }
 
-  /** The run of the last visit, if there is one. */
-  find(): Promise<SavedRun | undefined> {
-    return this.#storage.find(location.hash);
+  /** The run of the last visit, if there is one. It lacks the lesson, so a link into one goes first. */
+  async find(): Promise<SavedRun | undefined> {
+    return isInLesson(location.hash) ? undefined : this.#storage.find(location.hash);
   }
 
   /** Opens the saved run, else what `first` opens, what the address asks for, or the first scenario. */
@@ -53,7 +57,7 @@ export class Scenarios {
       savedRun !== undefined &&
       (await this.#session.open(savedRun.toml, savedRun, savedRun.origin))
     ) {
-      for (const action of savedRun.pending ?? []) await this.#session.act(action);
+      if (savedRun.pending?.length) await this.#session.act(...savedRun.pending);
       // An action that was still waiting has taken a moment.
       this.#continuedAt = this.#session.time;
     } else if (!(await first?.())) {
@@ -118,7 +122,12 @@ count = 2
     let opened = false;
     await this.#showErrors("Can't open this link", async () => {
       const found = fromFragment(fragment);
-      if (found !== undefined) opened = await this.#session.open(found.toml, found);
+      if (found === undefined) return;
+      const { toml, lesson, time = 0, step = 0 } = found;
+      opened =
+        lesson && lessonEntry(lesson.id)
+          ? await this.#lessons.resume(lesson, toml, { time, step })
+          : await this.#session.open(toml, found);
     });
     if (opened) this.dismiss();
     return opened;
@@ -160,12 +169,14 @@ count = 2
     return opened;
   }
 
-  /** A link to this moment in the current view; with `embed`, to the small form of the page. */
+  /** A link to this moment in the current view and lesson; with `embed`, to the small form of the page. */
   link(embed = false): string {
     const { time, step } = this.#session;
-    const fragment = toFragment({ toml: this.#session.toml(), time, step });
+    const lesson = embed ? undefined : this.#lessons.place;
+    const fragment = toFragment({ toml: this.#session.toml(), time, step, lesson });
     const query = new URLSearchParams(location.search);
     query.delete('embed');
+    if (embed) query.delete('lesson');
     const parts = [embed ? 'embed' : '', query.toString()].filter((part) => part !== '');
     const search = parts.length > 0 ? `?${parts.join('&')}` : '';
     return `${location.origin}${location.pathname}${search}${fragment}`;
