@@ -21,7 +21,7 @@ function paste(event: ClipboardEvent): void {
   const file = event.clipboardData?.files[0];
   const text = event.clipboardData?.getData('text/plain') ?? '';
   if (file) void scenarios.openFile(file);
-  else if (/#s\d+=|^\s*flotilla\s*=/m.test(text)) void scenarios.openText(text);
+  else if (/#s\d+=|^[ \t]*flotilla\s*=/m.test(text)) void scenarios.openText(text);
   else return;
   event.preventDefault();
 }

@@ -3,6 +3,7 @@ import { getPage } from '../app/page.svelte';
 import type { SavedTest } from '../core/core';
 import { formatCount, formatTime } from '../drawing/words';
 import { saveToml, stem } from '../share/files';
+import { checkSavable } from '../share/size';
 
 const { session } = getPage();
 let made: SavedTest | undefined = $state.raw();
@@ -19,8 +20,11 @@ $effect(() => {
 async function make(): Promise<void> {
   busy = true;
   problem = '';
+  made = undefined;
   try {
-    made = await session.ask('asTest');
+    const test = await session.ask('asTest');
+    checkSavable(test.toml);
+    made = test;
     name = made.name;
   } catch (error) {
     problem = error instanceof Error ? error.message : String(error);

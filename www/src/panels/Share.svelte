@@ -1,7 +1,7 @@
 <script lang="ts">
 import { getPage } from '../app/page.svelte';
 import { formatCount } from '../drawing/words';
-import { copy, save, stem } from '../share/files';
+import { copy, save, saveToml, stem } from '../share/files';
 import { findPicture, toPng } from '../share/picture';
 import { traceJsonLines } from '../share/trace';
 import PanelBody from '../ui/PanelBody.svelte';
@@ -77,7 +77,7 @@ async function open(): Promise<void> {
     'Link',
     'The link contains everything up to this moment. Nothing is uploaded.',
     'Copy link',
-    async () => (await scenarios.share()) ?? '',
+    () => scenarios.share(),
   )}
   {#if !session.moving && fingerprint !== ''}
     <p class="soft small">
@@ -97,7 +97,7 @@ async function open(): Promise<void> {
     `Text that you can read and change, with ${formatCount(session.scenario?.actions.length ?? 0, 'action')}.`,
     'Save file',
     async () => {
-      scenarios.save();
+      saveToml(scenarios.stem, session.toml());
       return 'Saved';
     },
   )}

@@ -1,5 +1,5 @@
 /** Files in and out, and the clipboard. */
-import { checkFileSize } from './link';
+import { checkFileSize, checkSavable } from './size';
 
 /** A name of a scenario as the stem of a file. */
 export const stem = (name: string): string =>
@@ -18,8 +18,11 @@ export function save(name: string, content: Blob): void {
   setTimeout(() => URL.revokeObjectURL(url), 10_000);
 }
 
-export const saveToml = (name: string, toml: string): void =>
+/** @throws Error when the page would not open the file again. */
+export function saveToml(name: string, toml: string): void {
+  checkSavable(toml);
   save(`${name}.toml`, new Blob([toml], { type: 'application/toml' }));
+}
 
 /** @throws Error when the file is too large or is not text. */
 export async function readFile(file: File): Promise<string> {

@@ -3,8 +3,16 @@
  * `&l=<its place as JSON, deflated with the scenario as dictionary, base64url>` follows.
  * The number after `s` is the version of this format; the scenario has a version of its own.
  */
-import { deflateSync, Inflate, type InflateStreamOptions, strFromU8, strToU8 } from 'fflate';
+import {
+  type DeflateOptions,
+  deflateSync,
+  Inflate,
+  type InflateStreamOptions,
+  strFromU8,
+  strToU8,
+} from 'fflate';
 import { type LessonPlace, parsePlace } from '../lessons/place';
+import { checkSavable, kib, MAX_SCENARIO_BYTES } from './size';
 
 /** A scenario file and the moment to open it at. */
 interface SharedRun {
@@ -17,18 +25,17 @@ interface SharedRun {
 
 /** Of the fragment, in characters. */
 const MAX_LINK_LENGTH = 64 << 10;
-/** For links and files. */
-const MAX_SCENARIO_BYTES = 256 << 10;
 
 const VERSION = 1;
 const DAMAGED = 'The link is damaged. Copy it again, up to its end.';
-const kib = (bytes: number): string => `${Math.ceil(bytes / 1024)} KiB`;
 
+/** Throws if `fromFragment` would not read it. */
 export function toFragment(shared: SharedRun): string {
-  const scenario = strToU8(shared.toml);
-  const text = encodeBase64(deflateSync(scenario, { level: 9 }));
-  const place = shared.lesson && strToU8(JSON.stringify(shared.lesson));
-  const lesson = place ? `&l=${encodeBase64(deflateSync(place, { dictionary: scenario }))}` : '';
+  const text = deflate(shared.toml);
+  const dictionary = strToU8(shared.toml);
+  const lesson = shared.lesson
+    ? `&l=${deflate(JSON.stringify(shared.lesson), { dictionary })}`
+    : '';
   const step = shared.step === undefined ? '' : `&n=${shared.step}`;
   const time = shared.time === undefined ? '' : `&t=${Math.floor(shared.time)}`;
   const fragment = `#s${VERSION}=${text}${time}${step}${lesson}`;
@@ -82,15 +89,6 @@ function parseLesson(text: string | null, toml: string): LessonPlace | undefined
   }
 }
 
-/** Throws if a file is too large to be read. */
-export function checkFileSize(name: string, size: number): void {
-  if (size > MAX_SCENARIO_BYTES) {
-    throw new Error(
-      `${name} is too large: ${kib(size)} where a scenario has at most ${kib(MAX_SCENARIO_BYTES)}`,
-    );
-  }
-}
-
 function parseWholeNumber(name: string, text: string | null): number | undefined {
   if (text === null) return undefined;
   if (!/^\d{1,15}$/.test(text)) {
@@ -99,7 +97,9 @@ function parseWholeNumber(name: string, text: string | null): number | undefined
   return Number(text);
 }
 
-function encodeBase64(bytes: Uint8Array): string {
+function deflate(text: string, options: DeflateOptions = {}): string {
+  checkSavable(text);
+  const bytes = deflateSync(strToU8(text), { level: 9, ...options });
   let binary = '';
   for (const byte of bytes) binary += String.fromCharCode(byte);
   return btoa(binary).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');

@@ -4,8 +4,9 @@ import { lessonEntry } from '../lessons/catalogue';
 import type { Lessons } from '../lessons/lessons.svelte';
 import type { Session } from '../session/session.svelte';
 import { copy, readFile, saveToml, stem } from './files';
-import { checkFileSize, fromFragment, isInLesson, toFragment } from './link';
+import { fromFragment, isInLesson, toFragment } from './link';
 import { RunStorage, type SavedRun } from './saved-run';
+import { checkFileSize, tooLargeToSave } from './size';
 
 /** These begin with seconds of writes. They open shortly before something else happens. */
 const OPENS_AT: Record<string, number> = {
@@ -27,7 +28,16 @@ export class Scenarios {
   constructor(session: Session, lessons: Lessons) {
     this.#session = session;
     this.#lessons = lessons;
+    $effect(() => {
+      if (this.#tooLarge !== undefined) session.notice = this.#tooLarge;
+    });
   }
+
+  readonly #tooLarge = $derived.by(() => {
+    // It changes with the file.
+    void this.#session.scenario;
+    return tooLargeToSave(this.#session.toml());
+  });
 
   /** The page still shows the run of the last visit, at the moment where it ended. */
   get continued(): boolean {
@@ -182,19 +192,17 @@ count = 2
     return `${location.origin}${location.pathname}${search}${fragment}`;
   }
 
-  /** Copies a link to this moment. Returns how that went; undefined if the page shows a problem. */
-  async share(): Promise<string | undefined> {
-    let result: string | undefined;
-    await this.#showErrors("Can't share this run", async () => {
-      const link = this.link();
-      history.replaceState(null, '', link);
-      result = (await copy(link)) ? 'Link copied' : 'The link is in the address bar';
-    });
-    return result;
+  /** Copies a link to this moment, and returns how that went. Throws if the run is too large. */
+  async share(): Promise<string> {
+    const link = this.link();
+    history.replaceState(null, '', link);
+    return (await copy(link)) ? 'Link copied' : 'The link is in the address bar';
   }
 
-  save(): void {
-    saveToml(this.stem, this.#session.toml());
+  save(): Promise<void> {
+    return this.#showErrors("Can't save this run", async () =>
+      saveToml(this.stem, this.#session.toml()),
+    );
   }
 
   /** A file name without its extension. */
@@ -202,12 +210,13 @@ count = 2
     return stem(this.#session.scenario?.name ?? 'scenario');
   }
 
-  /** What to save; undefined while a run to a chosen moment is in progress. */
+  /** What to save; undefined while a run to a chosen moment is in progress, or if it would not open again. */
   #currentRun(): Omit<SavedRun, 'at'> | undefined {
     const session = this.#session;
     if (session.scenario === undefined || session.panic || session.target !== undefined) {
       return undefined;
     }
+    if (this.#tooLarge !== undefined) return undefined;
     const { time, step, origin, pending, changedByHand: changed } = session;
     const view = new URLSearchParams(location.search).get('view') ?? undefined;
     const toml = session.toml();

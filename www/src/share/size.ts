@@ -1,0 +1,28 @@
+/** The size of a scenario file. The core reads none that is larger, so the page writes none. */
+
+/** `bounds::TEXT` of the core. */
+export const MAX_SCENARIO_BYTES = 256 << 10;
+
+export const kib = (bytes: number): string => `${Math.ceil(bytes / 1024)} KiB`;
+
+/** Throws if a file is too large to be read. */
+export function checkFileSize(name: string, size: number): void {
+  if (size > MAX_SCENARIO_BYTES) {
+    throw new Error(
+      `${name} is too large: ${kib(size)} where a scenario has at most ${kib(MAX_SCENARIO_BYTES)}`,
+    );
+  }
+}
+
+/** Why a run can't be saved or shared; undefined if it can. */
+export function tooLargeToSave(text: string): string | undefined {
+  const { size } = new Blob([text]);
+  if (size <= MAX_SCENARIO_BYTES) return undefined;
+  return `This run is too large to save or share: ${kib(size)}, and at most ${kib(MAX_SCENARIO_BYTES)} open again. Take back some actions.`;
+}
+
+/** Throws if the page would not open this text again. */
+export function checkSavable(text: string): void {
+  const why = tooLargeToSave(text);
+  if (why !== undefined) throw new Error(why);
+}
