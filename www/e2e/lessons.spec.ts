@@ -180,20 +180,16 @@ test('a lesson returns to a goal if what met it is deleted, and back with the ol
   await expect(page.locator('[data-lesson][data-step="2"]')).toBeVisible();
 });
 
-test('on a phone, a step that points at the logs opens them with its first event', async ({
+test('on a phone, the logs are shown beside the text while a step is about them', async ({
   page,
 }) => {
   await page.setViewportSize({ width: 390, height: 844 });
-  await begin(page, 'figure-8');
-  await expect.poll(() => time(page)).toBe(1_611_000);
+  await begin(page, 'leader-crash');
+  await expect(page.locator('[data-log]')).toHaveCount(3);
+  await expect(page.locator('[data-note]')).toHaveCount(3);
+  await expect(page.locator('[data-goal="now"]')).toBeInViewport();
+  await begin(page, 'leases');
   await expect(page.locator('[data-log]')).toHaveCount(0);
-  await page.keyboard.press('ArrowRight');
-  await expect(page.locator('[data-panel="logs"] [data-log]')).toHaveCount(5);
-  await expect(page.locator('[data-goal="now"]')).toBeVisible();
-  // They stay closed, so that the text can be read again.
-  await page.getByRole('button', { name: 'Close', exact: true }).click();
-  await page.keyboard.press('ArrowRight');
-  await expect(page.locator('[data-panel]')).toHaveCount(0);
 });
 
 test('on a phone, a lesson says above a card that its step is done, and goes on from there', async ({
@@ -217,7 +213,6 @@ test('on a phone, a lesson says above a card that its step is done, and goes on 
   await expect.poll(() => time(page)).toBeLessThanOrEqual(done);
   await page.getByRole('button', { name: 'Play', exact: true }).click();
   await expect(next).toBeVisible();
-  await page.locator('[data-panel="logs"]').getByRole('button', { name: 'Close' }).click();
   await lesson(page).getByRole('button', { name: 'Back', exact: true }).click();
   await expect.poll(() => time(page)).toBeLessThanOrEqual(400_000);
 });

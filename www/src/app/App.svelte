@@ -201,7 +201,7 @@ function release(event: MouseEvent): void {
         <div class="switch"><ViewSwitch small={open || inLesson || flat.current} /></div>
       {/if}
       {#if inLesson}
-        <Lesson {brief} narrow={phone.current} bind:height={lessonHeight} />
+        <Lesson {brief} bind:height={lessonHeight} />
       {:else if offersLesson}
         <FirstCard bind:height={offerHeight} />
       {/if}

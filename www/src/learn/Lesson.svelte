@@ -14,10 +14,9 @@ import Words from '../ui/Words.svelte';
 interface Props {
   /** Only the current goal is shown. */
   brief: boolean;
-  narrow: boolean;
   height: number;
 }
-let { brief, narrow, height = $bindable() }: Props = $props();
+let { brief, height = $bindable() }: Props = $props();
 const { session, lessons, panel } = getPage();
 
 const lesson = $derived(lessons.lesson);
@@ -46,19 +45,6 @@ $effect(() => {
   void at;
   tall = false;
   if (untrack(() => brief)) untrack(() => panel.close());
-});
-/** Phones have no logs below the cluster: if a step points at them, they open once its text was read. */
-const pointsAtLogs = $derived(
-  narrow && lessons.highlights.some((selector) => /log/i.test(selector)),
-);
-let stepWithLogs = $state(-1);
-$effect(() => {
-  if (pointsAtLogs) stepWithLogs = at;
-});
-$effect(() => {
-  if (stepWithLogs !== at || !(session.playing || lessons.moved || lessons.stepDone)) return;
-  stepWithLogs = -1;
-  if (untrack(() => panel.shown) === undefined) panel.open('logs');
 });
 function next(): void {
   if (over) panel.close();
