@@ -167,7 +167,7 @@ export class Page {
 
   /** Opens what led to an event: to the current one, if none is given. */
   why(event?: number): void {
-    this.focus.why(event);
+    this.focus.why(event ?? this.focus.event ?? this.lessons.present?.id);
     if (this.focus.askedEvent !== undefined) this.panel.open('why');
   }
 

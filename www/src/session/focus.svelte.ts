@@ -54,7 +54,7 @@ export class Focus {
   }
 
   /** Reads what led to an event. */
-  why(event: number | undefined = this.event ?? this.session.present?.id): void {
+  why(event: number | undefined): void {
     if (event === undefined) return;
     this.#maxRows = CHAIN_LENGTH;
     if (this.askedEvent !== event) {
