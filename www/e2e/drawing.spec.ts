@@ -134,7 +134,7 @@ test('no label is cut off at the edge of a phone', () => {
   }
 });
 
-test('the route of a request passes no other server', () => {
+test('the route of a request passes no other server, and stays on the stage', () => {
   // Beside a panel, a client stands close to a server.
   const area = { width: 1408, height: 628, left: 0, right: 372, top: 0, bottom: 0, narrow: false };
   const stage = layoutStage(area, 5, 2);
@@ -147,6 +147,7 @@ test('the route of a request passes no other server', () => {
         const at = pointOnRoute(route, part);
         const distances = others.map((one) => Math.hypot(one.x - at.x, one.y - at.y));
         expect(Math.min(...distances)).toBeGreaterThan(radius);
+        expect(at.y, 'below the top of the stage').toBeGreaterThan(0);
       }
     }
   }
@@ -166,6 +167,21 @@ test('above a sheet on a phone, requests and answers stay in sight', () => {
       }
     }
   }
+});
+
+test('the model covers no server between a lesson and its card', () => {
+  const area = {
+    width: 1248,
+    height: 574,
+    left: 392,
+    right: 352,
+    top: 0,
+    bottom: 0,
+    narrow: false,
+  };
+  const { nodes, model, radius } = layoutStage(area, 3, 2);
+  for (const { x, y } of nodes)
+    expect(Math.hypot(x - model.x, y - model.y)).toBeGreaterThan(radius + 40);
 });
 
 const server = (id: number, more: Partial<NodeView>): NodeView =>
@@ -188,11 +204,12 @@ test('the disk of a server that is down does not say what the cluster has commit
 });
 
 test('a side of a partition can write only while it has a leader', () => {
-  const side = (crashed: readonly number[], leader: number): string[] => {
+  const side = (crashed: readonly number[], leader: number, time = 500): string[] => {
     const nodes = [1, 2, 3, 4, 5].map((id) =>
       server(id, {
         status: crashed.includes(id) ? 'down' : 'up',
         role: id === leader ? 'leader' : 'follower',
+        stickiness: { until: id * 100 },
       }),
     );
     const pairs = [1, 2, 3].flatMap((a) => [4, 5].map((b) => [a, b] as const));
@@ -200,9 +217,11 @@ test('a side of a partition can write only while it has a leader', () => {
       { from: a, to: b },
       { from: b, to: a },
     ]);
-    return partitionGroups(nodes, cuts).map(({ share, can }) => `${share}: ${can}`);
+    return partitionGroups(nodes, cuts, time).map(({ share, can }) => `${share}: ${can}`);
   };
   expect(side([], 4)).toEqual(['3 of 5: can elect a leader', "2 of 5: can't write"]);
+  // n3 still sticks to its leader, and the election needs all three.
+  expect(side([], 4, 299)).toEqual(["3 of 5: can't elect yet", "2 of 5: can't write"]);
   expect(side([], 1)).toEqual(['3 of 5: can write', "2 of 5: can't write"]);
   expect(side([3], 1)).toEqual(["2 of 5 running: can't write", "2 of 5: can't write"]);
 });

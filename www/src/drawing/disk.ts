@@ -1,4 +1,4 @@
-import type { FileKind, FileView, NodeDetail, NodeView } from '../core/core';
+import type { DiskView, FileKind, FileView, NodeDetail, NodeView } from '../core/core';
 
 const GROUPS: { name: string; kinds: FileKind[] }[] = [
   { name: 'Write-ahead log', kinds: ['segment'] },
@@ -20,6 +20,17 @@ export function indexRange(file: FileView): [number, number] | undefined {
   if (file.entries) return [file.entries[0], file.entries[1]];
   const covered = file.kind === 'snapshot' ? /^snapshot-0*(\d+)-/.exec(file.name) : null;
   return covered ? [1, Number(covered[1])] : undefined;
+}
+
+/** From this share on, a disk is marked on its server. */
+const ALMOST_FULL = 0.9;
+
+/** `full`, `95%` or `slow`, whichever is worst; undefined if the disk is in order. */
+export function diskFault({ used, capacity, slowness }: DiskView): string | undefined {
+  if (capacity != null && used >= capacity) return 'full';
+  if (capacity != null && used >= capacity * ALMOST_FULL)
+    return `${Math.floor((100 * used) / capacity)}%`;
+  return slowness > 1 ? 'slow' : undefined;
 }
 
 /** Whether a server would find damage at its next start. What recovery has set aside does no harm. */

@@ -17,11 +17,15 @@ export interface StageArea {
   /** On phones, lessons and panels are at the bottom. */
   bottom: number;
   narrow: boolean;
+  /** A lesson has notes below the servers. */
+  notes?: boolean;
 }
 
 export interface StageLayout {
   /** Of a server. */
   radius: number;
+  /** What a note takes below the term of a server; 0 without notes. */
+  noteRoom: number;
   nodes: readonly Point[];
   clients: readonly Point[];
   /** Many clients have names only, very many are dots. */
@@ -34,6 +38,8 @@ export interface StageLayout {
   /** What lessons and panels leave free, horizontally. */
   left: number;
   right: number;
+  /** Where a caption or a lesson above the servers ends. */
+  top: number;
   /** Where a sheet begins, or the end of the stage. */
   bottom: number;
 }
@@ -48,6 +54,8 @@ const SMALL_CLIENT_WIDTH = 96;
 const CAPTION_HEIGHT = 68;
 /** The height of the crown above a server and the badge below it. */
 const CROWN_AND_BADGE = 30;
+/** Of the widest note. */
+export const NOTE = { width: 128, height: 21 };
 const MIN_RADIUS = 20;
 /** On a phone held sideways, the stage is less high, and so is the caption. */
 const FLAT = 350;
@@ -91,13 +99,12 @@ const openHeight = ({ height, top, narrow }: StageArea): number => (narrow ? hei
 const clamp = (value: number, low: number, high: number): number =>
   Math.max(low, Math.min(high, value));
 
-function overlaps({ nodes, radius }: StageLayout): boolean {
+function overlaps({ nodes, radius, noteRoom }: StageLayout): boolean {
+  const tall = 2 * radius + CROWN_AND_BADGE + noteRoom;
   return nodes.some((one, at) =>
     nodes.slice(at + 1).some((other) => {
       const [x, y] = [Math.abs(one.x - other.x), Math.abs(one.y - other.y)];
-      return (
-        Math.hypot(x, y) < 2 * radius + 12 || (x < 2 * radius && y < 2 * radius + CROWN_AND_BADGE)
-      );
+      return Math.hypot(x, y) < 2 * radius + 12 || (x < 2 * radius && y < tall);
     }),
   );
 }
@@ -119,11 +126,11 @@ function layoutWithRadius(
   const top = narrow
     ? (aboveSheet ? area.top + 34 : CAPTION_HEIGHT + 48) + radius
     : area.top + radius + (isFlat ? 28 : servers > 3 ? 44 : 48);
-  const low = narrow
-    ? height - bottom - radius - (aboveSheet ? 22 : clients > 0 ? 118 : 40)
-    : height - radius - (isFlat ? 62 : 104);
+  const noteRoom = area.notes ? NOTE.height + 3 : 0;
+  const below = narrow ? bottom + (aboveSheet ? 22 : clients > 0 ? 118 : 40) : isFlat ? 62 : 104;
+  const low = height - radius - noteRoom - below;
   const beside = narrow ? column + 12 : clients > 0 ? CLIENT_WIDTH - 24 * taken : 44;
-  const edge = narrow ? 16 : 32;
+  const edge = Math.max(narrow ? 16 : 32, area.notes ? NOTE.width / 2 + 4 - radius : 0);
   const widest = Math.min(middle - left - beside, width - right - middle - edge) - radius;
   // On a tall stage, the servers stay in the middle.
   const tallest = Math.max(2.2 * widest, 5 * radius);
@@ -146,11 +153,12 @@ function layoutWithRadius(
     narrow && !aboveSheet
       ? evenlySpaced(clients, 24, width - 24).map((at) => ({
           x: clients === 2 ? at - REQUEST_WIDTH / 2 : at,
-          y: lowest + radius + 62,
+          y: lowest + radius + noteRoom + 62,
         }))
       : clientColumns(clients, x, highest - radius, lowest + radius);
   return {
     radius,
+    noteRoom,
     nodes,
     clients: side,
     clientSize,
@@ -159,12 +167,21 @@ function layoutWithRadius(
       : { side: 60, above: narrow ? 24 : 55, below: 62 },
     model: narrow
       ? { x: width - 46, y: (aboveSheet ? area.top : CAPTION_HEIGHT) + 48 }
-      : { x: width - right - 64, y: height - 120 },
+      : farthestFrom(nodes, { x: width - right - 64, y: area.top + 116 }, height - 150),
     middle,
     left,
     right: width - right,
+    top: area.top,
     bottom: height - bottom,
   };
+}
+
+/** The point, or the one at another height, if that is farther from all servers. */
+function farthestFrom(nodes: readonly Point[], one: Point, otherHeight: number): Point {
+  const room = ({ x, y }: Point): number =>
+    Math.min(...nodes.map((node) => Math.hypot(node.x - x, node.y - y)));
+  const other = { x: one.x, y: otherHeight };
+  return room(other) > room(one) ? other : one;
 }
 
 /** Points on an ellipse between two heights; `wide` returns its half width. */
@@ -234,15 +251,15 @@ export interface Place {
 
 /** Half of a message, in pixels. */
 const HALF_MESSAGE = 8;
-export function serverPlace(at: Point, radius: number): Place {
+export function serverPlace(at: Point, radius: number, noteRoom = 0): Place {
   const { scale, width } = badgeOf(radius);
   const crown = crownScale(radius);
   return {
     at,
     radius: radius + 12,
     badge: {
-      side: (width / 2) * scale + HALF_MESSAGE,
-      far: radius + 11 * scale + HALF_MESSAGE,
+      side: (noteRoom > 0 ? NOTE.width / 2 : (width / 2) * scale) + HALF_MESSAGE,
+      far: radius + 11 * scale + noteRoom + HALF_MESSAGE,
     },
     crown: { side: 22 * crown + HALF_MESSAGE, far: radius + 25 * crown + HALF_MESSAGE },
   };
@@ -281,8 +298,8 @@ export const straightRoute = (a: Place, b: Place): Route => ({
   direction: directionTo(a.at, b.at),
 });
 
-/** How far a route bends, relative to its length. The first one that keeps away from all servers and sheets is used. */
-const BENDS = [0.2, 0.1, 0, -0.15, -0.3, 0.4, 0.6, -0.5, 0.8, -0.7];
+/** How far a route bends, relative to its length. The first one that stays on the stage, away from all servers, is used. */
+const BENDS = [0.2, 0.1, 0, -0.15, -0.3, 0.4, 0.6, -0.5, 0.8, -0.7, 0.3, 0.5, -0.07, -0.22, -0.4];
 /** From the edge of a server, in pixels. */
 const CLEARANCE = 12;
 
@@ -290,7 +307,7 @@ export function routeAround(
   from: Place,
   to: Place,
   others: readonly Point[],
-  { radius, bottom }: Pick<StageLayout, 'radius' | 'bottom'>,
+  { radius, top, bottom }: Pick<StageLayout, 'radius' | 'top' | 'bottom'>,
 ): Route {
   const [a, b] = [from.at, to.at];
   const direction = directionTo(a, b);
@@ -309,8 +326,11 @@ export function routeAround(
     };
     const distances = [0, 0.1, 0.2, 0.3, 0.4, 0.5, 0.6, 0.7, 0.8, 0.9].flatMap((share) => {
       const at = pointOnRoute(route, share);
-      const below = bottom - at.y - HALF_MESSAGE;
-      return [below, ...others.map((other) => Math.hypot(at.x - other.x, at.y - other.y) - radius)];
+      const inside = Math.min(at.y - top, bottom - at.y) - HALF_MESSAGE;
+      return [
+        inside,
+        ...others.map((other) => Math.hypot(at.x - other.x, at.y - other.y) - radius),
+      ];
     });
     return { route, room: Math.min(CLEARANCE, ...distances) };
   });
@@ -341,6 +361,10 @@ export function directionOnRoute({ from, to, direction, bend }: Route, part: num
 export const routePath = ({ from, to, bend }: Route): string =>
   `M${from.x} ${from.y}${bend ? `Q${bend.x} ${bend.y} ` : 'L'}${to.x} ${to.y}`;
 
+/** With a wide, round stroke, it is the area around these servers. */
+export const areaPath = (places: readonly Point[]): string =>
+  `M${places.map(({ x, y }) => `${x} ${y}`).join('L')}Z`;
+
 /** Colors repeat after this many terms. */
 export const TERM_COLORS = 7;
 export const termClass = (term: number): string =>
@@ -359,5 +383,7 @@ export const around = ({ x, y }: Point, side: number, above: number, below: numb
   top: y - above,
   bottom: y + below,
 });
+export const distanceToBox = ({ x, y }: Point, { left, right, top, bottom }: Box): number =>
+  Math.hypot(Math.max(left - x, 0, x - right), Math.max(top - y, 0, y - bottom));
 export const overlap = (a: Box, b: Box): boolean =>
   a.left < b.right && b.left < a.right && a.top < b.bottom && b.top < a.bottom;

@@ -1,6 +1,15 @@
 /** The groups into which cut links divide the servers. */
 import type { CutView, NodeView } from '../core/core';
-import { around, type Box, overlap, type Point, type Route, type StageLayout } from './geometry';
+import {
+  around,
+  type Box,
+  distanceToBox,
+  overlap,
+  type Point,
+  type Route,
+  type StageLayout,
+} from './geometry';
+import { noteBoxes } from './notes';
 import { connectedGroups } from './stroke';
 
 export interface PartitionGroup {
@@ -22,6 +31,7 @@ const key = (from: number, to: number): string => `${from}>${to}`;
 export function partitionGroups(
   nodes: readonly NodeView[],
   cuts: readonly CutView[],
+  time: number,
 ): readonly PartitionGroup[] {
   if (cuts.length === 0) return [];
   const cut = new Set(cuts.map(({ from, to }) => key(from, to)));
@@ -45,7 +55,16 @@ export function partitionGroups(
     const leads = nodes.some(
       ({ id, status, role }) => servers.includes(id) && status === 'up' && role === 'leader',
     );
-    const can = majority ? (leads ? 'can write' : 'can elect a leader') : "can't write";
+    // A server that has heard from a leader votes for no other one for a while.
+    const mayVote = nodes.filter(
+      ({ id, status, stickiness }) =>
+        servers.includes(id) &&
+        voters.includes(id) &&
+        status === 'up' &&
+        (stickiness?.until ?? 0) <= time,
+    );
+    const elects = mayVote.length * 2 > voters.length ? 'can elect a leader' : "can't elect yet";
+    const can = majority ? (leads ? 'can write' : elects) : "can't write";
     return { servers, majority, share, can };
   });
 }
@@ -89,6 +108,7 @@ export function placeGroupLabels(
   const taken: Box[] = [
     // Crowns and badges.
     ...nodes.map((at) => around(at, 28, crown, radius + 12)),
+    ...noteBoxes(stage),
     // Closer to a client, a label would read as what that client can do.
     ...clients.map((at) => around(at, 60, 70, 80)),
   ];
@@ -107,7 +127,7 @@ export function placeGroupLabels(
   return groups.map(({ share, can }, group) => {
     const places = areas[group] ?? [];
     const others = areas.filter((area) => area !== places);
-    const texts = [[`${share}: ${can}`], [`${share}:`, can], [can], can.split(/ (?=a )/)];
+    const texts = [[`${share}: ${can}`], [`${share}:`, can], [can], can.split(/ (?=a |elect yet)/)];
     const middle = {
       x: places.reduce((sum, at) => sum + at.x, 0) / Math.max(1, places.length),
       y: places.reduce((sum, at) => sum + at.y, 0) / Math.max(1, places.length),
@@ -135,7 +155,7 @@ export function placeGroupLabels(
           if (away >= lowest) continue;
           const box = { left: x - half, right: x + half, top: y - tall, bottom: y };
           if (
-            nodes.some((at) => distance(at, box) < radius + AROUND_SERVER) ||
+            nodes.some((at) => distanceToBox(at, box) < radius + AROUND_SERVER) ||
             taken.some((one) => overlap(one, box)) ||
             (between && sideOf(between, center) !== sideOf(between, middle))
           )
@@ -201,8 +221,6 @@ export function cutOnRoute({ from, to }: Route, line: Line | undefined): number 
   return side(from) / (side(from) - side(to));
 }
 
-const distance = ({ x, y }: Point, { left, right, top, bottom }: Box): number =>
-  Math.hypot(Math.max(left - x, 0, x - right), Math.max(top - y, 0, y - bottom));
 const grow = ({ left, right, top, bottom }: Box, by: number): Box => ({
   left: left - by,
   right: right + by,

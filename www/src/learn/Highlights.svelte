@@ -11,6 +11,8 @@ interface Box {
   width: number;
   height: number;
   round: boolean;
+  /** What is left out at the bottom, so that the ring does not cross the note of a server. */
+  open: number;
 }
 /** Between an element and its ring, in pixels. What is drawn has its own, so that no text lies below the ring. */
 const MARGIN = 4;
@@ -42,6 +44,8 @@ function measure(): Box[] {
     const { left, width } = box;
     const top = Math.max(box.top, room.top);
     const height = Math.min(box.bottom, room.bottom) - top;
+    const server = element?.getAttribute('data-node');
+    const note = document.querySelector(`[data-note="${server}"]`)?.getBoundingClientRect();
     return [
       {
         left: left - side,
@@ -49,6 +53,8 @@ function measure(): Box[] {
         width: width + 2 * side,
         height: height + 2 * margin,
         round: drawn instanceof SVGCircleElement,
+        open:
+          note && note.top > top + height / 2 ? Math.max(0, Math.round(box.bottom - note.top)) : 0,
       },
     ];
   });
@@ -58,7 +64,7 @@ const areEqual = (one: Box[], other: Box[]): boolean =>
   one.every((box, at) => {
     const old = other[at];
     return (
-      old !== undefined &&
+      old?.open === box.open &&
       Math.abs(box.left - old.left) < 0.5 &&
       Math.abs(box.top - old.top) < 0.5 &&
       Math.abs(box.width - old.width) < 0.5 &&
@@ -86,6 +92,7 @@ onMount(() => {
       style:top="{box.top}px"
       style:width="{box.width}px"
       style:height="{box.height}px"
+      style:clip-path="inset(0 0 {box.open}px)"
     ></i>
   {/each}
 </div>

@@ -86,6 +86,21 @@ export interface Choice {
   readonly because: string;
 }
 
+/** A few words at a server. */
+export interface Note {
+  readonly text: string;
+  /** What is left of a time, from 0 to 1: drawn as a bar. */
+  readonly left?: number;
+}
+
+/** Servers that have decided something together. */
+export interface Majority {
+  readonly servers: readonly number[];
+  readonly term: number;
+  /** What they did. */
+  readonly lines: readonly [string, string];
+}
+
 export interface Step {
   readonly title: string;
   /** Paragraphs; `**strong**` and `` `code` `` are marked. */
@@ -98,6 +113,13 @@ export interface Step {
   readonly speed?: number;
   /** The text is about logs, entries or snapshots: phones show the logs, too. */
   readonly logs?: boolean;
+  /** Each server shows what its cache has for this key. */
+  readonly key?: string;
+  /** What each server shows instead. */
+  readonly note?: (node: NodeView, run: RunState) => Note | undefined;
+  readonly majorities?: (run: RunState) => readonly Majority[];
+  /** What the text talks about. Unlike what a goal highlights, it stays marked when the step is done. */
+  readonly marks?: readonly FindElement[];
   /** Kinds of events. When the step is done, the caption tells the last of them, whatever else has happened. */
   readonly endsOn?: readonly string[];
   /** A scenario to open for this step. */

@@ -11,6 +11,7 @@ import { isQuestion, type Lesson, type LessonEntry, type RunState, type Step } f
 import { LessonRuns, openerOf, scenarioText } from './lesson-runs';
 import { goalKey, LessonState, type Progress } from './lesson-state';
 import { type LessonMemory, loadMemory, saveMemory } from './memory';
+import { LessonPicture } from './picture.svelte';
 import type { LessonPlace, Moment } from './place';
 
 const DEFAULT_SPEED = 1 / 50;
@@ -44,8 +45,6 @@ export class Lessons {
   readonly step = $derived(this.lesson?.steps[this.progress?.at ?? 0]);
   /** The speed that the step has set. */
   readonly speed = $derived(this.step && speedOf(this.step));
-  /** Time has moved since the current goal was set. */
-  moved = $state(false);
   /** How many goals of the current step are met. */
   readonly met = $derived(this.progress?.met[this.progress.at] ?? 0);
   readonly goal = $derived(this.step?.goals[this.met]);
@@ -63,6 +62,7 @@ export class Lessons {
     return all[all.findIndex((entry) => entry.id === this.lesson?.id) + 1];
   });
 
+  readonly picture: LessonPicture;
   readonly #session: Session;
   readonly #ending: StepEnding;
   #state: LessonState | undefined;
@@ -92,6 +92,7 @@ export class Lessons {
       untrack(() => this.#update(run));
     });
     this.#ending = new StepEnding(session, this);
+    this.picture = new LessonPicture(session, this, () => this.#run());
   }
 
   /** What the caption tells. */
@@ -420,7 +421,6 @@ export class Lessons {
       this.#goalStart = { key, toml: this.#session.toml(), time, step, actions };
       if (goal !== undefined) this.#begins.set(key, { time, step });
     }
-    this.moved = step !== this.#goalStart?.step;
     if (met) this.#onGoalMet();
     else if (!state.stepDone) this.#demo?.update(state.contextOf(run));
     const missed = goal === undefined || isQuestion(goal) ? undefined : goal.missed;

@@ -29,7 +29,8 @@ const lines = $derived.by(() => {
   position: absolute;
   top: 20px;
   left: calc(var(--left) + 24px);
-  max-width: 300px;
+  /* It ends before the first server, which stands in the middle. */
+  max-width: min(300px, (100% - var(--left) - var(--right)) / 2 - 64px);
   font-size: 13px;
   color: var(--soft);
   pointer-events: none;

@@ -20,6 +20,7 @@ let { client, at, size, selected, asks, requestAt, tabindex, onclick }: Props = 
 
 const Y = { above: -39, stacked: -39, beside: 5, below: 48 } as const;
 const request = $derived(withoutValue(client.current ?? ''));
+const repeats = $derived(client.current != null && client.attempts > 1);
 /** On phones, the server that is asked has a line of its own. */
 const lines = $derived(
   requestAt === 'beside' || requestAt === 'stacked' ? request.split(/ (?=from n\d)/) : [request],
@@ -43,7 +44,7 @@ const lines = $derived(
     <rect class="focus" x="-40" y="-31" width="80" height="62" rx="20" />
     <rect class="box" x="-32" y="-23" width="64" height="46" rx="13" />
     <text class="name" y="-0.5">c{client.id}</text>
-    <text class="word" y="14.5">client</text>
+    <text class="word" y="14.5">{repeats ? `try ${client.attempts}` : 'client'}</text>
     <text
       class="over doing {requestAt}"
       y={Y[requestAt] - (lines.length - 1) * (requestAt === 'stacked' ? 16 : 8)}

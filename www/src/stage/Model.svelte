@@ -1,17 +1,23 @@
 <script lang="ts">
-import type { ServiceView } from '../core/core';
+import type { HitsView, ServiceView } from '../core/core';
 import type { Point } from '../drawing/geometry';
+import { hitRateCurve } from '../drawing/hits';
 import { press } from '../ui/press';
 
 interface Props {
   service: ServiceView;
+  found: HitsView | undefined;
+  narrow: boolean;
   at: Point;
   selected: boolean;
   tabindex: 0 | -1;
   onclick: () => void;
 }
-let { service, at, selected, tabindex, onclick }: Props = $props();
+let { service, found, narrow, at, selected, tabindex, onclick }: Props = $props();
 const works = $derived(service.mode === 'works');
+/** The hit rate says how good its advice is. Phones have room for the number alone. */
+const CURVE = { width: 80, height: 28 };
+const hits = $derived(found && hitRateCurve(found, CURVE.width, CURVE.height));
 </script>
 
 <g
@@ -32,6 +38,17 @@ const works = $derived(service.mode === 'works');
   <text class="name" y="-0.5">model</text>
   <text class="mode" y="14.5">{service.mode.replaceAll('-', ' ')}</text>
 </g>
+{#if hits?.latest !== undefined}
+  <g class="hits" transform="translate({at.x} {at.y + 55})" data-hit-rate={hits.latest}>
+    <text class="mode num over">hit rate {hits.latest}%</text>
+    {#if !narrow}
+      <g transform="translate({-CURVE.width / 2} 6)">
+        <path class="axes" d="M0 0V{CURVE.height}H{CURVE.width}" />
+        <path class="curve" d={hits.path} />
+      </g>
+    {/if}
+  </g>
+{/if}
 
 <style>
 .model {
@@ -64,6 +81,20 @@ text {
 }
 .mode {
   font-size: 12px;
+}
+.hits {
+  pointer-events: none;
+}
+.axes,
+.curve {
+  fill: none;
+  stroke: var(--wire);
+}
+.curve {
+  stroke: var(--ink);
+  stroke-width: 1.5;
+  stroke-linecap: round;
+  stroke-linejoin: round;
 }
 .broken .mode {
   font-weight: 600;

@@ -1,5 +1,5 @@
 <script lang="ts">
-import type { StageLayout } from '../drawing/geometry';
+import { areaPath, type StageLayout } from '../drawing/geometry';
 import { AREA_MARGIN, type dividingLine, type PartitionGroup } from '../drawing/partition';
 
 /** Servers that still reach each other stand on one pale area. Small groups lie on large ones, with a gap. */
@@ -16,7 +16,7 @@ const largestFirst = $derived(
   groups.toSorted((one, other) => other.servers.length - one.servers.length),
 );
 const shapeOf = ({ servers }: PartitionGroup): string =>
-  `M${servers.map((id) => `${stage.nodes[id - 1]?.x} ${stage.nodes[id - 1]?.y}`).join('L')}Z`;
+  areaPath(servers.flatMap((id) => stage.nodes[id - 1] ?? []));
 </script>
 
 {#each largestFirst as group (group.servers.join())}

@@ -1,11 +1,16 @@
 <script lang="ts">
-import type { NodeView } from '../core/core';
+import type { DiskView, NodeView } from '../core/core';
+import { diskFault } from '../drawing/disk';
 import { badgeOf, CROWN, crownScale, type Point, termClass } from '../drawing/geometry';
 import { nodeText, roleText } from '../drawing/words';
 import { press } from '../ui/press';
+import FaultBadge from './FaultBadge.svelte';
 
 interface Props {
   node: NodeView;
+  disk: DiskView | undefined;
+  /** What a lesson says about it. */
+  note: string | undefined;
   at: Point;
   radius: number;
   time: number;
@@ -15,7 +20,7 @@ interface Props {
   tabindex: 0 | -1;
   onclick: () => void;
 }
-let { node, at, radius, time, selected, marked, tabindex, onclick }: Props = $props();
+let { node, disk, note, at, radius, time, selected, marked, tabindex, onclick }: Props = $props();
 
 /** In smaller circles there is room for the name alone. */
 const MIN_ROLE_RADIUS = { short: 28, long: 34, candidate: 46 };
@@ -57,6 +62,19 @@ const dots = $derived.by(() => {
   }));
 });
 const speed = $derived(node.paused ? 'paused' : node.slowness > 1 ? 'slow' : undefined);
+const faults = $derived.by(() => {
+  const { driftPpm } = node.clock;
+  const words = [
+    ['disk', disk && diskFault(disk)],
+    ['clock', driftPpm === 0 ? undefined : driftPpm > 0 ? 'fast' : 'slow'],
+  ] as const;
+  return words.flatMap(([part, word]) => (word === undefined ? [] : [{ part, word }]));
+});
+const label = $derived(
+  [nodeText(node, time), ...faults.map(({ part, word }) => `${part} ${word}`), note ?? []]
+    .flat()
+    .join(', '),
+);
 const alert = $derived(up ? node.alerts[0] : undefined);
 </script>
 
@@ -67,7 +85,7 @@ const alert = $derived(up ? node.alerts[0] : undefined);
   transform="translate({at.x} {at.y})"
   role="button"
   {tabindex}
-  aria-label={nodeText(node, time)}
+  aria-label={label}
   aria-pressed={selected}
   data-node={node.id}
   data-state={up ? node.role : node.status}
@@ -113,7 +131,11 @@ const alert = $derived(up ? node.alerts[0] : undefined);
       transform="rotate(-90)"
     />
   {/if}
-  <text class="name" y={votes ? -radius * 0.12 : (big ? 1 : 0) - raised} font-size={radius * 0.47}>
+  <text
+    class="name"
+    y={votes ? -radius * 0.12 : (big ? 1 : 0) - raised}
+    font-size={Math.max(12, radius * 0.47)}
+  >
     n{node.id}
   </text>
   {#if radius > MIN_ROLE_RADIUS[votes ? 'candidate' : role.length > 9 ? 'long' : 'short']}
@@ -155,6 +177,9 @@ const alert = $derived(up ? node.alerts[0] : undefined);
       />
     </g>
   {/if}
+  {#each faults as { part, word } (part)}
+    <FaultBadge {part} {word} {radius} />
+  {/each}
   {#if alert}
     <g
       class="alert {alert.severity}"

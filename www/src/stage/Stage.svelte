@@ -14,6 +14,7 @@ import {
 } from '../commands/menus';
 import type { MessageView } from '../core/core';
 import {
+  around,
   layoutStage,
   type Place,
   type Point,
@@ -26,14 +27,18 @@ import {
 import { HIT_RADIUS, isHeartbeat } from '../drawing/kinds';
 import { readableLabels } from '../drawing/labels';
 import { nearestMessage, placeMessages } from '../drawing/message-positions';
+import { noteBoxes, placeMajorities } from '../drawing/notes';
 import { cutOnRoute, dividingLine, partitionGroups, placeGroupLabels } from '../drawing/partition';
+import Marks from '../learn/Marks.svelte';
 import { Gesture } from '../session/gesture.svelte';
 import Client from './Client.svelte';
 import GesturePreview from './GesturePreview.svelte';
 import Links from './Links.svelte';
+import Majorities from './Majorities.svelte';
 import ManyMessages from './ManyMessages.svelte';
 import Message from './Message.svelte';
 import Model from './Model.svelte';
+import Note from './Note.svelte';
 import PartitionLabels from './PartitionLabels.svelte';
 import Partitions from './Partitions.svelte';
 import Server from './Server.svelte';
@@ -47,7 +52,7 @@ interface Props {
   explains?: boolean;
 }
 let { page, inset, narrow, explains = false }: Props = $props();
-const { session, tool, zoom, panel } = untrack(() => page);
+const { session, tool, zoom, panel, lessons } = untrack(() => page);
 const gesture = new Gesture(session);
 
 /** With more messages than this, each is only a shape. */
@@ -72,7 +77,12 @@ let drawing = $state<SVGSVGElement>();
 const clients = $derived(session.clients.slice(0, MAX_CLIENTS));
 const clientCount = $derived(clients.length);
 const serverCount = $derived(session.nodes.length);
-const layout = $derived(layoutStage({ width, height, narrow, ...inset }, serverCount, clientCount));
+const hasNotes = $derived(lessons.picture.hasNotes);
+const layout = $derived.by(() => {
+  const area = { width, height, narrow, ...inset };
+  const withNotes = layoutStage({ ...area, notes: hasNotes }, serverCount, clientCount);
+  return noteBoxes(withNotes).length > 0 ? withNotes : layoutStage(area, serverCount, clientCount);
+});
 // The servers make room for a panel at the same pace as it opens.
 const moving = new Tween(
   untrack(() => layout),
@@ -92,6 +102,10 @@ const service = $derived(
     ? session.service
     : undefined,
 );
+const notes = $derived(lessons.picture.notes);
+const noteRooms = $derived(noteBoxes(stage, service ? [around(stage.model, 40, 30, 60)] : []));
+const majorities = $derived(placeMajorities(lessons.picture.majorities, stage));
+const marks = $derived(lessons.picture.marks);
 /** The name of an election timer stands above the rightmost one. */
 const explanation = $derived.by(() => {
   if (!explains) return undefined;
@@ -106,7 +120,7 @@ const explanation = $derived.by(() => {
 });
 const cutNames = $derived(session.cuts.map(({ from, to }) => `n${from}>n${to}`).join());
 const cutLinks = $derived(new Set(cutNames.split(',')));
-const partition = $derived(partitionGroups(session.nodes, session.cuts));
+const partition = $derived(partitionGroups(session.nodes, session.cuts, session.time));
 const divider = $derived(dividingLine(partition, stage));
 /** They are new objects with each frame, and the search for places takes longer than one. */
 const partitionText = $derived(JSON.stringify(partition));
@@ -132,7 +146,7 @@ function place(address: string): Place | undefined {
   const isServer = address.startsWith('n');
   const at = (isServer ? stage.nodes : stage.clients)[Number(address.slice(1)) - 1];
   if (at === undefined) return undefined;
-  if (isServer) return serverPlace(at, stage.radius);
+  if (isServer) return serverPlace(at, stage.radius, stage.noteRoom);
   return { at, radius: stage.clientSize === 'full' ? 34 : 16 };
 }
 
@@ -168,7 +182,10 @@ const labels = $derived.by((): ReturnType<typeof readableLabels> => {
     .map(({ message }) => message)
     .filter(({ kind }) => !isHeartbeat(kind));
   if (labelable.length > (narrow ? MAX_LABELS_ON_PHONES : MAX_LABELS)) return new Map();
-  const others = groupLabels.flatMap((label) => label?.box ?? []);
+  const others = [
+    ...[...groupLabels, ...majorities].flatMap((label) => label?.box ?? []),
+    ...noteRooms.filter((_, at) => notes[at]),
+  ];
   return readableLabels(labelable, routeOf, session.time, stage, others);
 });
 /** Where the mouse is. Of many messages, the one under it has a label. */
@@ -372,6 +389,7 @@ function onkeydown(event: KeyboardEvent): void {
       {#if partition.length > 0}
         <Partitions groups={partition} {stage} line={divider} />
       {/if}
+      <Majorities {majorities} radius={stage.radius} part="areas" />
       <Links
         servers={stage.nodes}
         radius={stage.radius}
@@ -392,9 +410,13 @@ function onkeydown(event: KeyboardEvent): void {
       <PartitionLabels groups={partition} labels={groupLabels} {narrow} />
       {#each session.nodes as node, at (node.id)}
         {@const here = stage.nodes[at]}
+        {@const note = notes[at]}
+        {@const room = noteRooms[at]}
         {#if here}
           <Server
             {node}
+            disk={session.details.find(({ id }) => id === node.id)?.disk}
+            note={note?.text}
             at={here}
             radius={node.status === 'up' && node.standing === 'nonMember'
               ? stage.radius * 0.8
@@ -405,6 +427,9 @@ function onkeydown(event: KeyboardEvent): void {
             tabindex={tabindex(`[data-node="${node.id}"]`)}
             onclick={() => page.clickServer(node)}
           />
+          {#if note && room}
+            <Note {note} server={node.id} {room} />
+          {/if}
         {/if}
       {/each}
       {#each clients as client, at (client.id)}
@@ -433,6 +458,8 @@ function onkeydown(event: KeyboardEvent): void {
       {#if service}
         <Model
           {service}
+          found={session.found}
+          {narrow}
           at={stage.model}
           selected={selected !== undefined && 'model' in selected}
           tabindex={tabindex('[data-model]')}
@@ -452,6 +479,7 @@ function onkeydown(event: KeyboardEvent): void {
           />
         {/if}
       {/each}
+      <Majorities {majorities} radius={stage.radius} part="names" />
       {#if explanation}
         <path class="pointer" d={explanation.pointer} />
         <text class="explains over" x={explanation.x} y={explanation.y}>election timer</text>
@@ -467,6 +495,9 @@ function onkeydown(event: KeyboardEvent): void {
         messages={placedMessages}
         marked={[selectedMessage, hovered?.id]}
       />
+    {/if}
+    {#if marks.length > 0}
+      <Marks selectors={marks} />
     {/if}
     {#if gestureText}
       <p class="told" role="status" style:left="{gestureText.x}px" style:top="{gestureText.y}px">

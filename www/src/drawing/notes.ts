@@ -1,0 +1,80 @@
+/** Where the words stand that a lesson adds to the drawing: notes at servers, and the names of majorities. */
+import type { Majority } from '../lessons/lesson';
+import {
+  around,
+  type Box,
+  badgeOf,
+  distanceToBox,
+  NOTE,
+  overlap,
+  type Point,
+  type StageLayout,
+} from './geometry';
+
+/** A note of two lines, beside a server. */
+const BESIDE = { gap: 8, width: 80, height: 34 };
+
+/**
+ * The room for each server's note: below it, or else at its right. Empty unless all have room, because a server
+ * without a note would say something, too.
+ */
+export function noteBoxes(stage: StageLayout, taken: readonly Box[] = []): Box[] {
+  const { nodes, radius, noteRoom, right } = stage;
+  if (noteRoom === 0) return [];
+  const boxes: Box[] = [];
+  const isFree = (box: Box): boolean =>
+    box.right <= right &&
+    nodes.every((node) => distanceToBox(node, box) > radius + 3) &&
+    ![...taken, ...boxes].some((other) => overlap(other, box));
+  for (const { x, y } of nodes) {
+    const below = { x, y: y + radius + 13 * badgeOf(radius).scale };
+    const beside = { x: x + radius + BESIDE.gap + BESIDE.width / 2, y };
+    const box = [
+      around(below, NOTE.width / 2, 0, NOTE.height),
+      around(beside, BESIDE.width / 2, BESIDE.height, 0),
+    ].find(isFree);
+    if (box === undefined) return [];
+    boxes.push(box);
+  }
+  return boxes;
+}
+
+export interface PlacedMajority extends Majority {
+  places: readonly Point[];
+  /** Of its name. */
+  box: Box;
+  /** Whether its name lies on its area. */
+  inside: boolean;
+}
+
+const NAME = { width: 76, height: 34 };
+
+/** A name stands between the servers of its majority. If they are too close for that, it moves outwards. */
+export function placeMajorities(
+  majorities: readonly Majority[],
+  { nodes, radius }: StageLayout,
+): PlacedMajority[] {
+  const center = middleOf(nodes);
+  return majorities.map((majority) => {
+    const places = majority.servers.flatMap((id) => nodes[id - 1] ?? []);
+    const middle = middleOf(places);
+    // The same servers can be both majorities.
+    const same = majorities.filter(({ servers }) => servers.join() === majority.servers.join());
+    const row = same.indexOf(majority) - (same.length - 1) / 2;
+    const boxAt = (x: number, y: number): Box =>
+      around({ x, y: y + row * NAME.height }, NAME.width / 2, NAME.height / 2, NAME.height / 2);
+    const between = boxAt(middle.x, middle.y);
+    const side = Math.sign(Math.round(middle.x - center.x));
+    const inside = side === 0 || places.every((place) => distanceToBox(place, between) > radius);
+    const box = inside
+      ? between
+      : boxAt(middle.x + side * (radius + NAME.width / 2), middle.y - radius);
+    return { ...majority, places, box, inside };
+  });
+}
+
+function middleOf(places: readonly Point[]): Point {
+  const mean = (of: 'x' | 'y'): number =>
+    places.reduce((sum, place) => sum + place[of], 0) / places.length;
+  return { x: mean('x'), y: mean('y') };
+}

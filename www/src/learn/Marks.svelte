@@ -1,0 +1,55 @@
+<script lang="ts">
+import { onMount } from 'svelte';
+
+/** Frames what the text of a lesson talks about. One frame holds all that a selector matches: an entry in every log. */
+let { selectors }: { selectors: readonly string[] } = $props();
+
+/** In pixels. */
+const MARGIN = 4;
+
+const frames: (HTMLElement | null)[] = $state([]);
+
+function place(frame: HTMLElement, selector: string): void {
+  const all = [...document.querySelectorAll(selector)].map((one) => one.getBoundingClientRect());
+  frame.hidden = all.length === 0;
+  if (frame.hidden) return;
+  const left = Math.min(...all.map((box) => box.left)) - MARGIN;
+  const top = Math.min(...all.map((box) => box.top)) - MARGIN;
+  const right = Math.max(...all.map((box) => box.right)) + MARGIN;
+  const bottom = Math.max(...all.map((box) => box.bottom)) + MARGIN;
+  Object.assign(frame.style, {
+    left: `${left}px`,
+    top: `${top}px`,
+    width: `${right - left}px`,
+    height: `${bottom - top}px`,
+  });
+}
+
+// What is framed moves with the run, with panels and with the window.
+onMount(() => {
+  let request = 0;
+  const draw = (): void => {
+    for (const [at, selector] of selectors.entries()) {
+      const frame = frames[at];
+      if (frame) place(frame, selector);
+    }
+    request = requestAnimationFrame(draw);
+  };
+  draw();
+  return () => cancelAnimationFrame(request);
+});
+</script>
+
+{#each selectors as _, at (at)}
+  <i bind:this={frames[at]} aria-hidden="true" data-marked></i>
+{/each}
+
+<style>
+i {
+  position: fixed;
+  z-index: 1;
+  pointer-events: none;
+  border: 2px solid var(--good);
+  border-radius: 8px;
+}
+</style>

@@ -1,0 +1,48 @@
+<script lang="ts">
+import Clock from '@lucide/svelte/icons/clock';
+import HardDrive from '@lucide/svelte/icons/hard-drive';
+import { capitalize } from '../drawing/words';
+
+/** What is wrong with a server's disk or clock, on its left or right edge. */
+interface Props {
+  part: 'disk' | 'clock';
+  /** `slow` */
+  word: string;
+  radius: number;
+}
+let { part, word, radius }: Props = $props();
+
+const Icon = $derived(part === 'disk' ? HardDrive : Clock);
+/** A small server has room for the icon alone. */
+const worded = $derived(radius > 40);
+const x = $derived((part === 'disk' ? -1 : 1) * (radius + (worded ? 4 : 2)));
+</script>
+
+<g transform="translate({x} 0)" data-fault-badge="{part} {word}">
+  <title>{capitalize(part)}: {word}</title>
+  {#if worded}
+    <rect x="-18" y="-19" width="36" height="38" rx="9" />
+    <Icon x="-9" y="-16.5" size={18} />
+    <text y="13">{word}</text>
+  {:else}
+    <rect x="-11" y="-11" width="22" height="22" rx="7" />
+    <g transform="scale(0.8)"><Icon x="-9" y="-9" size={18} /></g>
+  {/if}
+</g>
+
+<style>
+g {
+  color: var(--warn);
+}
+rect {
+  fill: var(--card);
+  stroke: currentColor;
+  stroke-width: 1.5;
+}
+text {
+  text-anchor: middle;
+  font-size: 12px;
+  font-weight: 600;
+  fill: currentColor;
+}
+</style>
