@@ -78,6 +78,8 @@ test.describe('with keys only', () => {
     await at(page, 3);
     await send(page, 2, 'Get', 'key-3');
     await at(page, 4);
+    await play(page);
+    await at(page, 5);
     const second = await leads(page);
     await press(page, second, 'c');
     await met(page, 0);

@@ -1,6 +1,19 @@
 /** What the text of a lesson talks about is drawn, and the caption tells the same. */
 import type { Page } from '@playwright/test';
-import { expect, open, panel, play, present, settled, test } from './cluster';
+import {
+  drop,
+  expect,
+  fasten,
+  goTo,
+  open,
+  panel,
+  play,
+  present,
+  SMALL,
+  server,
+  settled,
+  test,
+} from './cluster';
 
 const button = (page: Page, name: string) =>
   page.getByRole('region', { name: 'Lesson' }).getByRole('button', { name, exact: true });
@@ -18,7 +31,7 @@ test('a step ends on the caption of its subject, although clients go on writing'
   await button(page, 'Show me').click();
   await button(page, 'Next').click();
   await expect(present(page)).toContainText(/^n\d drops \d+ old entries/);
-  await page.getByRole('button', { name: 'Why?' }).click();
+  await page.keyboard.press('w');
   await expect(panel(page)).toContainText(/Why did n\d drop \d+ old entries\?/);
   await page.keyboard.press('ArrowRight');
   await expect(present(page)).not.toContainText('drops');
@@ -40,4 +53,72 @@ test('while time runs, the caption names no other request than the client does',
     return seen;
   });
   expect(pairs.filter(([client, told]) => told !== undefined && told !== client)).toEqual([]);
+});
+
+const note = (page: Page, id: number) => page.locator(`[data-note="${id}"]`);
+
+/** The middles of both are less than a few pixels apart, horizontally. */
+async function frames(page: Page, selector: string): Promise<void> {
+  const middle = async (of: string): Promise<number> => {
+    const box = await page.locator(of).first().boundingBox();
+    return box === null ? Number.NaN : box.x + box.width / 2;
+  };
+  await expect
+    .poll(async () => Math.abs((await middle('[data-marked]')) - (await middle(selector))))
+    .toBeLessThan(3);
+}
+
+test('lesson 1 follows the interrupted write, and draws two majorities that share a server', async ({
+  page,
+}) => {
+  await begin(page, 'leader-crash');
+  await expect(note(page, 2)).toHaveText('key-9: received');
+  await frames(page, '[data-log="3"] [data-entry="11"]');
+  await button(page, 'Show me').click();
+  await button(page, 'Next').click();
+  await fasten(page, 6);
+  await play(page, 'Play').click();
+  await button(page, 'Next').click();
+  await expect(page.locator('[data-majority="1 3"]')).toHaveText('first to store entry 10');
+  await expect(page.locator('[data-majority="2 3"]')).toHaveText('voted for n2');
+  await expect(page.locator('[data-note]')).toHaveCount(1);
+  await expect(note(page, 3)).toHaveText('in both majorities');
+});
+
+test('servers show their value, then a lease that ends before the others may vote', async ({
+  page,
+}) => {
+  await begin(page, 'leases');
+  await expect(note(page, 1)).toHaveText('harbor: not set');
+  await button(page, 'Show me').click();
+  await expect(page.locator('[data-goal="met"]')).toHaveCount(1);
+  await expect(note(page, 1)).toHaveText('harbor: open');
+  await button(page, 'Show me').click();
+  await button(page, 'Next').click();
+  await page.keyboard.press('1');
+  await page.keyboard.press('i');
+  await expect(page.locator('[data-part="2 3"]')).toContainText("can't elect yet");
+  const left = async (id: number, words: string): Promise<number> =>
+    Number(
+      new RegExp(`^${words} for (\\d+) ms$`).exec((await note(page, id).textContent()) ?? '')?.[1],
+    );
+  for (const id of [2, 3])
+    expect(await left(id, 'no vote')).toBeGreaterThan(await left(1, 'lease'));
+});
+
+test('a slow disk, a full disk and a wrong clock are marked on their servers', async ({ page }) => {
+  await open(page);
+  const actions = `actions = [
+    { at = "500ms", do = "slow_disk", node = 1, factor = 20 },
+    { at = "500ms", do = "resize_disk", node = 2, bytes = 1 },
+    { at = "500ms", do = "drift_clock", node = 3, ppm = 50000 },
+  ]`;
+  await drop(page, 'faults.toml', `${SMALL}${actions}`);
+  await goTo(page, 400_000);
+  await expect(page.locator('[data-fault-badge]')).toHaveCount(0);
+  await goTo(page, 510_000);
+  for (const [at, fault] of ['disk slow', 'disk full', 'clock fast'].entries()) {
+    await expect(server(page, at + 1).locator(`[data-fault-badge="${fault}"]`)).toBeVisible();
+    await expect(server(page, at + 1)).toHaveAccessibleName(new RegExp(fault));
+  }
 });

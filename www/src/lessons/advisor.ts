@@ -1,7 +1,7 @@
 /** A model that says which keys to evict, and gives bad advice. */
-import type { ServiceMode } from '../core/core';
+import type { NodeView, ServiceMode } from '../core/core';
 import { act, happened, inFlight, MODEL, messageElement, PLAY } from './conditions';
-import type { Condition, DemoStep, Lesson, RunState } from './lesson';
+import type { Condition, DemoStep, Lesson, Note, RunState } from './lesson';
 
 const setMode = (mode: ServiceMode): DemoStep => act(() => ({ do: 'model_service', mode }));
 const hasMode =
@@ -36,6 +36,14 @@ const cachesEqual: Condition = ({ nodes, details }) => {
   );
 };
 
+function cacheNote({ id }: NodeView, { details }: RunState): Note | undefined {
+  const cache = details.find((detail) => detail.id === id)?.cache;
+  if (cache == null) return undefined;
+  return { text: `${cache.keys} keys, ${Math.round((100 * cache.bytes) / cache.capacity)}% full` };
+}
+
+const HIT_RATE = () => '[data-hit-rate]';
+
 export const lesson: Lesson = {
   id: 'advisor',
   title: 'A cache that gets bad advice',
@@ -48,6 +56,7 @@ export const lesson: Lesson = {
       ],
       source: 'Flotilla architecture, eviction',
       endsOn: ['model-answered'],
+      note: cacheNote,
       goals: [
         {
           says: 'Click the model',
@@ -72,6 +81,7 @@ export const lesson: Lesson = {
       ],
       source: 'Flotilla architecture, eviction',
       endsOn: ['removed'],
+      marks: [HIT_RATE],
       goals: [
         {
           says: 'Switch the model to "lies"',
@@ -85,7 +95,7 @@ export const lesson: Lesson = {
           highlight: [PLAY],
         },
       ],
-      hint: 'Watch the hit rate while you play.',
+      hint: 'Watch the hit rate below the model while you play.',
       speed: 1,
     },
     {
@@ -96,6 +106,8 @@ export const lesson: Lesson = {
       source: 'Flotilla architecture, eviction',
       logs: true,
       endsOn: ['removed'],
+      note: cacheNote,
+      marks: [HIT_RATE],
       goals: [
         { says: 'Play until all three caches are equal', when: cachesEqual, highlight: [PLAY] },
         {

@@ -22,6 +22,7 @@ import {
   serverElement,
   stepUntil,
   storingFollower,
+  voteNote,
   writeAcknowledged,
 } from './conditions';
 import type { Lesson } from './lesson';
@@ -61,6 +62,7 @@ export const lesson: Lesson = {
       ],
       source: 'Raft paper, figure 2',
       logs: true,
+      note: voteNote,
       goals: [
         {
           says: 'Commit two more entries',
@@ -80,6 +82,7 @@ export const lesson: Lesson = {
       source: 'Raft paper, section 5.2 and figure 2',
       logs: true,
       endsOn: ['recovered'],
+      note: voteNote,
       goals: [
         {
           says: 'Restart the server',

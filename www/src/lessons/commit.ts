@@ -3,9 +3,11 @@ import {
   all,
   allConnected,
   any,
+  BREAK,
   CLIENT,
   candidate,
   downOrIsolated,
+  downServer,
   exists,
   follower,
   happened,
@@ -13,6 +15,7 @@ import {
   leader,
   leaderConnected,
   leaderDownOrIsolated,
+  OPEN_ENTRY,
   onServer,
   PLAY,
   put,
@@ -58,6 +61,7 @@ export const lesson: Lesson = {
       source: 'Raft dissertation, section 6.2',
       logs: true,
       endsOn: ['quorum-lost'],
+      marks: [OPEN_ENTRY],
       goals: [
         {
           says: 'Isolate a third server, but not the leader',
@@ -68,7 +72,7 @@ export const lesson: Lesson = {
         {
           says: 'Send a write',
           when: happened('asks'),
-          show: [put(2, 'lamp', 'out')],
+          show: [put(1, 'lamp', 'out')],
           highlight: [CLIENT],
         },
         {
@@ -83,7 +87,7 @@ export const lesson: Lesson = {
     {
       title: 'No answer beats a wrong answer',
       text: [
-        'The remaining servers ask for votes and never get three. So the cluster answers no client, because its answer could be wrong. Restart the crashed servers and heal the network.',
+        'The remaining servers ask for votes and never get three. So the cluster acknowledges no write and answers no read, because its answer could be wrong. Restart the crashed servers and heal the network.',
       ],
       source: 'Raft paper, section 2',
       goals: [
@@ -96,15 +100,16 @@ export const lesson: Lesson = {
           says: 'Get all five servers running and connected',
           when: allConnected,
           show: [heal, restart, restart, restart],
+          highlight: [(run) => (run.cuts.length > 0 ? BREAK(run) : serverElement(downServer)(run))],
         },
       ],
       hint: 'Choose Break something, then Heal network. Click a crashed server and choose Restart.',
       speed: 1 / 20,
     },
     {
-      title: 'The client kept asking',
+      title: 'The client keeps asking',
       text: [
-        'Your client has sent its request again and again, always with the same number. The next leader will answer it. The number makes sure that the write happens only once.',
+        'Your client is still waiting. It sends its request again and again, always with the same number, and counts its tries. The next leader will answer it. The number makes sure that the write happens only once.',
       ],
       source: 'Raft paper, section 8',
       goals: [
@@ -134,7 +139,7 @@ export const lesson: Lesson = {
         {
           says: 'Get a write acknowledged before either comes back',
           when: all(downOrIsolated(2), writeAcknowledged),
-          show: [put(3, 'lamp', 'lit again')],
+          show: [put(1, 'lamp', 'lit again')],
           highlight: [CLIENT],
         },
       ],

@@ -1,6 +1,6 @@
 /** Building blocks of lessons: which server is meant, what a goal waits for, and how it is met. */
 import type { Action, EntryView, Facts, MessageKind, NodeView, Operation } from '../core/core';
-import type { Condition, DemoStep, FindElement, FindServer, RunState } from './lesson';
+import type { Condition, DemoStep, FindElement, FindServer, Note, RunState } from './lesson';
 
 // Servers.
 
@@ -170,7 +170,7 @@ export const committedMore =
 const lastCommitted = (run: RunState): number =>
   Math.max(0, ...run.nodes.map((node) => node.commit));
 
-/** All servers run, and have received and applied the same entries. */
+/** All servers run, and have stored and applied the same entries. */
 export const allCaughtUp: Condition = ({ nodes }) => {
   const [first] = nodes;
   return (
@@ -180,6 +180,7 @@ export const allCaughtUp: Condition = ({ nodes }) => {
         up(node) &&
         node.last === first.last &&
         node.lastTerm === first.lastTerm &&
+        node.durable === first.last &&
         node.applied === first.last,
     )
   );
@@ -299,6 +300,20 @@ export const logElement =
     return node && `[data-log="${node.id}"]`;
   };
 
+/** An entry in all logs that have it. */
+export const entryElement =
+  (find: (run: RunState) => number | undefined): FindElement =>
+  (run) => {
+    const index = find(run);
+    return index === undefined ? undefined : `[data-log] [data-entry="${index}"]`;
+  };
+
+/** The leader's last entry, while it is not committed. */
+export const OPEN_ENTRY = entryElement((run) => {
+  const node = leader(run);
+  return node && node.last > node.commit ? node.last : undefined;
+});
+
 export const messageElement =
   (...kinds: readonly MessageKind[]): FindElement =>
   (run) => {
@@ -327,3 +342,11 @@ export const STATUS = element('[data-status]');
 export const MODEL = element('[data-model]');
 /** Its menu has Partition and Heal. */
 export const BREAK = element('[data-break]');
+
+// Notes below servers.
+
+/** A crashed server has no badge for its term, although its disk keeps that, too. */
+export function voteNote(node: NodeView): Note {
+  const vote = node.votedFor == null ? 'no vote' : `voted for n${node.votedFor}`;
+  return { text: up(node) ? vote : `term ${node.term}, ${vote}` };
+}

@@ -17,6 +17,7 @@ import {
   playUntil,
   selected,
   serverElement,
+  voteNote,
   wentBack,
 } from './conditions';
 import type { FindServer, Lesson } from './lesson';
@@ -68,11 +69,12 @@ export const lesson: Lesson = {
       ],
       source: 'Raft paper, sections 5.2 and 5.4.1',
       logs: true,
+      note: voteNote,
       goals: [
         {
           says: 'Play until another server sends its vote',
           when: any(inFlight('voteResponse'), exists(leader)),
-          highlight: [messageElement('voteRequest')],
+          highlight: [messageElement('voteRequest'), PLAY],
         },
         { says: 'Play until n1 leads', when: exists(leader), highlight: [PLAY] },
       ],

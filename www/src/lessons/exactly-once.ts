@@ -3,6 +3,7 @@ import {
   all,
   CLIENT,
   dropMessage,
+  entryElement,
   happened,
   happenedWhere,
   incremented,
@@ -23,6 +24,12 @@ const increment: DemoStep = request(1, { do: 'increment', key: 'visits' });
 const answered = (run: RunState): boolean => run.clients[0]?.current == null;
 const answerInFlight = (run: RunState): boolean =>
   run.messages.some((one) => one.kind === 'response' && one.to === 'c1');
+/** The entry of an increment, counted from the end of the leader's log. */
+const incrementAt = (place: number) =>
+  entryElement((run) => {
+    const log = run.details.find(({ id }) => id === leader(run)?.id)?.log;
+    return log?.filter(({ text }) => text.includes('visits')).at(place)?.index;
+  });
 
 export const lesson: Lesson = {
   id: 'exactly-once',
@@ -35,6 +42,7 @@ export const lesson: Lesson = {
         'A visitor opens your site. Increment `visits` with client c1 and wait for the answer. The counter shows 1.',
       ],
       source: 'Raft dissertation, section 6.3',
+      key: 'visits',
       goals: [
         {
           says: 'Play until the counter is 1',
@@ -52,6 +60,7 @@ export const lesson: Lesson = {
         'Increment again. The cluster counts the visit and answers. Drop the answer before it reaches c1.',
       ],
       source: 'Raft dissertation, section 6.3',
+      key: 'visits',
       goals: [
         {
           says: 'Increment `visits`, and play until the leader answers',
@@ -75,6 +84,7 @@ export const lesson: Lesson = {
         "c1 can't know whether its request was applied. After 500 ms it sends the request again, with the same number. The cluster knows that number: it changes nothing and repeats the first answer.",
       ],
       source: 'Raft paper, section 8',
+      key: 'visits',
       goals: [
         {
           says: 'Play until c1 sends the request again',
@@ -98,10 +108,12 @@ export const lesson: Lesson = {
     {
       title: 'Check the count',
       text: [
-        'The log now contains the same increment twice. Read `visits` to see whether it was counted twice.',
+        'The log now contains the same increment twice: both entries are framed. Read `visits` to see whether it was counted twice.',
       ],
       source: 'Raft dissertation, section 6.3',
       logs: true,
+      key: 'visits',
+      marks: [incrementAt(-2), incrementAt(-1)],
       goals: [
         {
           says: 'Read `visits`',
@@ -139,6 +151,7 @@ export const lesson: Lesson = {
       title: 'Challenge: the new leader remembers',
       text: ['Make a new leader recognize a request that the old leader has already applied.'],
       source: 'Raft dissertation, section 6.3',
+      key: 'visits',
       goals: [
         {
           says: 'Have a new leader recognize a repeated request',

@@ -1,8 +1,9 @@
 /** Figure 8 of the Raft paper: a majority has stored an entry, and it is overwritten. */
+import type { NodeView } from '../core/core';
 import {
   downServer,
+  entryElement,
   happened,
-  LOGS,
   leader,
   newLeaderElected,
   onServer,
@@ -11,7 +12,11 @@ import {
   restart,
   serverElement,
 } from './conditions';
-import type { Lesson } from './lesson';
+import type { Lesson, Note } from './lesson';
+
+const oldEntry = entryElement(() => 4);
+/** Elections compare this first. */
+const lastTermNote = ({ lastTerm }: NodeView): Note => ({ text: `last entry: term ${lastTerm}` });
 
 export const lesson: Lesson = {
   id: 'figure-8',
@@ -21,15 +26,16 @@ export const lesson: Lesson = {
     {
       title: 'An old entry spreads',
       text: [
-        'n1 leads term 3. It is copying an entry from term 1 that only two of five servers had. Soon a third one will have stored it.',
+        "n1 leads term 3. It is copying entry 4, from term 1, which only two of five servers have. Soon n3 will have stored it, too. Cut links and n3's slow disk hold back entry 5, from term 3.",
       ],
       source: 'Raft paper, section 5.4.2 and figure 8',
       logs: true,
+      marks: [oldEntry],
       goals: [
         {
           says: 'Play until three of five servers have stored the old entry',
           when: happened('commit-withheld'),
-          highlight: [LOGS, PLAY],
+          highlight: [PLAY],
         },
       ],
       hint: 'Press Play and watch the logs.',
@@ -38,10 +44,12 @@ export const lesson: Lesson = {
     {
       title: 'n1 waits',
       text: [
-        'Three of five servers have stored the entry, but n1 does not commit it. n5 is down, and its disk has a different entry at the same index, from term 2.',
+        'Three of five servers have stored entry 4, but n1 does not commit it. n5 is down, and its disk has a different entry at the same index, from term 2.',
       ],
       source: 'Raft paper, section 5.4.2 and figure 8',
       logs: true,
+      marks: [oldEntry],
+      note: lastTermNote,
       goals: [
         {
           asks: 'Why does n1 wait?',
@@ -55,7 +63,7 @@ export const lesson: Lesson = {
               text: 'n5 could still become the leader and overwrite it',
               right: true,
               because:
-                "Right: the last entry in n5's log is from a newer term, so other servers would vote for n5.",
+                "Right: the last entry in n5's log is from a newer term than theirs, so n3 and n4 would vote for n5.",
             },
             {
               text: 'No client asked for it',
@@ -74,6 +82,8 @@ export const lesson: Lesson = {
       ],
       source: 'Raft paper, figure 8 (d)',
       logs: true,
+      marks: [oldEntry],
+      note: lastTermNote,
       goals: [
         {
           says: 'Have an entry removed that a majority had stored',

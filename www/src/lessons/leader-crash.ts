@@ -4,6 +4,7 @@ import {
   candidate,
   downOrIsolated,
   downServer,
+  entryElement,
   exists,
   follower,
   leader,
@@ -18,10 +19,29 @@ import {
   serverElement,
   valueRead,
 } from './conditions';
-import type { Lesson } from './lesson';
+import {
+  followedEntry,
+  followedNote,
+  followedRequest,
+  majorities,
+  sharedNote,
+} from './crash-picture';
+import type { Condition, Lesson } from './lesson';
 
 const oneLeft = downOrIsolated(2);
 const read = request(2, { do: 'get', key: 'key-3' });
+const followedWrite = entryElement((run) => followedEntry(run)?.index);
+
+/** Already while the answer is on its way: with its arrival, c1 shows its next request. */
+const writeAnswered: Condition = (run) => {
+  const asked = followedRequest(run)?.id ?? 0;
+  return (
+    (leader(run)?.term ?? 0) > 1 &&
+    (run.clients[0]?.current == null ||
+      run.messages.some(({ to, label }) => to === 'c1' && label === 'done') ||
+      run.past.some(({ id, place, kind }) => id > asked && place === 'c1' && kind === 'answered'))
+  );
+};
 
 export const lesson: Lesson = {
   id: 'leader-crash',
@@ -31,10 +51,12 @@ export const lesson: Lesson = {
     {
       title: 'Crash the leader',
       text: [
-        'A client is writing keys, and three servers keep copies. n1, with the crown, is the **leader**: every write goes through it. Crash it.',
+        'A client is writing keys, and three servers keep copies in their logs. n1, with the crown, is the **leader**: every write goes through it. Crash it in the middle of a write.',
       ],
       source: 'Raft paper, section 5',
       logs: true,
+      note: followedNote,
+      marks: [followedWrite],
       goals: [
         {
           says: 'Crash the leader',
@@ -48,10 +70,12 @@ export const lesson: Lesson = {
     {
       title: 'Two servers carry on',
       text: [
-        'The other two hear nothing from n1. After 150 to 300 ms, one of them asks to be the new leader. Two of three votes are enough.',
+        'The other two hear nothing from n1. After 150 to 300 ms, one of them asks to be the new leader. Two of three votes are enough. Meanwhile c1 waits for the answer to its write.',
       ],
       source: 'Raft paper, section 5.2',
       logs: true,
+      note: followedNote,
+      marks: [followedWrite],
       goals: [
         { says: 'Play until a new leader is elected', when: newLeaderElected, highlight: [PLAY] },
       ],
@@ -61,10 +85,12 @@ export const lesson: Lesson = {
     {
       title: 'Nothing is lost',
       text: [
-        'Read `key-3`, which the client wrote before the crash. The new leader has it. The client gets its answer only after two of three servers have stored the write.',
+        'Two servers store each write before it is **committed**. Two elect a leader. So one does both, and it votes only for a server that has the write. Read `key-3`.',
       ],
       source: 'Raft paper, sections 5.3 and 5.4',
       logs: true,
+      majorities,
+      note: sharedNote,
       goals: [
         {
           says: 'Click client c2 and get `key-3`',
@@ -75,6 +101,22 @@ export const lesson: Lesson = {
       ],
       hint: 'In the card of c2, choose Get, enter `key-3` and send. Then press Play.',
       speed: 1 / 20,
+    },
+    {
+      title: 'The interrupted write',
+      text: [
+        "c1's last write got no answer, so c1 asks again after 500 ms. If the new leader has that write already, it skips the copy. So the write happens once.",
+      ],
+      source: 'Raft paper, sections 5.4.2 and 8',
+      logs: true,
+      note: followedNote,
+      marks: [followedWrite],
+      endsOn: ['duplicate', 'committed'],
+      goals: [
+        { says: 'Play until the new leader answers c1', when: writeAnswered, highlight: [PLAY] },
+      ],
+      hint: 'Just press Play. c1 tries one server after the other.',
+      speed: 1 / 30,
     },
     {
       title: 'Challenge: a second crash',

@@ -1,8 +1,10 @@
 /** Majority reads and lease reads, and the clocks that a lease relies on. */
+import { formatDuration } from '../drawing/words';
 import {
   act,
   all,
   any,
+  BREAK,
   CLIENT,
   checkFailed,
   exists,
@@ -22,7 +24,7 @@ import {
   serverElement,
   writeAcknowledged,
 } from './conditions';
-import type { DemoStep, FindServer, Lesson } from './lesson';
+import type { DemoStep, FindServer, Lesson, Step } from './lesson';
 
 const byLease = (find: FindServer): DemoStep =>
   act((run) => {
@@ -41,7 +43,18 @@ const followerAt =
   (run) =>
     run.nodes.filter((node) => node.id !== leader(run)?.id)[place];
 
-const LEASE = () => '[data-lease]';
+/** The shortest election timer of the scenario, in microseconds. It is a full bar, for the lease too. */
+const FULL_BAR = 300_000;
+
+/** How long a leader's lease lasts, and how long every other server votes for no new one. */
+const timeLeft: NonNullable<Step['note']> = ({ status, role, lease, stickiness }, { time }) => {
+  if (status !== 'up') return undefined;
+  const leads = role === 'leader';
+  const left = Math.max(0, ((leads ? lease : stickiness)?.until ?? 0) - time);
+  const over = leads ? (lease ? 'lease ended' : 'no lease yet') : 'may vote';
+  const lasts = `${leads ? 'lease' : 'no vote'} for ${formatDuration(left)}`;
+  return { text: left > 0 ? lasts : over, left: left / FULL_BAR };
+};
 
 export const lesson: Lesson = {
   id: 'leases',
@@ -55,6 +68,7 @@ export const lesson: Lesson = {
       ],
       source: 'Raft dissertation, section 6.4',
       endsOn: ['read-confirmed'],
+      key: 'harbor',
       goals: [
         {
           says: 'Get the write acknowledged',
@@ -75,16 +89,17 @@ export const lesson: Lesson = {
     {
       title: 'A lease',
       text: [
-        'Every server that hears from the leader waits 300 ms before it votes for another one. So the leader has a **lease**: until it ends, it can answer reads alone. Read `harbor` by lease.',
+        'Every server that hears from the leader waits 300 ms before it votes for another one. So the leader has a **lease**: until it ends, it can answer reads alone. The bars show the time that is left. Read `harbor` by lease.',
       ],
       source: 'Raft dissertation, section 6.4.1',
       endsOn: ['lease-read'],
+      note: timeLeft,
       goals: [
         {
           says: 'Get an answer by lease',
           when: happened('lease-read'),
           show: [byLease(leader)],
-          highlight: [LEASE, CLIENT],
+          highlight: [CLIENT],
         },
       ],
       hint: 'Choose Get, open More options, and pick "by lease" as the kind of read.',
@@ -93,10 +108,11 @@ export const lesson: Lesson = {
     {
       title: 'Alone, and still right',
       text: [
-        'Isolate the leader and read by lease again, right away. It answers, although it reaches no other server. That is safe: until the lease ends, no other leader can be elected.',
+        'Isolate the leader and read by lease again, right away. It answers, although it reaches no other server. That is safe: until the lease ends, the others give no vote, so no other leader can be elected.',
       ],
       source: 'Raft dissertation, section 6.4.1',
       endsOn: ['lease-read'],
+      note: timeLeft,
       goals: [
         {
           says: 'Isolate the leader',
@@ -120,11 +136,12 @@ export const lesson: Lesson = {
       ],
       source: 'Raft dissertation, section 6.4.1',
       endsOn: ['lease-refused', 'quorum-lost'],
+      note: timeLeft,
       goals: [
         {
           says: 'Play until the lease ends',
           when: exists(isolatedServer, (node, run) => (node.lease?.until ?? 0) < run.time),
-          highlight: [LEASE, PLAY],
+          highlight: [PLAY],
         },
         {
           says: "Read by lease again. The leader can't answer alone.",
@@ -139,7 +156,7 @@ export const lesson: Lesson = {
           highlight: [CLIENT],
         },
       ],
-      hint: 'Click the old leader to see how much of its lease is left.',
+      hint: 'The bar below the old leader shows how much of its lease is left.',
     },
     {
       title: 'Two clocks',
@@ -147,6 +164,7 @@ export const lesson: Lesson = {
         'The leader measures its lease, 274 ms, on its own clock. The others measure their 300 ms on theirs. The gap is enough for clocks that are one percent off.',
       ],
       source: 'Raft dissertation, section 6.4.1',
+      note: timeLeft,
       goals: [
         {
           says: 'Play until another leader is elected',
@@ -157,6 +175,7 @@ export const lesson: Lesson = {
           says: 'Heal the network',
           when: (context) => context.cuts.length === 0,
           show: [heal],
+          highlight: [BREAK],
         },
         {
           asks: 'What happens if a clock runs at half speed?',
@@ -189,6 +208,7 @@ export const lesson: Lesson = {
       ],
       source: 'Raft dissertation, section 6.4.1',
       open: { scenario: 'lesson-leases', at: 600_000 },
+      note: timeLeft,
       goals: [
         {
           says: 'Get a stale read, so that a check fails',
@@ -232,5 +252,5 @@ export const lesson: Lesson = {
     },
   ],
   close:
-    'A lease saves one round trip per read, but it relies on clocks. Flotilla raises an alert when a clock is too far off.',
+    'A lease saves one round trip per read, but it relies on clocks. While it reaches its followers, a leader compares their clocks with its own, and raises an alert after a while.',
 };

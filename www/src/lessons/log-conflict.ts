@@ -2,6 +2,7 @@
 import {
   all,
   allCaughtUp,
+  BREAK,
   CLIENT,
   exists,
   happened,
@@ -10,8 +11,8 @@ import {
   LOGS,
   leader,
   logConflict,
-  logElement,
   newLeaderElected,
+  OPEN_ENTRY,
   onServer,
   PLAY,
   playUntil,
@@ -31,11 +32,12 @@ export const lesson: Lesson = {
     {
       title: 'Write to a leader that is cut off',
       text: [
-        "Isolate the leader, then set `boat` to `one` with client c1. c1 still reaches the old leader, which adds an entry to its log. But it can't send that entry to any other server.",
+        'Isolate the leader, then set `boat` to `one` with client c1. c1 still reaches the old leader, which adds an entry to its log. But that entry reaches no other server.',
       ],
       source: 'Raft paper, section 5.3',
       logs: true,
       endsOn: ['appended'],
+      marks: [OPEN_ENTRY],
       goals: [
         {
           says: 'Isolate the leader',
@@ -47,7 +49,7 @@ export const lesson: Lesson = {
           says: "Play until it has an entry that isn't committed",
           when: exists(isolatedServer, (node) => node.last > node.commit),
           show: [put(1, 'boat', 'one')],
-          highlight: [CLIENT, logElement(isolatedServer)],
+          highlight: [CLIENT],
         },
       ],
       hint: 'Isolate, write, then press Play, in this order. The leader steps down after 300 ms.',
@@ -81,7 +83,12 @@ export const lesson: Lesson = {
       logs: true,
       endsOn: ['truncated'],
       goals: [
-        { says: 'Heal the network', when: (context) => context.cuts.length === 0, show: [heal] },
+        {
+          says: 'Heal the network',
+          when: (context) => context.cuts.length === 0,
+          show: [heal],
+          highlight: [BREAK],
+        },
         {
           says: 'Play until a server removes an entry',
           when: happened('truncated'),

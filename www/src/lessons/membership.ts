@@ -1,4 +1,5 @@
 /** Adding and removing servers: learners, joint consensus, a leader that is removed. */
+import type { NodeView } from '../core/core';
 import {
   act,
   CLIENT,
@@ -6,6 +7,7 @@ import {
   happened,
   leader,
   leaderChanged,
+  logElement,
   PLAY,
   put,
   selected,
@@ -13,7 +15,7 @@ import {
   serverElement,
   writeAcknowledged,
 } from './conditions';
-import type { Condition, DemoStep, Lesson, RunState } from './lesson';
+import type { DemoStep, FindServer, Lesson, Note, RunState } from './lesson';
 
 const voters = (run: RunState): readonly number[] => leader(run)?.membership.voters ?? [];
 
@@ -21,12 +23,23 @@ const voters = (run: RunState): readonly number[] => leader(run)?.membership.vot
 const changeVoters = (change: (now: readonly number[], run: RunState) => number[]): DemoStep =>
   act((run) => ({ do: 'change_membership', voters: change(voters(run), run) }));
 
+const leaving: FindServer = (run) =>
+  run.nodes.find(({ id }) => voters(run).includes(id) && id !== leader(run)?.id);
+
 /** No membership change is in progress. */
-const noChange: Condition = exists(
-  leader,
-  ({ membership }) =>
-    membership.outgoing.length === 0 && membership.committed && !membership.nextVoters,
-);
+function noChange(run: RunState): boolean {
+  const members = leader(run)?.membership;
+  return members?.outgoing.length === 0 && members.committed && !members.nextVoters;
+}
+
+/** In which lists of voters the leader has a server. */
+function listNote({ id }: NodeView, run: RunState): Note | undefined {
+  const members = leader(run)?.membership;
+  if (members === undefined || members.outgoing.length === 0) return undefined;
+  const [old, next] = [members.outgoing.includes(id), members.voters.includes(id)];
+  if (old && next) return { text: 'old and new list' };
+  return old || next ? { text: `${old ? 'old' : 'new'} list only` } : undefined;
+}
 
 export const lesson: Lesson = {
   id: 'membership',
@@ -36,7 +49,7 @@ export const lesson: Lesson = {
     {
       title: 'A fourth server',
       text: [
-        'A new server, n4, is running. The cluster still consists of n1, n2 and n3. Click n4 and make it a voter.',
+        'Two new servers, n4 and n5, are running. The cluster still consists of n1, n2 and n3. Click n4 and make it a voter.',
       ],
       source: 'Raft paper, section 6',
       goals: [
@@ -60,7 +73,7 @@ export const lesson: Lesson = {
     {
       title: 'Learn first, vote later',
       text: [
-        "n4's log is empty, so its vote would only slow down every decision. It joins as a **learner**: it receives the log, but it can't vote until it has caught up.",
+        "n4's log is empty, so its vote would only slow down every decision. So it joins as a **learner**: it receives the log, but it can't vote until it has caught up. It finds that out from the log itself.",
       ],
       source: 'Raft dissertation, section 4.2.1',
       logs: true,
@@ -69,7 +82,7 @@ export const lesson: Lesson = {
         {
           says: 'Play until n4 has caught up',
           when: happened('caught-up'),
-          highlight: [PLAY],
+          highlight: [logElement(server(4)), PLAY],
         },
       ],
       hint: "Watch n4's log grow.",
@@ -81,6 +94,7 @@ export const lesson: Lesson = {
         "Servers can't all switch to the new list at the same moment. For a while, an old and a new majority could decide different things. So both must agree, which is called **joint consensus**.",
       ],
       source: 'Raft paper, section 6 and figure 11',
+      note: listNote,
       goals: [
         {
           says: 'Play until n4 is a voter and the change is complete',
@@ -97,17 +111,14 @@ export const lesson: Lesson = {
         "Now remove a follower. The cluster tells it that it no longer belongs, so it won't disturb the others with elections.",
       ],
       source: 'Raft dissertation, section 4.2.3',
+      note: listNote,
       goals: [
         {
           says: 'Remove a follower, and play until the change is complete',
           when: (context) =>
             noChange(context) && voters(context).length < voters(context.before).length,
-          show: [
-            changeVoters((now, run) => {
-              const first = now.find((id) => id !== leader(run)?.id);
-              return now.filter((id) => id !== first);
-            }),
-          ],
+          show: [changeVoters((now, run) => now.filter((id) => id !== leaving(run)?.id))],
+          highlight: [(run) => (noChange(run) ? serverElement(leaving) : PLAY)(run)],
         },
       ],
       hint: 'Click a follower and choose Remove in its Members section.',
@@ -119,6 +130,7 @@ export const lesson: Lesson = {
         'Remove the leader itself, and get a write acknowledged by the next one. The old leader completes the change first, but its own copy no longer counts.',
       ],
       source: 'Raft dissertation, section 4.2.2',
+      note: listNote,
       goals: [
         {
           says: 'Remove the leader, and play until another server leads',
@@ -130,7 +142,7 @@ export const lesson: Lesson = {
         {
           says: 'Get a write acknowledged',
           when: writeAcknowledged,
-          show: [put(2, 'boss', 'new')],
+          show: [put(1, 'lamp', 'lit')],
           highlight: [CLIENT],
         },
       ],

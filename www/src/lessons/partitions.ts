@@ -9,6 +9,7 @@ import {
   leader,
   newLeaderElected,
   not,
+  oldLeader,
   PLAY,
   put,
   readSent,
@@ -56,6 +57,7 @@ export const lesson: Lesson = {
       title: 'All five agree on red',
       text: ['Set `color` to `red` and wait for the answer. Soon all five servers will have it.'],
       source: 'Raft paper, section 5.3',
+      key: 'color',
       goals: [
         {
           says: 'Get a write acknowledged',
@@ -73,6 +75,7 @@ export const lesson: Lesson = {
         'Cut the network: the leader and one follower on one side, three servers on the other. No server has crashed. But neither side can tell a cut from a crash.',
       ],
       source: 'Raft paper, section 2',
+      key: 'color',
       goals: [
         {
           says: 'Leave the leader on the side with two servers',
@@ -95,6 +98,7 @@ export const lesson: Lesson = {
         'Three of five servers are a majority, so they elect a new leader. Set `color` to `blue` with client c3. If c3 asks the wrong side first, it soon tries another server.',
       ],
       source: 'Raft paper, section 5.2',
+      key: 'color',
       goals: [
         {
           says: 'Play until the larger side has a leader',
@@ -114,9 +118,11 @@ export const lesson: Lesson = {
     {
       title: 'Two stay silent',
       text: [
-        "The old leader still has `red`. Ask it for `color`. It must first check with a majority that it still leads, and it can't, so it gives no answer instead of an old one.",
+        "The old leader still has `red`. Ask it for `color`. It must first check with a majority that it still leads, and it can't. So it steps down, and gives no value instead of an old one.",
       ],
       source: 'Raft dissertation, section 6.4',
+      key: 'color',
+      endsOn: ['retries', 'quorum-lost'],
       goals: [
         {
           says: 'Read `color` from a server on the smaller side',
@@ -124,14 +130,15 @@ export const lesson: Lesson = {
           show: [
             act((run) => {
               const side = groups(run).find((one) => one.length === 2);
-              const node = side?.[0];
+              // It has stepped down if the learner has let time run.
+              const node = oldLeader(run)?.id ?? side?.toSorted()[0];
               return node === undefined ? undefined : { do: 'get', client: 1, key: 'color', node };
             }),
           ],
           highlight: [CLIENT],
         },
         {
-          says: 'Play for 300 ms. No answer comes.',
+          says: 'Play for 300 ms. No value comes.',
           when: (context) =>
             context.time > context.before.time + 300_000 && not(valueRead)(context),
           highlight: [PLAY],
@@ -146,8 +153,9 @@ export const lesson: Lesson = {
         'Heal the network. The two servers see the newer term and follow the new leader. Your read gets its answer at last: `blue`.',
       ],
       source: 'Raft paper, sections 5.1 and 5.3',
+      key: 'color',
       goals: [
-        { says: 'Heal the network', when: allConnected, show: [heal] },
+        { says: 'Heal the network', when: allConnected, show: [heal], highlight: [BREAK] },
         { says: 'Play until the read is answered', when: valueRead, highlight: [PLAY] },
         { says: 'Play until all five servers are equal', when: allCaughtUp, highlight: [PLAY] },
       ],

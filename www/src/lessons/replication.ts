@@ -4,15 +4,15 @@ import {
   all,
   atLeast,
   CLIENT,
+  entryElement,
   exists,
   follower,
   happened,
   inFlight,
   isolatedServer,
-  LOGS,
   leader,
-  logElement,
   messageElement,
+  OPEN_ENTRY,
   onServer,
   PLAY,
   put,
@@ -21,6 +21,8 @@ import {
   writeAcknowledged,
 } from './conditions';
 import type { Lesson } from './lesson';
+
+const newEntry = entryElement((run) => leader(run)?.last);
 
 export const lesson: Lesson = {
   id: 'replication',
@@ -35,6 +37,7 @@ export const lesson: Lesson = {
       source: 'Raft paper, section 5.3',
       logs: true,
       endsOn: ['appended'],
+      marks: [OPEN_ENTRY],
       goals: [
         {
           says: 'Send the write',
@@ -58,19 +61,20 @@ export const lesson: Lesson = {
       source: 'Raft paper, section 5.3; dissertation, section 10.2.1',
       logs: true,
       endsOn: ['appended'],
+      marks: [newEntry],
       goals: [
         {
           says: 'Play until the leader sends the entry',
           when: inFlight('append'),
-          highlight: [messageElement('append'), LOGS, PLAY],
+          highlight: [messageElement('append'), PLAY],
         },
         {
           says: 'Play until a follower has received it but not stored it',
           when: exists(storingFollower),
-          highlight: [LOGS, PLAY],
+          highlight: [PLAY],
         },
       ],
-      hint: "A client's first entry opens its session. Your write comes right after it, and both travel the same way.",
+      hint: 'Press Play, and watch the framed cells in the logs.',
     },
     {
       title: 'Disk first',
@@ -80,11 +84,12 @@ export const lesson: Lesson = {
       source: 'Raft paper, figure 2',
       logs: true,
       endsOn: ['sent'],
+      marks: [newEntry],
       goals: [
         {
           says: 'Play until a follower answers "stored"',
           when: inFlight('appendResponse'),
-          highlight: [logElement(storingFollower), PLAY],
+          highlight: [PLAY],
         },
       ],
       hint: 'Click the message to read it.',
@@ -96,6 +101,8 @@ export const lesson: Lesson = {
       ],
       source: 'Raft paper, sections 5.3 and 5.4',
       logs: true,
+      marks: [newEntry],
+      key: 'fruit',
       goals: [
         {
           says: 'Play until the leader commits the entry',
@@ -119,6 +126,8 @@ export const lesson: Lesson = {
       source: 'Raft paper, section 5.3',
       logs: true,
       endsOn: ['applied'],
+      marks: [newEntry],
+      key: 'fruit',
       goals: [
         {
           says: 'Play until all three servers have applied the entry',
@@ -136,6 +145,7 @@ export const lesson: Lesson = {
       text: ['Get a write acknowledged while one running server has never received it.'],
       source: 'Raft paper, section 5.3',
       logs: true,
+      key: 'fruit',
       goals: [
         {
           says: 'Isolate a follower, then get a write acknowledged',

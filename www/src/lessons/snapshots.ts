@@ -4,23 +4,21 @@ import {
   act,
   all,
   allCaughtUp,
-  CLIENT,
   downServer,
   exists,
   follower,
   happened,
-  LOGS,
   leader,
   leaderConnected,
-  logElement,
   onServer,
   PLAY,
   playUntil,
   restart,
+  SECOND_CLIENT,
   serverElement,
   stepUntil,
 } from './conditions';
-import type { DemoStep, FindServer, Lesson, RunState } from './lesson';
+import type { DemoStep, FindElement, FindServer, Lesson, Note, RunState } from './lesson';
 
 const writes = (count: number): DemoStep =>
   act(() => ({
@@ -48,6 +46,19 @@ const entryDropped = (node: NodeView, run: RunState): boolean => {
   return known !== undefined && node.first > known.matched + 1;
 };
 
+/** Where the leader's log begins, and the next entry of a server that is down or needs an earlier one. */
+function gapNote(node: NodeView, run: RunState): Note | undefined {
+  const leads = leader(run);
+  if (node.id === leads?.id) return { text: `log starts at ${node.first}` };
+  const behind = node.status !== 'up' || node.last + 1 < (leads?.first ?? 0);
+  return behind ? { text: `needs entry ${node.last + 1}` } : undefined;
+}
+
+const leadersSnapshot: FindElement = (run) => {
+  const node = leader(run);
+  return node && `[data-log="${node.id}"] [data-snapshot]`;
+};
+
 export const lesson: Lesson = {
   id: 'snapshots',
   title: 'A snapshot replaces the log',
@@ -61,12 +72,14 @@ export const lesson: Lesson = {
       source: 'Raft paper, section 7',
       logs: true,
       endsOn: ['compacted'],
+      note: gapNote,
+      marks: [leadersSnapshot],
       goals: [
         {
           says: 'Play until a server drops entries',
           when: happened('compacted'),
           show: [writes(24)],
-          highlight: [LOGS],
+          highlight: [SECOND_CLIENT],
         },
       ],
       hint: 'Start a workload with a client to get to 20 entries quickly. Or click a server and choose Take snapshot, under More.',
@@ -80,6 +93,7 @@ export const lesson: Lesson = {
       source: 'Raft paper, section 7',
       logs: true,
       endsOn: ['compacted'],
+      note: gapNote,
       goals: [
         {
           says: 'Crash a follower',
@@ -91,7 +105,7 @@ export const lesson: Lesson = {
           says: 'Write until the leader no longer has its next entry',
           when: exists(leader, entryDropped),
           show: [writes(40)],
-          highlight: [CLIENT, logElement(leader)],
+          highlight: [SECOND_CLIENT],
         },
       ],
       hint: 'A workload writes 30 keys in a moment. Show me starts one for you.',
@@ -105,6 +119,8 @@ export const lesson: Lesson = {
       source: 'Raft paper, section 7 and figure 13',
       logs: true,
       endsOn: ['snapshot-sent'],
+      note: gapNote,
+      marks: [leadersSnapshot],
       goals: [
         {
           says: 'Restart the follower',
@@ -129,6 +145,7 @@ export const lesson: Lesson = {
       source: 'Raft paper, figure 13',
       logs: true,
       endsOn: ['snapshot-installed'],
+      note: gapNote,
       goals: [
         {
           says: 'Play until the snapshot is installed',
@@ -148,6 +165,7 @@ export const lesson: Lesson = {
       source: 'Raft paper, figure 13',
       logs: true,
       endsOn: ['snapshot-installed'],
+      note: gapNote,
       goals: [
         {
           says: 'Crash a server that has received part of a snapshot',
