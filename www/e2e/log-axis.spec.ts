@@ -62,4 +62,3 @@ test('the axis holds every index in order, and has a cell for what differs', () 
     }
   }
 });
-

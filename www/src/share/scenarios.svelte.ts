@@ -201,7 +201,7 @@ count = 2
 
   save(): Promise<void> {
     return this.#showErrors("Can't save this run", async () =>
-      saveToml(this.stem, this.#session.toml()),
+      saveToml(this.stem, await this.#session.finalToml()),
     );
   }
 

@@ -17,15 +17,18 @@ interface Props {
   selected: boolean;
   /** One of the servers of a partition that is being chosen. */
   marked: boolean;
+  /** It reads its disk, and has not decided yet what to start with. */
+  recovering: boolean;
   tabindex: 0 | -1;
   onclick: () => void;
 }
-let { node, disk, note, at, radius, time, selected, marked, tabindex, onclick }: Props = $props();
+let { node, disk, note, at, radius, time, selected, marked, recovering, tabindex, onclick }: Props =
+  $props();
 
 /** In smaller circles there is room for the name alone. */
 const MIN_ROLE_RADIUS = { short: 28, long: 34, candidate: 46 };
 
-const up = $derived(node.status === 'up');
+const up = $derived(node.status === 'up' && !recovering);
 const leads = $derived(up && node.role === 'leader');
 const voter = $derived(node.standing === 'voter' || leads);
 const votes = $derived(up && !leads ? node.votes : undefined);
@@ -34,7 +37,7 @@ const crown = $derived(crownScale(radius));
 const badge = $derived(badgeOf(radius));
 const thick = $derived(votes ? 9 : 6);
 /** A long word for its state has two lines in a small circle. */
-const role = $derived(roleText(node, time));
+const role = $derived(recovering ? 'recovering' : roleText(node, time));
 const roleLines = $derived(
   role.length > 9 && radius < 50 && !votes ? role.replace(/ |(?<=-)/, '\n').split('\n') : [role],
 );
@@ -80,15 +83,16 @@ const alert = $derived(up ? node.alerts[0] : undefined);
 
 <g
   class="server {termClass(node.term)}"
-  class:down={!up}
-  class:lost={!up && time > 0}
+  class:down={!up && !recovering}
+  class:recovering
+  class:lost={!up && !recovering && time > 0}
   transform="translate({at.x} {at.y})"
   role="button"
   {tabindex}
-  aria-label={label}
+  aria-label={recovering ? `n${node.id}, recovering` : label}
   aria-pressed={selected}
   data-node={node.id}
-  data-state={up ? node.role : node.status}
+  data-state={recovering ? 'recovering' : up ? node.role : node.status}
   {onclick}
   onkeydown={press(onclick)}
 >
@@ -290,6 +294,16 @@ text {
 .lost .role {
   font-weight: 600;
   fill: var(--bad);
+}
+.recovering .gone {
+  fill: var(--card);
+  stroke: var(--warn);
+  stroke-width: 3;
+  stroke-dasharray: 1 7;
+  stroke-linecap: round;
+}
+.recovering .role {
+  fill: var(--warn);
 }
 .dot {
   fill: var(--card);

@@ -41,6 +41,7 @@ import Model from './Model.svelte';
 import Note from './Note.svelte';
 import PartitionLabels from './PartitionLabels.svelte';
 import Partitions from './Partitions.svelte';
+import RecoveryDisk from './RecoveryDisk.svelte';
 import Server from './Server.svelte';
 
 /** The cluster. `inset` is what covers the stage: the servers move into the rest. */
@@ -52,7 +53,7 @@ interface Props {
   explains?: boolean;
 }
 let { page, inset, narrow, explains = false }: Props = $props();
-const { session, tool, zoom, panel, lessons } = untrack(() => page);
+const { session, tool, zoom, panel, lessons, recovery } = untrack(() => page);
 const gesture = new Gesture(session);
 
 /** With more messages than this, each is only a shape. */
@@ -424,9 +425,13 @@ function onkeydown(event: KeyboardEvent): void {
             time={session.time}
             selected={selected !== undefined && 'node' in selected && selected.node === node.id}
             marked={fault?.id === 'partition' && tool.side.includes(node.id)}
+            recovering={recovery.checks(node)}
             tabindex={tabindex(`[data-node="${node.id}"]`)}
             onclick={() => page.clickServer(node)}
           />
+          {#if recovery.checks(node) && !narrow}
+            <RecoveryDisk at={here} {stage} rows={recovery.rowsOf(node) ?? []} />
+          {/if}
           {#if note && room}
             <Note {note} server={node.id} {room} />
           {/if}
