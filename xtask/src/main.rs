@@ -1,8 +1,10 @@
 //! `cargo xtask COMMAND`: everything that people and continuous integration run.
 
 mod install;
+mod package;
 mod site;
 mod test;
+mod upgrade;
 
 use std::path::Path;
 use std::process::{Command, ExitCode, exit};
@@ -28,6 +30,8 @@ Usage: cargo xtask COMMAND
   mutants         Try random runs with each known bug until a check catches it
   long            Run one cluster for days of simulated time
   soak            Kill, pause and wipe real servers under load, and check every answer
+  upgrade         Replace the servers of release 0.1.0 one by one under load, and check every answer
+  package         Package the server, install it outside the checkout, and try `flotilla dev`
   inspect DIR     Print what a server's data directory contains, without changing it
   check-history FILE
                   Say whether a history of any key-value store is linearizable
@@ -117,6 +121,8 @@ fn run() -> Result<()> {
             let target: Option<String> = args.opt_free_from_str()?;
             Box::new(move |sh| fuzz(sh, target, seconds))
         }
+        "upgrade" => Box::new(upgrade::run),
+        "package" => Box::new(package::run),
         "bless" => Box::new(bless),
         "shots" => Box::new(|sh| {
             site::build(sh, "page")?;

@@ -71,6 +71,11 @@ impl Cluster {
         Ok(cluster)
     }
 
+    /// For the servers that start from now on.
+    pub fn use_program(&mut self, program: &Path) {
+        self.program = program.into();
+    }
+
     /// All servers, from 1.
     pub fn nodes(&self) -> std::ops::RangeInclusive<usize> {
         1..=self.running.len()

@@ -11,7 +11,7 @@ use flotilla_sim::{Answered, Operation, OperationResult, ReadPath};
 use flotilla_types::{Instant, Rng};
 use std::io;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::thread::{self, JoinHandle};
 use std::time;
 
@@ -67,6 +67,8 @@ impl Clock {
 pub struct Load {
     clients: Vec<JoinHandle<Worker>>,
     stop: Arc<AtomicBool>,
+    /// Counts the calls of [`Load::spread`].
+    spreads: Arc<AtomicU32>,
 }
 
 struct Worker {
@@ -89,6 +91,7 @@ impl Load {
     #[must_use]
     pub fn start(ports: &[u16], clients: u32, name: &str, clock: Clock) -> Load {
         let stop = Arc::new(AtomicBool::new(false));
+        let spreads = Arc::new(AtomicU32::new(0));
         let start = |id: u32| {
             let mut worker = Worker {
                 id: ClientId(id),
@@ -101,9 +104,14 @@ impl Load {
                 own: 0,
                 notes: Vec::new(),
             };
-            let stop = Arc::clone(&stop);
+            let (stop, spreads) = (Arc::clone(&stop), Arc::clone(&spreads));
             thread::spawn(move || {
+                let (first, mut seen) = (worker.server, 0);
                 while !stop.load(Ordering::Relaxed) {
+                    if seen < spreads.load(Ordering::Relaxed) {
+                        seen += 1;
+                        (worker.server, worker.connection) = (first, None);
+                    }
                     let operation = worker.draw();
                     worker.request(operation);
                     thread::sleep(PAUSE);
@@ -112,7 +120,16 @@ impl Load {
             })
         };
         let clients = (1..=clients).map(start).collect();
-        Load { clients, stop }
+        Load {
+            clients,
+            stop,
+            spreads,
+        }
+    }
+
+    /// Sends each client back to its first server. Otherwise all use the same one after a few faults.
+    pub fn spread(&self) {
+        self.spreads.fetch_add(1, Ordering::Relaxed);
     }
 
     /// Stops the clients, reads all keys back, and returns everything in its order.

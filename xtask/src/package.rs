@@ -1,0 +1,130 @@
+//! `cargo xtask package`: packages the server, installs it from the packages, and tries it. Publishes
+//! nothing.
+
+use std::io::{BufRead, BufReader, Read, Write};
+use std::net::{Ipv4Addr, TcpListener, TcpStream};
+use std::path::{Path, PathBuf};
+use std::process::{Child, Command, Stdio};
+use std::sync::mpsc;
+use std::thread;
+use std::time::Duration;
+
+use anyhow::{Context, Result, ensure};
+use xshell::{Shell, cmd};
+
+const SERVER: &str = "flotilla";
+const VERSION: &str = env!("CARGO_PKG_VERSION");
+/// How long `flotilla dev` may take to start or to answer on a busy machine.
+const PATIENCE: Duration = Duration::from_secs(60);
+
+pub(crate) fn run(sh: &Shell) -> Result<()> {
+    // Keeps the compiled dependencies for the next run.
+    let target = sh.current_dir().join("target/packaged");
+    let names = needed(sh)?;
+    let packages = names.iter().flat_map(|name| ["--package", name]);
+    // `install` compiles the packages, so cargo need not.
+    let flags = ["--locked", "--allow-dirty", "--no-verify", "--target-dir"];
+    cmd!(sh, "cargo package {packages...} {flags...} {target}").run()?;
+
+    let outside = sh.create_temp_dir()?;
+    let _inside = sh.push_dir(outside.path());
+    let program = install(sh, &names, &target)?;
+    try_dev(&program, outside.path())?;
+    let count = names.len();
+    println!("`flotilla dev`, installed from {count} packages, answered SET and GET.");
+    Ok(())
+}
+
+/// The server and the crates of the workspace that it needs.
+fn needed(sh: &Shell) -> Result<Vec<String>> {
+    let flags = ["--edges", "normal,build", "--prefix", "none"];
+    let tree = cmd!(sh, "cargo tree --locked --package {SERVER} {flags...}").read()?;
+    let names = tree.lines().filter_map(|line| line.split(' ').next());
+    let own = names.filter(|name| name.starts_with(SERVER));
+    let mut own: Vec<String> = own.map(str::to_owned).collect();
+    own.sort();
+    own.dedup();
+    Ok(own)
+}
+
+/// Unpacks the packages into the current folder, where they stand in for those of crates.io.
+fn install(sh: &Shell, names: &[String], target: &Path) -> Result<PathBuf> {
+    let mut config = "[patch.crates-io]\n".to_owned();
+    for name in names {
+        let folder = format!("{name}-{VERSION}");
+        let package = target.join(format!("package/{folder}.crate"));
+        // Without -m, all files have one fixed date, and cargo would not notice a change.
+        cmd!(sh, "tar -xmzf {package}").run()?;
+        for file in ["README.md", "LICENSE-MIT", "LICENSE-APACHE"] {
+            let has_it = sh.path_exists(Path::new(&folder).join(file));
+            ensure!(has_it, "the package {name} lacks {file}");
+        }
+        if name != SERVER {
+            config += &format!("{name} = {{ path = \"{folder}\" }}\n");
+        }
+    }
+    sh.write_file(".cargo/config.toml", config)?;
+    let server = format!("{SERVER}-{VERSION}");
+    // Enters the unpacked crates in the lock file. All other versions stay as they were packaged.
+    cmd!(
+        sh,
+        "cargo update --workspace --manifest-path {server}/Cargo.toml"
+    )
+    .run()?;
+    let flags = ["--locked", "--debug", "--root", ".", "--target-dir"];
+    cmd!(sh, "cargo install --path {server} {flags...} {target}").run()?;
+    Ok(sh.current_dir().join("bin").join(SERVER))
+}
+
+/// Its servers stop when it ends.
+struct Dev(Child);
+
+impl Drop for Dev {
+    fn drop(&mut self) {
+        let _ = self.0.kill();
+        let _ = self.0.wait();
+    }
+}
+
+/// Writes through the first server and reads through the last.
+fn try_dev(program: &Path, folder: &Path) -> Result<()> {
+    let port = free_port()?;
+    let mut command = Command::new(program);
+    command.args(["dev", "--port", &port.to_string()]);
+    let mut dev = Dev(command.current_dir(folder).stdout(Stdio::piped()).spawn()?);
+    let output = BufReader::new(dev.0.stdout.take().context("it is piped")?);
+    let (ready, is_ready) = mpsc::channel();
+    thread::spawn(move || {
+        for line in output.lines().map_while(Result::ok) {
+            eprintln!("{line}");
+            if line.contains("servers are ready") {
+                let _ = ready.send(());
+            }
+        }
+    });
+    let started = is_ready.recv_timeout(PATIENCE);
+    started.context("`flotilla dev` did not say that its servers are ready")?;
+    ask(port, "SET color blue", "+OK\r\n")?;
+    ask(port + 2, "GET color", "$4\r\nblue\r\n")
+}
+
+/// Three servers use the ports from the first one on, and those 100 above.
+fn free_port() -> Result<u16> {
+    let is_free = |port| TcpListener::bind((Ipv4Addr::LOCALHOST, port)).is_ok();
+    let fits = |first: &u16| (0..3).chain(100..103).all(|place| is_free(first + place));
+    (30_000..32_000).find(fits).context("no port is free")
+}
+
+fn ask(port: u16, command: &str, expected: &str) -> Result<()> {
+    let mut socket = TcpStream::connect((Ipv4Addr::LOCALHOST, port))?;
+    socket.set_read_timeout(Some(PATIENCE))?;
+    // The server closes the connection after QUIT, which ends the reply.
+    socket.write_all(format!("{command}\r\nQUIT\r\n").as_bytes())?;
+    let mut replies = String::new();
+    socket.read_to_string(&mut replies)?;
+    ensure!(
+        replies.starts_with(expected),
+        "`{command}` got {replies:?} instead of {expected:?}"
+    );
+    Ok(())
+}
