@@ -67,6 +67,8 @@ test('three actions lead to four steps, and each changes the picture', async ({ 
   await page.keyboard.press('ArrowRight');
   await expect(row(page, 'own').locator('.skipped[data-entry="287"]')).toBeVisible();
   await expect(button(page, 'Done')).toBeVisible();
+  await page.keyboard.press('ArrowRight');
+  await expect(panel(page), 'the run goes on').toHaveCount(0);
   await card(page, 3);
   await expect(panel(page).locator('dl')).toContainText(/1119\s*Applied/);
   await page.keyboard.press('p');

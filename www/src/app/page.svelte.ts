@@ -106,6 +106,10 @@ export class Page {
         panel.closeOfRun();
       });
     });
+    $effect(() => {
+      void lessons.step;
+      untrack(() => this.recovery.isOver && panel.back());
+    });
     // The first visitor's card is about the cluster.
     $effect(() => {
       if (views.shown !== 'cluster' && lessons.offered) untrack(() => lessons.decline());

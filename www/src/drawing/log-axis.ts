@@ -47,7 +47,7 @@ export const lastOf = ({ bars, entries }: LogRow): number =>
 export function logAxis(left: number, width: number, extent: Extent): LogAxis {
   const { far, focus, shortestBar } = extent;
   const hasBars = shortestBar !== undefined;
-  const pitch = Math.max(35, Math.min(64, Math.floor(width / COLUMNS)));
+  const pitch = Math.max(extent.head > 999 ? 39 : 35, Math.min(64, Math.floor(width / COLUMNS)));
   const columns = Math.max(8, Math.floor(width / pitch));
   const head = far - extent.head <= NEAR ? far : extent.head;
   const folds = hasBars || far > columns;
@@ -76,7 +76,7 @@ export function logAxis(left: number, width: number, extent: Extent): LogAxis {
 export const textWidth = (text: string): number => text.length * LETTER;
 /** The first text that has room. */
 const fitting = (width: number, ...texts: string[]): string =>
-  texts.find((text) => textWidth(text) + 6 <= width) ?? '';
+  texts.find((text) => textWidth(text) + 4 <= width) ?? '';
 
 /** An entry, or many that are folded into one cell. */
 export interface Cell extends EntriesView {

@@ -22,10 +22,11 @@ import {
 import type { FindElement, FindServer, Lesson } from './lesson';
 
 const third = server(3);
-/** A voter with a new incarnation: it had lost its data. */
+/** A voter with a new incarnation: it had lost its data, and the entry that restores its vote is committed. */
 const renewedVoter: FindServer = (run) =>
   run.nodes.find(
-    (node) => node.status === 'up' && node.incarnation > 1 && node.standing === 'voter',
+    ({ status, incarnation, standing, membership }) =>
+      status === 'up' && incarnation > 1 && standing === 'voter' && membership.committed,
   );
 
 const itsLog = logElement(third);
@@ -39,7 +40,7 @@ export const lesson: Lesson = {
     {
       title: 'Index 1119',
       text: [
-        'n3 has just taken a snapshot that covers 1119 entries: the dark bar in its log. Now it loses power.',
+        'n3 has just taken a snapshot that covers 1119 entries: the long bar in its row of the logs. Now it loses power.',
       ],
       logs: true,
       source: 'Raft paper, section 7',
@@ -79,6 +80,7 @@ export const lesson: Lesson = {
           highlight: [logElement(leader), PLAY],
         },
       ],
+      endsOn: ['committed'],
       hint: 'Press Play. This takes about two simulated seconds.',
       speed: 1 / 2,
     },
@@ -97,8 +99,11 @@ export const lesson: Lesson = {
         },
         {
           says: 'Go through its steps until n3 has skipped entry 287',
-          when: exists(third, (node) => node.commit >= 287 && node.applied > node.commit),
-          highlight: [itsLog, NEXT],
+          when: exists(
+            third,
+            (node) => Math.min(node.commit, node.durable) >= 287 && node.applied > node.commit,
+          ),
+          highlight: [NEXT],
         },
       ],
       hint: 'Press Next in the steps of n3, or the right arrow key. Watch its row in the logs.',
@@ -107,7 +112,7 @@ export const lesson: Lesson = {
     {
       title: 'No error, no data',
       text: [
-        'n3 follows the leader, stores entries and votes. No log shows an error. Now read `new-1-2` from n3: the other two servers have this key.',
+        'n3 follows the leader, stores entries and votes. It reports no error. Now read `new-1-2` from n3: the other two servers have this key.',
       ],
       logs: true,
       source: 'Raft paper, section 8',
@@ -147,6 +152,7 @@ export const lesson: Lesson = {
           ],
         },
       ],
+      endsOn: ['alert'],
       hint: 'Click a client, choose Get, enter `new-1-2`, and pick n3 as the server to ask, under More options.',
       speed: 1 / 5,
     },
@@ -166,8 +172,8 @@ export const lesson: Lesson = {
         },
         {
           says: 'Go through its steps until n3 has caught up and can vote',
-          when: exists(third, (node) => node.standing === 'voter' && node.incarnation > 1),
-          highlight: [itsLog, NEXT],
+          when: exists(renewedVoter),
+          highlight: [NEXT],
         },
       ],
       hint: 'Press Next in the steps of n3, or the right arrow key. Back shows a step again.',

@@ -86,7 +86,7 @@ export class RecoverySteps {
       session.stops = { recovery, ...(catchesUp && this.server && { caughtUp: this.server }) };
       if (!catchesUp) untrack(() => this.#restoreSpeed());
     });
-    let [before, wasOver] = [session.step, true];
+    let [before, wasOver] = [session.step, false];
     $effect(() => {
       const { step, logs } = session;
       const { view, isOver } = this;
@@ -95,7 +95,9 @@ export class RecoverySteps {
         const isNew = step > before && here?.recovery?.isKeyEvent && view?.isOver !== false;
         if (isNew && !this.#arriving && pauses()) this.#open(here.id, session.time);
         else if (isOver && !wasOver && session.playing) session.togglePlay();
-        [before, wasOver] = [step, view === undefined || view.isOver];
+        // The caption must tell what happens next.
+        else if (isOver && wasOver && step > before && step > (view?.step ?? 0)) this.#panel.back();
+        [before, wasOver] = [step, isOver];
       });
     });
     // The run has left the recovery.
@@ -108,6 +110,8 @@ export class RecoverySteps {
   #open(server: number, time: number, phase = READ): void {
     if (this.#session.playing) this.#session.togglePlay();
     this.#start = { server, time };
+    // A check that fails in this step would tell the end first.
+    this.#session.notice = '';
     this.#go(phase);
     this.#panel.close();
     this.#panel.open('recovery');
