@@ -194,17 +194,9 @@ fn bench(sh: &Shell) -> Result<()> {
 }
 
 fn bless(sh: &Shell) -> Result<()> {
-    let tests = [
-        "--test",
-        "golden",
-        "--test",
-        "consensus",
-        "--test",
-        "documents",
-        "--test",
-        "record",
-    ];
-    cmd!(sh, "cargo test --locked --workspace {tests...}")
+    let tests = ["--workspace", "--all-features", "--test", "all"];
+    let modules = ["golden::", "consensus::", "documents::", "record::"];
+    cmd!(sh, "cargo test --locked {tests...} -- {modules...}")
         .env("UPDATE_EXPECT", "1")
         .env("UPDATE_GOLDENFILES", "1")
         .run()?;

@@ -3,7 +3,6 @@
 //!
 //! If they change, a server of another version would misread them. So a change needs a new version in
 //! `flotilla::peer::READABLE`, unless it only adds lines.
-#![cfg(not(target_arch = "wasm32"))]
 
 use expect_test::expect_file;
 use flotilla::peer::{Frame, Hello, MAGIC, READABLE, Traffic, decode, encode};

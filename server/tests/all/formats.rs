@@ -7,7 +7,6 @@
 //! `raft.trailing_entries=5` and `storage.segment_bytes=1024`. It got 40 times `SET key-1 "value 1"` with
 //! these numbers, then `DEL key-7`, `SET color blue`, `APPEND color s`, `INCR counter`, `MSET a 1 b 2` and
 //! `SET later x EX 86400`.
-#![cfg(unix)]
 
 use anyhow::{Context, Result, ensure};
 use flotilla::peer::{Frame, MAGIC, READABLE, decode};

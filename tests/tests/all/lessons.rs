@@ -1,5 +1,4 @@
 //! The scenarios of the page's lessons can be read, elect a leader, and pass all checks without any action.
-#![cfg(not(target_arch = "wasm32"))]
 
 use flotilla_core::sim::Scenario;
 use flotilla_core::types::Instant;

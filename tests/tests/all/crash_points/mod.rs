@@ -4,7 +4,6 @@
 //! starts segments, takes a snapshot, installs one and removes old files. `memory.rs` says what the
 //! server knows after each record, without using recovery. `survivors.rs` lists what a power cut may
 //! leave. `crashes.rs` cuts the power, recovers, compares, and cuts it again during the repairs.
-#![cfg(not(target_arch = "wasm32"))]
 
 mod crashes;
 mod memory;

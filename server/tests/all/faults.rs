@@ -1,6 +1,5 @@
 //! Each fault once, under load. `cargo xtask soak` repeats them for as long as wanted, and also
 //! limits the time without answers: that depends on the machine, so no test does.
-#![cfg(unix)]
 
 use anyhow::Result;
 use flotilla_soak::cluster::Cluster;

@@ -1,5 +1,4 @@
 //! What documents say of the code is what the code says.
-#![cfg(not(target_arch = "wasm32"))]
 
 use expect_test::expect_file;
 use flotilla_core::sim::{Action, Field, Verb};

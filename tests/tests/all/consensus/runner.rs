@@ -24,8 +24,8 @@
 //!
 //! WHICH is any of `from=n1`, `to=n2`, and `oldest` or `newest` for a single message.
 
-use crate::cluster::{Cluster, Sent};
-use crate::words;
+use super::cluster::{Cluster, Sent};
+use super::words;
 use bytes::Bytes;
 use flotilla_core::raft::{Config, MembershipChange, ProposeRefusal, Raft, ReadVia, Role};
 use flotilla_core::types::{Duration, Index, Instant, NodeId, Settings};

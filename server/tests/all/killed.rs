@@ -4,7 +4,6 @@
 //! A kill ends the process between two system calls, so it shows that every order of operations
 //! leaves a directory that recovery can use. What the kernel had not written to the device yet
 //! survives it; what a machine without power loses is for the simulated disk.
-#![cfg(unix)]
 
 use anyhow::{Context, Result, ensure};
 use flotilla_soak::client::{Client, Reply};

@@ -1,22 +1,18 @@
-//! One script for each behavior of consensus. Each script in `consensus/scripts` drives a few servers
+//! One script for each behavior of consensus. Each script in `tests/transcripts` drives a few servers
 //! by hand and records what must happen. Its name is a claim; its first lines say what it shows, with
 //! the source.
 //!
-//! `UPDATE_GOLDENFILES=1 cargo test -p flotilla-tests --test consensus` records them again, and so
+//! `UPDATE_GOLDENFILES=1 cargo test -p flotilla-tests --test all consensus` records them again, and so
 //! does `cargo xtask bless`. Never record an expectation that you can't explain.
-#![cfg(not(target_arch = "wasm32"))]
 
-#[path = "consensus/cluster.rs"]
 mod cluster;
-#[path = "consensus/runner.rs"]
 mod runner;
-#[path = "consensus/words.rs"]
 mod words;
 
 use std::path::{Path, PathBuf};
 
 fn scripts() -> Vec<PathBuf> {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/consensus/scripts");
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("transcripts");
     let files = std::fs::read_dir(&folder).expect("the folder of the scripts");
     let mut scripts: Vec<PathBuf> = files.filter_map(|file| Some(file.ok()?.path())).collect();
     scripts.sort();

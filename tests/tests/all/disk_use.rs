@@ -1,5 +1,4 @@
 //! However many writes there are, a server's disk holds what its configuration says, and no more.
-#![cfg(not(target_arch = "wasm32"))]
 
 use bytes::Bytes;
 use flotilla_core::cache::{Apply, Command, Operation, Sequence, SessionId, StampedCommand};

@@ -1,5 +1,4 @@
 //! Who a server is after it has lost its data, and whose request an answer belongs to.
-#![cfg(unix)]
 
 use anyhow::{Context, Result, bail, ensure};
 use bytes::BytesMut;

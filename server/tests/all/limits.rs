@@ -1,5 +1,4 @@
 //! What is too large, and what follows for the rest of the data.
-#![cfg(unix)]
 
 use anyhow::{Result, bail, ensure};
 use flotilla_soak::client::Reply;

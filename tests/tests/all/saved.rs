@@ -1,5 +1,4 @@
 //! A run that was saved as a test in the page passes here too.
-#![cfg(not(target_arch = "wasm32"))]
 
 use flotilla_core::sim::{Expect, Scenario};
 use flotilla_core::types::Instant;

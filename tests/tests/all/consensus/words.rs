@@ -1,6 +1,6 @@
 //! One line for everything that a script can see.
 
-use crate::cluster::{Cluster, Line, Sent};
+use super::cluster::{Cluster, Line, Sent};
 use flotilla_core::raft::{
     AppendOutcome, CampaignType, Entry, Message, Payload, Progress, ProgressState, Raft,
     ReadOutcome, ReadVia, Role, SnapshotOutcome,

@@ -1,5 +1,4 @@
 //! `flotilla dev`: one command, a whole cluster.
-#![cfg(unix)]
 
 use anyhow::{Context, Result, bail, ensure};
 use flotilla_soak::client::{Client, Reply};

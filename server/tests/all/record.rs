@@ -1,5 +1,4 @@
 //! What a server did can be repeated from its recording.
-#![cfg(unix)]
 
 use anyhow::{Context, Result, ensure};
 use flotilla::record::{ReplayError, replay};

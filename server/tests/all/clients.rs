@@ -1,5 +1,4 @@
 //! The clients that people use. `cargo xtask test` installs those that are not Rust crates.
-#![cfg(unix)]
 
 use anyhow::{Context, Result, ensure};
 use flotilla_soak::cluster::Cluster;

@@ -1,5 +1,4 @@
 //! Everything that a fuzzer began with or once found is read again, on stable Rust.
-#![cfg(not(target_arch = "wasm32"))]
 
 use flotilla_core::storage::Disk;
 use flotilla_tests::fuzz::{DiskImage, TARGETS};

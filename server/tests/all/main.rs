@@ -1,0 +1,14 @@
+//! Tests of servers as processes. They are one program, because each program is linked with the whole server.
+//! `steps.rs` is apart, because it replaces the allocator.
+//!
+//! `cargo test -p flotilla --test all killed` runs one module.
+#![cfg(unix)]
+
+mod clients;
+mod dev;
+mod faults;
+mod formats;
+mod identity;
+mod killed;
+mod limits;
+mod record;
