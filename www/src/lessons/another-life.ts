@@ -2,7 +2,6 @@
 import {
   act,
   all,
-  CLIENT,
   downServer,
   exists,
   happened,
@@ -14,6 +13,7 @@ import {
   playUntil,
   put,
   restart,
+  SECOND_CLIENT,
   selected,
   server,
   serverElement,
@@ -121,7 +121,7 @@ export const lesson: Lesson = {
           says: 'Get the answer "no value" from n3',
           when: happenedWhere((facts) => facts.is === 'found' && facts.value === undefined),
           show: [act(() => ({ do: 'get', client: 2, key: 'new-1-2', node: 3 }))],
-          highlight: [CLIENT],
+          highlight: [SECOND_CLIENT],
         },
         {
           says: 'Play until n3 raises an alert',
@@ -153,7 +153,7 @@ export const lesson: Lesson = {
         },
       ],
       endsOn: ['alert'],
-      hint: 'Click a client, choose Get, enter `new-1-2`, and pick n3 as the server to ask, under More options.',
+      hint: 'Click c2, choose Get, enter `new-1-2`, and pick n3 as the server to ask, under More options.',
       speed: 1 / 5,
     },
     {

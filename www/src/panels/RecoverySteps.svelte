@@ -20,17 +20,20 @@ const reveal = (step: HTMLElement): void => step.scrollIntoView({ block: 'neares
     <ol aria-live="polite">
       {#each view.phases as { title, caption, table, text }, place (place)}
         {@const state = stateOf(place)}
+        {@const isDone = state === 'done' || (state === 'now' && recovery.isOver)}
+        <!-- With the known bug, all goes wrong after the first step. -->
+        {@const failed = isDone && view.trusted && place > 0}
         <li
           class={state}
-          class:skipped={view.trusted && table.length > 0}
+          class:failed
           aria-current={state === 'now' ? 'step' : undefined}
           data-phase={place + 1}
           {@attach state === 'now' && reveal}
         >
           <span class="mark" aria-hidden="true">
-            {#if state === 'done' && view.trusted && table.length > 0}
+            {#if failed}
               <X />
-            {:else if state === 'done' || (state === 'now' && recovery.isOver)}
+            {:else if isDone}
               <Check />
             {:else}
               {place + 1}
@@ -140,7 +143,7 @@ h3 {
 .done .mark {
   background: var(--good);
 }
-.done.skipped .mark {
+.failed .mark {
   background: var(--bad);
 }
 p,
@@ -164,10 +167,10 @@ td {
 }
 th {
   color: var(--soft);
+  white-space: nowrap;
 }
 thead th {
   font-size: 13px;
-  white-space: nowrap;
 }
 .differs > * {
   background: color-mix(in srgb, var(--warn) 12%, transparent);

@@ -17,7 +17,8 @@ const [WIDTH, HEIGHT, DISTANCE] = [140, 68, 22];
 const CLIENTS = 80;
 
 const bars = $derived(rows.flatMap((row) => row.bars).filter(({ last }) => last > 0));
-const bar = $derived(bars.find(({ look }) => look !== 'intact') ?? bars[0]);
+const hasLog = $derived(rows.some(({ entries }) => entries.length > 0));
+const bar = $derived(bars.find(({ look }) => look !== 'intact') ?? (hasLog ? undefined : bars[0]));
 const last = $derived(bar?.last ?? Math.max(0, ...rows.map(lastOf)));
 const text = $derived(
   last === 0

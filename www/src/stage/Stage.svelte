@@ -429,9 +429,6 @@ function onkeydown(event: KeyboardEvent): void {
             tabindex={tabindex(`[data-node="${node.id}"]`)}
             onclick={() => page.clickServer(node)}
           />
-          {#if recovery.checks(node) && !narrow}
-            <RecoveryDisk at={here} {stage} rows={recovery.rowsOf(node) ?? []} />
-          {/if}
           {#if note && room}
             <Note {note} server={node.id} {room} />
           {/if}
@@ -485,6 +482,12 @@ function onkeydown(event: KeyboardEvent): void {
         {/if}
       {/each}
       <Majorities {majorities} radius={stage.radius} part="names" />
+      {#each narrow ? [] : session.nodes.filter((node) => recovery.checks(node)) as node (node.id)}
+        {@const here = stage.nodes[node.id - 1]}
+        {#if here}
+          <RecoveryDisk at={here} {stage} rows={recovery.rowsOf(node) ?? []} />
+        {/if}
+      {/each}
       {#if explanation}
         <path class="pointer" d={explanation.pointer} />
         <text class="explains over" x={explanation.x} y={explanation.y}>election timer</text>

@@ -99,7 +99,7 @@ const leaders = $derived(
     ),
   ),
 );
-/** The terms of the leader's log, or else of the longest, and the cluster beside data of another. */
+/** The terms of the leader's log, or else of the longest, and the cluster where another one matters. */
 const ruler = $derived.by(() => {
   const leader = servers.find(({ node }) => node.id === session.leader?.id)?.rows[0]?.row;
   const log = leader ?? current.toSorted((a, b) => lastOf(b) - lastOf(a))[0];
@@ -112,8 +112,8 @@ const ruler = $derived.by(() => {
       x: axis.end(Math.max(first - 1, axis.older)),
       text: `term ${term}${leaders.has(term) ? `, n${leaders.get(term)} leads` : ''}`,
     }));
-  const cluster = { x: left, text: `cluster ${session.logs?.cluster}` };
-  const all = allRows.some(isForeign) ? [cluster, ...terms] : terms;
+  const cluster = { x: left, text: `this cluster: ${session.logs?.cluster}` };
+  const all = allRows.some(isForeign) || page.isAboutRecovery ? [cluster, ...terms] : terms;
   return all.filter(({ x, text }, at) => x + textWidth(text) < (all[at + 1]?.x ?? width));
 });
 

@@ -128,7 +128,11 @@ impl Files {
         }));
         if rows.len() > 1 && rows[0].bars.is_empty() && rows[0].entries.is_empty() {
             rows.remove(0);
-            (rows[0].kind, rows[0].note) = (LogRowKind::Own, "on its disk".into());
+            let owner = self.owners().find_map(|owner| self.stranger(owner));
+            rows[0].kind = LogRowKind::Own;
+            rows[0].note = owner.map_or("on its disk".into(), |owner| {
+                format!("data of {owner} on its disk")
+            });
         }
         rows
     }

@@ -2,12 +2,11 @@
 
 use super::entries::{push, range_text};
 use super::short_name;
-use crate::explain::count;
 use crate::model::{BarLook, BarView, EntriesLook, EntriesView, LogRow, LogRowKind, Tone};
 use crate::screen::stored_last;
 use flotilla_raft::{IncomingSnapshot, Log, Raft};
 use flotilla_replica::Replica;
-use flotilla_sim::{Node, World};
+use flotilla_sim::{Client, Node, OperationResult, World};
 use flotilla_types::Index;
 
 /// Older terms than these are not told apart.
@@ -18,7 +17,7 @@ const FAR_BEHIND: u64 = 20;
 pub(super) fn rows(world: &World, node: &Node, replica: &Replica) -> Vec<LogRow> {
     let raft = replica.raft();
     let (commit, applied) = (raft.commit(), replica.applied().index);
-    let foreign = foreign_cache(node, replica);
+    let foreign = foreign_cache(world, node, replica);
     let skipped = foreign
         .as_ref()
         .map_or(Index::ZERO, |_| commit.min(applied));
@@ -32,7 +31,7 @@ pub(super) fn rows(world: &World, node: &Node, replica: &Replica) -> Vec<LogRow>
     };
     own.note = note(&own, raft, reference);
     if skipped > Index::ZERO {
-        (own.note, own.tone) = (format!("{commit} committed, all skipped"), Tone::Bad);
+        (own.note, own.tone) = (format!("{commit} committed, none applied"), Tone::Bad);
     }
     if foreign.is_none() && (applied > commit || commit.since(applied) >= FAR_BEHIND) {
         own.applied = Some(applied.0);
@@ -60,19 +59,29 @@ fn reference(world: &World) -> Option<&Raft> {
 }
 
 /// With the known bug: the snapshot of another cluster that the cache still consists of.
-fn foreign_cache(node: &Node, replica: &Replica) -> Option<LogRow> {
+fn foreign_cache(world: &World, node: &Node, replica: &Replica) -> Option<LogRow> {
     let start = node.last_start()?;
     let (covers, cluster) = start.trusted?;
     let label = format!("snapshot of cluster {}", short_name(cluster));
-    let keys = count(replica.cache().len() as u64, "key", "keys");
     (cluster != start.identity.cluster && replica.applied() == covers).then(|| LogRow {
         kind: LogRowKind::Cache,
         bars: vec![BarView::new(covers.index, label, BarLook::Foreign)],
         applied: Some(covers.index.0),
-        note: format!("{keys}, none of this cluster"),
+        note: failed_read(world, node).unwrap_or_else(|| "no key of this cluster".into()),
         tone: Tone::Bad,
         ..LogRow::default()
     })
+}
+
+/// `get new-2-2 from n3: no value`, if that is the last answer of a client.
+fn failed_read(world: &World, node: &Node) -> Option<String> {
+    let mut answers = world.clients().iter().filter_map(Client::last_answer);
+    let failed = answers.find(|last| {
+        let asked = last.operation.read().and_then(|(server, _)| server);
+        asked == Some(node.id())
+            && matches!(last.result, OperationResult::Found { value: None, .. })
+    })?;
+    Some(format!("{}: no value", failed.operation))
 }
 
 /// Goes back from the newest entry, each time to the nearest index at which something changes.
@@ -114,11 +123,11 @@ fn entries(raft: &Raft, reference: &Log, skipped: Index) -> Vec<EntriesView> {
 fn note(row: &LogRow, raft: &Raft, reference: &Raft) -> String {
     let (commit, last) = (raft.commit().0, raft.log().last().index.0);
     let (stored, all) = (stored_last(raft), reference.log().last().index);
-    if last == 0 {
-        return "no entries".into();
-    }
     if raft.is_vote_on_hold() && stored < all {
         return format!("{stored} of {all} stored");
+    }
+    if last == 0 {
+        return "no entries".into();
     }
     let open = super::entries::within(&row.entries, commit + 1, last);
     let part = |wanted: &dyn Fn(&EntriesView) -> bool, are: &str| {

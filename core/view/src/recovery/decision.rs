@@ -74,11 +74,13 @@ pub(super) fn started(
         (!aside.is_empty()).then(|| format!("It sets aside {amount}.")),
         on_hold.then(|| {
             let incarnation = recovered.identity.incarnation;
-            format!("It is now incarnation {incarnation}, whose vote is on hold.")
+            format!("It may have lost data, so it takes a new identity, incarnation {incarnation}. Its vote is on hold.")
         }),
     ];
     let decided = decided.into_iter().flatten().collect::<Vec<_>>().join(" ");
-    let text = vec![decided, gravest.row().explanation.into()];
+    // For data of another cluster, the table of cases only says the same again.
+    let why = (gravest != Case::OtherCluster).then(|| gravest.row().explanation.into());
+    let text = [decided].into_iter().chain(why).collect();
     let rows = [vec![own], aside_rows.clone()].concat();
     (phase(caption, text, rows), aside_rows)
 }

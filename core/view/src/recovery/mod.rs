@@ -166,6 +166,10 @@ impl Found {
             ),
             (Ok(recovered), None) => decision::started(disk, &files, recovered, gravest.case),
             (Ok(recovered), Some(trusted)) => {
+                for row in compare.rows.iter_mut().filter(|row| row.tone == Tone::Warn) {
+                    (row.note, row.tone) = (format!("not noticed: {}", row.note), Tone::Bad);
+                }
+                compare.text = vec!["Without the bug, it would have found this.".into()];
                 compare.title = "Compare: the bug skips this".into();
                 compare.caption =
                     format!("{} doesn't notice that {}.", identity.node, gravest.phrase);
