@@ -1,7 +1,12 @@
 /** The text of a lesson and the run beside it belong together: while runs load, after Back, and in links. */
+import { readFile } from 'node:fs/promises';
 import type { Page } from '@playwright/test';
 import type { Action } from '../src/core/core';
+import { lesson as advisor } from '../src/lessons/advisor';
+import { lesson as anotherLife } from '../src/lessons/another-life';
 import { lessonEntry } from '../src/lessons/catalogue';
+import { isQuestion, type Lesson } from '../src/lessons/lesson';
+import { toFragment } from '../src/share/link';
 import { command, expect, open, SMALL, server, settled, step, test, time } from './cluster';
 
 declare const flotilla: {
@@ -21,6 +26,24 @@ const runName = (page: Page) => page.evaluate(() => flotilla.scenario.name);
 async function begin(page: Page, id: string): Promise<void> {
   await page.goto(`./?lesson=${id}`);
   await expect(page.locator(`[data-lesson="${id}"]`)).toBeVisible();
+  await settled(page);
+}
+
+/** By a link, because playing the goals before takes long. */
+async function beginAt(
+  page: Page,
+  { id, steps, opening }: Lesson,
+  at: number,
+  goal: number,
+): Promise<void> {
+  const { scenario, at: time = 0 } = steps[at]?.open ?? opening;
+  const file = new URL(`../src/lessons/stages/${scenario}.toml`, import.meta.url);
+  const toml = await readFile(file, 'utf8');
+  const met = [...steps.slice(0, at).map(({ goals }) => goals.length), goal];
+  // The last step of that instant.
+  const moment = { time, step: 1_000_000 };
+  const place = { id, at, met, answers: {}, begins: {}, runs: {}, goalStart: { ...moment, toml } };
+  await open(page, toFragment({ toml, ...moment, lesson: place }));
   await settled(page);
 }
 
@@ -76,9 +99,7 @@ test('Show me while a lesson loads shows that lesson, not the one before', async
 });
 
 test('Back and Next open the run that a step belongs to, as it was left', async ({ page }) => {
-  await begin(page, 'another-life');
-  await showSteps(page, 5);
-  await expect.poll(() => runName(page)).toBe('Three servers');
+  await beginAt(page, anotherLife, 5, 0);
   await showGoal(page);
   await expect(server(page, 3)).toHaveAttribute('data-state', 'down');
 
@@ -121,12 +142,9 @@ test('a link that is copied in a lesson opens at the same step, goal and moment'
 });
 
 test('Show me names the answer to a question, and does not call it right', async ({ page }) => {
-  await begin(page, 'advisor');
+  const at = advisor.steps.findIndex(({ goals }) => goals.some(isQuestion));
+  await beginAt(page, advisor, at, advisor.steps[at]?.goals.findIndex(isQuestion) ?? 0);
   const question = lesson(page).locator('[data-goal="now"] .question');
-  while (!(await question.isVisible())) {
-    if (await button(page, 'Next').isVisible()) await button(page, 'Next').click();
-    else await showGoal(page);
-  }
   // The first answer depends on the run, and is wrong in this one.
   const answer = await question.getByRole('button').last().textContent();
   await button(page, 'Show me').click();
