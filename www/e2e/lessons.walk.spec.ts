@@ -187,6 +187,7 @@ function walkThrough(lesson: Lesson, habit?: (typeof HABITS)[string]): string[] 
   for (const [place, step] of lesson.steps.entries()) {
     if (place > 0) lessonState.openStep(place);
     if (step.open) run = new Run(step.open);
+    const begin = run.state.step;
     while (!lessonState.stepDone) {
       if (habit && !lessonState.update(run.state)) {
         const begun = run.save();
@@ -201,6 +202,10 @@ function walkThrough(lesson: Lesson, habit?: (typeof HABITS)[string]): string[] 
       meet(lessonState, run, told);
     }
     run.still();
+    if (step.endsOn && !habit) {
+      const told = run.state.past.findLast(({ kind }) => step.endsOn?.includes(kind));
+      expect(told?.step, `${step.title}: its last caption is of this step`).toBeGreaterThan(begin);
+    }
   }
   expect(lessonState.progress.over).toBe(true);
   return told;

@@ -49,7 +49,8 @@ i {
   position: fixed;
   z-index: 1;
   pointer-events: none;
-  border: 2px solid var(--good);
-  border-radius: 8px;
+  /* Open at its sides, where the line of committed entries runs. */
+  border-block: 3px solid var(--good);
+  border-radius: 9px;
 }
 </style>

@@ -52,7 +52,7 @@ export const lesson: Lesson = {
     {
       title: 'The cache is full',
       text: [
-        'The cache is full, so every new key pushes out an old one. The leader asks a **model** which keys are worth least. Click the model and watch.',
+        'The cache is almost full, so new keys push out old ones. The leader asks a **model** which keys are worth least. Click the model and watch.',
       ],
       source: 'Flotilla architecture, eviction',
       endsOn: ['model-answered'],
@@ -105,7 +105,7 @@ export const lesson: Lesson = {
       ],
       source: 'Flotilla architecture, eviction',
       logs: true,
-      endsOn: ['removed'],
+      endsOn: ['applied'],
       note: cacheNote,
       marks: [HIT_RATE],
       goals: [

@@ -1,4 +1,5 @@
 /** A follower crashes, comes back, and catches up: memory and disk. */
+import type { NodeView } from '../core/core';
 import {
   all,
   allCaughtUp,
@@ -10,6 +11,7 @@ import {
   happened,
   happenedWhere,
   LOGS,
+  leader,
   leaderConnected,
   logElement,
   onServer,
@@ -25,7 +27,12 @@ import {
   voteNote,
   writeAcknowledged,
 } from './conditions';
-import type { Lesson } from './lesson';
+import type { Lesson, Note, RunState } from './lesson';
+
+function nextNote({ id }: NodeView, run: RunState): Note | undefined {
+  const known = leader(run)?.progress.find(({ node }) => node === id);
+  return known && id !== leader(run)?.id ? { text: `next to send: ${known.next}` } : undefined;
+}
 
 export const lesson: Lesson = {
   id: 'catch-up',
@@ -102,11 +109,12 @@ export const lesson: Lesson = {
     {
       title: 'Filling the gap',
       text: [
-        'The leader tracks which entry each follower needs next. It also names the entry before it, and the follower accepts only if it has that one. So logs that match at one entry match everywhere before it.',
+        'The leader tracks which entry to send to each follower next. It also names the entry before it. A follower that lacks that one refuses, and the leader goes back. So logs that match at one entry match everywhere before it.',
       ],
       source: 'Raft paper, section 5.3',
       logs: true,
       endsOn: ['applied'],
+      note: nextNote,
       goals: [
         {
           says: 'Play until all three servers are equal',

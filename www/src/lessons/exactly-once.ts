@@ -108,7 +108,7 @@ export const lesson: Lesson = {
     {
       title: 'Check the count',
       text: [
-        'The log now contains the same increment twice: both entries are framed. Read `visits` to see whether it was counted twice.',
+        'The log now contains the same increment twice: both entries are marked. Read `visits` to see whether it was counted twice.',
       ],
       source: 'Raft dissertation, section 6.3',
       logs: true,

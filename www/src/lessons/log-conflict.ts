@@ -36,7 +36,7 @@ export const lesson: Lesson = {
       ],
       source: 'Raft paper, section 5.3',
       logs: true,
-      endsOn: ['appended'],
+      endsOn: ['sent'],
       marks: [OPEN_ENTRY],
       goals: [
         {

@@ -73,7 +73,7 @@ export const lesson: Lesson = {
     {
       title: 'Learn first, vote later',
       text: [
-        "n4's log is empty, so its vote would only slow down every decision. So it joins as a **learner**: it receives the log, but it can't vote until it has caught up. It finds that out from the log itself.",
+        "n4's log is empty, so its vote would only slow down every decision. It joins as a **learner**: it receives the log, but it can't vote until it has caught up. n4 finds that out from the log itself.",
       ],
       source: 'Raft dissertation, section 4.2.1',
       logs: true,

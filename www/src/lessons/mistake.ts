@@ -30,7 +30,6 @@ export const lesson: Lesson = {
         'Set `door` to `open` and read it back. Everything works. But these servers have one bug, and you are going to find it.',
       ],
       source: 'Raft dissertation, section 6.4',
-      key: 'door',
       goals: [
         {
           says: 'Get a write acknowledged',
@@ -54,7 +53,6 @@ export const lesson: Lesson = {
         'Most rules of Raft matter only when something fails. So isolate the leader, and play until two servers lead.',
       ],
       source: 'Raft paper, section 5.2',
-      key: 'door',
       goals: [
         {
           says: 'Isolate the leader',
@@ -77,7 +75,6 @@ export const lesson: Lesson = {
         'The new leader can commit writes. Set `door` to `closed` with client c2. From now on, every correct read returns `closed`.',
       ],
       source: 'Raft dissertation, section 6.4',
-      key: 'door',
       goals: [
         {
           says: 'Get the new value acknowledged',

@@ -58,6 +58,7 @@ export const lesson: Lesson = {
       text: ['Set `color` to `red` and wait for the answer. Soon all five servers will have it.'],
       source: 'Raft paper, section 5.3',
       key: 'color',
+      endsOn: ['applied'],
       goals: [
         {
           says: 'Get a write acknowledged',
@@ -65,6 +66,7 @@ export const lesson: Lesson = {
           show: [put(1, 'color', 'red')],
           highlight: [CLIENT],
         },
+        { says: 'Play until all five servers have it', when: allCaughtUp, highlight: [PLAY] },
       ],
       hint: 'Click c1 and send a Set.',
       speed: 1 / 20,
@@ -118,7 +120,7 @@ export const lesson: Lesson = {
     {
       title: 'Two stay silent',
       text: [
-        "The old leader still has `red`. Ask it for `color`. It must first check with a majority that it still leads, and it can't. So it steps down, and gives no value instead of an old one.",
+        "The old leader still has `red`. Ask it for `color`. It reaches no majority, so it can't check that this is still right, and it steps down. It gives no value instead of an old one.",
       ],
       source: 'Raft dissertation, section 6.4',
       key: 'color',

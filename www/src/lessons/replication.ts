@@ -36,7 +36,7 @@ export const lesson: Lesson = {
       ],
       source: 'Raft paper, section 5.3',
       logs: true,
-      endsOn: ['appended'],
+      endsOn: ['delivered'],
       marks: [OPEN_ENTRY],
       goals: [
         {
@@ -74,7 +74,7 @@ export const lesson: Lesson = {
           highlight: [PLAY],
         },
       ],
-      hint: 'Press Play, and watch the framed cells in the logs.',
+      hint: 'Press Play, and watch the marked cells in the logs.',
     },
     {
       title: 'Disk first',

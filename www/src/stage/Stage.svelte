@@ -104,6 +104,7 @@ const service = $derived(
     : undefined,
 );
 const notes = $derived(lessons.picture.notes);
+const showsNotes = $derived(notes.some((note) => note !== undefined));
 const noteRooms = $derived(noteBoxes(stage, service ? [around(stage.model, 40, 30, 60)] : []));
 const majorities = $derived(placeMajorities(lessons.picture.majorities, stage));
 const marks = $derived(lessons.picture.marks);
@@ -147,7 +148,7 @@ function place(address: string): Place | undefined {
   const isServer = address.startsWith('n');
   const at = (isServer ? stage.nodes : stage.clients)[Number(address.slice(1)) - 1];
   if (at === undefined) return undefined;
-  if (isServer) return serverPlace(at, stage.radius, stage.noteRoom);
+  if (isServer) return serverPlace(at, stage.radius, showsNotes ? stage.noteRoom : 0);
   return { at, radius: stage.clientSize === 'full' ? 34 : 16 };
 }
 
@@ -164,7 +165,7 @@ function findRoute(from: string, to: string): Route | undefined {
 /** Routes depend only on the layout and on cuts, so each is computed once. */
 const routeOf = $derived.by(() => {
   const known = new Map<string, Route | undefined>();
-  void [stage, cutLinks];
+  void [stage, cutLinks, showsNotes];
   return ({ from, to }: Pick<MessageView, 'from' | 'to'>): Route | undefined => {
     const key = `${from}>${to}`;
     if (!known.has(key)) known.set(key, findRoute(from, to));
