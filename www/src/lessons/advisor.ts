@@ -1,6 +1,6 @@
 /** A model that says which keys to evict, and gives bad advice. */
 import type { NodeView, ServiceMode } from '../core/core';
-import { act, happened, inFlight, MODEL, messageElement, PLAY } from './conditions';
+import { act, all, happened, inFlight, MODEL, messageElement, PLAY, server } from './conditions';
 import type { Condition, DemoStep, Lesson, Note, RunState } from './lesson';
 
 const setMode = (mode: ServiceMode): DemoStep => act(() => ({ do: 'model_service', mode }));
@@ -22,18 +22,8 @@ const hitRate = (
   context: { before: RunState } & RunState,
 ): number | undefined => {
   const [now, then] = [countReads(context), countReads(context.before)];
-  const all = now.all - then.all;
-  return all >= minReads ? (now.hits - then.hits) / all : undefined;
-};
-
-const cachesEqual: Condition = ({ nodes, details }) => {
-  const [first, ...others] = details.map((detail) => detail.cache);
-  return (
-    nodes.every((node) => node.applied === nodes[0]?.applied) &&
-    first !== undefined &&
-    first !== null &&
-    others.every((cache) => cache?.bytes === first.bytes && cache.keys === first.keys)
-  );
+  const reads = now.all - then.all;
+  return reads >= minReads ? (now.hits - then.hits) / reads : undefined;
 };
 
 function cacheNote({ id }: NodeView, { details }: RunState): Note | undefined {
@@ -41,8 +31,6 @@ function cacheNote({ id }: NodeView, { details }: RunState): Note | undefined {
   if (cache == null) return undefined;
   return { text: `${cache.keys} keys, ${Math.round((100 * cache.bytes) / cache.capacity)}% full` };
 }
-
-const HIT_RATE = () => '[data-hit-rate]';
 
 export const lesson: Lesson = {
   id: 'advisor',
@@ -81,7 +69,6 @@ export const lesson: Lesson = {
       ],
       source: 'Flotilla architecture, eviction',
       endsOn: ['removed'],
-      marks: [HIT_RATE],
       goals: [
         {
           says: 'Switch the model to "lies"',
@@ -101,15 +88,17 @@ export const lesson: Lesson = {
     {
       title: 'Fewer hits, no errors',
       text: [
-        'Fewer reads find their key. But all three caches are still equal, because every eviction goes through the log. And no write waits for the model.',
+        'Fewer reads find their key: see the hit rate below the model. But every eviction goes through the log, so all three servers drop the same keys. And no write waits for the model.',
       ],
       source: 'Flotilla architecture, eviction',
       logs: true,
-      endsOn: ['applied'],
-      note: cacheNote,
-      marks: [HIT_RATE],
+      endsOn: ['removed'],
       goals: [
-        { says: 'Play until all three caches are equal', when: cachesEqual, highlight: [PLAY] },
+        {
+          says: 'Play until all three servers have evicted a key',
+          when: all(...[1, 2, 3].map((id) => happened('removed', server(id)))),
+          highlight: [PLAY],
+        },
         {
           asks: 'What can a lying model do to this cluster?',
           choices: [

@@ -33,13 +33,13 @@ const hits = $derived(found && hitRateCurve(found, CURVE.width, CURVE.height));
   {onclick}
   onkeydown={press(onclick)}
 >
-  <path class="focus" d="M-26-38h52l14 14v48l-14 14h-52l-14-14v-48z" />
-  <path class="box" d="M-22-28h44l10 10v36l-10 10h-44l-10-10v-36z" />
+  <path class="focus" d="M-38-36h76l14 14v44l-14 14h-76l-14-14v-44z" />
+  <path class="box" d="M-34-28h68l10 10v36l-10 10h-68l-10-10v-36z" />
   <text class="name" y="-0.5">model</text>
   <text class="mode" y="14.5">{service.mode.replaceAll('-', ' ')}</text>
 </g>
 {#if hits?.latest !== undefined}
-  <g class="hits" transform="translate({at.x} {at.y + 55})" data-hit-rate={hits.latest}>
+  <g class="hits" transform="translate({at.x} {at.y + 55})">
     <text class="mode num over">hit rate {hits.latest}%</text>
     {#if !narrow}
       <g transform="translate({-CURVE.width / 2} 6)">

@@ -105,7 +105,7 @@ const service = $derived(
 );
 const notes = $derived(lessons.picture.notes);
 const showsNotes = $derived(notes.some((note) => note !== undefined));
-const noteRooms = $derived(noteBoxes(stage, service ? [around(stage.model, 40, 30, 60)] : []));
+const noteRooms = $derived(noteBoxes(stage, service ? [around(stage.model, 46, 30, 60)] : []));
 const majorities = $derived(placeMajorities(lessons.picture.majorities, stage));
 const marks = $derived(lessons.picture.marks);
 /** The name of an election timer stands above the rightmost one. */
@@ -144,7 +144,7 @@ const groupLabels = $derived.by(() => {
 });
 
 function place(address: string): Place | undefined {
-  if (address === 'model') return { at: stage.model, radius: 40 };
+  if (address === 'model') return { at: stage.model, radius: 52 };
   const isServer = address.startsWith('n');
   const at = (isServer ? stage.nodes : stage.clients)[Number(address.slice(1)) - 1];
   if (at === undefined) return undefined;
