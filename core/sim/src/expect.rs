@@ -143,13 +143,14 @@ impl Results {
             self.add(what, installed > 0, format!("{installed} installed"));
         }
         let terms = world.elections();
+        let found = format!("{terms} {}", if terms == 1 { "term" } else { "terms" });
         if let Some(min) = expect.elections {
             let what = format!("at least {min} terms with a leader");
-            self.add(what, terms >= min, format!("{terms} terms"));
+            self.add(what, terms >= min, found.clone());
         }
         if let Some(max) = expect.elections_at_most {
             let what = format!("at most {max} terms with a leader");
-            self.add(what, terms <= max, format!("{terms} terms"));
+            self.add(what, terms <= max, found);
         }
         if let Some(reads) = expect.lease_reads {
             let found = world.lease_reads();

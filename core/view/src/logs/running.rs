@@ -31,7 +31,10 @@ pub(super) fn rows(world: &World, node: &Node, replica: &Replica) -> Vec<LogRow>
     };
     own.note = note(&own, raft, reference);
     if skipped > Index::ZERO {
-        (own.note, own.tone) = (format!("{commit} committed, none applied"), Tone::Bad);
+        (own.note, own.tone) = (
+            format!("{} stored, none applied", stored_last(raft)),
+            Tone::Bad,
+        );
     }
     if foreign.is_none() && (applied > commit || commit.since(applied) >= FAR_BEHIND) {
         own.applied = Some(applied.0);

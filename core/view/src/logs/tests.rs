@@ -188,7 +188,7 @@ fn on_a_branch_that_trusts_the_snapshot_every_entry_is_skipped() {
     assert_eq!((steps.time, steps.trusted), (3_000_000, Some(true)));
     session.run_until_stop(END, CAUGHT_UP, u64::MAX);
     expect![[r#"
-        Own: (Skipped 1-12 t1) |12 Bad "12 committed, none applied"
+        Own: (Skipped 1-12 t1) |12 Bad "12 stored, none applied"
         Cache: [Foreign 1-1012 snapshot of cluster 1fa2] ^1012 Bad "no key of this cluster"
     "#]]
     .assert_eq(&rows(&mut session, 3));
