@@ -2,8 +2,9 @@
 
 use clap::{Args, Parser, Subcommand};
 use flotilla::dev::{self, Options};
+use flotilla::record::Recording;
+use flotilla::serve;
 use flotilla::settings::{Given, OWN, Settings, SettingsError, core_defaults, core_tables};
-use flotilla::{record, serve};
 use std::error::Error;
 use std::io::{self, IsTerminal, Read as _, Write as _};
 use std::path::{Path, PathBuf};
@@ -247,8 +248,14 @@ async fn signal() -> io::Result<()> {
 
 fn replay(file: &Path) -> Result<(), Box<dyn Error>> {
     let in_file = |error: &dyn Error| format!("{}: {error}", file.display());
-    let recording = fs::read(file).map_err(|error| in_file(&error))?;
-    let (replica, steps) = record::replay(&recording, |_| {}).map_err(|error| in_file(&error))?;
+    let bytes = fs::read(file).map_err(|error| in_file(&error))?;
+    let recording = Recording::read(&bytes).map_err(|error| in_file(&error))?;
+    let (steps, release) = (recording.steps(), recording.release());
+    let replica = recording.replay(|_| {}).map_err(|error| {
+        let own = env!("CARGO_PKG_VERSION");
+        let error = in_file(&error);
+        format!("{error}. Release {release} recorded its {steps} steps, and this is {own}")
+    })?;
     print(&format!(
         "{steps} steps had the same effects as in the recording. {} has applied entry {}.\n",
         replica.id(),

@@ -4,15 +4,18 @@
 //! The core draws on nothing else, so [`replay`] gets the same effects. After each step the file has
 //! a digest of them, which shows whether that is so.
 //!
-//! A recording is [`MAGIC`], then frames: a length of eight little-endian bytes, and a [`Start`] or
-//! a [`Step`] in postcard's format. A server that was killed leaves the last one unfinished.
+//! A later release may have other effects. It still reads the whole [`Recording`], replays it up to
+//! the first difference, and names the release that has the recorded effects.
+//!
+//! A recording is [`MAGIC`], then frames: a length of eight little-endian bytes, and values in
+//! postcard's format. The first frame has a [`Start`] and the release, each other one a [`Step`]. A
+//! server that was killed leaves the last one unfinished.
 
 use bytes::Bytes;
 use flotilla_raft::EventLevel;
 use flotilla_replica::{Config, Effects, Input, Member, Replica, StartError};
 use flotilla_storage::{Disk, DiskError, FileInfo};
 use flotilla_types::{ClusterId, Fingerprint, Incarnation, Instant, Mutants, NodeId};
-use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -22,6 +25,9 @@ use std::sync::Arc;
 
 /// The last byte is the version of the format.
 const MAGIC: &[u8; 9] = b"FLOTREC\0\x04";
+
+/// Its recordings name no release, and it ignores the name in later ones.
+const FIRST_RELEASE: &str = "0.1.0";
 
 /// What [`Replica::start`] got.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -128,7 +134,7 @@ impl Recorder {
     pub fn create(path: &Path, start: &Start) -> io::Result<Recorder> {
         let mut file = BufWriter::with_capacity(1 << 20, File::create_new(path)?);
         file.write_all(MAGIC)?;
-        write(&mut file, start)?;
+        write(&mut file, &(start, env!("CARGO_PKG_VERSION")))?;
         Ok(Recorder { file: Some(file) })
     }
 
@@ -177,46 +183,120 @@ pub enum ReplayError {
     Different { number: u64, at: Instant },
 }
 
-/// Repeats a recording. `watch` gets the effects of the start and of each step. Returns the replica
-/// at the end, and the number of steps.
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum ReadError {
+    #[error("it is not a recording of any release")]
+    NoRecording,
+    #[error("a newer release wrote it: replay it with that release or a later one")]
+    Newer,
+    #[error("its beginning is damaged or incomplete")]
+    DamagedStart,
+    #[error("step {number} is damaged")]
+    DamagedStep { number: u64 },
+}
+
+/// A recording in which every step can be read.
+#[derive(Debug)]
+pub struct Recording<'a> {
+    release: &'a str,
+    start: Start,
+    /// Still encoded, because decoded steps take several times the memory.
+    frames: &'a [u8],
+    steps: u64,
+}
+
+impl<'a> Recording<'a> {
+    pub fn read(file: &'a [u8]) -> Result<Recording<'a>, ReadError> {
+        let [name @ .., own] = MAGIC;
+        let mut frames = match file.strip_prefix(name) {
+            Some([format, frames @ ..]) if format == own => frames,
+            Some([format, ..]) if format > own => return Err(ReadError::Newer),
+            _ => return Err(ReadError::NoRecording),
+        };
+        let first = next_frame(&mut frames).and_then(decode_start);
+        let (start, release) = first.ok_or(ReadError::DamagedStart)?;
+        let mut number = 0;
+        for step in decode_steps(frames) {
+            number += 1;
+            step.ok_or(ReadError::DamagedStep { number })?;
+        }
+        Ok(Recording {
+            release,
+            start,
+            frames,
+            steps: number,
+        })
+    }
+
+    /// The release that wrote it, like `0.1.0`.
+    #[must_use]
+    pub fn release(&self) -> &str {
+        self.release
+    }
+
+    #[must_use]
+    pub fn start(&self) -> &Start {
+        &self.start
+    }
+
+    #[must_use]
+    pub fn steps(&self) -> u64 {
+        self.steps
+    }
+
+    /// Repeats the steps up to the first that has other effects. `watch` gets the effects of the start
+    /// and of each step before that one. Returns the replica at the end.
+    pub fn replay(&self, mut watch: impl FnMut(&mut Effects)) -> Result<Replica, ReplayError> {
+        let mut effects = Effects::default();
+        let replica = self.start.replica(&self.start, &mut effects);
+        let mut replica = replica.map_err(ReplayError::Start)?;
+        watch(&mut effects);
+        for (step, number) in decode_steps(self.frames).zip(1..) {
+            let step = step.expect("`read` has decoded every step");
+            effects.clear();
+            replica.step_all(step.at, step.inputs, &mut effects);
+            if Fingerprint::of(&effects) != step.effects {
+                let at = step.at;
+                return Err(ReplayError::Different { number, at });
+            }
+            watch(&mut effects);
+        }
+        Ok(replica)
+    }
+}
+
+/// [`Recording::read`] and [`Recording::replay`] in one. Also returns the number of steps.
 pub fn replay(
     recording: &[u8],
-    mut watch: impl FnMut(&mut Effects),
+    watch: impl FnMut(&mut Effects),
 ) -> Result<(Replica, u64), ReplayError> {
-    let mut rest = recording.strip_prefix(MAGIC).ok_or(ReplayError::Format)?;
-    let start: Start = next(&mut rest)?.ok_or(ReplayError::Format)?;
-    let mut effects = Effects::default();
-    let mut replica = start
-        .replica(&start, &mut effects)
-        .map_err(ReplayError::Start)?;
-    watch(&mut effects);
-    let mut number = 0;
-    while let Some(Step {
-        at,
-        inputs,
-        effects: expected,
-    }) = next::<Step<Vec<Input>>>(&mut rest)?
-    {
-        number += 1;
-        effects.clear();
-        replica.step_all(at, inputs, &mut effects);
-        if Fingerprint::of(&effects) != expected {
-            return Err(ReplayError::Different { number, at });
-        }
-        watch(&mut effects);
-    }
-    Ok((replica, number))
+    let recording = Recording::read(recording).map_err(|_| ReplayError::Format)?;
+    Ok((recording.replay(watch)?, recording.steps))
 }
 
 /// `None` at the end, or if the rest is unfinished.
-fn next<T: DeserializeOwned>(rest: &mut &[u8]) -> Result<Option<T>, ReplayError> {
-    let Some((len, after)) = rest.split_first_chunk::<8>() else {
-        return Ok(None);
-    };
-    let Some((bytes, after)) = after.split_at_checked(u64::from_le_bytes(*len) as usize) else {
-        return Ok(None);
-    };
+fn next_frame<'a>(rest: &mut &'a [u8]) -> Option<&'a [u8]> {
+    let (len, after) = rest.split_first_chunk()?;
+    let (frame, after) = after.split_at_checked(u64::from_le_bytes(*len) as usize)?;
     *rest = after;
-    let read = postcard::from_bytes(bytes).map_err(|_| ReplayError::Format);
-    read.map(Some)
+    Some(frame)
+}
+
+fn decode_start(frame: &[u8]) -> Option<(Start, &str)> {
+    match postcard::take_from_bytes(frame).ok()? {
+        (start, []) => Some((start, FIRST_RELEASE)),
+        (start, release) => Some((start, decode_all(release)?)),
+    }
+}
+
+/// `None` for a step that is damaged.
+fn decode_steps(mut frames: &[u8]) -> impl Iterator<Item = Option<Step<Vec<Input>>>> {
+    std::iter::from_fn(move || next_frame(&mut frames)).map(decode_all)
+}
+
+/// Bytes that are left over show that the value was misread.
+fn decode_all<'a, T: Deserialize<'a>>(bytes: &'a [u8]) -> Option<T> {
+    let (value, rest) = postcard::take_from_bytes(bytes).ok()?;
+    rest.is_empty().then_some(value)
 }
