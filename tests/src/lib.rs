@@ -63,7 +63,6 @@ pub const FILES: &[File] = files![
     "return-without-pre-vote",
     "rolling-restart",
     "rough-weather",
-    "saved-from-the-page",
     "snapshot-in-pieces",
     "snapshots-in-turn",
     "symmetric-partition",

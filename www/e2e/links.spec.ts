@@ -11,7 +11,7 @@ interface Golden {
   step: number;
 }
 const GOLDEN: Golden[] = JSON.parse(
-  await readFile(new URL('./links.golden.json', import.meta.url), 'utf8'),
+  await readFile(new URL('../../tests/released/0.1.0/links.json', import.meta.url), 'utf8'),
 );
 const FINGERPRINTS = await readFile(
   new URL('../../tests/fingerprints.txt', import.meta.url),

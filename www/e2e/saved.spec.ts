@@ -1,6 +1,6 @@
 /**
- * A run becomes a test. The file that the page saves here is in the repository, where it runs natively
- * and in WebAssembly with all others: `tests/scenarios/saved-from-the-page.toml`.
+ * A run becomes a test. The file that the page saves here is in `tests/released`, where a native test
+ * runs it.
  */
 import { readFile } from 'node:fs/promises';
 import { alertOf, card, drop, expect, leader, open, stepUntil, test, title } from './cluster';
@@ -14,7 +14,10 @@ seed = 5
 end = "6s"
 nodes = 3
 `;
-const KEPT = new URL('../../tests/scenarios/saved-from-the-page.toml', import.meta.url);
+const KEPT = new URL(
+  '../../tests/released/0.1.0/scenarios/saved-from-the-page.toml',
+  import.meta.url,
+);
 
 test('a run is saved as the very test that the repository has', async ({ page }) => {
   await open(page);

@@ -195,7 +195,7 @@ fn bench(sh: &Shell) -> Result<()> {
 
 fn bless(sh: &Shell) -> Result<()> {
     let tests = ["--workspace", "--all-features", "--test", "all"];
-    let modules = ["golden::", "consensus::", "documents::", "record::"];
+    let modules = ["golden::", "consensus::", "documents::"];
     cmd!(sh, "cargo test --locked {tests...} -- {modules...}")
         .env("UPDATE_EXPECT", "1")
         .env("UPDATE_GOLDENFILES", "1")

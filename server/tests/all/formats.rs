@@ -1,37 +1,14 @@
-//! A server reads what earlier versions wrote, and says what to do if it can't.
-//!
-//! Each folder in `formats` has the data of a server, and is named after the formats of its files. A new
-//! format gets a new folder, and the others stay.
-//!
-//! The data comes from a cluster `00000000000000f1` of one server, with `snapshot.entries=15`,
-//! `raft.trailing_entries=5` and `storage.segment_bytes=1024`. It got 40 times `SET key-1 "value 1"` with
-//! these numbers, then `DEL key-7`, `SET color blue`, `APPEND color s`, `INCR counter`, `MSET a 1 b 2` and
-//! `SET later x EX 86400`.
+//! A server says what to do about files and servers of other versions.
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Result, ensure};
 use flotilla::peer::{Frame, MAGIC, READABLE, decode};
-use flotilla_soak::client::{Client, Reply};
-use flotilla_soak::cluster::{PATIENCE, free_ports, wait_for};
+use flotilla_soak::cluster::{free_ports, wait_for};
 use flotilla_storage::{Config, Directory, HardState, Identity, LogEntry, Record, recover};
 use flotilla_types::{ClusterId, Incarnation, Index, NodeId, Position, Term};
-use std::fs;
 use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::path::Path;
 use std::process::{Command, Stdio};
-
-#[test]
-fn the_data_of_earlier_formats_is_read() -> Result<()> {
-    let formats = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/formats");
-    let mut read = 0;
-    for format in fs::read_dir(formats)? {
-        let format = format?.path();
-        check(&format).with_context(|| format.display().to_string())?;
-        read += 1;
-    }
-    ensure!(read > 0, "no formats");
-    Ok(())
-}
 
 fn serve(dir: &Path, port: u16, peer_port: u16) -> Command {
     let mut serve = Command::new(env!("CARGO_BIN_EXE_flotilla"));
@@ -43,43 +20,6 @@ fn serve(dir: &Path, port: u16, peer_port: u16) -> Command {
         .arg(dir)
         .stdin(Stdio::piped());
     serve
-}
-
-/// Each folder has these keys, partly in a snapshot and partly in the log after it.
-fn check(format: &Path) -> Result<()> {
-    let place = tempfile::tempdir()?;
-    for file in fs::read_dir(format)? {
-        let file = file?;
-        fs::copy(file.path(), place.path().join(file.file_name()))?;
-    }
-    let [port, peer_port] = free_ports(2)[..] else {
-        unreachable!("two were wanted");
-    };
-    let mut server = serve(place.path(), port, peer_port).spawn()?;
-    let mut client = wait_for("the server to listen", || {
-        Client::connect(port, PATIENCE).ok()
-    })?;
-    let mut ask = |line: &str| client.ask(&line.split(' ').collect::<Vec<_>>());
-    let bulk = |text: &str| Reply::Bulk(text.to_owned().into());
-    let keys = (1..=40).filter(|key| *key != 7);
-    for key in keys {
-        assert_eq!(
-            ask(&format!("GET key-{key}"))?,
-            bulk(&format!("value {key}"))
-        );
-    }
-    for (key, value) in [("color", "blues"), ("counter", "1"), ("a", "1"), ("b", "2")] {
-        assert_eq!(ask(&format!("GET {key}"))?, bulk(value));
-    }
-    assert_eq!(ask("GET key-7")?, Reply::Nil);
-    let Reply::Integer(left) = ask("TTL later")? else {
-        unreachable!("TTL returns a number");
-    };
-    ensure!((86_000..=86_400).contains(&left), "{left} s are left");
-    assert_eq!(ask("DBSIZE")?, Reply::Integer(44));
-    drop(server.stdin.take());
-    ensure!(server.wait()?.success());
-    Ok(())
 }
 
 #[test]

@@ -12,3 +12,4 @@ mod identity;
 mod killed;
 mod limits;
 mod record;
+mod released;

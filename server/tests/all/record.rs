@@ -1,12 +1,14 @@
 //! What a server did can be repeated from its recording.
 
+use crate::released::released;
 use anyhow::{Context, Result, ensure};
-use flotilla::record::{ReplayError, replay};
+use flotilla::record::{ReadError, Recorder, Recording, ReplayError, replay};
 use flotilla_soak::client::Reply;
 use flotilla_soak::cluster::{Cluster, wait_for};
 use flotilla_storage::{Directory, Disk};
 use std::collections::BTreeMap;
 use std::fs;
+use std::ops::Range;
 use std::path::Path;
 use std::process::Command;
 
@@ -18,6 +20,8 @@ const SETTINGS: [&str; 3] = [
     "snapshot.entries=100",
 ];
 const WRITES: usize = 500;
+/// Where a recording has the version of its format.
+const FORMAT: usize = 8;
 
 /// Without the zeros of unused space.
 fn files(folder: &Path) -> Result<BTreeMap<String, bytes::Bytes>> {
@@ -67,33 +71,6 @@ fn record(cluster: &mut Cluster, file: &Path) -> Result<()> {
         client.ask(&["GET", &format!("key-{older}")])?;
     }
     cluster.stop(1)
-}
-
-/// A change that only makes the server faster changes none of its outputs.
-#[test]
-fn the_recording_of_an_earlier_version_repeats_every_output() -> Result<()> {
-    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/earlier.recording");
-    if std::env::var_os("UPDATE_EXPECT").is_some() && replay(&fs::read(&file)?, |_| {}).is_err() {
-        fs::remove_file(&file)?;
-        let place = tempfile::tempdir()?;
-        record(
-            &mut Cluster::new(Path::new(PROGRAM), place.path(), 3, &SETTINGS)?,
-            &file,
-        )?;
-    }
-    let mut answers = 0;
-    let (replica, steps) = replay(&fs::read(&file)?, |effects| {
-        answers += effects.answers.len()
-    })
-    .context("if the outputs are meant to change, run `cargo xtask bless`")?;
-    println!(
-        "{steps} steps, {answers} answers, {} bytes in the cache",
-        replica.cache().bytes()
-    );
-    ensure!(steps > 2_000 && answers > 100 && replica.has_shut_down());
-    ensure!(replica.term().0 > 1 && replica.raft().snapshot().is_some());
-    ensure!(replica.cache().bytes() > replica.cache().capacity() * 9 / 10);
-    Ok(())
 }
 
 #[test]
@@ -157,5 +134,90 @@ fn a_recording_repeats_every_output() -> Result<()> {
     // A server that was killed leaves an unfinished step.
     let (_, left) = replay(&recording[..recording.len() - 1], |_| {})?;
     assert_eq!(left, steps - 1);
+    Ok(())
+}
+
+/// Where each frame of a recording has its content.
+fn frames(recording: &[u8]) -> Vec<Range<usize>> {
+    let (mut frames, mut at) = (Vec::new(), FORMAT + 1);
+    while let Some(len) = recording[at..].first_chunk() {
+        let begin = at + len.len();
+        at = begin + u64::from_le_bytes(*len) as usize;
+        frames.push(begin..at);
+    }
+    frames
+}
+
+/// What `flotilla replay` says about a recording that it can't repeat.
+fn refusal(recording: &[u8]) -> Result<String> {
+    let file = tempfile::NamedTempFile::new()?;
+    fs::write(&file, recording)?;
+    let output = Command::new(PROGRAM)
+        .arg("replay")
+        .arg(file.path())
+        .output()?;
+    ensure!(!output.status.success());
+    Ok(String::from_utf8(output.stderr)?)
+}
+
+#[test]
+fn after_a_difference_the_release_that_recorded_is_named() -> Result<()> {
+    let mut first = fs::read(released("n1.recording"))?;
+    let frames = frames(&first);
+    // The digest of a step's effects is at its end.
+    first[frames[1].end - 1] ^= 1;
+    let said = refusal(&first)?;
+    let whole = format!("Release 0.1.0 recorded its {} steps", frames.len() - 1);
+    ensure!(
+        said.contains("step 1 at") && said.contains(&whole),
+        "{said}"
+    );
+
+    // Later releases write their name at the end of the first frame.
+    let place = tempfile::tempdir()?;
+    let file = place.path().join("recording");
+    Recorder::create(&file, Recording::read(&first)?.start())?.flush();
+    let written = fs::read(&file)?;
+    let own = env!("CARGO_PKG_VERSION");
+    let start = written.strip_suffix(own.as_bytes());
+    let other = own.replace(char::is_numeric, "7");
+    let steps = &first[frames[0].end..];
+    let said = refusal(&[start.context("no release")?, other.as_bytes(), steps].concat())?;
+    ensure!(
+        said.contains(&format!("Release {other} recorded")),
+        "{said}"
+    );
+    Ok(())
+}
+
+#[test]
+fn a_recording_that_cannot_be_read_whole_is_refused() -> Result<()> {
+    let whole = fs::read(released("n1.recording"))?;
+    let frames = frames(&whole);
+    let changed = |place: Range<usize>, byte| {
+        let mut changed = whole.clone();
+        changed[place].fill(byte);
+        changed
+    };
+    let cases = [
+        (Vec::new(), ReadError::NoRecording),
+        (changed(0..1, 0), ReadError::NoRecording),
+        (changed(FORMAT..FORMAT + 1, 1), ReadError::NoRecording),
+        (changed(FORMAT..FORMAT + 1, 255), ReadError::Newer),
+        (whole[..frames[0].end - 1].to_vec(), ReadError::DamagedStart),
+        (changed(frames[0].clone(), 255), ReadError::DamagedStart),
+        (
+            changed(frames[900].clone(), 255),
+            ReadError::DamagedStep { number: 900 },
+        ),
+        // Zeros are a step without inputs, with bytes left over.
+        (
+            changed(frames[900].clone(), 0),
+            ReadError::DamagedStep { number: 900 },
+        ),
+    ];
+    for (file, error) in cases {
+        assert_eq!(Recording::read(&file).err(), Some(error));
+    }
     Ok(())
 }

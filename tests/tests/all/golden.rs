@@ -64,7 +64,7 @@ fn every_scenario_runs_as_recorded_and_does_what_it_expects() {
 
 /// Links from earlier versions of the page, with the world at the moment that each opens.
 fn links() -> Vec<(String, World)> {
-    let file = concat!(env!("CARGO_MANIFEST_DIR"), "/../www/e2e/links.golden.json");
+    let file = concat!(env!("CARGO_MANIFEST_DIR"), "/released/0.1.0/links.json");
     let text = std::fs::read_to_string(file).expect("it is part of the repository");
     let links: Vec<serde_json::Value> = serde_json::from_str(&text).expect("a list");
     let open = |link: &serde_json::Value| {

@@ -12,4 +12,5 @@ mod explore;
 mod frames;
 mod golden;
 mod lessons;
+mod released;
 mod saved;

@@ -1,0 +1,156 @@
+//! The programs, settings, data and recording in `tests/released` work as they did in their release.
+
+mod programs;
+
+use anyhow::{Context, Result, ensure};
+use flotilla::record::Recording;
+use flotilla::settings::{Given, core_tables};
+use flotilla_replica::Consistency;
+use flotilla_soak::client::{Client, Reply};
+use flotilla_soak::cluster::{PATIENCE, free_ports, wait_for};
+use flotilla_types::Duration;
+use flotilla_types::crc32c::crc32c_append;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+
+pub(crate) fn released(name: &str) -> PathBuf {
+    let server = Path::new(env!("CARGO_MANIFEST_DIR"));
+    server.join("../tests/released/0.1.0").join(name)
+}
+
+/// Of the names and contents of everything in a folder.
+fn checksum(path: &Path, mut sum: u32) -> Result<u32> {
+    if path.is_file() {
+        return Ok(crc32c_append(sum, &fs::read(path)?));
+    }
+    let names = fs::read_dir(path)?.map(|entry| Ok(entry?.file_name()));
+    let mut names = names.collect::<Result<Vec<_>>>()?;
+    // File managers and editors leave hidden files.
+    names.retain(|name| !name.as_encoded_bytes().starts_with(b"."));
+    names.sort();
+    for name in names {
+        sum = crc32c_append(sum, name.as_encoded_bytes());
+        sum = checksum(&path.join(name), sum)?;
+    }
+    Ok(sum)
+}
+
+#[test]
+fn no_file_was_edited() -> Result<()> {
+    let sum = checksum(&released(""), 0)?;
+    ensure!(
+        sum == 0xe8b9_8a06,
+        "the checksum of tests/released/0.1.0 is {sum:#x}: restore its files, and change the code instead"
+    );
+    Ok(())
+}
+
+#[test]
+fn every_setting_gets_its_value() -> Result<()> {
+    let path = released("server.toml");
+    let mut given = Given::default();
+    given.read(&path)?;
+    let mut settings = given.settings()?;
+    assert_eq!(settings.reads, Consistency::Lease);
+    assert_eq!(settings.request_timeout, Duration::secs(30));
+    let file: toml::Table = fs::read_to_string(path)?.parse()?;
+    let tables = core_tables(&mut settings.core);
+    for (table, values) in &file {
+        for (name, value) in values.as_table().into_iter().flatten() {
+            let found = tables.iter().find(|(known, _)| known == table);
+            let all = found.with_context(|| format!("no [{table}]"))?.1.settings();
+            let found = all.into_iter().find(|one| one.name == name);
+            let expected = value.to_string().replace('"', "");
+            assert_eq!(found.map(|one| one.given), Some(expected), "{table}.{name}");
+        }
+    }
+    Ok(())
+}
+
+/// Each folder is named after the formats of its files. The release wrote the newest and read all.
+#[test]
+fn every_data_folder_opens_whole() -> Result<()> {
+    for format in ["log-2-snapshot-3", "log-2-snapshot-4", "log-2-snapshot-5"] {
+        serve(&released("data").join(format)).context(format)?;
+    }
+    Ok(())
+}
+
+/// The data comes from a cluster of one server, with `snapshot.entries=15`, `raft.trailing_entries=5` and
+/// `storage.segment_bytes=1024`, so it is partly in a snapshot and partly in the log after it. The server got
+/// 40 times `SET key-1 "value 1"` with these numbers, then `DEL key-7`, `SET color blue`, `APPEND color s`,
+/// `INCR counter`, `MSET a 1 b 2` and `SET later x EX 86400`.
+fn serve(data: &Path) -> Result<()> {
+    let place = tempfile::tempdir()?;
+    // `server.toml` names this folder.
+    let dir = place.path().join("n1");
+    fs::create_dir(&dir)?;
+    for file in fs::read_dir(data)? {
+        let file = file?;
+        fs::copy(file.path(), dir.join(file.file_name()))?;
+    }
+    fs::copy(released("server.toml"), place.path().join("server.toml"))?;
+    let [port, peer_port] = free_ports(2)[..] else {
+        unreachable!("two were wanted");
+    };
+    let mut server = Command::new(env!("CARGO_BIN_EXE_flotilla"))
+        .args(["serve", "--config", "server.toml", "--until-input-closes"])
+        .args(["--listen", &format!("127.0.0.1:{port}")])
+        .args(["--servers", &format!("127.0.0.1:{peer_port}")])
+        .current_dir(place.path())
+        .stdin(Stdio::piped())
+        .spawn()?;
+    let mut client = wait_for("the server to listen", || {
+        Client::connect(port, PATIENCE).ok()
+    })?;
+    let mut ask = |line: &str| client.ask(&line.split(' ').collect::<Vec<_>>());
+    let bulk = |text: &str| Reply::Bulk(text.to_owned().into());
+    let keys = (1..=40).filter(|key| *key != 7);
+    for key in keys {
+        assert_eq!(
+            ask(&format!("GET key-{key}"))?,
+            bulk(&format!("value {key}"))
+        );
+    }
+    for (key, value) in [("color", "blues"), ("counter", "1"), ("a", "1"), ("b", "2")] {
+        assert_eq!(ask(&format!("GET {key}"))?, bulk(value));
+    }
+    assert_eq!(ask("GET key-7")?, Reply::Nil);
+    let Reply::Integer(left) = ask("TTL later")? else {
+        unreachable!("TTL returns a number");
+    };
+    ensure!((86_000..=86_400).contains(&left), "{left} s are left");
+    assert_eq!(ask("DBSIZE")?, Reply::Integer(44));
+    drop(server.stdin.take());
+    ensure!(server.wait()?.success());
+    Ok(())
+}
+
+const RECORDED_STEPS: u64 = 3_165;
+
+#[test]
+fn the_recording_is_read_whole() -> Result<()> {
+    let file = fs::read(released("n1.recording"))?;
+    let recording = Recording::read(&file)?;
+    assert_eq!(recording.release(), "0.1.0");
+    assert_eq!(recording.steps(), RECORDED_STEPS);
+    let start = recording.start();
+    assert_eq!((start.node.0, start.voters.len()), (1, 3));
+    assert_eq!(start.config.cache.capacity_bytes, 4_096);
+    assert_eq!(start.config.snapshot.entries, 100);
+    Ok(())
+}
+
+/// It has elections, snapshots and evictions. A change that only makes the server faster changes none of
+/// its effects. If they are meant to change, expect `ReplayError::Different` at the first such step.
+#[test]
+fn the_recording_has_the_same_effects() -> Result<()> {
+    let file = fs::read(released("n1.recording"))?;
+    let mut answers = 0;
+    let replica = Recording::read(&file)?.replay(|effects| answers += effects.answers.len())?;
+    ensure!(answers > 100 && replica.has_shut_down());
+    ensure!(replica.term().0 > 1 && replica.raft().snapshot().is_some());
+    ensure!(replica.cache().bytes() > replica.cache().capacity() * 9 / 10);
+    Ok(())
+}

@@ -1,0 +1,45 @@
+//! Programs that were written against a release compile and run unchanged.
+//!
+//! They are included, not declared as modules or examples: so rustfmt leaves them alone, and they add no
+//! program to link.
+
+use std::cell::RefCell;
+
+thread_local! {
+    static PRINTED: RefCell<String> = const { RefCell::new(String::new()) };
+}
+
+/// Replaces that of the standard library in the programs below.
+macro_rules! println {
+    ($($text:tt)*) => {{
+        let line = format!($($text)*) + "\n";
+        super::PRINTED.with_borrow_mut(|printed| *printed += &line);
+    }};
+}
+
+macro_rules! program {
+    ($name:ident prints $expected:expr) => {
+        #[allow(warnings, clippy::all, reason = "a released program is never edited")]
+        mod $name {
+            include!(concat!(
+                env!("CARGO_MANIFEST_DIR"),
+                "/../tests/released/0.1.0/programs/",
+                stringify!($name),
+                ".rs"
+            ));
+
+            #[test]
+            fn runs() {
+                main().expect("it ran in its release");
+                let printed = super::PRINTED.take();
+                for expected in $expected {
+                    assert!(printed.contains(expected), "no {expected:?} in:\n{printed}");
+                }
+            }
+        }
+    };
+}
+
+program!(one_server prints ["answer: Written"]);
+program!(three_servers prints ["BecameLeader"]);
+program!(client prints ["color is greenish", "visits is absent"]);
