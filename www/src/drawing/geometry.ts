@@ -166,7 +166,7 @@ function layoutWithRadius(
       ? { side: 44, above: 66, below: 34 }
       : { side: 60, above: narrow ? 24 : 55, below: 62 },
     model: narrow
-      ? { x: width - 54, y: (aboveSheet ? area.top : CAPTION_HEIGHT) + 48 }
+      ? { x: width - 46, y: (aboveSheet ? area.top : CAPTION_HEIGHT) + 48 }
       : farthestFrom(nodes, { x: width - right - 64, y: area.top + 116 }, height - 150),
     middle,
     left,

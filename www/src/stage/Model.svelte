@@ -15,6 +15,8 @@ interface Props {
 }
 let { service, found, narrow, at, selected, tabindex, onclick }: Props = $props();
 const works = $derived(service.mode === 'works');
+/** Its upper edge. On phones, a wider model would touch the leader. */
+const edge = $derived(narrow ? 44 : 68);
 /** The hit rate says how good its advice is. Phones have room for the number alone. */
 const CURVE = { width: 80, height: 28 };
 const hits = $derived(found && hitRateCurve(found, CURVE.width, CURVE.height));
@@ -33,8 +35,8 @@ const hits = $derived(found && hitRateCurve(found, CURVE.width, CURVE.height));
   {onclick}
   onkeydown={press(onclick)}
 >
-  <path class="focus" d="M-38-36h76l14 14v44l-14 14h-76l-14-14v-44z" />
-  <path class="box" d="M-34-28h68l10 10v36l-10 10h-68l-10-10v-36z" />
+  <path class="focus" d="M{-edge / 2 - 4}-36h{edge + 8}l14 14v44l-14 14h{-edge - 8}l-14-14v-44z" />
+  <path class="box" d="M{-edge / 2}-28h{edge}l10 10v36l-10 10h{-edge}l-10-10v-36z" />
   <text class="name" y="-0.5">model</text>
   <text class="mode" y="14.5">{service.mode.replaceAll('-', ' ')}</text>
 </g>

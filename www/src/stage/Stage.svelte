@@ -144,7 +144,7 @@ const groupLabels = $derived.by(() => {
 });
 
 function place(address: string): Place | undefined {
-  if (address === 'model') return { at: stage.model, radius: 52 };
+  if (address === 'model') return { at: stage.model, radius: narrow ? 40 : 52 };
   const isServer = address.startsWith('n');
   const at = (isServer ? stage.nodes : stage.clients)[Number(address.slice(1)) - 1];
   if (at === undefined) return undefined;
