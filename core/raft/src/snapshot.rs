@@ -182,7 +182,8 @@ impl Raft {
     /// The next `bytes` of a snapshot, or fewer at its end.
     fn snapshot_piece(&self, transfer: &SnapshotTransfer, bytes: u64) -> Message {
         let snapshot = self.sendable_snapshot();
-        let left = snapshot.data.len() - transfer.sent;
+        // For an empty piece, `transfer` may still be that of an older and larger snapshot.
+        let left = snapshot.data.len().saturating_sub(transfer.sent);
         let in_file = !snapshot.data.has_bytes();
         Message::SnapshotRequest(SnapshotRequest {
             term: self.term,
