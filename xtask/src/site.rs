@@ -14,6 +14,9 @@ use crate::install;
 
 const TARGET: &str = "wasm32-unknown-unknown";
 
+/// The compiled core, among the bindings that the page imports.
+pub(crate) const WASM: &str = "www/src/wasm/flotilla_web_bg.wasm";
+
 /// What rustc's wasm target uses by default, and what `.cargo/config.toml` adds.
 const WASM_FEATURES: [&str; 9] = [
     "--enable-bulk-memory",
@@ -27,21 +30,8 @@ const WASM_FEATURES: [&str; 9] = [
     "--enable-simd",
 ];
 
-/// The published core is built for its size after gzip, which finds what functions share only if they stay
-/// whole and alike. `docs/performance.md` says what the options save.
-const LLVM_OPTIONS: [&str; 6] = [
-    // 300 times the usual costs. The fixed bonus for a function with one caller then counts little.
-    "inline-instr-cost=1500",
-    "inline-call-penalty=7500",
-    "inline-threshold=1500",
-    // One instruction for each copy.
-    "max-store-memcpy=1",
-    // These passes keep values in further locals, or repeat parts of loops.
-    "disable-lsr",
-    "opt-disable=licm,gvn,indvars,loop-rotate,loop-unroll-full,simple-loop-unswitch",
-];
-
-/// For `wasm-opt`, with the same aim.
+/// For `wasm-opt`. The aim is the size after gzip, which finds what functions share only if they stay whole
+/// and alike.
 const WASM_PASSES: [&str; 11] = [
     "--one-caller-inline-max-function-size=0",
     "--skip-pass=merge-similar-functions",
@@ -88,7 +78,6 @@ pub(crate) fn play(sh: &Shell, profile: &str, port: Option<u16>, open: bool) -> 
 /// Compiles the core and writes its bindings to where the page imports them.
 pub(crate) fn bindings(sh: &Shell, profile: &str) -> Result<()> {
     install::toolchain(sh)?;
-    let options = (profile == "page").then(|| llvm_options(sh)).transpose()?;
     // The core is compiled meanwhile: for much of that time it keeps only one processor busy.
     let install = cmd!(
         sh,
@@ -106,11 +95,7 @@ pub(crate) fn bindings(sh: &Shell, profile: &str) -> Result<()> {
         profile,
     ];
     // Cargo skips link-time optimization if it also builds the `rlib`, which only the tests need.
-    let core = cmd!(
-        sh,
-        "cargo rustc --locked --crate-type=cdylib {core...} {options...}"
-    )
-    .run();
+    let core = cmd!(sh, "cargo rustc --locked --crate-type=cdylib {core...}").run();
     for (command, mut child) in [install, bindgen] {
         ensure!(child.wait()?.success(), "`{command}` failed");
     }
@@ -132,32 +117,14 @@ pub(crate) fn bindings(sh: &Shell, profile: &str) -> Result<()> {
     let bindgen = debug.join("flotilla-bindgen");
     cmd!(sh, "{bindgen} {compiled} {bindings}").run()?;
     if profile == "page" {
-        let wasm = bindings.join("flotilla_web_bg.wasm");
         let optimize = "www/node_modules/binaryen/bin/wasm-opt";
         cmd!(
             sh,
-            "node {optimize} {WASM_PASSES...} {WASM_FEATURES...} {wasm} -o {wasm}"
+            "node {optimize} {WASM_PASSES...} {WASM_FEATURES...} {WASM} -o {WASM}"
         )
         .run()?;
-        let arrange = debug.join("arrange-wasm");
-        cmd!(sh, "{arrange} {wasm}").run()?;
     }
     Ok(fs::write(made_from, hash)?)
-}
-
-/// An argument for Cargo with those of [`LLVM_OPTIONS`] that this version of Rust has.
-fn llvm_options(sh: &Shell) -> Result<String> {
-    let mut flags = Vec::new();
-    for option in LLVM_OPTIONS {
-        let flag = format!("-Cllvm-args=-{option}");
-        let tried = cmd!(sh, "rustc {flag} --print=cfg").ignore_status();
-        if tried.output()?.status.success() {
-            flags.push(flag);
-        } else {
-            eprintln!("note: this version of Rust lacks {flag}, so the page will be larger");
-        }
-    }
-    Ok(format!("--config=target.{TARGET}.rustflags={flags:?}"))
 }
 
 /// Starts a command and returns it with its text.
