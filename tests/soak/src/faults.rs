@@ -3,7 +3,7 @@
 use crate::cluster::Cluster;
 use crate::judge::{self, Verdict};
 use crate::load::{Clock, Load};
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result};
 use flotilla_types::Duration as Micros;
 use std::fmt;
 use std::fs;
@@ -119,17 +119,12 @@ pub fn round(cluster: &mut Cluster, fault: Fault, name: &str) -> Result<Round> {
         Fault::KillAll => cluster.start_all()?,
         Fault::PauseLeader | Fault::PauseFollower => cluster.signal(node, "CONT")?,
     }
-    let whole = cluster.wait_until_whole();
-    whole.with_context(|| format!("after \"{fault}\" of n{node}"))?;
+    let after = || format!("after \"{fault}\" of n{node}");
+    cluster.wait_until_whole().with_context(after)?;
     sleep(CALM);
     let notes = load.finish();
     let verdict = judge::judge(&notes);
-    if let Some(contradiction) = &verdict.contradiction {
-        anyhow::bail!(
-            "after \"{fault}\" of n{node}, answers contradict each other: {contradiction}"
-        );
-    }
-    ensure!(verdict.answers > 0, "no client got an answer");
+    verdict.ensure_linearizable().with_context(after)?;
     Ok(Round {
         fault,
         node,

@@ -1,11 +1,16 @@
 //! Judges what the clients saw.
 
 use crate::load::{Noted, What};
+use anyhow::{Result, bail, ensure};
 use flotilla_check::{Environment, History, Sent};
 use flotilla_sim::OperationResult;
 use flotilla_types::{Duration, Instant};
 use std::fmt::Write as _;
 use std::sync::Arc;
+
+/// At most one answer in this many may stay undecided. The checker then forgets the values of its keys, so a
+/// lost write could pass.
+const ANSWERS_PER_UNDECIDED: u64 = 100;
 
 #[derive(Debug, Default)]
 pub struct Verdict {
@@ -16,6 +21,22 @@ pub struct Verdict {
     pub undecided: u64,
     /// Answers that contradict each other.
     pub contradiction: Option<String>,
+}
+
+impl Verdict {
+    /// Fails if answers contradict each other, or if too few were checked to say that they don't.
+    pub fn ensure_linearizable(&self) -> Result<()> {
+        let (answers, undecided) = (self.answers, self.undecided);
+        if let Some(contradiction) = &self.contradiction {
+            bail!("answers contradict each other: {contradiction}");
+        }
+        ensure!(answers > 0, "no client got an answer");
+        ensure!(
+            undecided * ANSWERS_PER_UNDECIDED <= answers,
+            "{undecided} of {answers} answers stayed undecided, more than one in {ANSWERS_PER_UNDECIDED}"
+        );
+        Ok(())
+    }
 }
 
 /// Looks for one order of all requests that explains every answer.
@@ -64,7 +85,7 @@ pub fn longest_silence(notes: &[Noted], begin: Instant, end: Instant) -> Duratio
 
 #[cfg(test)]
 mod tests {
-    use super::{judge, longest_silence};
+    use super::{Verdict, judge, longest_silence};
     use crate::load::{Noted, What};
     use flotilla_cache::Answer;
     use flotilla_replica::ClientId;
@@ -111,6 +132,21 @@ mod tests {
         assert_eq!((kept.answers, kept.contradiction), (2, None));
         let lost = judge(&[set(1), get(3, None)].concat());
         assert!(lost.contradiction.is_some());
+        assert!(lost.ensure_linearizable().is_err());
+    }
+
+    #[test]
+    fn a_verdict_needs_enough_decided_answers() {
+        for (answers, undecided, passes) in
+            [(0, 0, false), (1, 0, true), (500, 5, true), (500, 6, false)]
+        {
+            let verdict = Verdict {
+                answers,
+                undecided,
+                ..Verdict::default()
+            };
+            assert_eq!(verdict.ensure_linearizable().is_ok(), passes, "{verdict:?}");
+        }
     }
 
     #[test]
