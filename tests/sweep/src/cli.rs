@@ -19,7 +19,7 @@ pub struct Cli {
 pub enum Command {
     /// Try random runs until a check fails, then shrink that run
     ///
-    /// Exit code 0: all passed. 1: a failure was found. 2: wrong command line.
+    /// Exit code 0: all passed. 1: a failure was found, or required coverage is missing. 2: wrong command line.
     Sweep(SweepArgs),
     /// Try random runs with each known bug until a check catches it
     ///
@@ -54,6 +54,12 @@ pub struct SweepArgs {
     /// Only this kind of faults; repeat for several
     #[arg(long, value_name = "MODE", value_parser = Mode::named)]
     pub mode: Vec<Mode>,
+    /// Also the runs in this file, which has a mode and a seed in each line; repeat for several
+    #[arg(long, value_name = "FILE")]
+    pub also: Vec<PathBuf>,
+    /// Fail if one of the counted situations came up in no run
+    #[arg(long)]
+    pub require_coverage: bool,
     /// Only part I of N equal parts, counted from 1
     #[arg(long, value_name = "I/N", value_parser = shard, default_value = "1/1")]
     pub shard: Shard,
@@ -80,7 +86,7 @@ pub struct MutantsArgs {
     #[arg(value_name = "NAME", value_parser = mutant)]
     pub names: Vec<Mutant>,
     /// Seeds to try with each kind of faults
-    #[arg(long, value_name = "N", default_value_t = 2_000)]
+    #[arg(long, value_name = "N", default_value_t = crate::mutants::SEEDS)]
     pub seeds: u64,
     /// Runs at the same time [default: one for each processor]
     #[arg(long, value_name = "J")]

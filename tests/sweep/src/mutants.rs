@@ -8,9 +8,17 @@ use flotilla_core::check::failure_search::Failure;
 use flotilla_core::sim::{Mode, Scenario, World};
 use flotilla_core::types::{Mutant, Mutants};
 use flotilla_core::view::explain;
+use indicatif::ProgressBar;
 use serde_json::{Value, json};
+use std::num::NonZeroUsize;
 use std::panic::{self, AssertUnwindSafe};
 use std::sync::Arc;
+
+#[cfg(test)]
+mod tests;
+
+/// Seeds to try in each mode, unless the command line says otherwise.
+pub const SEEDS: u64 = 2_000;
 
 struct Caught {
     runs: u64,
@@ -61,24 +69,13 @@ pub fn run(args: &MutantsArgs) -> Result<bool> {
         [] => Mutant::ALL,
         some => some,
     };
-    let modes = Mode::ALL.into_iter().filter(|mode| mode.is_survivable());
-    let modes: Vec<Mode> = modes.filter(|mode| *mode != Mode::Calm).collect();
-    let jobs: Vec<Job> = (0..args.seeds)
-        .flat_map(|seed| modes.iter().map(move |mode| Job { mode: *mode, seed }))
-        .collect();
+    let jobs = jobs(args.seeds);
     let (mut missed, mut rows) = (0, Vec::new());
     for mutant in mutants {
-        let switched_on = Mutants::named(&[mutant.name().into()])?;
         let bar = pool::bar(jobs.len() as u64, args.json);
         bar.set_message(mutant.name());
-        let tally = pool::run(&jobs, switched_on, args.jobs, &bar);
+        let caught = search(*mutant, &jobs, args.jobs, &bar)?;
         bar.finish_and_clear();
-        let caught = tally.first.map(|(place, job, problem, scenario)| Caught {
-            runs: place + 1,
-            job,
-            named: Named::in_run(*scenario, &problem),
-            problem,
-        });
         let named = caught.as_ref().and_then(|caught| caught.named.as_ref());
         missed += usize::from(named.is_none());
         if args.json {
@@ -93,6 +90,32 @@ pub fn run(args: &MutantsArgs) -> Result<bool> {
         println!("{} of {} caught", mutants.len() - missed, mutants.len());
     }
     Ok(missed == 0)
+}
+
+/// The first seeds, each in the modes whose faults a correct cluster survives.
+fn jobs(seeds: u64) -> Vec<Job> {
+    let modes = Mode::ALL.into_iter().filter(|mode| mode.is_survivable());
+    let modes = modes.filter(|mode| *mode != Mode::Calm);
+    (0..seeds)
+        .flat_map(|seed| modes.clone().map(move |mode| Job { mode, seed }))
+        .collect()
+}
+
+/// The first of these runs that fails with a known bug.
+fn search(
+    mutant: Mutant,
+    jobs: &[Job],
+    threads: Option<NonZeroUsize>,
+    bar: &ProgressBar,
+) -> Result<Option<Caught>> {
+    let switched_on = Mutants::named(&[mutant.name().into()])?;
+    let tally = pool::run(jobs, switched_on, threads, bar);
+    Ok(tally.first.map(|(place, job, problem, scenario)| Caught {
+        runs: place + 1,
+        job,
+        named: Named::in_run(*scenario, &problem),
+        problem,
+    }))
 }
 
 fn print(mutant: Mutant, caught: Option<&Caught>, tried: usize) {

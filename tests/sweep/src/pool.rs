@@ -1,12 +1,15 @@
 //! Many runs at once on several threads, with the same result as one after the other.
 
-use flotilla_core::check::failure_search::{CheckedRun, Coverage, Failure, Verdict};
-use flotilla_core::sim::{Mode, Scenario};
+use anyhow::{Context, Error, ensure};
+use flotilla_core::check::failure_search::{CheckedRun, Coverage, CoverageMark, Failure, Verdict};
+use flotilla_core::sim::{Mode, Scenario, bounds};
 use flotilla_core::types::{Instant, Mutants};
 use indicatif::{ProgressBar, ProgressStyle};
 use std::cell::RefCell;
+use std::collections::BTreeMap;
 use std::num::NonZeroUsize;
 use std::panic::{self, AssertUnwindSafe};
+use std::str::FromStr;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, PoisonError};
 use std::thread;
@@ -15,6 +18,24 @@ use std::thread;
 pub struct Job {
     pub mode: Mode,
     pub seed: u64,
+}
+
+/// Reads a run as the sweep names it: `storm 17`.
+impl FromStr for Job {
+    type Err = Error;
+
+    fn from_str(text: &str) -> Result<Job, Error> {
+        let wrong =
+            || format!("`{text}` is not a run: write a mode and a seed, for example storm 17");
+        let (mode, seed) = text.split_once(' ').with_context(wrong)?;
+        let mode = Mode::named(mode).map_err(Error::msg)?;
+        let seed = seed.trim().parse().with_context(wrong)?;
+        ensure!(
+            seed < bounds::SEED,
+            "seeds must be below 2^53, and {seed} is not"
+        );
+        Ok(Job { mode, seed })
+    }
 }
 
 #[derive(Clone, Debug)]
@@ -59,6 +80,8 @@ pub struct Tally {
     /// Microseconds.
     pub simulated: u64,
     pub coverage: Coverage,
+    /// For each situation that came up: how many runs had it, and one of them.
+    pub had: BTreeMap<CoverageMark, (u64, Job)>,
     pub undecided: u64,
     pub first: Option<(u64, Job, Problem, Box<Scenario>)>,
 }
@@ -124,6 +147,9 @@ pub fn run(
                     tally.steps += outcome.steps;
                     tally.simulated += outcome.simulated.0;
                     tally.coverage.add(&outcome.coverage);
+                    for (mark, _) in outcome.coverage.iter().filter(|(_, count)| *count > 0) {
+                        tally.had.entry(mark).or_insert((0, *job)).0 += 1;
+                    }
                     tally.undecided += outcome.undecided;
                     if let Some(problem) = outcome.problem {
                         stop.fetch_min(place, Ordering::Relaxed);

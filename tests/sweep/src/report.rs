@@ -8,7 +8,16 @@ use flotilla_core::check::failure_search::{Counts, Coverage};
 use serde_json::{Map, Value, json};
 use std::time::Duration;
 
-pub fn sweep(args: &SweepArgs, (tally, took): (&Tally, Duration), found: Option<&Found>) {
+/// A situation is rare if at most one run in this many has it.
+const RARE: u64 = 100;
+
+/// `missing` has the required situations that never came up.
+pub fn sweep(
+    args: &SweepArgs,
+    (tally, took): (&Tally, Duration),
+    found: Option<&Found>,
+    missing: &[&str],
+) {
     if args.json {
         println!("{}", as_json(args, (tally, took), found));
         return;
@@ -24,9 +33,17 @@ pub fn sweep(args: &SweepArgs, (tally, took): (&Tally, Duration), found: Option<
         simulated / seconds
     );
     coverage(&tally.coverage);
+    rare(tally);
     undecided(tally.undecided);
     match found {
-        None => passed(),
+        None if missing.is_empty() => passed(),
+        None => {
+            let line = format!(
+                "Not tested, because no run had them: {}.",
+                missing.join("; ")
+            );
+            println!("{}", style(line).red());
+        }
         Some(found) => failure(found),
     }
 }
@@ -39,6 +56,15 @@ pub fn coverage(coverage: &Coverage) {
         match count {
             0 => println!("{}", style(line).yellow()),
             _ => println!("{line}"),
+        }
+    }
+}
+
+/// Names a run for each rare situation, so that `--also` can add it to a small sweep.
+fn rare(tally: &Tally) {
+    for (mark, (runs, job)) in &tally.had {
+        if runs * RARE <= tally.runs {
+            println!("rare: {} {}  # {}", job.mode.name(), job.seed, mark.says());
         }
     }
 }

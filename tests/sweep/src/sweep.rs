@@ -1,6 +1,7 @@
 //! `sweep`: tries seeds until one fails, then shrinks that run.
 
 use crate::cli::SweepArgs;
+use crate::file;
 use crate::link;
 use crate::pool::{self, Job, Problem, Tally};
 use crate::report;
@@ -30,10 +31,10 @@ pub struct Found {
     pub link: Result<String>,
 }
 
-/// Returns false if a check failed.
+/// Returns false if a check failed, or if a required situation never came up.
 pub fn run(args: &SweepArgs) -> Result<bool> {
     let mutants = Mutants::named(&args.mutant)?;
-    let jobs = jobs(args);
+    let jobs = jobs(args)?;
     pool::capture_panics();
     let bar = pool::bar(jobs.len() as u64, args.json);
     let began = time::Instant::now();
@@ -44,12 +45,19 @@ pub fn run(args: &SweepArgs) -> Result<bool> {
         None => None,
         Some(_) => Some(shrunk(args, &tally)?),
     };
-    report::sweep(args, (&tally, took), found.as_ref());
-    Ok(found.is_none())
+    // A sweep that stopped at a failure has not made all its runs.
+    let required = args.require_coverage && found.is_none();
+    let missing = tally
+        .coverage
+        .iter()
+        .filter(|(_, count)| required && *count == 0);
+    let missing: Vec<&str> = missing.map(|(mark, _)| mark.says()).collect();
+    report::sweep(args, (&tally, took), found.as_ref(), &missing);
+    Ok(found.is_none() && missing.is_empty())
 }
 
 /// The runs of this part of the sweep, in order.
-fn jobs(args: &SweepArgs) -> Vec<Job> {
+fn jobs(args: &SweepArgs) -> Result<Vec<Job>> {
     let modes = match args.mode.as_slice() {
         [] => &Mode::ALL[..],
         some => some,
@@ -58,10 +66,24 @@ fn jobs(args: &SweepArgs) -> Vec<Job> {
         .seeds
         .clone()
         .flat_map(|seed| modes.iter().map(move |mode| Job { mode: *mode, seed }));
-    all.zip(0..)
-        .filter(|(_, place)| args.shard.has(*place))
-        .map(|(job, _)| job)
-        .collect()
+    let listed = args.also.iter().map(|path| listed_jobs(path));
+    let listed = listed.collect::<Result<Vec<_>>>()?;
+    let all = listed.into_iter().flatten().chain(all).zip(0..);
+    let part = all.filter(|(_, place)| args.shard.has(*place));
+    Ok(part.map(|(job, _)| job).collect())
+}
+
+/// One run in each line; `#` begins a comment.
+fn listed_jobs(path: &Path) -> Result<Vec<Job>> {
+    let mut jobs = Vec::new();
+    for (line, number) in file::read(path)?.lines().zip(1..) {
+        let run = line.split_once('#').map_or(line, |(run, _)| run).trim();
+        if !run.is_empty() {
+            let place = || format!("{}, line {number}", path.display());
+            jobs.push(run.parse().with_context(place)?);
+        }
+    }
+    Ok(jobs)
 }
 
 fn shrunk(args: &SweepArgs, tally: &Tally) -> Result<Found> {

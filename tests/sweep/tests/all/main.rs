@@ -1,3 +1,4 @@
 //! Runs the program as its users do.
 
 mod inspect;
+mod sweep;

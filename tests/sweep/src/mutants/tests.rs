@@ -1,0 +1,55 @@
+use super::{SEEDS, jobs, search};
+use crate::pool::{self, Job};
+use anyhow::Result;
+use expect_test::expect_file;
+use flotilla_core::check::failure_search::CheckedRun;
+use flotilla_core::types::{Mutant, Mutants};
+use indicatif::ProgressBar;
+use std::fmt::Write;
+use std::{env, fs};
+
+/// In each line a known bug, and the mode and seed of a run that catches it.
+const STORED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../seeds/known-bugs.txt");
+
+/// The first of these runs that fails, if an event of it names the bug.
+fn catching(mutant: Mutant, jobs: &[Job]) -> Result<Option<Job>> {
+    let caught = search(mutant, jobs, None, &ProgressBar::hidden())?;
+    Ok(caught.and_then(|caught| caught.named.and(Some(caught.job))))
+}
+
+/// A seed gives another run when the simulation changes, so `cargo xtask bless` searches for new ones.
+#[test]
+fn every_known_bug_is_caught_by_its_stored_seed() -> Result<()> {
+    let stored = fs::read_to_string(STORED)?;
+    let (mut lines, mut missed) = (String::new(), Vec::new());
+    for &mutant in Mutant::ALL {
+        let name = mutant.name();
+        let run = stored
+            .lines()
+            .find_map(|line| line.strip_prefix(name)?.strip_prefix(' '));
+        let job: Option<Job> = run.map(str::parse).transpose()?;
+        let mut caught = catching(mutant, job.as_slice())?;
+        if caught.is_none() && env::var_os("UPDATE_EXPECT").is_some() {
+            caught = catching(mutant, &jobs(SEEDS))?;
+        }
+        let Some(Job { mode, seed }) = caught else {
+            missed.push(name);
+            continue;
+        };
+        let line = format!("{name} {} {seed}", mode.name());
+        let (sound, _) = pool::finish(CheckedRun::new(mode, seed, Mutants::default()));
+        assert!(
+            sound.problem.is_none(),
+            "{line} fails without the bug too: {:?}",
+            sound.problem
+        );
+        writeln!(lines, "{line}")?;
+    }
+    assert!(
+        missed.is_empty(),
+        "no stored seed catches {missed:?}. If the simulation has changed and no check became weaker, \
+         `cargo xtask bless` searches for new seeds"
+    );
+    expect_file![STORED].assert_eq(&lines);
+    Ok(())
+}
