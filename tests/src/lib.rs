@@ -1,5 +1,4 @@
-//! The scenario files, embedded so that every target runs the same bytes; a runner for them; and the fuzz
-//! targets.
+//! The scenario files, a runner for them, and the fuzz targets.
 
 use flotilla_core::check::{self, Check, Checker};
 use flotilla_core::sim::{Scenario, Timeline, observed_expectations};

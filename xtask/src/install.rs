@@ -23,14 +23,13 @@ pub(crate) fn wasm_pack(sh: &Shell) -> Result<Cmd<'_>> {
         .context("a package has a version")?;
     let folder = sh.current_dir().join("target/tools");
     // Not optimized, because they run for seconds.
-    let install = ["--debug", "--root"];
-    cmd!(
-        sh,
-        "cargo install wasm-bindgen-cli@{version} --no-default-features {install...} {folder}"
-    )
-    .run()?;
+    let install = || {
+        cmd!(sh, "cargo install --debug --root {folder}").env("CARGO_PROFILE_DEV_DEBUG", "false")
+    };
+    let runner = format!("wasm-bindgen-cli@{version}");
+    install().args([&runner, "--no-default-features"]).run()?;
     if on_path(&["wasm-pack"]).is_none() {
-        cmd!(sh, "cargo install --locked wasm-pack {install...} {folder}").run()?;
+        install().args(["--locked", "wasm-pack"]).run()?;
     }
     let path = env::var_os("PATH").unwrap_or_default();
     let folders = iter::once(folder.join("bin")).chain(env::split_paths(&path));

@@ -13,6 +13,8 @@ use anyhow::{Context, Result, bail, ensure};
 use pico_args::Arguments;
 use xshell::{Shell, cmd};
 
+use test::BUILD;
+
 const USAGE: &str = "\
 Usage: cargo xtask COMMAND
 
@@ -21,8 +23,9 @@ Usage: cargo xtask COMMAND
     --no-open       Print the address, open no browser
     --fast          Compile without optimizing: ready sooner, runs slower, checks assertions
   test            Run every test
-    --only STAGE    Run only this stage; repeat it for more than one:
-                    fmt, clippy, doc, native, sweep, wasm-node, wasm-browser, page-check, page-e2e
+    --quick         Only the lints and the tests that need no browser and no build for publishing
+    --only STAGE    Run only this stage; repeat it for more than one: fmt, clippy, doc,
+                    native, sweep, wasm-node, wasm-browser, wasm-size, page-check, page-e2e
   build           Write the site for publishing to dist/
 
   run FILE        Run a scenario file and print what happens
@@ -113,7 +116,8 @@ fn run() -> Result<()> {
         }
         "test" => {
             let only: Vec<String> = args.values_from_str("--only")?;
-            Box::new(move |sh| test::run(sh, &only))
+            let quick = args.contains("--quick");
+            Box::new(move |sh| test::run(sh, &test::Plan { only, quick }))
         }
         "build" => Box::new(|sh| site::build(sh, "page")),
         "fuzz" => {
@@ -194,9 +198,9 @@ fn bench(sh: &Shell) -> Result<()> {
 }
 
 fn bless(sh: &Shell) -> Result<()> {
-    let tests = ["--workspace", "--all-features", "--test", "all"];
-    let modules = ["golden::", "consensus::", "documents::"];
-    cmd!(sh, "cargo test --locked {tests...} -- {modules...}")
+    let tests = ["--test", "all", "--bin", "flotilla-sweep"];
+    let modules = ["golden::", "consensus::", "documents::", "mutants::"];
+    cmd!(sh, "cargo test {BUILD...} {tests...} -- {modules...}")
         .env("UPDATE_EXPECT", "1")
         .env("UPDATE_GOLDENFILES", "1")
         .run()?;

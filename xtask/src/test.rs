@@ -1,5 +1,7 @@
 //! `cargo xtask test`: every test, in stages, the quickest to fail first.
 
+use std::env;
+use std::hash::{BuildHasher, RandomState};
 use std::time::Instant;
 
 use anyhow::{Context, Result, ensure};
@@ -7,30 +9,49 @@ use xshell::{Shell, cmd};
 
 use crate::{install, site};
 
-type Stage = (&'static str, fn(&Shell) -> Result<()>);
+/// Every native test uses the build of these options: other packages or features would compile the core again.
+pub(crate) const BUILD: [&str; 3] = ["--locked", "--workspace", "--all-features"];
 
-const STAGES: [Stage; 9] = [
-    ("fmt", |sh| Ok(cmd!(sh, "cargo fmt --all --check").run()?)),
-    ("clippy", clippy),
-    ("doc", |sh| {
+/// In bytes, with gzip at level 9.
+const MAX_WASM_SIZE: u64 = 750_000;
+
+/// The sweep runs each of its seeds in every mode. The fixed ones begin at 0.
+const FIXED_SEEDS: u64 = 50;
+const FRESH_SEEDS: u64 = 10;
+
+type Stage = (&'static str, fn(&Shell, &Plan) -> Result<()>);
+
+const STAGES: [Stage; 10] = [
+    (
+        "fmt",
+        |sh, _| Ok(cmd!(sh, "cargo fmt --all --check").run()?),
+    ),
+    ("clippy", |sh, _| clippy(sh)),
+    ("doc", |sh, _| {
         let doc = cmd!(sh, "cargo doc --locked --workspace --no-deps");
         Ok(doc.env("RUSTDOCFLAGS", "-D warnings").run()?)
     }),
-    ("native", |sh| {
-        Ok(cmd!(sh, "cargo test --locked --workspace --all-features").run()?)
+    ("native", |sh, _| {
+        Ok(cmd!(sh, "cargo test {BUILD...}").run()?)
     }),
-    ("sweep", sweep),
-    ("wasm-node", |sh| {
-        let test = install::wasm_pack(sh)?;
-        Ok(test.args(["--node", "tests", "--locked"]).run()?)
+    ("sweep", |sh, _| sweep(sh)),
+    // The same package as in the browser, so that one build serves both.
+    ("wasm-node", |sh, _| {
+        let test = install::wasm_pack(sh)?.args(["--node", "web"]);
+        Ok(test.args(["--locked", "--test", "node"]).run()?)
     }),
-    ("wasm-browser", wasm_browser),
-    ("page-check", |sh| {
+    ("wasm-browser", |sh, _| wasm_browser(sh)),
+    ("wasm-size", |sh, _| {
         site::bindings(sh, "page")?;
+        wasm_size(sh)
+    }),
+    ("page-check", |sh, plan| {
+        // The types are the same in every profile.
+        site::bindings(sh, if plan.quick { "play" } else { "page" })?;
         cmd!(sh, "npm --prefix www run check").run()?;
         Ok(cmd!(sh, "npm --prefix www run lint").run()?)
     }),
-    ("page-e2e", |sh| {
+    ("page-e2e", |sh, _| {
         site::build(sh, "page")?;
         let firefox = install::firefox(sh)?;
         let test = site::in_browser(sh, "test:e2e")?;
@@ -38,32 +59,49 @@ const STAGES: [Stage; 9] = [
     }),
 ];
 
-/// Runs the stages named in `only`, or all.
-pub(crate) fn run(sh: &Shell, only: &[String]) -> Result<()> {
+/// These need a browser or the build for publishing.
+const SLOW_STAGES: [&str; 3] = ["wasm-browser", "wasm-size", "page-e2e"];
+
+pub(crate) struct Plan {
+    /// Names of stages; empty for all.
+    pub(crate) only: Vec<String>,
+    /// Leaves out the [`SLOW_STAGES`], unless `only` names them.
+    pub(crate) quick: bool,
+}
+
+impl Plan {
+    fn has(&self, stage: &str) -> bool {
+        if self.only.is_empty() {
+            return !(self.quick && SLOW_STAGES.contains(&stage));
+        }
+        self.only.iter().any(|only| only == stage)
+    }
+}
+
+pub(crate) fn run(sh: &Shell, plan: &Plan) -> Result<()> {
     let names = STAGES.map(|(name, _)| name);
-    for name in only {
+    for name in &plan.only {
         ensure!(
             names.contains(&name.as_str()),
             "there is no stage `{name}`, only {names:?}"
         );
     }
-    let chosen = |name: &str| only.is_empty() || only.iter().any(|only| only == name);
 
     install::toolchain(sh)?;
-    if chosen("wasm-browser") || chosen("page-e2e") {
+    if plan.has("wasm-browser") || plan.has("page-e2e") {
         install::browser(sh)?;
     }
-    if chosen("page-e2e") {
+    if plan.has("page-e2e") {
         install::firefox(sh)?;
     }
-    if chosen("native") {
+    if plan.has("native") {
         install::redis_clients(sh)?;
     }
     let mut times = String::new();
-    for (name, stage) in STAGES.into_iter().filter(|(name, _)| chosen(name)) {
+    for (name, stage) in STAGES.into_iter().filter(|(name, _)| plan.has(name)) {
         eprintln!("\n== {name}");
         let start = Instant::now();
-        stage(sh).with_context(|| {
+        stage(sh, plan).with_context(|| {
             format!("stage {name} failed; run it alone: cargo xtask test --only {name}")
         })?;
         times += &format!("{name:<14}{:>6} s\n", start.elapsed().as_secs());
@@ -77,7 +115,7 @@ fn clippy(sh: &Shell) -> Result<()> {
     let wasm = ["--target", "wasm32-unknown-unknown"];
     let strict = ["--", "-D", "warnings"];
     cmd!(sh, "cargo clippy --locked --workspace {all...} {strict...}").run()?;
-    let web = ["-p", "flotilla-web", "-p", "flotilla-tests"];
+    let web = ["-p", "flotilla-web"];
     cmd!(
         sh,
         "cargo clippy --locked {web...} {all...} {wasm...} {strict...}"
@@ -91,17 +129,41 @@ fn clippy(sh: &Shell) -> Result<()> {
     .run()?)
 }
 
-/// Other seeds with each commit, 60 in each mode, so that the time stays the same.
+/// Runs the program that the stage `native` has built for its tests, with assertions and overflow checks.
 fn sweep(sh: &Shell) -> Result<()> {
-    let commit = cmd!(sh, "git rev-parse HEAD").read().unwrap_or_default();
-    let first = u64::from_str_radix(commit.get(..10).unwrap_or("0"), 16)?;
-    let seeds = format!("{first}..{}", first + 60);
-    let program = ["--release", "-p", "flotilla-sweep"];
-    Ok(cmd!(
+    cmd!(sh, "cargo build {BUILD...} --test all").run()?;
+    // This program is target/debug/xtask, wherever `target` is.
+    let program = env::current_exe()?.with_file_name("flotilla-sweep");
+    let fixed = format!("0..{FIXED_SEEDS}");
+    let also = ["failed", "rare"].map(|name| format!("--also=tests/seeds/{name}.txt"));
+    cmd!(
         sh,
-        "cargo run --locked {program...} -- sweep --seeds {seeds}"
+        "{program} sweep --seeds {fixed} {also...} --require-coverage"
     )
-    .run()?)
+    .run()?;
+    // 40 random bits: a scenario's seed has at most 53.
+    let first = RandomState::new().hash_one(()) >> 24;
+    let fresh = format!("{first}..{}", first + FRESH_SEEDS);
+    eprintln!("\nFresh seeds: {fresh}");
+    let run = cmd!(sh, "{program} sweep --seeds {fresh}").run();
+    run.with_context(|| {
+        format!(
+            "the next test draws other seeds, so add the run that failed to tests/seeds/failed.txt; \
+             `cargo xtask sweep --seeds {fresh}` repeats it"
+        )
+    })
+}
+
+fn wasm_size(sh: &Shell) -> Result<()> {
+    let gzip = "zlib.gzipSync(fs.readFileSync(process.argv[1]), { level: 9 }).length.toString()";
+    let wasm = site::WASM;
+    let size: u64 = cmd!(sh, "node --print {gzip} {wasm}").read()?.parse()?;
+    eprintln!("The WebAssembly has {size} bytes with gzip; the limit is {MAX_WASM_SIZE}.");
+    ensure!(
+        size <= MAX_WASM_SIZE,
+        "the WebAssembly is too large; docs/performance.md says how to find what takes the space"
+    );
+    Ok(())
 }
 
 fn wasm_browser(sh: &Shell) -> Result<()> {
@@ -110,5 +172,6 @@ fn wasm_browser(sh: &Shell) -> Result<()> {
     // The limits, in seconds, are for a busy machine with two cores.
     let test = test.env("WASM_BINDGEN_TEST_TIMEOUT", "300");
     let test = test.env("WASM_BINDGEN_TEST_DRIVER_TIMEOUT", "60");
-    Ok(test.arg(driver).args(["web", "--locked"]).run()?)
+    let test = test.arg(driver).arg("web");
+    Ok(test.args(["--locked", "--test", "browser"]).run()?)
 }
