@@ -38,6 +38,11 @@ test('a bar ends where its snapshot ends, below the entries that the log still h
   expect([bar?.text, bar?.free, cells[0]?.text]).toEqual(['snapshot to 42', cells[0]?.x, '39']);
 });
 
+test('a few entries in a folded part can still be seen', () => {
+  const { cells } = place({ bars: snapshot(100), entries: entries(101, 102) }, { head: 900, far: 900 });
+  expect(cells.map(({ width }) => width)).toEqual([GAP]);
+});
+
 test('the axis holds every index in order, and has a cell for what differs', () => {
   for (const width of [330, 714, 2000]) {
     for (const [head, far, focus] of [

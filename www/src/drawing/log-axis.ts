@@ -78,6 +78,10 @@ export const textWidth = (text: string): number => text.length * LETTER;
 const fitting = (width: number, ...texts: string[]): string =>
   texts.find((text) => textWidth(text) + 4 <= width) ?? '';
 
+/** In a folded part, a few entries would have no width at all. */
+const widthTo = (index: number, x: number, axis: LogAxis): number =>
+  Math.max(GAP, axis.end(index) - GAP - x);
+
 /** An entry, or many that are folded into one cell. */
 export interface Cell extends EntriesView {
   x: number;
@@ -91,7 +95,7 @@ export function placeCells(row: LogRow, axis: LogAxis): Cell[] {
   const place = (one: EntriesView): Cell => {
     const x = axis.end(one.first - 1);
     const text = one.look === 'unreadable' ? '?' : String(one.last);
-    return { ...one, x, width: axis.end(one.last) - GAP - x, text, folded: false };
+    return { ...one, x, width: widthTo(one.last, x, axis), text, folded: false };
   };
   const fold = (from: number, to: number): Cell[] => {
     const those = row.entries.filter(({ first, last }) => last >= from && first <= to);
@@ -134,7 +138,7 @@ export function placeBars(row: LogRow, cells: readonly Cell[], axis: LogAxis): B
   return row.bars.map((bar) => {
     const { first, last, label, look } = bar;
     const x = first <= 1 ? axis.left : axis.end(first - 1);
-    const width = look === 'file' ? textWidth(label) + 20 : axis.end(last) - GAP - x;
+    const width = look === 'file' ? textWidth(label) + 20 : widthTo(last, x, axis);
     const free = Math.min(x + width, cells[0]?.x ?? Number.POSITIVE_INFINITY);
     const text =
       look === 'foreign'

@@ -110,7 +110,7 @@ const ruler = $derived.by(() => {
     .filter(({ term }, at) => term !== shown[at - 1]?.term)
     .map(({ first, term }) => ({
       x: axis.end(Math.max(first - 1, axis.older)),
-      text: `term ${term}${leaders.has(term) ? `, n${leaders.get(term)} leads` : ''}`,
+      text: `term ${term}${leaders.has(term) ? `, n${leaders.get(term)} ${term === session.leader?.term ? 'leads' : 'led'}` : ''}`,
     }));
   const cluster = { x: left, text: `this cluster: ${session.logs?.cluster}` };
   const all = allRows.some(isForeign) || page.isAboutRecovery ? [cluster, ...terms] : terms;

@@ -133,22 +133,30 @@ fn note(row: &LogRow, raft: &Raft, reference: &Raft) -> String {
         return "no entries".into();
     }
     let open = super::entries::within(&row.entries, commit + 1, last);
-    let part = |wanted: &dyn Fn(&EntriesView) -> bool, are: &str| {
-        let mut those = open.iter().filter(|one| wanted(one));
-        let first = those.next()?;
-        let last = those.next_back().unwrap_or(first);
-        Some(format!("{} {are}", range_text(first.first, last.last)))
+    let differing = || open.iter().filter(|one| one.differs);
+    let are_wrong = match differing().next() {
+        Some(first) if differing().all(|one| one.term == first.term) => {
+            format!("from term {}", first.term)
+        }
+        _ => "from other terms".into(),
     };
-    let wrong = open
-        .iter()
-        .find(|one| one.differs)
-        .map_or(0, |one| one.term);
-    let is = |look| move |one: &EntriesView| !one.differs && one.look == look;
+    // A follower may know that an entry is committed before it has stored it.
+    let agreeing = |list: &[EntriesView], look| {
+        let those = list.iter().filter(|one| !one.differs && one.look == look);
+        those.copied().collect()
+    };
+    let part = |those: Vec<EntriesView>, are: &str| {
+        let range = range_text(those.first()?.first, those.last()?.last);
+        Some(format!("{range} {are}"))
+    };
     let parts = [
         Some(format!("{commit} committed")),
-        part(&|one| one.differs, &format!("from term {wrong}")),
-        part(&is(EntriesLook::Stored), "stored"),
-        part(&is(EntriesLook::Unstored), "not stored yet"),
+        part(differing().copied().collect(), &are_wrong),
+        part(agreeing(&open, EntriesLook::Stored), "stored"),
+        part(
+            agreeing(&row.entries, EntriesLook::Unstored),
+            "not stored yet",
+        ),
     ];
     parts.into_iter().flatten().collect::<Vec<_>>().join(", ")
 }
