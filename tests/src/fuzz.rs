@@ -1,5 +1,5 @@
 //! The fuzz targets: every reader of bytes from elsewhere. Each function accepts any bytes and panics if
-//! a property fails. `fuzz/` calls them with a fuzzer's bytes, `tests/all/corpus.rs` with `fuzz/corpus/`.
+//! a property fails. `fuzz/` calls them with a fuzzer's bytes, `tests/corpus.rs` with `fuzz/corpus/`.
 
 use crate::image::{IDENTITY, Image};
 use bytes::Bytes;
@@ -14,8 +14,10 @@ use flotilla_core::types::{Incarnation, Index};
 use flotilla_core::view;
 
 pub use crate::image::Image as DiskImage;
+#[cfg(not(target_arch = "wasm32"))]
 pub use server::{frame, resp, stream};
 
+#[cfg(not(target_arch = "wasm32"))]
 mod server;
 
 pub type Target = (&'static str, fn(&[u8]));
@@ -27,7 +29,9 @@ pub const TARGETS: &[Target] = &[
     ("commands", commands),
     ("scenario", scenario),
     ("recovery", recovery),
+    #[cfg(not(target_arch = "wasm32"))]
     ("resp", resp),
+    #[cfg(not(target_arch = "wasm32"))]
     ("frame", frame),
 ];
 

@@ -245,14 +245,22 @@ function targetOf(event: MouseEvent): {
 /** The next click only ends a gesture. */
 let ignoreClick = false;
 let longPressTimer = 0;
+let isLongPress = false;
+
+/** On a phone, the menu of a long press may open below the finger. Lifting it must not choose an entry. */
+function ontouchend(event: TouchEvent): void {
+  if (isLongPress && event.cancelable) event.preventDefault();
+}
 
 function onpointerdown(event: PointerEvent): void {
   ignoreClick = false;
+  isLongPress = false;
   clearTimeout(longPressTimer);
   if (!event.isPrimary || event.button !== 0) return;
   if (event.pointerType === 'touch') {
     longPressTimer = window.setTimeout(() => {
       ignoreClick = true;
+      isLongPress = true;
       gesture.cancel();
       openMenu(event);
     }, LONG_PRESS);
@@ -364,6 +372,7 @@ function onkeydown(event: KeyboardEvent): void {
       {onpointerdown}
       {onpointermove}
       {onpointerup}
+      {ontouchend}
       {onkeydown}
       onpointerleave={() => (pointer = undefined)}
       onpointercancel={() => {
