@@ -1,7 +1,7 @@
 /** The checks of a run: how each one stands at the moment shown, and where it failed. */
 import type { Page } from '@playwright/test';
 import {
-  accessible,
+  accessibleInBothThemes,
   believe,
   drop,
   expect,
@@ -90,16 +90,13 @@ test('checks are read by keyboard', async ({ page }) => {
   await expect(status(page)).toBeFocused();
 });
 
-for (const theme of ['light', 'dark'] as const) {
-  for (const width of [390, 1280]) {
-    test(`axe finds nothing in failed checks, ${theme}, ${width} px`, async ({ page }) => {
-      await page.emulateMedia({ colorScheme: theme });
-      await page.setViewportSize({ width, height: 844 });
-      await believe(page);
-      await openChecks(page);
-      await check(page, 'Applied is committed').click();
-      await accessible(page);
-      await fits(page);
-    });
-  }
+for (const width of [390, 1280]) {
+  test(`axe finds nothing in failed checks, in both themes, ${width} px`, async ({ page }) => {
+    await page.setViewportSize({ width, height: 844 });
+    await believe(page);
+    await openChecks(page);
+    await check(page, 'Applied is committed').click();
+    await accessibleInBothThemes(page);
+    await fits(page);
+  });
 }

@@ -19,7 +19,6 @@ import {
   playUntil,
   present,
   SMALL,
-  scenario,
   server,
   settled,
   step,
@@ -27,6 +26,13 @@ import {
   test,
   time,
 } from './cluster';
+
+declare const flotilla: {
+  endTime: number;
+  library: (name: 'scenarioText', id: string) => Promise<string>;
+  open: (text: Promise<string>) => Promise<boolean>;
+  goTo: (time: number) => Promise<void>;
+};
 
 test('a leader is elected while time runs', async ({ page }) => {
   await open(page);
@@ -295,18 +301,18 @@ test('every scenario runs to its end and meets what it expects', async ({ page }
   );
   expect(ids.length).toBeGreaterThanOrEqual(20);
   await page.keyboard.press('Escape');
+  const status = page.locator('[data-status]');
+  await status.click();
   for (const id of ids) {
-    await scenario(page, id ?? '');
-    await page.keyboard.press('End');
-    await settled(page);
-    const status = page.locator('[data-status]');
-    await status.click();
+    await page.evaluate(async (name) => {
+      await flotilla.open(flotilla.library('scenarioText', name));
+      await flotilla.goTo(flotilla.endTime);
+    }, id ?? '');
     await expect(page.locator('[data-met="true"]'), id ?? '').not.toHaveCount(0);
     await expect(page.locator('[data-met="false"]'), id ?? '').toHaveCount(0);
     // Where a known bug is on, a check fails.
     const fails = id?.endsWith('-believed') ? /Check failed/ : /pass|alert/;
     await expect(status, id ?? '').toHaveAccessibleName(fails);
-    await page.keyboard.press('Escape');
   }
 });
 

@@ -121,13 +121,39 @@ export async function goTo(page: Page, moment: number): Promise<void> {
   await settled(page);
 }
 
-/** Axe finds nothing on the page, or in a part of it. */
-export async function accessible(page: Page, state?: string, part?: string): Promise<void> {
+/** Axe finds nothing on the page, or in a part of it; with `rule`, by that rule alone. */
+export async function accessible(
+  page: Page,
+  state?: string,
+  part?: string,
+  rule?: string,
+): Promise<void> {
   // The page has no frames, and only violations are read: both save most of the time of a scan.
   const axe = new AxeBuilder({ page }).setLegacyMode().options({ resultTypes: ['violations'] });
-  const found = await (part ? axe.include(part) : axe).analyze();
+  if (part) axe.include(part);
+  if (rule) axe.withRules(rule);
+  const found = await axe.analyze();
   const told = found.violations.map((one) => `${one.id}: ${one.nodes[0]?.html}`);
   expect(told, state).toEqual([]);
+}
+
+/** A theme changes only colors. */
+export async function accessibleInBothThemes(
+  page: Page,
+  state?: string,
+  part?: string,
+): Promise<void> {
+  const show = async (colorScheme: 'light' | 'dark'): Promise<void> => {
+    await page.emulateMedia({ colorScheme });
+    await page.evaluate(() => {
+      for (const change of document.getAnimations())
+        if (change instanceof CSSTransition) change.finish();
+    });
+  };
+  await accessible(page, state, part);
+  await show('dark');
+  await accessible(page, `${state ?? ''}, dark`, part, 'color-contrast');
+  await show('light');
 }
 
 /** Nothing is wider than the screen, once the drawing has followed its size. */

@@ -1,6 +1,17 @@
 /** Known bugs that are switched on, and failures that a search finds. */
 import type { Page } from '@playwright/test';
-import { accessible, alertOf, drop, expect, fits, open, panel, SMALL, test, time } from './cluster';
+import {
+  accessibleInBothThemes,
+  alertOf,
+  drop,
+  expect,
+  fits,
+  open,
+  panel,
+  SMALL,
+  test,
+  time,
+} from './cluster';
 
 const bug = (page: Page, name: string) => page.locator(`[data-mutant="${name}"]`);
 const status = (page: Page) => page.locator('[data-status]');
@@ -116,23 +127,20 @@ test('a search finds a bug that was added', async ({ page }) => {
   );
 });
 
-for (const theme of ['light', 'dark'] as const) {
-  for (const width of [390, 1280]) {
-    test(`axe finds nothing in these panels, ${theme}, ${width} px`, async ({ page }) => {
-      await page.emulateMedia({ colorScheme: theme });
-      await page.setViewportSize({ width, height: 844 });
-      await openBugs(page);
-      await bug(page, 'answers-before-commit').getByRole('checkbox').click();
-      await expect(page.getByRole('button', { name: 'Show the failure' })).toBeVisible();
-      await accessible(page, 'known bugs');
-      await fits(page, 'known bugs');
-      await panel(page).getByRole('button', { name: 'Close' }).click();
-      await openSearch(page);
-      await panel(page).getByRole('textbox', { name: 'First seed' }).fill('0');
-      await panel(page).getByRole('button', { name: 'Start' }).click();
-      await expect(page.locator('[data-phase="hunting"]')).toBeVisible();
-      await accessible(page, 'the search');
-      await fits(page, 'the search');
-    });
-  }
+for (const width of [390, 1280]) {
+  test(`axe finds nothing in these panels, in both themes, ${width} px`, async ({ page }) => {
+    await page.setViewportSize({ width, height: 844 });
+    await openBugs(page);
+    await bug(page, 'answers-before-commit').getByRole('checkbox').click();
+    await expect(page.getByRole('button', { name: 'Show the failure' })).toBeVisible();
+    await accessibleInBothThemes(page, 'known bugs');
+    await fits(page, 'known bugs');
+    await panel(page).getByRole('button', { name: 'Close' }).click();
+    await openSearch(page);
+    await panel(page).getByRole('textbox', { name: 'First seed' }).fill('0');
+    await panel(page).getByRole('button', { name: 'Start' }).click();
+    await expect(page.locator('[data-phase="hunting"]')).toBeVisible();
+    await accessibleInBothThemes(page, 'the search');
+    await fits(page, 'the search');
+  });
 }

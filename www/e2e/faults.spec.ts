@@ -206,13 +206,13 @@ test.describe('a message', () => {
       const at = part(...ends, share);
       await page.mouse.move(at.x, at.y);
     }
+    // The servers then make room for the card at once.
+    await page.emulateMedia({ reducedMotion: 'reduce' });
     const before = await middle(ring);
     await page.mouse.click(before.x, before.y);
     const sentence = page.locator('[data-sentence]');
     const says = await sentence.textContent();
-    // The servers make room for the card.
     await expect.poll(async () => (await middle(ring)).x).toBeLessThan(before.x);
-    await page.waitForTimeout(400);
 
     const at = await middle(ring);
     await page.keyboard.down('Alt');
@@ -405,14 +405,14 @@ test('a paused server handles nothing until it resumes', async ({ page }) => {
 test.describe('with fingers', () => {
   test.use({ viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true });
 
-  /** A finger goes from one point to another, or rests where it is. */
+  /** A finger goes from one point to another, or rests until a menu opens. */
   async function finger(page: Page, from: Point, to?: Point): Promise<void> {
     const client = await page.context().newCDPSession(page);
     const touch = (type: 'touchStart' | 'touchMove' | 'touchEnd', at?: Point) =>
       client.send('Input.dispatchTouchEvent', { type, touchPoints: at ? [at] : [] });
     await touch('touchStart', from);
     for (let at = 1; to && at <= 8; at += 1) await touch('touchMove', part(from, to, at / 8));
-    if (to === undefined) await page.waitForTimeout(700);
+    if (to === undefined) await expect(page.getByRole('menu')).toBeVisible();
     await touch('touchEnd');
     await client.detach();
   }

@@ -39,7 +39,10 @@ test('a bar ends where its snapshot ends, below the entries that the log still h
 });
 
 test('a few entries in a folded part can still be seen', () => {
-  const { cells } = place({ bars: snapshot(100), entries: entries(101, 102) }, { head: 900, far: 900 });
+  const { cells } = place(
+    { bars: snapshot(100), entries: entries(101, 102) },
+    { head: 900, far: 900 },
+  );
   expect(cells.map(({ width }) => width)).toEqual([GAP]);
 });
 

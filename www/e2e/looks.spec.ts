@@ -2,6 +2,7 @@
 import type { Page } from '@playwright/test';
 import {
   accessible,
+  accessibleInBothThemes,
   alertOf,
   card,
   command,
@@ -47,22 +48,20 @@ const STATES: Record<number, State[]> = {
     { what: 'keys and shapes', arrive: (page) => page.keyboard.press('?') },
   ],
 };
-for (const theme of ['light', 'dark'] as const) {
-  for (const [width, states] of Object.entries(STATES)) {
-    test(`axe finds nothing, ${theme}, ${width} px`, async ({ page }) => {
-      await page.emulateMedia({ colorScheme: theme, reducedMotion: 'reduce' });
-      await page.setViewportSize({ width: Number(width), height: 844 });
-      await open(page);
-      await drop(page, 'full.toml', FULL);
-      await stepUntil(page, '[data-state="leader"]');
-      await accessible(page, 'a leader');
-      for (const { what, arrive, part } of states) {
-        await page.keyboard.press('Escape');
-        await arrive(page);
-        await accessible(page, what, part);
-      }
-    });
-  }
+for (const [width, states] of Object.entries(STATES)) {
+  test(`axe finds nothing, in both themes, ${width} px`, async ({ page }) => {
+    await page.emulateMedia({ reducedMotion: 'reduce' });
+    await page.setViewportSize({ width: Number(width), height: 844 });
+    await open(page);
+    await drop(page, 'full.toml', FULL);
+    await stepUntil(page, '[data-state="leader"]');
+    await accessibleInBothThemes(page, 'a leader');
+    for (const { what, arrive, part } of states) {
+      await page.keyboard.press('Escape');
+      await arrive(page);
+      await accessibleInBothThemes(page, what, part);
+    }
+  });
 }
 
 test('the stage has at least 65% of the window with three, five and seven servers', async ({

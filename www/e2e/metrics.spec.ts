@@ -1,7 +1,7 @@
 /** The numbers of all servers: over time, beside each other, and in words. */
 import type { Page } from '@playwright/test';
 import {
-  accessible,
+  accessibleInBothThemes,
   BUSY,
   drop,
   expect,
@@ -132,22 +132,19 @@ test('screen readers get the cluster in words', async ({ page }) => {
   await expect(words.locator('[aria-live="polite"]')).toContainText('n1 pauses');
 });
 
-for (const theme of ['light', 'dark'] as const) {
-  for (const width of [390, 1280]) {
-    test(`axe finds nothing in the charts and the comparison, ${theme}, ${width} px`, async ({
-      page,
-    }) => {
-      await page.emulateMedia({ colorScheme: theme });
-      await page.setViewportSize({ width, height: 844 });
-      await busy(page);
-      await page.keyboard.press('g');
-      await expect(chart(page, 'writes')).toBeVisible();
-      await accessible(page, 'charts');
-      await fits(page, 'charts');
-      await page.keyboard.press('Shift+G');
-      await expect(page.locator('[data-measure="Status"]')).toBeAttached();
-      await accessible(page, 'comparison');
-      await fits(page, 'comparison');
-    });
-  }
+for (const width of [390, 1280]) {
+  test(`axe finds nothing in the charts and the comparison, in both themes, ${width} px`, async ({
+    page,
+  }) => {
+    await page.setViewportSize({ width, height: 844 });
+    await busy(page);
+    await page.keyboard.press('g');
+    await expect(chart(page, 'writes')).toBeVisible();
+    await accessibleInBothThemes(page, 'charts');
+    await fits(page, 'charts');
+    await page.keyboard.press('Shift+G');
+    await expect(page.locator('[data-measure="Status"]')).toBeAttached();
+    await accessibleInBothThemes(page, 'comparison');
+    await fits(page, 'comparison');
+  });
 }

@@ -69,6 +69,22 @@ pub(crate) fn browser(sh: &Shell) -> Result<Browser> {
     )
 }
 
+/// Chromium for the page's tests. Its headless shell opens a page much sooner than the whole browser, which
+/// serves where there is none.
+pub(crate) fn page_browser(sh: &Shell) -> Result<PathBuf> {
+    const SHELL: &str = "chromium-headless-shell";
+    let whole = browser(sh)?.chromium;
+    if env::var_os("CHROMIUM_PATH").is_some() {
+        return Ok(whole);
+    }
+    if on_path(&[SHELL]).is_none()
+        && let Err(error) = packages(sh, &[SHELL])
+    {
+        eprintln!("note: without {SHELL}, the page's tests take longer: {error}");
+    }
+    Ok(on_path(&[SHELL]).unwrap_or(whole))
+}
+
 /// Firefox, which runs some tests of the page, too. On Debian, root gets it installed.
 pub(crate) fn firefox(sh: &Shell) -> Result<PathBuf> {
     let find = || {

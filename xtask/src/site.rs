@@ -138,7 +138,7 @@ fn start(command: Cmd) -> Result<(String, Child)> {
 
 /// A script of the page that opens the built site in a browser.
 pub(crate) fn in_browser<'a>(sh: &'a Shell, script: &str) -> Result<Cmd<'a>> {
-    let chromium = install::browser(sh)?.chromium;
+    let chromium = install::page_browser(sh)?;
     // Several clones may run their tests at once, so the system names a free port.
     let port = TcpListener::bind("127.0.0.1:0")?.local_addr()?.port();
     let script = cmd!(sh, "npm --prefix www run {script}").env("CHROMIUM_PATH", chromium);
