@@ -1,5 +1,5 @@
 //! The fuzz targets: every reader of bytes from elsewhere. Each function accepts any bytes and panics if
-//! a property fails. `fuzz/` calls them with a fuzzer's bytes, `tests/corpus.rs` with `fuzz/corpus/`.
+//! a property fails. `fuzz/` calls them with a fuzzer's bytes, `tests/all/corpus.rs` with `fuzz/corpus/`.
 
 use crate::image::{IDENTITY, Image};
 use bytes::Bytes;

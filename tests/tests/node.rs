@@ -11,11 +11,11 @@ use wasm_bindgen_test::wasm_bindgen_test;
 
 #[wasm_bindgen_test]
 fn a_run_with_many_faults_has_the_same_history_as_in_native_code() {
-    let text = include_str!("../../tests/scenarios/rough-weather.toml");
+    let text = include_str!("../scenarios/rough-weather.toml");
     let end = Scenario::parse(text).expect("a scenario").end;
     let mut run = Playground::new(text).unwrap_or_else(|_| panic!("a scenario"));
     assert!(run.run_until(end.0 as f64, u32::MAX));
-    let mut recorded = include_str!("../../tests/fingerprints.txt").lines();
+    let mut recorded = include_str!("../fingerprints.txt").lines();
     let recorded = recorded.find_map(|line| line.strip_prefix("rough-weather "));
     assert_eq!(Some(&*run.fingerprint()), recorded);
 }

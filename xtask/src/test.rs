@@ -35,9 +35,8 @@ const STAGES: [Stage; 10] = [
         Ok(cmd!(sh, "cargo test {BUILD...}").run()?)
     }),
     ("sweep", |sh, _| sweep(sh)),
-    // The same package as in the browser, so that one build serves both.
     ("wasm-node", |sh, _| {
-        let test = install::wasm_pack(sh)?.args(["--node", "web"]);
+        let test = install::wasm_pack(sh)?.args(["--node", "tests"]);
         Ok(test.args(["--locked", "--test", "node"]).run()?)
     }),
     ("wasm-browser", |sh, _| wasm_browser(sh)),
@@ -115,7 +114,7 @@ fn clippy(sh: &Shell) -> Result<()> {
     let wasm = ["--target", "wasm32-unknown-unknown"];
     let strict = ["--", "-D", "warnings"];
     cmd!(sh, "cargo clippy --locked --workspace {all...} {strict...}").run()?;
-    let web = ["-p", "flotilla-web"];
+    let web = ["-p", "flotilla-web", "-p", "flotilla-tests"];
     cmd!(
         sh,
         "cargo clippy --locked {web...} {all...} {wasm...} {strict...}"

@@ -1,6 +1,7 @@
 //! The tests that cross crates. They are one program, because each program is linked with the whole core.
 //!
 //! `cargo test -p flotilla-tests --test all golden` runs one module.
+#![cfg(not(target_arch = "wasm32"))]
 
 mod consensus;
 mod corpus;

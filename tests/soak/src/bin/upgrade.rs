@@ -54,9 +54,7 @@ fn main() -> Result<()> {
         }
     }
     let verdict = judge(&load.finish());
-    if let Some(contradiction) = &verdict.contradiction {
-        bail!("answers contradict each other: {contradiction}");
-    }
+    verdict.ensure_linearizable()?;
     let Verdict {
         answers,
         unknown,
