@@ -100,6 +100,8 @@ test('an invalid file is explained, and what was open stays open', async ({ page
 });
 
 test('a file is opened by drop or by Ctrl O, and saved by Ctrl S', async ({ page }) => {
+  // Playwright needs a moment until it catches the dialog, and a key does not wait for that.
+  const asked = page.waitForEvent('filechooser');
   await open(page);
   await drop(page, 'small.toml', SMALL);
   await expect(title(page)).toHaveText('Small');
@@ -110,7 +112,6 @@ test('a file is opened by drop or by Ctrl O, and saved by Ctrl S', async ({ page
   const text = await readFile(await download.path(), 'utf8');
   expect(text).toContain('seed = 5');
 
-  const asked = page.waitForEvent('filechooser');
   await page.keyboard.press('Control+o');
   const buffer = Buffer.from(text.replace('"Small"', '"Saved before"'));
   await (await asked).setFiles({ name: 'again.toml', mimeType: 'text/plain', buffer });

@@ -138,7 +138,7 @@ mod tests {
         assert_eq!(stalled(&[(3, 3), (3, 5), (3, 5), (3, 9)]), Some(2));
         assert_eq!(stalled(&[(3, 3), (3, 5), (4, 5)]), Some(3));
         assert_eq!(stalled(&[(3, 3), (3, 5), (5, 5)]), None);
-        // The bug that started the project: 1119 is applied, but the commit index is 287 and moves.
+        // A trusted snapshot of another cluster: 1119 is applied, but the commit index is 287 and moves.
         assert_eq!(stalled(&[(1_119, 287), (1_119, 287)]), None);
         assert_eq!(
             stalled(&[(1_119, 287), (1_119, 288), (1_119, 289)]),

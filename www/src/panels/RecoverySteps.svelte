@@ -7,7 +7,7 @@ import PanelHeader from '../ui/PanelHeader.svelte';
 import Words from '../ui/Words.svelte';
 
 /** What a server does with its disk when it starts, step by step. */
-const { recovery, panel, lessons } = getPage();
+const { recovery, panel } = getPage();
 const view = $derived(recovery.view);
 const stateOf = (place: number): 'done' | 'now' | 'later' =>
   place === recovery.at ? 'now' : place < recovery.at ? 'done' : 'later';
@@ -75,8 +75,7 @@ const reveal = (step: HTMLElement): void => step.scrollIntoView({ block: 'neares
   {/if}
 </PanelBody>
 <footer>
-  <!-- A lesson shows both, one after the other. -->
-  {#if view?.trusted != null && !lessons.lesson}
+  {#if view?.trusted != null}
     <button class="link" onclick={() => recovery.switchTrust()}>
       What if it {view.trusted ? 'checked' : 'trusted'} the snapshot?
     </button>

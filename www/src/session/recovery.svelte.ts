@@ -107,12 +107,12 @@ export class RecoverySteps {
     });
   }
 
-  #open(server: number, time: number, phase = READ): void {
+  #open(server: number, time: number): void {
     if (this.#session.playing) this.#session.togglePlay();
     this.#start = { server, time };
     // A check that fails in this step would tell the end first.
     this.#session.notice = '';
-    this.#go(phase);
+    this.#go(READ);
     this.#panel.close();
     this.#panel.open('recovery');
   }

@@ -2,6 +2,7 @@
 import type { LogRow } from '../core/core';
 import type { Point, StageLayout } from '../drawing/geometry';
 import { lastOf } from '../drawing/log-axis';
+import Hatch from '../ui/Hatch.svelte';
 
 /** Beside a server that checks its disk: the thing on that disk which matters most. */
 interface Props {
@@ -45,15 +46,7 @@ const x = $derived.by(() => {
 
 {#if x !== undefined}
   <g transform="translate({x} {at.y - HEIGHT / 2})" aria-hidden="true" data-recovery-disk>
-    <pattern
-      id={hatch}
-      width="7"
-      height="7"
-      patternUnits="userSpaceOnUse"
-      patternTransform="rotate(45)"
-    >
-      <rect class="hatch" width="2.4" height="7" />
-    </pattern>
+    <Hatch id={hatch} />
     <path class="wire" d="M{x < at.x ? WIDTH + 3 : 6 - DISTANCE} {HEIGHT / 2}h{DISTANCE - 9}" />
     <rect class="card" width={WIDTH} height={HEIGHT} rx="10" />
     <text class="soft" x="12" y="21">its disk</text>
@@ -92,9 +85,6 @@ text.soft {
 }
 .wire {
   stroke-dasharray: 2 4;
-}
-.hatch {
-  fill: color-mix(in srgb, var(--snapshot) 45%, transparent);
 }
 .content {
   fill: var(--snapshot);

@@ -5,6 +5,7 @@ import { getPage } from '../app/page.svelte';
 import type { LogRowKind, NodeView, LogRow as Row } from '../core/core';
 import { GAP, lastOf, logAxis, textWidth } from '../drawing/log-axis';
 import { roleText } from '../drawing/words';
+import Hatch from '../ui/Hatch.svelte';
 import LogRow from './LogRow.svelte';
 
 /** What all servers have, aligned by index. For first visitors, dashed entries are explained. */
@@ -182,15 +183,7 @@ const slide = (kind: LogRowKind): { y: number; opacity: number; duration: number
     onpointerleave={() => (hovered = undefined)}
   >
     <defs>
-      <pattern
-        id={hatch}
-        width="7"
-        height="7"
-        patternUnits="userSpaceOnUse"
-        patternTransform="rotate(45)"
-      >
-        <rect class="hatch" width="2.4" height="7" />
-      </pattern>
+      <Hatch id={hatch} />
     </defs>
     {#each ruler as { x, text } (text)}
       <text class="soft small" {x} y="11">{text}</text>
@@ -326,9 +319,6 @@ text:is(.warn, .bad) {
 [data-log]:is(.marked, :focus-visible) .row {
   stroke: var(--ink);
   stroke-width: 2;
-}
-.hatch {
-  fill: color-mix(in srgb, var(--snapshot) 45%, transparent);
 }
 .unstored,
 .belongs,

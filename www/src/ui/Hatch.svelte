@@ -1,0 +1,14 @@
+<script lang="ts">
+/** The fill for data of another cluster or server. */
+let { id }: { id: string } = $props();
+</script>
+
+<pattern {id} width="7" height="7" patternUnits="userSpaceOnUse" patternTransform="rotate(45)">
+  <rect width="2.4" height="7" />
+</pattern>
+
+<style>
+rect {
+  fill: color-mix(in srgb, var(--snapshot) 45%, transparent);
+}
+</style>
