@@ -1,7 +1,7 @@
 //! The native server: a host for the replicated cache, for Redis clients.
 //!
 //! The consensus, the cache and the client's protocol are in the core, which does no I/O. This
-//! crate gives them sockets, a disk and a clock, and has no rules of its own about any of them.
+//! crate gives them sockets, a disk and a clock.
 //!
 //! | file | what it does |
 //! |---|---|

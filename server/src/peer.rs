@@ -31,8 +31,8 @@ use tracing::{debug, info, warn};
 /// The last byte is the version of the protocol that this server writes: of the messages, and of the
 /// commands in them.
 pub const MAGIC: &[u8; 9] = b"FLOTILLA\x02";
-/// The versions that this server reads. Servers are upgraded one at a time, so a new version must be
-/// here one release before it is in [`MAGIC`].
+/// The versions that this server reads. Servers are upgraded one at a time, so every released
+/// version stays here.
 ///
 /// Version 1 is not: its servers skip commands that they don't know, and their data would differ.
 pub const READABLE: RangeInclusive<u8> = 2..=2;
