@@ -62,6 +62,7 @@ fn run(id: &str, text: &str, seeds: &mut Seeds) {
             if let Payload::Peer(envelope) = &message.payload {
                 keep_message(seeds, envelope);
             }
+            #[cfg(not(target_arch = "wasm32"))]
             if let Some(stream) = flotilla_tests::fuzz::stream(&message.payload) {
                 keep(seeds, "frame", name_of(&message.payload), stream);
             }
