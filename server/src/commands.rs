@@ -3,6 +3,7 @@
 //! Each is translated into one question to the cache, and the cache's answer into a reply of Redis.
 //! So a command takes effect at one moment, and any commands can form a transaction.
 
+mod config;
 mod options;
 mod replies;
 
@@ -11,7 +12,7 @@ use bytes::Bytes;
 use flotilla_cache::{
     Answer, Condition, EntryId, Expiry, Found, Operation, Query, TimeToLive, VersionedValue,
 };
-use options::{Clock, Unit, WriteOptions, scan_options, time_to_live, time_until};
+use options::{Clock, Unit, WriteOptions, scan_options, set_expiry, time_to_live};
 pub use replies::{Part, Then, of_error};
 
 /// What to do for a command.
@@ -92,7 +93,7 @@ const COMMANDS: &[Command] = commands! {
     "auth"        -2 read  NO_KEYS => |_| Err(Reply::error("AUTH <password> called without any password configured for the default user. Are you sure your configuration is correct?"));
     "client"      -2 read  NO_KEYS => client;
     "command"     -1 read  NO_KEYS => command;
-    "config"      -2 read  NO_KEYS => config;
+    "config"      -2 read  NO_KEYS => config::config;
     "dbsize"       1 read  NO_KEYS => |_| read(Query::Count, Then::Plain);
     "decr"         2 write ONE_KEY => |words| add(&words[1], Some(-1));
     "decrby"       3 write ONE_KEY => |words| add(&words[1], number(&words[2]).and_then(i64::checked_neg));
@@ -103,7 +104,7 @@ const COMMANDS: &[Command] = commands! {
     "exists"      -2 read  ALL_KEYS => |words| describe(&words[1..], Then::Exists);
     "expire"       3 write ONE_KEY => |words| expire(words, Unit::Seconds, Clock::FromNow);
     "expireat"     3 write ONE_KEY => |words| expire(words, Unit::Seconds, Clock::Calendar);
-    "expiretime"   2 read  ONE_KEY => |words| describe(&words[1..], Then::Expires(Unit::Seconds, Clock::Calendar));
+    "expiretime"   2 read  ONE_KEY => |words| expiry(&words[1], Unit::Seconds);
     "get"          2 read  ONE_KEY => |words| read(get(&words[1]), Then::Plain);
     "getdel"       2 write ONE_KEY => |words| after_reading(&words[1], Operation::Delete { key: words[1].clone() });
     "getex"       -2 write ONE_KEY => get_with_expiry;
@@ -119,7 +120,7 @@ const COMMANDS: &[Command] = commands! {
     "persist"      2 write ONE_KEY => persist;
     "pexpire"      3 write ONE_KEY => |words| expire(words, Unit::Milliseconds, Clock::FromNow);
     "pexpireat"    3 write ONE_KEY => |words| expire(words, Unit::Milliseconds, Clock::Calendar);
-    "pexpiretime"  2 read  ONE_KEY => |words| describe(&words[1..], Then::Expires(Unit::Milliseconds, Clock::Calendar));
+    "pexpiretime"  2 read  ONE_KEY => |words| expiry(&words[1], Unit::Milliseconds);
     "ping"        -1 read  NO_KEYS => ping;
     "psetex"       4 write ONE_KEY => |words| set_with_expiry(words, Unit::Milliseconds);
     "pttl"         2 read  ONE_KEY => |words| describe(&words[1..], Then::Expires(Unit::Milliseconds, Clock::FromNow));
@@ -276,12 +277,13 @@ fn set_with_expiry(words: &[Bytes], unit: Unit) -> Result<Task, Reply> {
 }
 
 fn expire(words: &[Bytes], unit: Unit, clock: Clock) -> Result<Task, Reply> {
-    let key = words[1].clone();
-    match time_until(&words[2], unit, (clock, &words[0]))? {
-        // A time in the past deletes the key.
-        None => write(Operation::Delete { key }, Then::Count),
-        ttl => write(Operation::Touch { key, ttl }, Then::Plain),
-    }
+    let operation = set_expiry(&words[1], &words[2], (unit, clock), &words[0])?;
+    write(operation, Then::Plain)
+}
+
+fn expiry(key: &Bytes, unit: Unit) -> Result<Task, Reply> {
+    let key = key.clone();
+    read(Query::Expiry { key }, Then::Expires(unit, Clock::Calendar))
 }
 
 /// Only a read shows whether the key had an expiry. A batch does both at once.
@@ -311,19 +313,16 @@ fn set(words: &[Bytes]) -> Result<Task, Reply> {
 
 fn get_with_expiry(words: &[Bytes]) -> Result<Task, Reply> {
     let key = words[1].clone();
-    let ttl = match &words[2..] {
+    let operation = match &words[2..] {
         [] => return read(get(&key), Then::Plain),
-        [option] if option.eq_ignore_ascii_case(b"PERSIST") => None,
+        [option] if option.eq_ignore_ascii_case(b"PERSIST") => Operation::Touch { key, ttl: None },
         [option, time] => {
-            let (unit, clock) = Unit::of_option(option).ok_or_else(syntax_error)?;
-            match time_until(time, unit, (clock, b"getex"))? {
-                None => return after_reading(&words[1], Operation::Delete { key }),
-                ttl => ttl,
-            }
+            let kind = Unit::of_option(option).ok_or_else(syntax_error)?;
+            set_expiry(&key, time, kind, b"getex")?
         }
         _ => return Err(syntax_error()),
     };
-    after_reading(&words[1], Operation::Touch { key, ttl })
+    after_reading(&words[1], operation)
 }
 
 fn scan(words: &[Bytes]) -> Result<Task, Reply> {
@@ -381,22 +380,6 @@ fn client(words: &[Bytes]) -> Result<Task, Reply> {
         b"ID" => Ok(Task::Id),
         _ => Err(unknown_subcommand(words)),
     }
-}
-
-/// `redis-benchmark` asks for these two.
-fn config(words: &[Bytes]) -> Result<Task, Reply> {
-    if !words[1].eq_ignore_ascii_case(b"GET") {
-        return Err(unknown_subcommand(words));
-    }
-    let known = [("save", ""), ("appendonly", "yes")];
-    let asked = |name: &str| {
-        words[2..]
-            .iter()
-            .any(|word| word.eq_ignore_ascii_case(name.as_bytes()))
-    };
-    let found = known.into_iter().filter(|(name, _)| asked(name));
-    let found = found.map(|(name, value)| (name, Reply::text(value)));
-    Ok(Task::Reply(Reply::Map(found.collect())))
 }
 
 fn command(words: &[Bytes]) -> Result<Task, Reply> {

@@ -7,13 +7,13 @@
 mod transaction;
 
 use crate::accept;
-use crate::calls::{Asked, Kind};
 use crate::commands::{self, Ask, Question, Task, Then};
 use crate::host::{Answer, Event, Inbox};
 use crate::resp::{Parser, Reply, Version};
 use bytes::BytesMut;
 use flotilla_cache::{Answer as CacheAnswer, Found, Query};
 use flotilla_client::CallError;
+use flotilla_client::{Asked, ReadKind};
 use std::collections::VecDeque;
 use std::io;
 use std::time::Duration;
@@ -21,7 +21,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::mpsc;
 use tokio::time::sleep;
-use tracing::debug;
+use tracing::{debug, warn};
 use transaction::Transaction;
 
 /// How many commands of one connection may be under way, and how many bytes they may have. One more
@@ -170,6 +170,13 @@ impl Connection {
                     return self.reply(Reply::error(message));
                 }
             };
+            if is_http(&words[0]) {
+                warn!(
+                    "closed a connection that sent an HTTP request. A web page may have made a browser send it"
+                );
+                self.closing = true;
+                return;
+            }
             match self.transaction.take(commands::translate(&words), self.id) {
                 Task::Reply(reply) => self.reply(reply),
                 Task::Ask(question) => self.add(question),
@@ -251,7 +258,9 @@ impl Connection {
                 .map_or(0, |last| last + 1)
         } else {
             let kind = |one: &Waiting| match &one.question.ask {
-                Ask::Read(query) => Some(Kind::of(query)).filter(|kind| *kind != Kind::Other),
+                Ask::Read(query) => {
+                    Some(ReadKind::of(query)).filter(|kind| *kind != ReadKind::Other)
+                }
                 Ask::Write(_) => None,
             };
             let first = kind(&self.waiting[0]);
@@ -301,7 +310,15 @@ impl Connection {
                 self.watching = false;
                 self.transaction.watch_failed();
             }
-            self.finish(slot, commands::of_error(error.clone()));
+            // A read that went through the log with writes has changed nothing.
+            let may_have_been_applied = false;
+            let error = match question.ask {
+                Ask::Read(_) => CallError::DeadlineExceeded {
+                    may_have_been_applied,
+                },
+                Ask::Write(_) => error.clone(),
+            };
+            self.finish(slot, commands::of_error(error));
         }
     }
 
@@ -335,6 +352,12 @@ impl Connection {
         }
         self.output.extend_from_slice(&output);
     }
+}
+
+/// As in Redis. Any web page can make a browser send a request to this port, and its body would be
+/// taken for commands.
+fn is_http(command: &[u8]) -> bool {
+    command.eq_ignore_ascii_case(b"POST") || command.eq_ignore_ascii_case(b"Host:")
 }
 
 fn size(reply: &Reply) -> usize {

@@ -6,7 +6,7 @@ use crate::random;
 use crate::serve::{self, ServeError};
 use crate::settings::{Given, Settings, SettingsError};
 use flotilla_storage::{Directory, DirectoryError, DirectoryReader};
-use flotilla_types::ClusterId;
+use flotilla_types::{ClusterId, Level};
 use std::fs::{self, File};
 use std::io::{self, Write as _};
 use std::net::{Ipv4Addr, SocketAddr};
@@ -207,7 +207,7 @@ pub async fn run(options: &Options, mut stop: watch::Receiver<bool>) -> Result<(
         stops.push((stop, task));
     }
     let greet = async {
-        wait_until_ready(&ports).await;
+        wait_until_ready(&ports, options).await;
         say!("{}", greeting(&ports));
         std::future::pending().await
     };
@@ -314,22 +314,27 @@ async fn keep_running(
     }
 }
 
-/// Reads a key from each server until all answer: then there is a leader, and all know it.
-async fn wait_until_ready(ports: &[u16]) {
-    for port in ports {
-        while !answers(*port).await.unwrap_or(false) {
+/// Raises the level of a cluster that an earlier release began, unless the options name one. Then reads a
+/// key from each server until all answer: then there is a leader, and all know it.
+async fn wait_until_ready(ports: &[u16], options: &Options) {
+    let keeps_level = options.set.iter().any(|(name, _)| name == "level");
+    let raise = format!("CONFIG SET level {}\r\n", Level::NEWEST);
+    let raise = (!keeps_level).then_some((ports[0], raise.as_str()));
+    let reads = ports.iter().map(|port| (*port, "GET flotilla\r\n"));
+    for (port, command) in raise.into_iter().chain(reads) {
+        while !succeeds(port, command).await.unwrap_or(false) {
             sleep(Duration::from_millis(20)).await;
         }
     }
 }
 
-async fn answers(port: u16) -> io::Result<bool> {
+async fn succeeds(port: u16, command: &str) -> io::Result<bool> {
     let mut socket = TcpStream::connect((Ipv4Addr::LOCALHOST, port)).await?;
-    socket.write_all(b"GET flotilla\r\n").await?;
+    socket.write_all(command.as_bytes()).await?;
     let mut kind = [0];
     let read = timeout(Duration::from_secs(10), socket.read_exact(&mut kind));
     read.await??;
-    Ok(kind == *b"$")
+    Ok(kind != *b"-")
 }
 
 #[cfg(test)]

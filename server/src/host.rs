@@ -3,21 +3,21 @@
 //! Sockets and the disk have tasks and threads of their own. They send [`Event`]s; only this loop
 //! touches the core. Everything that waits becomes one step of the replica.
 
-use crate::calls::{Answers, Asked, Calls};
 use crate::disk::DiskThreads;
 use crate::info;
 use crate::log;
 use crate::peer::{Connection, Frame, Link, Traffic};
 use crate::resp::Reply;
-use crate::timed::{Clock, TimedReplica};
-use flotilla_raft::{AppendOutcome, Message};
+use crate::timed::{Clock, TimedReplica, calendar};
+use flotilla_client::{Answers, Asked, Calls};
+use flotilla_raft::Message;
 use flotilla_replica::{
-    DiskQueue, Effects, Envelope, Input, OperatorCommand, Outcome, ReadError, Request, Response,
+    DiskQueue, Effects, Envelope, Input, Inputs, OperatorCommand, ReadError, Request, Response,
     WriteId,
 };
 use flotilla_storage::DiskError;
-use flotilla_types::{Duration, Incarnation, Instant, NodeId};
-use std::collections::{BTreeMap, VecDeque};
+use flotilla_types::{ClusterId, Duration, Incarnation, Instant, Level, NodeId};
+use std::collections::BTreeMap;
 use std::pin::pin;
 use std::time;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
@@ -159,22 +159,20 @@ const LAST_CALLS: Duration = Duration::secs(1);
 const LAST_REPLIES: time::Duration = time::Duration::from_millis(10);
 
 pub struct Host {
+    cluster: ClusterId,
     node: NodeId,
     core: TimedReplica,
     clock: Clock,
     disk: DiskThreads,
     /// For the next step of the replica.
-    inputs: Vec<Input>,
-    /// Of a leader's snapshot. The replica gets each once it has stored the one before.
-    pieces: VecDeque<Envelope>,
+    inputs: Inputs,
     calls: Calls<UnboundedSender<Answer>>,
     /// The connections to other servers.
     peers: BTreeMap<(NodeId, Traffic), Link>,
     /// The newest connection over which another server passes on requests. Their answers go back
     /// there. A server that restarts numbers its requests anew, and ignores answers to others.
     askers: BTreeMap<NodeId, (Connection, Link)>,
-    /// The last leader that the replica has followed, or itself.
-    leader: Option<NodeId>,
+
     /// Once the replica has shut down: when this server ends at the latest.
     ends_by: Option<Instant>,
 }
@@ -182,22 +180,22 @@ pub struct Host {
 impl Host {
     #[must_use]
     pub fn new(
+        cluster: ClusterId,
         core: TimedReplica,
         clock: Clock,
         disk: DiskThreads,
         calls: Calls<UnboundedSender<Answer>>,
     ) -> Host {
         Host {
+            cluster,
             node: core.replica().id(),
             core,
             clock,
             disk,
-            inputs: Vec::new(),
-            pieces: VecDeque::new(),
+            inputs: Inputs::default(),
             calls,
             peers: BTreeMap::new(),
             askers: BTreeMap::new(),
-            leader: None,
             ends_by: None,
         }
     }
@@ -268,7 +266,8 @@ impl Host {
             Event::Asked { asked, answers } => {
                 // After the replica has shut down, the connection is about to close.
                 if self.ends_by.is_none() {
-                    self.calls.ask(self.core.now(), asked, answers);
+                    self.calls
+                        .ask((self.core.now(), calendar()), asked, answers);
                 }
             }
             Event::Info { slot, answers } => {
@@ -308,12 +307,7 @@ impl Host {
             } => {
                 self.askers.insert(from, (connection, link));
             }
-            Event::Message(envelope) => match &envelope.message {
-                Message::SnapshotRequest(piece) if !piece.data.is_empty() => {
-                    self.pieces.push_back(envelope);
-                }
-                _ => self.inputs.push(Input::Message(envelope)),
-            },
+            Event::Message(envelope) => self.inputs.push(Input::Message(envelope)),
             Event::Complete(envelope) => self.send(envelope),
             Event::ReadFailed(failed) => self.inputs.push(Input::ReadFailed(failed)),
             Event::Request(request) => self.inputs.push(Input::Request(request)),
@@ -324,18 +318,6 @@ impl Host {
         }
     }
 
-    /// Tells the clients' side about a new leader. The former one may be paused or cut off, so it
-    /// may never say that it lost its leadership.
-    fn note_leader(&mut self) {
-        let leader = self.core.replica().raft().leader();
-        if leader != self.leader
-            && let Some(leader) = leader
-        {
-            self.leader = Some(leader);
-            self.calls.on_leader(self.core.now(), leader);
-        }
-    }
-
     /// Lets the replica handle its inputs, and carries out the effects until there are none.
     fn carry_out(&mut self) {
         loop {
@@ -343,13 +325,9 @@ impl Host {
             for (to, request) in self.calls.take_requests() {
                 self.pass_on(to, request);
             }
-            if !self.core.replica().stores_snapshot() {
-                self.inputs
-                    .extend(self.pieces.pop_front().map(Input::Message));
-            }
-            if !self.inputs.is_empty() {
-                self.core.step(std::mem::take(&mut self.inputs));
-                self.note_leader();
+            if !self.inputs.is_empty(self.core.replica()) {
+                self.core.step(&mut self.inputs);
+                self.calls.follow(self.core.now(), self.core.replica());
             } else if self.core.effects == Effects::default() {
                 break;
             }
@@ -357,14 +335,8 @@ impl Host {
             for write in effects.writes.drain(..) {
                 self.disk.write(write);
             }
-            let mut messages = effects.messages.drain(..).peekable();
-            while let Some(envelope) = messages.next() {
-                if messages
-                    .peek()
-                    .is_some_and(|next| says_more(next, &envelope))
-                {
-                    continue;
-                }
+            effects.merge_acknowledgements();
+            for envelope in effects.messages.drain(..) {
                 self.core.stats.messages += 1;
                 match &envelope.message {
                     Message::SnapshotRequest(piece) if piece.to_read > 0 => {
@@ -373,7 +345,7 @@ impl Host {
                     _ => self.send(envelope),
                 }
             }
-            drop(messages);
+
             for read in effects.reads.drain(..) {
                 self.core.stats.messages += 1;
                 self.disk.read_entries(read);
@@ -382,7 +354,7 @@ impl Host {
                 self.deliver(response);
             }
             for event in effects.events.drain(..) {
-                log::event(&event);
+                log::event(&event, self.cluster);
             }
             // Settings with a model service are refused.
             effects.questions.clear();
@@ -394,9 +366,10 @@ impl Host {
             // Keeps the buffers.
             self.core.effects = effects;
         }
-        for (answers, answer) in self.calls.take_answers() {
+        self.calls.take_events().iter().for_each(log::client_event);
+        for answered in self.calls.take_answers() {
             // Its client may have left.
-            let _ = answers.send(Answer::Cluster(answer));
+            let _ = answered.waiter.send(Answer::Cluster(answered.answers));
         }
         let askers = self.askers.values_mut().map(|(_, link)| link);
         self.peers.values_mut().chain(askers).for_each(Link::flush);
@@ -404,7 +377,9 @@ impl Host {
     }
 
     fn send(&mut self, envelope: Envelope) {
-        if let Some(link) = self.peers.get_mut(&(envelope.to, Traffic::Messages)) {
+        if let Some(link) = self.peers.get_mut(&(envelope.to, Traffic::Messages))
+            && (link.knows_level_two() || !envelope.message.is_status())
+        {
             // If it gets lost, the core sends it again.
             let _ = link.send(&Frame::Message(envelope));
         }
@@ -415,16 +390,15 @@ impl Host {
         if to == self.node && !self.core.replica().has_shut_down() {
             return self.inputs.push(Input::Request(request));
         }
-        let (client, id) = (request.client, request.id);
-        let link = self.peers.get_mut(&(to, Traffic::Requests));
-        if !link.is_some_and(|link| link.send(&Frame::Request(request))) {
-            let outcome = Outcome::NotLeader { leader: None };
-            let response = Response {
-                client,
-                id,
-                outcome,
-            };
-            self.calls.on_response(self.core.now(), to, response);
+        let now = self.core.now();
+        match self.peers.get_mut(&(to, Traffic::Requests)) {
+            Some(link) if !link.knows_level_two() && request.body.level() > Level::ONE => {
+                self.calls.on_too_old(now, to, &request);
+            }
+            Some(link) if link.has_room() => {
+                link.send(&Frame::Request(request));
+            }
+            _ => self.calls.on_unreachable(now, to, &request),
         }
     }
 
@@ -438,22 +412,4 @@ impl Host {
             let _ = link.send(&Frame::Response(response));
         }
     }
-}
-
-/// Whether the later message is an acknowledgement that includes the earlier one: one write to the disk
-/// often stores the entries of several appends.
-fn says_more(later: &Envelope, earlier: &Envelope) -> bool {
-    let accepted = |envelope: &Envelope| match &envelope.message {
-        Message::AppendResponse(response) => match response.outcome {
-            AppendOutcome::Accepted { matched } => Some((response.term, response.round, matched)),
-            AppendOutcome::Rejected(_) => None,
-        },
-        _ => None,
-    };
-    let (Some(later_one), Some(earlier_one)) = (accepted(later), accepted(earlier)) else {
-        return false;
-    };
-    let (term, round, matched) = earlier_one;
-    let same = later.to == earlier.to && later_one.0 == term;
-    same && later_one.1 >= round && later_one.2 >= matched
 }

@@ -23,6 +23,7 @@ pub fn reply(replica: &Replica, stats: &Stats) -> Reply {
         Standing::NonMember => "non-member",
         Standing::VoteOnHold => "vote on hold",
     };
+    let founding = replica.founding().map(|id| id.to_string());
     let cache = replica.cache();
     let mut text = String::new();
     let mut section = |name: &str, lines: &[(&str, String)]| {
@@ -53,6 +54,8 @@ pub fn reply(replica: &Replica, stats: &Stats) -> Reply {
             ("raft_last", raft.log().last().index.to_string()),
             ("raft_commit", raft.commit().to_string()),
             ("raft_applied", replica.applied().index.to_string()),
+            ("raft_level", replica.cache().level().to_string()),
+            ("raft_founding", founding.unwrap_or_else(|| "none".into())),
         ],
     );
     section(

@@ -9,7 +9,6 @@
 //! | `serve.rs` | starts one server, and starts it again if the cluster asks for that |
 //! | `host.rs` | the loop around the replica |
 //! | `connection.rs`, `resp.rs`, `commands.rs` | Redis clients |
-//! | `calls.rs` | the core's client, which these share |
 //! | `peer.rs` | other servers |
 //! | `accept.rs` | connections of both |
 //! | `disk.rs`, `timed.rs`, `record.rs` | the disk, the replica with its clock, recordings |
@@ -17,7 +16,7 @@
 //! | `dev.rs` | a whole cluster on one machine |
 
 mod accept;
-mod calls;
+
 pub mod commands;
 mod connection;
 pub mod dev;

@@ -1,14 +1,17 @@
 //! Which events of the core a server logs, and in which words.
 
+use flotilla_client::Event as ClientEvent;
 use flotilla_raft::{Event as RaftEvent, FollowReason};
 use flotilla_replica::Event;
 use flotilla_storage::Finding;
+use flotilla_types::{ClusterId, Duration};
 use tracing::{debug, error, info, trace, warn};
 
-pub fn event(event: &Event) {
+/// `cluster` is the id in this server's settings.
+pub fn event(event: &Event, cluster: ClusterId) {
     match event {
         Event::Raft(event) => raft_event(event),
-        Event::Recovery(finding) => recovery(finding),
+        Event::Recovery(finding) => recovery(finding, cluster),
         Event::Started { last, commit } => info!("last entry {last}, committed up to {commit}"),
         Event::SnapshotTaken { covers, bytes, .. } => {
             info!("takes a snapshot up to entry {covers}, {bytes} bytes");
@@ -28,6 +31,29 @@ pub fn event(event: &Event) {
         }
         Event::ShutdownStarted { successor: None } => info!("shuts down"),
         Event::ShutDown => info!("all data is stored"),
+        Event::LevelReached { level, index } => {
+            info!("the cluster has level {level} from entry {index} on")
+        }
+        Event::SettingChanged { name, value } => info!("cache.{name} is now {value}"),
+        Event::SettingDiffers { name, own, used } => warn!(
+            "cache.{name} is {own} in this server's settings, but it uses the cluster's {used}. To change \
+             that, use CONFIG SET, or restart all voters with the same new value"
+        ),
+        Event::CalendarsDisagree => warn!(
+            "no majority of the servers' clocks agrees within a second, so keys may expire late: set the clocks"
+        ),
+        Event::LogTimeAhead { by: Duration::ZERO } => info!("log time follows the clocks again"),
+        Event::LogTimeAhead { by } => warn!(
+            "the clocks of a majority are {by} behind log time, so keys may expire late: lifetimes run down, \
+             but shorter downtime does not count. Check the clocks"
+        ),
+        Event::ServerDiffers { server, index } => {
+            error!("{server} differs from other servers at entry {index}")
+        }
+        Event::Diverged { index } => error!(
+            "up to entry {index}, the same entries had other results here than on a majority. This server \
+             sets its data aside and takes their snapshot"
+        ),
         other => trace!("{other:?}"),
     }
 }
@@ -47,8 +73,8 @@ fn raft_event(event: &RaftEvent) {
         } => warn!("steps down in term {term}: it reaches only {heard:?}"),
         RaftEvent::SnapshotInstalled { .. } => info!("installed the leader's snapshot"),
         RaftEvent::SnapshotDamaged { covers } => warn!(
-            "the leader's snapshot up to entry {covers} has a wrong checksum. If this repeats, its \
-             file is damaged: restart the leader"
+            "the leader's snapshot up to entry {covers} has a wrong checksum. If this repeats, the \
+             leader takes a new one"
         ),
         RaftEvent::VoteRestored { .. } => info!("a vote counts again: {event:?}"),
         RaftEvent::TooManyVotesOnHold { .. } => {
@@ -65,12 +91,21 @@ fn raft_event(event: &RaftEvent) {
     }
 }
 
-fn recovery(finding: &Finding) {
+fn recovery(finding: &Finding, own: ClusterId) {
     match finding {
         Finding::DataMissing { .. } => warn!(
             "the folder is empty. The server's vote counts once it has the cluster's data. If this \
              is a new cluster, stop the servers and run `flotilla init` for each"
         ),
+        Finding::OtherCluster { cluster } => warn!(
+            "the folder has data of cluster {cluster}, but `cluster` is {own}, so the data is set aside. If \
+             that is a mistake, start this server with `cluster` {cluster}: it takes the data back"
+        ),
+        Finding::TakenBack { cluster, files } => {
+            warn!(
+                "takes back {files} files of cluster {own}, which a start as cluster {cluster} had set aside"
+            );
+        }
         Finding::NewIncarnation { incarnation, .. } => {
             warn!("data may be missing, so incarnation {incarnation} begins");
         }
@@ -78,5 +113,13 @@ fn recovery(finding: &Finding) {
             file, quarantine, ..
         } => warn!("set {file} aside as {quarantine}"),
         other => debug!("{other:?}"),
+    }
+}
+
+pub fn client_event(event: &ClientEvent) {
+    match event {
+        ClientEvent::SessionOpened(session) => debug!(%session, "session opened"),
+        ClientEvent::SessionExpired(session) => info!(%session, "session expired"),
+        other => trace!("{other:?}"),
     }
 }

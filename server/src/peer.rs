@@ -30,12 +30,18 @@ use tracing::{debug, info, warn};
 
 /// The last byte is the version of the protocol that this server writes: of the messages, and of the
 /// commands in them.
-pub const MAGIC: &[u8; 9] = b"FLOTILLA\x02";
+pub const MAGIC: &[u8; 9] = b"FLOTILLA\x03";
 /// The versions that this server reads. Servers are upgraded one at a time, so every released
 /// version stays here.
 ///
 /// Version 1 is not: its servers skip commands that they don't know, and their data would differ.
-pub const READABLE: RangeInclusive<u8> = 2..=2;
+pub const READABLE: RangeInclusive<u8> = 2..=3;
+
+/// The version of release 0.1.0, which has level 1 only and refuses every other greeting.
+const FIRST_RELEASED: u8 = 2;
+
+/// Part of what a server says when it refuses a newer version.
+const TOO_OLD: &str = "is too old for version";
 /// Above the largest message: an append of one entry with the largest batch.
 pub const MAX_FRAME: usize = 80 << 20;
 
@@ -55,6 +61,8 @@ pub enum Frame {
     Response(Response),
     /// Says why the connection ends, if it did not begin well.
     Refused(String),
+    /// Follows the greeting since version 3. It comes back if the greeting was accepted.
+    Echo,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -122,16 +130,25 @@ pub struct Link {
     buffer: Vec<u8>,
     to_writer: mpsc::UnboundedSender<Vec<u8>>,
     unsent: Arc<AtomicUsize>,
+    version: u8,
 }
 
 impl Link {
     /// Returns false if the other server reads too slowly. The frame is dropped then.
     pub fn send(&mut self, frame: &Frame) -> bool {
-        let has_room = self.unsent.load(Ordering::Relaxed) + self.buffer.len() < MAX_UNSENT;
+        let has_room = self.has_room();
         if has_room {
             encode(frame, &mut self.buffer);
         }
         has_room
+    }
+
+    pub(crate) fn has_room(&self) -> bool {
+        self.unsent.load(Ordering::Relaxed) + self.buffer.len() < MAX_UNSENT
+    }
+
+    pub(crate) fn knows_level_two(&self) -> bool {
+        self.version > FIRST_RELEASED
     }
 
     pub fn flush(&mut self) {
@@ -145,13 +162,14 @@ impl Link {
 }
 
 /// Starts the sending half. It ends with its link.
-fn start_writer(mut socket: OwnedWriteHalf) -> Link {
+fn start_writer(mut socket: OwnedWriteHalf, version: u8) -> Link {
     let (to_writer, mut buffers) = mpsc::unbounded_channel::<Vec<u8>>();
     let unsent = Arc::new(AtomicUsize::new(0));
     let link = Link {
         buffer: Vec::new(),
         to_writer,
         unsent: Arc::clone(&unsent),
+        version,
     };
     tokio::spawn(async move {
         while let Some(buffer) = buffers.recv().await {
@@ -189,8 +207,8 @@ impl Reader {
         }
     }
 
-    /// `own` is this server. The other one is told why it is refused, so the texts name this one.
-    async fn magic(&mut self, own: NodeId) -> io::Result<()> {
+    /// Returns the version. `own` is this server. The other one is told why it is refused, so the texts name this one.
+    async fn magic(&mut self, own: NodeId) -> io::Result<u8> {
         while self.input.len() < MAGIC.len() {
             if !self.read().await? {
                 return Err(io::ErrorKind::UnexpectedEof.into());
@@ -201,13 +219,13 @@ impl Reader {
         let why = if name != &MAGIC[..8] {
             "it is not a Flotilla server; Redis clients use the port in `listen`".into()
         } else if version > *READABLE.end() {
-            format!("{own} is too old for version {version} of the protocol: upgrade {own} first")
+            format!("{own} {TOO_OLD} {version} of the protocol: upgrade {own} first")
         } else if version < *READABLE.start() {
             format!(
                 "{own} no longer reads version {version} of the protocol: upgrade the other server"
             )
         } else {
-            return Ok(());
+            return Ok(version);
         };
         Err(io::Error::other(why))
     }
@@ -217,29 +235,60 @@ impl Reader {
 pub async fn connect(hello: Hello, address: SocketAddr, inbox: Inbox) {
     let Hello { to, traffic, .. } = hello;
     loop {
-        if let Ok(socket) = TcpStream::connect(address).await {
-            debug!(%to, %address, "connected");
-            // Frames are small and urgent.
-            let _ = socket.set_nodelay(true);
-            let (socket, writer) = socket.into_split();
-            let mut link = start_writer(writer);
-            link.buffer.extend_from_slice(MAGIC);
-            link.send(&Frame::Hello(hello));
-            if !inbox.send(Event::Connected { to, traffic, link }) {
-                return;
+        let opened = match open(hello, address, *READABLE.end()).await {
+            Err(why) if why.contains(TOO_OLD) => open(hello, address, FIRST_RELEASED).await,
+            opened => opened,
+        };
+        let refused = match opened {
+            Ok(Some((link, reader))) => {
+                debug!(%to, %address, "connected");
+                if !inbox.send(Event::Connected { to, traffic, link }) {
+                    return;
+                }
+                let refused = take_responses(to, reader, &inbox).await;
+                if !inbox.send(Event::Disconnected { to, traffic }) {
+                    return;
+                }
+                debug!(%to, "connection ended");
+                refused
             }
-            let input = BytesMut::new();
-            let refused = take_responses(to, Reader { socket, input }, &inbox).await;
-            if !inbox.send(Event::Disconnected { to, traffic }) {
-                return;
-            }
-            debug!(%to, "connection ended");
-            if let Err(why) = refused {
-                warn!("{to} at {address} refused the connection: {why}");
-                sleep(REFUSED_PAUSE).await;
-            }
+            opened => opened.map(|_| ()),
+        };
+        if let Err(why) = refused {
+            warn!("{to} at {address} refused the connection: {why}");
+            sleep(REFUSED_PAUSE).await;
         }
         sleep(RECONNECT_PAUSE).await;
+    }
+}
+
+/// Greets the other server. `None` if it can't be reached; the error says why it refuses.
+async fn open(
+    hello: Hello,
+    address: SocketAddr,
+    version: u8,
+) -> Result<Option<(Link, Reader)>, String> {
+    let Ok(socket) = TcpStream::connect(address).await else {
+        return Ok(None);
+    };
+    // Frames are small and urgent.
+    let _ = socket.set_nodelay(true);
+    let (socket, writer) = socket.into_split();
+    let (mut link, input) = (start_writer(writer, version), BytesMut::new());
+    let mut reader = Reader { socket, input };
+    link.buffer.extend(MAGIC[..8].iter().chain([&version]));
+    link.send(&Frame::Hello(hello));
+    if version == FIRST_RELEASED {
+        return Ok(Some((link, reader)));
+    }
+    link.send(&Frame::Echo);
+    link.flush();
+    match timeout(HELLO_TIMEOUT, reader.next()).await {
+        Ok(Ok(Some(Frame::Echo))) => Ok(Some((link, reader))),
+        Ok(Ok(Some(Frame::Refused(why)))) => Err(why),
+        Ok(Ok(Some(_))) => Err("it sent a frame of the wrong kind".into()),
+        Ok(Err(error)) if error.kind() == io::ErrorKind::Other => Err(error.to_string()),
+        Ok(Ok(None) | Err(_)) | Err(_) => Ok(None),
     }
 }
 
@@ -251,7 +300,7 @@ async fn take_responses(to: NodeId, mut reader: Reader, inbox: &Inbox) -> Result
                 inbox.send(Event::Response { from: to, response });
             }
             Ok(Some(Frame::Refused(why))) => return Err(why),
-            Ok(Some(Frame::Hello(_) | Frame::Message(_) | Frame::Request(_))) => {
+            Ok(Some(Frame::Hello(_) | Frame::Message(_) | Frame::Request(_) | Frame::Echo)) => {
                 return Err("it sent a frame of the wrong kind".into());
             }
             Err(error) if error.kind() == io::ErrorKind::Other => return Err(error.to_string()),
@@ -276,12 +325,9 @@ pub async fn accept(hello: Hello, listener: TcpListener, inbox: Inbox) {
 }
 
 /// Waits until the other server has introduced itself. `own` has this server in `to`.
-async fn greet(own: Hello, reader: &mut Reader) -> io::Result<Hello> {
-    let first = async {
-        reader.magic(own.to).await?;
-        reader.next().await
-    };
-    let Some(Frame::Hello(hello)) = timeout(HELLO_TIMEOUT, first).await?? else {
+async fn greet(own: Hello, reader: &mut Reader) -> io::Result<(Hello, u8)> {
+    let first = async { io::Result::Ok((reader.magic(own.to).await?, reader.next().await?)) };
+    let (version, Some(Frame::Hello(hello))) = timeout(HELLO_TIMEOUT, first).await?? else {
         return Err(io::Error::other("it did not introduce itself"));
     };
     if (hello.cluster, hello.to) != (own.cluster, own.to) {
@@ -293,7 +339,7 @@ async fn greet(own: Hello, reader: &mut Reader) -> io::Result<Hello> {
         return Err(io::Error::other(why));
     }
     info!("{} connected", hello.from);
-    Ok(hello)
+    Ok((hello, version))
 }
 
 async fn receive(
@@ -306,8 +352,8 @@ async fn receive(
     let (socket, mut writer) = socket.into_split();
     let input = BytesMut::new();
     let mut reader = Reader { socket, input };
-    let Hello { from, traffic, .. } = match greet(own, &mut reader).await {
-        Ok(hello) => hello,
+    let (Hello { from, traffic, .. }, version) = match greet(own, &mut reader).await {
+        Ok(greeting) => greeting,
         Err(error) => {
             let mut refusal = Vec::new();
             encode(&Frame::Refused(error.to_string()), &mut refusal);
@@ -316,15 +362,26 @@ async fn receive(
             return Err(error);
         }
     };
-    if traffic == Traffic::Requests {
-        let link = start_writer(writer);
-        inbox.send(Event::Accepted {
-            from,
-            connection,
-            link,
-        });
+    let mut link = start_writer(writer, version);
+    let mut next = reader.next().await?;
+    if next == Some(Frame::Echo) {
+        link.send(&Frame::Echo);
+        link.flush();
+        next = reader.next().await?;
     }
-    while let Some(frame) = reader.next().await? {
+    // The connection ends with its link.
+    let _link = match traffic {
+        Traffic::Messages => Some(link),
+        Traffic::Requests => {
+            inbox.send(Event::Accepted {
+                from,
+                connection,
+                link,
+            });
+            None
+        }
+    };
+    while let Some(frame) = next {
         let event = match (traffic, frame) {
             (Traffic::Messages, Frame::Message(envelope)) => Event::Message(envelope),
             (Traffic::Requests, Frame::Request(request)) => Event::Request(request),
@@ -333,6 +390,7 @@ async fn receive(
         if !inbox.send(event) {
             break;
         }
+        next = reader.next().await?;
     }
     Ok(())
 }

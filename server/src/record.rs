@@ -8,7 +8,7 @@
 //! the first difference, and names the release that has the recorded effects.
 //!
 //! A recording is [`MAGIC`], then frames: a length of eight little-endian bytes, and values in
-//! postcard's format. The first frame has a [`Start`] and the release, each other one a [`Step`]. A
+//! postcard's format. The first frame has a [`Start`], the release and the level of a new cluster, each other one a [`Step`]. A
 //! server that was killed leaves the last one unfinished.
 
 use bytes::Bytes;
@@ -24,9 +24,12 @@ use std::path::Path;
 use std::sync::Arc;
 
 /// The last byte is the version of the format.
-const MAGIC: &[u8; 9] = b"FLOTREC\0\x04";
+const MAGIC: &[u8; 9] = b"FLOTREC\0\x05";
 
-/// Its recordings name no release, and it ignores the name in later ones.
+/// The format of release 0.1.0. It has no level, and no inputs of level 2.
+const FIRST_FORMAT: u8 = 4;
+
+/// Its recordings name no release.
 const FIRST_RELEASE: &str = "0.1.0";
 
 /// What [`Replica::start`] got.
@@ -134,7 +137,10 @@ impl Recorder {
     pub fn create(path: &Path, start: &Start) -> io::Result<Recorder> {
         let mut file = BufWriter::with_capacity(1 << 20, File::create_new(path)?);
         file.write_all(MAGIC)?;
-        write(&mut file, &(start, env!("CARGO_PKG_VERSION")))?;
+        write(
+            &mut file,
+            &(start, env!("CARGO_PKG_VERSION"), start.config.level),
+        )?;
         Ok(Recorder { file: Some(file) })
     }
 
@@ -210,7 +216,7 @@ impl<'a> Recording<'a> {
     pub fn read(file: &'a [u8]) -> Result<Recording<'a>, ReadError> {
         let [name @ .., own] = MAGIC;
         let mut frames = match file.strip_prefix(name) {
-            Some([format, frames @ ..]) if format == own => frames,
+            Some([format, frames @ ..]) if (FIRST_FORMAT..=*own).contains(format) => frames,
             Some([format, ..]) if format > own => return Err(ReadError::Newer),
             _ => return Err(ReadError::NoRecording),
         };
@@ -284,10 +290,15 @@ fn next_frame<'a>(rest: &mut &'a [u8]) -> Option<&'a [u8]> {
 }
 
 fn decode_start(frame: &[u8]) -> Option<(Start, &str)> {
-    match postcard::take_from_bytes(frame).ok()? {
-        (start, []) => Some((start, FIRST_RELEASE)),
-        (start, release) => Some((start, decode_all(release)?)),
+    let (mut start, rest) = postcard::take_from_bytes::<Start>(frame).ok()?;
+    if rest.is_empty() {
+        return Some((start, FIRST_RELEASE));
     }
+    let (release, level) = postcard::take_from_bytes(rest).ok()?;
+    if !level.is_empty() {
+        start.config.level = decode_all(level)?;
+    }
+    Some((start, release))
 }
 
 /// `None` for a step that is damaged.

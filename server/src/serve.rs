@@ -1,6 +1,5 @@
 //! Starts one server, and starts it again if the cluster continues without its incarnation.
 
-use crate::calls::Calls;
 use crate::connection;
 use crate::disk::DiskThreads;
 use crate::host::{self, End, Event, Host};
@@ -8,7 +7,7 @@ use crate::peer::{self, Hello, Traffic};
 use crate::record::{Recorder, Start};
 use crate::settings::Settings;
 use crate::timed::{Clock, TimedReplica};
-use flotilla_client::{Client, Config as ClientConfig};
+use flotilla_client::{Calls, Client, Config as ClientConfig};
 use flotilla_raft::EventLevel;
 use flotilla_replica::{ClientId, StartError};
 use flotilla_storage::{
@@ -173,11 +172,12 @@ async fn run(
     };
     let replica = TimedReplica::start(&start, &disk, (clock, recorder));
     let replica = replica.map_err(ServeError::Start)?;
-    let calls = Calls::new(
+    let mut calls = Calls::new(
         client(settings),
         settings.core.cache.clone(),
-        (settings.reads, settings.request_timeout),
+        settings.reads,
     );
+    calls.follow(clock.now(), replica.replica());
     let disk = DiskThreads::start(disk, &inbox, settings.core.storage.segment_bytes)?;
 
     let hello = |to, traffic| Hello {
@@ -208,7 +208,9 @@ async fn run(
         "{} of cluster {} serves Redis clients on {}",
         settings.node, settings.cluster, settings.listen
     );
-    let (end, disk) = Host::new(replica, clock, disk, calls).run(events).await;
+    let (end, disk) = Host::new(settings.cluster, replica, clock, disk, calls)
+        .run(events)
+        .await;
     Ok((end, disk.close()))
 }
 

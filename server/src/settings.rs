@@ -6,7 +6,7 @@
 
 use flotilla_cache::PolicyKind;
 use flotilla_replica::{Config, Consistency};
-use flotilla_types::{ClusterId, ConfigError, Duration, NodeId};
+use flotilla_types::{ClusterId, ConfigError, Duration, Level, NodeId};
 use std::collections::BTreeMap;
 use std::fmt;
 use std::fs;
@@ -52,14 +52,21 @@ pub const OWN: &[(&str, &str)] = &[
     ),
     (
         "request_timeout",
-        "How long a request waits for an answer before the client gets CLUSTERDOWN",
+        "How long a request waits for an answer before the client gets CLUSTERDOWN or UNCERTAIN",
+    ),
+    (
+        "level",
+        "The level at which a new cluster starts: 2, or 1 if it has servers of release 0.1.0",
     ),
 ];
 
 /// The core's defaults suit a simulation, where every file and message is looked at.
 #[must_use]
 pub fn core_defaults() -> Config {
-    let mut config = Config::default();
+    let mut config = Config {
+        level: Level::NEWEST,
+        ..Config::default()
+    };
     // After a server was killed, the others answer again within half a second, even if the first
     // election has no winner.
     config.raft.heartbeat_interval = Duration::millis(25);
@@ -186,11 +193,16 @@ impl Given {
             "stale" => Ok(Consistency::Stale),
             _ => Err("quorum, lease or stale".into()),
         })?;
-        let request_timeout = self.optional("request_timeout", Duration::secs(5), |text| {
+        // Below the 5 s after which redis-py gives up, and may send the command again.
+        let request_timeout = self.optional("request_timeout", Duration::secs(4), |text| {
             let given = text.parse().map_err(|_| Duration::FORMAT.to_owned())?;
             let accepted = Duration::millis(10)..=Duration::secs(3_600);
             let fits = accepted.contains(&given).then_some(given);
             fits.ok_or_else(|| "between 10ms and 3600s".into())
+        })?;
+        let level = self.optional("level", Level::NEWEST, |text| {
+            let level = text.parse().ok().and_then(Level::new);
+            level.ok_or_else(|| format!("between 1 and {}", Level::NEWEST))
         })?;
         Ok(Settings {
             cluster,
@@ -200,7 +212,10 @@ impl Given {
             servers,
             reads,
             request_timeout,
-            core: self.core()?,
+            core: Config {
+                level,
+                ..self.core()?
+            },
         })
     }
 
@@ -246,12 +261,17 @@ impl Given {
         };
         let valid = config.validate();
         valid.map_err(|error| SettingsError::new(source(&error), error))?;
-        if config.cache.policy == PolicyKind::Learned {
-            let accepted = "lru or s3-fifo: the server has no model service yet";
-            let error = ConfigError::new("cache.policy", config.cache.policy, accepted);
-            return Err(SettingsError::new(source(&error), error));
-        }
+        check_policy(config.cache.policy)
+            .map_err(|error| SettingsError::new(source(&error), error))?;
         Ok(config)
+    }
+}
+
+pub(crate) fn check_policy(policy: PolicyKind) -> Result<(), ConfigError> {
+    let accepted = "lru or s3-fifo: the server has no model service yet";
+    match policy {
+        PolicyKind::Learned => Err(ConfigError::new("cache.policy", policy, accepted)),
+        PolicyKind::Lru | PolicyKind::S3Fifo => Ok(()),
     }
 }
 

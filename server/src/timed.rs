@@ -2,9 +2,9 @@
 
 use crate::record::{Recorder, Start};
 use crate::stats::Stats;
-use flotilla_replica::{Effects, Input, Replica, StartError};
+use flotilla_replica::{Effects, Inputs, Replica, StartError};
 use flotilla_storage::Disk;
-use flotilla_types::{Duration, Instant};
+use flotilla_types::{CalendarTime, Duration, Instant};
 use std::time;
 
 pub struct TimedReplica {
@@ -36,6 +36,12 @@ impl Clock {
     pub fn time_of(self, instant: Instant) -> time::Instant {
         self.0 + time::Duration::from_micros(instant.0)
     }
+}
+
+/// What the machine's calendar clock shows.
+pub fn calendar() -> CalendarTime {
+    let since = time::SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
+    CalendarTime(since.as_micros() as u64)
 }
 
 /// What this thread has used. Unlike the time that passes, it does not depend on other programs.
@@ -79,8 +85,10 @@ impl TimedReplica {
     }
 
     /// Handles inputs that wait at the same time.
-    pub fn step(&mut self, inputs: Vec<Input>) {
-        let (now, began) = (self.now(), processor_time());
+    pub fn step(&mut self, inputs: &mut Inputs) {
+        // If the thread is interrupted between the two clocks, the calendar seems late, and never early.
+        let (calendar, now, began) = (calendar(), self.now(), processor_time());
+        let inputs = inputs.take(&self.replica, now, calendar);
         if let Some(recorder) = &mut self.recorder {
             let mut effects = Effects::default();
             self.replica.step_all(now, inputs.clone(), &mut effects);

@@ -1,11 +1,13 @@
 //! Commands in the log, the operations of clients, and their answers.
 
 use super::config::PolicyKind;
+use super::level::{Founding, NamedSettings, Restarted};
 use super::query::{Found, Query};
 use super::refusal::Refusal;
 use bytes::Bytes;
 use core::fmt;
 use flotilla_types::LogTime;
+use flotilla_types::{CalendarTime, Duration};
 use serde::{Deserialize, Serialize};
 
 /// A client session: the log index of the command that opened it.
@@ -70,6 +72,11 @@ pub enum Command {
     /// Evicts the entries that a model chose. An entry that was written since then stays.
     Evict(Vec<Victim>),
     Configure(Configure),
+    /// Raises the cluster to level 2. This command and the following ones need that level.
+    Found(Box<Founding>),
+    Restarted(Box<Restarted>),
+    /// Sets [`Calendar::ahead`](super::Calendar::ahead).
+    Ahead(Duration),
 }
 
 /// An entry that a model wants to evict.
@@ -155,6 +162,16 @@ pub enum Operation {
     /// Executes the operations as if each had come alone, one after the other. It ends early once
     /// they have found `found_bytes`; the number of answers shows how many were executed.
     Series(Vec<Operation>),
+    /// Lets a key expire at a calendar time. Value and version stay. Level 2.
+    ExpireAt {
+        key: Bytes,
+        at: CalendarTime,
+    },
+    /// Changes settings for all later entries. It can't be part of a batch or a series. Level 2.
+    Configure(NamedSettings),
+    /// The leader raises the cluster to level 2 before it proposes this, or refuses it. It can't be part
+    /// of a batch or a series.
+    RaiseLevel,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -171,6 +188,8 @@ pub enum Expiry {
     Kept,
     Never,
     After(TimeToLive),
+    /// Level 2.
+    At(CalendarTime),
 }
 
 // `nesting.rs` has the counterpart, `Deserialize`.
@@ -196,7 +215,7 @@ impl Operation {
         }
     }
 
-    /// `None` for reads, batches and series.
+    /// `None` for operations that are not about one key.
     pub(super) fn parts(&self) -> Option<Parts<'_>> {
         let (key, value, ttl) = match self {
             Operation::Put { key, value, ttl }
@@ -208,13 +227,18 @@ impl Operation {
                 key, value, expiry, ..
             } => match expiry {
                 Expiry::After(ttl) => (key, Some(value), Some(*ttl)),
-                Expiry::Kept | Expiry::Never => (key, Some(value), None),
+                Expiry::Kept | Expiry::Never | Expiry::At(_) => (key, Some(value), None),
             },
             Operation::Touch { key, ttl } => (key, None, *ttl),
             Operation::Delete { key }
             | Operation::Increment { key, .. }
+            | Operation::ExpireAt { key, .. }
             | Operation::Expect { key, .. } => (key, None, None),
-            Operation::Read(_) | Operation::Batch(_) | Operation::Series(_) => return None,
+            Operation::Read(_)
+            | Operation::Batch(_)
+            | Operation::Configure(_)
+            | Operation::RaiseLevel
+            | Operation::Series(_) => return None,
         };
         Some(Parts { key, value, ttl })
     }

@@ -11,12 +11,12 @@ use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantArray, VariantNames};
 
 settings! {
-    /// Limits that influence answers, so all servers of a cluster must have the same ones.
+    /// Limits that influence answers. From level 2 on, the cluster replicates them. At level 1, all
+    /// servers must have the same ones.
     pub struct Config {
         /// The capacity in bytes of keys and values. A write that needs room evicts other keys.
-        /// This is the value for a new cluster; later changes go through the log.
         capacity_bytes: u64 = 64 << 20, in 1 << 10..=1 << 40, "bytes";
-        /// The eviction policy of a new cluster; later changes go through the log.
+        /// Which keys are evicted first.
         policy: PolicyKind = PolicyKind::S3Fifo, in 0..=2;
         /// The longest key.
         key_bytes: u64 = 256, in 1..=65_536, "bytes";
@@ -150,9 +150,10 @@ impl Config {
     /// The limit that an operation exceeds; for a batch, only the limits of the whole.
     fn refusal(&self, operation: &Operation) -> Option<Refusal> {
         if let Some(operations) = operation.inner() {
-            let nested = |inner: &Operation| match operation {
-                Operation::Batch(_) => inner.inner().is_some(),
-                _ => matches!(inner, Operation::Series(_)),
+            let nested = |inner: &Operation| match (operation, inner) {
+                (_, Operation::Series(_) | Operation::Configure(_) | Operation::RaiseLevel) => true,
+                (Operation::Batch(_), _) => inner.inner().is_some(),
+                _ => false,
             };
             return self.check_batch(operations, nested);
         }
@@ -169,7 +170,7 @@ impl Config {
     #[must_use]
     pub fn query_refusal(&self, query: &Query) -> Option<Refusal> {
         match query {
-            Query::Get { key } => self.check_key(key),
+            Query::Get { key } | Query::Expiry { key } => self.check_key(key),
             Query::GetMany { keys } | Query::Describe { keys } => self
                 .check_count(keys.len())
                 .or_else(|| keys.iter().find_map(|key| self.check_key(key))),
@@ -182,7 +183,7 @@ impl Config {
                 .or_else(|| self.check_key_length(prefix))
                 .or_else(|| self.check_key_length(after.as_ref()?)),
             Query::Scan { limit, .. } => self.check_page(*limit),
-            Query::Count => None,
+            Query::Count | Query::Settings => None,
         }
     }
 

@@ -11,6 +11,7 @@ mod command;
 mod config;
 pub mod eviction;
 mod key_index;
+mod level;
 pub mod model;
 mod mutants;
 pub mod naive;
@@ -29,6 +30,7 @@ pub use command::{
     ReadCount, Sequence, SessionId, StampedCommand, TimeToLive, Victim,
 };
 pub use config::{Config, PolicyKind};
+pub use level::{Calendar, Founding, NamedSettings, Restarted};
 pub use query::{Description, Found, Query, VersionedValue};
 pub use refusal::Refusal;
 pub use session::Session;

@@ -8,16 +8,18 @@ use crate::{
     Refusal, RemovalReason, Removed, StampedCommand, TimeToLive, VersionedValue,
 };
 use bytes::Bytes;
+use flotilla_types::{CalendarTime, Level};
 use flotilla_types::{Duration, LogTime, SmallMap};
 use std::collections::VecDeque;
 
 #[derive(Clone, Debug)]
 pub struct NaiveCache {
     config: Config,
-    capacity: u64,
     time: LogTime,
     keys: SmallMap<Bytes, VersionedValue>,
     sessions: SmallMap<u64, NaiveSession>,
+    /// The calendar time of log time 0, and how far log time is ahead. `None` at level 1.
+    calendar: Option<(u64, u64)>,
 }
 
 #[derive(Clone, Debug)]
@@ -62,8 +64,8 @@ impl NaiveCache {
     #[must_use]
     pub fn new(config: Config) -> NaiveCache {
         NaiveCache {
-            capacity: config.capacity_bytes,
             config,
+            calendar: None,
             time: LogTime::ZERO,
             keys: SmallMap::new(),
             sessions: SmallMap::new(),
@@ -101,15 +103,18 @@ impl NaiveCache {
     ) -> Result<Answer, Incomparable> {
         self.time = self.time.max(stamped.time);
         let time = self.time;
-        self.keys
-            .retain(|_, cached| cached.expires.is_none_or(|expires| expires > time));
+        self.remove_expired();
         let timeout = self.config.session_timeout;
         self.sessions
             .retain(|_, session| session.active.0 + timeout > time);
         let mut evicted = Evicted::new();
         for one in removed {
             match one.why {
-                RemovalReason::Expired if self.keys.contains_key(&one.key) => {
+                // At level 2, the command itself may name a time in the past.
+                RemovalReason::Expired
+                    if self.keys.contains_key(&one.key)
+                        && stamped.command.level() == Level::ONE =>
+                {
                     let why = format!("{:?} has not expired", one.key);
                     return Err(Incomparable::Wrong(why));
                 }
@@ -182,13 +187,75 @@ impl NaiveCache {
                 if let Some(refusal) = Config::configure_refusal(change) {
                     return Ok(Answer::Refused(refusal));
                 }
-                self.capacity = change.capacity.unwrap_or(self.capacity);
+                self.config.policy = change.policy.unwrap_or(self.config.policy);
+                self.config.capacity_bytes = change.capacity.unwrap_or(self.config.capacity_bytes);
                 if self.make_room((&Bytes::new(), 0), evicted).is_err() {
                     return Err(Incomparable::wrong(TOO_FULL));
                 }
                 Answer::Configured
             }
+            Command::Found(_) if self.calendar.is_some() => Answer::Configured,
+            Command::Found(founding) => {
+                self.calendar = Some((founding.epoch.0, 0));
+                let changed = self.change_settings(&founding.settings, evicted);
+                changed.map_err(|_| Incomparable::wrong(TOO_FULL))?
+            }
+            Command::Restarted(restarted) => {
+                let changed = self.change_settings(&restarted.agreed, evicted);
+                changed.map_err(|_| Incomparable::wrong(TOO_FULL))?
+            }
+            Command::Ahead(by) => {
+                self.calendar = self.calendar.map(|(epoch, _)| (epoch, by.0));
+                Answer::Advanced
+            }
         })
+    }
+
+    fn change_settings(
+        &mut self,
+        changes: &[(String, String)],
+        evicted: &mut Evicted,
+    ) -> Result<Answer, Stop> {
+        match self.config.with(changes) {
+            Ok(config) => self.config = config,
+            Err(refusal) => return Ok(Answer::Refused(refusal)),
+        }
+        self.make_room((&Bytes::new(), 0), evicted)?;
+        Ok(Answer::Configured)
+    }
+
+    fn expires_at(&self, at: CalendarTime) -> Result<Option<LogTime>, Stop> {
+        let (epoch, ahead) = self.calendar.unwrap_or_default();
+        let expires = at.0.saturating_add(ahead).saturating_sub(epoch);
+        let (given, limit) = (expires.saturating_sub(self.time.0), self.config.ttl_max.0);
+        if given > limit {
+            let refusal = Refusal::TimeToLiveTooLong { given, limit };
+            return Err(Stop::NotDone(Answer::Refused(refusal)));
+        }
+        Ok(Some(LogTime(expires)))
+    }
+
+    fn remove_expired(&mut self) {
+        let time = self.time;
+        self.keys
+            .retain(|_, cached| cached.expires.is_none_or(|expires| expires > time));
+    }
+
+    /// Whether a read may find this at the log time `now`.
+    #[must_use]
+    pub fn may_find(&self, query: &Query, now: LogTime, found: &Found) -> bool {
+        match (query, found) {
+            // The order in which keys came is not known here.
+            (Query::Scan { after, limit }, Found::Scanned { keys, next }) => {
+                let is_whole = after.0 == 0 && next.is_none();
+                keys.len() <= *limit as usize
+                    && keys.iter().all(|key| self.keys.contains_key(key))
+                    && (!is_whole || keys.len() == self.keys.len())
+            }
+            _ => self
+                .find(query, now)
+                .is_ok_and(|expected| expected == *found),
+        }
     }
 
     fn apply_once(
@@ -265,7 +332,7 @@ impl NaiveCache {
                 .get(key)
                 .map_or(0, |cached| size(key, &cached.value));
             let more = given.saturating_sub(before);
-            if self.bytes() + more <= self.capacity {
+            if self.bytes() + more <= self.config.capacity_bytes {
                 return Ok(());
             }
             let gone = evicted.pop_front().and_then(|key| self.keys.remove(&key));
@@ -279,7 +346,7 @@ impl NaiveCache {
         cached: VersionedValue,
         evicted: &mut Evicted,
     ) -> Result<Answer, Stop> {
-        let (given, capacity) = (size(key, &cached.value), self.capacity);
+        let (given, capacity) = (size(key, &cached.value), self.config.capacity_bytes);
         if given > capacity {
             let refusal = Refusal::LargerThanCache { given, capacity };
             return Err(Stop::NotDone(Answer::Refused(refusal)));
@@ -287,6 +354,7 @@ impl NaiveCache {
         self.make_room((key, given), evicted)?;
         let version = cached.version;
         self.keys.insert(key.clone(), cached);
+        self.remove_expired();
         Ok(Answer::Written { version })
     }
 
@@ -388,6 +456,7 @@ impl NaiveCache {
                     Expiry::Kept => before.and_then(|cached| cached.expires),
                     Expiry::Never => None,
                     Expiry::After(ttl) => self.expires(Some(*ttl)),
+                    Expiry::At(at) => self.expires_at(*at)?,
                 };
                 self.write(key, written(value.clone(), expires), evicted)
             }
@@ -398,8 +467,17 @@ impl NaiveCache {
                     false => Err(Stop::NotDone(Answer::NotSwapped { current })),
                 }
             }
+            Operation::ExpireAt { key, at } => {
+                let expires = self.expires_at(*at)?;
+                let known = self.keys.get_mut(key);
+                let existed = known.map(|cached| cached.expires = expires).is_some();
+                self.remove_expired();
+                Ok(Answer::Touched { existed })
+            }
+            Operation::RaiseLevel => Ok(Answer::Configured),
+            Operation::Configure(changes) => self.change_settings(changes, evicted),
             Operation::Series(operations) => self.execute_series(index, operations, evicted),
-            Operation::Read(query) => self.find(query).map(Answer::Found),
+            Operation::Read(query) => self.find(query, self.time).map(Answer::Found),
             Operation::Batch(operations) => self.execute_batch(index, operations, evicted),
         }
     }
@@ -473,7 +551,7 @@ impl NaiveCache {
         Ok(Answer::Series(answers))
     }
 
-    fn find(&self, query: &Query) -> Result<Found, Stop> {
+    fn find(&self, query: &Query, now: LogTime) -> Result<Found, Stop> {
         let max_bytes = self.config.found_bytes;
         Ok(match query {
             Query::Get { key } => Found::Value(self.keys.get(key).cloned()),
@@ -515,7 +593,7 @@ impl NaiveCache {
                     cached.map(|cached| Description {
                         version: cached.version,
                         bytes: cached.value.len() as u64,
-                        left: cached.expires.map(|expires| expires.since(self.time)),
+                        left: cached.expires.map(|expires| expires.since(now)),
                     })
                 });
                 Found::Described(described.collect())
@@ -524,6 +602,12 @@ impl NaiveCache {
                 keys: self.keys.len() as u64,
             },
             Query::Scan { .. } => return Err(Stop::Unknown),
+            Query::Expiry { key } => {
+                let (epoch, ahead) = self.calendar.unwrap_or_default();
+                let at = |expires: LogTime| CalendarTime((epoch + expires.0).saturating_sub(ahead));
+                Found::Expiry(self.keys.get(key).map(|cached| cached.expires.map(at)))
+            }
+            Query::Settings => Found::Settings(Level::TWO, self.config.named()),
         })
     }
 }
@@ -542,7 +626,7 @@ fn bytes_of(found: &Found) -> u64 {
             .sum(),
         Found::Page { keys, .. } => keys.iter().map(|(key, _)| key.len()).sum::<usize>(),
         Found::Scanned { keys, .. } => keys.iter().map(Bytes::len).sum(),
-        Found::Described(_) | Found::Counted { .. } => 0,
+        Found::Described(_) | Found::Counted { .. } | Found::Expiry(_) | Found::Settings(..) => 0,
     };
     bytes as u64
 }

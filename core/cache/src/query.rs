@@ -1,7 +1,9 @@
 //! Reads, and what they find. A read may go through the log or not.
 
 use super::command::EntryId;
+use super::level::NamedSettings;
 use bytes::Bytes;
+use flotilla_types::{CalendarTime, Level};
 use flotilla_types::{Duration, LogTime};
 use serde::{Deserialize, Serialize};
 
@@ -37,6 +39,12 @@ pub enum Query {
         /// The maximum number of keys on the page.
         limit: u32,
     },
+    /// The calendar time at which a key expires. Level 2.
+    Expiry {
+        key: Bytes,
+    },
+    /// Level 2.
+    Settings,
 }
 
 impl Query {
@@ -44,9 +52,9 @@ impl Query {
     #[must_use]
     pub fn keys(&self) -> &[Bytes] {
         match self {
-            Query::Get { key } => std::slice::from_ref(key),
+            Query::Get { key } | Query::Expiry { key } => std::slice::from_ref(key),
             Query::GetMany { keys } | Query::Describe { keys } => keys,
-            Query::List { .. } | Query::Count | Query::Scan { .. } => &[],
+            Query::List { .. } | Query::Count | Query::Scan { .. } | Query::Settings => &[],
         }
     }
 
@@ -54,10 +62,11 @@ impl Query {
     #[must_use]
     pub fn size(&self) -> usize {
         match self {
-            Query::Get { .. } | Query::GetMany { .. } | Query::Describe { .. } => {
-                self.keys().iter().map(Bytes::len).sum()
-            }
-            Query::Count | Query::Scan { .. } => 0,
+            Query::Get { .. }
+            | Query::GetMany { .. }
+            | Query::Expiry { .. }
+            | Query::Describe { .. } => self.keys().iter().map(Bytes::len).sum(),
+            Query::Count | Query::Scan { .. } | Query::Settings => 0,
             Query::List { prefix, after, .. } => {
                 prefix.len() + after.as_ref().map_or(0, Bytes::len)
             }
@@ -87,6 +96,9 @@ pub enum Found {
         /// Where the next page starts, if there is one.
         next: Option<EntryId>,
     },
+    /// `None` if the key is absent, and `Some(None)` if it does not expire.
+    Expiry(Option<Option<CalendarTime>>),
+    Settings(Level, NamedSettings),
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -106,7 +118,10 @@ impl Found {
             Found::Values(values) => values.iter().flatten().map(of).sum(),
             Found::Page { keys, .. } => keys.iter().map(|(key, _)| key.len() as u64).sum(),
             Found::Scanned { keys, .. } => keys.iter().map(|key| key.len() as u64).sum(),
-            Found::Described(_) | Found::Counted { .. } => 0,
+            Found::Described(_)
+            | Found::Counted { .. }
+            | Found::Expiry(_)
+            | Found::Settings(..) => 0,
         }
     }
 }

@@ -1,6 +1,7 @@
 //! Why a command changed nothing.
 
 use super::command::{Sequence, SessionId};
+use flotilla_types::{Level, NodeId};
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, thiserror::Error)]
@@ -73,4 +74,14 @@ pub enum Refusal {
     /// The result is larger than one answer may be.
     #[error("the result has {found} bytes, and at most {limit} are accepted: ask for fewer keys")]
     FoundTooLarge { found: u64, limit: u64 },
+    /// Says which setting is wrong, and what is accepted.
+    #[error("{0}")]
+    Setting(String),
+    #[error("this needs level {needed}: upgrade all servers, then raise the cluster's level")]
+    Level { needed: Level },
+    /// The member may be down, or too old to answer.
+    #[error(
+        "the level stays, because {member} has not said that it can use the next one: start it with this release"
+    )]
+    MemberBelowLevel { member: NodeId },
 }

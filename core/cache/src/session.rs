@@ -259,8 +259,10 @@ impl Sessions {
 
 impl Sessions {
     /// Panics if an invariant of the sessions is broken.
-    pub(super) fn check_invariants(&self, config: &Config) {
-        assert!(self.open.len() as u64 <= config.sessions);
+    pub(super) fn check_invariants(&self, limits: Option<&Config>) {
+        let (sessions, answers) =
+            limits.map_or((u64::MAX, u64::MAX), |it| (it.sessions, it.answers));
+        assert!(self.open.len() as u64 <= sessions);
         let order = self
             .open
             .iter()
@@ -271,7 +273,7 @@ impl Sessions {
                 session.bytes,
                 session.answers.values().map(encoded_size).sum::<u64>()
             );
-            let window = session.forgotten..=session.forgotten.saturating_add(config.answers);
+            let window = session.forgotten..=session.forgotten.saturating_add(answers);
             let mut numbers = session.answers.keys();
             assert!(numbers.all(|number| *number > session.forgotten && window.contains(number)));
         }

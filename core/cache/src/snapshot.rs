@@ -1,6 +1,6 @@
 //! Snapshots of the cache, written and read piece by piece.
 //!
-//! A snapshot is a format number and rows: the head, the keys with their metadata (the one that came
+//! A snapshot is a format number and rows: the head, the settings, the keys with their metadata (the one that came
 //! first is first), the sessions in order, what eviction remembers of keys that left, and the end. Each
 //! row is its length in four bytes, little-endian, followed by its postcard encoding. Indexes that the
 //! rows determine, such as the order of expiry, are not stored. Equal states give equal bytes, whatever
@@ -14,6 +14,7 @@ mod former;
 use super::command::{EntryId, SessionId};
 use super::config::Config;
 use super::eviction::{Cursor, Eviction, Kept, Remnant};
+use super::level::{Calendar, NamedSettings};
 use super::session::Session;
 use super::state::{Cache, State};
 use super::store::{Entries, Entry, Store, entries_after, key_hash};
@@ -21,12 +22,15 @@ use bytes::Bytes;
 use flotilla_types::LogTime;
 use serde::{Deserialize, Serialize, Serializer};
 
-/// The format that this version writes.
-const FORMAT: u16 = 5;
+/// The format of level 2.
+const FORMAT: u16 = 6;
+
+/// The format of level 1: the same rows, without that of the settings.
+const WITHOUT_SETTINGS: u16 = 5;
 /// The same rows, with the keys in their own order.
 const ORDERED_BY_KEY: u16 = 4;
 /// The formats that this version reads.
-const READABLE: [u16; 3] = [former::FORMAT, ORDERED_BY_KEY, FORMAT];
+const READABLE: [u16; 4] = [former::FORMAT, ORDERED_BY_KEY, WITHOUT_SETTINGS, FORMAT];
 
 /// See [`Store::prefetch`].
 const KEYS_AT_ONCE: usize = 128;
@@ -49,6 +53,8 @@ enum Row<'a, E = Box<Eviction>, K = Kept, N = u64> {
     Remnant(Remnant),
     /// With the number of keys.
     End(N),
+    /// Follows the head.
+    Settings(Calendar, NamedSettings),
 }
 
 #[derive(Serialize, Deserialize)]
@@ -85,6 +91,7 @@ pub struct SnapshotWriter {
     /// Without its store. A snapshot needs no index, and each new key would copy a shard of it.
     state: State,
     entries: Entries,
+    config: Config,
     place: Place,
     /// Encoded bytes that no piece has contained yet.
     rest: Vec<u8>,
@@ -94,6 +101,7 @@ impl SnapshotWriter {
     /// Clones the state; encodes nothing yet.
     #[must_use]
     pub fn new(cache: &Cache) -> SnapshotWriter {
+        let format = cache.calendar().map_or(WITHOUT_SETTINGS, |_| FORMAT);
         SnapshotWriter {
             state: State {
                 store: Store::default(),
@@ -101,7 +109,8 @@ impl SnapshotWriter {
             },
             entries: cache.state.store.entries.clone(),
             place: Place::Head,
-            rest: FORMAT.to_le_bytes().into(),
+            config: cache.config.clone(),
+            rest: format.to_le_bytes().into(),
         }
     }
 
@@ -138,6 +147,12 @@ impl SnapshotWriter {
                     eviction,
                 };
                 encode(&head, &mut self.rest);
+                if let Some(calendar) = state.calendar {
+                    encode(
+                        &Row::Settings(calendar, self.config.named()),
+                        &mut self.rest,
+                    );
+                }
                 self.place = Place::Keys(EntryId(0));
             }
             Place::Keys(last) => {
@@ -213,6 +228,7 @@ enum Stage {
     Format,
     Nothing,
     Head,
+    Settings,
     /// Like remnants, these have no order of their own; the cache refuses duplicates.
     Key,
     Session(SessionId),
@@ -258,7 +274,9 @@ impl SnapshotReader {
             return Err(RestoreError::CutShort { rows: self.rows });
         }
         let fits = self.cache.bytes() <= self.cache.capacity();
-        if !fits || !self.cache.state.eviction.is_whole() {
+        let has_settings = self.cache.calendar().is_some();
+        if !fits || has_settings != (self.format == FORMAT) || !self.cache.state.eviction.is_whole()
+        {
             return Err(RestoreError::Contradiction);
         }
         Ok(self.cache)
@@ -317,6 +335,7 @@ impl SnapshotReader {
             Row::Session(id, _) => Stage::Session(*id),
             Row::Remnant(_) => Stage::Remnant,
             Row::End(_) => Stage::End,
+            Row::Settings(..) => Stage::Settings,
         };
         let again = stage == self.stage && matches!(stage, Stage::Key | Stage::Remnant);
         let begun = stage == Stage::Head || self.stage >= Stage::Head;
@@ -340,6 +359,8 @@ impl SnapshotReader {
                 eviction.set_capacity(capacity);
                 (state.time, state.capacity, state.entries_created) =
                     (time, capacity, entries_created);
+                (self.cache.config.capacity_bytes, self.cache.config.policy) =
+                    (capacity, eviction.kind());
                 state.eviction = *eviction;
                 true
             }
@@ -363,6 +384,11 @@ impl SnapshotReader {
             }
             Row::Remnant(remnant) => state.eviction.remember(&remnant),
             Row::End(keys) => keys == self.keys_read() as u64,
+            Row::Settings(calendar, settings) => {
+                state.calendar = Some(calendar);
+                let config = self.cache.config.with(&settings);
+                config.map(|config| self.cache.config = config).is_ok()
+            }
         }
     }
 }

@@ -3,24 +3,28 @@
 use super::candidate::Candidate;
 use super::command::SessionId;
 use super::command::{
-    Answer, Apply, Command, Condition, Configure, EntryId, Expiry, Operation, StampedCommand,
-    TimeToLive, Victim,
+    Answer, Apply, Command, Condition, EntryId, Expiry, Operation, StampedCommand, TimeToLive,
+    Victim,
 };
 use super::config::{Config, PolicyKind};
 use super::eviction::{Eviction, Features};
+use super::level::Calendar;
 use super::query::{Description, Found, Query};
 use super::refusal::Refusal;
 use super::session::{Lookup, Session, Sessions};
 use super::store::{Content, Entry, Store, entries_after, key_hash};
 use bytes::Bytes;
 use core::cmp::Reverse;
+use core::hash::Hasher;
+use flotilla_types::CalendarTime;
+use flotilla_types::Level;
 use flotilla_types::{Duration, Fingerprint, Index, LogTime};
 use serde::Serialize;
 
 /// Keys with their values, and the client sessions. Cloning is cheap: the maps share structure.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Cache {
-    config: Config,
+    pub(super) config: Config,
     pub(super) state: State,
 }
 
@@ -35,6 +39,8 @@ pub(super) struct State {
     pub(super) store: Store,
     pub(super) eviction: Eviction,
     pub(super) sessions: Sessions,
+    /// `None` at level 1.
+    pub(super) calendar: Option<Calendar>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -114,6 +120,7 @@ impl Cache {
             store: Store::default(),
             eviction: Eviction::new(config.policy, config.capacity_bytes),
             sessions: Sessions::default(),
+            calendar: None,
         };
         Cache { config, state }
     }
@@ -146,6 +153,9 @@ impl Cache {
             Command::Advance => Answer::Advanced,
             Command::Evict(chosen) => self.evict_chosen(chosen, &mut out),
             Command::Configure(change) => self.configure(*change, &mut out),
+            Command::Found(founding) => self.found(founding, &mut out),
+            Command::Restarted(restarted) => self.change_settings(&restarted.agreed, &mut out),
+            Command::Ahead(by) => self.set_ahead(*by),
         };
         out
     }
@@ -207,7 +217,10 @@ impl Cache {
                 Answer::Refused(refusal)
             }
             Lookup::New => {
-                let answer = self.state.answer((index, &self.config), operation, out);
+                let answer = match operation {
+                    Operation::Configure(settings) => self.change_settings(settings, out),
+                    _ => self.state.answer((index, &self.config), operation, out),
+                };
                 self.state
                     .sessions
                     .remember(session, sequence, answer.clone());
@@ -231,22 +244,6 @@ impl Cache {
         let entries = (out.removed.len() - before) as u64;
         Answer::Evicted { entries }
     }
-
-    fn configure(&mut self, change: Configure, out: &mut Applied) -> Answer {
-        if let Some(refusal) = Config::configure_refusal(&change) {
-            return Answer::Refused(refusal);
-        }
-        if let Some(policy) = change.policy {
-            let entries = &mut self.state.store.entries;
-            self.state.eviction.switch(policy, entries);
-        }
-        if let Some(capacity) = change.capacity {
-            self.state.capacity = capacity;
-            self.state.eviction.set_capacity(capacity);
-            self.state.make_room(0, out);
-        }
-        Answer::Configured
-    }
 }
 
 impl State {
@@ -265,12 +262,18 @@ impl State {
             }
             Operation::Delete { key } => Ok(self.delete(key, out)),
             Operation::Read(query) => {
-                let found = self.find(query, (self.time, config.found_bytes));
+                let found = self.find(query, (self.time, config));
                 let found = found.map_err(Answer::Refused)?;
                 self.record_uses(query);
                 Ok(Answer::Found(found))
             }
-            Operation::Touch { key, ttl } => Ok(self.touch(key, *ttl)),
+            Operation::Touch { key, ttl } => Ok(self.touch(key, self.expiry(*ttl))),
+            Operation::ExpireAt { key, at } => {
+                let expires = self.expiry_at(*at, config)?;
+                Ok(self.touch(key, Some(expires)))
+            }
+            Operation::RaiseLevel => Ok(Answer::Configured),
+            Operation::Configure(_) => Err(Answer::Refused(Refusal::BatchInBatch)),
             Operation::CompareAndSwap {
                 key,
                 expected,
@@ -308,6 +311,7 @@ impl State {
                     Expiry::Kept => known.and_then(|cached| cached.expires),
                     Expiry::Never => None,
                     Expiry::After(ttl) => self.expiry(Some(*ttl)),
+                    Expiry::At(at) => Some(self.expiry_at(*at, config)?),
                 };
                 self.write(place, (value, index.0, expires), out)
             }
@@ -324,6 +328,16 @@ impl State {
 
     fn expiry(&self, ttl: Option<TimeToLive>) -> Option<LogTime> {
         ttl.map(|ttl| self.time + Duration::micros(ttl.0))
+    }
+
+    /// A time in the past is accepted, and the key is gone at once.
+    fn expiry_at(&self, at: CalendarTime, config: &Config) -> Result<LogTime, Answer> {
+        let expires = self.calendar.unwrap_or_default().log_time(at);
+        let (given, limit) = (expires.since(self.time).0, config.ttl_max.0);
+        match given > limit {
+            true => Err(Answer::Refused(Refusal::TimeToLiveTooLong { given, limit })),
+            false => Ok(expires),
+        }
     }
 
     /// Where a write to the key goes, and what the key has now, unless that has expired.
@@ -438,8 +452,7 @@ impl State {
         self.store.remove(entry)
     }
 
-    fn touch(&mut self, key: &Bytes, ttl: Option<TimeToLive>) -> Answer {
-        let expires = self.expiry(ttl);
+    fn touch(&mut self, key: &Bytes, expires: Option<LogTime>) -> Answer {
         let Some((id, _)) = self.live(key) else {
             return Answer::Touched { existed: false };
         };
@@ -526,6 +539,10 @@ impl State {
 
     fn may_fail(&self, operation: &Operation) -> bool {
         match operation {
+            Operation::PutWhen {
+                expiry: Expiry::At(_),
+                ..
+            } => true,
             Operation::Put { key, value, .. } | Operation::PutWhen { key, value, .. } => {
                 (key.len() + value.len()) as u64 > self.capacity
             }
@@ -569,9 +586,10 @@ impl State {
         Answer::Series(answers)
     }
 
-    /// Refuses a read of several keys that finds more than `max_bytes`. `now` is the time for which
+    /// Refuses a read of several keys that finds more than `found_bytes`. `now` is the time for which
     /// it says how long keys still live.
-    fn find(&self, query: &Query, (now, max_bytes): (LogTime, u64)) -> Result<Found, Refusal> {
+    fn find(&self, query: &Query, (now, config): (LogTime, &Config)) -> Result<Found, Refusal> {
+        let max_bytes = config.found_bytes;
         let value = |key: &Bytes| self.live(key).map(|(_, cached)| cached.versioned());
         match query {
             // `value_bytes` limits a single value.
@@ -607,6 +625,12 @@ impl State {
                 Ok(Found::Counted { keys: keys as u64 })
             }
             Query::Scan { after, limit } => Ok(self.scan(*after, (*limit, max_bytes))),
+            Query::Expiry { key } => {
+                let calendar = self.calendar.unwrap_or_default();
+                let expires = self.live(key).map(|(_, cached)| cached.expires);
+                Ok(Found::Expiry(expires.map(|at| Some(calendar.time(at?)))))
+            }
+            Query::Settings => Ok(Found::Settings(Level::TWO, config.named())),
         }
     }
 
@@ -707,7 +731,23 @@ impl Cache {
     /// # Errors
     /// The result is larger than one answer may be.
     pub fn find(&self, query: &Query, now: LogTime) -> Result<Found, Refusal> {
-        self.state.find(query, (now, self.config.found_bytes))
+        self.state.find(query, (now, &self.config))
+    }
+
+    /// Like [`Cache::find`], without the keys that have expired at `now`, though no entry says so yet.
+    /// Another server may still find them, so this is for stale reads.
+    ///
+    /// # Errors
+    /// The result is larger than one answer may be.
+    pub fn find_unexpired(&self, query: &Query, now: LogTime) -> Result<Found, Refusal> {
+        if !self.expires_by(query, now) {
+            return self.find(query, now);
+        }
+        let later = State {
+            time: now,
+            ..self.state.clone()
+        };
+        later.find(query, (now, &self.config))
     }
 
     /// Whether a key that the read finds now will have expired at `until`.
@@ -715,7 +755,11 @@ impl Cache {
     pub fn expires_by(&self, query: &Query, until: LogTime) -> bool {
         let soon = |cached: &Entry| !cached.is_expired(self.state.time) && cached.is_expired(until);
         match query {
-            Query::Get { .. } | Query::GetMany { .. } | Query::Describe { .. } => {
+            Query::Get { .. }
+            | Query::GetMany { .. }
+            | Query::Expiry { .. }
+            | Query::Settings
+            | Query::Describe { .. } => {
                 let mut keys = query.keys().iter();
                 keys.any(|key| {
                     self.state
@@ -874,7 +918,9 @@ impl Cache {
         self.state
             .store
             .check_invariants(self.state.entries_created);
-        self.state.sessions.check_invariants(&self.config);
+        // From level 2 on, limits may be lower than when a session was opened.
+        let limits = (self.level() == Level::ONE).then_some(&self.config);
+        self.state.sessions.check_invariants(limits);
         let (bytes, capacity) = (self.bytes(), self.state.capacity);
         assert!(
             bytes <= capacity,
@@ -887,7 +933,25 @@ impl Cache {
     pub fn digest(&self) -> u64 {
         Fingerprint::of(&self.state)
     }
+
+    /// A digest of all keys and their values, with the same encoding in every release. It reads all
+    /// of them.
+    #[must_use]
+    pub fn content_digest(&self) -> u64 {
+        let mut digest = Fingerprint::default();
+        for (id, entry) in entries_after(&self.state.store.entries, EntryId(0)) {
+            let expires = entry.expires.map_or(0, |expires| expires.0);
+            for number in [id.0, entry.version, expires] {
+                digest.write_u64(number);
+            }
+            digest.write(entry.key());
+            digest.write(entry.value());
+        }
+        digest.finish()
+    }
 }
+
+mod settings;
 
 #[cfg(test)]
 mod properties;

@@ -5,6 +5,7 @@ use super::query::Query;
 use bytes::Bytes;
 use core::fmt::{Display, Formatter, Result};
 use flotilla_types::Duration;
+use flotilla_types::Instant;
 
 /// How many parts of a list are told.
 const TOLD: usize = 3;
@@ -87,7 +88,19 @@ impl Display for Operation {
                     Expiry::Kept => f.write_str(", with the same expiry"),
                     Expiry::Never => Ok(()),
                     Expiry::After(ttl) => ExpiresAfter(Some(*ttl)).fmt(f),
+                    Expiry::At(at) => write!(f, ", expires at {}", Instant(at.0)),
                 }
+            }
+            Operation::ExpireAt { key, at } => {
+                write!(f, "let {} expire at {}", text(key), Instant(at.0))
+            }
+            Operation::RaiseLevel => f.write_str("raise the level"),
+            Operation::Configure(settings) => {
+                for (place, (name, value)) in settings.iter().enumerate() {
+                    let before = if place == 0 { "set" } else { "," };
+                    write!(f, "{before} cache.{} to {}", text(name), text(value))?;
+                }
+                Ok(())
             }
             Operation::Expect { key, version } => match version {
                 Some(version) => write!(f, "expect version {version} of {}", text(key)),
@@ -132,6 +145,8 @@ impl Display for Query {
             }
             Query::Describe { keys } => write!(f, "describe {}", first(keys)),
             Query::Count => f.write_str("count the keys"),
+            Query::Expiry { key } => write!(f, "get the expiry of {}", text(key)),
+            Query::Settings => f.write_str("get the settings"),
             Query::Scan { after, limit } => {
                 write!(f, "list all keys by age after {after}, at most {limit}")
             }

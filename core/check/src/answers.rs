@@ -37,6 +37,10 @@ const REMEMBERED: usize = 256;
 impl Answers {
     /// Returns how many answers were compared, and what is wrong.
     pub(super) fn observe(&mut self, world: &World, step: &Step) -> (u64, Option<String>) {
+        // Through a server, one answer may end several operations or none.
+        if world.scenario().clients.connections > 0 {
+            return (0, None);
+        }
         let (mut arrived, mut result, mut wrong) = (None, None, None);
         for SimEvent { place, kind } in &step.events {
             match (place, kind) {

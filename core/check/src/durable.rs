@@ -18,7 +18,7 @@ pub(super) fn missing(
     let committed = Position::new(leading.log().term_at(index)?, index);
     let has_stored = |node: NodeId| {
         let running = world.nodes().iter().find(|one| one.id() == node);
-        let running = running.and_then(|one| one.replica());
+        let running = running.and_then(|one| world.member(one.id()));
         damaged.contains(&node) || running.is_none_or(|one| is_durable(one.raft(), committed))
     };
     let stored_index = |node| if has_stored(node) { index } else { Index::ZERO };

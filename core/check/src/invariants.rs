@@ -10,15 +10,17 @@ use super::members::Members;
 use super::restarts::Acknowledged;
 use flotilla_cache::{Answer, Command, Execution, Sequence, SessionId};
 use flotilla_raft::{Entry, Fit, InstalledLog, Message};
-use flotilla_replica::{AppliedDigest, ClientId, StopError};
+use flotilla_replica::{
+    AppliedDigest, ClientId, Outcome, Request, RequestBody, Response, StopError,
+};
 use flotilla_sim::{
     Address, Answered, ClientEvent, MessageId, Node, Observer, OperationResult, Payload, Place,
     SimEventKind, Step, World,
 };
 use flotilla_storage::DiskError;
 use flotilla_types::{
-    Fingerprint, Incarnation, Index, Instant, List, Map, NodeId, NumberMap, Position, SmallMap,
-    SmallSet, Term,
+    Fingerprint, Incarnation, Index, Instant, Level, List, Map, NodeId, NumberMap, Position,
+    SmallMap, SmallSet, Term,
 };
 use std::sync::Arc;
 
@@ -134,6 +136,16 @@ impl Observer for Checker {
                     self.on_sent(world, (*node, *to), *message, &mut failures);
                 }
                 (_, SimEventKind::ClusterRecreated { .. }) => self.start_new_cluster(),
+                (Place::Client(client), SimEventKind::Sent { message, .. }) => {
+                    let sent = world.network().get(*message).map(|sent| &sent.payload);
+                    if let Some(Payload::Request(Request {
+                        body: RequestBody::Command(Command::Apply(apply)),
+                        ..
+                    })) = sent
+                    {
+                        self.history.on_sent(*client, apply);
+                    }
+                }
                 (
                     Place::Node(node),
                     SimEventKind::ClockDrifts { .. } | SimEventKind::ClockSet { .. },
@@ -167,6 +179,7 @@ impl Observer for Checker {
                     failures.push((Check::KnowsItsFiles, vec![*node], seen));
                 }
                 (Place::Client(client), SimEventKind::Client(ClientEvent::Invoked(operation))) => {
+                    self.history.follow_servers();
                     self.history
                         .begin(step.time, *client, Arc::clone(operation));
                     let began = (*client, step.time);
@@ -186,6 +199,11 @@ impl Observer for Checker {
                 _ => {}
             }
         }
+        let moment = (step.time, self.watch.environment());
+        let contradiction = self
+            .history
+            .use_answers(moment, |index| sent_answer(world, step, index));
+        self.note_contradiction(contradiction, &mut failures);
         let (answers, wrong) = self.answers.observe(world, step);
         self.comparisons[Check::AnswersUsed as usize] += answers;
         failures.extend(wrong.map(|seen| (Check::AnswersUsed, Vec::new(), seen)));
@@ -229,6 +247,22 @@ fn answer(step: &Step) -> Option<(NodeId, u64)> {
     })
 }
 
+/// What a server has answered in this step for the entry at `index`.
+fn sent_answer<'w>(world: &'w World, step: &Step, index: Index) -> Option<&'w Answer> {
+    step.events.iter().find_map(|event| {
+        let SimEventKind::Sent { message, .. } = event.kind else {
+            return None;
+        };
+        match &world.network().get(message)?.payload {
+            Payload::Response(Response {
+                outcome: Outcome::Applied { index: of, answer },
+                ..
+            }) if *of == index => Some(answer),
+            _ => None,
+        }
+    })
+}
+
 impl Checker {
     /// In order of time.
     #[must_use]
@@ -247,6 +281,12 @@ impl Checker {
     #[must_use]
     pub fn undecided(&self) -> u64 {
         self.history.undecided()
+    }
+
+    /// See [`History::undecided_answers`].
+    #[must_use]
+    pub fn undecided_answers(&self) -> u64 {
+        self.history.undecided_answers()
     }
 
     /// Whether the server's disk may have lost stored data.
@@ -339,7 +379,10 @@ impl Checker {
                     let first = known.unwrap_or(*index);
                     match known {
                         Some(_) => self.count(Check::ExactlyOnce),
-                        None => drop(self.requests.insert(request, first)),
+                        None => {
+                            self.requests.insert(request, first);
+                            self.history.on_applied(*index, apply);
+                        }
                     }
                     self.facts(first).request = Some(request);
                     if first != *index {
@@ -448,7 +491,7 @@ impl Checker {
             let voter = (from, envelope.from_incarnation);
             self.on_vote(voter, response.term, to, failures);
         }
-        self.stored.on_sent(world, from, &envelope.message);
+        self.stored.on_sent(world, (from, to), &envelope.message);
     }
 
     fn on_vote(
@@ -612,6 +655,10 @@ impl Checker {
             return;
         };
         let (index, digest) = (replica.applied().index, replica.cache().digest());
+        // Before its first entry, a cache has the settings of its server.
+        if index == Index::ZERO && world.scenario().server.level > Level::ONE {
+            return;
+        }
         let known = &mut self.facts(index).cache;
         let Some(first) = *known else {
             *known = Some(digest);
@@ -685,7 +732,16 @@ impl Checker {
         failures: &mut Failures,
     ) {
         let environment = self.watch.environment();
-        if let Some(contradiction) = self.history.end(now, answered, environment) {
+        let contradiction = self.history.end(now, answered, environment);
+        self.note_contradiction(contradiction, failures);
+    }
+
+    fn note_contradiction(
+        &mut self,
+        contradiction: Option<Contradiction>,
+        failures: &mut Failures,
+    ) {
+        if let Some(contradiction) = contradiction {
             let seen = format!("no order explains these answers: {contradiction}");
             failures.push((Check::Linearizable, Vec::new(), seen));
             if self.contradictions.len() < MAX_VIOLATIONS {

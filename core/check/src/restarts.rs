@@ -1,22 +1,31 @@
 //! Checks that a server still has what it acknowledged when it starts again.
 
-use flotilla_raft::{AppendOutcome, Fit, Message};
+use flotilla_raft::{AppendOutcome, Fit, Message, Raft};
 use flotilla_sim::World;
 use flotilla_types::{Incarnation, Index, NodeId, Position, SmallMap, Term};
 
-/// The last acknowledgement of each server.
+/// What each server has last said.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Acknowledged(SmallMap<NodeId, Acknowledgement>);
+pub(super) struct Acknowledged {
+    entries: SmallMap<NodeId, Acknowledgement>,
+    /// The newest term that each server has named in a message that waits for its disk, and its vote then.
+    terms: SmallMap<NodeId, (Term, Option<NodeId>)>,
+}
 
 #[derive(Clone, Copy, Debug)]
 struct Acknowledgement {
     incarnation: Incarnation,
-    term: Term,
     last: Position,
 }
 
 impl Acknowledged {
-    pub(super) fn on_sent(&mut self, world: &World, node: NodeId, message: &Message) {
+    pub(super) fn on_sent(
+        &mut self,
+        world: &World,
+        (node, to): (NodeId, NodeId),
+        message: &Message,
+    ) {
+        self.note_term((node, to), message);
         let Message::AppendResponse(response) = message else {
             return;
         };
@@ -30,37 +39,60 @@ impl Acknowledged {
         {
             let acknowledgement = Acknowledgement {
                 incarnation: raft.incarnation(),
-                term: response.term,
                 last: Position::new(term, index),
             };
-            self.0.insert(node, acknowledgement);
+            self.entries.insert(node, acknowledgement);
         }
+    }
+
+    fn note_term(&mut self, (node, to): (NodeId, NodeId), message: &Message) {
+        let vote = match message {
+            Message::VoteRequest(_) => Some(node),
+            Message::VoteResponse(response) => response.granted.then_some(to),
+            Message::AppendResponse(_) | Message::SnapshotResponse(_) => None,
+            _ => return,
+        };
+        let known = self.terms.get_or_default(node);
+        *known = (*known).max((message.term(), vote));
     }
 
     /// The server has removed its entries from `first` on.
     pub(super) fn on_truncated(&mut self, node: NodeId, first: Index) {
         if self
-            .0
+            .entries
             .get(&node)
             .is_some_and(|known| known.last.index >= first)
         {
-            self.0.remove(&node);
+            self.entries.remove(&node);
         }
     }
 
-    /// What a server lacks that has just started. `None` if it has acknowledged nothing.
+    /// What a server lacks that has just started. `None` if it has said nothing.
     pub(super) fn on_started(&self, world: &World, node: NodeId) -> Option<Result<(), String>> {
-        let known = self.0.get(&node)?;
-        let raft = world.node(node).replica()?.raft();
-        let (term, incarnation, end) = (raft.term(), raft.incarnation(), raft.log().last());
+        let raft = world.member(node)?.raft();
+        let entries = self.compare_entries(node, raft);
+        match self.terms.get(&node) {
+            _ if matches!(entries, Some(Err(_))) => entries,
+            Some((term, _)) if raft.term() < *term => Some(Err(format!(
+                "{node} starts in term {}, and was in term {term} before",
+                raft.term()
+            ))),
+            Some((term, Some(vote))) if raft.term() == *term && raft.vote() != Some(*vote) => {
+                Some(Err(format!(
+                    "{node} starts without its vote for {vote} in term {term}"
+                )))
+            }
+            Some(_) => Some(Ok(())),
+            None => entries,
+        }
+    }
+
+    fn compare_entries(&self, node: NodeId, raft: &Raft) -> Option<Result<(), String>> {
+        let known = self.entries.get(&node)?;
+        let (incarnation, end) = (raft.incarnation(), raft.log().last());
         let Acknowledgement { last, .. } = known;
         let wrong = if incarnation != known.incarnation {
             format!("{node} starts as if it had lost data, and no fault touched its disk")
-        } else if term < known.term {
-            format!(
-                "{node} starts in term {term}, and was in term {} before",
-                known.term
-            )
         } else if !matches!(raft.log().fit(*last), Fit::Matches | Fit::BelowBase) {
             format!("{node} starts with a log that ends at {end}, and has acknowledged {last}")
         } else {

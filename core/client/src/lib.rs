@@ -17,11 +17,13 @@
 //! order, so a program that needs an order must wait for each answer.
 //!
 //! The client knows nothing of networks, keys or workloads. Start with `call.rs`, then `machine.rs`
-//! and `in_flight.rs`.
+//! and `in_flight.rs`. With [`Calls`], the connections of a server share one client.
 
 mod call;
+mod calls;
 mod in_flight;
 mod machine;
 
 pub use call::{Call, CallError, CallId, CallResult, Config, Event, Output, Reply, RetryReason};
+pub use calls::{Answered, Answers, Asked, Calls, ReadKind};
 pub use machine::Client;

@@ -6,7 +6,7 @@ use super::call::{Call, CallError, CallId, CallResult, Config, Event, Output, Re
 use super::in_flight::{InFlight, Purpose};
 use flotilla_cache::{Answer, Refusal, Sequence, SessionId};
 use flotilla_replica::{Busy, ClientId, Outcome, Request, Response};
-use flotilla_types::{Index, Instant, List, NodeId, Rng, SmallMap};
+use flotilla_types::{Duration, Index, Instant, List, NodeId, Rng, SmallMap};
 
 /// One client of a cluster. Cloning is cheap.
 ///
@@ -107,6 +107,15 @@ impl Client {
     pub fn with_first_request(mut self, first: u64) -> Client {
         self.last_request = first;
         self
+    }
+
+    /// The cluster's `cache.session_timeout` has changed.
+    pub(super) fn set_keep_alive(&mut self, keep_alive: Duration) {
+        self.config.keep_alive = keep_alive;
+    }
+
+    pub(super) fn config(&self) -> &Config {
+        &self.config
     }
 
     /// The connection to a server has ended, so the answers to what it was asked will not come.
@@ -322,8 +331,7 @@ impl Client {
                 | Answer::SessionKept
                 | Answer::SessionClosed
                 | Answer::Advanced
-                | Answer::Evicted { .. }
-                | Answer::Configured,
+                | Answer::Evicted { .. },
             ) => {}
             (Purpose::Write { .. }, answer) => {
                 self.finish(now, request, Ok(Reply::Applied { index, answer }), out);

@@ -141,7 +141,7 @@ impl Raft {
     }
 
     fn append_refusal(&self, previous: Position) -> Option<AppendRefusal> {
-        match self.log.fit(previous) {
+        match self.fit_of_leader(previous) {
             Fit::Matches | Fit::BelowBase => None,
             Fit::Missing => Some(AppendRefusal::Missing {
                 previous,
@@ -152,6 +152,18 @@ impl Raft {
     }
 
     fn conflict(&self, previous: Position) -> Conflict {
+        let foreign = self.foreign_from.filter(|from| *from <= previous.index);
+        if let Some(last) = foreign.and_then(Index::prev)
+            && self.log.fit(previous) == Fit::Matches
+        {
+            // Equal terms would mislead the leader.
+            let conflicting = None;
+            return Conflict {
+                previous,
+                last,
+                conflicting,
+            };
+        }
         Conflict {
             previous,
             last: self.log.last().index,
@@ -236,7 +248,10 @@ impl Raft {
     }
 
     fn has_entry(&self, entry: &Entry) -> bool {
-        matches!(self.log.fit(entry.position), Fit::Matches | Fit::BelowBase)
+        matches!(
+            self.fit_of_leader(entry.position),
+            Fit::Matches | Fit::BelowBase
+        )
     }
 
     /// Removes the entry at `first` and all after it. The leader has another entry there, so they
@@ -257,7 +272,13 @@ impl Raft {
         self.commit = self.commit.min(before);
         let cut = self.log.term_at(first.index).unwrap_or(Term::ZERO);
         self.log.truncate_from(first.index);
-        self.durability.log_truncated(first.index);
+        let mutant = Mutant::OverwrittenCountsAsStored;
+        if self.has_mutant(mutant) && self.durability.durable_last() < last.index {
+            let first = first.index;
+            out.report_bug(mutant, BugEffect::OverwrittenStillExpected { first });
+        } else {
+            self.durability.log_truncated(first.index);
+        }
         self.revert_membership(first.index, out);
         out.events.push(Event::LogTruncated {
             first: Position::new(cut, first.index),

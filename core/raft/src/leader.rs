@@ -44,25 +44,28 @@ impl Raft {
             votes,
             needed: membership.quorum().min_size() as u64,
         });
+        let first = self.first_payload_of_term();
         let next = self.log.last().index.next();
         let others = membership
             .members()
             .into_iter()
             .filter(|node| *node != self.id);
+
         let uncommitted = self.log.range(self.commit, self.log.last().index);
+        let uncommitted: u64 = uncommitted.map(|entry| entry.payload.len()).sum();
         self.role = Role::Leader(Leader {
             progress: others.map(|node| Progress::new(node, next, now)).collect(),
             first_of_term: next,
             reads: LeaderReads::default(),
             lease: Lease::default(),
             hand_over: None,
-            uncommitted_bytes: uncommitted.map(|entry| entry.payload.len()).sum(),
+            uncommitted_bytes: uncommitted + first.len(),
             snapshot_paced_until: now,
             heartbeat_at: now + self.config.heartbeat_interval,
             withheld: Index::ZERO,
         });
         self.incoming = None;
-        self.append_own(Payload::Noop, out);
+        self.append_own(first, out);
         if let Role::Leader(leader) = &mut self.role {
             leader.lease.begin_round(now);
         }

@@ -53,6 +53,7 @@ mod election;
 mod entry;
 mod event;
 mod follower;
+mod founding;
 mod leader;
 mod lease;
 mod log;
@@ -86,7 +87,7 @@ pub use membership::{ChangeRefusal, Membership, MembershipChange, Standing};
 pub use message::{
     AppendOutcome, AppendRequest, AppendResponse, CampaignType, Conflict, Message, PreVoteRequest,
     PreVoteResponse, ReadIndexRequest, ReadIndexResponse, ReadTag, ReadVia, SnapshotOutcome,
-    SnapshotRequest, SnapshotResponse, TimeoutNow, VoteRequest, VoteResponse,
+    SnapshotRequest, SnapshotResponse, Status, TimeoutNow, VoteRequest, VoteResponse,
 };
 pub use mutants::BugEffect;
 pub use output::{

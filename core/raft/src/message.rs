@@ -27,6 +27,24 @@ pub enum Message {
     ReadIndexRequest(ReadIndexRequest),
     ReadIndexResponse(ReadIndexResponse),
     TimeoutNow(TimeoutNow),
+    /// From a leader, at level 2 or to raise the level. Consensus ignores it.
+    StatusRequest(Status),
+    StatusResponse(Status),
+}
+
+/// What the layer above consensus asks or says about a server. Raft does not look inside.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Status {
+    pub term: Term,
+    pub content: Bytes,
+}
+
+impl Status {
+    #[must_use]
+    pub fn new(term: Term, content: Bytes) -> Status {
+        Status { term, content }
+    }
 }
 
 impl Message {
@@ -45,7 +63,33 @@ impl Message {
             Message::SnapshotResponse(m) => m.term,
             Message::ReadIndexRequest(m) => m.term,
             Message::ReadIndexResponse(m) => m.term,
+            Message::StatusRequest(m) | Message::StatusResponse(m) => m.term,
         }
+    }
+
+    /// Whether it carries a [`Status`]. Release 0.1.0 can't read these.
+    #[must_use]
+    pub fn is_status(&self) -> bool {
+        matches!(self, Message::StatusRequest(_) | Message::StatusResponse(_))
+    }
+
+    /// Whether it is an acknowledgement that includes the earlier one, which then need not be sent.
+    #[must_use]
+    pub fn includes(&self, earlier: &Message) -> bool {
+        let accepted = |message: &Message| match message {
+            Message::AppendResponse(response) => match response.outcome {
+                AppendOutcome::Accepted { matched } => {
+                    Some((response.term, response.round, matched))
+                }
+                AppendOutcome::Rejected(_) => None,
+            },
+            _ => None,
+        };
+        let (Some(later), Some((term, round, matched))) = (accepted(self), accepted(earlier))
+        else {
+            return false;
+        };
+        later.0 == term && later.1 >= round && later.2 >= matched
     }
 }
 

@@ -86,6 +86,14 @@ pub enum BugEffect {
     OldEntriesKept {
         covers: Position,
     },
+    VoteRestoredEarly {
+        node: NodeId,
+    },
+    /// The disk's report about the removed entries from here on will count for the new ones.
+    OverwrittenStillExpected {
+        first: Index,
+    },
+    EarlierAnswerTaken,
 }
 
 impl Output {

@@ -12,6 +12,7 @@ use crate::{
     Follower, IncomingSnapshot, LeaderStickiness, Log, Membership, Message, Output, Persist, Role,
     Snapshot, SnapshotOutcome, SnapshotResponse, Standing, StickinessReason, Timer,
 };
+use bytes::Bytes;
 use flotilla_types::{
     Address, Duration, Fingerprint, Incarnation, Index, Instant, Mutant, Mutants, NodeId, Position,
     Rng, Term, earlier,
@@ -71,6 +72,10 @@ pub struct Raft {
     /// The time of the latest input.
     pub(super) latest: Instant,
     pub(super) mutants: Mutants,
+    /// See [`Raft::set_founding_command`].
+    pub(super) founding_command: Option<Bytes>,
+    /// See [`Raft::set_foreign_from`].
+    pub(super) foreign_from: Option<Index>,
 }
 
 impl Raft {
@@ -130,6 +135,8 @@ impl Raft {
             incoming: None,
             latest: now,
             mutants: Mutants::default(),
+            founding_command: None,
+            foreign_from: None,
             config,
         };
         raft.reset_election_timer(now);
@@ -148,7 +155,7 @@ impl Raft {
     ) {
         let address = from.into();
         let from = address.node;
-        if from == self.id {
+        if from == self.id || message.is_status() {
             return;
         }
         self.observe_clock(now, out);
@@ -222,6 +229,7 @@ impl Raft {
                 self.on_read_index_request(now, from, &request, out);
             }
             Message::ReadIndexResponse(response) => self.on_read_index_response(&response, out),
+            Message::StatusRequest(_) | Message::StatusResponse(_) => {}
         }
     }
 
@@ -278,6 +286,8 @@ impl Raft {
             | Message::AppendResponse(_)
             | Message::SnapshotResponse(_)
             | Message::ReadIndexResponse(_)
+            | Message::StatusRequest(_)
+            | Message::StatusResponse(_)
             | Message::TimeoutNow(_) => {}
         }
         out.events.push(refused);

@@ -42,6 +42,12 @@ pub struct ForwardedReads {
 }
 
 impl ForwardedReads {
+    /// How many wait.
+    #[must_use]
+    pub fn count(&self) -> usize {
+        self.asked.len()
+    }
+
     /// When the oldest read fails.
     pub(super) fn next_timeout(&self, timeout: Duration) -> Option<Instant> {
         self.asked.first().map(|(_, asked_at)| *asked_at + timeout)
@@ -118,10 +124,13 @@ impl Raft {
         response: &ReadIndexResponse,
         out: &mut Output,
     ) {
+        let mutant = Mutant::AnswerToEarlierRun;
+        let (is_of_earlier_run, takes_any) =
+            (response.read.run != self.run, self.has_mutant(mutant));
         let Role::Follower(follower) = &mut self.role else {
             return;
         };
-        if response.read.run != self.run {
+        if is_of_earlier_run && !takes_any {
             return;
         }
         let read = ReadId(response.read.number);
@@ -134,6 +143,9 @@ impl Raft {
             return;
         };
         follower.reads.asked.remove(place);
+        if is_of_earlier_run {
+            out.report_bug(mutant, BugEffect::EarlierAnswerTaken);
+        }
         out.reads.push((
             read,
             response.index.map_or(ReadOutcome::Failed, ReadOutcome::At),

@@ -12,7 +12,7 @@
 //! at a time. So each quorum overlaps with the next, as if one server was added (dissertation,
 //! section 4.1), because the old incarnation can never be part of a quorum again.
 
-use crate::{Conflict, Event, Membership, Output, Progress, Raft, Role};
+use crate::{BugEffect, Conflict, Event, Membership, Output, Progress, Raft, Role};
 use flotilla_types::{Address, Incarnation, Instant, Mutant, NodeId, sort_by_key};
 use serde::{Deserialize, Serialize};
 
@@ -264,8 +264,12 @@ impl Raft {
         let waits = |r: &&MemberIncarnation| !r.has_vote && membership.is_voter(r.address.node);
         let ready = membership.incarnations.iter().filter(waits).find_map(|r| {
             let known = leader.progress.iter().find(|p| p.node == r.address.node)?;
-            self.is_caught_up(now, known)
-                .then_some((r.address, known.matched))
+            let is_caught_up = self.is_caught_up(now, known);
+            let mutant = Mutant::VoteRestoredEarly;
+            if !is_caught_up && self.has_mutant(mutant) {
+                out.report_bug(mutant, BugEffect::VoteRestoredEarly { node: known.node });
+            }
+            (is_caught_up || self.has_mutant(mutant)).then_some((r.address, known.matched))
         });
         let (address, matched) = ready?;
         out.events.push(Event::VoteRestored {

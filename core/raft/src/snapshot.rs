@@ -343,7 +343,7 @@ impl Raft {
         let last = self.log.last().index;
         // Log Matching: a log with the snapshot's last entry matches everything before it. The
         // entries after it may have been acknowledged, so they stay. Any other log is replaced.
-        let (log, record) = if self.log.fit(covers) == Fit::Matches {
+        let (log, record) = if self.fit_of_leader(covers) == Fit::Matches {
             self.log.compact(covers.index);
             self.memberships.compact(covers.index);
             (InstalledLog::SuffixKept { last }, Persist::Snapshot(covers))

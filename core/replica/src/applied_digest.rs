@@ -1,9 +1,13 @@
-//! Digests of what a server has applied. Checks compare them between servers.
+//! Digests of what a server has applied. Servers and checks compare them.
+//!
+//! From level 2 on, they cover the bytes that files and messages have, so that every release and every
+//! target gets the same ones.
 
-use flotilla_cache::Applied;
-use flotilla_raft::Entry;
-use flotilla_types::Fingerprint;
+use flotilla_cache::{Applied, Cache};
+use flotilla_raft::{Entry, Payload};
+use flotilla_types::{Fingerprint, Level};
 use serde::{Deserialize, Serialize};
+use std::hash::Hasher;
 
 /// Equal on servers that have applied the same entries, also through snapshots.
 #[derive(
@@ -16,11 +20,45 @@ pub struct AppliedDigest {
 }
 
 impl AppliedDigest {
-    pub(super) fn add_entry(&mut self, entry: &Entry) {
-        self.entries = Fingerprint::of(&(self.entries, entry));
+    /// Where level 2 begins. Servers that differed at level 1 have other contents.
+    pub(super) fn of_founding(id: u64, cache: &Cache) -> AppliedDigest {
+        let (entries, effects) = (id, cache.content_digest());
+        AppliedDigest { entries, effects }
     }
 
-    pub(super) fn add_effects(&mut self, applied: &Applied) {
-        self.effects = Fingerprint::of(&(self.effects, applied));
+    pub(super) fn add_entry(&mut self, entry: &Entry, level: Level) {
+        if level == Level::ONE {
+            self.entries = Fingerprint::of(&(self.entries, entry));
+            return;
+        }
+        let position = [entry.position.term.0, entry.position.index.0];
+        let start = position
+            .into_iter()
+            .fold(self.entries, |sum, it| chain(sum, &it.to_le_bytes()));
+        self.entries = match &entry.payload {
+            Payload::Command(bytes) => chain(start, bytes),
+            other => chain(start, &encoded(other)),
+        };
     }
+
+    pub(super) fn add_effects(&mut self, applied: &Applied, level: Level) {
+        self.effects = if level == Level::ONE {
+            Fingerprint::of(&(self.effects, applied))
+        } else {
+            let removed = (&applied.removed, &applied.sessions_expired);
+            let results = (&applied.answer, applied.execution, removed);
+            chain(self.effects, &encoded(&results))
+        };
+    }
+}
+
+fn encoded(value: &impl Serialize) -> Vec<u8> {
+    postcard::to_allocvec(value).expect("entries and their results can be encoded")
+}
+
+fn chain(before: u64, bytes: &[u8]) -> u64 {
+    let mut digest = Fingerprint::default();
+    digest.write_u64(before);
+    digest.write(bytes);
+    digest.finish()
 }

@@ -1,6 +1,7 @@
 //! Encodes consensus state as storage records and snapshots, and decodes it.
 
 use super::applied_digest::AppliedDigest;
+use super::founding::Founded;
 use bytes::Bytes;
 use flotilla_cache::{Cache, RestoreError, SnapshotReader, SnapshotWriter};
 use flotilla_raft::{Entry, Membership, Payload, Persist};
@@ -71,6 +72,9 @@ pub(super) struct SnapshotHead {
     pub(super) digest: AppliedDigest,
     /// The members at the last entry that the snapshot covers.
     pub(super) membership: Membership,
+    /// From level 2 on, it follows the other fields.
+    #[serde(skip)]
+    pub(super) founded: Option<Arc<Founded>>,
 }
 
 /// Encodes a snapshot in pieces: the length of its head (u32, little-endian), the head, and the
@@ -84,8 +88,11 @@ pub(super) struct SnapshotEncoder {
 
 impl SnapshotEncoder {
     pub(super) fn new(head: &SnapshotHead, cache: &Cache) -> SnapshotEncoder {
-        let head =
-            postcard::to_allocvec(head).expect("a head holds nothing that cannot be encoded");
+        let head = match &head.founded {
+            None => postcard::to_allocvec(head),
+            Some(founded) => postcard::to_allocvec(&(head, founded)),
+        };
+        let head = head.expect("a head holds nothing that cannot be encoded");
         let len = u32::try_from(head.len()).expect("a membership has few servers");
         SnapshotEncoder {
             head: [&len.to_le_bytes()[..], &head].concat().into(),
@@ -114,10 +121,14 @@ impl SnapshotEncoder {
 pub(super) fn snapshot_head(data: &Rope) -> Option<(SnapshotHead, u64)> {
     let len = u32::from_le_bytes(*data.slice(0, 4).first_chunk()?);
     let end = 4 + u64::from(len);
-    match postcard::take_from_bytes(&data.slice(4, u64::from(len))) {
-        Ok((head, [])) => Some((head, end)),
-        Ok(_) | Err(_) => None,
-    }
+    let bytes = data.slice(4, u64::from(len));
+    let (head, rest) = postcard::take_from_bytes(&bytes).ok()?;
+    let founded = match postcard::take_from_bytes(rest) {
+        _ if rest.is_empty() => None,
+        Ok((founded, [])) => Some(founded),
+        Ok(_) | Err(_) => return None,
+    };
+    Some((SnapshotHead { founded, ..head }, end))
 }
 
 /// Reads the cache of a snapshot piece by piece.
@@ -209,6 +220,7 @@ mod tests {
             &StampedCommand::without_stamp(Command::OpenSession),
         );
         let head = SnapshotHead {
+            founded: None,
             cluster: ClusterId(3),
             digest: AppliedDigest {
                 entries: 9,

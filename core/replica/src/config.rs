@@ -4,7 +4,9 @@ use super::alerts_config::AlertsConfig;
 use super::log_time::LogTimeConfig;
 use super::model_service::ModelConfig;
 use super::read_digest::DigestConfig;
-use flotilla_types::{ClusterId, ConfigError, Incarnation, Mutants, NodeId, Settings, settings};
+use flotilla_types::{
+    ClusterId, ConfigError, Incarnation, Level, Mutants, NodeId, Settings, settings,
+};
 use serde::{Deserialize, Serialize};
 
 /// All servers of a cluster use the same.
@@ -18,6 +20,10 @@ pub struct Config {
     pub digest: DigestConfig,
     pub model: ModelConfig,
     pub alerts: AlertsConfig,
+    /// The level at which a new cluster starts. It is not encoded, because release 0.1.0 reads these
+    /// settings by position.
+    #[serde(skip)]
+    pub level: Level,
 }
 
 settings! {

@@ -1,10 +1,11 @@
 //! Everything that a replica reports.
 
+use super::error::StopError;
 use super::io::{Busy, ClientId, ReadError, Staleness};
 use super::model_service::AnswerFlaw;
 use flotilla_cache::{Command, Execution, Refusal, Removed, SessionId};
 use flotilla_storage::{DiskError, Finding};
-use flotilla_types::{ClusterId, Duration, Incarnation, Index, Mutant, NodeId, Position};
+use flotilla_types::{ClusterId, Duration, Incarnation, Index, Level, Mutant, NodeId, Position};
 use serde::Serialize;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
@@ -156,6 +157,39 @@ pub enum Event {
     },
     /// A follower lacks entries that are damaged on the leader's disk.
     EntriesUnreadable(ReadError),
+    /// The server stops and leaves its disk unchanged.
+    Stopped(StopError),
+    /// The server has applied the entry that founds the cluster, or raises its level.
+    LevelReached {
+        level: Level,
+        index: Index,
+    },
+    /// The server has applied an entry that changes a setting of the cache.
+    SettingChanged {
+        name: String,
+        value: String,
+    },
+    /// The server was started with another value than the cluster's, and uses the cluster's.
+    SettingDiffers {
+        name: String,
+        own: String,
+        used: String,
+    },
+    /// The leader finds no majority of calendar clocks that agree, so keys may expire late.
+    CalendarsDisagree,
+    /// Calendar clocks went back. Lifetimes still run down, but downtime counts only beyond this.
+    LogTimeAhead {
+        by: Duration,
+    },
+    /// The leader tells a server that its digest is not that of a majority.
+    ServerDiffers {
+        server: NodeId,
+        index: Index,
+    },
+    /// The same entries had other results on this server than on a majority. It sets its data aside.
+    Diverged {
+        index: Index,
+    },
 }
 
 /// What a server did wrong because of a known bug, beside those of consensus
@@ -223,4 +257,9 @@ pub enum SnapshotReason {
         limit: u64,
     },
     EntriesUnreadable,
+    /// What earlier entries do depends on the server's own settings, so they must not be applied again.
+    LevelRaised,
+    ServerDiffers,
+    /// Followers find a wrong checksum in the one before.
+    Damaged,
 }

@@ -7,7 +7,7 @@ use flotilla_cache::eviction::Sample;
 use flotilla_cache::{Answer, Candidate, Command, Configure, EntryId, Found, Query, Refusal};
 use flotilla_raft::{Contact, MembershipChange, Message};
 use flotilla_storage::{Disk, DiskError, DiskOp, EntryRange};
-use flotilla_types::{ClusterId, Incarnation, Index, NodeId};
+use flotilla_types::{CalendarTime, ClusterId, Incarnation, Index, Level, NodeId};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -28,6 +28,9 @@ pub enum Input {
     /// The model service answered, or is unreachable.
     Model(ModelResponse),
     ReadFailed(ReadError),
+    /// What the machine's calendar clock shows now. At level 2, a host passes it in at the start and
+    /// whenever the clock was set, as [`Inputs`](super::Inputs) does, or else never.
+    Calendar(CalendarTime),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -162,6 +165,18 @@ impl Effects {
         events.clear();
     }
 
+    /// Leaves out each acknowledgement that the next message includes: one write to the disk often stores
+    /// the entries of several appends.
+    pub fn merge_acknowledgements(&mut self) {
+        self.messages.dedup_by(|later, earlier| {
+            let includes = later.to == earlier.to && later.message.includes(&earlier.message);
+            if includes {
+                std::mem::swap(later, earlier);
+            }
+            includes
+        });
+    }
+
     /// Moves the effects of a later step to the end.
     pub fn append(&mut self, later: &mut Effects) {
         let Effects {
@@ -185,7 +200,8 @@ impl Effects {
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Envelope {
-    /// A server rejects messages of another cluster.
+    /// A server rejects messages of another cluster. From level 2 on, this is the identity of the
+    /// cluster's founding.
     pub cluster: ClusterId,
     pub from: NodeId,
     pub from_incarnation: Incarnation,
@@ -278,6 +294,17 @@ pub enum RequestBody {
         query: Query,
         consistency: Consistency,
     },
+}
+
+impl RequestBody {
+    /// The lowest level whose servers all know it.
+    #[must_use]
+    pub fn level(&self) -> Level {
+        match self {
+            RequestBody::Command(command) => command.level(),
+            RequestBody::Read { query, .. } => query.level(),
+        }
+    }
 }
 
 /// How fresh the answer to a read must be.

@@ -1,17 +1,26 @@
 //! One server: consensus, storage and cache behind one function, [`Replica::step`].
 //!
 //! This crate connects the three and knows none of their rules. Start with `io.rs` (inputs and
-//! effects) and `server.rs` (the order in which a step works). Then `serving.rs` (client requests),
+//! effects) and `server.rs` (the order in which a step works). Then `serving.rs` (client requests), `applying.rs`,
 //! `log_queue.rs` and `snapshot_queue.rs` (writes to disk), `snapshots.rs` and `shutdown.rs`.
+//! Level 2 adds `founding.rs`, and `status.rs` with what follows from it: `calendar.rs`,
+//! `replicated_settings.rs` and `comparison.rs`.
 //! `observations.rs`, `metrics.rs` and `alerts.rs` only report; they never change what the server
 //! does.
 
 mod alerts;
 mod alerts_config;
 mod applied_digest;
+mod applying;
+mod calendar;
 mod codec;
+mod comparison;
 mod config;
+mod damaged_snapshot;
+mod error;
 mod event;
+mod founding;
+mod inputs;
 mod io;
 mod log_clock;
 mod log_queue;
@@ -22,12 +31,15 @@ mod model_service;
 mod mutants;
 mod observations;
 mod read_digest;
+mod replicated_settings;
 mod requests;
 mod server;
 mod serving;
 mod shutdown;
 mod snapshot_queue;
 mod snapshots;
+mod status;
+mod term_history;
 #[cfg(test)]
 mod test_bench;
 
@@ -35,7 +47,9 @@ pub use alerts::{Alert, AlertKey, AlertKind, DiskUsage, QuorumCount, Severity};
 pub use alerts_config::AlertsConfig;
 pub use applied_digest::AppliedDigest;
 pub use config::{Config, Member, SnapshotConfig};
+pub use error::{StartError, StopError};
 pub use event::{BugEffect, Event, OperatorRefusal, SnapshotReason};
+pub use inputs::Inputs;
 pub use io::{
     Busy, ClientId, Consistency, Discarded, DiskQueue, Effects, EntryRead, Envelope, Input,
     ModelError, ModelRequest, ModelResponse, OperatorCommand, Outcome, ReadError, Request,
@@ -45,4 +59,4 @@ pub use log_time::LogTimeConfig;
 pub use metrics::{FollowerMetrics, Metrics, RoleKind, Sent};
 pub use model_service::{AnswerFlaw, ModelConfig, ModelState};
 pub use read_digest::DigestConfig;
-pub use server::{Replica, StartError, StopError};
+pub use server::Replica;

@@ -5,23 +5,43 @@
 //! and a leader since it began to lead. So log time depends only on how fast clocks run, not on
 //! what they show, and a new leader continues where the last one was (LogCabin's cluster time;
 //! dissertation, section 6.3). Log time stops while no server runs.
+//!
+//! From level 2 on, the calendar decides (`calendar.rs`), and this estimate only keeps log time running when
+//! clocks are set back. It then runs as slowly as a correct clock may, so that it never gets ahead.
 
-use flotilla_types::{Instant, LogTime};
+use flotilla_types::{Duration, Instant, LogTime};
 
 /// Log time and local time at the same moment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct LogClock {
     time: LogTime,
     at: Instant,
+    /// How much faster than true time the local clock is taken to run.
+    drift_ppm: u64,
 }
 
 impl LogClock {
     pub(super) fn new(time: LogTime, at: Instant) -> LogClock {
-        LogClock { time, at }
+        LogClock {
+            time,
+            at,
+            drift_ppm: 0,
+        }
+    }
+
+    pub(super) fn set(&mut self, time: LogTime, at: Instant) {
+        (self.time, self.at) = (time, at);
+    }
+
+    pub(super) fn slow_down(&mut self, drift_ppm: u64) {
+        self.drift_ppm = drift_ppm;
     }
 
     pub(super) fn estimate(self, now: Instant) -> LogTime {
-        self.time + now.since(self.at)
+        let passed = now.since(self.at).0;
+        let lost = u128::from(passed) * u128::from(self.drift_ppm)
+            / u128::from(1_000_000 + self.drift_ppm);
+        self.time + Duration(passed - lost as u64)
     }
 
     /// The local time at which log time reaches `time`. In the past if it already has.
@@ -33,13 +53,13 @@ impl LogClock {
     /// time ago, so only a later stamp changes its clock.
     pub(super) fn observe(&mut self, stamp: LogTime, now: Instant, leads: bool) {
         if !leads || stamp > self.estimate(now) {
-            *self = LogClock::new(stamp, now);
+            self.set(stamp, now);
         }
     }
 
     /// The server's clock jumped after `before`, so the time since then does not count.
     pub(super) fn jumped(&mut self, before: Instant, now: Instant) {
-        *self = LogClock::new(self.estimate(before), now);
+        self.set(self.estimate(before), now);
     }
 }
 

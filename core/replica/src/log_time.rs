@@ -69,8 +69,37 @@ impl Replica {
     /// The log time that this server would add to an entry now.
     #[must_use]
     pub fn log_time(&self, now: Instant) -> LogTime {
-        let estimate = self.log_clock.estimate(now).max(self.cache.time()).0;
-        LogTime(estimate - estimate % self.config.log_time.resolution.as_micros())
+        let exact = self.exact_log_time(now).0;
+        LogTime(exact - exact % self.config.log_time.resolution.as_micros())
+    }
+
+    pub(super) fn exact_log_time(&self, now: Instant) -> LogTime {
+        let estimate = self.log_clock.estimate(now).max(self.cache.time());
+        estimate.max(self.calendar_log_time(now).unwrap_or_default())
+    }
+
+    fn follows_calendar(&self) -> bool {
+        self.calendar.is_some() && self.founded.is_some()
+    }
+
+    /// The command is about to be applied.
+    pub(super) fn observe_stamp(&mut self, stamped: &StampedCommand, now: Instant) {
+        if let Command::Found(_) = stamped.command {
+            // It has no time. From here on, an estimate from level 1 could only be ahead of the calendar.
+            if self.calendar.is_some() {
+                self.log_clock.set(self.cache.time(), now);
+            }
+            return;
+        }
+        let knows_better = self.leads_in().is_some() || self.follows_calendar();
+        self.log_clock.observe(stamped.time, now, knows_better);
+    }
+
+    /// Must follow each change of what [`Replica::follows_calendar`] says.
+    pub(super) fn set_clock_rate(&mut self) {
+        if self.follows_calendar() {
+            self.log_clock.slow_down(self.config.raft.clock_drift_ppm);
+        }
     }
 
     /// Adds the log time and the digest of reads, which only the leader knows.
@@ -83,7 +112,7 @@ impl Replica {
     }
 
     /// When the leader must advance time, if no client writes.
-    pub(super) fn advance_at(&self) -> Option<Instant> {
+    pub(super) fn advance_at(&self, now: Instant) -> Option<Instant> {
         let Role::Leader(_) = self.raft.role() else {
             return None;
         };
@@ -98,15 +127,15 @@ impl Replica {
         }
         let resolution = self.config.log_time.resolution.as_micros();
         let rounded = LogTime(due?.0.div_ceil(resolution) * resolution);
-        Some(
-            self.log_clock
-                .instant_of(rounded)
-                .max(self.time_advance.not_before),
-        )
+        let at = match self.follows_calendar() {
+            true => now + rounded.since(self.exact_log_time(now)),
+            false => self.log_clock.instant_of(rounded),
+        };
+        Some(at.max(self.time_advance.not_before))
     }
 
     pub(super) fn advance_if_due(&mut self, now: Instant) {
-        if self.advance_at().is_none_or(|at| at > now) {
+        if self.advance_at(now).is_none_or(|at| at > now) {
             return;
         }
         let advance = [self.stamped(now, Command::Advance).encode()];

@@ -146,7 +146,7 @@ impl Replica {
             log_records: self.log_queue.waiting(),
             snapshot_writes: self.snapshot_queue.pending(),
             proposals: self.proposals.len(),
-            reads: self.reads.len() + self.time_advance.len(),
+            reads: self.reads.len() + self.time_advance.len() + self.status.waiting(),
         }
     }
 }

@@ -3,11 +3,13 @@
 
 use super::applied_digest::AppliedDigest;
 use super::codec;
+use super::comparison::Comparison;
 use super::config::{Config, Member};
+use super::damaged_snapshot::Refusals;
+use super::error::{StartError, StopError};
 use super::event::{BugEffect, Event, OperatorRefusal, SnapshotReason};
-use super::io::{
-    DiskQueue, Effects, EntryRead, Envelope, Input, OperatorCommand, Outcome, WriteId,
-};
+use super::founding::{Founded, FoundingEntry, Foundings};
+use super::io::{DiskQueue, Effects, EntryRead, Envelope, Input, OperatorCommand, WriteId};
 use super::log_clock::LogClock;
 use super::log_queue::LogQueue;
 use super::log_time::TimeAdvance;
@@ -19,21 +21,15 @@ use super::requests::{Proposals, Reads};
 use super::shutdown::Shutdown;
 use super::snapshot_queue::SnapshotQueue;
 use super::snapshots::{RestoredState, restore_file};
-use flotilla_cache::{Cache, Command, Removed, SessionId, StampedCommand};
-use flotilla_raft::{
-    CommittedConflict, Entry, EventLevel, Membership, Message, Output, Payload, Raft, ReadOutcome,
-    Restored, Role,
-};
-use flotilla_storage::{
-    self, Disk, DiskError, Identity, Quarantine, RecoveryError, SnapshotMark, Wal,
-};
+use super::status::Statuses;
+use flotilla_cache::Cache;
+use flotilla_raft::{EventLevel, Membership, Message, Output, Raft, ReadOutcome, Restored, Role};
+use flotilla_storage::{self, Disk, DiskError, Identity, Quarantine, SnapshotMark, Wal};
 use flotilla_types::{
-    Address, Incarnation, Index, Instant, Mutant, NodeId, Position, Term, earlier,
+    Address, CalendarTime, Incarnation, Index, Instant, Level, Mutant, NodeId, Position, Term,
+    earlier,
 };
 use std::sync::Arc;
-
-/// What an operation counts as at least, in bytes. See [`flotilla_raft::Config::apply_bytes`].
-const SMALLEST_OPERATION: u64 = 64;
 
 /// One server of the cluster, without a host.
 ///
@@ -59,7 +55,14 @@ pub struct Replica {
     pub(super) applied: Position,
     /// Equal on servers that have applied the same entries, also through snapshots.
     pub(super) digest: AppliedDigest,
-    has_more_to_apply: bool,
+    /// `None` until it has applied the entry that begins level 2.
+    pub(super) founded: Option<Arc<Founded>>,
+    pub(super) foundings: Foundings,
+    /// What the calendar clock showed, and when.
+    pub(super) calendar: Option<(CalendarTime, Instant)>,
+    pub(super) status: Statuses,
+    pub(super) comparison: Comparison,
+    pub(super) has_more_to_apply: bool,
     /// Payload bytes of the entries since the last snapshot.
     pub(super) applied_bytes: u64,
     pub(super) log_clock: LogClock,
@@ -80,39 +83,15 @@ pub struct Replica {
     pub(super) model_client: ModelClient,
     /// The last entry in this server's newest snapshot.
     pub(super) snapshot_at: Index,
-    failed: Option<StopError>,
+    pub(super) snapshot_refusals: Refusals,
+    pub(super) failed: Option<StopError>,
     /// The lowest incarnation that the cluster still accepts, if it is higher than this one.
-    superseded: Option<Incarnation>,
+    pub(super) superseded: Option<Incarnation>,
     /// Set once an operator shuts the server down.
     pub(super) shutdown: Option<Shutdown>,
     pub(super) observations: Observations,
     /// The output of consensus. Kept so that its buffers are reused.
     pub(super) output: Output,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, Hash, serde::Serialize, thiserror::Error)]
-pub enum StartError {
-    #[error("{0}")]
-    Recovery(RecoveryError),
-    /// The entry is intact, but this version does not know its kind.
-    #[error("this version does not know the kind of log entry {position}: start a newer version")]
-    UnknownEntry { position: Position },
-    /// The snapshot is intact, but the cache cannot read it.
-    #[error("the snapshot that covers {covers} cannot be restored: {error}")]
-    Restore { covers: Position, error: String },
-}
-
-/// Why a server has stopped by itself.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, serde::Serialize, thiserror::Error)]
-pub enum StopError {
-    #[error("{0}")]
-    Disk(DiskError),
-    /// The leader contradicts entries that are committed here.
-    #[error("{0}")]
-    Conflict(CommittedConflict),
-    /// Without the command, the cache would differ from those of the other servers from then on.
-    #[error("this version does not know the command in log entry {index}: start a newer version")]
-    UnknownCommand { index: Index },
 }
 
 impl Replica {
@@ -135,13 +114,14 @@ impl Replica {
         };
         let mut recovered = flotilla_storage::recover(disk, identity, &config.storage)
             .map_err(StartError::Recovery)?;
-        let restored = match &recovered.snapshot {
+        let restored = match &recovered.snapshot_before_repairs() {
             Some(file) => Some(restore_file(&config, &member, (disk, file))?),
             None => None,
         };
         let empty = || RestoredState {
             cache: Cache::new(config.cache.clone()),
             digest: AppliedDigest::default(),
+            founded: None,
         };
         let (snapshot, mut state) = match restored {
             Some(restored) => (Some(restored.snapshot), restored.state),
@@ -181,6 +161,7 @@ impl Replica {
             snapshot,
             entries: entries.collect::<Result<_, _>>()?,
         };
+        let founding = restored.entries.iter().find_map(FoundingEntry::of);
         let setup = (Arc::new(config.raft.clone()), seed);
         let raft = Raft::new(member.node, setup, restored, now).with_mutants(member.mutants);
         let commit = raft.commit();
@@ -200,6 +181,11 @@ impl Replica {
             cache: state.cache,
             applied,
             digest: state.digest,
+            founded: state.founded,
+            foundings: Foundings::new(seed, founding),
+            calendar: None,
+            status: Statuses::default(),
+            comparison: Comparison::default(),
             has_more_to_apply: false,
             applied_bytes: 0,
             snapshot_queue,
@@ -212,6 +198,7 @@ impl Replica {
             read_digest: ReadDigest::default(),
             model_client: ModelClient::new(seed),
             snapshot_at: applied.index,
+            snapshot_refusals: Refusals::default(),
             failed: None,
             superseded: None,
             shutdown: None,
@@ -220,6 +207,12 @@ impl Replica {
             config,
             member,
         };
+        if replica.config.level > Level::ONE && replica.raft.log().last() == Position::ZERO {
+            let founding = replica.draw_founding(CalendarTime::default(), &replica.config.cache);
+            replica
+                .raft
+                .set_founding_command(founding.stamped().encode());
+        }
         replica.process_output(now, out);
         Ok(replica)
     }
@@ -249,11 +242,15 @@ impl Replica {
         out: &mut Effects,
     ) {
         let mut inputs = inputs.into_iter().peekable();
+        if let Some(Input::Calendar(time)) = inputs.next_if(|it| matches!(it, Input::Calendar(_))) {
+            self.on_calendar(now, time);
+        }
         while !self.has_stopped()
             && let Some(first) = inputs.next()
         {
             if self.raft.observe_clock(now, &mut self.output) {
                 self.log_clock.jumped(self.called_at, now);
+                self.status.forget_time();
             }
             let leads = self.leads_in();
             self.output.more_inputs = inputs.peek().is_some();
@@ -273,12 +270,14 @@ impl Replica {
     }
 
     /// The term that this server leads.
-    fn leads_in(&self) -> Option<Term> {
+    pub(super) fn leads_in(&self) -> Option<Term> {
         matches!(self.raft.role(), Role::Leader(_)).then(|| self.raft.term())
     }
 
     fn on_input(&mut self, now: Instant, input: Input, out: &mut Effects) {
         match input {
+            // It only waits for its note to be durable.
+            Input::Message(_) | Input::Request(_) if self.comparison.has_diverged => {}
             Input::Message(envelope) => self.on_message(now, envelope, out),
             Input::Request(request) => self.on_request(now, request, out),
             Input::Durable(write) => self.on_durable(now, write, out),
@@ -287,6 +286,7 @@ impl Replica {
             Input::Operator(command) => self.on_operator(now, command, out),
             Input::Model(response) => self.on_model(now, response, out),
             Input::ReadFailed(failed) => self.on_read_failed(now, failed, out),
+            Input::Calendar(time) => self.on_calendar(now, time),
         }
     }
 
@@ -305,13 +305,41 @@ impl Replica {
         if self.superseded.is_none() {
             self.advance_if_due(now);
             self.ask_model_if_due(now, out);
+            self.replace_refused_snapshot(now, out);
             self.process_output(now, out);
+            self.process_status(now, out);
             self.assert_invariants();
         }
         if self.has_mutant(Mutant::SnapshotNamedBeforeData) {
             mutants::remove_syncs(out);
         }
         self.called_at = now;
+    }
+
+    /// Continues with what the entries that were just applied make possible.
+    fn process_status(&mut self, now: Instant, out: &mut Effects) {
+        if self.failed.is_some() || self.comparison.has_diverged {
+            return self.end_if_diverged();
+        }
+        self.advance_status(now, out);
+        let Output {
+            messages,
+            records,
+            reads,
+            events,
+            ..
+        } = &self.output;
+        let is_done =
+            messages.is_empty() && records.is_empty() && reads.is_empty() && events.is_empty();
+        if self.failed.is_some() {
+            // A leader that stops has told the others why.
+            self.output
+                .messages
+                .retain(|(_, message)| message.is_status());
+            self.send(out);
+        } else if !is_done || self.comparison.has_diverged {
+            self.process_output(now, out);
+        }
     }
 
     pub(super) fn has_stopped(&self) -> bool {
@@ -329,7 +357,7 @@ impl Replica {
         let deadlines = earlier(self.raft.deadline(), shutdown);
         let late = self.model_client.deadline();
         let at_once = self.has_more_to_apply.then_some(self.called_at);
-        let others = earlier(self.advance_at(), earlier(late, at_once));
+        let others = earlier(self.advance_at(self.called_at), earlier(late, at_once));
         earlier(deadlines, others)
     }
 
@@ -339,21 +367,23 @@ impl Replica {
     }
 
     fn on_message(&mut self, now: Instant, envelope: Envelope, out: &mut Effects) {
-        let Envelope {
-            cluster,
-            from: node,
-            from_incarnation: incarnation,
-            to,
-            to_incarnation,
-            message,
-        } = envelope;
-        if cluster != self.member.cluster || to != self.member.node {
-            out.events.push(Event::ForeignMessageRefused {
-                from: node,
-                cluster,
-            });
+        if !self.is_of_cluster(envelope.cluster) || envelope.to != self.member.node {
+            let Envelope { from, cluster, .. } = envelope;
+            return out
+                .events
+                .push(Event::ForeignMessageRefused { from, cluster });
+        }
+        if !self.admits(&envelope, out) {
             return;
         }
+        self.note_snapshot_refusal(&envelope);
+        let Envelope {
+            from: node,
+            from_incarnation: incarnation,
+            to_incarnation,
+            message,
+            ..
+        } = envelope;
         let obeys = !self.has_mutant(Mutant::RecoveryClampsCommit);
         if to_incarnation > self.raft.incarnation() && obeys {
             self.superseded = Some(to_incarnation);
@@ -362,7 +392,10 @@ impl Replica {
             return;
         }
         let from = Address { node, incarnation };
-        self.raft.on_message(now, from, message, &mut self.output);
+        match message.is_status() {
+            true => self.on_status(now, from, message, out),
+            false => self.raft.on_message(now, from, message, &mut self.output),
+        }
     }
 
     fn on_operator(&mut self, now: Instant, command: OperatorCommand, out: &mut Effects) {
@@ -423,6 +456,7 @@ impl Replica {
             self.observations.record_event(now, &event);
             out.events.push(Event::Raft(event));
         }
+        self.note_founding();
         self.persist();
         self.send(out);
         let received = self.output.received.take();
@@ -470,9 +504,10 @@ impl Replica {
     }
 
     fn send(&mut self, out: &mut Effects) {
+        let cluster = self.cluster_name();
         for (to, message) in self.output.messages.drain(..) {
             let envelope = Envelope {
-                cluster: self.member.cluster,
+                cluster,
                 from: self.member.node,
                 from_incarnation: self.raft.incarnation(),
                 to,
@@ -488,104 +523,6 @@ impl Replica {
             } else {
                 out.messages.push(envelope);
             }
-        }
-    }
-
-    /// Applies as much as one step may. The rest follows at once, with the next step.
-    fn apply_committed(&mut self, now: Instant, out: &mut Effects) {
-        let commit = self.applies_up_to(out);
-        let mut room = self.config.raft.apply_bytes;
-        let next = |replica: &Replica| {
-            let mut rest = replica.raft.log().range(replica.applied.index, commit);
-            rest.next().cloned()
-        };
-        while room > 0
-            && self.failed.is_none()
-            && let Some(entry) = next(self)
-        {
-            let operations = self.apply(now, &entry, out) as u64;
-            let work = entry.payload.len().max(operations * SMALLEST_OPERATION);
-            room = room.saturating_sub(work);
-        }
-        self.has_more_to_apply = room == 0 && self.applied.index < commit;
-    }
-
-    /// Returns how many operations the entry had, with the removal of keys that it caused.
-    fn apply(&mut self, now: Instant, entry: &Entry, out: &mut Effects) -> usize {
-        let Position { term, index } = entry.position;
-        assert!(
-            index == self.applied.index.next() || self.member.mutants.any(),
-            "entries are applied in order, and {index} does not follow {}",
-            self.applied.index
-        );
-        let (origin, proposed) = self.proposals.applied(term, index).unzip();
-        let stamped = match &entry.payload {
-            Payload::Noop | Payload::Membership(_) => None,
-            Payload::Command(bytes) => {
-                let Ok(stamped) = proposed.map_or_else(|| StampedCommand::decode(bytes), Ok) else {
-                    out.events.push(Event::UnknownCommand { index });
-                    self.failed = Some(StopError::UnknownCommand { index });
-                    return 0;
-                };
-                Some(stamped)
-            }
-        };
-        self.applied = entry.position;
-        self.applied_bytes += entry.payload.len();
-        self.time_advance.applied(index);
-        self.model_client.applied(index);
-        self.digest.add_entry(entry);
-        let Some(stamped) = stamped else {
-            return 1;
-        };
-        let operations = match &stamped.command {
-            Command::Apply(apply) => apply.operation.count(),
-            _ => 1,
-        };
-        let leads = matches!(self.raft.role(), Role::Leader(_));
-        self.log_clock.observe(stamped.time, now, leads);
-        if let Command::Apply(apply) = &stamped.command
-            && leads
-            && self.learns()
-        {
-            self.record_requested_keys(&apply.operation.keys());
-        }
-        let stamped = self.with_mutants((now, index), stamped, out);
-        let applied = self.cache.apply(index, &stamped);
-        self.digest.add_effects(&applied);
-        self.forget_if_mutant(index, (&stamped.command, &applied), out);
-        let taken = applied.execution;
-        let work = operations + applied.removed.len();
-        if self.event_level() == EventLevel::All {
-            out.events.push(Event::Applied {
-                index,
-                command: stamped.command,
-                taken,
-            });
-            self.report_removals(index, applied.removed, applied.sessions_expired, out);
-        }
-        if let Some(origin) = origin {
-            let outcome = Outcome::Applied {
-                index,
-                answer: applied.answer,
-            };
-            out.answers.push(origin.response(outcome));
-        }
-        work
-    }
-
-    fn report_removals(
-        &self,
-        index: Index,
-        removed: Vec<Removed>,
-        sessions: Vec<SessionId>,
-        out: &mut Effects,
-    ) {
-        if !removed.is_empty() {
-            out.events.push(Event::KeysRemoved { index, removed });
-        }
-        if !sessions.is_empty() {
-            out.events.push(Event::SessionsExpired { sessions });
         }
     }
 

@@ -6,7 +6,7 @@ use super::requests::RequestOrigin;
 use super::server::Replica;
 use flotilla_cache::{Command, Configure, Query, Refusal};
 use flotilla_raft::{EventLevel, ProposeRefusal, ReadVia, Role};
-use flotilla_types::Instant;
+use flotilla_types::{Instant, Level};
 
 impl Replica {
     pub(super) fn on_request(&mut self, now: Instant, request: Request, out: &mut Effects) {
@@ -14,10 +14,26 @@ impl Replica {
         if self.shutdown.is_some() {
             return self.redirect(origin, out);
         }
+        self.note_founding();
+        let Some(request) = self.hold_back(now, request, out) else {
+            return;
+        };
+        let needed = request.body.level();
+        if needed > self.level() {
+            // A follower's log may not have reached the cluster's level yet.
+            return match self.leads_in() {
+                Some(_) => out
+                    .answers
+                    .push(origin.response(Outcome::Refused(Refusal::Level { needed }))),
+                None => self.redirect(origin, out),
+            };
+        }
         match request.body {
             RequestBody::Command(command) => self.propose(now, origin, command, out),
             RequestBody::Read { query, consistency } => {
-                if let Some(refusal) = self.config.cache.query_refusal(&query) {
+                // Replicated limits may be outdated here until the read is confirmed.
+                let refusal = self.cache.config().query_refusal(&query);
+                if let Some(refusal) = refusal.filter(|_| self.level() == Level::ONE) {
                     let refused = Outcome::Refused(refusal);
                     return out.answers.push(origin.response(refused));
                 }
@@ -153,7 +169,15 @@ impl Replica {
         out: &mut Effects,
     ) {
         let index = self.applied.index;
-        let found = match self.cache.find(&query, self.log_time(now)) {
+        let time = self.log_time(now);
+        let found = match self.cache.config().query_refusal(&query) {
+            Some(refusal) => Err(refusal),
+            None if staleness.is_some() && self.founded.is_some() => {
+                self.cache.find_unexpired(&query, time)
+            }
+            None => self.cache.find(&query, time),
+        };
+        let found = match found {
             Ok(found) => found,
             Err(refusal) => {
                 let refused = Outcome::Refused(refusal);

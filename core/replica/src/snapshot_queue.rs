@@ -6,8 +6,8 @@
 //! names it.
 
 use super::codec::SnapshotEncoder;
+use super::error::StartError;
 use super::io::{Discarded, DiskQueue, Effects, Write, WriteId};
-use super::server::StartError;
 use super::snapshots::{Restoration, RestoredState, restore_failed};
 use bytes::Bytes;
 use flotilla_raft::{Membership, Snapshot};

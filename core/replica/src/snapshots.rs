@@ -3,9 +3,11 @@
 use super::applied_digest::AppliedDigest;
 use super::codec::{self, CacheDecoder, SnapshotEncoder, SnapshotHead};
 use super::config::{Config, Member};
+use super::error::StartError;
 use super::event::{BugEffect, Event, SnapshotReason};
+use super::founding::Founded;
 use super::io::{Discarded, Effects, ReadError};
-use super::server::{Replica, StartError};
+use super::server::Replica;
 use super::snapshot_queue::SnapshotJob;
 use flotilla_cache::Cache;
 use flotilla_raft::{IncomingSnapshot, Membership, Snapshot};
@@ -21,6 +23,12 @@ impl Replica {
         let bytes = self.applied_bytes;
         let why = if bytes >= limit {
             SnapshotReason::LogBytes { bytes, limit }
+        } else if self
+            .founded
+            .as_ref()
+            .is_some_and(|it| it.entry.index > self.snapshot_at.max(Index(1)))
+        {
+            SnapshotReason::LevelRaised
         } else if entries >= threshold && !self.raft.is_follower_in_need(self.applied.index) {
             SnapshotReason::Threshold { entries, threshold }
         } else {
@@ -59,6 +67,7 @@ impl Replica {
             cluster: self.member.cluster,
             digest: self.digest,
             membership: Membership::clone(&membership),
+            founded: self.founded.clone(),
         };
         let bytes = self.cache.bytes();
         out.events.push(Event::SnapshotTaken { covers, bytes, why });
@@ -173,7 +182,9 @@ impl Replica {
             None => self
                 .raft
                 .on_snapshot_taken(saved.snapshot, &mut self.output),
+            Some(state) if !self.admits_snapshot(state.founded.as_deref(), out) => {}
             Some(state) => {
+                self.note_founding();
                 self.raft
                     .on_snapshot_stored(now, saved.snapshot, &mut self.output);
                 self.received_state = self.output.installed.map(|_| state);
@@ -194,6 +205,9 @@ impl Replica {
             out.discarded.push(Discarded::new(before));
         }
         self.digest = state.digest;
+        self.founded = state.founded;
+        self.note_founding();
+        self.set_clock_rate();
         self.applied = covers;
         self.applied_bytes = 0;
         self.snapshot_at = covers.index;
@@ -216,6 +230,7 @@ pub(super) struct Restoration {
     pub(super) covers: Position,
     pub(super) membership: Arc<Membership>,
     digest: AppliedDigest,
+    founded: Option<Arc<Founded>>,
     pub(super) cache: CacheDecoder,
 }
 
@@ -223,6 +238,7 @@ pub(super) struct Restoration {
 pub(super) struct RestoredState {
     pub(super) cache: Cache,
     pub(super) digest: AppliedDigest,
+    pub(super) founded: Option<Arc<Founded>>,
 }
 
 impl Restoration {
@@ -243,6 +259,7 @@ impl Restoration {
             covers,
             membership: Arc::new(head.membership),
             digest: head.digest,
+            founded: head.founded,
             cache: CacheDecoder::new(&config.cache, start),
         })
     }
@@ -258,7 +275,11 @@ impl Restoration {
         let (covers, digest) = (self.covers, self.digest);
         let cache = self.cache.finish(data);
         let cache = cache.map_err(|error| unusable(covers, error))?;
-        Ok(RestoredState { cache, digest })
+        Ok(RestoredState {
+            cache,
+            digest,
+            founded: self.founded,
+        })
     }
 
     /// Reads what is left. Returns the snapshot, too.
@@ -330,6 +351,7 @@ mod tests {
     fn a_snapshot_of_another_cluster_is_not_restored() {
         let config = Config::default();
         let head = SnapshotHead {
+            founded: None,
             cluster: ClusterId(7),
             digest: AppliedDigest::default(),
             membership: Membership::of_voters(&[NodeId(1)]),

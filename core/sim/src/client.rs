@@ -3,16 +3,19 @@
 //! Sessions, retries and redirects are those of [`flotilla_client::Client`], which real programs
 //! use too. Start with [`Client::on_deadline`] and [`Client::on_response`].
 
+mod protocol;
 mod result;
 mod workload;
 
 use super::scenario::{Operation, Workload};
+use crate::Node;
 use flotilla_cache::SessionId;
 use flotilla_client::{CallId, CallResult};
 use flotilla_replica::{ClientId, Request, Response};
 use flotilla_types::{
     ConfigError, Duration, Instant, List, NodeId, Rng, Settings, SmallMap, earlier, settings,
 };
+use protocol::Protocol;
 use serde::Serialize;
 use std::sync::Arc;
 use workload::RunningWorkload;
@@ -41,6 +44,9 @@ settings! {
         /// How long a client lets its session rest before it sends a keep-alive. If that is not
         /// well below cache.session_timeout, sessions expire.
         keep_alive: Duration = Duration::secs(20), in Duration::millis(1)..=Duration::secs(7 * 86_400);
+        /// Above 0, each client goes through a server with this many connections, as Redis clients do.
+        /// Requests that wait there share an entry or a read, and all reads ask a majority.
+        connections: u32 = 0, in 0..=1_024, "connections";
     }
 }
 
@@ -74,7 +80,7 @@ impl ClientConfig {
 /// Cloning is cheap.
 #[derive(Clone, Debug)]
 pub struct Client {
-    protocol: flotilla_client::Client,
+    protocol: Protocol,
     /// The deadline of `protocol`, kept here because the world asks for it at every step.
     protocol_deadline: Option<Instant>,
     queue: List<Queued>,
@@ -179,7 +185,7 @@ impl Client {
     #[must_use]
     pub fn new(id: ClientId, config: &ClientConfig, servers: u32, rng: Rng) -> Client {
         Client {
-            protocol: flotilla_client::Client::new(id, config.for_one_client(), servers, rng),
+            protocol: Protocol::new(id, config, servers, rng),
             protocol_deadline: None,
             queue: List::new(),
             in_flight: SmallMap::new(),
@@ -308,6 +314,17 @@ impl Client {
         self.invoke(now, out);
     }
 
+    pub(super) fn follow(&mut self, now: Instant, nodes: &[Node], out: &mut ClientOutput) {
+        if self.paused.is_none() {
+            self.call_protocol(
+                now,
+                |protocol, output| protocol.follow(now, nodes, output),
+                out,
+            );
+            self.invoke(now, out);
+        }
+    }
+
     /// Sends queued operations until the window is full.
     fn invoke(&mut self, now: Instant, out: &mut ClientOutput) {
         while self.paused.is_none() && self.protocol.has_room() {
@@ -332,7 +349,7 @@ impl Client {
     fn call_protocol(
         &mut self,
         now: Instant,
-        call: impl FnOnce(&mut flotilla_client::Client, &mut flotilla_client::Output),
+        call: impl FnOnce(&mut Protocol, &mut flotilla_client::Output),
         out: &mut ClientOutput,
     ) {
         let mut output = flotilla_client::Output::default();
@@ -408,19 +425,25 @@ impl Client {
 impl Client {
     #[must_use]
     pub fn id(&self) -> ClientId {
-        self.protocol.id()
+        self.protocol.client().id()
     }
 
     #[must_use]
     pub fn session(&self) -> Option<SessionId> {
-        self.protocol.session()
+        self.protocol.client().session()
+    }
+
+    /// The server that it goes through, if any.
+    #[must_use]
+    pub fn server(&self) -> Option<NodeId> {
+        self.protocol.server()
     }
 
     /// The oldest operation in flight, and how many times it was sent.
     #[must_use]
     pub fn current(&self) -> Option<(&Operation, u64)> {
         let (call, oldest) = self.in_flight.first()?;
-        Some((&oldest.operation, self.protocol.attempts(*call)))
+        Some((&oldest.operation, self.protocol.client().attempts(*call)))
     }
 
     #[must_use]
@@ -435,7 +458,7 @@ impl Client {
 
     #[must_use]
     pub fn target(&self) -> NodeId {
-        self.protocol.target()
+        self.protocol.client().target()
     }
 
     #[must_use]

@@ -6,6 +6,8 @@
 //! nothing. Waiting inputs are handled in the order of their arrival. Disk and clock belong to the
 //! machine and go on. Timers fire only when no input waits, so a server that was paused or is
 //! overloaded finds them overdue.
+//!
+//! With `network.gather`, inputs always wait a little, and the server handles all that are there in one step.
 
 use super::network::InFlight;
 use flotilla_replica::Input;
@@ -22,6 +24,7 @@ const MAX_WAITING: usize = 4_096;
 pub struct InputQueue {
     paused: bool,
     slowness: u32,
+    gather: Duration,
     waiting: List<QueuedInput>,
     /// When the server has handled the first waiting input. Meaningless while none waits.
     ready_at: Instant,
@@ -47,6 +50,7 @@ impl Default for InputQueue {
         InputQueue {
             paused: false,
             slowness: 1,
+            gather: Duration::ZERO,
             waiting: List::new(),
             ready_at: Instant::ZERO,
         }
@@ -54,6 +58,18 @@ impl Default for InputQueue {
 }
 
 impl InputQueue {
+    pub(super) fn gathering(gather: Duration) -> InputQueue {
+        InputQueue {
+            gather,
+            ..InputQueue::default()
+        }
+    }
+
+    /// Whether the server handles all waiting inputs in one step.
+    pub(super) fn gathers(&self) -> bool {
+        self.gather > Duration::ZERO && self.slowness == 1
+    }
+
     #[must_use]
     pub fn is_paused(&self) -> bool {
         self.paused
@@ -72,7 +88,7 @@ impl InputQueue {
 
     /// Whether a new input is handled at once.
     pub(super) fn is_idle(&self) -> bool {
-        !self.paused && self.slowness == 1 && self.waiting.is_empty()
+        !self.paused && self.slowness == 1 && self.waiting.is_empty() && !self.gathers()
     }
 
     pub(super) fn is_full(&self) -> bool {
@@ -126,7 +142,7 @@ impl InputQueue {
 
     fn start_work(&mut self, now: Instant) {
         let work = match self.slowness {
-            1 => Duration::ZERO,
+            1 => self.gather,
             factor => Duration(WORK.0 * u64::from(factor)),
         };
         self.ready_at = now + work;

@@ -4,8 +4,8 @@
 //! no invariants.
 //!
 //! Start with `scenario/` (what a run is made of) and `world.rs` (the order of events). The parts
-//! are `network.rs`, `disk.rs` and `device.rs`, `clock.rs`, `input_queue.rs`, `client.rs` and
-//! `service.rs`. `actions.rs`, `faults.rs` and `timers.rs` carry out actions, and `step.rs`
+//! are `host.rs`, `network.rs`, `disk.rs` and `device.rs`, `clock.rs`, `input_queue.rs`, `client.rs` and
+//! `service.rs`. `actions.rs`, `faults.rs`, `operators.rs` and `timers.rs` carry out actions, and `step.rs`
 //! declares the events. `timeline.rs` goes back in time, `expect.rs` compares a run with its
 //! expectations, and `nemesis/` draws faults from a seed.
 
@@ -22,6 +22,7 @@ mod expect;
 mod faults;
 mod foreign_snapshot;
 mod hit_history;
+mod host;
 mod input_queue;
 mod latency;
 mod message_kind;
@@ -29,6 +30,7 @@ mod nemesis;
 mod network;
 mod node;
 mod observed;
+mod operators;
 mod scenario;
 mod service;
 mod start;

@@ -29,9 +29,13 @@ pub enum MessageKind {
     Question,
     /// The model's answer.
     Advice,
+    /// The leader asks for a server's clock, settings and digest.
+    Status,
+    StatusResponse,
 }
 
 impl MessageKind {
+    /// Those of level 1.
     pub const ALL: [MessageKind; 17] = [
         MessageKind::PreVoteRequest,
         MessageKind::PreVoteResponse,
@@ -51,6 +55,12 @@ impl MessageKind {
         MessageKind::Question,
         MessageKind::Advice,
     ];
+
+    /// Those of all levels, in the order of their declaration.
+    pub fn of_all_levels() -> impl Iterator<Item = MessageKind> {
+        let later = [MessageKind::Status, MessageKind::StatusResponse];
+        MessageKind::ALL.into_iter().chain(later)
+    }
 }
 
 impl Payload {
@@ -81,5 +91,7 @@ fn peer_kind(message: &Message) -> MessageKind {
         Message::SnapshotResponse(_) => MessageKind::SnapshotResponse,
         Message::ReadIndexRequest(_) => MessageKind::ReadIndex,
         Message::ReadIndexResponse(_) => MessageKind::ReadIndexResponse,
+        Message::StatusRequest(_) => MessageKind::Status,
+        Message::StatusResponse(_) => MessageKind::StatusResponse,
     }
 }

@@ -27,6 +27,9 @@ settings! {
         /// How many messages in a million keep no order: each may overtake earlier messages, and
         /// delays none behind it.
         reordering_ppm: u32 = 0, in 0..=1_000_000, "ppm";
+        /// How long inputs gather at a server before it handles them in one step, as a real one does
+        /// under load. With 0, each input has a step of its own.
+        gather: Duration = Duration::ZERO, in Duration::ZERO..=Duration::millis(10);
     }
 }
 

@@ -5,11 +5,14 @@ use super::clock::Clock;
 use super::device::Device;
 use super::disk::CrashReport;
 use super::input_queue::InputQueue;
+use super::operators::Setup;
 use super::scenario::Keep;
 use super::start::LastStart;
 use flotilla_raft::CommittedConflict;
+use flotilla_replica::Inputs;
 use flotilla_replica::{Replica, StartError, StopError};
 use flotilla_storage::{DiskError, Finding};
+use flotilla_types::Duration;
 use flotilla_types::{Incarnation, Index, Instant, NodeId};
 use std::sync::Arc;
 
@@ -24,6 +27,9 @@ pub struct Node {
     pub(super) device: Device,
     pub(super) clock: Clock,
     pub(super) input_queue: InputQueue,
+    /// What it has received for its next step.
+    pub(super) inputs: Inputs,
+    pub(super) setup: Setup,
     pub(super) runs: u64,
     pub(super) recovery: Vec<Finding>,
     pub(super) snapshots_installed: u64,
@@ -63,6 +69,9 @@ pub enum Failure {
     Conflict(CommittedConflict),
     #[error("it doesn't know the command in entry {index}")]
     UnknownCommand { index: Index },
+    /// Its history or its state is not that of the other servers.
+    #[error("{0}")]
+    Differs(StopError),
 }
 
 impl From<StopError> for Failure {
@@ -71,12 +80,16 @@ impl From<StopError> for Failure {
             StopError::Disk(error) => Failure::Disk(error),
             StopError::Conflict(error) => Failure::Conflict(error),
             StopError::UnknownCommand { index } => Failure::UnknownCommand { index },
+            StopError::OtherFounding { .. }
+            | StopError::SnapshotConflict { .. }
+            | StopError::OtherEntries { .. }
+            | StopError::NoMajorityAgrees { .. } => Failure::Differs(error),
         }
     }
 }
 
 impl Node {
-    pub(super) fn new(id: NodeId, device: Device) -> Node {
+    pub(super) fn new(id: NodeId, device: Device, gather: Duration) -> Node {
         let (status, recovery) = (Status::Down, Vec::new());
         Node {
             id,
@@ -85,7 +98,9 @@ impl Node {
             changes: 0,
             device,
             clock: Clock::default(),
-            input_queue: InputQueue::default(),
+            input_queue: InputQueue::gathering(gather),
+            inputs: Inputs::default(),
+            setup: Setup::default(),
             runs: 0,
             recovery,
             snapshots_installed: 0,
@@ -208,6 +223,12 @@ impl Node {
     #[must_use]
     pub fn input_queue(&self) -> &InputQueue {
         &self.input_queue
+    }
+
+    /// How far its calendar clock is ahead of simulated time, in microseconds; negative if behind.
+    #[must_use]
+    pub fn calendar_offset(&self) -> i64 {
+        self.setup.calendar_offset
     }
 
     /// How many times the server was started.

@@ -4,7 +4,7 @@ use super::disk::SimDisk;
 use super::node::{Failure, Node, Status};
 use super::step::{Place, SimEventKind};
 use super::world::World;
-use flotilla_replica::{Effects, Event, Member, Replica, StartError};
+use flotilla_replica::{Effects, Event, Inputs, Member, Replica, StartError};
 use flotilla_storage::Identity;
 use flotilla_types::{ClusterId, Fingerprint, Index, Instant, NodeId, Position};
 use std::sync::Arc;
@@ -29,7 +29,7 @@ pub struct LastStart {
 impl World {
     pub(super) fn start(&mut self, id: NodeId) {
         let now = self.node(id).clock.at(self.now());
-        let cluster = self.cluster();
+        let cluster = self.node(id).setup.cluster(self.cluster());
         let first = self.scenario().voters.unwrap_or(self.scenario().nodes);
         // Servers that are not among the first voters learn the members from the leader.
         let first = if id.0 <= first { first } else { 0 };
@@ -40,18 +40,19 @@ impl World {
             incarnation: self.node(id).next_incarnation(),
             voters,
             mutants: self.scenario().mutants,
-            snapshots_in_files: false,
+            snapshots_in_files: self.scenario().disk.snapshots_in_files,
         };
         let identity = Identity {
             cluster,
             node: id,
             incarnation: member.incarnation,
         };
-        let config = Arc::clone(&self.config);
+        let config = Arc::clone(self.node(id).setup.config.as_ref().unwrap_or(&self.config));
         let seed = self.scenario().seed;
         let node = self.node_mut(id);
         node.powered = true;
         node.runs += 1;
+        node.inputs = Inputs::default();
         let run = node.runs;
         let seed = Fingerprint::of(&(seed, "replica", id, run));
         let mut effects = Effects::default();
@@ -79,6 +80,14 @@ impl World {
                 self.record(Place::Node(id), SimEventKind::StartFailed { error });
             }
         }
+    }
+
+    /// The replica of a server that runs with the right cluster id.
+    #[must_use]
+    pub fn member(&self, id: NodeId) -> Option<&Replica> {
+        let node = self.node(id);
+        let started_as = node.last_start()?.identity.cluster;
+        node.replica().filter(|_| started_as == self.cluster())
     }
 
     /// Must be called before the repairs of the start are written.

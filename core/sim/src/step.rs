@@ -261,6 +261,22 @@ pub enum SimEventKind {
         covers: Position,
         cluster: ClusterId,
     },
+    CalendarSet {
+        /// How far it is ahead of simulated time, in microseconds; negative if behind.
+        offset: i64,
+    },
+    /// In the server's file, for its next start.
+    SettingEdited {
+        name: String,
+        value: String,
+    },
+    /// In the server's file, for its next start.
+    ClusterEdited {
+        cluster: ClusterId,
+        is_mistyped: bool,
+    },
+    /// The server was told that it never ran.
+    Initialized,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]

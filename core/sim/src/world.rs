@@ -16,16 +16,16 @@ use super::device::{Device, Progress};
 use super::distinct::DistinctCounter;
 use super::faults::SavedDisk;
 use super::hit_history::{HitCount, HitHistory};
-use super::input_queue::{QueuedInput, WaitingInput};
+use super::input_queue::WaitingInput;
 use super::network::{Address, InFlight, MessageId, Network, Payload};
 use super::node::{Node, Status};
-use super::scenario::{Keep, Scenario, TimedAction};
+use super::scenario::{Scenario, TimedAction};
 use super::service::{ModelService, ServiceMode};
 use super::step::{Cause, DuplicationReason, LossReason, Place, SimEvent, SimEventKind, Step};
 use flotilla_cache::Execution;
-use flotilla_replica::{ClientId, DiskQueue, Effects, Input, Replica, Write};
+use flotilla_replica::{ClientId, DiskQueue, Input, Replica, Write};
 use flotilla_storage::DiskOp;
-use flotilla_types::{ClusterId, Fingerprint, Incarnation, Instant, NodeId, Rng, SmallMap};
+use flotilla_types::{ClusterId, Fingerprint, Instant, NodeId, Rng, SmallMap};
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
@@ -59,7 +59,7 @@ pub struct World {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Due {
+pub(super) enum Due {
     Boot(NodeId),
     Arrival(MessageId),
     Disk {
@@ -106,7 +106,7 @@ impl World {
             scheduled: 0,
             next_action: 0,
             nodes: (1..=scenario.nodes)
-                .map(|id| Node::new(NodeId(id), device(id)))
+                .map(|id| Node::new(NodeId(id), device(id), scenario.network.gather))
                 .collect(),
             network: Network::new(
                 scenario.network.clone(),
@@ -145,6 +145,7 @@ impl World {
         self.steps += 1;
         self.events.reserve(USUAL_EVENTS);
         let cause = self.handle(next)?;
+        self.follow_servers();
         self.update_alerts(time);
         let events = std::mem::take(&mut self.events);
         let step = Step {
@@ -230,21 +231,7 @@ impl World {
         }
     }
 
-    /// A server handles its oldest queued input, or else its timer.
-    fn wake(&mut self, id: NodeId) -> Cause {
-        let now = self.now;
-        let Some(QueuedInput { input, since }) = self.node_mut(id).input_queue.pop(now) else {
-            self.step_replica(id, Input::Deadline);
-            return Cause::Deadline(id);
-        };
-        match input {
-            WaitingInput::Message(message) => self.deliver(*message),
-            WaitingInput::Input(input) => self.step_replica(id, *input),
-        }
-        Cause::QueuedInput { node: id, since }
-    }
-
-    fn schedule(&mut self, at: Instant, due: Due) {
+    pub(super) fn schedule(&mut self, at: Instant, due: Due) {
         self.scheduled += 1;
         self.queue.insert((at, self.scheduled), due);
     }
@@ -255,122 +242,6 @@ impl World {
 
     pub(super) fn node_mut(&mut self, id: NodeId) -> &mut Node {
         &mut self.nodes[id.0 as usize - 1]
-    }
-
-    /// Gives an input to a running server, or queues it if the server is paused or slow.
-    pub(super) fn input(&mut self, id: NodeId, input: Input) {
-        if self.node(id).replica().is_none() {
-            return;
-        }
-        match self.node(id).input_queue.is_idle() {
-            true => self.step_replica(id, input),
-            false => self.queue_input(id, WaitingInput::Input(Box::new(input))),
-        }
-    }
-
-    fn queue_input(&mut self, id: NodeId, input: WaitingInput) {
-        let (now, since) = (self.now, self.steps);
-        let message = match &input {
-            WaitingInput::Message(message) => Some(message.id),
-            WaitingInput::Input(_) => None,
-        };
-        let input_queue = &mut self.node_mut(id).input_queue;
-        let ahead = input_queue.waiting() as u64;
-        input_queue.push(now, QueuedInput { input, since });
-        self.record(
-            Place::Node(id),
-            SimEventKind::InputQueued { message, ahead },
-        );
-    }
-
-    /// Steps the replica and carries out its effects.
-    fn step_replica(&mut self, id: NodeId, input: Input) {
-        let now = self.node(id).clock.at(self.now);
-        let node = self.node_mut(id);
-        let Status::Up(replica) = &mut node.status else {
-            return;
-        };
-        node.alerts.mark_stale();
-        let mut effects = Effects::default();
-        let replica = Arc::make_mut(replica);
-        replica.step(now, input, &mut effects);
-        let failure = replica.failure().cloned();
-        let (ended, superseded) = (replica.has_shut_down(), replica.superseded());
-        node.note_change();
-        self.carry_out_effects(id, effects);
-        if ended {
-            // An orderly shutdown has stored everything, so the crash loses nothing.
-            let node = self.node_mut(id);
-            node.status = Status::Down;
-            node.powered = false;
-            node.device.crash(&Keep::Nothing);
-            self.drop_queued_inputs(id);
-        }
-        if let Some(by) = superseded {
-            self.restart_superseded(id, by);
-        }
-        if let Some(error) = failure {
-            self.node_mut(id).status = Status::Failed(error.clone().into());
-            self.record(Place::Node(id), SimEventKind::Stopped { error });
-            self.drop_queued_inputs(id);
-        }
-    }
-
-    /// Restarts a server whose incarnation was superseded, as a real host does.
-    fn restart_superseded(&mut self, id: NodeId, by: Incarnation) {
-        let node = self.node_mut(id);
-        node.status = Status::Down;
-        node.device.drop_writes();
-        for op in flotilla_storage::supersede(by) {
-            // If the disk fails, the note is not written, and the server is superseded again.
-            let _ = op.execute(node.device.disk_mut());
-        }
-        self.drop_queued_inputs(id);
-        self.schedule(self.now, Due::Boot(id));
-    }
-
-    /// Drops the queued inputs of a server that no longer runs.
-    pub(super) fn drop_queued_inputs(&mut self, id: NodeId) {
-        for waiting in self.node_mut(id).input_queue.stop() {
-            if let WaitingInput::Message(message) = waiting.input {
-                self.record_loss(&message, LossReason::ReceiverDown);
-            }
-        }
-    }
-
-    pub(super) fn carry_out_effects(&mut self, id: NodeId, effects: Effects) {
-        for event in effects.events {
-            self.count_event(id, &event);
-            self.record(Place::Node(id), SimEventKind::Replica(event));
-        }
-        self.resume_clients();
-        for write in effects.writes {
-            self.submit(id, write);
-        }
-        for envelope in effects.messages {
-            let to = Address::Node(envelope.to);
-            self.send(Address::Node(id), to, Payload::Peer(envelope));
-        }
-        for read in effects.reads {
-            match read.complete(self.node(id).device.disk()) {
-                Ok(envelope) => {
-                    let to = Address::Node(envelope.to);
-                    self.send(Address::Node(id), to, Payload::Peer(envelope));
-                }
-                Err(failed) => self.input(id, Input::ReadFailed(failed)),
-            }
-        }
-        for response in effects.answers {
-            let to = Address::Client(response.client);
-            self.send(Address::Node(id), to, Payload::Response(response));
-        }
-        for question in effects.questions {
-            self.send(
-                Address::Node(id),
-                Address::Model,
-                Payload::Question(question),
-            );
-        }
     }
 
     fn send_model_answer(&mut self, number: u64) {
@@ -388,7 +259,7 @@ impl World {
         self.record(Place::Model, SimEventKind::ModelServiceChanged { mode });
     }
 
-    fn count_event(&mut self, id: NodeId, event: &flotilla_replica::Event) {
+    pub(super) fn count_event(&mut self, id: NodeId, event: &flotilla_replica::Event) {
         match event {
             flotilla_replica::Event::Raft(flotilla_raft::Event::BecameLeader { term, .. }) => {
                 self.leader_terms.insert(self.recreations, term.0);
@@ -410,7 +281,7 @@ impl World {
         }
     }
 
-    fn send(&mut self, from: Address, to: Address, payload: Payload) {
+    pub(super) fn send(&mut self, from: Address, to: Address, payload: Payload) {
         payload.hash(&mut self.fingerprint);
         let kind = payload.kind();
         let sent = self
@@ -450,7 +321,11 @@ impl World {
             Address::Node(node) if !self.node(node).input_queue.is_idle() => {
                 self.queue_input(node, WaitingInput::Message(message));
             }
-            _ => self.deliver(*message),
+            Address::Node(node) => {
+                self.deliver(*message);
+                self.handle_inputs(node);
+            }
+            Address::Client(_) | Address::Model => self.deliver(*message),
         }
     }
 
@@ -460,7 +335,17 @@ impl World {
             Address::Node(node) => Some(self.node(node)),
             Address::Client(_) | Address::Model => None,
         };
-        if self.network.is_cut(message.from, message.to) {
+        // A client that goes through a server shares that server's links.
+        let machine = |address| match address {
+            Address::Client(id) => self.clients[id.0 as usize - 1]
+                .server()
+                .map_or(address, Address::Node),
+            _ => address,
+        };
+        if self
+            .network
+            .is_cut(machine(message.from), machine(message.to))
+        {
             Some(LossReason::Cut)
         } else if message.will_be_lost {
             Some(LossReason::Network)
@@ -484,7 +369,8 @@ impl World {
         self.record(Place::World, lost);
     }
 
-    fn deliver(&mut self, message: InFlight) {
+    /// A server handles it with [`World::handle_inputs`].
+    pub(super) fn deliver(&mut self, message: InFlight) {
         let (from, to) = (message.from, message.to);
         let delivered = SimEventKind::Delivered {
             message: message.id,
@@ -495,10 +381,10 @@ impl World {
         self.record(to.into(), delivered);
         match (from, to, message.payload) {
             (_, Address::Node(node), Payload::Peer(envelope)) => {
-                self.step_replica(node, Input::Message(envelope));
+                self.node_mut(node).inputs.push(Input::Message(envelope));
             }
             (_, Address::Node(node), Payload::Request(request)) => {
-                self.step_replica(node, Input::Request(request));
+                self.node_mut(node).inputs.push(Input::Request(request));
             }
             (Address::Node(node), Address::Client(client), Payload::Response(response)) => {
                 self.with_client(client, |client, now, out| {
@@ -506,7 +392,7 @@ impl World {
                 });
             }
             (_, Address::Node(node), Payload::Advice(response)) => {
-                self.step_replica(node, Input::Model(response));
+                self.node_mut(node).inputs.push(Input::Model(response));
             }
             (Address::Node(node), Address::Model, Payload::Question(request)) => {
                 if let Some(answer) = self.service.receive(node, &request) {
@@ -538,7 +424,7 @@ impl World {
         }
     }
 
-    fn submit(&mut self, id: NodeId, write: Write) {
+    pub(super) fn submit(&mut self, id: NodeId, write: Write) {
         let appended = write.ops.iter().map(|op| match op {
             DiskOp::Append { bytes, .. } => bytes.len() as u64,
             _ => 0,
@@ -593,6 +479,18 @@ impl World {
         }
     }
 
+    /// Tells the clients that go through a server what has become of it.
+    fn follow_servers(&mut self) {
+        if self.scenario.clients.connections == 0 {
+            return;
+        }
+        for place in 0..self.clients.len() {
+            let mut out = ClientOutput::default();
+            self.clients[place].follow(self.now, &self.nodes, &mut out);
+            self.carry_out_client(self.clients[place].id(), out);
+        }
+    }
+
     pub(super) fn with_client(
         &mut self,
         id: ClientId,
@@ -607,6 +505,10 @@ impl World {
             misses: client.misses() - misses,
         };
         self.hit_history.add(self.now, read);
+        self.carry_out_client(id, out);
+    }
+
+    fn carry_out_client(&mut self, id: ClientId, out: ClientOutput) {
         for event in out.events {
             self.record(Place::Client(id), SimEventKind::Client(event));
         }

@@ -288,6 +288,17 @@ cases! {
         "The snapshot, the commit index and the log fit together.",
         "The server starts.",
         "docs/storage.md";
+
+    // Since level 2.
+    TakenBack, "taken-back", Repaired,
+        "A start with another cluster's id set this server's files aside, and it has stored nothing in its own cluster since.",
+        "The files are as the server left them, so it continues with them, and its vote counts. \
+         It sets the files of the other cluster aside.",
+        "docs/storage.md";
+    Diverged, "diverged", VoteOnHold,
+        "A note on the disk says that this server's results differ from those of a majority.",
+        "The server sets all its data aside, and the leader sends a snapshot.",
+        "Chandra and others, Paxos Made Live, 6.2";
 }
 
 #[cfg(test)]

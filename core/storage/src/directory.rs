@@ -22,14 +22,14 @@
 )]
 
 use super::disk::{Disk, DiskError, FileInfo};
-use super::snapshot::{FOOTER_BYTES, file_name};
+use super::snapshot::read_piece;
 use super::wal::segment_sequence;
 use bytes::Bytes;
 use flotilla_types::Position;
 use std::collections::BTreeMap;
 use std::fs::{self, File, OpenOptions, TryLockError};
 use std::io::{self, ErrorKind, Read, Seek, SeekFrom, Write};
-use std::mem::take;
+
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::thread;
@@ -41,8 +41,11 @@ const LOCK: &str = "LOCK";
 /// A file of zeros that becomes the next segment of the log. A write to blocks that a file has
 /// already needs no change of the file system's own data, so its sync is quicker.
 const SPARE: &str = ".spare";
-/// A removed segment, whose blocks become the next spare file.
+/// A removed segment, whose blocks become the next spare file. The next removal replaces it at any time.
 const OLD: &str = ".old";
+
+/// The next spare file while it is filled with zeros. Only the thread that does so uses this name.
+const ZEROING: &str = ".zeroing";
 static ZEROS: [u8; 64 << 10] = [0; 64 << 10];
 
 /// How often to retry the lock while a [`DirectoryReader`] holds it. A reader needs microseconds,
@@ -75,8 +78,18 @@ struct State {
     files: BTreeMap<String, u64>,
     /// The first failure. Nothing is written after it.
     failed: Option<DiskError>,
-    /// Whether [`SPARE`] waits for the next segment.
-    has_spare: bool,
+    spare: Spare,
+}
+
+/// The state of [`SPARE`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Spare {
+    Missing,
+    Zeroing,
+    /// It waits for the next segment.
+    Ready,
+    /// It is about to get the name of a segment.
+    Taken,
 }
 
 #[derive(Debug)]
@@ -137,7 +150,7 @@ impl Directory {
         let state = State {
             files: list(path)?,
             failed: None,
-            has_spare: false,
+            spare: Spare::Missing,
         };
         let shared = Shared {
             path: path.to_path_buf(),
@@ -163,14 +176,12 @@ impl Directory {
     /// so it has a thread of its own.
     pub fn prepare_segment(&mut self, len: u64) -> Result<(), DiskError> {
         self.check_not_failed(SPARE)?;
-        if self.state().has_spare {
+        if !self.change_spare(Spare::Missing, Spare::Zeroing) {
             return Ok(());
         }
-        let path = &self.shared.path;
-        let prepared = write_zeros(&path.join(OLD), len)
-            .and_then(|()| fs::rename(path.join(OLD), path.join(SPARE)));
+        let prepared = prepare_spare(&self.shared.path, len);
         self.remember_failure(SPARE, "preparing", prepared)?;
-        self.state().has_spare = true;
+        self.state().spare = Spare::Ready;
         Ok(())
     }
 
@@ -179,13 +190,19 @@ impl Directory {
         &self,
         covers: Position,
         total: u64,
-        (offset, len): (u64, u64),
+        wanted: (u64, u64),
     ) -> Result<Bytes, DiskError> {
-        let file = file_name(covers);
-        let path = self.shared.path.join(&file);
-        let behind = total - offset + FOOTER_BYTES as u64;
-        read_part(&path, SeekFrom::End(-(behind as i64)), len)
-            .map_err(|cause| failure(&self.shared.path, &file, "reading", &cause))
+        read_piece(self, (covers, total), wanted)
+    }
+
+    /// Returns whether the spare file was in the state `from`. Of two threads, only one succeeds.
+    fn change_spare(&self, from: Spare, to: Spare) -> bool {
+        let spare = &mut self.state().spare;
+        let was = *spare == from;
+        if was {
+            *spare = to;
+        }
+        was
     }
 
     /// Held only for a moment, never during a write or a sync.
@@ -268,9 +285,11 @@ impl Directory {
             let known_len = self.state().files.get(file).copied();
             let create = known_len.is_none();
             let path = self.shared.path.join(file);
-            let has_zeros = create && is_segment(file) && take(&mut self.state().has_spare);
+            let has_zeros =
+                create && is_segment(file) && self.change_spare(Spare::Ready, Spare::Taken);
             if has_zeros {
                 fs::rename(self.shared.path.join(SPARE), &path)?;
+                self.state().spare = Spare::Missing;
             }
             let mut options = OpenOptions::new();
             let options = options.write(true).create_new(create && !has_zeros);
@@ -342,7 +361,7 @@ impl Disk for Directory {
     fn read_part(&self, file: &str, offset: u64, len: u64) -> Result<Bytes, DiskError> {
         check_name(file)?;
         let path = self.shared.path.join(file);
-        read_part(&path, SeekFrom::Start(offset), len).map_err(|cause| match cause.kind() {
+        read_part(&path, offset, len).map_err(|cause| match cause.kind() {
             ErrorKind::NotFound => DiskError::NotFound { file: file.into() },
             _ => failure(&self.shared.path, file, "reading", &cause),
         })
@@ -457,6 +476,17 @@ fn check_name(file: &str) -> Result<(), DiskError> {
 
 fn is_segment(file: &str) -> bool {
     segment_sequence(file).is_some()
+}
+
+/// Takes the removed segment first, so that the file that becomes [`SPARE`] is the one that got the zeros.
+fn prepare_spare(folder: &Path, len: u64) -> io::Result<()> {
+    let zeroing = folder.join(ZEROING);
+    match fs::rename(folder.join(OLD), &zeroing) {
+        Err(cause) if cause.kind() != ErrorKind::NotFound => return Err(cause),
+        _ => {}
+    }
+    write_zeros(&zeroing, len)?;
+    fs::rename(zeroing, folder.join(SPARE))
 }
 
 /// Uses the blocks that the file has already.
@@ -619,9 +649,9 @@ fn read(path: &Path, files: &BTreeMap<String, u64>, file: &str) -> Result<Bytes,
 }
 
 /// Reads at most `len` bytes.
-fn read_part(path: &Path, from: SeekFrom, len: u64) -> io::Result<Bytes> {
+fn read_part(path: &Path, offset: u64, len: u64) -> io::Result<Bytes> {
     let mut file = File::open(path)?;
-    file.seek(from)?;
+    file.seek(SeekFrom::Start(offset))?;
     let mut part = Vec::with_capacity(len as usize);
     file.take(len).read_to_end(&mut part)?;
     Ok(part.into())

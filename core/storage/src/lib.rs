@@ -7,11 +7,11 @@
 //! |---|---|
 //! | `wal-00000001.log`, ... | [`Record`]s; each segment begins with a summary of all older ones |
 //! | `snapshot-INDEX-TERM.snap` | one snapshot; it counts once a [`Record::Snapshot`] names it |
-//! | `*.quarantine` | files that recovery could not use; never read, deleted only by [`Quarantine::trim`] |
+//! | `*.quarantine` | files that recovery could not use; deleted only by [`Quarantine::trim`] |
 //!
 //! Start with `disk.rs`, `record.rs`, `wal.rs` and `snapshot.rs`, which write. `entry_range.rs` reads
 //! old entries for other servers. Recovery is
-//! `cases.rs`, `replay.rs`, `segments.rs` and `recover.rs`. With the feature `directory`,
+//! `cases.rs`, `replay.rs`, `segments.rs`, `recover.rs` and `take_back.rs`. With the feature `directory`,
 //! `directory.rs` is a real disk.
 
 pub mod cases;
@@ -20,6 +20,7 @@ mod config;
 mod directory;
 mod disk;
 mod entry_range;
+mod notes;
 mod quarantine;
 mod record;
 mod recover;
@@ -28,6 +29,7 @@ mod report;
 mod segments;
 mod snapshot;
 mod survey;
+mod take_back;
 #[cfg(test)]
 mod tests;
 mod wal;
@@ -37,17 +39,18 @@ pub use config::Config;
 pub use directory::{Directory, DirectoryError, DirectoryReader, Holder};
 pub use disk::{Disk, DiskError, DiskOp, FileInfo};
 pub use entry_range::EntryRange;
+pub use notes::{note_divergence, supersede};
 pub use quarantine::{Quarantine, Quarantined, list as list_quarantine};
 pub use record::{
     FORMAT, HardState, Identity, LogEntry, MAX_BODY, Record, RecordError, SegmentHeader,
     SegmentLen, SnapshotMark, WriteMark,
 };
-pub use recover::{Completeness, Recovered, recover, supersede};
+pub use recover::{Completeness, Recovered, recover};
 pub use report::{AsideReason, Fault, Finding, RecoveryError, Report};
 pub use snapshot::FOOTER_BYTES as SNAPSHOT_FOOTER_BYTES;
 pub use snapshot::{
     SnapshotError, SnapshotFile, SnapshotFileWriter, is_snapshot_file, load as load_snapshot,
-    open as open_snapshot, save as save_snapshot,
+    open as open_snapshot, read_piece as read_snapshot_piece, save as save_snapshot,
 };
 pub use survey::{Ending, Survey, SurveyedSegment, SurveyedSnapshot, survey};
 pub use wal::{Segment, Wal, segment_file, segment_sequence};

@@ -49,17 +49,20 @@ pub(super) fn name(disk: &dyn Disk, file: &str) -> String {
 /// Lists the files that are set aside, or will be once `repairs` are executed.
 #[must_use]
 pub fn list(disk: &dyn Disk, repairs: &[DiskOp]) -> Vec<Quarantined> {
-    let mut files = disk.list();
-    for file in &mut files {
-        let moved = repairs.iter().find_map(|op| match op {
-            DiskOp::Rename { from, to } if *from == file.name => Some(to),
-            _ => None,
-        });
-        if let Some(to) = moved {
+    let files = renamed(disk.list(), repairs);
+    files.iter().filter_map(Quarantined::of).collect()
+}
+
+/// The files with the names that they have after `ops`.
+pub(super) fn renamed(mut files: Vec<FileInfo>, ops: &[DiskOp]) -> Vec<FileInfo> {
+    for op in ops {
+        if let DiskOp::Rename { from, to } = op
+            && let Some(file) = files.iter_mut().find(|file| file.name == *from)
+        {
             file.name.clone_from(to);
         }
     }
-    files.iter().filter_map(Quarantined::of).collect()
+    files
 }
 
 /// The files that are set aside, each with the time at which this run first saw it. No clock runs

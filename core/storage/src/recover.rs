@@ -13,14 +13,16 @@
 use super::cases::Case;
 use super::config::Config;
 use super::disk::{Disk, DiskError, DiskOp};
+use super::notes::{DIVERGED, SUPERSEDED};
 use super::quarantine;
 use super::record::{HardState, Identity, LogEntry, Record, SnapshotMark};
 use super::replay::LogPart;
 use super::report::{AsideReason, Finding, RecoveryError, Report};
 use super::segments::{self, Reading, Sorted};
 use super::snapshot::{self, SnapshotError, SnapshotFile};
+use super::take_back::TakeBack;
 use super::wal::{LogState, Wal, segment_file};
-use bytes::Bytes;
+
 use flotilla_types::{Incarnation, Index, Position, SmallMap, Term};
 use serde::Serialize;
 
@@ -54,30 +56,21 @@ pub struct Recovered {
     pub report: Report,
 }
 
-/// Leaves a note on the disk of a server that the cluster has replaced by a later incarnation. The
-/// host executes these operations before it restarts the server. Recovery then assumes that data is
-/// missing.
-#[must_use]
-pub fn supersede(by: Incarnation) -> Vec<DiskOp> {
-    let file = note_file(by);
-    vec![
-        DiskOp::Append {
-            file: file.clone(),
-            bytes: Bytes::new(),
-        },
-        DiskOp::Sync { file },
-        DiskOp::SyncDir,
-    ]
-}
-
-const NOTE: &str = "superseded-";
-
-fn note_file(by: Incarnation) -> String {
-    format!("{NOTE}{by}")
-}
-
-fn superseded_by(file: &str) -> Option<Incarnation> {
-    file.strip_prefix(NOTE)?.parse().ok().map(Incarnation)
+impl Recovered {
+    /// [`Recovered::snapshot`] under the name that its file has before the repairs.
+    #[must_use]
+    pub fn snapshot_before_repairs(&self) -> Option<SnapshotFile> {
+        let mut snapshot = self.snapshot.clone()?;
+        for op in self.repairs.iter().rev() {
+            if let DiskOp::Rename { from, to } = op
+                && *to == snapshot.mark.file
+            {
+                snapshot.mark.file.clone_from(from);
+                break;
+            }
+        }
+        Some(snapshot)
+    }
 }
 
 /// Recovers the data of `identity`'s server from `disk`. The incarnation on the disk counts. That
@@ -90,7 +83,24 @@ pub fn recover(
     identity: Identity,
     config: &Config,
 ) -> Result<Recovered, RecoveryError> {
+    let Some(plan) = TakeBack::plan(disk, identity).map_err(RecoveryError::Disk)? else {
+        return recover_in_place(disk, identity, config, 0);
+    };
+    let mut recovered = recover_in_place(&plan, identity, config, plan.next)?;
+    recovered.repairs.splice(..0, plan.ops());
+    recovered.report.steps.splice(..0, plan.findings());
+    Ok(recovered)
+}
+
+/// Ignores what is set aside. The next segment has at least the number `next`.
+fn recover_in_place(
+    disk: &dyn Disk,
+    identity: Identity,
+    config: &Config,
+    next: u64,
+) -> Result<Recovered, RecoveryError> {
     let mut sorted = segments::sort(segments::load(disk, identity)?, identity);
+    sorted.next = sorted.next.max(next);
     let mut reading = segments::read(&sorted.own);
     let mut report = Report {
         steps: std::mem::take(&mut sorted.findings),
@@ -116,7 +126,7 @@ pub fn recover(
         unusable: SmallMap::new(),
         superseded_by: None,
     };
-    recovery.find_note();
+    recovery.find_notes();
     let state = recovery.add_findings(assembled);
     let reasons = recovery.report.reasons();
     if reasons.is_empty() {
@@ -425,18 +435,19 @@ struct Recovery<'a> {
 }
 
 impl Recovery<'_> {
-    /// Looks for a note that the log's incarnation is superseded.
-    fn find_note(&mut self) {
-        let files = self.snapshots.disk.list();
-        let notes = files.iter().filter_map(|info| superseded_by(&info.name));
-        let Some(by) = notes.max() else {
-            return;
-        };
+    /// Looks for notes that the log's incarnation is superseded, or has diverged.
+    fn find_notes(&mut self) {
+        let (disk, steps) = (self.snapshots.disk, &mut self.report.steps);
         let known = self.reading.identity.map(|identity| identity.incarnation);
-        if known.is_some_and(|known| known < by) {
-            self.report.steps.push(Finding::Superseded { by });
+        self.superseded_by = SUPERSEDED.find(disk);
+        if let Some((known, by)) = known.zip(self.superseded_by)
+            && known < by
+        {
+            steps.push(Finding::Superseded { by });
         }
-        self.superseded_by = Some(by);
+        if DIVERGED.find(disk).is_some_and(|of| known <= Some(of)) {
+            steps.push(Finding::Diverged);
+        }
     }
 
     /// Adds the findings about the newest part of the log. Returns its state if it is complete.
@@ -513,6 +524,9 @@ impl Recovery<'_> {
 
     /// Returns the best intact state, and the highest term in any record.
     fn best_state(&mut self, current: Option<State>) -> Result<(State, Term), RecoveryError> {
+        if self.report.steps.contains(&Finding::Diverged) {
+            return Ok((State::default(), self.reading.highest_term));
+        }
         let newest = self.snapshots.best()?;
         let mut states = vec![State::default()];
         states.extend(newest.clone().map(State::from_snapshot));
@@ -579,7 +593,10 @@ impl Recovery<'_> {
     /// Sets aside every file that the state does not use.
     fn set_others_aside(&mut self, state: &State) -> Result<(), RecoveryError> {
         if let Some(by) = self.superseded_by {
-            self.set_aside(&note_file(by), AsideReason::ObsoleteNote);
+            self.set_aside(&SUPERSEDED.file(by), AsideReason::ObsoleteNote);
+        }
+        if let Some(of) = DIVERGED.find(self.snapshots.disk) {
+            self.set_aside(&DIVERGED.file(of), AsideReason::ObsoleteNote);
         }
         for (file, why) in std::mem::take(&mut self.sorted.aside) {
             self.set_aside(&file, why);

@@ -80,6 +80,26 @@ impl LogPart {
         agrees
     }
 
+    /// Whether the log had gone beyond what the record says. No server writes such a record.
+    pub(super) fn is_past(&self, record: &Record) -> bool {
+        let known = self.hard_state;
+        match record {
+            Record::HardState(state) => {
+                let forgets_vote = state.vote.is_none() && known.vote.is_some();
+                state.term < known.term || (state.term == known.term && forgets_vote)
+            }
+            Record::Entry(entry) => entry.position.index <= self.commit.min(self.last().index),
+            Record::Snapshot(mark) | Record::Reset(mark) => mark.position.index <= self.covered(),
+            Record::Commit(_) | Record::Segment(_) | Record::Write(_) => false,
+        }
+    }
+
+    /// The last entry that the newest snapshot covers.
+    pub(super) fn covered(&self) -> Index {
+        let newest = self.snapshots.last();
+        newest.map_or(Index::ZERO, |mark| mark.position.index)
+    }
+
     pub(super) fn apply(&mut self, record: Record) -> Result<Option<Finding>, Fault> {
         match record {
             Record::HardState(state) => self.hard_state = state,

@@ -185,6 +185,14 @@ pub enum Finding {
         /// The last entry of the log.
         last: Index,
     },
+    /// Files that a start with another cluster's id set aside count again.
+    TakenBack {
+        /// The id of that start.
+        cluster: ClusterId,
+        files: u64,
+    },
+    /// A note says that the results of this incarnation differ from those of a majority.
+    Diverged,
 }
 
 impl Finding {
@@ -222,6 +230,8 @@ impl Finding {
             Finding::CommitBeyondLog { .. } => Case::CommitBeyondLog,
             Finding::CommitRaised { .. } => Case::CommitRaised,
             Finding::Ready { .. } => Case::Ready,
+            Finding::TakenBack { .. } => Case::TakenBack,
+            Finding::Diverged => Case::Diverged,
         }
     }
 }
@@ -277,6 +287,8 @@ pub enum AsideReason {
     SnapshotDamaged {
         error: SnapshotError,
     },
+    /// A file from the time in which this server's own files were set aside.
+    BesideTakenBack,
 }
 
 impl AsideReason {
@@ -287,6 +299,7 @@ impl AsideReason {
             AsideReason::Stray => Case::StraySegment,
             AsideReason::EarlierIncarnation => Case::EarlierIncarnation,
             AsideReason::OldLog => Case::OldLog,
+            AsideReason::BesideTakenBack => Case::TakenBack,
             AsideReason::DamageCovered => Case::DamageCovered,
             AsideReason::SnapshotUnnamed => Case::SnapshotUnnamed,
             AsideReason::SnapshotUnfinished => Case::SnapshotUnfinished,

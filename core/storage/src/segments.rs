@@ -3,11 +3,15 @@
 //! A bad record is damage if something proves that it was durable: a mark of a later write in the
 //! same segment, or the header of a later segment. Otherwise it belongs to the write that the crash
 //! interrupted, and the server never acknowledged that one.
+//!
+//! A host may reuse the file of a removed segment. Release 0.1.0 sometimes left its records in it, with
+//! valid checksums. Behind the last write, they count as torn bytes.
 
 use super::disk::Disk;
 use super::record::{
     FORMAT, Identity, Record, RecordError, SegmentHeader, SegmentLen, WriteMark, is_unused,
 };
+use super::replay::SNAPSHOTS_KEPT;
 use super::replay::{LogPart, term_of};
 use super::report::{AsideReason, Fault, Finding, RecoveryError};
 use super::wal::{Segment, segment_file, segment_sequence};
@@ -209,7 +213,7 @@ impl Reading {
                 .extend(self.current.replace(LogPart::from_header(header)));
         }
         let (records, fault) = match &file.header {
-            Some(_) => self.read_records(&mut segment, bytes),
+            Some(_) => self.read_records(&mut segment, bytes, known_len.is_none()),
             None if len == 0 => (0, None),
             None => (0, Some(header_fault(bytes))),
         };
@@ -255,14 +259,22 @@ impl Reading {
         self.update_highest_term(&file.bytes[proof.unwrap_or(file.bytes.len())..]);
     }
 
-    /// Applies the records up to the first bad one.
-    fn read_records(&mut self, segment: &mut Segment, bytes: &[u8]) -> (u64, Option<Fault>) {
+    /// Applies the records up to the first bad one. `is_open`: no later segment says where this one ends.
+    fn read_records(
+        &mut self,
+        segment: &mut Segment,
+        bytes: &[u8],
+        is_open: bool,
+    ) -> (u64, Option<Fault>) {
         let (mut records, mut offset) = (0, 0);
         while offset < bytes.len() {
             let (record, len) = match Record::decode(&bytes[offset..]) {
                 Ok(decoded) => decoded,
                 Err(error) => return (records, Some(Fault::Record(error))),
             };
+            if is_open && self.is_left_over(segment.sequence, &record, &bytes[offset..]) {
+                return (records, Some(Fault::Record(RecordError::CutShort)));
+            }
             if let Err(fault) = self.apply(segment, record, offset) {
                 return (records, Some(fault));
             }
@@ -271,6 +283,34 @@ impl Reading {
             records += 1;
         }
         (records, None)
+    }
+
+    /// Whether the record, with which `rest` begins, belongs to a segment that had the file before. Only
+    /// segments that a snapshot covers are removed.
+    fn is_left_over(&self, sequence: u64, record: &Record, mut rest: &[u8]) -> bool {
+        let is_older = |record: &Record| match (record, &self.current) {
+            (Record::Write(mark), _) => mark.sequence < sequence,
+            (Record::Entry(entry), Some(part)) => entry.position.index <= part.covered(),
+            _ => false,
+        };
+        let is_past = |part: &LogPart| part.is_past(record);
+        if !self.current.as_ref().is_some_and(is_past) {
+            return matches!(record, Record::Write(_)) && is_older(record);
+        }
+        while let Ok((later, len)) = Record::decode(rest) {
+            if is_older(&later) {
+                return true;
+            }
+            rest = &rest[len..];
+        }
+        // The removed segment may have ended with a term or the name of a snapshot.
+        !matches!(record, Record::Entry(_)) && self.has_removed_segments()
+    }
+
+    fn has_removed_segments(&self) -> bool {
+        self.current
+            .as_ref()
+            .is_some_and(|part| part.snapshots.len() == SNAPSHOTS_KEPT)
     }
 
     fn apply(&mut self, segment: &mut Segment, record: Record, offset: usize) -> Result<(), Fault> {

@@ -154,6 +154,21 @@ impl SnapshotFile {
     }
 }
 
+/// Reads `len` bytes, from `offset` on, of the finished snapshot that covers `covers` and has `total` bytes.
+pub fn read_piece(
+    disk: &dyn Disk,
+    (covers, total): (Position, u64),
+    (offset, len): (u64, u64),
+) -> Result<Bytes, DiskError> {
+    let file = file_name(covers);
+    let info = disk.list().into_iter().find(|info| info.name == file);
+    let begin = info.and_then(|info| info.len.checked_sub(total + FOOTER_BYTES as u64));
+    match begin {
+        Some(begin) => disk.read_part(&file, begin + offset, len),
+        None => Err(DiskError::NotFound { file }),
+    }
+}
+
 /// How much is read at once.
 const PIECE: u64 = 1 << 20;
 

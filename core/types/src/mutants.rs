@@ -172,6 +172,15 @@ mutants! {
     ServesExpiredKeys: Reads, "serves-expired-keys",
         "A leader returns a key that has expired, because no entry of the log has removed it yet.",
         "Redis issue 1768: a replica finds expired keys until its master has removed them";
+    VoteRestoredEarly: Membership, "vote-restored-early",
+        "A leader counts the vote of a server that lost its data again before that server has caught up.",
+        "Viewstamped Replication Revisited, section 4.3: a server takes part again only when it has recovered";
+    OverwrittenCountsAsStored: Storage, "overwritten-counts-as-stored",
+        "When the disk reports entries that were overwritten meanwhile, a server takes the new entries at their indexes for stored.",
+        "etcd/raft, documentation of asynchronous storage writes: the ABA problem";
+    AnswerToEarlierRun: Reads, "answer-to-earlier-run",
+        "A follower that has restarted takes the leader's answer to a read of its earlier run for that of a new read.",
+        "etcd/raft, documentation of ReadIndex: the context of each read must be unique";
 }
 
 /// The known bugs that are switched on.

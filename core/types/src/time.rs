@@ -42,9 +42,30 @@ impl fmt::Display for Instant {
     }
 }
 
-/// The time by which keys and sessions expire, in microseconds since the first entry with a time.
-/// It comes from the log, never goes back, and is the same on every server that has applied the
-/// same entries (dissertation, section 6.3, "cluster time").
+/// What a machine's calendar clock shows, in microseconds since 1970. It may be wrong, and may be set.
+#[derive(
+    Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
+)]
+pub struct CalendarTime(pub u64);
+
+impl CalendarTime {
+    /// Zero if `earlier` is later.
+    #[must_use]
+    pub fn since(self, earlier: CalendarTime) -> Duration {
+        Duration(self.0.saturating_sub(earlier.0))
+    }
+}
+
+impl Add<Duration> for CalendarTime {
+    type Output = CalendarTime;
+    fn add(self, rhs: Duration) -> CalendarTime {
+        CalendarTime(self.0.saturating_add(rhs.0))
+    }
+}
+
+/// The time by which keys and sessions expire, in microseconds. It comes from the log, never goes
+/// back, and is the same on every server that has applied the same entries (dissertation, section
+/// 6.3, "cluster time").
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
@@ -67,7 +88,7 @@ impl Add<Duration> for LogTime {
     }
 }
 
-/// Written as seconds since the first entry with a time: `1.234567 s`.
+/// Written as seconds: `1.234567 s`.
 impl fmt::Display for LogTime {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         fmt::Display::fmt(&Instant(self.0), f)

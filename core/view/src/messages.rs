@@ -84,6 +84,8 @@ fn peer_label(message: &Message) -> String {
             SnapshotOutcome::Installed { .. } => "installed".into(),
         },
         Message::ReadIndexRequest(_) => "read?".into(),
+        Message::StatusRequest(_) => "status?".into(),
+        Message::StatusResponse(_) => "status".into(),
         Message::ReadIndexResponse(response) => response
             .index
             .map_or("not leader".into(), |index| format!("read at {index}")),
@@ -104,9 +106,11 @@ fn request_label(body: &RequestBody) -> String {
         RequestBody::Command(Command::Apply(apply)) => apply.operation.to_string(),
         RequestBody::Command(Command::KeepAlive(_)) => "keep session".into(),
         RequestBody::Command(Command::CloseSession(_)) => "close session".into(),
-        RequestBody::Command(Command::Advance) => "time".into(),
+        RequestBody::Command(Command::Advance | Command::Ahead(_)) => "time".into(),
         RequestBody::Command(Command::Evict(_)) => "evict".into(),
-        RequestBody::Command(Command::Configure(_)) => "configure".into(),
+        RequestBody::Command(Command::Configure(_) | Command::Found(_) | Command::Restarted(_)) => {
+            "configure".into()
+        }
         RequestBody::Read { query, .. } => query.to_string(),
     }
 }
@@ -241,6 +245,12 @@ fn peer_detail(sent: &InFlight, message: &Message) -> (String, Vec<Field>) {
             fields.push(field("granted", m.granted));
             let verb = if m.granted { "would" } else { "would not" };
             format!("{from} tells {to} that it {verb} vote for it.")
+        }
+        Message::StatusRequest(_) => format!(
+            "{from}, the leader, asks {to} for its clock, its settings and a digest of its data."
+        ),
+        Message::StatusResponse(_) => {
+            format!("{from} tells {to} its clock, its settings or a digest of its data.")
         }
         Message::TimeoutNow(_) => {
             format!("{from}, the leader, tells {to} to start an election now.")

@@ -2,9 +2,10 @@
 
 use super::{not_a_number, quoted, syntax_error};
 use crate::resp::{Reply, number};
+use crate::timed::calendar;
 use bytes::Bytes;
-use flotilla_cache::{Condition, Expiry, TimeToLive};
-use std::time::SystemTime;
+use flotilla_cache::{Condition, Expiry, Operation, TimeToLive};
+use flotilla_types::CalendarTime;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Unit {
@@ -16,7 +17,7 @@ pub enum Unit {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Clock {
     FromNow,
-    /// 1970, by the clock of this server.
+    /// 1970.
     Calendar,
 }
 
@@ -26,6 +27,11 @@ impl Unit {
             Unit::Seconds => 1_000_000,
             Unit::Milliseconds => 1_000,
         }
+    }
+
+    /// Like Redis, rounds to the nearest unit.
+    pub(super) fn rounded(self, micros: u64) -> i64 {
+        (micros.saturating_add(self.micros() / 2) / self.micros()) as i64
     }
 
     pub fn of_option(option: &[u8]) -> Option<(Unit, Clock)> {
@@ -44,10 +50,7 @@ impl Clock {
     pub fn now(self) -> u64 {
         match self {
             Clock::FromNow => 0,
-            Clock::Calendar => {
-                let since = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
-                since.as_micros() as u64
-            }
+            Clock::Calendar => calendar().0,
         }
     }
 }
@@ -59,24 +62,39 @@ fn invalid_time(command: &[u8]) -> Reply {
 
 /// Accepts only times after now.
 pub fn time_to_live(word: &[u8], unit: Unit, command: &[u8]) -> Result<TimeToLive, Reply> {
-    let ttl = time_until(word, unit, (Clock::FromNow, command))?;
-    ttl.ok_or_else(|| invalid_time(command))
+    match micros(word, unit, command)? {
+        0 => Err(invalid_time(command)),
+        left => Ok(TimeToLive(left)),
+    }
 }
 
-/// `None` if the time has passed.
-pub fn time_until(
+/// 0 for a negative time.
+fn micros(word: &[u8], unit: Unit, command: &[u8]) -> Result<u64, Reply> {
+    let given = u64::try_from(number(word).ok_or_else(not_a_number)?).unwrap_or(0);
+    given
+        .checked_mul(unit.micros())
+        .ok_or_else(|| invalid_time(command))
+}
+
+/// What gives a key the expiry in `word`. A time in the past deletes the key.
+pub fn set_expiry(
+    key: &Bytes,
     word: &[u8],
-    unit: Unit,
-    (clock, command): (Clock, &[u8]),
-) -> Result<Option<TimeToLive>, Reply> {
-    let given = number(word).ok_or_else(not_a_number)?;
-    let Ok(given) = u64::try_from(given) else {
-        return Ok(None);
-    };
-    let micros = given.checked_mul(unit.micros());
-    let micros = micros.ok_or_else(|| invalid_time(command))?;
-    let left = micros.saturating_sub(clock.now());
-    Ok((left > 0).then_some(TimeToLive(left)))
+    (unit, clock): (Unit, Clock),
+    command: &[u8],
+) -> Result<Operation, Reply> {
+    let key = key.clone();
+    Ok(match (micros(word, unit, command)?, clock) {
+        (0, _) => Operation::Delete { key },
+        (left, Clock::FromNow) => Operation::Touch {
+            key,
+            ttl: Some(TimeToLive(left)),
+        },
+        (at, Clock::Calendar) => Operation::ExpireAt {
+            key,
+            at: CalendarTime(at),
+        },
+    })
 }
 
 /// The options of SET.
@@ -106,14 +124,10 @@ impl WriteOptions {
                     let kind = Unit::of_option(option).filter(|_| free);
                     let (unit, clock) = kind.ok_or_else(syntax_error)?;
                     let time = words.next().ok_or_else(syntax_error)?;
-                    parsed.expiry = Expiry::After(match clock {
-                        Clock::FromNow => time_to_live(time, unit, b"set")?,
-                        // As in Redis, a time in the past is accepted, and the key is gone at once.
-                        Clock::Calendar => {
-                            let left = time_until(time, unit, (clock, b"set"))?;
-                            left.unwrap_or(TimeToLive(1))
-                        }
-                    });
+                    parsed.expiry = match clock {
+                        Clock::FromNow => Expiry::After(time_to_live(time, unit, b"set")?),
+                        Clock::Calendar => Expiry::At(CalendarTime(micros(time, unit, b"set")?)),
+                    };
                 }
             }
         }
@@ -169,7 +183,7 @@ const MAX_PAGE: i64 = 1_000;
 /// Whether the whole text matches a pattern with `*`, `?`, `[a-z]`, `[^a]` and `\\`, as in Redis.
 /// After a mismatch it only goes back to the last `*`, so it takes no longer than the product of
 /// both lengths.
-fn matches(pattern: &[u8], text: &[u8]) -> bool {
+pub(super) fn matches(pattern: &[u8], text: &[u8]) -> bool {
     let (mut place, mut at) = (0, 0);
     let mut star = None;
     while at < text.len() {

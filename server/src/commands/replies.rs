@@ -1,5 +1,6 @@
 //! How the cache's answers become replies of Redis.
 
+use super::config;
 use super::options::{Clock, Filter, Unit};
 use super::{Answer, Found, VersionedValue, not_a_number};
 use crate::resp::Reply;
@@ -32,6 +33,8 @@ pub enum Then {
         watched: usize,
         commands: Vec<(Part, Then)>,
     },
+    /// The settings that match one of these patterns.
+    Settings(Vec<bytes::Bytes>),
 }
 
 /// What a command adds to a transaction.
@@ -69,7 +72,7 @@ impl Then {
                 let before = answers.first().and_then(described);
                 one(before.is_some_and(|before| before.left.is_some()))
             }
-            (_, Answer::Written { .. } | Answer::Batch(_)) => Reply::OK,
+            (_, Answer::Written { .. } | Answer::Batch(_) | Answer::Configured) => Reply::OK,
             (_, Answer::NotSwapped { .. }) => Reply::Nil,
             (_, Answer::Deleted { existed } | Answer::Touched { existed }) => one(existed),
             (_, Answer::Counted { value, .. }) => Reply::Integer(value),
@@ -85,7 +88,6 @@ impl Then {
                 | Answer::SessionClosed
                 | Answer::Advanced
                 | Answer::Evicted { .. }
-                | Answer::Configured
                 | Answer::AsExpected
                 | Answer::Series(_)),
             ) => Reply::error(format_args!("unexpected answer {answer:?}")),
@@ -105,6 +107,15 @@ impl Then {
             }
             Found::Counted { keys } => Reply::Integer(keys as i64),
             Found::Described(keys) => self.description(&keys),
+            Found::Expiry(at) => Reply::Integer(match (self, at) {
+                (Then::Expires(unit, _), Some(Some(at))) => unit.rounded(at.0),
+                (_, Some(_)) => -1,
+                (_, None) => -2,
+            }),
+            Found::Settings(level, settings) => match self {
+                Then::Settings(patterns) => config::reply(patterns, Some((level, &settings))),
+                _ => Reply::Nil,
+            },
             Found::Scanned { keys, next } => {
                 let accepted = |key: &bytes::Bytes| match self {
                     Then::Page(filter) => filter.accepts(key),
@@ -132,11 +143,7 @@ impl Then {
                 Some(Description { left: None, .. }) => -1,
                 Some(Description {
                     left: Some(left), ..
-                }) => {
-                    let time = clock.now() + left.as_micros();
-                    // Like Redis, rounds to the nearest unit.
-                    ((time + unit.micros() / 2) / unit.micros()) as i64
-                }
+                }) => unit.rounded(clock.now() + left.as_micros()),
             }),
             _ => Reply::Integer(keys.iter().flatten().count() as i64),
         }
@@ -210,9 +217,13 @@ fn refused(refusal: &Refusal) -> Reply {
 pub fn of_error(error: CallError) -> Reply {
     match error {
         CallError::Refused(refusal) => refused(&refusal),
-        // Clients know this code: the cluster can't answer now.
-        error @ (CallError::DeadlineExceeded { .. }
-        | CallError::SessionExpired { .. }
-        | CallError::ShutDown) => Reply::Error(format!("CLUSTERDOWN {error}")),
+        // Clients know this code, and some then send the command again.
+        CallError::DeadlineExceeded {
+            may_have_been_applied: false,
+        }
+        | CallError::ShutDown => Reply::Error(format!("CLUSTERDOWN {error}")),
+        CallError::DeadlineExceeded { .. } | CallError::SessionExpired { .. } => {
+            Reply::Error(format!("UNCERTAIN {error}"))
+        }
     }
 }

@@ -1,11 +1,11 @@
 //! A connection without a socket: commands go in, questions and replies come out.
 
 use super::{Connection, MAX_UNSENT};
-use crate::calls::{Answers, Asked};
 use crate::host::{Answer, Event, Events, inbox};
 use flotilla_cache::{
     Answer as CacheAnswer, Description, Found, Operation, Query, Refusal, VersionedValue,
 };
+use flotilla_client::{Answers, Asked};
 
 struct Client {
     connection: Connection,

@@ -138,6 +138,7 @@ impl Queued {
             return self.refuse("so much data");
         }
         let part = match operation {
+            Operation::Configure(_) | Operation::RaiseLevel => return self.refuse("CONFIG SET"),
             Operation::Batch(inner) => {
                 if inner
                     .iter()

@@ -1,6 +1,7 @@
 //! `long`: one cluster for days of simulated time, with clients and a flaky network.
 
 use crate::cli::LongArgs;
+use crate::decisions::Decisions;
 use crate::report;
 use anyhow::Result;
 use console::style;
@@ -113,7 +114,7 @@ fn print(endurance: &Endurance, result: &LongRun) {
         None => println!("peak memory: unknown on this system"),
     }
     report::coverage(result.run.coverage());
-    report::undecided(result.run.checker().undecided());
+    println!("{}", Decisions::of(result.run.checker()));
     match &result.failure {
         None => report::passed(),
         Some(failure) => println!("{}", style(failure.to_string()).red()),

@@ -7,6 +7,7 @@
 
 mod check_history;
 mod cli;
+mod decisions;
 mod file;
 mod history;
 mod inspect;

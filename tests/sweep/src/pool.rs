@@ -1,5 +1,6 @@
 //! Many runs at once on several threads, with the same result as one after the other.
 
+use crate::decisions::Decisions;
 use anyhow::{Context, Error, ensure};
 use flotilla_core::check::failure_search::{CheckedRun, Coverage, CoverageMark, Failure, Verdict};
 use flotilla_core::sim::{Mode, Scenario, bounds};
@@ -43,8 +44,7 @@ pub struct Outcome {
     pub steps: u64,
     pub simulated: Instant,
     pub coverage: Coverage,
-    /// Searches for an order of all requests that were given up.
-    pub undecided: u64,
+    pub decisions: Decisions,
     pub problem: Option<Problem>,
 }
 
@@ -82,7 +82,7 @@ pub struct Tally {
     pub coverage: Coverage,
     /// For each situation that came up: how many runs had it, and one of them.
     pub had: BTreeMap<CoverageMark, (u64, Job)>,
-    pub undecided: u64,
+    pub decisions: Decisions,
     pub first: Option<(u64, Job, Problem, Box<Scenario>)>,
 }
 
@@ -111,7 +111,7 @@ pub fn finish(mut run: CheckedRun) -> (Outcome, Scenario) {
         steps: world.steps(),
         simulated: world.now(),
         coverage: run.coverage().clone(),
-        undecided: run.checker().undecided(),
+        decisions: Decisions::of(run.checker()),
         problem,
     };
     (outcome, (**world.scenario()).clone())
@@ -150,7 +150,7 @@ pub fn run(
                     for (mark, _) in outcome.coverage.iter().filter(|(_, count)| *count > 0) {
                         tally.had.entry(mark).or_insert((0, *job)).0 += 1;
                     }
-                    tally.undecided += outcome.undecided;
+                    tally.decisions.add(outcome.decisions);
                     if let Some(problem) = outcome.problem {
                         stop.fetch_min(place, Ordering::Relaxed);
                         if tally.first.as_ref().is_none_or(|first| place < first.0) {

@@ -34,8 +34,11 @@ pub fn sweep(
     );
     coverage(&tally.coverage);
     rare(tally);
-    undecided(tally.undecided);
+    println!("{}", tally.decisions);
     match found {
+        None if tally.decisions.are_too_few() => {
+            println!("{}", style("Too many answers stay undecided.").red())
+        }
         None if missing.is_empty() => passed(),
         None => {
             let line = format!(
@@ -67,10 +70,6 @@ fn rare(tally: &Tally) {
             println!("rare: {} {}  # {}", job.mode.name(), job.seed, mark.says());
         }
     }
-}
-
-pub fn undecided(count: u64) {
-    println!("searches for an order of all requests that were given up: {count}");
 }
 
 pub fn passed() {
@@ -130,7 +129,9 @@ fn as_json(args: &SweepArgs, (tally, took): (&Tally, Duration), found: Option<&F
         "simulated_us": tally.simulated,
         "seconds": took.as_secs_f64(),
         "covered": counts(&tally.coverage),
-        "undecided": tally.undecided,
+        "undecided": tally.decisions.given_up,
+    "answers": tally.decisions.answers,
+    "undecided_answers": tally.decisions.undecided,
         "failure": found.map(|found| json!({
             "mode": found.job.mode.name(),
             "seed": found.job.seed,

@@ -31,7 +31,7 @@ pub struct Found {
     pub link: Result<String>,
 }
 
-/// Returns false if a check failed, or if a required situation never came up.
+/// Returns false if a check failed, a required situation never came up, or too many answers stay undecided.
 pub fn run(args: &SweepArgs) -> Result<bool> {
     let mutants = Mutants::named(&args.mutant)?;
     let jobs = jobs(args)?;
@@ -53,7 +53,7 @@ pub fn run(args: &SweepArgs) -> Result<bool> {
         .filter(|(_, count)| required && *count == 0);
     let missing: Vec<&str> = missing.map(|(mark, _)| mark.says()).collect();
     report::sweep(args, (&tally, took), found.as_ref(), &missing);
-    Ok(found.is_none() && missing.is_empty())
+    Ok(found.is_none() && missing.is_empty() && !tally.decisions.are_too_few())
 }
 
 /// The runs of this part of the sweep, in order.

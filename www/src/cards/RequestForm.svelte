@@ -106,6 +106,12 @@ const ready = (field: HTMLSelectElement): void => field.focus({ preventScroll: t
           {/each}
         {/if}
       </select>
+    {:else if kind === 'switch'}
+      <select bind:value={values[field.name]}>
+        <option value={undefined}>either way</option>
+        <option value="true">yes</option>
+        <option value="false">no</option>
+      </select>
     {:else}
       <input
         inputmode={free ? 'text' : 'numeric'}

@@ -8,6 +8,7 @@ const SMALL_SQUARE = 'm-2.5-4.5h5a2 2 0 0 1 2 2v5a2 2 0 0 1-2 2h-5a2 2 0 0 1-2-2
 const BOX = 'm-12-7h24v14h-24zm7 0v14m10-14v14';
 const SMALL_BOX = 'm-8-5h16v10h-16z';
 const TRIANGLE = 'm0-9 9 15h-18z';
+const SMALL_TRIANGLE = 'm0-6 6 10h-12z';
 const CIRCLE = 'm-7.5 0a7.5 7.5 0 1 0 15 0a7.5 7.5 0 1 0-15 0z';
 const OCTAGON = 'm-8-3.5 4.5-4.5h7l4.5 4.5v7l-4.5 4.5h-7l-4.5-4.5z';
 const CROWN = 'm-9 7h18l2.5-14-6 6-5.5-9-5.5 9-6-6z';
@@ -34,11 +35,13 @@ export const MESSAGE_SHAPES: Record<MessageKind, { path: string; answer: boolean
   response: { path: CIRCLE, answer: true },
   question: { path: OCTAGON, answer: false },
   advice: { path: OCTAGON, answer: true },
+  status: { path: SMALL_TRIANGLE, answer: false },
+  statusResponse: { path: SMALL_TRIANGLE, answer: true },
 };
 
-/** Heartbeats and their answers have no label: there are too many. */
-export const isHeartbeat = (kind: MessageKind): boolean =>
-  kind === 'heartbeat' || kind === 'heartbeatResponse';
+/** What a leader sends regularly, and the answers. They have no label: there are too many. */
+const REGULAR: [MessageKind, ...MessageKind[]] = ['heartbeat', 'heartbeatResponse', 'status', 'statusResponse'];
+export const isHeartbeat = (kind: MessageKind): boolean => REGULAR.includes(kind);
 
 /** In pixels. */
 export const TAIL_LENGTH = 54;
@@ -60,7 +63,7 @@ export const KIND_GROUPS = [
     'timeoutNow',
   ),
   group('Entries', 'append', 'appendResponse'),
-  group('Heartbeats', 'heartbeat', 'heartbeatResponse'),
+  group('Heartbeats', ...REGULAR),
   group('Snapshots', 'snapshot', 'snapshotResponse'),
   group('Reads', 'readIndex', 'readIndexResponse'),
   group('Clients', 'request', 'response'),

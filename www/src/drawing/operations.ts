@@ -14,6 +14,10 @@ const LABELS: Record<string, string> = {
   prefix: 'Starts with',
   node: 'Server to ask',
   path: 'Kind of read',
+  exists: 'Must exist',
+  at_time: 'Expires at (ms since the start)',
+  time: 'Expires at (ms since the start)',
+  name: 'Setting',
 };
 
 /** Scenario files use the names of the core. */
@@ -23,6 +27,11 @@ const NAMES: Record<string, string> = {
   compare_and_swap: 'Compare and set',
   get_many: 'Get several',
   list: 'List keys',
+  put_when: 'Set if',
+  expect: 'Expect version',
+  count: 'Count keys',
+  scan: 'Scan keys',
+  set_setting: 'Change setting',
 };
 export const requestName = (verb: string): string =>
   NAMES[verb] ?? `${verb.charAt(0).toUpperCase()}${verb.slice(1).replaceAll('_', ' ')}`;
@@ -73,8 +82,9 @@ function fieldValue({ kind }: Field, text: string): unknown {
     case 'text':
     case 'client':
     case 'message':
-    case 'switch':
       return text;
+    case 'switch':
+      return text === 'true';
     case 'servers':
     case 'groups':
     case 'operations':

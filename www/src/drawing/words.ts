@@ -120,6 +120,8 @@ export const KIND_NAMES: Record<MessageKind, string> = {
   response: 'Client answer',
   question: 'Model question',
   advice: 'Model answer',
+  status: 'Status request',
+  statusResponse: 'Status response',
 };
 
 /** What each kind of message says. */
@@ -141,6 +143,8 @@ export const KIND_MEANINGS: Record<MessageKind, string> = {
   response: 'The value, or that the write is committed',
   question: 'Which of these keys are worth least?',
   advice: 'A score for each key',
+  status: 'What time is it, and is your data the same as mine?',
+  statusResponse: 'My clock, my settings, and a digest of my data',
 };
 
 export const WEIGHTS: { id: Weight; name: string }[] = [

@@ -99,7 +99,7 @@ export class Scenarios {
 
   /** Opens a cluster on which nothing happens by itself. Returns whether it could be opened. */
   async openNewCluster(servers: number): Promise<boolean> {
-    const file = `flotilla = 1
+    const file = `flotilla = 2
 name = "${servers} servers"
 about = "A new cluster of ${servers} servers with two clients."
 seed = 1

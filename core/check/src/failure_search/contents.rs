@@ -2,9 +2,11 @@
 //! log.
 
 use bytes::Bytes;
+use flotilla_cache::Query;
 use flotilla_cache::naive::{Incomparable, NaiveCache};
 use flotilla_cache::{Answer, Removed, StampedCommand};
 use flotilla_raft::Payload;
+use flotilla_replica::{ClientId, Request, RequestBody, Response};
 use flotilla_replica::{Event, Outcome};
 use flotilla_sim::{Address, Payload as Sent, Place, Scenario, SimEventKind, Step, World};
 use flotilla_types::{Index, NodeId, SmallMap};
@@ -18,6 +20,8 @@ pub(super) struct Contents {
     answers: SmallMap<Index, Answer>,
     /// From some commands on, nothing can be compared.
     is_comparable: bool,
+    /// The newest reads, by their client and number.
+    reads: SmallMap<(ClientId, u64), Query>,
 }
 
 /// A server answers soon after it has applied a command.
@@ -30,6 +34,7 @@ impl Contents {
             applied: Index::ZERO,
             answers: SmallMap::new(),
             is_comparable: true,
+            reads: SmallMap::new(),
         }
     }
 
@@ -58,7 +63,58 @@ impl Contents {
             }
         }
         let differs = changed.and_then(|node| self.compare(world, node));
-        differs.or_else(|| self.compare_answers(world, step))
+        let differs = differs.or_else(|| self.compare_answers(world, step));
+        differs.or_else(|| self.compare_reads(world, step))
+    }
+
+    /// Compares what a server finds outside the log, if it has applied as much as the naive cache.
+    fn compare_reads(&mut self, world: &World, step: &Step) -> Option<String> {
+        step.events.iter().find_map(|event| {
+            let SimEventKind::Sent { message, .. } = &event.kind else {
+                return None;
+            };
+            match (&world.network().get(*message)?.payload, event.place) {
+                (
+                    Sent::Request(Request {
+                        client,
+                        id,
+                        body: RequestBody::Read { query, .. },
+                    }),
+                    _,
+                ) => {
+                    self.reads.insert((*client, *id), query.clone());
+                    if self.reads.len() > ANSWERS {
+                        self.reads.pop_first();
+                    }
+                    None
+                }
+                (
+                    Sent::Response(Response {
+                        client,
+                        id,
+                        outcome:
+                            Outcome::Read {
+                                index,
+                                found,
+                                staleness: None,
+                            },
+                    }),
+                    Place::Node(node),
+                ) => {
+                    let query = self.reads.remove(&(*client, *id))?;
+                    let replica = world
+                        .node(node)
+                        .replica()
+                        .filter(|_| self.is_comparable && *index == self.applied)?;
+                    let now = replica.log_time(world.node(node).clock().at(step.time));
+                    let is_right = self.naive.may_find(&query, now, found);
+                    (!is_right).then(|| {
+                        format!("{node} answers \"{query}\" after entry {index} with {found:?}")
+                    })
+                }
+                _ => None,
+            }
+        })
     }
 
     fn apply(

@@ -1,13 +1,16 @@
 //! Counts the situations that runs came across. If one never occurs, the search does not test it.
 
 use flotilla_cache::{Answer, Execution, Refusal, RemovalReason};
+use flotilla_cache::{Apply, Command, Operation};
 use flotilla_raft::Message;
 use flotilla_replica::Event;
+use flotilla_replica::StopError;
 use flotilla_sim::{
     Client, ClientEvent, LossReason, MessageId, Observer, OperationResult, Payload, Place,
     ReadPath, RetryReason, SimEvent, SimEventKind, Step, World,
 };
 use flotilla_storage::cases::Case;
+use flotilla_types::Index;
 use flotilla_types::NodeId;
 
 macro_rules! coverage_marks {
@@ -81,6 +84,15 @@ coverage_marks! {
     ModelChose = "evictions that a model chose",
     ModelOfNoUse = "unusable answers from the model",
     ModelPaused = "pauses of the model",
+    SnapshotOutdated = "snapshots that were older than what the follower had",
+    SeriesApplied = "entries with the writes of several connections",
+    LevelRaised = "levels raised in a running cluster",
+    SettingChanged = "settings changed through the log",
+    SettingDiffers = "starts with another setting than the cluster's",
+    LogTimeAhead = "times that log time got ahead of the calendar",
+    FilesTakenBack = "starts that took back their files",
+    OtherFounding = "servers that refused another founding",
+    CommittedConflict = "servers that kept committed entries against a leader",
 }
 
 /// The count of each situation.
@@ -151,7 +163,11 @@ impl Observer for Coverage {
                 SimEventKind::UnsyncedSurvived { .. } => {
                     self.count_one(CoverageMark::UnsyncedSurvived)
                 }
-                SimEventKind::Stopped { .. } => self.count_one(CoverageMark::Stopped),
+                SimEventKind::Stopped { error } => self.count_one(match error {
+                    StopError::OtherFounding { .. } => CoverageMark::OtherFounding,
+                    StopError::Disk(_) => CoverageMark::Stopped,
+                    _ => CoverageMark::CommittedConflict,
+                }),
                 SimEventKind::BitFlipped { .. } => self.count_one(CoverageMark::BitFlipped),
                 SimEventKind::DiskWiped { .. } => self.count_one(CoverageMark::DiskWiped),
                 SimEventKind::Paused => self.count_one(CoverageMark::Paused),
@@ -210,6 +226,7 @@ impl Coverage {
             Event::Raft(event) => self.on_raft(event),
             Event::Recovery(finding) => match finding.case() {
                 Case::TornTail => self.count_one(CoverageMark::TornTail),
+                Case::TakenBack => self.count_one(CoverageMark::FilesTakenBack),
                 Case::Damage | Case::DamageCovered => self.count_one(CoverageMark::DamageFound),
                 Case::DataMissing | Case::LogMissing | Case::SegmentMissing => {
                     self.count_one(CoverageMark::VotePutOnHold);
@@ -220,6 +237,20 @@ impl Coverage {
                 taken: Execution::Duplicate,
                 ..
             } => self.count_one(CoverageMark::DuplicateAnswered),
+            Event::Applied {
+                command:
+                    Command::Apply(Apply {
+                        operation: Operation::Series(_),
+                        ..
+                    }),
+                ..
+            } => self.count_one(CoverageMark::SeriesApplied),
+            Event::LevelReached {
+                index: Index(2..), ..
+            } => self.count_one(CoverageMark::LevelRaised),
+            Event::SettingChanged { .. } => self.count_one(CoverageMark::SettingChanged),
+            Event::SettingDiffers { .. } => self.count_one(CoverageMark::SettingDiffers),
+            Event::LogTimeAhead { .. } => self.count_one(CoverageMark::LogTimeAhead),
             Event::SnapshotTaken { .. } => self.count_one(CoverageMark::SnapshotTaken),
             Event::SnapshotAbandoned { .. } => self.count_one(CoverageMark::SnapshotAbandoned),
             Event::KeysRemoved { removed, .. } => {
@@ -262,6 +293,9 @@ impl Coverage {
                 ..
             } => CoverageMark::SuffixKept,
             E::SnapshotInstalled { .. } => CoverageMark::SnapshotInstalled,
+            E::SnapshotIgnored { covers, commit } if covers.index < *commit => {
+                CoverageMark::SnapshotOutdated
+            }
             E::LeaseRead { .. } => CoverageMark::LeaseRead,
             E::LeaseReadRefused { .. } => CoverageMark::LeaseRefused,
             E::ReadsDelayed { .. } => CoverageMark::ReadsHeld,

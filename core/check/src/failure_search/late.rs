@@ -105,7 +105,11 @@ impl Late {
         let running = world.nodes().iter().filter_map(Node::replica);
         let newest = running.map(|replica| replica.raft().commit()).max();
         self.commit = self.commit.max(newest.unwrap_or_default());
-        let mut clients = world.clients().iter();
+        // Through a server, requests wait for each other.
+        let mut clients = world
+            .clients()
+            .iter()
+            .filter(|client| client.server().is_none());
         let late =
             clients.find_map(|client| self.clients.get_mut(&client.id())?.late(world, client));
         late.or_else(|| {

@@ -3,9 +3,11 @@
 //! expire early or late, and no follower may return an expired key.
 
 use flotilla_cache::{Found, StampedCommand, VersionedValue};
+use flotilla_raft::Entry;
 use flotilla_raft::{Payload as EntryPayload, Role};
 use flotilla_replica::{Event, Outcome, Replica};
 use flotilla_sim::{Action, Address, Cause, Payload, Place, SimEvent, SimEventKind, Step, World};
+use flotilla_types::Level;
 use flotilla_types::{Index, Instant, LogTime, NodeId, SmallMap};
 
 #[derive(Clone, Debug, Default)]
@@ -29,6 +31,11 @@ impl LogTimes {
     pub(super) fn observe(&mut self, world: &World, step: &Step) -> Option<String> {
         let node = stepped(world, step)?;
         let replica = world.node(node).replica()?;
+        if replica.level() > Level::ONE {
+            // `expiry.rs` compares with true time instead.
+            self.servers.remove(&node);
+            return None;
+        }
         let now = world.node(node).clock().at(step.time);
         let wrong = self.servers.get_mut(&node).and_then(|known| {
             let jumped = step.events.iter().any(|event| is_clock_jump(&event.kind));
@@ -44,6 +51,13 @@ impl LogTimes {
                     let (time, last) = (replica.cache().time(), replica.raft().log().last().index);
                     let at = now;
                     self.servers.insert(node, Known { time, at, last });
+                }
+                // Among several inputs, it is not known in which role it applied an entry.
+                SimEventKind::Replica(Event::Raft(
+                    flotilla_raft::Event::BecameLeader { .. }
+                    | flotilla_raft::Event::BecameFollower { .. },
+                )) if world.scenario().network.gather.0 > 0 => {
+                    self.servers.remove(&node);
                 }
                 SimEventKind::Replica(Event::Applied { index, .. }) => {
                     self.on_applied(replica, index);
@@ -172,8 +186,12 @@ fn leads(replica: &Replica) -> bool {
 
 /// The log time of an entry. `None` for one without a command.
 fn stamp(replica: &Replica, index: Index) -> Option<LogTime> {
-    match &replica.raft().log().get(index)?.payload {
-        EntryPayload::Command(bytes) => Some(StampedCommand::decode(bytes).ok()?.time),
+    Some(command(replica.raft().log().get(index)?)?.time)
+}
+
+pub(super) fn command(entry: &Entry) -> Option<StampedCommand> {
+    match &entry.payload {
+        EntryPayload::Command(bytes) => StampedCommand::decode(bytes).ok(),
         EntryPayload::Noop | EntryPayload::Membership(_) => None,
     }
 }

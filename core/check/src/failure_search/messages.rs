@@ -4,7 +4,7 @@
 
 use flotilla_raft::{CampaignType, Message};
 use flotilla_sim::{MessageId, Payload, Place, SimEventKind, Step, World};
-use flotilla_types::{Incarnation, Instant, NodeId, SmallMap, SmallSet, Term};
+use flotilla_types::{Duration, Incarnation, Instant, NodeId, SmallMap, SmallSet, Term};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Messages {
@@ -46,6 +46,13 @@ impl What {
     }
 }
 
+/// Consensus never sees a status, and pieces of a snapshot may wait for the disk.
+fn is_handled_at_once(world: &World, message: &Message) -> bool {
+    let may_wait =
+        world.scenario().disk.snapshots_in_files && matches!(message, Message::SnapshotRequest(_));
+    !message.is_status() && !may_wait
+}
+
 impl Messages {
     /// Returns which server is wrong.
     pub(super) fn observe(&mut self, world: &World, step: &Step) -> Option<String> {
@@ -61,7 +68,9 @@ impl Messages {
                 }
                 (_, SimEventKind::Sent { message, .. }) => {
                     let sent = world.network().get(*message).map(|sent| &sent.payload);
-                    if let Some(Payload::Peer(envelope)) = sent {
+                    if let Some(Payload::Peer(envelope)) = sent
+                        && is_handled_at_once(world, &envelope.message)
+                    {
                         let sent = Sent {
                             from: envelope.from,
                             incarnation: envelope.from_incarnation,
@@ -92,6 +101,10 @@ impl Messages {
                 _ => {}
             }
         }
+        if world.scenario().network.gather > Duration::ZERO {
+            // Of several messages in one step, it is not known which one a vote answers.
+            voted = None;
+        }
         let (node, sent) = arrived?;
         let wrong = self.voted_early(world, step.time, (node, sent.what), voted);
         wrong.or(self.hear(world, step.time, node, sent))
@@ -102,7 +115,7 @@ impl Messages {
         let Sent {
             from, term: heard, ..
         } = sent;
-        let raft = |node| Some(world.node(node).replica()?.raft());
+        let raft = |node| Some(world.member(node)?.raft());
         // A server ignores what another one sent before it lost its data.
         let is_current = raft(from).is_some_and(|sender| sender.incarnation() == sent.incarnation);
         let own = raft(node).filter(|_| is_current)?;

@@ -10,12 +10,15 @@ mod clocks;
 mod contents;
 mod coverage;
 mod disks;
+mod expiry;
+mod histories;
 mod late;
 mod leases;
 mod log_time;
 mod messages;
 mod promises;
 mod reads;
+mod returns;
 mod shrink;
 #[cfg(test)]
 mod tests;
@@ -29,17 +32,20 @@ use crate::Checker;
 use clocks::Clocks;
 use contents::Contents;
 use disks::Disks;
+use expiry::Expiry;
 use flotilla_replica::Event;
 use flotilla_sim::{
     Endurance, FaultyRun, Mode, Observer, Place, Scenario, SimEventKind, Step, World,
 };
 use flotilla_types::{Duration, Instant, Mutants, Rng};
+use histories::Histories;
 use late::Late;
 use leases::Leases;
 use log_time::LogTimes;
 use messages::Messages;
 use promises::Promises;
 use reads::Reads;
+use returns::Returns;
 use std::sync::Arc;
 
 /// Runs that become idle take far fewer steps than this.
@@ -57,6 +63,10 @@ pub struct CheckedRun {
     clocks: Clocks,
     contents: Contents,
     disks: Disks,
+    expiry: Expiry,
+    /// `None` if no operator will make a majority forget: it needs memory for each entry.
+    histories: Option<Histories>,
+    returns: Returns,
     late: Late,
     leases: Leases,
     log_times: LogTimes,
@@ -120,6 +130,9 @@ impl CheckedRun {
             mode,
             checker: Checker::default(),
             disks: Disks::default(),
+            expiry: Expiry::default(),
+            histories: (mode == Some(Mode::DisksBeyond)).then(Histories::default),
+            returns: Returns::default(),
             late: Late::default(),
             leases: Leases::default(),
             log_times: LogTimes::default(),
@@ -152,11 +165,16 @@ impl CheckedRun {
 
     fn step(&mut self) -> Option<Verdict> {
         if self.are_faults_over() && self.is_idle_test_due() {
-            let why = reasons_not_idle(self.world());
+            let unnoticed = self
+                .histories
+                .as_ref()
+                .and_then(|it| it.unnoticed(self.world()));
+            let mut why = reasons_not_idle(self.world());
             let survivable = self.mode.is_none_or(Mode::is_survivable);
             let end = self.world().scenario().end;
             let over = self.idle_test_at >= end || self.run.next_time().is_none();
-            let demanded = survivable && self.must_become_idle();
+            let demanded = (survivable && self.must_become_idle()) || unnoticed.is_some();
+            why.extend(unnoticed);
             if why.is_empty() || (over && !demanded) {
                 return Some(Verdict::Passed);
             }
@@ -170,23 +188,40 @@ impl CheckedRun {
             return None;
         }
         let step = self.run.step()?;
-        self.checker.observe(self.run.world(), &step);
+        if !self
+            .histories
+            .as_ref()
+            .is_some_and(|it| it.is_majority_wrong)
+        {
+            self.checker.observe(self.run.world(), &step);
+        }
         self.coverage.observe(self.run.world(), &step);
         self.check_invariants(&step);
-        let mode = self.mode;
-        let mut violations = self.checker.violations().iter();
-        let failed = violations.find(|seen| !verdict::is_allowed(mode, seen.check));
-        if let Some(violation) = failed {
-            let failure = Failure::CheckFailed(violation.clone());
+        if let Some(failure) = self.failure(&step) {
             return Some(Verdict::Failed(failure));
-        }
-        if let Some((name, seen)) = self.wrong(&step) {
-            let at = step.time;
-            return Some(Verdict::Failed(Failure::Wrong { name, at, seen }));
         }
         (step.number >= self.max_steps).then_some(Verdict::Failed(Failure::TooManySteps {
             steps: step.number,
         }))
+    }
+
+    fn failure(&mut self, step: &Step) -> Option<Failure> {
+        let wrong = |(name, seen)| Failure::Wrong {
+            name,
+            at: step.time,
+            seen,
+        };
+        if let Some(histories) = &mut self.histories {
+            let lost = histories.observe(self.run.world(), step);
+            if lost.is_some() || histories.is_majority_wrong {
+                return lost.map(|seen| wrong(("Histories", seen)));
+            }
+        }
+        let mut violations = self.checker.violations().iter();
+        match violations.find(|seen| !verdict::is_allowed(self.mode, seen.check)) {
+            Some(violation) => Some(Failure::CheckFailed(violation.clone())),
+            None => self.wrong(step).map(wrong),
+        }
     }
 
     /// The name of the first check that fails of those that are too slow for the page, and what it saw.
@@ -212,6 +247,8 @@ impl CheckedRun {
             ("Late", self.late.observe(world, step, clocks)),
             ("Reads", reads.filter(|_| is_survivable)),
             ("Calm", calm),
+            ("Expiry", self.expiry.observe(world, step)),
+            ("Returns", self.returns.observe(world, step)),
         ];
         all.into_iter().find_map(|(name, seen)| Some((name, seen?)))
     }

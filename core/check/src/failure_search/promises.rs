@@ -9,13 +9,15 @@ use flotilla_raft::{AppendOutcome, Fit, Message, Role, SnapshotOutcome};
 use flotilla_replica::{Envelope, Event};
 use flotilla_sim::{Address, Payload, Place, SimEventKind, Step, Survivors, World};
 use flotilla_storage::Recovered;
-use flotilla_types::{NodeId, Position, SmallMap, Term};
+use flotilla_types::{NodeId, Position, SmallMap, SmallSet, Term};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Promises {
     /// What the disk of each server was found to have, until its log changes in another way than by
     /// growing.
     kept: SmallMap<NodeId, Promise>,
+    /// Servers that have overwritten entries since all of their log was last stored.
+    overwrote: SmallSet<NodeId>,
 }
 
 /// What a message says about its sender.
@@ -48,6 +50,7 @@ impl Promises {
                     ),
                 ) => {
                     self.kept.remove(&node);
+                    self.overwrote.insert(node);
                 }
                 SimEventKind::Sent {
                     message,
@@ -66,7 +69,39 @@ impl Promises {
                 _ => {}
             }
         }
-        None
+        let mut reported =
+            step.events
+                .iter()
+                .filter_map(|event| match (event.place, &event.kind) {
+                    (Place::Node(node), SimEventKind::WriteDurable { .. }) => Some(node),
+                    _ => None,
+                });
+        reported.find_map(|node| self.wrongly_stored(world, node, checker))
+    }
+
+    /// The disk's report may be about entries that were overwritten since it began to write them.
+    fn wrongly_stored(&mut self, world: &World, node: NodeId, checker: &Checker) -> Option<String> {
+        let raft = world
+            .member(node)
+            .filter(|_| self.overwrote.contains(&node))?
+            .raft();
+        let (log, index) = (raft.log(), raft.durable_last());
+        if index == log.last().index {
+            self.overwrote.remove(&node);
+        }
+        let stored = Position::new(log.term_at(index)?, index);
+        let why = self.broken(
+            world,
+            (
+                node,
+                Promise {
+                    stored,
+                    ..Promise::default()
+                },
+            ),
+            checker,
+        )?;
+        Some(format!("{node} takes entry {stored} for stored, but {why}"))
     }
 
     fn broken(
@@ -112,6 +147,8 @@ impl Promise {
             | Message::PreVoteResponse(_)
             | Message::TimeoutNow(_)
             | Message::ReadIndexRequest(_)
+            | Message::StatusRequest(_)
+            | Message::StatusResponse(_)
             | Message::ReadIndexResponse(_) => return None,
         };
         // An acknowledgement of an earlier term says nothing about the log of this one.

@@ -1,7 +1,7 @@
 //! Operations of clients, from invocation to answer.
 
 use bytes::Bytes;
-use flotilla_cache::{Answer, Found, Refusal, VersionedValue};
+use flotilla_cache::{Answer, Description, Found, Refusal, VersionedValue};
 use flotilla_replica::ClientId;
 use flotilla_sim::{Answered, Operation, OperationResult, ReadPath};
 use flotilla_types::{Instant, SmallSet};
@@ -50,7 +50,7 @@ pub struct Sent {
 pub(super) enum EffectIndex {
     /// The operation is the write at this index.
     Wrote(u64),
-    /// The operation read the state after this index.
+    /// The operation read the state after this index, or is one of several writes at it.
     Read(u64),
 }
 
@@ -84,6 +84,8 @@ pub(super) enum Response<'a> {
     Page(Vec<&'a [u8]>, bool),
     Batch(&'a [Answer]),
     BatchNotDone(usize, &'a Answer),
+    AsExpected,
+    Described(&'a [Option<Description>]),
     /// An answer that says nothing about any key.
     Nothing,
 }
@@ -175,7 +177,12 @@ impl Call {
         match &answered.result {
             OperationResult::Applied { answer, .. } => {
                 let version = answer.version().and_then(known_version);
-                version.map(EffectIndex::Wrote)
+                let is_shared = matches!(answer, Answer::Series(_));
+                version.map(if is_shared {
+                    EffectIndex::Read
+                } else {
+                    EffectIndex::Wrote
+                })
             }
             // The answer to a repeated request through the log names the later index.
             OperationResult::Found { index, .. }
@@ -215,7 +222,7 @@ impl<'a> Response<'a> {
     pub(super) fn of_answer(answer: &'a Answer) -> Response<'a> {
         let versioned = |found: &'a VersionedValue| Value {
             value: &found.value,
-            version: Some(found.version),
+            version: known_version(found.version),
         };
         match answer {
             Answer::Written { version } => Response::Written(*version),
@@ -238,10 +245,16 @@ impl<'a> Response<'a> {
             Answer::Batch(answers) => Response::Batch(answers),
             Answer::BatchNotDone { at, answer } => Response::BatchNotDone(*at as usize, answer),
             Answer::Refused(refusal) => Response::of_refusal(refusal),
-            // Simulated clients never ask for the others.
-            Answer::Found(Found::Described(_) | Found::Counted { .. } | Found::Scanned { .. })
-            | Answer::AsExpected
-            | Answer::Series(_)
+            Answer::AsExpected => Response::AsExpected,
+            Answer::Found(Found::Described(all)) => Response::Described(all),
+            // One of several operations in an entry.
+            Answer::Series(own) => own.first().map_or(Response::Nothing, Response::of_answer),
+            Answer::Found(
+                Found::Counted { .. }
+                | Found::Scanned { .. }
+                | Found::Expiry(_)
+                | Found::Settings(..),
+            )
             | Answer::SessionOpened(_)
             | Answer::SessionKept
             | Answer::SessionClosed
@@ -322,10 +335,21 @@ impl<'a> Footprint<'a> {
             | Operation::Touch { key, .. }
             | Operation::CompareAndSwap { key, .. }
             | Operation::Increment { key, .. }
+            | Operation::PutWhen { key, .. }
+            | Operation::Expect { key, .. }
+            | Operation::ExpireAt { key, .. }
             | Operation::Append { key, .. } => {
                 self.keys.insert(key);
             }
-            Operation::GetMany { of, .. } => self.keys.extend(of.iter().map(String::as_str)),
+            // The failure search compares their answers with a naive cache.
+            Operation::GetExpiry { .. }
+            | Operation::Count {}
+            | Operation::Scan { .. }
+            | Operation::SetSetting { .. }
+            | Operation::RaiseLevel {} => {}
+            Operation::GetMany { of, .. } | Operation::Describe { of } => {
+                self.keys.extend(of.iter().map(String::as_str))
+            }
             Operation::List { prefix, .. } => {
                 self.prefixes.insert(prefix);
             }

@@ -245,6 +245,10 @@ impl fmt::Display for Response<'_> {
             Response::BatchNotDone(at, _) => {
                 write!(f, "nothing done because of operation {}", at + 1)
             }
+            Response::AsExpected => f.write_str("as expected"),
+            Response::Described(all) => {
+                write!(f, "found {} of {}", all.iter().flatten().count(), all.len())
+            }
             Response::Nothing => f.write_str("nothing"),
         }
     }

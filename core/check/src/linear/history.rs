@@ -1,5 +1,7 @@
 //! Follows requests and answers, and finds the first answer without a linearization.
 
+mod given_up;
+
 use super::call::{self, AnswerKind, Call, EventTime, Footprint, Outcome, Sent};
 use super::contradiction::{self, Contradiction};
 use super::model::{Environment, State};
@@ -8,6 +10,7 @@ use super::search::{Budget, BudgetSpent, Calls, Linearization, Search, SearchRes
 use flotilla_replica::ClientId;
 use flotilla_sim::{Answered, Operation, ReadPath};
 use flotilla_types::{Instant, Map, NumberMap, SmallMap, SmallSet};
+use given_up::{Known, Writes};
 use std::sync::Arc;
 
 /// The maximum number of search steps for one answer.
@@ -28,8 +31,11 @@ pub struct History {
     of_key: Map<Arc<str>, u64>,
     of_prefix: Map<Arc<str>, u64>,
     undecided: u64,
+    undecided_answers: u64,
     checked: u64,
     record: Record,
+    /// `None` unless it is told what servers apply.
+    writes: Option<Writes>,
 }
 
 /// Keys that are checked together.
@@ -51,6 +57,12 @@ impl History {
     #[must_use]
     pub fn undecided(&self) -> u64 {
         self.undecided
+    }
+
+    /// Answers for which the search was given up, and those of calls that were open then.
+    #[must_use]
+    pub fn undecided_answers(&self) -> u64 {
+        self.undecided_answers
     }
 
     /// The number of answers that were checked.
@@ -75,10 +87,11 @@ impl History {
     /// Starts with an empty cache: another cluster answers from here on.
     #[must_use]
     pub fn restart(mut self) -> History {
+        self.writes = None;
         let ids: Vec<u64> = self.groups.iter().map(|(id, _)| id).collect();
         for id in ids {
             if let Some(group) = self.groups.get_mut(id) {
-                Arc::make_mut(group).restart(State::empty());
+                Arc::make_mut(group).restart(State::empty(), None);
             }
         }
         self
@@ -94,6 +107,9 @@ impl History {
         });
         self.record.begin(Arc::clone(&call));
         self.open.insert((client, began.number), Arc::clone(&call));
+        if let Some(writes) = &mut self.writes {
+            writes.begin(&call);
+        }
         if may_be_stale(&call.operation) {
             return;
         }
@@ -193,18 +209,37 @@ impl History {
         self.open.remove(&key);
         let (number, answer) = (call.number(), (ended, Arc::clone(answered)));
         self.record.set_sent_step(number, sent.step);
+        let kind = call::classify(&answered.operation, &answered.result);
+        let is_given_up = matches!(kind, AnswerKind::OutcomeUnknown);
+        let known = self
+            .writes
+            .as_mut()
+            .map_or(Known::Nothing, |it| it.end(&call, is_given_up));
         let Some(id) = self.checking_group(&answered.operation) else {
             self.record.end(number, answer, OperationStatus::MaybeStale);
             return None;
         };
         let group = Arc::make_mut(self.groups.get_mut(id)?);
-        let outcome = match call::classify(&answered.operation, &answered.result) {
+        let outcome = match kind {
             AnswerKind::Conclusive => Outcome::Answered {
                 ended,
                 answered: Arc::clone(answered),
                 led_since: sent.led_since,
             },
-            AnswerKind::OutcomeUnknown => Outcome::Unknown,
+            AnswerKind::OutcomeUnknown => match known {
+                Known::Nothing => Outcome::Unknown,
+                Known::NotApplied => {
+                    self.record
+                        .end(number, answer, OperationStatus::OutcomeUnknown);
+                    group.remove_call(number);
+                    return self.finish_answer((id, number), Ok(None), environment);
+                }
+                Known::Answer(result) => {
+                    self.record
+                        .end(number, answer, OperationStatus::OutcomeUnknown);
+                    return self.add_unheard_answer((time, environment), (id, &call), result);
+                }
+            },
             AnswerKind::NotApplied => {
                 self.record.end(number, answer, OperationStatus::NotApplied);
                 group.remove_call(number);
@@ -217,6 +252,7 @@ impl History {
             (_, false) => OperationStatus::Undecided,
         };
         self.checked += u64::from(status == OperationStatus::Explained);
+        self.undecided_answers += u64::from(status == OperationStatus::Undecided);
         self.record.end(number, answer, status);
         call.outcome = outcome;
         let seen = group.add_outcome(Arc::new(call), environment);
@@ -266,13 +302,14 @@ impl History {
                     self.record
                         .set_status(last.number(), OperationStatus::Contradicted);
                 }
-                group.restart(State::unknown());
+                group.restart(State::unknown(), self.writes.as_ref());
                 Some(contradiction)
             }
             Err(BudgetSpent) => {
                 self.record.set_status(number, OperationStatus::Undecided);
-                group.restart(State::unknown());
+                group.restart(State::unknown(), self.writes.as_ref());
                 self.undecided += 1;
+                self.undecided_answers += 1;
                 None
             }
         }
@@ -298,12 +335,16 @@ impl Group {
 
     /// Continues from a state alone. An open call may have taken effect before it, so its answer
     /// will say nothing.
-    fn restart(&mut self, state: State) {
+    fn restart(&mut self, state: State, writes: Option<&Writes>) {
         self.orders = vec![Linearization::new(state)];
         let calls = std::mem::take(&mut self.calls).into_iter();
         let open = calls.filter(|(_, call)| call.ended().is_none());
+        let left = |call: &Arc<Call>| match writes {
+            Some(writes) => writes.after_restart(call),
+            None => Some(Arc::new(call.without_answer())),
+        };
         self.calls = open
-            .map(|(number, call)| (number, Arc::new(call.without_answer())))
+            .filter_map(|(number, call)| Some((number, left(&call)?)))
             .collect();
         self.witness = None;
         self.writers = Calls::new();

@@ -11,6 +11,8 @@ use flotilla_sim::Operation;
 use flotilla_types::{Duration, Instant, Map};
 use std::sync::Arc;
 
+mod conditions;
+
 /// The contents of all keys. Cloning is cheap.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct State {
@@ -309,7 +311,45 @@ impl State {
                     .into_iter()
                     .collect()
             }
-            Operation::Touch { key, ttl } => self.touch(context, (key, *ttl), response),
+            Operation::Touch { key, ttl } => {
+                self.touch(context, (key, context.expiry(*ttl)), response)
+            }
+            Operation::ExpireAt { key, .. } => {
+                // At level 1, a time in the past deletes the key.
+                let deleted = response.and_then(|response| match response {
+                    Response::Deleted(existed) => Some(Response::Touched(*existed)),
+                    _ => None,
+                });
+                self.touch(
+                    context,
+                    (key, Expiry::Unknown),
+                    deleted.as_ref().or(response),
+                )
+            }
+            Operation::PutWhen {
+                key,
+                value,
+                exists,
+                ttl,
+                at_time,
+            } => {
+                let mut written = context.written(value, *ttl, response);
+                if at_time.is_some() {
+                    written.expiry = Expiry::Unknown;
+                }
+                self.put_when(context, (key, *exists, written), response)
+            }
+            Operation::Expect { key, version } => self.expect(context, (key, *version), response),
+            Operation::Describe { of } => match response {
+                None => vec![self.clone()],
+                Some(Response::Described(all)) => Vec::from_iter(self.describe(context, of, all)),
+                Some(_) => Vec::new(),
+            },
+            Operation::GetExpiry { .. }
+            | Operation::Count {}
+            | Operation::Scan { .. }
+            | Operation::SetSetting { .. }
+            | Operation::RaiseLevel {} => vec![self.clone()],
             Operation::Increment { key, add } => self.add(context, (key, *add), response),
             Operation::Append { key, value } => self.append(context, (key, value), response),
             Operation::Get { key, .. } => match response {
@@ -378,12 +418,11 @@ impl State {
     fn touch(
         &self,
         context: &Context<'_>,
-        (key, ttl): (&str, Option<Duration>),
+        (key, expiry): (&str, Expiry),
         response: Option<&Response<'_>>,
     ) -> Vec<State> {
         let after = |content: Possible| match (response, content) {
             (None | Some(Response::Touched(true)), Possible::Present(content)) => {
-                let expiry = context.expiry(ttl);
                 Some(self.learn(key, Some(Content { expiry, ..content })))
             }
             (None | Some(Response::Touched(false)), Possible::Absent) => {

@@ -64,6 +64,15 @@ impl Watch {
             SimEventKind::ClockSet { .. } => {
                 self.environment.clocks_set |= self.leader.is_some();
             }
+            SimEventKind::CalendarSet { .. } => self.environment.clocks_set = true,
+            SimEventKind::Replica(Event::SettingChanged { name, value })
+                if name == "capacity_bytes" =>
+            {
+                self.on_capacity(value.parse().ok());
+            }
+            SimEventKind::SettingEdited { name, value } if name == "capacity_bytes" => {
+                self.on_capacity(value.parse().ok())
+            }
             SimEventKind::ClockDrifts { ppm } => {
                 let (faster, slower) = (*ppm.max(&0), *ppm.min(&0));
                 let environment = &mut self.environment;
@@ -99,9 +108,9 @@ impl Watch {
 
     fn count(&mut self, operation: &Operation) {
         let (key, value) = match operation {
-            Operation::Put { key, value, .. } | Operation::CompareAndSwap { key, value, .. } => {
-                (key, value.len() as u64)
-            }
+            Operation::PutWhen { key, value, .. }
+            | Operation::Put { key, value, .. }
+            | Operation::CompareAndSwap { key, value, .. } => (key, value.len() as u64),
             Operation::Increment { key, .. } => (key, NUMBER),
             Operation::Append { key, value } => {
                 let size = self.sizes.get(key.as_str()).copied().unwrap_or(0);
@@ -118,6 +127,14 @@ impl Watch {
             | Operation::Get { .. }
             | Operation::Touch { .. }
             | Operation::GetMany { .. }
+            | Operation::Expect { .. }
+            | Operation::ExpireAt { .. }
+            | Operation::GetExpiry { .. }
+            | Operation::Describe { .. }
+            | Operation::Count {}
+            | Operation::Scan { .. }
+            | Operation::SetSetting { .. }
+            | Operation::RaiseLevel {}
             | Operation::List { .. } => return,
         };
         let known = self.sizes.get(key.as_str()).copied().unwrap_or(0);

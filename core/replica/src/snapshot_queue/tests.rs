@@ -46,6 +46,7 @@ fn cache(keys: u64) -> Cache {
 
 fn encoder(cache: &Cache) -> SnapshotEncoder {
     let head = SnapshotHead {
+        founded: None,
         cluster: IDENTITY.cluster,
         digest: crate::AppliedDigest::default(),
         membership: Membership::of_voters(&[NodeId(1)]),

@@ -112,8 +112,11 @@ fn of_found(found: Found, (index, staleness): (u64, Option<Staleness>)) -> Opera
             index,
             staleness,
         },
-        // Simulated clients never ask for these.
-        found @ (Found::Described(_) | Found::Counted { .. } | Found::Scanned { .. }) => {
+        found @ (Found::Expiry(_)
+        | Found::Settings(..)
+        | Found::Described(_)
+        | Found::Counted { .. }
+        | Found::Scanned { .. }) => {
             let answer = Answer::Found(found);
             OperationResult::Applied { index, answer }
         }

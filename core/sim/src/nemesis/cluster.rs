@@ -5,7 +5,7 @@ use super::{pick, requests};
 use crate::latency::Latency;
 use crate::scenario::{Action, Distribution, Expect, ReadPath, Scenario, TimedAction, Workload};
 use flotilla_cache::PolicyKind;
-use flotilla_types::{Duration, Instant, NodeId, Rng};
+use flotilla_types::{Duration, Instant, Level, NodeId, Rng};
 
 pub(super) struct Drawn {
     pub(super) scenario: Scenario,
@@ -18,7 +18,7 @@ pub(super) struct Drawn {
 }
 
 pub(super) fn draw(mode: Mode, seed: u64, rng: &mut Rng) -> Drawn {
-    let kinds = kinds(mode, rng);
+    let mut kinds = kinds(mode, rng);
     let has = |kind| kinds.contains(&kind);
     let changes_members = kinds.iter().any(|kind| kind.changes_members());
     let nodes = pick(rng, &[1, 3, 3, 3, 3, 5, 5, 5, 4, 7]).unwrap_or(3);
@@ -57,12 +57,34 @@ pub(super) fn draw(mode: Mode, seed: u64, rng: &mut Rng) -> Drawn {
     let workloads = workloads(&scenario, lease_reads, rng);
     scenario.actions.extend(workloads);
     let victims = victims(mode, &kinds, voters, rng);
+    hosts(mode, &mut scenario, rng);
+    if scenario.server.level == Level::ONE && !kinds.is_empty() && rng.chance(600_000) {
+        kinds.push(FaultKind::RaiseLevel);
+    }
     Drawn {
         scenario,
         kinds,
         victims,
         lease_reads,
         lacks_one,
+    }
+}
+
+/// The level, and the ways in which real servers differ from those that the page starts with.
+fn hosts(mode: Mode, scenario: &mut Scenario, rng: &mut Rng) {
+    if rng.chance(700_000) {
+        scenario.server.level = Level::NEWEST;
+    }
+    scenario.disk.snapshots_in_files = rng.chance(500_000);
+    if rng.chance(400_000) {
+        scenario.network.gather = Duration::micros(rng.between(100, 3_000));
+        scenario.server.raft.apply_bytes = 64 << rng.below(12);
+    }
+    if rng.chance(250_000) {
+        scenario.clients.connections = scenario.clients.window + rng.between(1, 4) as u32;
+    }
+    if mode != Mode::Calm && rng.chance(300_000) {
+        scenario.server.cache.page_keys = rng.between(2, 10);
     }
 }
 
@@ -90,6 +112,7 @@ fn kinds(mode: Mode, rng: &mut Rng) -> Vec<FaultKind> {
     // happens to a majority, the cluster stops.
     exclude(FaultKind::FailSyncs, FaultKind::Kill, &mut kinds);
     exclude(FaultKind::FailSyncs, FaultKind::RestartReader, &mut kinds);
+    exclude(FaultKind::FailSyncs, FaultKind::MistypeCluster, &mut kinds);
     // How many disks may be lost depends on the members.
     for change in [FaultKind::Membership, FaultKind::IsolateDuringChange] {
         exclude(change, FaultKind::DamageDisk, &mut kinds);
@@ -130,7 +153,10 @@ fn settings(mode: Mode, kinds: &[FaultKind], scenario: &mut Scenario, rng: &mut 
     raft.trailing_entries = rng.below(12);
     raft.memory_bytes = 100 * raft.trailing_entries;
     raft.snapshot_chunk_bytes = rng.between(200, 4_096);
-    if has(FaultKind::NewerSnapshot) {
+    if has(FaultKind::NewerSnapshot)
+        || has(FaultKind::LateSnapshot)
+        || has(FaultKind::SnapshotDuringTransfer)
+    {
         // Followers often need a snapshot, and its transfer takes so long that the leader can take
         // a newer one meanwhile.
         scenario.server.snapshot.entries = rng.between(3, 15);
@@ -161,12 +187,18 @@ fn settings(mode: Mode, kinds: &[FaultKind], scenario: &mut Scenario, rng: &mut 
     if jumps || has(FaultKind::Drift) || has(FaultKind::IsolateSlowLeader) {
         raft.clock_drift_ppm = pick(rng, &[10_000, 10_000, 100_000, 300_000]).unwrap_or(10_000);
     }
-    if rng.chance(500_000) {
-        scenario.server.cache.capacity_bytes = rng.between(1_024, 6_000);
+    let asks_model = has(FaultKind::Model) && rng.chance(500_000);
+    if asks_model || rng.chance(500_000) {
+        scenario.server.cache.capacity_bytes =
+            rng.between(1_024, if asks_model { 1_500 } else { 6_000 });
         let policy = pick(rng, PolicyKind::ALL).unwrap_or(PolicyKind::Lru);
-        scenario.server.cache.policy = policy;
+        scenario.server.cache.policy = if asks_model {
+            PolicyKind::Learned
+        } else {
+            policy
+        };
         scenario.server.model.warm_up = rng.between(10, 100);
-        scenario.server.model.reserve_ppm = 100_000;
+        scenario.server.model.reserve_ppm = if asks_model { 400_000 } else { 100_000 };
     }
     // In a fast network, more happens before an election or a lease ends.
     let fast = rng.chance(400_000);

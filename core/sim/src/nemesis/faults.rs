@@ -1,6 +1,7 @@
 //! The actions of each kind of fault, and the actions that undo it.
 
 use super::mode::FaultKind;
+use super::operators;
 use super::{in_flight, opportunity, pick, requests, restarts};
 use crate::client::Client;
 use crate::node::Node;
@@ -238,6 +239,26 @@ pub(super) fn draw(
             let slow = |factor| Action::SlowServer { node, factor };
             with_undo(slow(factor), slow(1))
         }
+        FaultKind::WrongCalendar
+        | FaultKind::AllCalendarsAhead
+        | FaultKind::RaiseLevel
+        | FaultKind::SetSetting
+        | FaultKind::EditSetting
+        | FaultKind::MistypeCluster
+        | FaultKind::InitAgain
+        | FaultKind::OldCopy => operators::draw(kind, world, rng),
+        FaultKind::LateSnapshot => {
+            // The original arrives late, and its copy on time.
+            let (_, message) = opportunity::last_piece(world)?;
+            let by = Duration::millis(rng.between(100, 1_500));
+            let actions = vec![Action::Duplicate { message }, Action::Delay { message, by }];
+            Some((actions, Vec::new()))
+        }
+        FaultKind::SnapshotDuringTransfer => {
+            let (node, message) = opportunity::last_piece(world)?;
+            let actions = vec![Action::TakeSnapshot { node }, Action::Deliver { message }];
+            Some((actions, Vec::new()))
+        }
         FaultKind::WriteToExpired => alone(requests::write_to_expired(world, rng)?),
         FaultKind::PauseClient => {
             let clients = world.clients().iter();
@@ -419,7 +440,23 @@ fn damage_disk(world: &World, node: NodeId, rng: &mut Rng) -> Option<Action> {
     })
 }
 
-pub(super) fn is_needed(undo: &Action, world: &World) -> bool {
+/// What is left to do of an action that undoes a fault.
+pub(super) fn undoing(undo: Action, world: &World) -> Vec<Action> {
+    match undo {
+        // A server with a wrong cluster id has to start again.
+        Action::Crash { node, .. } if is_mistyped(world, node) => {
+            vec![undo, Action::Restart { node }]
+        }
+        Action::Crash { node, .. } => undoing(Action::Restart { node }, world),
+        undo => Vec::from_iter(is_needed(&undo, world).then_some(undo)),
+    }
+}
+
+fn is_mistyped(world: &World, node: NodeId) -> bool {
+    world.node(node).replica().is_some() && world.member(node).is_none()
+}
+
+fn is_needed(undo: &Action, world: &World) -> bool {
     let mut cuts = world.network().cuts();
     let is_down = |node: &NodeId| world.node(*node).replica().is_none();
     let is_done = matches!(undo, Action::Restart { node } | Action::WipeDisk { node } if !is_down(node))
@@ -460,6 +497,12 @@ pub(super) fn undo_everything(world: &World) -> Vec<Action> {
                 node: id,
                 bytes: None,
             });
+        }
+        if node.calendar_offset() != 0 {
+            actions.push(operators::right_calendar(id));
+        }
+        if is_mistyped(world, id) {
+            actions.extend([Action::crash(id), Action::Restart { node: id }]);
         }
         if node.clock().drift_ppm() != 0 {
             actions.push(Action::DriftClock { node: id, ppm: 0 });

@@ -10,12 +10,13 @@
 //! ISSTA 2012).
 //!
 //! Start with `mode.rs` (the faults of each mode) and `cluster.rs` (what is drawn before the run),
-//! then read this file. `requests.rs` draws extra requests, and `endurance.rs` is a run of days.
+//! then read this file. `requests.rs` draws extra requests, `operators.rs` what operators do, and `endurance.rs` is a run of days.
 
 mod cluster;
 mod endurance;
 mod faults;
 mod mode;
+mod operators;
 mod opportunity;
 mod requests;
 
@@ -237,7 +238,7 @@ impl Nemesis {
             && *at <= now
             && let Some((_, action)) = self.undo.pop_first()
         {
-            actions.extend(faults::is_needed(&action, world).then_some(action));
+            actions.extend(faults::undoing(action, world));
         }
         actions.extend(self.next_probe_read(now, world));
         if self.next_request <= now {
@@ -371,6 +372,7 @@ pub fn all_faults_undone(world: &World) -> bool {
             | Action::Tear { node, .. }
             | Action::RemoveFile { node, .. }
             | Action::RestoreImage { node, .. }
+            | Action::Init { node }
             | Action::WipeDisk { node } => Some(node),
             _ => None,
         })

@@ -74,6 +74,25 @@ pub enum FaultKind {
     PauseClient,
     /// A client writes to a key that has expired and is still there.
     WriteToExpired,
+    /// One server's calendar clock is wrong for a while.
+    WrongCalendar,
+    /// All calendar clocks are ahead for a while, so log time gets ahead of them.
+    AllCalendarsAhead,
+    RaiseLevel,
+    /// A client changes a setting.
+    SetSetting,
+    /// One server or all of them restart with another setting.
+    EditSetting,
+    /// Some servers restart with a wrong cluster id, and later with the right one.
+    MistypeCluster,
+    /// All servers but one get `init` again.
+    InitAgain,
+    /// A server gets an old copy of its disk while the leader is down and another one lags.
+    OldCopy,
+    /// Delays the end of a snapshot until the follower has got further.
+    LateSnapshot,
+    /// A follower takes a snapshot just before it has the whole one of the leader.
+    SnapshotDuringTransfer,
 }
 
 impl FaultKind {
@@ -87,6 +106,8 @@ impl FaultKind {
             // The other servers need a leader of their own.
             FaultKind::IsolateDuringChange => 600_000,
             FaultKind::RestartReader => 300_000,
+            FaultKind::Model => 600_000,
+            FaultKind::InitAgain | FaultKind::OldCopy => 1_500_000,
             _ => 0,
         }
     }
@@ -130,6 +151,9 @@ impl FaultKind {
                 | F::IsolateDuringChange
                 | F::DropSnapshotResponse
                 | F::WriteToExpired
+                | F::LateSnapshot
+                | F::SnapshotDuringTransfer
+                | F::OldCopy
         )
     }
 
@@ -144,6 +168,8 @@ impl FaultKind {
             FaultKind::RestartReader => &[FaultKind::RestartReader],
             FaultKind::WriteToExpired => &[FaultKind::WriteToExpired],
             FaultKind::NewerSnapshot => &[FaultKind::NewerSnapshot],
+            FaultKind::SnapshotDuringTransfer => &[FaultKind::SnapshotDuringTransfer],
+            FaultKind::LateSnapshot => &[FaultKind::LateSnapshot],
             FaultKind::Transfer => &[FaultKind::LateAnswerToOldLeader],
             FaultKind::Membership => &[
                 FaultKind::IsolateDuringChange,
@@ -170,8 +196,8 @@ pub enum Mode {
     ClockTrouble,
     /// All of these, and operators make changes.
     Storm,
-    /// Any number of disks lose everything. Acknowledged writes may be lost, but no server may
-    /// invent one.
+    /// Any number of disks lose everything, get `init` again or an old copy. Acknowledged writes may be
+    /// lost, but not by a server that still has them.
     DisksBeyond,
     /// Clocks drift beyond the bound. Lease reads may be stale, but nothing else may go wrong.
     ClocksBeyond,
@@ -258,6 +284,7 @@ impl Mode {
                 F::IsolateFigure8Leader,
                 F::PauseClient,
                 F::WriteToExpired,
+                F::LateSnapshot,
             ],
             Mode::StorageTrouble => &[
                 F::Crash,
@@ -274,6 +301,8 @@ impl Mode {
                 F::Snapshot,
                 F::NewerSnapshot,
                 F::WriteToExpired,
+                F::SnapshotDuringTransfer,
+                F::MistypeCluster,
             ],
             Mode::ClockTrouble => &[
                 F::Drift,
@@ -295,6 +324,8 @@ impl Mode {
                 F::IsolateSlowLeader,
                 F::PauseClient,
                 F::WriteToExpired,
+                F::WrongCalendar,
+                F::AllCalendarsAhead,
             ],
             Mode::Storm => &[
                 F::Crash,
@@ -341,6 +372,12 @@ impl Mode {
                 F::IsolateSlowLeader,
                 F::AlternateLeaders,
                 F::IsolateFigure8Leader,
+                F::WrongCalendar,
+                F::SetSetting,
+                F::EditSetting,
+                F::MistypeCluster,
+                F::LateSnapshot,
+                F::SnapshotDuringTransfer,
             ],
             Mode::DisksBeyond => &[
                 F::Crash,
@@ -348,6 +385,8 @@ impl Mode {
                 F::Wipe,
                 F::DamageDisk,
                 F::Partition,
+                F::InitAgain,
+                F::OldCopy,
             ],
             Mode::ClocksBeyond => &[
                 F::DriftBeyond,

@@ -195,3 +195,15 @@ pub(super) fn changing_member(world: &World, rng: &mut Rng) -> Option<NodeId> {
     });
     pick(rng, &changing.map(|(node, _)| node).collect::<Vec<_>>())
 }
+
+/// The last piece of a snapshot in flight, and the follower that gets it.
+pub(super) fn last_piece(world: &World) -> Option<(NodeId, MessageId)> {
+    world.network().in_flight().find_map(|message| {
+        let Payload::Peer(envelope) = &message.payload else {
+            return None;
+        };
+        let is_last = matches!(&envelope.message, Message::SnapshotRequest(piece)
+            if !piece.data.is_empty() && piece.offset + piece.data.len() as u64 == piece.total);
+        is_last.then_some((envelope.to, message.id))
+    })
+}

@@ -36,7 +36,7 @@ pub(super) fn last_writes(world: &World) -> impl Iterator<Item = Action> + '_ {
     })
 }
 
-fn client_without_queue(world: &World, rng: &mut Rng) -> Option<ClientId> {
+pub(super) fn client_without_queue(world: &World, rng: &mut Rng) -> Option<ClientId> {
     let idle = world.clients().iter().filter(|client| client.queued() == 0);
     pick(rng, &idle.map(Client::id).collect::<Vec<_>>())
 }
@@ -99,7 +99,19 @@ fn operation(world: &World, lease_reads: bool, rng: &mut Rng) -> Operation {
         }
         _ => None,
     };
-    match rng.below(15) {
+    match rng.below(19) {
+        18 => transaction(world, rng),
+        17 => Operation::Describe {
+            of: vec![any_key(rng), text_key(rng)],
+        },
+        16 => match rng.chance(500_000) {
+            true => Operation::Count {},
+            false => Operation::Scan {
+                cursor: rng.below(20),
+                limit: pick(rng, &[1, 3, 10]).unwrap_or(10),
+            },
+        },
+        15 => Operation::GetExpiry { key: text_key(rng) },
         14 => expiring(rng),
         0..=7 => write(world, rng),
         8 if is_result_small(world) => large_batch(world, rng),
@@ -124,6 +136,25 @@ fn operation(world: &World, lease_reads: bool, rng: &mut Rng) -> Operation {
             path,
         },
     }
+}
+
+/// As after WATCH: it expects the version that a key has on the first running server.
+fn transaction(world: &World, rng: &mut Rng) -> Operation {
+    let key = any_key(rng);
+    let version = version_of(world, &key);
+    Operation::Batch {
+        operations: vec![
+            Operation::Expect { key, version },
+            part(world, rng),
+            write(world, rng),
+        ],
+    }
+}
+
+/// Mostly right, and sometimes outdated.
+fn version_of(world: &World, key: &str) -> Option<u64> {
+    let mut running = world.nodes().iter().filter_map(Node::replica);
+    Some(running.next()?.cache().get(key.as_bytes())?.version)
 }
 
 /// Several keys that expire together, more than one entry of the log may remove.
@@ -221,7 +252,7 @@ fn write(world: &World, rng: &mut Rng) -> Operation {
         false => 0,
     };
     let value = format!("x{:0padding$}", world.steps());
-    match rng.below(12) {
+    match rng.below(15) {
         0..=2 => Operation::Increment {
             key: number_key(rng),
             add: rng.between(1, 9) as i64 - 3,
@@ -240,22 +271,30 @@ fn write(world: &World, rng: &mut Rng) -> Operation {
             value,
             ttl,
         },
-        6 | 7 => {
-            // The version that the key has on the first running server: mostly right, sometimes
-            // outdated.
-            let mut running = world.nodes().iter().filter_map(|node| node.replica());
-            let cached = running
-                .next()
-                .and_then(|one| one.cache().get(key.as_bytes()));
-            Operation::CompareAndSwap {
-                expected: cached.map(|cached| cached.version),
-                key,
-                value,
-                ttl,
-            }
-        }
+        6 | 7 => Operation::CompareAndSwap {
+            expected: version_of(world, &key),
+            key,
+            value,
+            ttl,
+        },
+        12 | 13 => Operation::PutWhen {
+            key,
+            value,
+            exists: pick(rng, &[None, Some(true), Some(false)]).flatten(),
+            ttl,
+            at_time: (ttl.is_none() && rng.chance(300_000)).then(|| calendar_time(world, rng)),
+        },
+        14 => Operation::ExpireAt {
+            key,
+            time: calendar_time(world, rng),
+        },
         8 => Operation::Delete { key: any_key(rng) },
         9 => Operation::Append { key, value },
         _ => Operation::Put { key, value, ttl },
     }
+}
+
+/// Mostly soon, and sometimes in the past.
+fn calendar_time(world: &World, rng: &mut Rng) -> Duration {
+    Duration((world.now().0 + rng.below(3_000_000)).saturating_sub(300_000))
 }

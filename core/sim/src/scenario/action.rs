@@ -201,6 +201,26 @@ described! {
         /// Puts a snapshot of another cluster on a server's disk, 1000 entries ahead of all logs. The
         /// server must be down.
         AddForeignSnapshot { node: NodeId },
+        /// Sets a server's calendar clock, by which keys expire at level 2. It is right again if both
+        /// fields are left out.
+        SetCalendar {
+            node: NodeId,
+            ahead: Option<TimeSpan> = None,
+            behind: Option<TimeSpan> = None,
+        },
+        /// Changes a setting of the cache in one server's file. It reads the file at its next start.
+        EditSetting {
+            node: NodeId,
+            /// As in `[cache]`.
+            name: String,
+            value: String,
+        },
+        /// Mistypes the cluster's id in one server's file. It reads the file at its next start.
+        MistypeCluster { node: NodeId },
+        /// Corrects the cluster's id in one server's file.
+        CorrectCluster { node: NodeId },
+        /// Empties a server's disk, and tells the server that it never ran. It must be down.
+        Init { node: NodeId },
     }
 }
 

@@ -57,6 +57,9 @@ settings! {
         /// How many in a million unsynced changes of names (files created, renamed, removed)
         /// survive a crash.
         name_survival_ppm: u32 = 0, in 0..=1_000_000, "ppm";
+        /// Whether servers keep snapshots only in files, as real ones do. They then store each piece
+        /// from a leader as it arrives.
+        snapshots_in_files: bool = false;
     }
 }
 

@@ -7,9 +7,9 @@ use super::model::bounds;
 use super::validate::check_text;
 use super::value::Value;
 use bytes::Bytes;
-use flotilla_cache::{Query, TimeToLive};
+use flotilla_cache::{Condition, EntryId, Expiry, Query, TimeToLive};
 use flotilla_replica::ClientId;
-use flotilla_types::{ConfigError, Duration, NodeId, check_range};
+use flotilla_types::{CalendarTime, ConfigError, Duration, NodeId, check_range};
 use serde::{Serialize, Serializer};
 use strum::{IntoStaticStr, VariantNames};
 
@@ -81,6 +81,53 @@ described! {
         },
         /// Sends several requests that are applied together, all or none.
         Batch { operations: Vec<Operation> },
+        /// Sets a key if it exists, or if it doesn't. In a batch, the others are applied either way.
+        PutWhen {
+            key: String,
+            value: String,
+            /// Whether the key must exist or must be absent; either if left out.
+            exists: Option<bool> = None,
+            /// When it expires; as before if this and `at_time` are left out.
+            ttl: Option<TimeSpan> = None,
+            /// The calendar time at which it expires, from the start of the run.
+            at_time: Option<TimeSpan> = None,
+        },
+        /// In a batch, lets it fail unless a key has this version, as WATCH does.
+        Expect {
+            key: String,
+            /// The key must be absent if left out.
+            version: Option<u64> = None,
+        },
+        /// Lets a key expire at a calendar time.
+        ExpireAt {
+            key: String,
+            /// From the start of the run.
+            time: TimeSpan,
+        },
+        /// Reads the calendar time at which a key expires.
+        GetExpiry { key: String },
+        /// Reads the version, size and time to live of several keys.
+        Describe {
+            /// The keys.
+            of: Vec<String>,
+        },
+        /// Counts the keys.
+        Count {},
+        /// Lists keys in the order in which they came into the cache, one page.
+        Scan {
+            /// Only keys after this many were created.
+            cursor: u64 = 0,
+            /// The maximum number of keys; 100 if left out.
+            limit: u32 = PAGE,
+        },
+        /// Changes a setting of the cache for the whole cluster, as CONFIG SET does. Needs level 2.
+        SetSetting {
+            /// As in `[cache]`.
+            name: String,
+            value: String,
+        },
+        /// Raises the cluster to level 2, if all members answer.
+        RaiseLevel {},
     }
 }
 
@@ -128,7 +175,16 @@ impl Operation {
             Operation::Get { node, path, .. }
             | Operation::GetMany { node, path, .. }
             | Operation::List { node, path, .. } => Some((*node, *path)),
-            Operation::Put { .. }
+            Operation::GetExpiry { .. }
+            | Operation::Describe { .. }
+            | Operation::Count {}
+            | Operation::Scan { .. } => Some((None, ReadPath::Quorum)),
+            Operation::PutWhen { .. }
+            | Operation::Expect { .. }
+            | Operation::ExpireAt { .. }
+            | Operation::SetSetting { .. }
+            | Operation::RaiseLevel {}
+            | Operation::Put { .. }
             | Operation::Delete { .. }
             | Operation::Touch { .. }
             | Operation::CompareAndSwap { .. }
@@ -193,7 +249,7 @@ impl Operation {
             Operation::Delete { key: name }
             | Operation::Get { key: name, .. }
             | Operation::Increment { key: name, .. } => key(name),
-            Operation::GetMany { of, .. } => {
+            Operation::GetMany { of, .. } | Operation::Describe { of } => {
                 check_range("the number of keys", of.len(), 1, bounds::AT_ONCE)?;
                 of.iter()
                     .try_for_each(|name| check_text("of", name, 1, bounds::NAME))
@@ -209,6 +265,38 @@ impl Operation {
                 check_range("limit", *limit, 1, bounds::PAGE)
             }
             Operation::Batch { operations } => check_batch(operations, nodes),
+            Operation::PutWhen {
+                key: name,
+                value,
+                ttl,
+                at_time,
+                ..
+            } => {
+                key(name)?;
+                check_text("value", value, 0, bounds::VALUE)?;
+                if let (Some(_), Some(at)) = (ttl, at_time) {
+                    return Err(ConfigError::new(
+                        "at_time",
+                        at,
+                        "left out if `ttl` is given",
+                    ));
+                }
+                check_ttl(*ttl)
+            }
+            Operation::Expect { key: name, version } => {
+                key(name)?;
+                check_range("version", version.unwrap_or(1), 1, bounds::MESSAGE - 1)
+            }
+            Operation::ExpireAt { key: name, .. } | Operation::GetExpiry { key: name } => key(name),
+            Operation::Scan { cursor, limit } => {
+                check_range("cursor", *cursor, 0, bounds::MESSAGE - 1)?;
+                check_range("limit", *limit, 1, bounds::PAGE)
+            }
+            Operation::SetSetting { name, value } => {
+                check_text("name", name, 1, bounds::NAME)?;
+                check_text("value", value, 1, bounds::NAME)
+            }
+            Operation::Count {} | Operation::RaiseLevel {} => Ok(()),
         }
     }
 }
@@ -226,6 +314,7 @@ fn check_batch(operations: &[Operation], nodes: u32) -> Result<(), ConfigError> 
         operation.validate(nodes)?;
         let wrong = match (operation, operation.read()) {
             (Operation::Batch { .. }, _) => "requests other than a batch",
+            (Operation::SetSetting { .. } | Operation::RaiseLevel {}, _) => "requests about keys",
             (_, Some(read)) if read != (None, ReadPath::default()) => {
                 "reads without `node` and `path`, because the whole batch goes through the log"
             }
@@ -289,6 +378,49 @@ impl From<&Operation> for flotilla_cache::Operation {
             Operation::Batch { operations } => {
                 flotilla_cache::Operation::Batch(operations.iter().map(Into::into).collect())
             }
+            Operation::PutWhen {
+                key,
+                value,
+                exists,
+                ttl,
+                at_time,
+            } => flotilla_cache::Operation::PutWhen {
+                key: bytes(key),
+                value: bytes(value),
+                when: match exists {
+                    None => Condition::Always,
+                    Some(true) => Condition::IfPresent,
+                    Some(false) => Condition::IfAbsent,
+                },
+                expiry: match (ttl_of(ttl), at_time) {
+                    (Some(ttl), _) => Expiry::After(ttl),
+                    (None, Some(at)) => Expiry::At(CalendarTime(at.0)),
+                    (None, None) => Expiry::Kept,
+                },
+            },
+            Operation::Expect { key, version } => flotilla_cache::Operation::Expect {
+                key: bytes(key),
+                version: *version,
+            },
+            Operation::ExpireAt { key, time } => flotilla_cache::Operation::ExpireAt {
+                key: bytes(key),
+                at: CalendarTime(time.0),
+            },
+            Operation::GetExpiry { key } => {
+                flotilla_cache::Operation::Read(Query::Expiry { key: bytes(key) })
+            }
+            Operation::Describe { of } => flotilla_cache::Operation::Read(Query::Describe {
+                keys: of.iter().map(bytes).collect(),
+            }),
+            Operation::Count {} => flotilla_cache::Operation::Read(Query::Count),
+            Operation::Scan { cursor, limit } => flotilla_cache::Operation::Read(Query::Scan {
+                after: EntryId(*cursor),
+                limit: *limit,
+            }),
+            Operation::SetSetting { name, value } => {
+                flotilla_cache::Operation::Configure(vec![(name.clone(), value.clone())])
+            }
+            Operation::RaiseLevel {} => flotilla_cache::Operation::RaiseLevel,
         }
     }
 }

@@ -7,11 +7,13 @@ use super::syntax::SyntaxError;
 use super::validate::check_totals;
 use super::value::{self, Table, Value};
 use flotilla_cache::PolicyKind;
-use flotilla_types::{ConfigError, Duration, Instant, Mutants, Settings, SmallSet, sort_by_key};
+use flotilla_types::{
+    ConfigError, Duration, Instant, Level, Mutants, Settings, SmallSet, sort_by_key,
+};
 use std::slice;
 
-/// The version of the format that this build reads and writes.
-pub const VERSION: i64 = 1;
+/// The newest version of the format. The version of a file is the level at which its cluster starts.
+pub const VERSION: i64 = 2;
 
 /// Each error says what is wrong, where, and what is accepted.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -24,7 +26,7 @@ pub enum ScenarioError {
     #[error("the scenario has no version, so add the line `flotilla = {VERSION}`")]
     NoVersion,
     #[error(
-        "the scenario has version {given}, but this build reads version {VERSION}: use a newer Flotilla"
+        "the scenario has version {given}, but this build reads versions 1 to {VERSION}: use a newer Flotilla"
     )]
     Version { given: i64 },
     #[error("{0}")]
@@ -52,13 +54,14 @@ impl Scenario {
         let mut file = file.map_err(|e| ScenarioError::Syntax(SyntaxError::new(text, &e)))?;
         // Read first, because a later version may have other fields.
         let version = Row::table(&file).field("flotilla", Some(None));
-        match version.map_err(wrong_in(""))? {
-            None => return Err(ScenarioError::NoVersion),
-            Some(VERSION) => {}
-            Some(given) => return Err(ScenarioError::Version { given }),
-        }
+        let given: i64 = version
+            .map_err(wrong_in(""))?
+            .ok_or(ScenarioError::NoVersion)?;
+        let level = u8::try_from(given).ok().and_then(Level::new);
+        let level = level.ok_or(ScenarioError::Version { given })?;
         let notices = replace_removed_policies(&mut file);
         let mut scenario = Scenario::read_outside(Row::table(&file)).map_err(wrong_in(""))?;
+        scenario.server.level = level;
         for (name, value) in &file {
             let Value::Table(table) = value else {
                 continue;

@@ -6,7 +6,7 @@ use super::model::{Scenario, bounds};
 use crate::clock::Clock;
 use crate::network::MessageId;
 use flotilla_replica::ClientId;
-use flotilla_types::{ConfigError, Duration, Instant, NodeId, check_range};
+use flotilla_types::{ConfigError, Duration, Instant, NodeId, Settings, check_range};
 
 impl Action {
     /// # Errors
@@ -41,6 +41,9 @@ impl Action {
             | Action::Kill { node }
             | Action::WipeDisk { node }
             | Action::AddForeignSnapshot { node }
+            | Action::MistypeCluster { node }
+            | Action::CorrectCluster { node }
+            | Action::Init { node }
             | Action::Pause { node }
             | Action::Resume { node } => server("node", *node),
             Action::SlowServer { node, factor } => {
@@ -112,6 +115,29 @@ impl Action {
             } => {
                 server("node", *node)?;
                 check_jump(*forward, *back)
+            }
+            Action::SetCalendar {
+                node,
+                ahead,
+                behind,
+            } => {
+                server("node", *node)?;
+                if let (Some(_), Some(behind)) = (ahead, behind) {
+                    return Err(ConfigError::new(
+                        "behind",
+                        behind,
+                        "left out if `ahead` is given",
+                    ));
+                }
+                let within = |field, by: &Option<Duration>| {
+                    check_range(field, by.unwrap_or_default(), Duration::ZERO, bounds::TTL)
+                };
+                within("ahead", ahead).and(within("behind", behind))
+            }
+            Action::EditSetting { node, name, value } => {
+                server("node", *node)?;
+                let mut config = flotilla_cache::Config::default();
+                config.set(name, value).and_then(|()| config.validate())
             }
             Action::Partition { groups } => check_groups(groups, server),
             Action::Cut { from, to } | Action::Mend { from, to } => {

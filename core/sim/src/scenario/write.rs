@@ -3,7 +3,7 @@
 use super::action::TimedAction;
 use super::described::table;
 use super::model::Scenario;
-use super::parse::VERSION;
+
 use super::value::Value;
 use core::fmt::Write;
 use flotilla_types::{Duration, Setting};
@@ -15,7 +15,8 @@ impl Scenario {
         let mut text = String::new();
         let end = Duration::micros(self.end.0);
         let name = quoted(&self.name);
-        let _ = writeln!(text, "flotilla = {VERSION}\nname = {name}");
+        let level = self.server.level;
+        let _ = writeln!(text, "flotilla = {level}\nname = {name}");
         if !self.about.is_empty() {
             let _ = writeln!(text, "about = {}", quoted(&self.about));
         }

@@ -390,3 +390,34 @@ fn a_prepared_segment_is_used_and_a_removed_one_prepared() {
     let content = disk.read(&first).expect("it is there");
     assert!(content.starts_with(b"three\0") && content[5..].iter().all(|byte| *byte == 0));
 }
+
+/// Each removal gives the other thread a segment with records while it writes zeros.
+#[test]
+fn a_segment_that_is_removed_meanwhile_does_not_become_the_spare_file() {
+    const LEN: u64 = 256 << 10;
+    let place = tempfile::tempdir().expect("a folder");
+    let mut log = Directory::open(place.path()).expect("it is free");
+    for round in 1..=30 {
+        let (removed, next) = (
+            crate::segment_file(2 * round),
+            crate::segment_file(2 * round + 1),
+        );
+        log.append(&removed, &[7; LEN as usize]).expect("it fits");
+        let mut other = log.handle();
+        let preparing = std::thread::spawn(move || other.prepare_segment(LEN));
+        // Either name shows that the zeros are being written.
+        let has_begun = || {
+            [".zeroing", ".old"]
+                .iter()
+                .any(|name| place.path().join(name).exists())
+        };
+        while !has_begun() && !preparing.is_finished() {}
+        log.remove(&removed).expect("it is there");
+        preparing.join().expect("no panic").expect("it is prepared");
+        log.append(&next, &[1]).expect("it fits");
+        let bytes = std::fs::read(place.path().join(&next)).expect("it is there");
+        assert!(bytes[1..].iter().all(|byte| *byte == 0), "round {round}");
+        // Without the file, its name shows the next beginning.
+        std::fs::remove_file(place.path().join(".old")).expect("the removal left it");
+    }
+}

@@ -8,7 +8,8 @@ use super::server::{
 use crate::cases::{self, Case, Outcome};
 use crate::{
     AsideReason, Completeness, Disk, DiskOp, FORMAT, Finding, Identity, Quarantined, Record,
-    Recovered, WriteMark, list_quarantine, recover, segment_file, segment_sequence, supersede,
+    Recovered, WriteMark, list_quarantine, note_divergence, recover, segment_file,
+    segment_sequence, supersede,
 };
 use flotilla_types::{ClusterId, Incarnation, Index, NodeId};
 
@@ -53,11 +54,22 @@ fn trimmed() -> Server {
     server
 }
 
+/// After a start with another cluster's id.
+pub(super) fn mistyped(mut server: Server) -> Server {
+    let state = recovered(&server.disk, OTHER_CLUSTER);
+    server.disk.execute(&state.repairs);
+    server
+}
+
 fn images() -> Vec<Image> {
     let mut images = identities();
     images.extend(logs());
     images.extend(contradictions());
     images.extend(snapshots());
+    let mut diverged = history();
+    diverged.disk.execute(&note_divergence(Incarnation::FIRST));
+    images.push(image(Case::Diverged, "a note", diverged));
+    images.push(image(Case::TakenBack, "a mistyped id", mistyped(history())));
     images
 }
 
@@ -460,7 +472,9 @@ impl Image {
                 assert!(after.read(file).is_err(), "{place}: {file}");
             }
         }
-        let kept = |file: &&String| after.read(file).is_ok();
+        let kept = |file: &&String| {
+            after.read(file.trim_end_matches(".quarantine")).is_ok() || after.read(file).is_ok()
+        };
         let moved = |file: &&String| after.read(&format!("{file}.quarantine")).is_ok();
         let gone = self.disk.names();
         let gone = gone.iter().find(|file| !kept(file) && !moved(file));

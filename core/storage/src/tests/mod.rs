@@ -9,6 +9,8 @@ mod damage;
 mod disk;
 mod entry_range;
 mod log;
+mod reused;
 mod server;
 mod survey;
+mod take_back;
 mod wal;

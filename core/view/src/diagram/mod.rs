@@ -106,7 +106,7 @@ impl Diagram {
             .iter()
             .flat_map(|slice| &slice.arrows)
             .chain(&in_flight);
-        let mut counts = vec![0; MessageKind::ALL.len()];
+        let mut counts = vec![0; MessageKind::of_all_levels().count()];
         let mut wanted = Vec::new();
         for arrow in arrows.filter(in_window) {
             counts[arrow.kind as usize] += arrow.count;
@@ -132,7 +132,7 @@ impl Diagram {
             read_to: read_to.0,
             lanes: lanes.names(),
             servers: u32::from(lanes.servers),
-            kinds: MessageKind::ALL.to_vec(),
+            kinds: MessageKind::of_all_levels().collect(),
             counts,
             merged_within: merged_within.max(u64::from(is_thinned)),
             arrows: arrow_columns(&arrows),

@@ -51,6 +51,11 @@ pub(crate) fn label(action: &Action) -> String {
         | Action::FailSyncs { node, .. }
         | Action::RestoreImage { node, .. } => format!("{node}'s disk changed"),
         Action::RecreateCluster { .. } => "new cluster".into(),
+        Action::SetCalendar { node, .. } => format!("{node}'s calendar set"),
+        Action::EditSetting { node, .. }
+        | Action::MistypeCluster { node }
+        | Action::CorrectCluster { node } => format!("{node}'s settings changed"),
+        Action::Init { node } => format!("{node} made new"),
         Action::Ask { client, operation } => {
             format!("{client}'s request: {}", quote(operation.to_string(), 6).0)
         }
@@ -153,6 +158,26 @@ pub(crate) fn sentence(action: &Action) -> String {
             format!("{node}'s disk is replaced with a saved copy.")
         }
         Action::RecreateCluster { .. } => "A new cluster starts with empty disks.".into(),
+        Action::SetCalendar {
+            node,
+            ahead,
+            behind,
+        } => {
+            let micros = |by: &Option<Duration>| by.unwrap_or_default().0.cast_signed();
+            let offset = micros(ahead) - micros(behind);
+            caption(*node, &SimEventKind::CalendarSet { offset })
+        }
+        Action::EditSetting { node, name, value } => {
+            let (name, value) = (name.clone(), value.clone());
+            caption(*node, &SimEventKind::SettingEdited { name, value })
+        }
+        Action::MistypeCluster { node } => {
+            format!("The cluster's id is mistyped in {node}'s settings.")
+        }
+        Action::CorrectCluster { node } => {
+            format!("The cluster's id is corrected in {node}'s settings.")
+        }
+        Action::Init { node } => caption(*node, &SimEventKind::Initialized),
         Action::Ask { client, operation } => format!("{client} asks: {operation}"),
     }
 }

@@ -1,6 +1,7 @@
 //! Commands, reads and answers of the cache, as labels.
 
 use flotilla_cache::{Answer, Command, Configure, Found, text};
+use flotilla_types::Instant;
 
 pub(crate) fn command_text(command: &Command) -> String {
     match command {
@@ -9,6 +10,9 @@ pub(crate) fn command_text(command: &Command) -> String {
         Command::CloseSession(session) => format!("close session {session}"),
         Command::Apply(apply) => apply.operation.to_string(),
         Command::Advance => "advance the log's time".into(),
+        Command::Found(_) => "record the cluster's identity and settings".into(),
+        Command::Restarted(_) => "record the settings that servers have started with".into(),
+        Command::Ahead(by) => format!("record that the log's time is {by} ahead of the calendar"),
         Command::Evict(chosen) => {
             format!("evict {} that the model suggested", key_count(chosen.len()))
         }
@@ -37,6 +41,10 @@ pub(crate) fn found_text(found: &Found) -> String {
         Found::Described(keys) => found_of(keys),
         Found::Counted { keys } => key_count(*keys as usize),
         Found::Scanned { keys, .. } => key_count(keys.len()),
+        Found::Expiry(None) => "no such key".into(),
+        Found::Expiry(Some(None)) => "no expiry".into(),
+        Found::Expiry(Some(Some(at))) => format!("expires at {}", Instant(at.0)),
+        Found::Settings(..) => "the settings".into(),
     }
 }
 

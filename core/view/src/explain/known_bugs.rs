@@ -94,6 +94,17 @@ pub(super) fn consensus(node: NodeId, mutant: Mutant, effect: &BugEffect) -> Exp
             let kept = entries(*first, *last);
             format!("{node} keeps {kept}, although they may contradict the snapshot.")
         }
+        BugEffect::VoteRestoredEarly { node: returned } => {
+            format!(
+                "{node} lets {returned}'s vote count again, although {returned} has not caught up."
+            )
+        }
+        BugEffect::OverwrittenStillExpected { first } => {
+            format!("{node} overwrites entry {first}, and will take the old write for the new one.")
+        }
+        BugEffect::EarlierAnswerTaken => {
+            format!("{node} takes an answer from before its restart for a new one.")
+        }
         BugEffect::OldEntriesKept { covers } => {
             let covered = covers.index;
             format!(

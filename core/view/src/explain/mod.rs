@@ -11,6 +11,7 @@ pub(crate) mod faults;
 mod known_bugs;
 mod leases;
 pub(crate) mod membership;
+mod operators;
 pub(crate) mod recovery;
 mod rejoin;
 pub(crate) mod search;

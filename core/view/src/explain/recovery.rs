@@ -35,6 +35,17 @@ fn found(node: NodeId, finding: &Finding) -> (String, Option<String>) {
                 "{node} renews its identity: it is now incarnation {given}."
             )),
         ),
+        Finding::TakenBack { cluster, files } => (
+            format!("{node} takes back its own files."),
+            Some(format!(
+                "A start as cluster {cluster} had set {} aside.",
+                count(*files, "file", "files")
+            )),
+        ),
+        Finding::Diverged => (
+            format!("{node} finds a note: its data differs from a majority's."),
+            None,
+        ),
         Finding::Superseded { by } => (
             format!("{node} finds a note: the cluster no longer accepts this data."),
             Some(format!(
@@ -252,7 +263,9 @@ fn aside(node: NodeId, why: &AsideReason) -> (&'static str, &'static str, Option
     match why {
         AsideReason::ObsoleteNote => ("an old note", "it no longer matters", None),
         AsideReason::OtherCluster => ("a file", "it belongs to another cluster", None),
-        AsideReason::Stray => ("a file", "it is not part of its log", None),
+        AsideReason::Stray | AsideReason::BesideTakenBack => {
+            ("a file", "it is not part of its log", None)
+        }
         AsideReason::EarlierIncarnation => {
             ("an old log file", "its content is in the new log", None)
         }

@@ -1,6 +1,7 @@
 //! Events of one replica in words.
 
 use super::cache::command_text;
+use super::operators;
 use super::{
     Explanation, consensus, count, detail, dissertation, end, ends, entry, eviction, known_bugs,
     ms, paper, quote, recovery, rejoin, sentence, size, story, trace,
@@ -81,6 +82,14 @@ pub(super) fn explain(node: NodeId, event: &Event) -> Explanation {
             },
             Some("It takes no more requests.".into()),
         ),
+        Event::Stopped(error) => operators::stopped(node, error),
+        Event::LevelReached { level, index } => operators::level_reached(node, *level, *index),
+        Event::SettingChanged { name, value } => operators::setting_changed(node, name, value),
+        Event::SettingDiffers { name, own, used } => operators::setting_differs(node, name, (own, used)),
+        Event::CalendarsDisagree => operators::calendars_disagree(node),
+        Event::LogTimeAhead { by } => operators::log_time_ahead(node, *by),
+        Event::ServerDiffers { server, index } => operators::server_differs(node, *server, *index),
+        Event::Diverged { index } => operators::diverged(node, *index),
         Event::ShutDown => story(
             "shut-down",
             format!("{node} has shut down."),
@@ -123,6 +132,9 @@ pub(super) fn explain(node: NodeId, event: &Event) -> Explanation {
                     "It replaces the entries that {node} can't read. {}",
                     consensus::snapshot(*covers, *bytes)
                 ),
+                SnapshotReason::LevelRaised => format!("What the entries of level 1 do depends on its own settings. {}", consensus::snapshot(*covers, *bytes)),
+                SnapshotReason::Damaged => format!("Followers find the one before damaged. {}", consensus::snapshot(*covers, *bytes)),
+SnapshotReason::ServerDiffers => format!("A server whose data differs needs it. {}", consensus::snapshot(*covers, *bytes)),
                 SnapshotReason::Requested => format!(
                     "An operator asked for it. {}",
                     consensus::snapshot(*covers, *bytes)

@@ -1,6 +1,7 @@
 //! What happens around the servers, in words: messages, clients, the network, clocks.
 
 use super::cache::{answer_text, key_count};
+use super::operators;
 use super::{
     Explanation, alerts, count, detail, dissertation, end, faults, list, moment, number, paper,
     quote, sentence, server, span, story, trace,
@@ -214,6 +215,15 @@ pub(super) fn explain(place: Place, what: &SimEventKind) -> Explanation {
                 moment(*saved_at)
             )),
         ),
+        SimEventKind::CalendarSet { offset } => operators::calendar_set(place, *offset),
+        SimEventKind::SettingEdited { name, value } => {
+            operators::setting_edited(place, name, value)
+        }
+        SimEventKind::ClusterEdited {
+            cluster,
+            is_mistyped,
+        } => operators::cluster_edited(place, *cluster, *is_mistyped),
+        SimEventKind::Initialized => operators::initialized(place),
         SimEventKind::ForeignSnapshotAdded { covers, cluster } => story(
             "image",
             format!("A snapshot of another cluster is put on {place}'s disk."),
@@ -344,6 +354,8 @@ pub(super) fn a_message(kind: MessageKind) -> &'static str {
         MessageKind::Response => "an answer",
         MessageKind::Question => "a question",
         MessageKind::Advice => "an answer",
+        MessageKind::Status => "a status request",
+        MessageKind::StatusResponse => "a status response",
     }
 }
 

@@ -181,6 +181,20 @@ impl Comparison<'_> {
                     file(label),
                 )
             }
+            Finding::TakenBack { cluster, files } => (
+                "a start with another cluster's id has set its files aside".into(),
+                (
+                    "cluster at that start",
+                    cluster.to_string(),
+                    self.identity.cluster.to_string(),
+                ),
+                file(format!("{files} files set aside")),
+            ),
+            Finding::Diverged => (
+                "a note says that its results differ from a majority's".into(),
+                ("notes", "diverged".into(), "none".into()),
+                file("note: diverged".into()),
+            ),
             Finding::SetAside { file, why, .. } => return self.of_file(file, why),
             _ => return None,
         })
@@ -197,6 +211,11 @@ impl Comparison<'_> {
                 "a note is about an earlier incarnation".into(),
                 ("notes", name.into(), "none".into()),
                 file(format!("note: {name}")),
+            ),
+            AsideReason::BesideTakenBack => (
+                "a file is from a start with another cluster's id".into(),
+                ("files", name.into(), "only its own".into()),
+                file(name.into()),
             ),
             AsideReason::EarlierIncarnation => (
                 "it still has files of an earlier log".into(),

@@ -29,9 +29,14 @@ pub(crate) enum Busy {
 pub(super) fn reasons(world: &World) -> Vec<Busy> {
     let running = || world.nodes().iter().filter_map(|node| node.replica());
     let mut all = behind(running().collect());
-    // Once all logs agree, heartbeats and their answers change nothing.
+    // Once all logs agree, heartbeats, status requests and their answers change nothing.
     let messages = world.network().in_flight().filter(|message| {
-        let idle = [MessageKind::Heartbeat, MessageKind::AppendResponse];
+        let idle = [
+            MessageKind::Heartbeat,
+            MessageKind::AppendResponse,
+            MessageKind::Status,
+            MessageKind::StatusResponse,
+        ];
         !idle.contains(&message.payload.kind())
     });
     match messages.count() as u64 {

@@ -62,6 +62,7 @@ fn entry(entry: &Entry) -> String {
 pub fn message(message: &Message) -> String {
     let term = message.term();
     let body = match message {
+        Message::StatusRequest(_) | Message::StatusResponse(_) => "status".into(),
         Message::PreVoteRequest(m) => format!("pre-vote? last {}", m.last),
         Message::PreVoteResponse(m) => format!("pre-vote {}", yes(m.granted)),
         Message::VoteRequest(m) => {

@@ -229,6 +229,8 @@ impl Server {
             | Message::SnapshotRequest(_)
             | Message::ReadIndexRequest(_)
             | Message::ReadIndexResponse(_)
+            | Message::StatusRequest(_)
+            | Message::StatusResponse(_)
             | Message::TimeoutNow(_) => true,
         }
     }

@@ -5,7 +5,7 @@ use flotilla_sim::SimDisk;
 use flotilla_storage::cases::Case;
 use flotilla_storage::{
     Config, Disk, DiskError, DiskOp, FileInfo, HardState, Identity, LogEntry, Record, SnapshotMark,
-    Wal, recover, save_snapshot, segment_file, supersede,
+    Wal, note_divergence, recover, save_snapshot, segment_file, supersede,
 };
 use flotilla_types::{ClusterId, Incarnation, Index, NodeId, Position, Term};
 
@@ -174,7 +174,13 @@ impl Disk for Unreadable {
 type Fault = (&'static [Case], fn(&mut Server));
 
 /// Each is done to a server with a history.
-const OWNERS: [Fault; 8] = [
+const OWNERS: [Fault; 10] = [
+    (&[Case::TakenBack], |it| {
+        *it = Server::on(it.disk.clone(), OTHER_CLUSTER)
+    }),
+    (&[Case::Diverged], |it| {
+        it.execute(&note_divergence(Incarnation::FIRST))
+    }),
     (&[Case::DataMissing], |it| it.disk.wipe()),
     (&[Case::Superseded], |it| {
         it.execute(&supersede(Incarnation(4)))

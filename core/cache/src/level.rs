@@ -1,0 +1,170 @@
+//! What the log decides from level 2 on: the settings, and how log time relates to the calendar.
+
+use super::command::{Command, Expiry, Operation, StampedCommand};
+use super::config::Config;
+use super::query::Query;
+use super::refusal::Refusal;
+use flotilla_types::{CalendarTime, Duration, Level, LogTime, NodeId, Settings};
+use serde::{Deserialize, Serialize};
+
+/// Settings of the cache by their names, with values as a file has them. Unlike the positions of
+/// fields, names stay the same when settings are added.
+pub type NamedSettings = Vec<(String, String)>;
+
+/// The first entry of a new cluster, or the one that raises an older cluster to level 2. Only the first
+/// in a log counts.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Founding {
+    /// Drawn by the leader, so that no other founding has it.
+    pub id: u64,
+    /// The calendar time at which log time was 0.
+    pub epoch: CalendarTime,
+    pub settings: NamedSettings,
+}
+
+/// The settings with which a server was started have changed.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Restarted {
+    /// Each such server, with all its settings.
+    pub servers: Vec<(NodeId, NamedSettings)>,
+    /// The new values that all voters name. The cluster uses them from here on.
+    pub agreed: NamedSettings,
+}
+
+impl Restarted {
+    #[must_use]
+    pub fn new(servers: Vec<(NodeId, NamedSettings)>, agreed: NamedSettings) -> Restarted {
+        Restarted { servers, agreed }
+    }
+}
+
+/// How the encoding of a founding begins: no time, no reads, and the number of its variant.
+const FOUNDING_PREFIX: [u8; 3] = [0, 0, 7];
+
+impl Founding {
+    #[must_use]
+    pub fn new(id: u64, epoch: CalendarTime, config: &Config) -> Founding {
+        let settings = config.named();
+        Founding {
+            id,
+            epoch,
+            settings,
+        }
+    }
+
+    /// It has no stamp, so that [`Founding::decode`] can tell it from other commands at once.
+    #[must_use]
+    pub fn stamped(self) -> StampedCommand {
+        StampedCommand::without_stamp(Command::Found(Box::new(self)))
+    }
+
+    /// `None` for the payload of any other entry.
+    #[must_use]
+    pub fn decode(bytes: &[u8]) -> Option<Founding> {
+        let rest = bytes.strip_prefix(&FOUNDING_PREFIX)?;
+        postcard::from_bytes(rest).ok()
+    }
+}
+
+/// How log time relates to the calendar.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Calendar {
+    /// The calendar time at which log time was 0.
+    pub epoch: CalendarTime,
+    /// How far log time has got ahead, because it can't go back when clocks do.
+    pub ahead: Duration,
+}
+
+impl Calendar {
+    /// The log time at which the calendar shows `time`.
+    #[must_use]
+    pub fn log_time(self, time: CalendarTime) -> LogTime {
+        LogTime((time + self.ahead).since(self.epoch).0)
+    }
+
+    #[must_use]
+    pub fn time(self, time: LogTime) -> CalendarTime {
+        CalendarTime(
+            (self.epoch + Duration(time.0))
+                .0
+                .saturating_sub(self.ahead.0),
+        )
+    }
+}
+
+impl Config {
+    #[must_use]
+    pub fn named(&self) -> NamedSettings {
+        let all = self.settings().into_iter();
+        all.map(|one| (one.name.into(), one.given)).collect()
+    }
+
+    /// The settings whose values differ from those of `other`.
+    #[must_use]
+    pub fn differences(&self, other: &Config) -> NamedSettings {
+        if self == other {
+            return Vec::new();
+        }
+        let (mut named, other) = (self.named(), other.named());
+        named.retain(|setting| !other.contains(setting));
+        named
+    }
+
+    /// # Errors
+    /// The first setting that is unknown, can't be read, or is out of its range.
+    pub fn with(&self, changes: &[(String, String)]) -> Result<Config, Refusal> {
+        let mut config = self.clone();
+        let mut changes = changes.iter();
+        let set = changes.try_for_each(|(name, value)| config.set(name, value));
+        let valid = set.and_then(|()| config.validate());
+        valid.map_err(|error| Refusal::Setting(error.within("cache").to_string()))?;
+        Ok(config)
+    }
+}
+
+impl Command {
+    /// The lowest level whose servers all know it.
+    #[must_use]
+    pub fn level(&self) -> Level {
+        match self {
+            Command::Apply(apply) => apply.operation.level(),
+            Command::Found(_) | Command::Restarted(_) | Command::Ahead(_) => Level::TWO,
+            _ => Level::ONE,
+        }
+    }
+}
+
+impl Operation {
+    /// The lowest level whose servers all know it.
+    #[must_use]
+    pub fn level(&self) -> Level {
+        match self {
+            Operation::Batch(all) | Operation::Series(all) => {
+                all.iter().map(Operation::level).max().unwrap_or_default()
+            }
+            Operation::Read(query) => query.level(),
+            Operation::ExpireAt { .. }
+            | Operation::Configure(_)
+            | Operation::RaiseLevel
+            | Operation::PutWhen {
+                expiry: Expiry::At(_),
+                ..
+            } => Level::TWO,
+            _ => Level::ONE,
+        }
+    }
+}
+
+impl Query {
+    /// The lowest level whose servers all know it.
+    #[must_use]
+    pub fn level(&self) -> Level {
+        match self {
+            Query::Expiry { .. } | Query::Settings => Level::TWO,
+            _ => Level::ONE,
+        }
+    }
+}

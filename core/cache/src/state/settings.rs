@@ -1,0 +1,75 @@
+//! The commands that change settings. A change counts from its entry on: values that a lower limit
+//! would refuse stay in the cache.
+
+use super::{Applied, Cache};
+use crate::{Answer, Calendar, Config, Configure, Founding};
+use flotilla_types::{Duration, Level};
+
+impl Cache {
+    #[must_use]
+    pub fn level(&self) -> Level {
+        self.state.calendar.map_or(Level::ONE, |_| Level::TWO)
+    }
+
+    /// `None` at level 1.
+    #[must_use]
+    pub fn calendar(&self) -> Option<Calendar> {
+        self.state.calendar
+    }
+
+    pub(super) fn configure(&mut self, change: Configure, out: &mut Applied) -> Answer {
+        if let Some(refusal) = Config::configure_refusal(&change) {
+            return Answer::Refused(refusal);
+        }
+        if let Some(policy) = change.policy {
+            self.config.policy = policy;
+            let entries = &mut self.state.store.entries;
+            self.state.eviction.switch(policy, entries);
+        }
+        if let Some(capacity) = change.capacity {
+            (self.config.capacity_bytes, self.state.capacity) = (capacity, capacity);
+            self.state.eviction.set_capacity(capacity);
+            self.state.make_room(0, out);
+        }
+        Answer::Configured
+    }
+
+    pub(super) fn found(&mut self, founding: &Founding, out: &mut Applied) -> Answer {
+        if self.state.calendar.is_some() {
+            return Answer::Configured;
+        }
+        let (epoch, ahead) = (founding.epoch, Duration::ZERO);
+        self.state.calendar = Some(Calendar { epoch, ahead });
+        // What an empty cache was made with must leave no trace.
+        if self.state.entries_created == 0
+            && let Ok(config) = self.config.with(&founding.settings)
+        {
+            self.state.eviction = Cache::new(config).state.eviction;
+        }
+        self.change_settings(&founding.settings, out)
+    }
+
+    pub(super) fn change_settings(
+        &mut self,
+        changes: &[(String, String)],
+        out: &mut Applied,
+    ) -> Answer {
+        self.config = match self.config.with(changes) {
+            Ok(config) => config,
+            Err(refusal) => return Answer::Refused(refusal),
+        };
+        let (policy, capacity) = (self.config.policy, self.config.capacity_bytes);
+        let change = Configure {
+            policy: (policy != self.policy()).then_some(policy),
+            capacity: (capacity != self.capacity()).then_some(capacity),
+        };
+        self.configure(change, out)
+    }
+
+    pub(super) fn set_ahead(&mut self, by: Duration) -> Answer {
+        if let Some(calendar) = &mut self.state.calendar {
+            calendar.ahead = by;
+        }
+        Answer::Advanced
+    }
+}

@@ -1,0 +1,109 @@
+//! Compares log time at level 2 with true time: keys expire neither early nor late.
+
+use flotilla_cache::Command;
+use flotilla_replica::{Event, Replica};
+use flotilla_sim::{Place, SimEventKind, Step, World};
+use flotilla_types::{Duration, Index, Instant, NodeId, SmallMap, SmallSet};
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Expiry {
+    /// Servers whose calendar clock was ever ahead, and ever behind.
+    ahead: SmallSet<NodeId>,
+    behind: SmallSet<NodeId>,
+    /// Whether a monotonic clock has left its bounds. Log time may then run ahead with it.
+    is_unreliable: bool,
+    had_leader: bool,
+    fewest_voters: usize,
+    /// The end of each leader's log after its latest step.
+    proposed: SmallMap<NodeId, Index>,
+}
+
+/// A host tells its replica of the calendar only if that has moved, and a step takes a microsecond.
+const PRECISION: Duration = Duration::millis(1);
+
+/// A leader uses a reading of another clock for this long.
+const READING_LASTS: Duration = Duration::millis(3_100);
+
+impl Expiry {
+    /// Returns which entry has a wrong time.
+    pub(super) fn observe(&mut self, world: &World, step: &Step) -> Option<String> {
+        let bound = world.scenario().server.raft.clock_drift_ppm;
+        for event in &step.events {
+            match (event.place, &event.kind) {
+                (Place::Node(node), SimEventKind::CalendarSet { offset: 1.. }) => {
+                    self.ahead.extend([node])
+                }
+                (Place::Node(node), SimEventKind::CalendarSet { offset: ..=-1 }) => {
+                    self.behind.extend([node])
+                }
+                (_, SimEventKind::ClockSet { .. }) => self.is_unreliable |= self.had_leader,
+                (_, SimEventKind::ClockDrifts { ppm }) => {
+                    self.is_unreliable |= ppm.unsigned_abs() > bound
+                }
+                (
+                    _,
+                    SimEventKind::Replica(Event::Raft(flotilla_raft::Event::BecameLeader {
+                        ..
+                    })),
+                ) => {
+                    let first = world.scenario().voters.unwrap_or(world.scenario().nodes);
+                    if !std::mem::replace(&mut self.had_leader, true) {
+                        self.fewest_voters = first as usize;
+                    }
+                }
+                (
+                    _,
+                    SimEventKind::Replica(Event::Raft(flotilla_raft::Event::MembershipAdopted {
+                        membership,
+                        ..
+                    })),
+                ) => {
+                    self.fewest_voters = self.fewest_voters.min(membership.voters.len());
+                }
+                _ => {}
+            }
+        }
+        let mut running = world.nodes().iter().filter_map(|node| node.replica());
+        running.find_map(|replica| self.wrong_entry(world, replica))
+    }
+
+    /// Looks at the requests that the server has proposed in this step.
+    fn wrong_entry(&mut self, world: &World, replica: &Replica) -> Option<String> {
+        let (id, raft) = (replica.id(), replica.raft());
+        let last = raft.log().last().index;
+        let before = self.proposed.insert(id, last)?;
+        let epoch = replica.cache().calendar()?.epoch;
+        if before >= last || raft.leader() != Some(id) || self.is_unreliable {
+            return None;
+        }
+        let tolerance = self.tolerance(world);
+
+        let may_be_early = !self.ahead.is_empty() && self.ahead.len() * 2 >= self.fewest_voters;
+        let mut own = raft
+            .log()
+            .range(before, last)
+            .filter(|entry| entry.position.term == raft.term());
+        own.find_map(|entry| {
+            let stamped = super::log_time::command(entry)?;
+            let time = Instant((epoch + Duration(stamped.time.0)).0);
+            let is_early = time > world.now() + tolerance && !may_be_early;
+            let is_late = time + tolerance < world.now() && self.behind.is_empty();
+            let is_request = matches!(stamped.command, Command::Apply(_));
+            // At level 1, log time has no calendar: the first one may have been wrong.
+            let is_shifted = epoch.0 > 0 && !(self.ahead.is_empty() && self.behind.is_empty());
+            (is_request && !is_shifted && (is_early || is_late))
+                .then(|| format!("{id} gives entry {} the time {time}", entry.position.index))
+        })
+    }
+
+    /// With a wrong clock of its own, a leader knows the time only within a round trip.
+    fn tolerance(&self, world: &World) -> Duration {
+        let config = &world.scenario().server;
+        let exact = config.log_time.resolution + PRECISION;
+        if self.ahead.is_empty() && self.behind.is_empty() {
+            return exact;
+        }
+        let drift = READING_LASTS.0 * 2 * config.raft.clock_drift_ppm / 1_000_000;
+        exact + config.raft.election_timeout_max + Duration(drift)
+    }
+}

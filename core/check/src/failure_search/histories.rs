@@ -1,0 +1,104 @@
+//! What must hold even after a majority was told to forget: a server that still has committed entries keeps
+//! them, and does not go on with a leader that has others.
+
+use flotilla_replica::{AppliedDigest, Event, Replica};
+use flotilla_sim::{Place, SimEventKind, Step, World};
+use flotilla_types::{Fingerprint, Index, Level, List, NodeId, SmallMap};
+
+/// A digest of each applied entry, from the first on.
+type History = List<u64>;
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Histories {
+    /// Of the servers that run, as far as they are known.
+    applied: SmallMap<NodeId, History>,
+    /// Of every state that was seen, so that it is known again after a start or from a snapshot.
+    known: SmallMap<AppliedDigest, History>,
+    /// Whether servers have lost data without knowing it. No other check holds then.
+    pub(super) is_majority_wrong: bool,
+}
+
+impl Histories {
+    /// Returns which server has given up what it had applied.
+    pub(super) fn observe(&mut self, world: &World, step: &Step) -> Option<String> {
+        let mut wrong = None;
+        for event in &step.events {
+            let Place::Node(node) = event.place else {
+                continue;
+            };
+            match &event.kind {
+                SimEventKind::Initialized | SimEventKind::DiskRestored { .. } => {
+                    self.is_majority_wrong = true
+                }
+                SimEventKind::Started { .. } => drop(self.applied.remove(&node)),
+                SimEventKind::Replica(Event::Raft(flotilla_raft::Event::SnapshotInstalled {
+                    ..
+                })) => {
+                    wrong = wrong.or(self.on_installed(world, node));
+                }
+                _ => {}
+            }
+        }
+        let running = world.nodes().iter().filter_map(|node| node.replica());
+        running.for_each(|replica| self.follow(replica));
+        wrong
+    }
+
+    fn on_installed(&mut self, world: &World, node: NodeId) -> Option<String> {
+        let (before, replica) = (self.applied.remove(&node)?, world.node(node).replica()?);
+        let after = self.known.get(&replica.applied_digest())?;
+        let index = first_difference(&before, after).filter(|_| replica.level() > Level::ONE)?;
+        Some(format!(
+            "{node} gives up its committed entry {index} for a snapshot"
+        ))
+    }
+
+    fn follow(&mut self, replica: &Replica) {
+        let (id, digest, applied) = (
+            replica.id(),
+            replica.applied_digest(),
+            replica.applied().index,
+        );
+        let before = self.applied.get(&id);
+        if before.is_some_and(|history| history.len() as u64 == applied.0) {
+            return;
+        }
+        let mut history = before
+            .or(self.known.get(&digest))
+            .cloned()
+            .unwrap_or_default();
+        let new = replica
+            .raft()
+            .log()
+            .range(Index(history.len() as u64), applied);
+        history.extend(new.map(Fingerprint::of));
+        if history.len() as u64 == applied.0 {
+            self.known.insert(digest, history.clone());
+            self.applied.insert(id, history);
+        } else {
+            self.applied.remove(&id);
+        }
+    }
+
+    /// A server that still follows a leader with another history.
+    pub(super) fn unnoticed(&self, world: &World) -> Option<String> {
+        let leader = world.leader()?;
+        let theirs = self.applied.get(&leader)?;
+        self.applied.iter().find_map(|(node, own)| {
+            let replica = world.node(*node).replica()?;
+            let follows = replica.raft().leader() == Some(leader) && replica.level() > Level::ONE;
+            let index = first_difference(own, theirs).filter(|_| follows)?;
+            Some(format!(
+                "{node} follows {leader}, which has applied another entry {index}"
+            ))
+        })
+    }
+}
+
+fn first_difference(one: &History, other: &History) -> Option<usize> {
+    let place = one
+        .iter()
+        .zip(other.iter())
+        .position(|(one, other)| one != other);
+    place.map(|place| place + 1)
+}

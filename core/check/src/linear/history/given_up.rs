@@ -1,0 +1,265 @@
+//! What the servers did with writes that their clients gave up.
+//!
+//! Such a write may take effect at any time, so each doubles the orders to try. But in a simulation it is
+//! known whether a server applied it, and mostly what that server answered. The search leaves the write
+//! out until then, and uses that answer. This can't hide a wrong one: an order that it finds also explains
+//! what the clients saw.
+
+use super::History;
+use crate::linear::call::{self, AnswerKind, Call, Outcome};
+use crate::linear::{Contradiction, Environment};
+use flotilla_cache::{Answer, Apply, Operation, Refusal, Sequence, SessionId};
+use flotilla_replica::ClientId;
+use flotilla_sim::{Answered, OperationResult};
+use flotilla_types::{Fingerprint, Index, Instant, Level, Map, SmallMap};
+use std::sync::Arc;
+
+/// Of more writes that were given up and not applied, the oldest are forgotten.
+const MAX_WRITES: usize = 10_000;
+
+/// A request, and the place of an operation in it.
+type Part = (SessionId, Sequence, usize);
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Writes {
+    /// By the numbers of their calls.
+    unapplied: Map<u64, Write>,
+    of_part: Map<Part, u64>,
+    /// The numbers of those that were not sent yet, with their clients and the digests of their operations.
+    unsent: SmallMap<u64, (ClientId, u64)>,
+    /// The newest request of each session that was sent.
+    newest: Map<SessionId, Sequence>,
+    /// Those that were applied in this step, by their entry and their place in it.
+    applied: SmallMap<(Index, usize), Arc<Call>>,
+    /// The answers that were sent to open calls.
+    sent: SmallMap<u64, OperationResult>,
+    /// Calls whose entry was applied without an answer to them: a series may end early, or be refused.
+    unsure: Map<u64, ()>,
+}
+
+#[derive(Clone, Debug)]
+struct Write {
+    call: Arc<Call>,
+    part: Option<Part>,
+}
+
+/// What is known of a write when its client gives it up.
+pub(super) enum Known {
+    NotApplied,
+    Answer(OperationResult),
+    Nothing,
+}
+
+/// `None` for a read, and if the log may have the operation in another form.
+fn digest(call: &Call) -> Option<u64> {
+    let operation = call.writes().then(|| Operation::from(&*call.operation))?;
+    (operation.level() == Level::ONE).then(|| Fingerprint::of(&operation))
+}
+
+fn parts(apply: &Apply) -> impl Iterator<Item = (Part, &Operation)> {
+    let all = match &apply.operation {
+        Operation::Series(all) => all,
+        one => std::slice::from_ref(one),
+    };
+    let places = all.iter().enumerate();
+    places.map(|(place, one)| ((apply.session, apply.sequence, place), one))
+}
+
+impl Writes {
+    pub(super) fn begin(&mut self, call: &Arc<Call>) {
+        if let Some(digest) = digest(call) {
+            let (number, call, part) = (call.number(), Arc::clone(call), None);
+            self.unsent.insert(number, (call.client, digest));
+            self.unapplied.insert(number, Write { call, part });
+        }
+    }
+
+    /// A client sends equal operations in the order of their calls.
+    fn send(&mut self, client: ClientId, (part, operation): (Part, &Operation)) {
+        let wanted = (client, Fingerprint::of(operation));
+        let unsent = self.unsent.iter().find(|(_, unsent)| **unsent == wanted);
+        if let Some(number) = unsent.map(|(number, _)| *number)
+            && let Some(write) = self.unapplied.get_mut(&number)
+        {
+            write.part = Some(part);
+            self.unsent.remove(&number);
+            self.of_part.insert(part, number);
+        }
+    }
+
+    fn remove(&mut self, number: u64) -> Option<Arc<Call>> {
+        let write = self.unapplied.remove(&number)?;
+        if let Some(part) = write.part {
+            self.of_part.remove(&part);
+        }
+        Some(write.call)
+    }
+
+    pub(super) fn end(&mut self, call: &Call, is_given_up: bool) -> Known {
+        let number = call.number();
+        let sent = self.sent.remove(&number);
+        self.unsent.remove(&number);
+        self.unsure.remove(&number);
+        if !is_given_up {
+            self.remove(number);
+            return Known::Nothing;
+        }
+        let Some(write) = self.unapplied.get_mut(&number) else {
+            return sent.map_or(Known::Nothing, Known::Answer);
+        };
+        write.call = Arc::new(call.without_answer());
+        let oldest = self.unapplied.first().map(|(oldest, _)| *oldest);
+        if let Some(oldest) = oldest.filter(|_| self.unapplied.len() > MAX_WRITES) {
+            self.remove(oldest);
+        }
+        Known::NotApplied
+    }
+
+    /// What is left of a call without an answer once nothing is known of the state.
+    pub(super) fn after_restart(&self, call: &Arc<Call>) -> Option<Arc<Call>> {
+        if self.unapplied.contains_key(&call.number()) {
+            return Some(Arc::clone(call));
+        }
+        let may_come =
+            (call.writes() && digest(call).is_none()) || self.unsure.contains_key(&call.number());
+        may_come.then(|| Arc::new(call.without_answer()))
+    }
+}
+
+impl History {
+    /// From now on, it is told what servers apply and answer.
+    pub(crate) fn follow_servers(&mut self) {
+        self.writes.get_or_insert_default();
+    }
+
+    /// A client sends a request, maybe again.
+    pub(crate) fn on_sent(&mut self, client: ClientId, apply: &Apply) {
+        let Some(writes) = &mut self.writes else {
+            return;
+        };
+        if writes.newest.get(&apply.session) < Some(&apply.sequence) {
+            writes.newest.insert(apply.session, apply.sequence);
+            if writes.newest.len() > MAX_WRITES {
+                writes.newest.pop_first();
+            }
+            parts(apply).for_each(|part| writes.send(client, part));
+        }
+    }
+
+    /// The first server has applied this entry.
+    pub(crate) fn on_applied(&mut self, index: Index, apply: &Apply) {
+        for (part, _) in parts(apply) {
+            let Some(writes) = &mut self.writes else {
+                return;
+            };
+            let Some(call) = writes
+                .of_part
+                .get(&part)
+                .copied()
+                .and_then(|it| writes.remove(it))
+            else {
+                continue;
+            };
+            writes.applied.insert((index, part.2), Arc::clone(&call));
+            let id = self
+                .checking_group(&call.operation)
+                .filter(|_| call.is_outcome_unknown());
+            if let Some(group) = id.and_then(|id| self.groups.get_mut(id)) {
+                Arc::make_mut(group).calls.insert(call.number(), call);
+            }
+        }
+    }
+
+    /// Ends a step. `answer` is what a server has answered in it for an entry.
+    pub(crate) fn use_answers<'a>(
+        &mut self,
+        (now, environment): (Instant, Environment),
+        answer: impl Fn(Index) -> Option<&'a Answer>,
+    ) -> Option<Contradiction> {
+        let mut contradiction = None;
+        for ((index, place), call) in std::mem::take(&mut self.writes.as_mut()?.applied) {
+            let own = answer(index).and_then(|answer| match answer {
+                Answer::Series(all) => all.get(place),
+                Answer::Refused(Refusal::TooMany { .. } | Refusal::BatchTooLarge { .. }) => None,
+                one => Some(one).filter(|_| place == 0),
+            });
+            let result = match own {
+                None => {
+                    if !call.is_outcome_unknown() {
+                        self.writes.as_mut()?.unsure.insert(call.number(), ());
+                    }
+                    continue;
+                }
+                Some(Answer::Refused(refusal)) => OperationResult::Refused(refusal.clone()),
+                Some(own) => OperationResult::Applied {
+                    index: index.0,
+                    answer: Answer::Series(vec![own.clone()]),
+                },
+            };
+            if call.is_outcome_unknown() {
+                contradiction =
+                    contradiction.or(self.add_late_answer((now, environment), &call, result));
+            } else if let Some(writes) = &mut self.writes {
+                writes.sent.insert(call.number(), result);
+            }
+        }
+        contradiction
+    }
+
+    fn add_late_answer(
+        &mut self,
+        (now, environment): (Instant, Environment),
+        call: &Call,
+        result: OperationResult,
+    ) -> Option<Contradiction> {
+        let id = self.checking_group(&call.operation)?;
+        let outcome = Outcome::Open;
+        let open = Arc::new(Call {
+            outcome,
+            ..call.clone()
+        });
+        Arc::make_mut(self.groups.get_mut(id)?)
+            .calls
+            .insert(call.number(), open);
+        self.add_unheard_answer((now, environment), (id, call), result)
+    }
+
+    /// The call is open in its group, and its client never gets this answer.
+    pub(super) fn add_unheard_answer(
+        &mut self,
+        (now, environment): (Instant, Environment),
+        (id, call): (u64, &Call),
+        result: OperationResult,
+    ) -> Option<Contradiction> {
+        let ended = self.next_event(now);
+        let group = Arc::make_mut(self.groups.get_mut(id)?);
+        let seen = match call::classify(&call.operation, &result) {
+            AnswerKind::Conclusive => {
+                let (operation, invoked_at) = (Arc::clone(&call.operation), call.began.time);
+                let answered = Arc::new(Answered {
+                    operation,
+                    invoked_at,
+                    answered_at: now,
+                    result,
+                });
+                let outcome = Outcome::Answered {
+                    ended,
+                    answered,
+                    led_since: None,
+                };
+                group.add_outcome(
+                    Arc::new(Call {
+                        outcome,
+                        ..call.clone()
+                    }),
+                    environment,
+                )
+            }
+            AnswerKind::OutcomeUnknown | AnswerKind::NotApplied => {
+                group.remove_call(call.number());
+                Ok(None)
+            }
+        };
+        self.finish_answer((id, call.number()), seen, environment)
+    }
+}

@@ -1,0 +1,327 @@
+//! What the connections of one server ask the cluster.
+//!
+//! One [`Client`] serves them all, with one session. Questions that arrive together become one request:
+//! writes form a series in one entry of the log, and reads of values one read of many keys. So a thousand
+//! connections cost the cluster little more than one.
+
+mod level_one;
+mod reads;
+mod writes;
+
+pub use reads::ReadKind;
+
+use crate::{CallError, CallId, CallResult, Client, Event, Output, Reply};
+use flotilla_cache::{Answer, Command, Config, Found, Operation, Query, Refusal};
+use flotilla_replica::{Consistency, Outcome, Replica, Request, RequestBody, Response};
+use flotilla_types::{CalendarTime, Duration, Index, Instant, Level, NodeId, SmallMap, earlier};
+use std::collections::VecDeque;
+
+/// The most operations in one entry, and keys in one read, so that no step takes long.
+const MAX_TOGETHER: usize = 100;
+
+/// What a connection asks at once. It is not empty, and reads are of one [`ReadKind`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Asked {
+    Write(Vec<Operation>),
+    Read(Vec<Query>),
+}
+
+/// The answers to the first operations or queries, maybe to none. The rest was not executed: ask again.
+pub type Answers = Result<Vec<Answer>, CallError>;
+
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Answered<W> {
+    pub waiter: W,
+    pub answers: Answers,
+    /// The entry of the writes, or the last one that the reads saw. 0 if there is none.
+    pub index: Index,
+}
+
+/// `W` says who waits for an answer.
+#[derive(Clone, Debug)]
+pub struct Calls<W> {
+    client: Client,
+    consistency: Consistency,
+    /// As far as this server knows. From level 2 on they may be outdated, so only the cluster refuses.
+    limits: Config,
+    /// What its replica had when it was last asked.
+    replica_limits: Config,
+    level: Level,
+    leader: Option<NodeId>,
+    writes: VecDeque<Question<Operation, W>>,
+    /// Writes that seem to exceed a limit.
+    too_large: VecDeque<Question<Operation, W>>,
+    reads: SmallMap<ReadKind, VecDeque<Question<Query, W>>>,
+    in_flight: SmallMap<CallId, InFlight<W>>,
+    output: Output,
+    events: Vec<Event>,
+    answers: Vec<Answered<W>>,
+}
+
+#[derive(Clone, Debug)]
+struct Question<T, W> {
+    parts: Vec<T>,
+    since: Instant,
+    waiter: W,
+}
+
+#[derive(Clone, Debug)]
+enum InFlight<W> {
+    /// How many operations belong to each waiter.
+    Writes(Vec<(usize, W)>),
+    Reads(Vec<Question<Query, W>>),
+    /// A read of the limits, for these writes.
+    Limits(Vec<Question<Operation, W>>),
+}
+
+impl<W> Calls<W> {
+    /// The client's deadline also limits how long a question waits for it.
+    #[must_use]
+    pub fn new(client: Client, limits: Config, consistency: Consistency) -> Calls<W> {
+        Calls {
+            client,
+            consistency,
+            replica_limits: limits.clone(),
+            limits,
+            level: Level::ONE,
+            leader: None,
+            writes: VecDeque::new(),
+            too_large: VecDeque::new(),
+            reads: SmallMap::new(),
+            in_flight: SmallMap::new(),
+            output: Output::default(),
+            events: Vec::new(),
+            answers: Vec::new(),
+        }
+    }
+
+    /// `calendar` is what this server's calendar clock shows.
+    pub fn ask(&mut self, (since, calendar): (Instant, CalendarTime), asked: Asked, waiter: W) {
+        let is_level_one = self.level == Level::ONE;
+        match asked {
+            Asked::Write(mut parts) => {
+                if is_level_one {
+                    parts
+                        .iter_mut()
+                        .for_each(|one| level_one::operation(one, calendar));
+                }
+                self.ask_writes(Question {
+                    parts,
+                    since,
+                    waiter,
+                });
+            }
+            Asked::Read(mut parts) => {
+                if is_level_one {
+                    parts.iter_mut().for_each(level_one::query);
+                }
+                self.ask_reads(Question {
+                    parts,
+                    since,
+                    waiter,
+                });
+            }
+        }
+    }
+
+    /// Learns the level, the limits and the leader from this server's replica, after each of its steps.
+    /// The former leader may be paused or cut off, so it may never say that it lost its leadership.
+    pub fn follow(&mut self, now: Instant, replica: &Replica) {
+        self.level = replica.level();
+        let limits = replica.cache().config();
+        if *limits != self.replica_limits {
+            if limits.session_timeout != self.replica_limits.session_timeout {
+                self.client
+                    .set_keep_alive(Duration(limits.session_timeout.0 / 3));
+            }
+            (self.limits, self.replica_limits) = (limits.clone(), limits.clone());
+        }
+        if let Some(leader) = replica.raft().leader()
+            && self.leader.replace(leader) != Some(leader)
+        {
+            self.client.on_leader(now, leader, &mut self.output);
+            self.take_client_events();
+        }
+    }
+
+    fn most_together(&self) -> usize {
+        MAX_TOGETHER.min(self.limits.batch_operations as usize)
+    }
+
+    /// At level 1, each server has settings of its own.
+    fn own_settings(&self) -> Answers {
+        Ok(vec![Answer::Found(Found::Settings(
+            self.level,
+            self.limits.named(),
+        ))])
+    }
+
+    /// Sends the questions that have arrived, as far as the client's window allows.
+    pub fn send(&mut self, now: Instant) {
+        while self.client.has_room()
+            && (self.send_limits(now) || self.send_writes(now) || self.send_reads(now))
+        {
+            self.take_client_events();
+        }
+    }
+
+    pub fn on_response(&mut self, now: Instant, from: NodeId, response: Response) {
+        self.client
+            .on_response(now, from, response, &mut self.output);
+        self.take_client_events();
+    }
+
+    /// The request was not sent, because there is no connection to that server.
+    pub fn on_unreachable(&mut self, now: Instant, server: NodeId, request: &Request) {
+        self.on_unsent(now, (server, request), Outcome::NotLeader { leader: None });
+    }
+
+    /// The request was not sent, because it needs a level that the server does not know.
+    pub fn on_too_old(&mut self, now: Instant, member: NodeId, request: &Request) {
+        let refusal = match &request.body {
+            RequestBody::Command(Command::Apply(apply))
+                if apply.operation == Operation::RaiseLevel =>
+            {
+                Refusal::MemberBelowLevel { member }
+            }
+            body => Refusal::Level {
+                needed: body.level(),
+            },
+        };
+        self.on_unsent(now, (member, request), Outcome::Refused(refusal));
+    }
+
+    fn on_unsent(&mut self, now: Instant, (server, request): (NodeId, &Request), outcome: Outcome) {
+        let (client, id) = (request.client, request.id);
+        self.on_response(
+            now,
+            server,
+            Response {
+                client,
+                id,
+                outcome,
+            },
+        );
+    }
+
+    /// See [`Client::on_disconnected`].
+    pub fn on_disconnected(&mut self, now: Instant, server: NodeId) {
+        self.client.on_disconnected(now, server, &mut self.output);
+        self.take_client_events();
+    }
+
+    /// Whether everything was answered.
+    #[must_use]
+    pub fn are_idle(&self) -> bool {
+        self.in_flight.is_empty() && self.oldest_waiting().is_none()
+    }
+
+    fn oldest_waiting(&self) -> Option<Instant> {
+        let reads = self
+            .reads
+            .values()
+            .filter_map(|waiting| Some(waiting.front()?.since));
+        let writes = self
+            .writes
+            .front()
+            .into_iter()
+            .chain(self.too_large.front());
+        reads.chain(writes.map(|one| one.since)).min()
+    }
+
+    #[must_use]
+    pub fn deadline(&self) -> Option<Instant> {
+        let gives_up = self
+            .oldest_waiting()
+            .map(|since| since + self.client.config().deadline);
+        earlier(gives_up, self.client.deadline())
+    }
+
+    pub fn on_deadline(&mut self, now: Instant) {
+        self.client.on_deadline(now, &mut self.output);
+        self.take_client_events();
+        let deadline = self.client.config().deadline;
+        let is_late = |since: Instant| since + deadline <= now;
+        let mut late = Vec::new();
+        take_late(&mut self.writes, is_late, &mut late);
+        take_late(&mut self.too_large, is_late, &mut late);
+        self.reads.retain(|_, waiting| {
+            take_late(waiting, is_late, &mut late);
+            !waiting.is_empty()
+        });
+        let may_have_been_applied = false;
+        let error = CallError::DeadlineExceeded {
+            may_have_been_applied,
+        };
+        for waiter in late {
+            self.answer(waiter, Err(error.clone()), Index::ZERO);
+        }
+    }
+
+    /// Requests to send to these servers.
+    pub fn take_requests(&mut self) -> Vec<(NodeId, Request)> {
+        std::mem::take(&mut self.output.requests)
+    }
+
+    pub fn take_answers(&mut self) -> Vec<Answered<W>> {
+        std::mem::take(&mut self.answers)
+    }
+
+    /// All events of the client except its answers.
+    pub fn take_events(&mut self) -> Vec<Event> {
+        std::mem::take(&mut self.events)
+    }
+
+    #[must_use]
+    pub fn client(&self) -> &Client {
+        &self.client
+    }
+
+    fn answer(&mut self, waiter: W, answers: Answers, index: Index) {
+        self.answers.push(Answered {
+            waiter,
+            answers,
+            index,
+        });
+    }
+
+    fn take_client_events(&mut self) {
+        for event in std::mem::take(&mut self.output.events) {
+            let Event::Answered { call, result } = event else {
+                self.events.push(event);
+                continue;
+            };
+            match self.in_flight.remove(&call) {
+                Some(InFlight::Writes(waiters)) => self.written(waiters, result),
+                Some(InFlight::Reads(questions)) => self.read(questions, result),
+                Some(InFlight::Limits(questions)) => self.limits_read(questions, result),
+                None => {}
+            }
+        }
+    }
+}
+
+fn take_late<T, W>(
+    waiting: &mut VecDeque<Question<T, W>>,
+    is_late: impl Fn(Instant) -> bool,
+    late: &mut Vec<W>,
+) {
+    while waiting.front().is_some_and(|one| is_late(one.since)) {
+        late.extend(waiting.pop_front().map(|one| one.waiter));
+    }
+}
+
+fn answers(result: CallResult) -> (Answers, Index) {
+    match result {
+        Ok(Reply::Applied {
+            answer: Answer::Series(all),
+            index,
+        }) => (Ok(all), index),
+        Ok(Reply::Applied { answer, index }) => (Ok(vec![answer]), index),
+        Ok(Reply::Found { found, index, .. }) => (Ok(vec![Answer::Found(found)]), index),
+        Err(CallError::Refused(refusal)) => (Ok(vec![Answer::Refused(refusal)]), Index::ZERO),
+        Err(error) => (Err(error), Index::ZERO),
+    }
+}

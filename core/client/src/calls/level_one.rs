@@ -1,0 +1,36 @@
+//! What commands that name a calendar time become at level 1, where the log does not know the calendar.
+
+use flotilla_cache::{Expiry, Operation, Query, TimeToLive};
+use flotilla_types::CalendarTime;
+
+/// `now` is what the calendar of the server shows that was asked.
+pub(super) fn operation(operation: &mut Operation, now: CalendarTime) {
+    match operation {
+        Operation::Batch(all) => all.iter_mut().for_each(|one| self::operation(one, now)),
+        Operation::Read(read) => query(read),
+        Operation::PutWhen { expiry, .. } => {
+            if let Expiry::At(at) = *expiry {
+                *expiry = Expiry::After(TimeToLive(at.since(now).0.max(1)));
+            }
+        }
+        Operation::ExpireAt { key, at } => {
+            let key = key.clone();
+            *operation = match at.since(now).0 {
+                0 => Operation::Delete { key },
+                left => Operation::Touch {
+                    key,
+                    ttl: Some(TimeToLive(left)),
+                },
+            };
+        }
+        _ => {}
+    }
+}
+
+pub(super) fn query(query: &mut Query) {
+    if let Query::Expiry { key } = query {
+        *query = Query::Describe {
+            keys: vec![key.clone()],
+        };
+    }
+}

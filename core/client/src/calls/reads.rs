@@ -1,0 +1,152 @@
+//! Reads that wait together become one read of many keys.
+
+use super::{Calls, InFlight, Question, answers};
+use crate::{Call, CallError, CallResult, Reply};
+use flotilla_cache::{Answer, Found, Query};
+use flotilla_types::{Index, Instant, Level};
+
+/// Reads of one kind can be answered together.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum ReadKind {
+    Values,
+    Descriptions,
+    /// Only one at a time.
+    Other,
+}
+
+impl ReadKind {
+    #[must_use]
+    pub fn of(query: &Query) -> ReadKind {
+        match query {
+            Query::Get { .. } | Query::GetMany { .. } => ReadKind::Values,
+            Query::Describe { .. } => ReadKind::Descriptions,
+            _ => ReadKind::Other,
+        }
+    }
+}
+
+impl<W> Calls<W> {
+    pub(super) fn ask_reads(&mut self, mut question: Question<Query, W>) {
+        let parts = &mut question.parts;
+        let refusal = self.limits.query_refusal(&parts[0]);
+        let kind = match (self.level, refusal) {
+            (Level::ONE, Some(refusal)) => {
+                return self.answer(
+                    question.waiter,
+                    Ok(vec![Answer::Refused(refusal)]),
+                    Index::ZERO,
+                );
+            }
+            (Level::ONE, None) if parts[0] == Query::Settings => {
+                return self.answer(question.waiter, self.own_settings(), Index::ZERO);
+            }
+            (_, Some(_)) => ReadKind::Other,
+            (_, None) => ReadKind::of(&parts[0]),
+        };
+        let (mut keys, most) = (0, self.most_together());
+        let fits = parts.iter().take_while(|query| {
+            keys += query.keys().len();
+            keys <= most && self.limits.query_refusal(query).is_none()
+        });
+        let fits = fits.count().max(1);
+        parts.truncate(fits);
+        self.reads.get_or_default(kind).push_back(question);
+    }
+
+    /// Returns false if no reads wait.
+    pub(super) fn send_reads(&mut self, now: Instant) -> bool {
+        let most = self.most_together();
+        let Some((kind, mut waiting)) = self.reads.pop_first() else {
+            return false;
+        };
+        let (mut together, mut keys, mut oldest) = (Vec::new(), 0, now);
+        while let Some(next) = waiting.front() {
+            keys += next.parts.iter().map(|one| one.keys().len()).sum::<usize>();
+            if !together.is_empty() && (kind == ReadKind::Other || keys > most) {
+                break;
+            }
+            oldest = oldest.min(next.since);
+            together.extend(waiting.pop_front());
+        }
+        if !waiting.is_empty() {
+            self.reads.insert(kind, waiting);
+        }
+        let call = Call::Read {
+            query: joined(&together),
+            consistency: self.consistency,
+            server: None,
+        };
+        let id = self
+            .client
+            .call_since((now, oldest), call, &mut self.output);
+        self.in_flight.insert(id, InFlight::Reads(together));
+        true
+    }
+
+    pub(super) fn read(&mut self, mut questions: Vec<Question<Query, W>>, result: CallResult) {
+        let parts: usize = questions.iter().map(|one| one.parts.len()).sum();
+        let (found, index) = match result {
+            Ok(Reply::Found { found, index, .. }) => (found, index),
+            Err(CallError::Refused(_)) if parts > 1 => {
+                // Each waiter asks alone, and for half of it.
+                for question in &mut questions {
+                    question.parts.truncate(question.parts.len().div_ceil(2));
+                }
+                let alone = self.reads.get_or_default(ReadKind::Other);
+                alone.extend(questions);
+                return flotilla_types::sort_by_key(alone.make_contiguous(), |one| one.since);
+            }
+            other => {
+                let (answers, index) = answers(other);
+                for question in questions {
+                    self.answer(question.waiter, answers.clone(), index);
+                }
+                return;
+            }
+        };
+        match found {
+            Found::Values(all) if parts > 1 => {
+                let mut all = all.into_iter();
+                self.share((questions, index), |query| match query {
+                    Query::Get { .. } => Found::Value(all.next().flatten()),
+                    _ => Found::Values(all.by_ref().take(query.keys().len()).collect()),
+                });
+            }
+            Found::Described(all) if parts > 1 => {
+                let mut all = all.into_iter();
+                self.share((questions, index), |query| {
+                    Found::Described(all.by_ref().take(query.keys().len()).collect())
+                });
+            }
+            one => self.share((questions, index), |_| one.clone()),
+        }
+    }
+
+    /// Gives each question its part of what was found.
+    fn share(
+        &mut self,
+        (questions, index): (Vec<Question<Query, W>>, Index),
+        mut next: impl FnMut(&Query) -> Found,
+    ) {
+        for Question { parts, waiter, .. } in questions {
+            let own = parts.iter().map(|query| Answer::Found(next(query)));
+            self.answer(waiter, Ok(own.collect()), index);
+        }
+    }
+}
+
+/// One query for all.
+fn joined<W>(questions: &[Question<Query, W>]) -> Query {
+    let mut all = questions.iter().flat_map(|one| &one.parts);
+    if let (Some(only), None) = (all.next(), all.next()) {
+        return only.clone();
+    }
+    let all = questions.iter().flat_map(|one| &one.parts);
+    let kind = all.clone().next().map(ReadKind::of);
+    let keys = all.flat_map(|query| query.keys()).cloned().collect();
+    match kind {
+        Some(ReadKind::Descriptions) => Query::Describe { keys },
+        _ => Query::GetMany { keys },
+    }
+}

@@ -1,0 +1,154 @@
+//! Writes that wait together become a series.
+
+use super::{Calls, InFlight, Question, answers};
+use crate::{Call, CallError, CallResult, Reply};
+use flotilla_cache::{Found, Operation, Query, Refusal};
+use flotilla_replica::Consistency;
+use flotilla_types::{Index, Instant, Level};
+
+impl<W> Calls<W> {
+    /// The cache checks its limits again, but only once the request is in the log of every server.
+    pub(super) fn ask_writes(&mut self, mut question: Question<Operation, W>) {
+        let parts = &mut question.parts;
+        let is_settings = |one: &Operation| *one == Operation::Read(Query::Settings);
+        if self.level == Level::ONE && parts.first().is_some_and(is_settings) {
+            return self.answer(question.waiter, self.own_settings(), Index::ZERO);
+        }
+        let bad = parts
+            .iter()
+            .position(|one| self.limits.rejection(one).is_some());
+        if bad == Some(0) {
+            parts.truncate(1);
+            return match self.level {
+                Level::ONE => self.refuse_or_write(question),
+                _ => self.too_large.push_back(question),
+            };
+        }
+        parts.truncate(bad.unwrap_or(parts.len()));
+        parts.truncate(self.fitting(parts, (0, 0)).max(1));
+        self.writes.push_back(question);
+    }
+
+    fn refuse_or_write(&mut self, question: Question<Operation, W>) {
+        match self.limits.rejection(&question.parts[0]) {
+            Some(answer) => self.answer(question.waiter, Ok(vec![answer]), Index::ZERO),
+            None => self.writes.push_front(question),
+        }
+    }
+
+    /// How many operations fit into a series, if it has some and their bytes already.
+    fn fitting(&self, operations: &[Operation], (mut count, mut bytes): (usize, u64)) -> usize {
+        let most = self.most_together();
+        let fits = operations.iter().take_while(|one| {
+            count += one.count();
+            bytes += one.size();
+            let is_alone = matches!(one, Operation::Configure(_) | Operation::RaiseLevel)
+                || one.level() > self.level;
+            count <= most && bytes <= self.limits.batch_bytes && !is_alone
+        });
+        fits.count()
+    }
+
+    /// Returns false if no writes wait.
+    pub(super) fn send_writes(&mut self, now: Instant) -> bool {
+        let (mut all, mut waiters) = (Vec::new(), Vec::new());
+        let (mut oldest, mut bytes) = (now, 0);
+        while let Some(next) = self.writes.front() {
+            let fits = self.fitting(&next.parts, (all.len(), bytes)) == next.parts.len();
+            if !fits && !all.is_empty() {
+                break;
+            }
+            let Some(next) = self.writes.pop_front() else {
+                break;
+            };
+            bytes += next.parts.iter().map(Operation::size).sum::<u64>();
+            oldest = oldest.min(next.since);
+            waiters.push((next.parts.len(), next.waiter));
+            all.extend(next.parts);
+            if !fits {
+                break;
+            }
+        }
+        let operation = match all.len() {
+            0 => return false,
+            1 => all.remove(0),
+            _ => Operation::Series(all),
+        };
+        let call = Call::Write(operation);
+        let id = self
+            .client
+            .call_since((now, oldest), call, &mut self.output);
+        self.in_flight.insert(id, InFlight::Writes(waiters));
+        true
+    }
+
+    pub(super) fn written(&mut self, waiters: Vec<(usize, W)>, result: CallResult) {
+        let is_series = waiters.iter().map(|(count, _)| count).sum::<usize>() > 1;
+        let (answers, index) = match result {
+            Err(CallError::Refused(refusal)) if is_series && self.lower_limit(&refusal) => {
+                (Ok(Vec::new()), Index::ZERO)
+            }
+            result => answers(result),
+        };
+        let mut answers = answers.map(Vec::into_iter);
+        for (count, waiter) in waiters {
+            // A series may end early. Then the rest was not executed.
+            let own = match &mut answers {
+                Ok(answers) => Ok(answers.by_ref().take(count).collect()),
+                Err(error) => Err(error.clone()),
+            };
+            self.answer(waiter, own, index);
+        }
+    }
+
+    /// Returns whether a series was refused only because it was put together by an outdated limit.
+    fn lower_limit(&mut self, refusal: &Refusal) -> bool {
+        match *refusal {
+            Refusal::TooMany { limit, .. } => self.limits.batch_operations = limit,
+            Refusal::BatchTooLarge { limit, .. } => self.limits.batch_bytes = limit,
+            _ => return false,
+        }
+        true
+    }
+
+    /// Asks for the present limits. Returns false if no write needs them.
+    pub(super) fn send_limits(&mut self, now: Instant) -> bool {
+        let Some(oldest) = self.too_large.front().map(|one| one.since) else {
+            return false;
+        };
+        let call = Call::Read {
+            query: Query::Settings,
+            consistency: Consistency::Quorum,
+            server: None,
+        };
+        let id = self
+            .client
+            .call_since((now, oldest), call, &mut self.output);
+        self.in_flight
+            .insert(id, InFlight::Limits(self.too_large.drain(..).collect()));
+        true
+    }
+
+    pub(super) fn limits_read(
+        &mut self,
+        questions: Vec<Question<Operation, W>>,
+        result: CallResult,
+    ) {
+        if let Ok(Reply::Found {
+            found: Found::Settings(_, settings),
+            ..
+        }) = &result
+            && let Ok(limits) = self.limits.with(settings)
+        {
+            self.limits = limits;
+        }
+        for question in questions {
+            match &result {
+                Err(error @ CallError::DeadlineExceeded { .. }) => {
+                    self.answer(question.waiter, Err(error.clone()), Index::ZERO);
+                }
+                _ => self.refuse_or_write(question),
+            }
+        }
+    }
+}

@@ -1,0 +1,157 @@
+//! Applies committed entries to the cache, and answers their clients.
+
+use super::applied_digest::AppliedDigest;
+use super::error::StopError;
+use super::event::Event;
+use super::founding::Founded;
+use super::io::{Effects, Outcome};
+use super::server::Replica;
+use flotilla_cache::{Command, Operation, Removed, SessionId, StampedCommand};
+use flotilla_raft::{Entry, EventLevel, Payload, Role};
+use flotilla_types::{Index, Instant, Position};
+use std::sync::Arc;
+
+/// What an operation counts as at least, in bytes. See [`flotilla_raft::Config::apply_bytes`].
+const SMALLEST_OPERATION: u64 = 64;
+
+impl Replica {
+    /// Applies as much as one step may. The rest follows at once, with the next step.
+    pub(super) fn apply_committed(&mut self, now: Instant, out: &mut Effects) {
+        let commit = self.applies_up_to(out);
+        let mut room = self.config.raft.apply_bytes;
+        let next = |replica: &Replica| {
+            let mut rest = replica.raft.log().range(replica.applied.index, commit);
+            rest.next().cloned()
+        };
+        while room > 0
+            && self.failed.is_none()
+            && let Some(entry) = next(self)
+        {
+            let operations = self.apply(now, &entry, out) as u64;
+            self.note_applied(&entry);
+            let work = entry.payload.len().max(operations * SMALLEST_OPERATION);
+            room = room.saturating_sub(work);
+        }
+        self.has_more_to_apply = room == 0 && self.applied.index < commit;
+    }
+
+    /// Returns how many operations the entry had, with the removal of keys that it caused.
+    fn apply(&mut self, now: Instant, entry: &Entry, out: &mut Effects) -> usize {
+        let Position { term, index } = entry.position;
+        assert!(
+            index == self.applied.index.next() || self.member.mutants.any(),
+            "entries are applied in order, and {index} does not follow {}",
+            self.applied.index
+        );
+        let (origin, proposed) = self.proposals.applied(term, index).unzip();
+        let stamped = match &entry.payload {
+            Payload::Noop | Payload::Membership(_) => None,
+            Payload::Command(bytes) => {
+                let Ok(stamped) = proposed.map_or_else(|| StampedCommand::decode(bytes), Ok) else {
+                    out.events.push(Event::UnknownCommand { index });
+                    self.failed = Some(StopError::UnknownCommand { index });
+                    return 0;
+                };
+                Some(stamped)
+            }
+        };
+        self.applied = entry.position;
+        self.applied_bytes += entry.payload.len();
+        self.time_advance.applied(index);
+        self.model_client.applied(index);
+        let level = self.cache.level();
+        self.digest.add_entry(entry, level);
+        let Some(stamped) = stamped else {
+            return 1;
+        };
+        let operations = match &stamped.command {
+            Command::Apply(apply) => apply.operation.count(),
+            _ => 1,
+        };
+        let leads = matches!(self.raft.role(), Role::Leader(_));
+        self.observe_stamp(&stamped, now);
+        if let Command::Apply(apply) = &stamped.command
+            && leads
+            && self.learns()
+        {
+            self.record_requested_keys(&apply.operation.keys());
+        }
+        let stamped = self.with_mutants((now, index), stamped, out);
+        let before = changes_settings(&stamped.command).then(|| self.cache.config().clone());
+        let applied = self.cache.apply(index, &stamped);
+        self.digest.add_effects(&applied, level);
+        self.apply_beside_cache(index, &stamped.command, out);
+        let changes = before.map(|before| self.cache.config().differences(&before));
+        for (name, value) in changes.into_iter().flatten() {
+            out.events.push(Event::SettingChanged { name, value });
+        }
+        self.forget_if_mutant(index, (&stamped.command, &applied), out);
+        let taken = applied.execution;
+        let work = operations + applied.removed.len();
+        if self.event_level() == EventLevel::All {
+            out.events.push(Event::Applied {
+                index,
+                command: stamped.command,
+                taken,
+            });
+            self.report_removals(index, applied.removed, applied.sessions_expired, out);
+        }
+        if let Some(origin) = origin {
+            let outcome = Outcome::Applied {
+                index,
+                answer: applied.answer,
+            };
+            out.answers.push(origin.response(outcome));
+        }
+        work
+    }
+
+    /// The part of a command that concerns servers.
+    fn apply_beside_cache(&mut self, index: Index, command: &Command, out: &mut Effects) {
+        match (command, &mut self.founded) {
+            (Command::Found(founding), None) => {
+                self.founded = Some(Arc::new(Founded::new(index, founding)));
+                self.digest = AppliedDigest::of_founding(founding.id, &self.cache);
+                self.set_clock_rate();
+                let level = self.cache.level();
+                out.events.push(Event::LevelReached { level, index });
+            }
+            (Command::Restarted(restarted), Some(founded)) => {
+                Arc::make_mut(founded).apply(restarted)
+            }
+            (Command::Ahead(by), _) => out.events.push(Event::LogTimeAhead { by: *by }),
+            _ => {}
+        }
+    }
+
+    fn note_applied(&mut self, entry: &Entry) {
+        if let Some(founded) = self.founded.as_mut().filter(|_| self.failed.is_none()) {
+            if founded.terms.marks(entry) {
+                Arc::make_mut(founded).terms.add(entry, self.digest.entries);
+            }
+            self.comparison.note(entry.position.index, self.digest);
+        }
+    }
+
+    fn report_removals(
+        &self,
+        index: Index,
+        removed: Vec<Removed>,
+        sessions: Vec<SessionId>,
+        out: &mut Effects,
+    ) {
+        if !removed.is_empty() {
+            out.events.push(Event::KeysRemoved { index, removed });
+        }
+        if !sessions.is_empty() {
+            out.events.push(Event::SessionsExpired { sessions });
+        }
+    }
+}
+
+fn changes_settings(command: &Command) -> bool {
+    match command {
+        Command::Apply(apply) => matches!(apply.operation, Operation::Configure(_)),
+        command => matches!(command, Command::Restarted(_)),
+    }
+}

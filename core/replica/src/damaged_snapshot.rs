@@ -1,0 +1,62 @@
+//! A leader with snapshots in files sends what its disk returns. If that is damaged, followers find a wrong
+//! checksum at the end and begin again, so the leader replaces the snapshot.
+
+use super::event::SnapshotReason;
+use super::io::{Effects, Envelope};
+use super::server::Replica;
+use flotilla_cache::Command;
+use flotilla_raft::{Message, ProgressState, Role, SnapshotOutcome};
+use flotilla_types::{Instant, Position};
+
+/// A follower also begins again after a restart, or if the first piece was lost.
+const MAX_REFUSALS: u32 = 3;
+
+/// How often a follower had nothing of a snapshot although all of it was sent.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Refusals {
+    covers: Position,
+    count: u32,
+}
+
+impl Replica {
+    /// Before consensus sees the message.
+    pub(super) fn note_snapshot_refusal(&mut self, envelope: &Envelope) {
+        let (Message::SnapshotResponse(response), Role::Leader(leader)) =
+            (&envelope.message, self.raft.role())
+        else {
+            return;
+        };
+        let covers = response.covers;
+        let mut followers = leader
+            .progress
+            .iter()
+            .filter(|one| one.node == envelope.from);
+        let was_sent = followers.any(|one| {
+            matches!(&one.state, ProgressState::Snapshot(it) if it.covers == covers && it.sent == it.total)
+        });
+        if was_sent
+            && self.member.snapshots_in_files
+            && response.outcome == (SnapshotOutcome::Received { bytes: 0 })
+        {
+            let known = self.snapshot_refusals;
+            let count = if known.covers == covers {
+                known.count + 1
+            } else {
+                1
+            };
+            self.snapshot_refusals = Refusals { covers, count };
+        }
+    }
+
+    pub(super) fn replace_refused_snapshot(&mut self, now: Instant, out: &mut Effects) {
+        let Refusals { covers, count } = self.snapshot_refusals;
+        if count < MAX_REFUSALS || covers.index != self.snapshot_at {
+            return;
+        }
+        self.take_snapshot(SnapshotReason::Damaged, out);
+        // The next snapshot must cover more.
+        if self.raft.log().last().index == self.snapshot_at && covers.index == self.snapshot_at {
+            self.propose_own(now, Command::Advance);
+        }
+    }
+}

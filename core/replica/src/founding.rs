@@ -1,0 +1,250 @@
+//! The identity of a founding: what tells a cluster from one that began anew with the same settings.
+//!
+//! The leader draws it, and writes it into the first entry of a new cluster, or into the one that raises
+//! the level. A server whose log has that entry names it in its messages, in place of the cluster's id.
+//! Once the entry is committed, it binds the server, which then follows no leader of another founding.
+
+use super::error::StopError;
+use super::event::Event;
+use super::io::{Effects, Envelope};
+use super::server::Replica;
+use super::term_history::TermHistory;
+use flotilla_cache::{Config, Founding, NamedSettings};
+use flotilla_raft::{CommittedConflict, Entry, Message, Payload, Persist};
+use flotilla_types::{CalendarTime, ClusterId, Fingerprint, Index, Level, NodeId, Position};
+use serde::{Deserialize, Serialize};
+
+/// The highest 24 bits of an identity come from the cluster's id, so that a server without data knows
+/// which foundings it may join. All bits that are not named here are random.
+const OF_CLUSTER: u64 = !(u64::MAX >> 24);
+
+/// The founding is the first entry of its log.
+const IS_FIRST: u64 = 2;
+
+/// Only in messages: it binds the sender.
+const BINDS: u64 = 1;
+
+/// What the log decides from level 2 on, beside the cache.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Founded {
+    pub(super) entry: FoundingEntry,
+    pub(super) settings: NamedSettings,
+    /// What servers were last started with, if they ever had other settings than the founding.
+    pub(super) servers: Vec<(NodeId, NamedSettings)>,
+    pub(super) terms: TermHistory,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct FoundingEntry {
+    id: u64,
+    pub(super) index: Index,
+}
+
+impl FoundingEntry {
+    pub(super) fn of(entry: &Entry) -> Option<FoundingEntry> {
+        let Payload::Command(bytes) = &entry.payload else {
+            return None;
+        };
+        let (id, index) = (Founding::decode(bytes)?.id, entry.position.index);
+        Some(FoundingEntry { id, index })
+    }
+}
+
+impl Founded {
+    pub(super) fn new(index: Index, founding: &Founding) -> Founded {
+        Founded {
+            entry: FoundingEntry {
+                id: founding.id,
+                index,
+            },
+            settings: founding.settings.clone(),
+            servers: Vec::new(),
+            terms: TermHistory::default(),
+        }
+    }
+}
+
+/// What a server knows about foundings, committed or not.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Foundings {
+    /// The random part, should this server be the founder.
+    drawn: u64,
+    in_log: Option<FoundingEntry>,
+    /// What the leader of the present term last named.
+    of_leader: Option<u64>,
+}
+
+impl Foundings {
+    pub(super) fn new(seed: u64, in_log: Option<FoundingEntry>) -> Foundings {
+        Foundings {
+            drawn: Fingerprint::of(&(seed, u64::MAX)) & !(OF_CLUSTER | IS_FIRST | BINDS),
+            in_log,
+            of_leader: None,
+        }
+    }
+}
+
+fn part_of(cluster: ClusterId) -> u64 {
+    Fingerprint::of(&cluster.0) & OF_CLUSTER
+}
+
+impl Replica {
+    /// The level that this server's log has reached, committed or not.
+    #[must_use]
+    pub fn level(&self) -> Level {
+        self.foundings.in_log.map_or(Level::ONE, |_| Level::TWO)
+    }
+
+    /// The identity of the founding that binds this server. `None` at level 1.
+    #[must_use]
+    pub fn founding(&self) -> Option<ClusterId> {
+        let entry = self.foundings.in_log?;
+        (entry.index <= self.raft.commit()).then_some(ClusterId(entry.id))
+    }
+
+    /// The founding that this server would propose as its next entry.
+    pub(super) fn draw_founding(&self, epoch: CalendarTime, config: &Config) -> Founding {
+        let is_first = self.raft.log().last() == Position::ZERO;
+        let id = part_of(self.member.cluster) | self.foundings.drawn;
+        Founding::new(if is_first { id | IS_FIRST } else { id }, epoch, config)
+    }
+
+    /// Known bugs would not show if the server refused what they lead to.
+    fn has_guards(&self) -> bool {
+        !self.member.mutants.any()
+    }
+
+    /// What messages say in place of the cluster's id.
+    pub(super) fn cluster_name(&self) -> ClusterId {
+        let entry = self.foundings.in_log.filter(|_| self.has_guards());
+        let binds = self.founding().map_or(0, |_| BINDS);
+        entry.map_or(self.member.cluster, |entry| ClusterId(entry.id | binds))
+    }
+
+    /// Follows the changes of the log that are not written yet. A second call changes nothing.
+    pub(super) fn note_founding(&mut self) {
+        let in_log = &mut self.foundings.in_log;
+        if let Some(founded) = &self.founded {
+            *in_log = Some(founded.entry);
+            return self.raft.set_foreign_from(None);
+        }
+        for record in &self.output.records {
+            match record {
+                Persist::Entry(entry) => {
+                    let kept = in_log.filter(|known| known.index < entry.position.index);
+                    *in_log = kept.or_else(|| FoundingEntry::of(entry));
+                }
+                Persist::Reset(_) => *in_log = None,
+                Persist::HardState { .. } | Persist::Snapshot(_) => {}
+            }
+        }
+        let foreign = self
+            .foundings
+            .of_leader
+            .and_then(|id| self.foreign_from(id));
+        self.raft.set_foreign_from(foreign);
+    }
+
+    /// From where on this server's log has nothing to do with that of the founding `id`.
+    fn foreign_from(&self, id: u64) -> Option<Index> {
+        match self.foundings.in_log {
+            Some(own) if own.id == id => None,
+            _ if id & IS_FIRST != 0 => Some(Index(1)),
+            own => own.map(|own| own.index),
+        }
+    }
+
+    /// Whether the message is for this server's cluster, whatever the founding.
+    pub(super) fn is_of_cluster(&self, name: ClusterId) -> bool {
+        name == self.member.cluster || name.0 & OF_CLUSTER == part_of(self.member.cluster)
+    }
+
+    /// Whether consensus may see the message. Stops the server if a majority has another history.
+    pub(super) fn admits(&mut self, envelope: &Envelope, out: &mut Effects) -> bool {
+        if !self.has_guards() {
+            return true;
+        }
+        self.note_founding();
+        let (name, message) = (envelope.cluster, &envelope.message);
+        let id = (name != self.member.cluster).then_some(name.0 & !BINDS);
+        let foreign = match id {
+            Some(id) => self.foreign_from(id),
+            None => self.foundings.in_log.map(|own| own.index),
+        };
+        let leads = matches!(
+            message,
+            Message::AppendRequest(_) | Message::SnapshotRequest(_)
+        );
+        let is_current = message.term() >= self.raft.term();
+        if foreign.is_none_or(|from| from > self.raft.commit()) {
+            if leads && is_current {
+                self.foundings.of_leader = id;
+                self.note_founding();
+                self.output.conflict = self.contradiction(envelope);
+            }
+            return self.output.conflict.is_none();
+        }
+        // The sender lacks what binds this server.
+        if id.is_some() && name.0 & BINDS != 0 {
+            if leads {
+                let leader = envelope.from;
+                self.stop(StopError::OtherFounding { leader }, out);
+            }
+            return false;
+        }
+        // It may only be behind. Then the rules of Raft refuse it, and tell it so.
+        let last = self.raft.log().last();
+        match message {
+            Message::PreVoteRequest(request) => request.last < last,
+            Message::VoteRequest(request) => request.last < last,
+            Message::AppendRequest(_) | Message::SnapshotRequest(_) | Message::TimeoutNow(_) => {
+                !is_current
+            }
+            _ => true,
+        }
+    }
+
+    /// The first entry in a leader's message that differs from an applied one.
+    fn contradiction(&self, envelope: &Envelope) -> Option<CommittedConflict> {
+        let (first, entries) = match &envelope.message {
+            Message::AppendRequest(request) => (request.previous, &request.entries[..]),
+            Message::SnapshotRequest(request) => (request.covers, &[][..]),
+            _ => return None,
+        };
+        let terms = &self.founded.as_ref()?.terms;
+        let sent = [first]
+            .into_iter()
+            .chain(entries.iter().map(|entry| entry.position));
+        let mut applied = sent.take_while(|sent| sent.index <= self.applied.index);
+        applied.find_map(|sent| {
+            let held = terms
+                .term_at(sent.index)
+                .filter(|held| *held != sent.term)?;
+            Some(CommittedConflict {
+                leader: envelope.from,
+                sent,
+                held: Position::new(held, sent.index),
+                commit: self.raft.commit(),
+            })
+        })
+    }
+
+    /// Whether a leader's snapshot continues what this server has applied. If not, the server stops.
+    pub(super) fn admits_snapshot(&mut self, theirs: Option<&Founded>, out: &mut Effects) -> bool {
+        let own = self.founded.as_ref().filter(|_| self.has_guards());
+        let difference = own.zip(theirs).and_then(|(own, theirs)| {
+            own.terms
+                .first_difference(self.applied.index, &theirs.terms)
+        });
+        if let Some(index) = difference {
+            let commit = self.raft.commit();
+            self.stop(StopError::SnapshotConflict { index, commit }, out);
+        }
+        difference.is_none()
+    }
+
+    pub(super) fn stop(&mut self, error: StopError, out: &mut Effects) {
+        out.events.push(Event::Stopped(error.clone()));
+        self.failed = Some(error);
+    }
+}

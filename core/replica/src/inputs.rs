@@ -1,0 +1,54 @@
+//! The inputs that wait for the next step of a server.
+
+use super::io::{Envelope, Input};
+use super::server::Replica;
+use flotilla_raft::Message;
+use flotilla_types::{CalendarTime, Instant};
+use std::collections::VecDeque;
+
+/// The replica hears of its calendar clock again when that has moved this far from the monotonic one, in
+/// microseconds.
+const CALENDAR_PRECISION: u64 = 500;
+
+/// Gathers inputs for [`Replica::step_all`]. It holds back the pieces of a leader's snapshot while the
+/// replica stores earlier ones, so that the snapshot is never whole in memory.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Inputs {
+    ready: Vec<Input>,
+    pieces: VecDeque<Envelope>,
+}
+
+impl Inputs {
+    pub fn push(&mut self, input: Input) {
+        match input {
+            Input::Message(envelope) if is_piece(&envelope.message) => {
+                self.pieces.push_back(envelope)
+            }
+            input => self.ready.push(input),
+        }
+    }
+
+    /// Whether [`Inputs::take`] would return nothing.
+    #[must_use]
+    pub fn is_empty(&self, replica: &Replica) -> bool {
+        self.ready.is_empty() && (self.pieces.is_empty() || replica.stores_snapshot())
+    }
+
+    /// The inputs of the next step. At `now`, the calendar clock shows `calendar`.
+    pub fn take(&mut self, replica: &Replica, now: Instant, calendar: CalendarTime) -> Vec<Input> {
+        if !replica.stores_snapshot() {
+            self.ready
+                .extend(self.pieces.pop_front().map(Input::Message));
+        }
+        let known = replica.own_calendar(now);
+        if known.is_none_or(|known| known.0.abs_diff(calendar.0) > CALENDAR_PRECISION) {
+            self.ready.insert(0, Input::Calendar(calendar));
+        }
+        std::mem::take(&mut self.ready)
+    }
+}
+
+fn is_piece(message: &Message) -> bool {
+    matches!(message, Message::SnapshotRequest(piece) if !piece.data.is_empty())
+}

@@ -1,0 +1,464 @@
+//! From level 2 on, the leader asks each member for its status once a second: its calendar clock, its
+//! settings and its digest. It asks at level 1 only to learn whether all can use level 2.
+//!
+//! A new leader holds back requests until a majority has answered. Before that it does not know the time,
+//! so it could return a key that has expired, or give a new one too short a life.
+
+use super::applied_digest::AppliedDigest;
+use super::calendar::Reading;
+use super::comparison::{Digests, Verdict};
+use super::io::{Consistency, Effects, Outcome, Request, RequestBody};
+use super::requests::RequestOrigin;
+use super::server::Replica;
+use flotilla_cache::{Command, NamedSettings, Operation, Refusal, Restarted};
+use flotilla_raft::{Message, Role, Status};
+use flotilla_types::{
+    Address, CalendarTime, Duration, Index, Instant, Level, LogTime, NodeId, SmallMap, Term,
+};
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+
+const INTERVAL: Duration = Duration::secs(1);
+
+/// An answer outlasts two lost rounds.
+const ANSWER_LASTS: Duration = Duration(3 * INTERVAL.0);
+
+/// Further requests are refused, and their clients ask again.
+const MAX_HELD: usize = 10_000;
+
+/// A later release may add fields at the end of both.
+#[derive(Serialize, Deserialize)]
+struct Question {
+    asked: Asked,
+    /// Set once the leader knows the time: its log time, and the index at which it wants a digest.
+    state: Option<(LogTime, Index)>,
+    verdict: Option<(Index, AppliedDigest, Verdict)>,
+}
+
+#[derive(Serialize, Deserialize)]
+struct Report {
+    digest: Option<(Index, AppliedDigest)>,
+    /// `None` if it only adds the digest to an earlier report.
+    answer: Option<Answer>,
+}
+
+#[derive(Serialize, Deserialize)]
+struct Answer {
+    asked: Asked,
+    highest_level: Level,
+    calendar: Option<CalendarTime>,
+    settings: NamedSettings,
+}
+
+/// When the leader asked.
+#[derive(Clone, Copy, Serialize, Deserialize)]
+struct Asked {
+    /// See [`Statuses::period`].
+    period: u64,
+    at: Instant,
+}
+
+/// The latest answer of a member.
+#[derive(Clone, Debug)]
+struct Heard {
+    at: Instant,
+    highest_level: Level,
+    reading: Option<Reading>,
+    settings: Arc<NamedSettings>,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Statuses {
+    /// Made when they are first needed.
+    own_settings: Option<Arc<NamedSettings>>,
+    /// Whether this server knows the time since its last start, election or pause.
+    knows_time: bool,
+    /// The same since its start.
+    knew_time: bool,
+    /// When this is applied, the server compares its settings with the cluster's.
+    report_settings_at: Option<Index>,
+    /// The term that this server leads. The rest is only for a leader.
+    leads: Option<Term>,
+    /// Counts the times that earlier answers became void.
+    period: u64,
+    next_round: Instant,
+    heard: SmallMap<NodeId, Heard>,
+    /// Whether answers came that the leader has not compared with the log yet.
+    has_news: bool,
+    /// The newest entry that these comparisons led to.
+    proposed: Index,
+    held: Vec<Request>,
+    /// Requests to raise the level, and when they fail.
+    raising: Option<(Instant, Vec<Request>)>,
+    pub(super) digests: Digests,
+    pub(super) calendars_disagree: bool,
+}
+
+impl Statuses {
+    /// Times that were measured so far say nothing about the present.
+    pub(super) fn forget_time(&mut self) {
+        self.period += 1;
+        self.heard.clear();
+        self.knows_time = false;
+        self.next_round = Instant::ZERO;
+    }
+
+    pub(super) fn reading(&self, node: NodeId) -> Option<Reading> {
+        self.heard.get(&node)?.reading
+    }
+
+    /// What the leader `own` and those that answered were started with.
+    pub(super) fn settings(&self, own: NodeId) -> impl Iterator<Item = (NodeId, &NamedSettings)> {
+        let others = self
+            .heard
+            .iter()
+            .map(|(node, heard)| (*node, &*heard.settings));
+        let own = self.own_settings.as_deref().map(|settings| (own, settings));
+        own.into_iter().chain(others)
+    }
+
+    /// Requests that wait here.
+    pub(super) fn waiting(&self) -> u64 {
+        let raising = self.raising.as_ref().map_or(0, |(_, all)| all.len());
+        (self.held.len() + raising) as u64
+    }
+
+    fn take_waiting(&mut self) -> Vec<Request> {
+        let mut waiting = std::mem::take(&mut self.held);
+        waiting.extend(self.raising.take().into_iter().flat_map(|(_, all)| all));
+        waiting
+    }
+}
+
+fn status(term: Term, content: &impl Serialize) -> Status {
+    let content = postcard::to_allocvec(content).expect("every status can be encoded");
+    Status::new(term, content.into())
+}
+
+/// Every server.
+impl Replica {
+    fn own_settings(&mut self) -> &NamedSettings {
+        let named = || Arc::new(self.config.cache.named());
+        self.status.own_settings.get_or_insert_with(named)
+    }
+
+    /// Returns the request, unless it must wait or go to the leader.
+    pub(super) fn hold_back(
+        &mut self,
+        now: Instant,
+        request: Request,
+        out: &mut Effects,
+    ) -> Option<Request> {
+        self.note_leadership();
+        let leads = self.status.leads.is_some();
+        if self.level() == Level::ONE {
+            if !leads || !raises_level(&request) {
+                return Some(request);
+            }
+            let until = now + Duration(2 * self.config.raft.election_timeout_max.0);
+            let (_, waiting) = self.status.raising.get_or_insert((until, Vec::new()));
+            waiting.push(request);
+            return None;
+        }
+        let knows_time = match request.body {
+            RequestBody::Read {
+                consistency: Consistency::Stale,
+                ..
+            } => self.status.knew_time,
+            _ => self.status.knows_time,
+        };
+        if knows_time || (self.calendar.is_none() && self.founded.is_some()) {
+            return Some(request);
+        }
+        if leads && self.status.held.len() < MAX_HELD {
+            self.status.held.push(request);
+        } else {
+            self.redirect(RequestOrigin::of(&request), out);
+        }
+        None
+    }
+
+    fn note_leadership(&mut self) {
+        let leads = self.leads_in();
+        if std::mem::replace(&mut self.status.leads, leads) != leads {
+            self.status.forget_time();
+            (self.status.digests, self.status.proposed) = Default::default();
+        }
+    }
+
+    pub(super) fn on_status(
+        &mut self,
+        now: Instant,
+        from: Address,
+        message: Message,
+        out: &mut Effects,
+    ) {
+        self.note_leadership();
+        let is_current = from.incarnation >= self.raft.incarnation_of(from.node);
+        match message {
+            Message::StatusRequest(status) if is_current && status.term >= self.term() => {
+                if let (Ok(question), None) =
+                    (postcard::from_bytes(&status.content), self.status.leads)
+                {
+                    self.on_question(now, (from.node, status.term), &question, out);
+                }
+            }
+            Message::StatusResponse(status)
+                if is_current && Some(status.term) == self.status.leads =>
+            {
+                if let Ok(report) = postcard::from_bytes(&status.content) {
+                    self.on_report(now, from.node, report);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn on_question(
+        &mut self,
+        now: Instant,
+        (leader, term): (NodeId, Term),
+        question: &Question,
+        out: &mut Effects,
+    ) {
+        if let Some(verdict) = question.verdict {
+            return self.on_verdict(verdict, out);
+        }
+        if let Some((time, index)) = question.state {
+            self.log_clock.set(time, now);
+            self.learn_time(index);
+            self.comparison.want(index);
+            self.comparison.note(self.applied.index, self.digest);
+        }
+        let answer = Answer {
+            asked: question.asked,
+            highest_level: Level::NEWEST,
+            calendar: self.own_calendar(now),
+            settings: self.own_settings().clone(),
+        };
+        self.report((leader, term), Some(answer));
+    }
+
+    /// `commit` is that of the leader.
+    fn learn_time(&mut self, commit: Index) {
+        if !self.status.knew_time {
+            self.status.report_settings_at = Some(commit);
+        }
+        (self.status.knows_time, self.status.knew_time) = (true, true);
+    }
+
+    fn report(&mut self, (leader, term): (NodeId, Term), answer: Option<Answer>) {
+        let digest = self.comparison.take_new();
+        if digest.is_some() || answer.is_some() {
+            let report = status(term, &Report { digest, answer });
+            self.output
+                .messages
+                .push((leader, Message::StatusResponse(report)));
+        }
+    }
+
+    /// Ends a step in which everything else is done. It needs no deadline: heartbeats come more often.
+    pub(super) fn advance_status(&mut self, now: Instant, out: &mut Effects) {
+        self.note_leadership();
+        if self.status.leads.is_none() || self.shutdown.is_some() {
+            for request in self.status.take_waiting() {
+                self.redirect(RequestOrigin::of(&request), out);
+            }
+        } else if self.level() > Level::ONE || self.status.raising.is_some() {
+            self.lead_status(now, out);
+        }
+        if let (None, Some(leader)) = (self.status.leads, self.raft.leader()) {
+            self.report((leader, self.term()), None);
+        }
+        let applied = self.applied.index;
+        if self
+            .status
+            .report_settings_at
+            .take_if(|at| *at <= applied)
+            .is_some()
+        {
+            self.report_own_settings(out);
+        }
+        self.prepare_repair(now, out);
+    }
+}
+
+/// The leader.
+impl Replica {
+    fn on_report(&mut self, now: Instant, from: NodeId, report: Report) {
+        if let Some(digest) = report.digest {
+            self.status.digests.add(from, digest);
+        }
+        // A slow answer says too little about the clock.
+        let longest = self.config.raft.election_timeout_max;
+        let is_fresh =
+            |asked: Asked| asked.period == self.status.period && now.since(asked.at) <= longest;
+        let Some(answer) = report.answer.filter(|answer| is_fresh(answer.asked)) else {
+            return;
+        };
+        let (after, before) = (answer.asked.at, now);
+        let heard = Heard {
+            at: now,
+            highest_level: answer.highest_level,
+            reading: answer.calendar.map(|time| Reading {
+                time,
+                after,
+                before,
+            }),
+            settings: Arc::new(answer.settings),
+        };
+        self.status.heard.insert(from, heard);
+        self.status.has_news = true;
+    }
+
+    fn lead_status(&mut self, now: Instant, out: &mut Effects) {
+        self.own_settings();
+        self.advance_raise(now, out);
+        if !self.may_know_time(now) {
+            self.status.knows_time = false;
+        } else if !self.status.knows_time {
+            self.learn_time(self.raft.commit());
+            self.status.next_round = now;
+        }
+        if now >= self.status.next_round {
+            self.begin_round(now);
+        }
+        if !self.status.knows_time {
+            return;
+        }
+        if self.status.proposed <= self.applied.index && std::mem::take(&mut self.status.has_news) {
+            self.record_restarts(now);
+            self.compare_calendars(now, out);
+        }
+        for request in std::mem::take(&mut self.status.held) {
+            self.on_request(now, request, out);
+        }
+        if let Some(digest) = self.comparison.take_new() {
+            self.status.digests.add(self.member.node, digest);
+        }
+        self.judge_digests(now, out);
+    }
+
+    /// The state must have the founding and the latest time, and a majority must have answered.
+    fn may_know_time(&self, now: Instant) -> bool {
+        let Role::Leader(leader) = self.raft.role() else {
+            return false;
+        };
+        let is_recent = |heard: &Heard| now.since(heard.at) <= ANSWER_LASTS;
+        let has_answered =
+            |node| node == self.member.node || self.status.heard.get(&node).is_some_and(is_recent);
+        self.founded.is_some()
+            && self.applied.index >= leader.first_of_term
+            && self.raft.membership().quorum().is_quorum(has_answered)
+    }
+
+    fn begin_round(&mut self, now: Instant) {
+        self.status.next_round = now + self.config.raft.heartbeat_interval;
+        if self.status.knows_time {
+            self.status.next_round = now + INTERVAL;
+            self.status.has_news = true;
+            self.log_clock.set(self.exact_log_time(now), now);
+            let (commit, voters) = (self.raft.commit(), self.raft.membership().quorum());
+            self.status.digests.begin_round(commit, voters);
+            self.comparison.want(commit);
+            self.comparison.note(self.applied.index, self.digest);
+        }
+        for member in self.raft.membership().members() {
+            if member != self.member.node {
+                self.ask_status(now, member, None);
+            }
+        }
+    }
+
+    pub(super) fn ask_status(
+        &mut self,
+        now: Instant,
+        member: NodeId,
+        verdict: Option<(Index, AppliedDigest, Verdict)>,
+    ) {
+        let state = (self.exact_log_time(now), self.status.digests.index);
+        let question = Question {
+            asked: Asked {
+                period: self.status.period,
+                at: now,
+            },
+            state: self.status.knows_time.then_some(state),
+            verdict,
+        };
+        let question = Message::StatusRequest(status(self.term(), &question));
+        self.output.messages.push((member, question));
+    }
+
+    /// If consensus refuses it, the next round finds the same reason again.
+    pub(super) fn propose_own(&mut self, now: Instant, command: Command) {
+        let command = [self.stamped(now, command).encode()];
+        if let Ok(position) = self.raft.propose(now, &command, &mut self.output) {
+            self.status.proposed = position.index;
+        }
+    }
+
+    /// Proposes the founding once all members have said that they can use level 2.
+    fn advance_raise(&mut self, now: Instant, out: &mut Effects) {
+        let Some((until, _)) = self.status.raising else {
+            return;
+        };
+        let (id, heard) = (self.member.node, &self.status.heard);
+        let can = |node: &NodeId| {
+            heard
+                .get(node)
+                .is_some_and(|it| it.highest_level >= Level::TWO)
+        };
+        let members = self.raft.membership().members();
+        match members.into_iter().find(|node| *node != id && !can(node)) {
+            None => self.raise_level(now),
+            Some(member) if now >= until => {
+                for request in self.status.take_waiting() {
+                    let refused = Outcome::Refused(Refusal::MemberBelowLevel { member });
+                    out.answers
+                        .push(RequestOrigin::of(&request).response(refused));
+                }
+                self.status.forget_time();
+            }
+            Some(_) => {}
+        }
+    }
+
+    /// Keys keep the lifetimes that they have left, and what each server was started with changes nothing.
+    fn raise_level(&mut self, now: Instant) {
+        // Log time is that of the newest entries only when they are applied.
+        if !matches!(self.raft.role(), Role::Leader(it) if self.applied.index >= it.first_of_term) {
+            return;
+        }
+        let calendar = self.majority_calendar(now).or(self.own_calendar(now));
+        let epoch = calendar
+            .unwrap_or_default()
+            .0
+            .saturating_sub(self.exact_log_time(now).0);
+        let founding = self.draw_founding(CalendarTime(epoch), self.cache.config());
+        let said = self.status.settings(self.member.node);
+        let said = said.filter(|(_, settings)| **settings != founding.settings);
+        let servers: Vec<_> = said
+            .map(|(node, settings)| (node, settings.clone()))
+            .collect();
+        let mut commands = vec![founding.stamped().encode()];
+        if !servers.is_empty() {
+            let restarted = Restarted::new(servers, Vec::new());
+            commands.push(
+                self.stamped(now, Command::Restarted(Box::new(restarted)))
+                    .encode(),
+            );
+        }
+        if let Ok(position) = self.raft.propose(now, &commands, &mut self.output) {
+            self.status.proposed = position.index;
+            self.status.held = self.status.take_waiting();
+            self.note_founding();
+        }
+    }
+}
+
+fn raises_level(request: &Request) -> bool {
+    let RequestBody::Command(Command::Apply(apply)) = &request.body else {
+        return false;
+    };
+    apply.operation == Operation::RaiseLevel
+}

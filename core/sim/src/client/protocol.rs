@@ -1,0 +1,212 @@
+//! How a simulated client reaches the cluster: by itself, or as the connections of one server do.
+
+use super::ClientConfig;
+use crate::Node;
+use flotilla_cache::Answer;
+use flotilla_client::{
+    Answered, Asked, Call, CallError, CallId, Calls, Client, Event, Output, Reply,
+};
+use flotilla_replica::{ClientId, Consistency, Response};
+use flotilla_types::{CalendarTime, Instant, NodeId, Rng, SmallMap};
+
+#[derive(Clone, Debug)]
+pub(super) enum Protocol {
+    Direct(Client),
+    Through(Box<Through>),
+}
+
+/// Runs on the machine of a server, and ends with that server's process. Then it continues on another.
+#[derive(Clone, Debug)]
+pub(super) struct Through {
+    calls: Calls<CallId>,
+    config: ClientConfig,
+    rng: Rng,
+    /// The server and its run. `None` until one runs.
+    server: Option<(NodeId, u64)>,
+    /// Of each server that runs, its run.
+    runs: Vec<Option<u64>>,
+    last_call: u64,
+    open: SmallMap<CallId, Asked>,
+}
+
+impl Protocol {
+    pub(super) fn new(id: ClientId, config: &ClientConfig, servers: u32, rng: Rng) -> Protocol {
+        let client = Client::new(id, config.for_one_client(), servers, rng.clone());
+        if config.connections == 0 {
+            return Protocol::Direct(client);
+        }
+        Protocol::Through(Box::new(Through {
+            calls: Calls::new(
+                client,
+                flotilla_cache::Config::default(),
+                Consistency::Quorum,
+            ),
+            config: config.clone(),
+            rng,
+            server: None,
+            runs: vec![None; servers as usize],
+            last_call: 0,
+            open: SmallMap::new(),
+        }))
+    }
+
+    pub(super) fn client(&self) -> &Client {
+        match self {
+            Protocol::Direct(client) => client,
+            Protocol::Through(through) => through.calls.client(),
+        }
+    }
+
+    pub(super) fn server(&self) -> Option<NodeId> {
+        match self {
+            Protocol::Direct(_) => None,
+            Protocol::Through(through) => through.server.map(|(server, _)| server),
+        }
+    }
+
+    pub(super) fn has_room(&self) -> bool {
+        match self {
+            Protocol::Direct(client) => client.has_room(),
+            Protocol::Through(through) => through.open.len() < through.config.connections as usize,
+        }
+    }
+
+    pub(super) fn deadline(&self) -> Option<Instant> {
+        match self {
+            Protocol::Direct(client) => client.deadline(),
+            Protocol::Through(through) => through.calls.deadline(),
+        }
+    }
+
+    pub(super) fn call(&mut self, now: Instant, call: Call, out: &mut Output) -> CallId {
+        let through = match self {
+            Protocol::Direct(client) => return client.call(now, call, out),
+            Protocol::Through(through) => through,
+        };
+        through.last_call += 1;
+        let id = CallId(through.last_call);
+        let asked = match call {
+            Call::Write(operation) => Asked::Write(vec![operation]),
+            Call::Read { query, .. } => Asked::Read(vec![query]),
+        };
+        through.open.insert(id, asked);
+        through.ask(now, id);
+        through.flush(now, out);
+        id
+    }
+
+    pub(super) fn on_deadline(&mut self, now: Instant, out: &mut Output) {
+        match self {
+            Protocol::Direct(client) => client.on_deadline(now, out),
+            Protocol::Through(through) => {
+                through.calls.on_deadline(now);
+                through.flush(now, out);
+            }
+        }
+    }
+
+    pub(super) fn on_response(
+        &mut self,
+        now: Instant,
+        from: NodeId,
+        response: Response,
+        out: &mut Output,
+    ) {
+        match self {
+            Protocol::Direct(client) => client.on_response(now, from, response, out),
+            Protocol::Through(through) => {
+                through.calls.on_response(now, from, response);
+                through.flush(now, out);
+            }
+        }
+    }
+
+    /// After each step of the world.
+    pub(super) fn follow(&mut self, now: Instant, nodes: &[Node], out: &mut Output) {
+        let Protocol::Through(through) = self else {
+            return;
+        };
+        let run = |node: &Node| node.replica().map(|_| node.runs());
+        for (node, known) in nodes.iter().zip(&mut through.runs) {
+            if std::mem::replace(known, run(node)).is_some_and(|before| Some(before) != *known) {
+                through.calls.on_disconnected(now, node.id());
+            }
+        }
+        let of = |server: NodeId| &nodes[server.0 as usize - 1];
+        if through
+            .server
+            .is_none_or(|(server, known)| run(of(server)) != Some(known))
+        {
+            through.move_on(nodes, out);
+        }
+        if let Some(replica) = through.server.and_then(|(server, _)| of(server).replica()) {
+            through.calls.follow(now, replica);
+        }
+        through.flush(now, out);
+    }
+}
+
+impl Through {
+    fn ask(&mut self, now: Instant, call: CallId) {
+        if let Some(asked) = self.open.get(&call) {
+            self.calls
+                .ask((now, CalendarTime(now.0)), asked.clone(), call);
+        }
+    }
+
+    /// The server has ended, and with it all that it was asked. Another one begins anew.
+    fn move_on(&mut self, nodes: &[Node], out: &mut Output) {
+        let id = self.calls.client().id();
+        let first = self.server.map_or(id.0 - 1, |(server, _)| server.0) as usize;
+        let mut next = nodes.iter().cycle().skip(first).take(nodes.len());
+        let Some((node, replica)) = next.find_map(|node| Some((node, node.replica()?))) else {
+            return;
+        };
+        for (call, asked) in std::mem::take(&mut self.open) {
+            let may_have_been_applied = matches!(asked, Asked::Write(_));
+            let result = Err(CallError::DeadlineExceeded {
+                may_have_been_applied,
+            });
+            out.events.push(Event::Answered { call, result });
+        }
+        let (rng, first_request) = (Rng::new(self.rng.below(u64::MAX)), self.rng.below(1 << 52));
+        let client = Client::new(id, self.config.for_one_client(), nodes.len() as u32, rng);
+        let limits = replica.cache().config().clone();
+        self.calls = Calls::new(
+            client.with_first_request(first_request),
+            limits,
+            Consistency::Quorum,
+        );
+        self.server = Some((node.id(), node.runs()));
+    }
+
+    fn flush(&mut self, now: Instant, out: &mut Output) {
+        self.calls.send(now);
+        for Answered {
+            waiter: call,
+            answers,
+            index,
+            ..
+        } in self.calls.take_answers()
+        {
+            let result = match answers.map(|mut answers| answers.pop()) {
+                Ok(None) => {
+                    self.ask(now, call);
+                    self.calls.send(now);
+                    continue;
+                }
+                // Other writes may have the same entry, and so the same version.
+                Ok(Some(answer)) if answer.version().is_some() => {
+                    let answer = Answer::Series(vec![answer]);
+                    Ok(Reply::Applied { index, answer })
+                }
+                Ok(Some(answer)) => Ok(Reply::Applied { index, answer }),
+                Err(error) => Err(error),
+            };
+            self.open.remove(&call);
+            out.events.push(Event::Answered { call, result });
+        }
+        out.events.extend(self.calls.take_events());
+        out.requests.extend(self.calls.take_requests());
+    }
+}

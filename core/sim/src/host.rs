@@ -1,0 +1,196 @@
+//! The host of a simulated server: it gives the replica its inputs, and carries out the effects.
+
+use super::input_queue::{QueuedInput, WaitingInput};
+use super::network::{Address, Payload};
+use super::node::Status;
+use super::scenario::Keep;
+use super::step::{Cause, LossReason, Place, SimEventKind};
+use super::world::{Due, World};
+use bytes::Bytes;
+use flotilla_raft::{Message, SnapshotRequest};
+use flotilla_replica::{Effects, Input};
+use flotilla_storage::{Disk, read_snapshot_piece};
+use flotilla_types::{Incarnation, NodeId};
+use std::sync::Arc;
+
+impl World {
+    /// A server handles its oldest queued input, or all of them if it gathers them, or else its timer.
+    pub(super) fn wake(&mut self, id: NodeId) -> Cause {
+        let now = self.now();
+        let Some(QueuedInput { input, since }) = self.node_mut(id).input_queue.pop(now) else {
+            self.step_replica(id, Input::Deadline);
+            return Cause::Deadline(id);
+        };
+        self.receive(id, input);
+        if self.node(id).input_queue.gathers() {
+            while let Some(next) = self.node_mut(id).input_queue.pop(now) {
+                self.receive(id, next.input);
+            }
+            let node = self.node_mut(id);
+            if node.deadline().is_some_and(|due| due <= node.clock.at(now)) {
+                node.inputs.push(Input::Deadline);
+            }
+        }
+        self.handle_inputs(id);
+        Cause::QueuedInput { node: id, since }
+    }
+
+    fn receive(&mut self, id: NodeId, input: WaitingInput) {
+        match input {
+            WaitingInput::Message(message) => self.deliver(*message),
+            WaitingInput::Input(input) => self.node_mut(id).inputs.push(*input),
+        }
+    }
+
+    /// Gives an input to a running server, or queues it if the server is paused or slow.
+    pub(super) fn input(&mut self, id: NodeId, input: Input) {
+        if self.node(id).replica().is_none() {
+            return;
+        }
+        match self.node(id).input_queue.is_idle() {
+            true => self.step_replica(id, input),
+            false => self.queue_input(id, WaitingInput::Input(Box::new(input))),
+        }
+    }
+
+    pub(super) fn queue_input(&mut self, id: NodeId, input: WaitingInput) {
+        let (now, since) = (self.now(), self.steps());
+        let message = match &input {
+            WaitingInput::Message(message) => Some(message.id),
+            WaitingInput::Input(_) => None,
+        };
+        let input_queue = &mut self.node_mut(id).input_queue;
+        let ahead = input_queue.waiting() as u64;
+        input_queue.push(now, QueuedInput { input, since });
+        self.record(
+            Place::Node(id),
+            SimEventKind::InputQueued { message, ahead },
+        );
+    }
+
+    fn step_replica(&mut self, id: NodeId, input: Input) {
+        self.node_mut(id).inputs.push(input);
+        self.handle_inputs(id);
+    }
+
+    /// Steps the replica until nothing is left that it takes now.
+    pub(super) fn handle_inputs(&mut self, id: NodeId) {
+        while let Some(replica) = self.node(id).replica()
+            && !self.node(id).inputs.is_empty(replica)
+        {
+            self.step_once(id);
+        }
+    }
+
+    fn step_once(&mut self, id: NodeId) {
+        let time = self.now();
+        let node = self.node_mut(id);
+        let (now, calendar) = (node.clock.at(time), node.setup.calendar(time));
+        let Status::Up(replica) = &mut node.status else {
+            return;
+        };
+        node.alerts.mark_stale();
+        let mut effects = Effects::default();
+        let replica = Arc::make_mut(replica);
+        let inputs = node.inputs.take(replica, now, calendar);
+        replica.step_all(now, inputs, &mut effects);
+        if node.input_queue.gathers() {
+            effects.merge_acknowledgements();
+        }
+        let failure = replica.failure().cloned();
+        let (ended, superseded) = (replica.has_shut_down(), replica.superseded());
+        node.note_change();
+        self.carry_out_effects(id, effects);
+        if ended {
+            // An orderly shutdown has stored everything, so the crash loses nothing.
+            let node = self.node_mut(id);
+            node.status = Status::Down;
+            node.powered = false;
+            node.device.crash(&Keep::Nothing);
+            self.drop_queued_inputs(id);
+        }
+        if let Some(by) = superseded {
+            self.restart_superseded(id, by);
+        }
+        if let Some(error) = failure {
+            self.node_mut(id).status = Status::Failed(error.clone().into());
+            self.record(Place::Node(id), SimEventKind::Stopped { error });
+            self.drop_queued_inputs(id);
+        }
+    }
+
+    /// Restarts a server whose incarnation was superseded, as a real host does.
+    fn restart_superseded(&mut self, id: NodeId, by: Incarnation) {
+        let node = self.node_mut(id);
+        node.status = Status::Down;
+        node.device.drop_writes();
+        for op in flotilla_storage::supersede(by) {
+            // If the disk fails, the note is not written, and the server is superseded again.
+            let _ = op.execute(node.device.disk_mut());
+        }
+        self.drop_queued_inputs(id);
+        self.schedule(self.now(), Due::Boot(id));
+    }
+
+    /// Drops the queued inputs of a server that no longer runs.
+    pub(super) fn drop_queued_inputs(&mut self, id: NodeId) {
+        for waiting in self.node_mut(id).input_queue.stop() {
+            if let WaitingInput::Message(message) = waiting.input {
+                self.record_loss(&message, LossReason::ReceiverDown);
+            }
+        }
+    }
+
+    pub(super) fn carry_out_effects(&mut self, id: NodeId, effects: Effects) {
+        for event in effects.events {
+            self.count_event(id, &event);
+            self.record(Place::Node(id), SimEventKind::Replica(event));
+        }
+        self.resume_clients();
+        for write in effects.writes {
+            self.submit(id, write);
+        }
+        for mut envelope in effects.messages {
+            if let Message::SnapshotRequest(piece) = &mut envelope.message
+                && piece.to_read > 0
+            {
+                let Some(data) = read_piece(self.node(id).device.disk(), piece) else {
+                    continue;
+                };
+                (piece.data, piece.to_read) = (data, 0);
+            }
+            let to = Address::Node(envelope.to);
+            self.send(Address::Node(id), to, Payload::Peer(envelope));
+        }
+        for read in effects.reads {
+            match read.complete(self.node(id).device.disk()) {
+                Ok(envelope) => {
+                    let to = Address::Node(envelope.to);
+                    self.send(Address::Node(id), to, Payload::Peer(envelope));
+                }
+                Err(failed) => self.input(id, Input::ReadFailed(failed)),
+            }
+        }
+        for response in effects.answers {
+            let to = Address::Client(response.client);
+            self.send(Address::Node(id), to, Payload::Response(response));
+        }
+        for question in effects.questions {
+            self.send(
+                Address::Node(id),
+                Address::Model,
+                Payload::Question(question),
+            );
+        }
+    }
+}
+
+/// `None` if the file is gone or damaged: as if the network had lost the message.
+fn read_piece(disk: &dyn Disk, piece: &SnapshotRequest) -> Option<Bytes> {
+    read_snapshot_piece(
+        disk,
+        (piece.covers, piece.total),
+        (piece.offset, piece.to_read),
+    )
+    .ok()
+}

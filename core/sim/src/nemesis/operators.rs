@@ -1,0 +1,169 @@
+//! What operators do, rightly or not.
+
+use super::faults::Fault;
+use super::{FaultKind, pick, requests};
+use crate::{Action, Node, Operation, World};
+use flotilla_cache::PolicyKind;
+use flotilla_types::{Duration, Level, NodeId, Rng};
+
+const OLD_COPY: &str = "old";
+
+/// `None` if nothing in this world fits the fault now.
+pub(super) fn draw(kind: FaultKind, world: &World, rng: &mut Rng) -> Option<Fault> {
+    let all: Vec<NodeId> = world.nodes().iter().map(Node::id).collect();
+    // At level 1, nothing protects a cluster from the mistakes that need this.
+    let is_level_two = world.scenario().server.level >= Level::TWO;
+    match kind {
+        FaultKind::WrongCalendar => {
+            // Always the same one, so that it stays a minority where there can be one.
+            let node = all[world.scenario().seed as usize % all.len()];
+            let by = Some(Duration::millis(50 << rng.below(12)));
+            let (ahead, behind) = if rng.chance(600_000) {
+                (by, None)
+            } else {
+                (None, by)
+            };
+            Some((
+                vec![Action::SetCalendar {
+                    node,
+                    ahead,
+                    behind,
+                }],
+                vec![right_calendar(node)],
+            ))
+        }
+        FaultKind::AllCalendarsAhead if rng.chance(200_000) => {
+            let (ahead, behind) = (Some(Duration::secs(rng.between(2, 20))), None);
+            let set = all.iter().map(|node| Action::SetCalendar {
+                node: *node,
+                ahead,
+                behind,
+            });
+            Some((set.collect(), all.into_iter().map(right_calendar).collect()))
+        }
+        FaultKind::RaiseLevel => {
+            let leader = world.node(world.leader()?).replica()?;
+            let raise = Operation::RaiseLevel {}.of(requests::client_without_queue(world, rng)?);
+            (leader.level() == Level::ONE).then_some((vec![raise], Vec::new()))
+        }
+        FaultKind::SetSetting => {
+            let (name, value) = setting(rng);
+            let set = Operation::SetSetting { name, value };
+            Some((
+                vec![set.of(requests::client_without_queue(world, rng)?)],
+                Vec::new(),
+            ))
+        }
+        FaultKind::EditSetting if is_level_two => {
+            let (name, value) = setting(rng);
+            let edited = if rng.chance(300_000) {
+                all
+            } else {
+                vec![pick(rng, &all)?]
+            };
+            let edit = |node| Action::EditSetting {
+                node,
+                name: name.clone(),
+                value: value.clone(),
+            };
+            let edits = edited.iter().copied().map(edit);
+            let actions = edits.chain(crashes(world, &edited)).collect();
+            Some((actions, restarts(&edited).collect()))
+        }
+        FaultKind::MistypeCluster if rng.chance(400_000) => mistype(world, rng),
+        FaultKind::InitAgain if is_level_two && rng.chance(100_000) => {
+            let kept = pick(rng, &all).filter(|_| all.len() > 2)?;
+            world.node(kept).replica()?.founding()?;
+            let others: Vec<NodeId> = all.iter().copied().filter(|node| *node != kept).collect();
+            let inits = others.iter().map(|node| Action::Init { node: *node });
+            let actions = crashes(world, &all).chain(inits).chain(restarts(&others));
+            Some((actions.collect(), restarts(&[kept]).collect()))
+        }
+        FaultKind::OldCopy if is_level_two && all.len() == 3 => old_copy(world, &all),
+        _ => None,
+    }
+}
+
+pub(super) fn right_calendar(node: NodeId) -> Action {
+    let (ahead, behind) = (None, None);
+    Action::SetCalendar {
+        node,
+        ahead,
+        behind,
+    }
+}
+
+fn crashes<'a>(world: &'a World, nodes: &'a [NodeId]) -> impl Iterator<Item = Action> + 'a {
+    let powered = nodes.iter().filter(|node| world.node(**node).is_powered());
+    powered.map(|node| Action::crash(*node))
+}
+
+fn restarts(nodes: &[NodeId]) -> impl Iterator<Item = Action> + '_ {
+    nodes.iter().map(|node| Action::Restart { node: *node })
+}
+
+fn setting(rng: &mut Rng) -> (String, String) {
+    let (name, value) = match rng.below(7) {
+        0 => ("capacity_bytes", rng.between(1_024, 6_000)),
+        1 => ("batch_operations", rng.between(1, 12)),
+        2 => ("batch_bytes", rng.between(100, 1_000)),
+        3 => ("key_bytes", rng.between(2, 5)),
+        4 => ("expired_per_entry", rng.between(1, 64)),
+        5 => ("value_bytes", rng.between(20, 300)),
+        _ => {
+            let policy = pick(rng, PolicyKind::ALL).unwrap_or(PolicyKind::Lru);
+            return ("policy".into(), policy.name().into());
+        }
+    };
+    (name.into(), value.to_string())
+}
+
+/// Only servers that have stored something: others can't notice the mistake.
+fn mistype(world: &World, rng: &mut Rng) -> Option<Fault> {
+    let has_data = |node: &NodeId| {
+        world
+            .member(*node)
+            .is_some_and(|it| it.raft().durable_last().0 > 0)
+    };
+    let servers = world.nodes().iter().map(Node::id).filter(has_data);
+    let servers: Vec<NodeId> = servers.filter(|_| rng.chance(600_000)).collect();
+    let mistypes = servers
+        .iter()
+        .map(|node| Action::MistypeCluster { node: *node });
+    let actions = crashes(world, &servers)
+        .chain(mistypes)
+        .chain(restarts(&servers));
+    // The file is right again at once, and the next start reads it.
+    let corrections = servers
+        .iter()
+        .map(|node| Action::CorrectCluster { node: *node });
+    let actions: Vec<Action> = actions.chain(corrections).collect();
+    let undo = servers.iter().map(|node| Action::crash(*node)).collect();
+    (!actions.is_empty()).then_some((actions, undo))
+}
+
+/// First copies the disk of one follower and cuts off the other. Once the leader has gone on with the first,
+/// it goes down, and that one gets its copy.
+fn old_copy(world: &World, all: &[NodeId]) -> Option<Fault> {
+    let leader = world.leader()?;
+    let image = String::from(OLD_COPY);
+    let Some(copy) = world.saved_disks().get(&image) else {
+        let mut followers = all.iter().copied().filter(|node| *node != leader);
+        let (node, lagging) = (followers.next()?, followers.next()?);
+        let actions = vec![
+            Action::KeepImage { node, image },
+            Action::Isolate { node: lagging },
+        ];
+        return Some((actions, Vec::new()));
+    };
+    let node = copy.of;
+    let is_old = world.now().since(copy.saved_at) > Duration::millis(700);
+    let stopped = [leader, node];
+    let restore = [
+        Action::RestoreImage { node, image },
+        Action::Restart { node },
+        Action::Heal {},
+    ];
+    let actions = crashes(world, &stopped).chain(restore).collect();
+    (is_old && node != leader).then(|| (actions, restarts(&[leader]).collect()))
+}

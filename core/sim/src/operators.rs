@@ -1,0 +1,72 @@
+//! What operators do to one machine, rightly or not: its files of settings, its calendar clock, and `init`.
+
+use super::step::{Place, SimEventKind};
+use super::world::World;
+use flotilla_replica::Config;
+use flotilla_types::{CalendarTime, ClusterId, Duration, Instant, NodeId, Settings};
+use std::sync::Arc;
+
+/// How a machine differs from the others.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Setup {
+    /// `None` for the settings of the scenario.
+    pub(super) config: Option<Arc<Config>>,
+    pub(super) is_mistyped: bool,
+    /// How far its calendar is ahead of simulated time, in microseconds.
+    pub(super) calendar_offset: i64,
+}
+
+impl Setup {
+    /// A right calendar shows the time since the start of the run. None shows less than 0.
+    pub(super) fn calendar(&self, now: Instant) -> CalendarTime {
+        CalendarTime(now.0.saturating_add_signed(self.calendar_offset))
+    }
+
+    pub(super) fn cluster(&self, right: ClusterId) -> ClusterId {
+        ClusterId(right.0 ^ u64::from(self.is_mistyped))
+    }
+}
+
+impl World {
+    pub(super) fn set_calendar(
+        &mut self,
+        id: NodeId,
+        ahead: Option<Duration>,
+        behind: Option<Duration>,
+    ) {
+        let micros = |by: Option<Duration>| by.unwrap_or_default().0.cast_signed();
+        let offset = micros(ahead) - micros(behind);
+        self.node_mut(id).setup.calendar_offset = offset;
+        self.record(Place::Node(id), SimEventKind::CalendarSet { offset });
+    }
+
+    pub(super) fn edit_setting(&mut self, id: NodeId, name: &str, value: &str) {
+        let shared = Arc::clone(&self.config);
+        let config = self.node_mut(id).setup.config.get_or_insert(shared);
+        // A valid scenario has no action for which this fails.
+        if Arc::make_mut(config).cache.set(name, value).is_ok() {
+            let (name, value) = (name.into(), value.into());
+            self.record(Place::Node(id), SimEventKind::SettingEdited { name, value });
+        }
+    }
+
+    pub(super) fn edit_cluster(&mut self, id: NodeId, is_mistyped: bool) {
+        self.node_mut(id).setup.is_mistyped = is_mistyped;
+        let cluster = self.node(id).setup.cluster(self.cluster());
+        self.record(
+            Place::Node(id),
+            SimEventKind::ClusterEdited {
+                cluster,
+                is_mistyped,
+            },
+        );
+    }
+
+    pub(super) fn init(&mut self, id: NodeId) {
+        if !self.refuse_if_running(id) {
+            self.wipe_disk(id);
+            self.node_mut(id).device.disk_mut().replace_with_new();
+            self.record(Place::Node(id), SimEventKind::Initialized);
+        }
+    }
+}

@@ -1,0 +1,54 @@
+//! Notes for the next recovery. Each is an empty file, whose name says everything.
+
+use super::disk::{Disk, DiskOp};
+use bytes::Bytes;
+use flotilla_types::Incarnation;
+
+/// The lowest incarnation that the cluster still accepts.
+pub(super) const SUPERSEDED: Note = Note("superseded-");
+
+/// The incarnation whose state is wrong.
+pub(super) const DIVERGED: Note = Note("diverged-");
+
+/// The beginning of the name. An incarnation follows.
+#[derive(Clone, Copy)]
+pub(super) struct Note(&'static str);
+
+/// Leaves a note on the disk of a server that the cluster has replaced by a later incarnation. The
+/// host executes these operations before it restarts the server. Recovery then assumes that data is
+/// missing.
+#[must_use]
+pub fn supersede(by: Incarnation) -> Vec<DiskOp> {
+    SUPERSEDED.write(by)
+}
+
+/// Leaves a note that makes the next recovery set aside all data of this incarnation.
+#[must_use]
+pub fn note_divergence(of: Incarnation) -> Vec<DiskOp> {
+    DIVERGED.write(of)
+}
+
+impl Note {
+    pub(super) fn file(self, incarnation: Incarnation) -> String {
+        format!("{}{incarnation}", self.0)
+    }
+
+    fn write(self, incarnation: Incarnation) -> Vec<DiskOp> {
+        let file = self.file(incarnation);
+        vec![
+            DiskOp::Append {
+                file: file.clone(),
+                bytes: Bytes::new(),
+            },
+            DiskOp::Sync { file },
+            DiskOp::SyncDir,
+        ]
+    }
+
+    /// The highest incarnation in such a note.
+    pub(super) fn find(self, disk: &dyn Disk) -> Option<Incarnation> {
+        let files = disk.list().into_iter();
+        let numbers = files.filter_map(|info| info.name.strip_prefix(self.0)?.parse().ok());
+        numbers.max().map(Incarnation)
+    }
+}

@@ -1,0 +1,269 @@
+//! Takes back the files that a start with another cluster's id has set aside.
+//!
+//! That start found a log that was not its own, and began one with the next segment number. So the
+//! server's own log is as it left it, if a segment of another cluster follows it and the server has
+//! stored nothing for its own cluster since.
+
+use super::disk::{Disk, DiskError, DiskOp, FileInfo};
+use super::quarantine::{self, Quarantined};
+use super::record::{HardState, Identity, Record, SegmentHeader};
+use super::report::{AsideReason, Finding};
+use super::snapshot;
+use super::wal::segment_sequence;
+use bytes::Bytes;
+use flotilla_types::{ClusterId, Position, SmallMap};
+
+/// Enough for a header and the beginning of the next record.
+const BEGINNING: u64 = 64 << 10;
+
+/// The renames, and the disk as it is after them.
+pub(super) struct TakeBack<'a> {
+    disk: &'a dyn Disk,
+    cluster: ClusterId,
+    /// Files of the other cluster, and empty logs of this one, with their new names.
+    aside: Vec<(String, String)>,
+    /// The present name of each file that comes back, by its original one.
+    back: SmallMap<String, String>,
+    /// The log continues behind the other cluster's segments, so that none follows it any more.
+    pub(super) next: u64,
+}
+
+/// A segment, set aside or not.
+struct Found {
+    file: String,
+    original: String,
+    sequence: u64,
+    header: Option<SegmentHeader>,
+    /// Whether it has or repeats a term, a vote or an entry.
+    is_used: bool,
+}
+
+impl Found {
+    fn read(disk: &dyn Disk, info: &FileInfo) -> Result<Option<Found>, DiskError> {
+        let original = original_name(info);
+        let Some(sequence) = segment_sequence(&original) else {
+            return Ok(None);
+        };
+        let bytes = disk.read_part(&info.name, 0, BEGINNING)?;
+        let (header, is_used) = match Record::decode(&bytes) {
+            Ok((Record::Segment(header), len)) if header.sequence == sequence => {
+                let state = (header.hard_state, header.last);
+                let is_used = state != (HardState::default(), Position::ZERO);
+                (Some(header), is_used || has_records(&bytes[len..]))
+            }
+            _ => (None, false),
+        };
+        Ok(Some(Found {
+            file: info.name.clone(),
+            original,
+            sequence,
+            header,
+            is_used,
+        }))
+    }
+
+    fn identity(&self) -> Option<Identity> {
+        self.header.as_ref().map(|header| header.identity)
+    }
+
+    fn is_aside(&self) -> bool {
+        self.file != self.original
+    }
+}
+
+fn original_name(info: &FileInfo) -> String {
+    Quarantined::of(info).map_or_else(|| info.name.clone(), |aside| aside.original_name)
+}
+
+/// A server stores its term before any entry, so the first record that counts is short.
+fn has_records(mut bytes: &[u8]) -> bool {
+    while let Ok((record, len)) = Record::decode(bytes) {
+        if !matches!(record, Record::Write(_)) {
+            return true;
+        }
+        bytes = &bytes[len..];
+    }
+    false
+}
+
+/// The newest segment of the newest incarnation that has stored anything, or else of the first one.
+fn newest_own(segments: &[Found], identity: Identity) -> Option<(&Found, &SegmentHeader)> {
+    let with_header = segments
+        .iter()
+        .filter_map(|one| Some((one, one.header.as_ref()?)));
+    let own = with_header.filter(|(_, header)| header.identity.is_same_server(identity));
+    let incarnation = |(_, header): (&Found, &SegmentHeader)| header.identity.incarnation;
+    let used = own.clone().filter(|(one, _)| one.is_used).map(incarnation);
+    let wanted = used.max().or(own.clone().map(incarnation).min())?;
+    own.filter(|one| incarnation(*one) == wanted)
+        .max_by_key(|(one, _)| one.sequence)
+}
+
+impl<'a> TakeBack<'a> {
+    /// `None` if there is nothing to take back.
+    pub(super) fn plan(
+        disk: &'a dyn Disk,
+        identity: Identity,
+    ) -> Result<Option<TakeBack<'a>>, DiskError> {
+        let files = disk.list();
+        let mut segments = Vec::new();
+        for info in &files {
+            segments.extend(Found::read(disk, info)?);
+        }
+        let Some((newest, header)) = newest_own(&segments, identity) else {
+            return Ok(None);
+        };
+        let later = segments.iter().filter(|one| one.sequence > newest.sequence);
+        let foreign = later.clone().filter_map(|one| {
+            let (found, previous) = one.header.as_ref().map(|it| (it.identity, &it.previous))?;
+            let begins_log = found.node == identity.node && previous.is_empty();
+            (begins_log && found.cluster != identity.cluster).then_some((one, found.cluster))
+        });
+        let Some((first, cluster)) = foreign.min_by_key(|(one, _)| one.sequence) else {
+            return Ok(None);
+        };
+        // A crash may have come before that start set anything aside. Then its log is still empty.
+        if !newest.is_aside() && !first.is_aside() && first.is_used && !has_aside(&segments, header)
+        {
+            return Ok(None);
+        }
+        let mut plan = TakeBack {
+            disk,
+            cluster,
+            aside: Vec::new(),
+            back: SmallMap::new(),
+            next: later.map(|one| one.sequence + 1).max().unwrap_or_default(),
+        };
+        plan.add_segments(&segments, header, first.sequence);
+        plan.add_snapshots(&files, identity)?;
+        let changes = plan.aside.len() + plan.back.len();
+        Ok((changes > 0).then_some(plan))
+    }
+
+    /// The log has the segments that its `newest` header lists, and maybe damaged ones up to `end`.
+    fn add_segments(&mut self, segments: &[Found], newest: &SegmentHeader, end: u64) {
+        let belongs = |one: &Found| {
+            let is_listed = newest.previous.iter().any(|it| it.sequence == one.sequence);
+            let is_own = one.identity().is_none_or(|found| found == newest.identity);
+            is_own && (is_listed || (newest.sequence..end).contains(&one.sequence))
+        };
+        let live = || segments.iter().filter(|one| !one.is_aside());
+        for one in segments.iter().filter(|one| one.is_aside() && belongs(one)) {
+            let is_there = live().any(|live| live.sequence == one.sequence && belongs(live));
+            // Of two files that had the same name, one with a header is this log's for certain.
+            if !is_there && (one.header.is_some() || self.back.get(&one.original).is_none()) {
+                self.back.insert(one.original.clone(), one.file.clone());
+            }
+        }
+        for one in live().filter(|one| !belongs(one)) {
+            self.set_aside(&one.file);
+        }
+    }
+
+    /// Recovery sets those aside again that the log does not name.
+    fn add_snapshots(&mut self, files: &[FileInfo], identity: Identity) -> Result<(), DiskError> {
+        let mut in_place = Vec::new();
+        for info in files {
+            let original = original_name(info);
+            if !snapshot::is_finished(&original) {
+                continue;
+            }
+            let header = self.disk.read_part(&info.name, 0, snapshot::HEADER_BYTES)?;
+            let is_own = snapshot::owner(&header).is_ok_and(|found| found.is_same_server(identity));
+            match (is_own, original == info.name) {
+                (true, true) => in_place.push(original),
+                (true, false) => drop(self.back.insert(original, info.name.clone())),
+                (false, true) => self.set_aside(&original),
+                (false, false) => {}
+            }
+        }
+        self.back.retain(|original, _| !in_place.contains(original));
+        Ok(())
+    }
+
+    fn set_aside(&mut self, file: &str) {
+        self.aside
+            .push((file.into(), quarantine::name(self.disk, file)));
+    }
+
+    /// After a crash between any two of them, the next start plans the rest.
+    pub(super) fn ops(&self) -> Vec<DiskOp> {
+        let rename = |from: &String, to: &String| DiskOp::Rename {
+            from: from.clone(),
+            to: to.clone(),
+        };
+        let mut ops: Vec<DiskOp> = self
+            .aside
+            .iter()
+            .map(|(from, to)| rename(from, to))
+            .collect();
+        ops.push(DiskOp::SyncDir);
+        ops.extend(self.back.iter().map(|(to, from)| rename(from, to)));
+        ops.push(DiskOp::SyncDir);
+        ops
+    }
+
+    pub(super) fn findings(&self) -> Vec<Finding> {
+        let aside = self
+            .aside
+            .iter()
+            .map(|(file, quarantine)| Finding::SetAside {
+                file: file.clone(),
+                quarantine: quarantine.clone(),
+                why: AsideReason::BesideTakenBack,
+            });
+        let (cluster, files) = (self.cluster, self.back.len() as u64);
+        aside
+            .chain([Finding::TakenBack { cluster, files }])
+            .collect()
+    }
+
+    fn present_name<'n>(&'n self, file: &'n str) -> &'n str {
+        self.back.get(file).map_or(file, String::as_str)
+    }
+}
+
+fn has_aside(segments: &[Found], newest: &SegmentHeader) -> bool {
+    let mut aside = segments.iter().filter(|one| one.is_aside());
+    aside.any(|one| one.identity() == Some(newest.identity))
+}
+
+/// Recovery only reads.
+impl Disk for TakeBack<'_> {
+    fn read(&self, file: &str) -> Result<Bytes, DiskError> {
+        self.disk.read(self.present_name(file))
+    }
+
+    fn read_part(&self, file: &str, offset: u64, len: u64) -> Result<Bytes, DiskError> {
+        self.disk.read_part(self.present_name(file), offset, len)
+    }
+
+    fn list(&self) -> Vec<FileInfo> {
+        quarantine::renamed(self.disk.list(), &self.ops())
+    }
+
+    fn append(&mut self, file: &str, _: &[u8]) -> Result<(), DiskError> {
+        read_only(file)
+    }
+
+    fn sync(&mut self, file: &str) -> Result<(), DiskError> {
+        read_only(file)
+    }
+
+    fn sync_dir(&mut self) -> Result<(), DiskError> {
+        read_only(".")
+    }
+
+    fn rename(&mut self, from: &str, _: &str) -> Result<(), DiskError> {
+        read_only(from)
+    }
+
+    fn remove(&mut self, file: &str) -> Result<(), DiskError> {
+        read_only(file)
+    }
+}
+
+fn read_only(file: &str) -> Result<(), DiskError> {
+    let (file, reason) = (file.into(), "recovery changes nothing".into());
+    Err(DiskError::Failed { file, reason })
+}

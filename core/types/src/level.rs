@@ -1,0 +1,41 @@
+//! The level of a cluster.
+
+use core::fmt;
+use serde::{Deserialize, Serialize};
+
+/// Which commands, messages and formats a cluster may use. It is replicated state, and only rises.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct Level(u8);
+
+impl Level {
+    /// What release 0.1.0 can do. Its servers can be members.
+    pub const ONE: Level = Level(1);
+    /// Settings are replicated, log time follows the calendar, and servers compare their state.
+    pub const TWO: Level = Level(2);
+    /// The highest that this version can use.
+    pub const NEWEST: Level = Level::TWO;
+
+    /// `None` if this version does not know the level.
+    #[must_use]
+    pub fn new(number: u8) -> Option<Level> {
+        let known = (Level::ONE.0..=Level::NEWEST.0).contains(&number);
+        known.then_some(Level(number))
+    }
+
+    #[must_use]
+    pub fn number(self) -> u8 {
+        self.0
+    }
+}
+
+impl Default for Level {
+    fn default() -> Level {
+        Level::ONE
+    }
+}
+
+impl fmt::Display for Level {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.fmt(f)
+    }
+}

@@ -1,0 +1,118 @@
+//! What operators do to one machine, and what servers do about it from level 2 on, in words.
+
+use super::{Explanation, detail, sentence, story};
+use flotilla_replica::StopError;
+use flotilla_sim::Place;
+use flotilla_types::{ClusterId, Duration, Index, Level, NodeId};
+
+const SOURCE: &str = "docs/levels.md";
+const SETTINGS: &str = "The log alone decides a result";
+const CALENDAR: &str = "Log time follows the clocks of a majority";
+const DIGESTS: &str = "Servers compare what they have applied";
+
+const NEXT_START: &str = "It reads its settings when it starts.";
+
+pub(super) fn calendar_set(place: Place, offset: i64) -> Explanation {
+    let by = Duration(offset.unsigned_abs());
+    let how = match offset {
+        0 => "right".into(),
+        1.. => format!("{by} ahead"),
+        _ => format!("{by} behind"),
+    };
+    let reason = "Its timers use another clock, and don't change.";
+    story(
+        "calendar-set",
+        format!("{place}'s calendar clock is {how} now."),
+        Some(reason.into()),
+    )
+}
+
+pub(super) fn setting_edited(place: Place, name: &str, value: &str) -> Explanation {
+    let caption = format!("An operator sets cache.{name} to {value} for {place}.");
+    story("setting-edited", caption, Some(NEXT_START.into()))
+}
+
+pub(super) fn cluster_edited(place: Place, cluster: ClusterId, is_mistyped: bool) -> Explanation {
+    let verb = if is_mistyped { "mistypes" } else { "corrects" };
+    let caption = format!("An operator {verb} the cluster's id for {place}.");
+    story(
+        "setting-edited",
+        caption,
+        Some(format!("It is {cluster} now. {NEXT_START}")),
+    )
+}
+
+pub(super) fn initialized(place: Place) -> Explanation {
+    let reason = "It will vote at once, because it doesn't know that it has lost anything.";
+    story(
+        "initialized",
+        format!("An operator tells {place} that it never ran."),
+        Some(reason.into()),
+    )
+}
+
+pub(super) fn stopped(node: NodeId, error: &StopError) -> Explanation {
+    let why = match error {
+        StopError::OtherFounding { leader } => format!("{leader} leads a cluster that began anew"),
+        StopError::SnapshotConflict { .. } => "the snapshot contradicts a committed entry".into(),
+        StopError::OtherEntries { .. } => "it has applied other entries than a majority".into(),
+        _ => "the servers differ, and no majority agrees".into(),
+    };
+    story(
+        "differs",
+        format!("{node} stops: {why}."),
+        Some(sentence(error)),
+    )
+    .by(DIGESTS, SOURCE)
+}
+
+pub(super) fn level_reached(node: NodeId, level: Level, index: Index) -> Explanation {
+    let reason = format!(
+        "Entry {index} has the cluster's identity and settings. {node} follows no leader with another identity."
+    );
+    detail(
+        "level",
+        format!("{node} is at level {level}."),
+        Some(reason),
+    )
+    .by(SETTINGS, SOURCE)
+}
+
+pub(super) fn setting_changed(node: NodeId, name: &str, value: &str) -> Explanation {
+    let reason = "All servers change it at the same entry.";
+    detail(
+        "setting",
+        format!("{node} sets cache.{name} to {value}."),
+        Some(reason.into()),
+    )
+    .by(SETTINGS, SOURCE)
+}
+
+pub(super) fn setting_differs(node: NodeId, name: &str, (own, used): (&str, &str)) -> Explanation {
+    let caption = format!("{node} ignores its own value of cache.{name}.");
+    let reason = format!("Its settings say {own}, and the cluster uses {used}.");
+    story("setting-differs", caption, Some(reason)).by(SETTINGS, SOURCE)
+}
+
+pub(super) fn calendars_disagree(node: NodeId) -> Explanation {
+    let caption = format!("{node} finds no majority of calendar clocks that agree.");
+    story("calendar", caption, Some("Keys may expire late.".into())).by(CALENDAR, SOURCE)
+}
+
+pub(super) fn log_time_ahead(node: NodeId, by: Duration) -> Explanation {
+    let caption = format!("{node} notes that the log's time is {by} ahead of the calendar.");
+    let reason = "The log's time never goes back, and lifetimes still run down.";
+    detail("calendar", caption, Some(reason.into())).by(CALENDAR, SOURCE)
+}
+
+pub(super) fn server_differs(node: NodeId, server: NodeId, index: Index) -> Explanation {
+    let caption = format!("{node} finds that {server} differs from other servers.");
+    let reason = format!("Their digests of everything up to entry {index} are not the same.");
+    story("differs", caption, Some(reason)).by(DIGESTS, SOURCE)
+}
+
+pub(super) fn diverged(node: NodeId, index: Index) -> Explanation {
+    let caption = format!("{node} sets its data aside and will take a snapshot from the leader.");
+    let reason = format!("The entries up to {index} had other results here than on a majority.");
+    story("differs", caption, Some(reason)).by(DIGESTS, SOURCE)
+}

@@ -1,0 +1,71 @@
+//! How many answers the search for a linearization has decided. It claims nothing about the others.
+
+use flotilla_core::check::{Check, Checker};
+use std::fmt;
+
+/// A sweep fails if more answers in a million stay undecided.
+const MAX_UNDECIDED_PPM: u64 = 1_000;
+
+/// In fewer answers, one unlucky run would decide the share.
+const MIN_ANSWERS: u64 = 50_000;
+
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Decisions {
+    pub answers: u64,
+    pub undecided: u64,
+    /// Searches that were given up. Each leaves the answers undecided that were open then.
+    pub given_up: u64,
+}
+
+impl Decisions {
+    pub fn of(checker: &Checker) -> Decisions {
+        let (undecided, given_up) = (checker.undecided_answers(), checker.undecided());
+        // The answer whose search is given up counts as compared, too.
+        let answers = checker.compared(Check::Linearizable) + undecided - given_up;
+        Decisions {
+            answers,
+            undecided,
+            given_up,
+        }
+    }
+
+    pub fn add(&mut self, other: Decisions) {
+        self.answers += other.answers;
+        self.undecided += other.undecided;
+        self.given_up += other.given_up;
+    }
+
+    pub fn are_too_few(self) -> bool {
+        self.undecided * 1_000_000 > self.answers.max(MIN_ANSWERS) * MAX_UNDECIDED_PPM
+    }
+}
+
+impl fmt::Display for Decisions {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Decisions {
+            answers, undecided, ..
+        } = *self;
+        let percent = undecided as f64 * 100.0 / answers.max(1) as f64;
+        let limit = MAX_UNDECIDED_PPM as f64 / 10_000.0;
+        write!(
+            f,
+            "linearizability stays undecided for {undecided} of {answers} answers: {percent:.3}%, and the limit is {limit}%"
+        )
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Decisions, MAX_UNDECIDED_PPM};
+
+    #[test]
+    fn a_share_above_the_limit_fails() {
+        let of_million = |undecided| Decisions {
+            answers: 1_000_000,
+            undecided,
+            given_up: 1,
+        };
+        assert!(!of_million(MAX_UNDECIDED_PPM).are_too_few());
+        assert!(of_million(MAX_UNDECIDED_PPM + 1).are_too_few());
+    }
+}
