@@ -9,9 +9,9 @@ use super::linear::{Contradiction, History, Record, Sent, Watch};
 use super::members::Members;
 use super::restarts::Acknowledged;
 use flotilla_cache::{Answer, Command, Execution, Sequence, SessionId};
-use flotilla_raft::{Entry, Fit, InstalledLog, Message};
+use flotilla_raft::{Entry, Fit, InstalledLog, Message, Role};
 use flotilla_replica::{
-    AppliedDigest, ClientId, Outcome, Request, RequestBody, Response, StopError,
+    AppliedDigest, ClientId, Outcome, Replica, Request, RequestBody, Response, StopError,
 };
 use flotilla_sim::{
     Address, Answered, ClientEvent, MessageId, Node, Observer, OperationResult, Payload, Place,
@@ -424,7 +424,12 @@ impl Checker {
                 granted: true,
                 ..
             } if *from == node => {
-                if let Some(replica) = world.node(node).replica() {
+                // Another input of the same step may have ended that election.
+                let has_counted = |replica: &&Replica| match replica.raft().role() {
+                    Role::Candidate(candidate) => candidate.votes.contains(&(node, true)),
+                    role => matches!(role, Role::Leader(_)),
+                };
+                if let Some(replica) = world.node(node).replica().filter(has_counted) {
                     let voter = (node, replica.raft().incarnation());
                     self.on_vote(voter, replica.raft().term(), node, failures);
                 }
@@ -811,7 +816,7 @@ impl Checker {
 
 fn is_leader(world: &World, node: NodeId) -> bool {
     let replica = world.node(node).replica();
-    replica.is_some_and(|replica| matches!(replica.raft().role(), flotilla_raft::Role::Leader(_)))
+    replica.is_some_and(|replica| matches!(replica.raft().role(), Role::Leader(_)))
 }
 
 /// The index of the state that a linearizable read saw.

@@ -1,6 +1,6 @@
 //! Checks that each server uses the latest membership in its log.
 
-use flotilla_raft::{Membership, Payload, Raft};
+use flotilla_raft::{Entry, Membership, Payload, Raft};
 use flotilla_types::{Index, Position, SmallMap, Term, sort_by_key};
 use std::sync::Arc;
 
@@ -14,7 +14,12 @@ const REMEMBERED: usize = 256;
 impl Members {
     /// A server has this entry in its log.
     pub(super) fn on_adopted(&mut self, raft: &Raft, index: Index, membership: &Arc<Membership>) {
-        if let Some(term) = raft.log().term_at(index) {
+        // Another input of the same step may have replaced it.
+        let is_there =
+            |entry: &Entry| matches!(&entry.payload, Payload::Membership(it) if it == membership);
+        if let Some(term) = raft.log().term_at(index)
+            && raft.log().get(index).is_none_or(is_there)
+        {
             let at = Position::new(term, index);
             self.0.insert(at, Arc::clone(membership));
         }

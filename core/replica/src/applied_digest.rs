@@ -62,3 +62,28 @@ fn chain(before: u64, bytes: &[u8]) -> u64 {
     digest.write(bytes);
     digest.finish()
 }
+
+#[cfg(test)]
+mod tests {
+    use super::AppliedDigest;
+    use flotilla_cache::{Cache, Command, Config, StampedCommand};
+    use flotilla_raft::{Entry, Payload};
+    use flotilla_types::{Index, Level, Position, Term};
+
+    /// Servers of different releases compare them.
+    #[test]
+    fn the_digests_of_level_2_never_change() {
+        let mut cache = Cache::new(Config::default());
+        let mut digest = AppliedDigest::of_founding(7, &cache);
+        let command = StampedCommand::without_stamp(Command::OpenSession);
+        for (payload, index) in [Payload::Noop, Payload::Command(command.encode())]
+            .into_iter()
+            .zip(2..)
+        {
+            let position = Position::new(Term(1), Index(index));
+            digest.add_entry(&Entry { position, payload }, Level::TWO);
+        }
+        digest.add_effects(&cache.apply(Index(3), &command), Level::TWO);
+        assert_eq!((digest.entries, digest.effects), (0, 0));
+    }
+}

@@ -31,7 +31,7 @@ pub enum StopError {
     #[error(
         "the leader {leader} belongs to another founding of this cluster: a majority of the servers got \
          `init` again. This server keeps its data. To continue with it, stop the others, run `init` on an \
-         empty folder for each, and start this server first. To give it up, empty this server's folder"
+         empty folder for each, and start this server and then one other at a time. To give it up, empty this server's folder"
     )]
     OtherFounding { leader: NodeId },
     #[error(

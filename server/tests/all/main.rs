@@ -5,11 +5,16 @@
 #![cfg(unix)]
 
 mod clients;
+mod common;
 mod dev;
+mod expiry;
 mod faults;
 mod formats;
 mod identity;
 mod killed;
 mod limits;
+mod mistakes;
+mod port;
 mod record;
 mod released;
+mod settings;

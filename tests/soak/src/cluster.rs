@@ -76,6 +76,23 @@ impl Cluster {
         self.program = program.into();
     }
 
+    /// Runs `init` again for a server that is down, on an empty folder.
+    pub fn init_again(&self, node: usize) -> Result<()> {
+        fs::remove_dir_all(self.folder(node))?;
+        ensure!(
+            self.command("init", node).output()?.status.success(),
+            "init of n{node} failed"
+        );
+        Ok(())
+    }
+
+    /// Waits until a server has logged this.
+    pub fn wait_for_log(&self, node: usize, text: &str) -> Result<()> {
+        let has = || self.log(node).ok()?.contains(text).then_some(());
+        wait_for(&format!("n{node} to log \"{text}\""), has)
+            .with_context(|| self.log(node).unwrap_or_default())
+    }
+
     /// All servers, from 1.
     pub fn nodes(&self) -> std::ops::RangeInclusive<usize> {
         1..=self.running.len()

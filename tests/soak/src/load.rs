@@ -1,11 +1,11 @@
 //! Clients that write and read all the time, and note what they asked and what they got.
 //!
 //! Half of the requests write a key that no other client writes. At the end all these keys are read, so
-//! every lost write shows. The other half compete for a few keys.
+//! every lost write shows. The other half compete for a few keys, some of them with MSET, MULTI and WATCH.
 
 use crate::client::{Client, Reply};
 use crate::cluster::PATIENCE;
-use flotilla_cache::Answer;
+use flotilla_cache::{Answer, Found, VersionedValue};
 use flotilla_replica::ClientId;
 use flotilla_sim::{Answered, Operation, OperationResult, ReadPath};
 use flotilla_types::{Instant, Rng};
@@ -17,6 +17,9 @@ use std::time;
 
 /// Keys that all clients use.
 const SHARED: u64 = 12;
+
+/// Pairs of keys that they write and read together.
+const PAIRS: u64 = 4;
 /// After this time a client asks the next server.
 const PATIENCE_WITH_SERVER: time::Duration = time::Duration::from_secs(1);
 const RECONNECT_PAUSE: time::Duration = time::Duration::from_millis(20);
@@ -112,8 +115,7 @@ impl Load {
                         seen += 1;
                         (worker.server, worker.connection) = (first, None);
                     }
-                    let operation = worker.draw();
-                    worker.request(operation);
+                    worker.request_any();
                     thread::sleep(PAUSE);
                 }
                 worker
@@ -165,12 +167,57 @@ impl Worker {
         format!("{}:{}:{number}", self.name, self.id)
     }
 
+    fn request_any(&mut self) {
+        let pair = self.rng.below(PAIRS);
+        let [a, b] = ["a", "b"].map(|side| format!("{}:pair:{pair}:{side}", self.name));
+        let put = |key| Operation::Put {
+            key,
+            value: self.new_value(),
+            ttl: None,
+        };
+        let (put_a, put_b) = (put(a.clone()), put(b.clone()));
+        let operations = match self.rng.below(23) {
+            0 => vec![put_a, put_b],
+            1 => vec![get(a), put_b, get(b)],
+            2 => return self.watch_and_write(a, put_a),
+            _ => {
+                let operation = self.draw();
+                return self.request(operation);
+            }
+        };
+        self.request(Operation::Batch { operations });
+    }
+
+    fn new_value(&self) -> String {
+        format!("{}-{}", self.id, self.notes.len())
+    }
+
+    /// If EXEC succeeds, the key still had the value that was read after WATCH. So it is a batch with that read.
+    fn watch_and_write(&mut self, key: String, write: Operation) {
+        let mut ask =
+            |words: [&str; 2]| self.connection().and_then(|client| client.ask(&words)).ok();
+        let read = match (ask(["WATCH", &key]), ask(["GET", &key])) {
+            (Some(Reply::Status(_)), Some(read @ (Reply::Bulk(_) | Reply::Nil))) => read,
+            _ => return self.leave_server(),
+        };
+        let commands = transaction(std::slice::from_ref(&write));
+        let operations = vec![get(key), write];
+        self.send(
+            Operation::Batch { operations },
+            &commands,
+            |reply| match reply {
+                Reply::Array(replies) => Reply::Array([read].into_iter().chain(replies).collect()),
+                other => other,
+            },
+        );
+    }
+
     fn draw(&mut self) -> Operation {
         let (kind, place) = (self.rng.below(20), self.rng.below(SHARED));
         // Numbers and texts have keys of their own, so that no request fails.
         let number = format!("{}:number:{place}", self.name);
         let key = format!("{}:text:{place}", self.name);
-        let value = format!("{}-{}", self.id, self.notes.len());
+        let value = self.new_value();
         match kind {
             0..10 => {
                 self.own += 1;
@@ -205,13 +252,22 @@ impl Worker {
     }
 
     fn request(&mut self, operation: Operation) {
+        let commands = commands(&operation);
+        self.send(operation, &commands, |reply| reply);
+    }
+
+    /// The reply to the last command, after `complete`, is that to the operation.
+    fn send(
+        &mut self,
+        operation: Operation,
+        commands: &[Vec<String>],
+        complete: impl FnOnce(Reply) -> Reply,
+    ) {
         let invoked_at = self.clock.now();
         self.note(invoked_at, What::Asked(operation.clone().into()));
-        let words = words(&operation);
-        let words: Vec<&str> = words.iter().map(String::as_str).collect();
         let result = match self.connection() {
             Ok(client) => {
-                let reply = client.ask(&words);
+                let reply = last_reply(client, commands).map(complete);
                 if reply.is_err() {
                     self.leave_server();
                 }
@@ -277,6 +333,36 @@ impl Worker {
     }
 }
 
+fn last_reply(client: &mut Client, commands: &[Vec<String>]) -> io::Result<Reply> {
+    for words in commands {
+        client.send(&words.iter().map(String::as_str).collect::<Vec<_>>())?;
+    }
+    commands
+        .iter()
+        .try_fold(Reply::Nil, |_, _| client.receive())
+}
+
+/// A batch of writes is an MSET, and any other batch a transaction.
+fn commands(operation: &Operation) -> Vec<Vec<String>> {
+    let Operation::Batch { operations } = operation else {
+        return vec![words(operation)];
+    };
+    if !operations.iter().all(Operation::writes) {
+        return transaction(operations);
+    }
+    let pairs = operations.iter().flat_map(|put| words(put).split_off(1));
+    vec![["MSET".into()].into_iter().chain(pairs).collect()]
+}
+
+fn transaction(operations: &[Operation]) -> Vec<Vec<String>> {
+    let [multi, exec] = ["MULTI", "EXEC"].map(|word| vec![word.to_owned()]);
+    [multi]
+        .into_iter()
+        .chain(operations.iter().map(words))
+        .chain([exec])
+        .collect()
+}
+
 /// The operation as a command of Redis.
 fn words(operation: &Operation) -> Vec<String> {
     let words: Vec<&str> = match operation {
@@ -310,8 +396,23 @@ fn result(operation: &Operation, reply: Option<Reply>) -> OperationResult {
         (Operation::Delete { .. }, Some(Reply::Integer(count))) => {
             Answer::Deleted { existed: count > 0 }
         }
+        // A watched key has changed.
+        (Operation::Batch { .. }, Some(Reply::Nil)) => {
+            return OperationResult::GivenUp {
+                may_have_been_applied: false,
+            };
+        }
+        (Operation::Batch { operations }, Some(Reply::Status(_))) => {
+            Answer::Batch(vec![Answer::Written { version }; operations.len()])
+        }
+        (Operation::Batch { .. }, Some(Reply::Array(replies))) => {
+            Answer::Batch(replies.into_iter().map(answer_in_batch).collect())
+        }
         (_, Some(Reply::Status(status))) if status == "OK" => Answer::Written { version },
-        (_, Some(Reply::Error(error))) if !error.starts_with("CLUSTERDOWN") => {
+        // Release 0.1.0 says the first for both.
+        (_, Some(Reply::Error(error)))
+            if !error.starts_with("CLUSTERDOWN") && !error.starts_with("UNCERTAIN") =>
+        {
             panic!("{operation:?} got {error}")
         }
         (_, None | Some(Reply::Error(_))) => {
@@ -322,6 +423,20 @@ fn result(operation: &Operation, reply: Option<Reply>) -> OperationResult {
         (_, Some(other)) => panic!("{operation:?} got {other:?}"),
     };
     OperationResult::Applied { index: 0, answer }
+}
+
+fn answer_in_batch(reply: Reply) -> Answer {
+    let (version, expires) = (0, None);
+    match reply {
+        Reply::Bulk(value) => Answer::Found(Found::Value(Some(VersionedValue {
+            value,
+            version,
+            expires,
+        }))),
+        Reply::Nil => Answer::Found(Found::Value(None)),
+        Reply::Status(_) => Answer::Written { version },
+        other => panic!("a transaction got {other:?}"),
+    }
 }
 
 fn found(value: Option<bytes::Bytes>) -> OperationResult {

@@ -14,6 +14,8 @@ mod expiry;
 mod histories;
 mod late;
 mod leases;
+#[cfg(test)]
+mod level_tests;
 mod log_time;
 mod messages;
 mod promises;

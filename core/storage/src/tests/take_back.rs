@@ -1,7 +1,7 @@
 //! A start with the right cluster id takes back what one with a wrong id has set aside.
 
 use super::cases::mistyped;
-use super::server::{IDENTITY, RESTARTED, Server, indexes, recovered, term};
+use super::server::{IDENTITY, RESTARTED, Server, config, indexes, recovered, term};
 use crate::{Completeness, Disk, Identity, Recovered, Wal, segment_file};
 use flotilla_types::{ClusterId, Incarnation};
 
@@ -85,7 +85,7 @@ fn files_come_back_unless_a_later_log_has_stored_something() {
             incarnation: Incarnation(5),
             ..IDENTITY
         };
-        let (_, ops) = Wal::rewrite(later, &server.config, 99, (Default::default(), &records));
+        let (_, ops) = Wal::rewrite(later, &config(), 99, (Default::default(), &records));
         server.disk.execute(&ops);
         assert!(server.disk.read(&segment_file(99)).is_ok());
         let state = recovered(&server.disk, RESTARTED);

@@ -1,10 +1,12 @@
-//! For `cargo xtask upgrade`: replaces the servers of a release one at a time, under load.
+//! For `cargo xtask upgrade`: replaces the servers of a release one at a time, under load, goes back to the
+//! release, replaces them again and raises the level.
 //!
 //! While the cluster has both programs, each of them leads once and sends a snapshot to the other. One
-//! history covers the whole upgrade, so the new servers must return what the old ones stored.
+//! history covers it all, so each program must return what the other one stored.
 
 use anyhow::{Context, Result, bail, ensure};
 use clap::Parser;
+use flotilla_soak::client::Reply;
 use flotilla_soak::cluster::{Cluster, wait_for};
 use flotilla_soak::judge::{Verdict, judge};
 use flotilla_soak::load::{Clock, Load};
@@ -53,6 +55,43 @@ fn main() -> Result<()> {
             println!("  n{last} (old) was elected, and n{node} (new) caught up from a snapshot");
         }
     }
+    for node in cluster.nodes() {
+        restart(&mut cluster, &load, node, &old)?;
+        println!("n{node} runs the old program again");
+    }
+    let ok = Reply::Status("OK".into());
+    ensure!(
+        cluster
+            .client(1)?
+            .ask(&["SET", "token", "1", "EX", "3600"])?
+            == ok
+    );
+    for node in cluster.nodes() {
+        restart(&mut cluster, &load, node, &new)?;
+        let reply = cluster
+            .client(node)?
+            .ask(&["CONFIG", "SET", "level", "2"])?;
+        ensure!(
+            (reply == ok) == (node == last),
+            "with {node} new servers: {reply:?}"
+        );
+        println!("n{node} runs the new program, and CONFIG SET level 2 gets {reply:?}");
+    }
+    for node in cluster.nodes() {
+        restart(&mut cluster, &load, node, &new)?;
+        ensure!(cluster.info(node, "raft_level").as_deref() == Some("2"));
+        ensure!(
+            !cluster.log(node)?.contains("differs"),
+            "{}",
+            cluster.log(node)?
+        );
+    }
+    let left = cluster.client(1)?.ask(&["TTL", "token"])?;
+    ensure!(
+        matches!(left, Reply::Integer(3_000..3_600)),
+        "the token has {left:?}"
+    );
+    println!("each server caught up from a snapshot at level 2");
     let verdict = judge(&load.finish());
     verdict.ensure_linearizable()?;
     let Verdict {

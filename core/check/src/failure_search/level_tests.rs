@@ -1,0 +1,175 @@
+//! The same mistake at both levels: at level 1 a check fails or keys expire late, and at level 2 not.
+
+use super::{CheckedRun, Verdict};
+use flotilla_replica::StopError;
+use flotilla_sim::{Failure, Scenario, Status, World};
+use flotilla_types::NodeId;
+use std::sync::Arc;
+
+fn scenario(level: u8, actions: &str) -> Scenario {
+    let text = format!(
+        "flotilla = {level}\nname = 'n'\nseed = 3\nend = '30s'\nnodes = 3\nactions = [\n{actions}]\n\
+         [snapshot]\nentries = 20\n[raft]\ntrailing_entries = 2\n[cache]\nsession_timeout = '1s'\n"
+    );
+    Scenario::parse(&text).unwrap_or_else(|error| panic!("{error}"))
+}
+
+/// Without checks.
+fn end(level: u8, actions: &str) -> World {
+    let scenario = Arc::new(scenario(level, actions));
+    let mut world = World::new(Arc::clone(&scenario));
+    while world.next_time().is_some_and(|next| next < scenario.end) {
+        world.step();
+    }
+    world
+}
+
+/// How many keys each server has; `None` if it has stopped.
+fn keys(world: &World) -> Vec<Option<usize>> {
+    let nodes = world.nodes().iter();
+    nodes
+        .map(|node| Some(node.replica()?.cache().len()))
+        .collect()
+}
+
+fn stop_of(world: &World, node: u32) -> Option<&StopError> {
+    match world.node(NodeId(node)).status() {
+        Status::Failed(Failure::Differs(error)) => Some(error),
+        _ => None,
+    }
+}
+
+fn other_capacity(node: u32, bytes: u32) -> String {
+    format!(
+        "{{ at = '500ms', do = 'edit_setting', node = {node}, name = 'capacity_bytes', value = '{bytes}' }},
+         {{ at = '500ms', do = 'crash', node = {node} }}, {{ at = '600ms', do = 'restart', node = {node} }},"
+    )
+}
+
+const WRITES: &str =
+    "{ at = '1s', do = 'write', client = 1, keys = 100, prefix = 'a-rather-long-key-' },";
+const RAISE: &str = "{ at = '10s', do = 'raise_level', client = 1 },";
+
+#[test]
+fn another_setting_of_one_server_changes_no_result() {
+    let actions = other_capacity(2, 1_024) + WRITES;
+    let verdict = |level| CheckedRun::replay(scenario(level, &actions), None).finish();
+    assert!(matches!(verdict(1), Verdict::Failed(_)));
+    assert_eq!(verdict(2), Verdict::Passed);
+}
+
+#[test]
+fn a_server_that_differs_is_repaired_whether_it_leads_or_not() {
+    for leader in [2, 3] {
+        let leads = format!("{{ at = '9s', do = 'transfer_leadership', to = {leader} }},");
+        let actions = other_capacity(2, 1_024) + WRITES + &leads;
+        assert!(keys(&end(1, &actions))[1] < Some(100));
+        // The capacity of the leader counts from then on.
+        let world = end(1, &(actions + RAISE));
+        let repaired = world.node(NodeId(2));
+        assert!(
+            repaired.snapshots_installed() > 0 && repaired.runs() == 3,
+            "{leader} leads"
+        );
+        assert_eq!(keys(&world), [keys(&world)[0]; 3]);
+    }
+}
+
+#[test]
+fn servers_stop_if_no_majority_agrees() {
+    let world = end(
+        1,
+        &(other_capacity(2, 1_024)
+            + &other_capacity(3, 1_500)
+            + WRITES
+            + "{ at = '9s', do = 'transfer_leadership', to = 1 },"
+            + RAISE),
+    );
+    for node in 1..=3 {
+        assert!(matches!(
+            stop_of(&world, node),
+            Some(StopError::NoMajorityAgrees { .. })
+        ));
+    }
+}
+
+#[test]
+fn a_server_does_not_join_a_cluster_that_began_anew() {
+    let actions = "{ at = '500ms', do = 'write', client = 1, keys = 10, prefix = 'old' },
+        { at = '2s', do = 'crash', node = 1 }, { at = '2s', do = 'crash', node = 2 }, { at = '2s', do = 'crash', node = 3 },
+        { at = '2s', do = 'init', node = 2 }, { at = '2s', do = 'init', node = 3 },
+        { at = '3s', do = 'restart', node = 2 }, { at = '3s', do = 'restart', node = 3 },
+        { at = '5s', do = 'write', client = 1, keys = 40, prefix = 'new' }, { at = '12s', do = 'restart', node = 1 },";
+    let world = end(1, actions);
+    assert!(
+        world
+            .node(NodeId(1))
+            .replica()
+            .is_some_and(|it| it.cache().get(b"old1").is_none())
+    );
+    assert!(matches!(
+        stop_of(&end(2, actions), 1),
+        Some(StopError::OtherFounding { .. })
+    ));
+}
+
+#[test]
+fn a_snapshot_does_not_replace_committed_entries() {
+    let actions = "{ at = '500ms', do = 'transfer_leadership', to = 1 },
+        { at = '1s', do = 'keep_image', node = 2, image = 'old' }, { at = '1s', do = 'isolate', node = 3 },
+        { at = '1s', do = 'write', client = 1, keys = 10, prefix = 'kept' },
+        { at = '3s', do = 'crash', node = 1 }, { at = '3s', do = 'crash', node = 2 }, { at = '3s', do = 'heal' },
+        { at = '3s', do = 'restore_image', node = 2, image = 'old' }, { at = '3s', do = 'restart', node = 2 },
+        { at = '5s', do = 'write', client = 1, keys = 70, prefix = 'new' }, { at = '15s', do = 'restart', node = 1 },";
+    let world = end(1, actions);
+    assert!(
+        world
+            .node(NodeId(1))
+            .replica()
+            .is_some_and(|it| it.cache().get(b"kept1").is_none())
+    );
+    assert!(matches!(
+        stop_of(&end(2, actions), 1),
+        Some(StopError::SnapshotConflict { .. })
+    ));
+}
+
+const TOKEN: &str =
+    "{ at = '1s', do = 'put', client = 1, key = 'token', value = '1', ttl = '20s' },";
+
+#[test]
+fn downtime_counts() {
+    let actions = TOKEN.to_owned() + &(1..=3).map(|node| {
+        format!("{{ at = '2s', do = 'crash', node = {node} }}, {{ at = '28s', do = 'restart', node = {node} }},")
+    }).collect::<String>();
+    assert_eq!(keys(&end(1, &actions)), [Some(1); 3]);
+    assert_eq!(keys(&end(2, &actions)), [Some(0); 3]);
+}
+
+#[test]
+fn one_clock_that_is_ahead_expires_nothing_even_on_the_leader() {
+    let actions = "{ at = '1s', do = 'put', client = 1, key = 'token', value = '1', ttl = '60s' },
+        { at = '2s', do = 'set_calendar', node = 2, ahead = '60min' }, { at = '3s', do = 'transfer_leadership', to = 2 },";
+    assert_eq!(keys(&end(2, actions)), [Some(1); 3]);
+}
+
+#[test]
+fn lifetimes_run_down_while_log_time_is_ahead_of_the_calendar() {
+    let set = |at: &str, ahead: &str| {
+        (1..=3)
+            .map(|node| format!("{{ at = '{at}', do = 'set_calendar', node = {node}{ahead} }},"))
+            .collect::<String>()
+    };
+    let actions = set("0s", ", ahead = '60min'") + &set("2s", "")
+        + "{ at = '5s', do = 'put', client = 1, key = 'short', value = '1', ttl = '20s' },
+           { at = '5s', do = 'put', client = 1, key = 'long', value = '1', ttl = '40s' },
+           { at = '6s', do = 'put_when', client = 1, key = 'by calendar', value = '1', at_time = '50s' },";
+    let world = end(2, &actions);
+    assert_eq!(keys(&world), [Some(2); 3]);
+    assert!(
+        world
+            .node(NodeId(1))
+            .replica()
+            .is_some_and(|it| it.cache().get(b"short").is_none())
+    );
+}

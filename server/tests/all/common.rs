@@ -1,0 +1,60 @@
+//! A cluster of three, and short ways to ask it.
+
+use anyhow::{Result, ensure};
+use flotilla_soak::client::Reply;
+use flotilla_soak::cluster::{Cluster, wait_for};
+use std::path::Path;
+use tempfile::TempDir;
+
+pub fn three(set: &[&str]) -> Result<(Cluster, TempDir)> {
+    let place = tempfile::tempdir()?;
+    let program = Path::new(env!("CARGO_BIN_EXE_flotilla"));
+    let mut cluster = Cluster::new(program, place.path(), 3, set)?;
+    cluster.start_all()?;
+    cluster.wait_until_whole()?;
+    Ok((cluster, place))
+}
+
+/// The reply as `redis-cli` prints it, in one line.
+pub fn ask(cluster: &Cluster, node: usize, line: &str) -> Result<String> {
+    let mut client = wait_for("the server to listen", || cluster.client(node).ok())?;
+    Ok(text(client.ask(&line.split(' ').collect::<Vec<_>>())?))
+}
+
+fn text(reply: Reply) -> String {
+    match reply {
+        Reply::Status(text) | Reply::Error(text) => text,
+        Reply::Integer(number) => number.to_string(),
+        Reply::Bulk(bytes) => String::from_utf8_lossy(&bytes).into(),
+        Reply::Nil => "(nil)".into(),
+        Reply::Array(all) => all.into_iter().map(text).collect::<Vec<_>>().join(" "),
+    }
+}
+
+/// Sets `count` keys, each with an entry of its own.
+pub fn write(cluster: &Cluster, node: usize, prefix: &str, count: u32) -> Result<()> {
+    (0..count).try_for_each(|number| {
+        let reply = ask(cluster, node, &format!("SET {prefix}{number} 1"))?;
+        ensure!(reply == "OK", "{reply}");
+        Ok(())
+    })
+}
+
+pub fn restart(cluster: &mut Cluster, node: usize, set: &[&str]) -> Result<()> {
+    cluster.stop(node)?;
+    let flags: Vec<&str> = set.iter().flat_map(|one| ["--set", one]).collect();
+    cluster.start_with(node, &flags)?;
+    cluster.wait_until_whole()
+}
+
+pub fn stop_all(cluster: &mut Cluster) -> Result<()> {
+    cluster.nodes().try_for_each(|node| cluster.stop(node))
+}
+
+/// Waits until all servers have this many keys themselves.
+pub fn wait_for_keys(cluster: &Cluster, keys: u32) -> Result<()> {
+    let has = |node| cluster.info(node, "cache_keys") == Some(keys.to_string());
+    wait_for(&format!("{keys} keys everywhere"), || {
+        cluster.nodes().all(has).then_some(())
+    })
+}

@@ -1,0 +1,96 @@
+//! Operators' mistakes lose nothing, or are refused.
+
+use crate::common::{ask, stop_all, three, wait_for_keys, write};
+use anyhow::{Result, ensure};
+use flotilla_soak::cluster::wait_for;
+use std::fs;
+use std::path::Path;
+
+#[test]
+fn the_right_cluster_id_brings_back_what_a_mistyped_one_set_aside() -> Result<()> {
+    let (mut cluster, _place) = three(&["snapshot.entries=10"])?;
+    write(&cluster, 1, "k", 30)?;
+    stop_all(&mut cluster)?;
+    let right = format!("{:016x}", std::process::id());
+    for node in cluster.nodes() {
+        cluster.start_with(node, &["--set", "cluster=00000000deadbeef"])?;
+        cluster.wait_for_log(node, "of cluster 00000000deadbeef serves")?;
+    }
+    stop_all(&mut cluster)?;
+    cluster.start_all()?;
+    cluster.wait_until_whole()?;
+    wait_for_keys(&cluster, 30)?;
+    cluster.wait_for_log(
+        1,
+        &format!("data of cluster {right}, but `cluster` is 00000000deadbeef"),
+    )
+}
+
+#[test]
+fn a_server_refuses_a_cluster_that_began_anew_and_keeps_its_data() -> Result<()> {
+    let (mut cluster, _place) = three(&[])?;
+    write(&cluster, 1, "old", 12)?;
+    cluster.wait_until_whole()?;
+    stop_all(&mut cluster)?;
+    for node in [2, 3] {
+        cluster.init_again(node)?;
+        cluster.start(node)?;
+    }
+    write(&cluster, 2, "new", 30)?;
+    cluster.start(1)?;
+    cluster.wait_for_log(1, "belongs to another founding")?;
+    ensure!(!cluster.process(1)?.wait()?.success());
+
+    // What its message says.
+    for node in [2, 3] {
+        cluster.stop(node)?;
+        cluster.init_again(node)?;
+    }
+    cluster.start(1)?;
+    for node in [2, 3] {
+        cluster.start(node)?;
+        assert_eq!(ask(&cluster, node, "DBSIZE")?, "12");
+    }
+    wait_for_keys(&cluster, 12)
+}
+
+fn copy(from: &Path, to: &Path) -> Result<()> {
+    fs::create_dir(to)?;
+    for file in fs::read_dir(from)? {
+        let file = file?;
+        fs::copy(file.path(), to.join(file.file_name()))?;
+    }
+    Ok(())
+}
+
+/// The others write so much that the leader sends a snapshot, whose index and term are both higher.
+#[test]
+fn a_server_keeps_committed_writes_that_the_others_have_lost() -> Result<()> {
+    let (mut cluster, place) = three(&["snapshot.entries=10", "raft.trailing_entries=2"])?;
+    write(&cluster, 1, "all", 3)?;
+    cluster.wait_until_whole()?;
+    stop_all(&mut cluster)?;
+    let old = place.path().join("old");
+    copy(&cluster.folder(2), &old)?;
+    [1, 2]
+        .into_iter()
+        .try_for_each(|node| cluster.start(node))?;
+    write(&cluster, 1, "kept", 20)?;
+    [1, 2].into_iter().try_for_each(|node| cluster.stop(node))?;
+    fs::remove_dir_all(cluster.folder(2))?;
+    copy(&old, &cluster.folder(2))?;
+    [2, 3]
+        .into_iter()
+        .try_for_each(|node| cluster.start(node))?;
+    write(&cluster, 2, "new", 60)?;
+
+    cluster.start(1)?;
+    cluster.wait_for_log(1, "has lost entries from its disks")?;
+    ensure!(!cluster.process(1)?.wait()?.success());
+    [2, 3].into_iter().try_for_each(|node| cluster.stop(node))?;
+    cluster.start(1)?;
+
+    let keys = || cluster.info(1, "cache_keys").filter(|keys| keys == "23");
+    wait_for("n1 to have its keys", keys)?;
+    Ok(())
+}

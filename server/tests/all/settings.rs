@@ -1,0 +1,140 @@
+//! What decides a result is in the log, and a server that differs is noticed.
+
+use crate::common::{ask, restart, stop_all, three, wait_for_keys, write};
+use anyhow::{Result, ensure};
+use flotilla_soak::cluster::{Cluster, wait_for};
+
+const SMALL: &str = "cache.value_bytes=20";
+
+fn set_long(cluster: &Cluster, node: usize, key: &str) -> Result<String> {
+    ask(cluster, node, &format!("SET {key} {}", "x".repeat(100)))
+}
+
+fn wait_for_limit(cluster: &Cluster, limit: &str) -> Result<()> {
+    let found = || ask(cluster, 1, "CONFIG GET cache.value_bytes").ok();
+    wait_for(limit, || {
+        found().filter(|found| *found == format!("cache.value_bytes {limit}"))
+    })?;
+    Ok(())
+}
+
+#[test]
+fn one_server_with_another_limit_says_so_and_uses_that_of_the_cluster() -> Result<()> {
+    let (mut cluster, _place) = three(&[])?;
+    assert_eq!(set_long(&cluster, 1, "before")?, "OK");
+    restart(&mut cluster, 2, &[SMALL, "cache.capacity_bytes=1024"])?;
+    assert_eq!(set_long(&cluster, 2, "after")?, "OK");
+    write(&cluster, 2, &"k".repeat(50), 30)?;
+    wait_for_keys(&cluster, 32)?;
+    cluster.wait_for_log(
+        2,
+        "cache.value_bytes is 20 in this server's settings, but it uses the cluster's 1048576",
+    )
+}
+
+#[test]
+fn a_new_value_counts_once_all_voters_name_it_and_not_for_the_past() -> Result<()> {
+    let (mut cluster, _place) = three(&[])?;
+    for node in cluster.nodes() {
+        assert_eq!(set_long(&cluster, node, &format!("long{node}"))?, "OK");
+        restart(&mut cluster, node, &[SMALL])?;
+    }
+    wait_for_limit(&cluster, "20")?;
+    ensure!(set_long(&cluster, 3, "refused")?.contains("at most 20"));
+    wait_for_keys(&cluster, 3)?;
+
+    // The same settings again don't undo what a client has set.
+    assert_eq!(ask(&cluster, 1, "CONFIG SET cache.value_bytes 500")?, "OK");
+    assert_eq!(set_long(&cluster, 2, "at-once")?, "OK");
+    stop_all(&mut cluster)?;
+    for node in cluster.nodes() {
+        cluster.start_with(node, &["--set", SMALL])?;
+    }
+    for node in cluster.nodes() {
+        cluster.wait_for_log(node, "but it uses the cluster's 500")?;
+    }
+    assert_eq!(set_long(&cluster, 3, "later")?, "OK");
+    wait_for_keys(&cluster, 5)
+}
+
+#[test]
+fn a_wrong_setting_is_refused_and_changes_nothing() -> Result<()> {
+    let (cluster, _place) = three(&[])?;
+    for (line, says) in [
+        ("cache.value_bytes 500 cache.key_bytes 0", "cache.key_bytes"),
+        ("cache.value_byte 500", "value_bytes"),
+        ("cache.policy learned", "lru or s3-fifo"),
+        ("raft.pre_vote false", "can't be set while the cluster runs"),
+        ("level 1", "a level only rises"),
+        ("cache.policy", "wrong number of arguments"),
+    ] {
+        let reply = ask(&cluster, 1, &format!("CONFIG SET {line}"))?;
+        ensure!(
+            reply.starts_with("ERR") && reply.contains(says),
+            "{line}: {reply}"
+        );
+    }
+    wait_for_limit(&cluster, "1048576")
+}
+
+/// At level 1, each server still applies entries with its own limits.
+fn differing(limits: &[&str]) -> Result<(Cluster, tempfile::TempDir)> {
+    let (mut cluster, place) = three(&["level=1"])?;
+    assert_eq!(set_long(&cluster, 1, "long")?, "OK");
+    assert_eq!(
+        ask(&cluster, 1, &format!("SET medium {}", "x".repeat(50)))?,
+        "OK"
+    );
+    ensure!(ask(&cluster, 1, "CONFIG SET cache.value_bytes 500")?.contains("needs level 2"));
+    for (limit, node) in limits.iter().zip([3, 2]) {
+        restart(&mut cluster, node, &[limit])?;
+    }
+    assert_eq!(cluster.info(3, "cache_keys").as_deref(), Some("0"));
+    Ok((cluster, place))
+}
+
+#[test]
+fn a_server_with_other_results_takes_the_snapshot_of_the_majority() -> Result<()> {
+    let (cluster, _place) = differing(&[SMALL])?;
+    ask(&cluster, 1, "CONFIG SET level 2")?;
+    cluster.wait_for_log(3, "the same entries had other results here")?;
+    cluster.wait_for_log(3, "installed the leader's snapshot")?;
+    cluster.wait_for_log(3, "set wal-00000001.log aside")?;
+    cluster.wait_until_whole()?;
+    wait_for_keys(&cluster, 2)
+}
+
+#[test]
+fn without_a_majority_that_agrees_the_servers_stop() -> Result<()> {
+    let (mut cluster, _place) = differing(&[SMALL, "cache.value_bytes=60"])?;
+    // The server may stop before it replies.
+    let _ = ask(&cluster, 1, "CONFIG SET level 2");
+    for node in cluster.nodes() {
+        cluster.wait_for_log(node, "no majority agrees")?;
+        ensure!(!cluster.process(node)?.wait()?.success());
+        ensure!(!cluster.log(node)?.contains("aside"));
+    }
+    Ok(())
+}
+
+#[test]
+fn the_level_rises_only_if_all_members_can_use_it() -> Result<()> {
+    let (mut cluster, _place) = three(&["level=1"])?;
+    assert_eq!(ask(&cluster, 1, "SET token 1 EX 3600")?, "OK");
+    cluster.stop(3)?;
+    ensure!(ask(&cluster, 1, "CONFIG SET level 2")?.contains("n3 has not said"));
+    assert_eq!(ask(&cluster, 1, "CONFIG GET level")?, "level 1");
+    cluster.start(3)?;
+    cluster.wait_until_whole()?;
+    assert_eq!(ask(&cluster, 1, "CONFIG SET level 2")?, "OK");
+    let left: u32 = ask(&cluster, 1, "TTL token")?.parse()?;
+    ensure!((3_000..=3_600).contains(&left), "{left} s are left");
+    cluster.wait_until_whole()?;
+    let founding = |node| {
+        cluster
+            .info(node, "raft_founding")
+            .filter(|it| it != "none")
+    };
+    ensure!(founding(1).is_some() && founding(1) == founding(3));
+    Ok(())
+}
