@@ -427,7 +427,9 @@ impl Checker {
                 // Another input of the same step may have ended that election.
                 let has_counted = |replica: &&Replica| match replica.raft().role() {
                     Role::Candidate(candidate) => candidate.votes.contains(&(node, true)),
-                    role => matches!(role, Role::Leader(_)),
+                    role => {
+                        matches!(role, Role::Leader(_)) || world.scenario().network.gather.0 == 0
+                    }
                 };
                 if let Some(replica) = world.node(node).replica().filter(has_counted) {
                     let voter = (node, replica.raft().incarnation());

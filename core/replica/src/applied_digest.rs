@@ -84,6 +84,9 @@ mod tests {
             digest.add_entry(&Entry { position, payload }, Level::TWO);
         }
         digest.add_effects(&cache.apply(Index(3), &command), Level::TWO);
-        assert_eq!((digest.entries, digest.effects), (0, 0));
+        assert_eq!(
+            (digest.entries, digest.effects),
+            (3_673_541_892_353_063_380, 2_524_399_548_461_080_931)
+        );
     }
 }

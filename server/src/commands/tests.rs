@@ -8,6 +8,7 @@ use flotilla_cache::{
     VersionedValue,
 };
 use flotilla_client::CallError;
+use flotilla_types::CalendarTime;
 use flotilla_types::Duration;
 use std::time::SystemTime;
 
@@ -72,7 +73,10 @@ fn set_takes_its_options_in_any_order() {
         ("SET k v", put(None)),
         ("set k v ex 2", put(Some(2_000_000))),
         ("SET k v PX 15", put(Some(15_000))),
-        ("SET k v EXAT 1", put(Some(1))),
+        (
+            "SET k v EXAT 1",
+            when(Condition::Always, Expiry::At(CalendarTime(1_000_000))),
+        ),
         ("PSETEX k 15 v", put(Some(15_000))),
         ("SETEX k 1 v", put(Some(1_000_000))),
         ("SETNX k v", when(Condition::IfAbsent, Expiry::Never)),
@@ -115,20 +119,11 @@ fn set_takes_its_options_in_any_order() {
 fn a_calendar_time_counts_from_1970() {
     let now = SystemTime::UNIX_EPOCH.elapsed().expect("after 1970");
     let soon = now.as_secs() + 100;
-    for line in [
-        format!("EXPIREAT k {soon}"),
-        format!("PEXPIREAT k {soon}000"),
-    ] {
-        let Operation::Touch { ttl: Some(ttl), .. } = operation(&line) else {
-            panic!("{line} sets an expiry");
-        };
-        assert!(
-            (90_000_000..=100_000_000).contains(&ttl.0),
-            "{line}: {ttl:?}"
-        );
-    }
+    let (key, at) = ("k".into(), CalendarTime(soon * 1_000_000));
+    let expected = Operation::ExpireAt { key, at };
+    assert_eq!(operation(&format!("EXPIREAT k {soon}")), expected);
+    assert_eq!(operation(&format!("PEXPIREAT k {soon}000")), expected);
     let past = Operation::Delete { key: "k".into() };
-    assert_eq!(operation("EXPIREAT k 1"), past);
     assert_eq!(operation("EXPIRE k -1"), past);
     let reply = question("EXPIRETIME k")
         .then

@@ -2,7 +2,7 @@
 
 use crate::common::{ask, stop_all, three, wait_for_keys, write};
 use anyhow::{Result, ensure};
-use flotilla_soak::cluster::wait_for;
+use flotilla_soak::cluster::{Cluster, wait_for};
 use std::fs;
 use std::path::Path;
 
@@ -63,6 +63,10 @@ fn copy(from: &Path, to: &Path) -> Result<()> {
     Ok(())
 }
 
+fn term(cluster: &Cluster, node: usize) -> Result<u64> {
+    wait_for("its term", || cluster.info(node, "raft_term")?.parse().ok())
+}
+
 /// The others write so much that the leader sends a snapshot, whose index and term are both higher.
 #[test]
 fn a_server_keeps_committed_writes_that_the_others_have_lost() -> Result<()> {
@@ -76,13 +80,27 @@ fn a_server_keeps_committed_writes_that_the_others_have_lost() -> Result<()> {
         .into_iter()
         .try_for_each(|node| cluster.start(node))?;
     write(&cluster, 1, "kept", 20)?;
-    [1, 2].into_iter().try_for_each(|node| cluster.stop(node))?;
+    let wait_for_its_keys = |cluster: &Cluster| {
+        let has_keys = || cluster.info(1, "cache_keys").filter(|keys| keys == "23");
+        wait_for("n1 to have its keys", || has_keys().map(drop))
+    };
+    wait_for_its_keys(&cluster)?;
+    // The next entry stores the commit index.
+    assert_eq!(ask(&cluster, 1, "DEL absent")?, "0");
+    let last_term = term(&cluster, 1)?;
+    [1, 2].into_iter().try_for_each(|node| cluster.kill(node))?;
     fs::remove_dir_all(cluster.folder(2))?;
     copy(&old, &cluster.folder(2))?;
     [2, 3]
         .into_iter()
         .try_for_each(|node| cluster.start(node))?;
     write(&cluster, 2, "new", 60)?;
+    while term(&cluster, 2)? <= last_term {
+        let leader = cluster.wait_for_leader()?;
+        cluster.kill(leader)?;
+        cluster.start(leader)?;
+        write(&cluster, 2, "later", 1)?;
+    }
 
     cluster.start(1)?;
     cluster.wait_for_log(1, "has lost entries from its disks")?;
@@ -90,7 +108,5 @@ fn a_server_keeps_committed_writes_that_the_others_have_lost() -> Result<()> {
     [2, 3].into_iter().try_for_each(|node| cluster.stop(node))?;
     cluster.start(1)?;
 
-    let keys = || cluster.info(1, "cache_keys").filter(|keys| keys == "23");
-    wait_for("n1 to have its keys", keys)?;
-    Ok(())
+    wait_for_its_keys(&cluster)
 }

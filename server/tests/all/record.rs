@@ -179,10 +179,21 @@ fn after_a_difference_the_release_that_recorded_is_named() -> Result<()> {
     Recorder::create(&file, Recording::read(&first)?.start())?.flush();
     let written = fs::read(&file)?;
     let own = env!("CARGO_PKG_VERSION");
-    let start = written.strip_suffix(own.as_bytes());
+    let mut places = written.windows(own.len());
+    let at = places
+        .rposition(|it| it == own.as_bytes())
+        .context("no release")?;
     let other = own.replace(char::is_numeric, "7");
     let steps = &first[frames[0].end..];
-    let said = refusal(&[start.context("no release")?, other.as_bytes(), steps].concat())?;
+    let said = refusal(
+        &[
+            &written[..at],
+            other.as_bytes(),
+            &written[at + own.len()..],
+            steps,
+        ]
+        .concat(),
+    )?;
     ensure!(
         said.contains(&format!("Release {other} recorded")),
         "{said}"

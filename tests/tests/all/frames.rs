@@ -8,20 +8,20 @@ use expect_test::expect_file;
 use flotilla::peer::{Frame, Hello, MAGIC, READABLE, Traffic, decode, encode};
 use flotilla_core::cache::{
     Answer, Apply, Command, Condition, Configure, EntryId, Expiry, Found, Operation, PolicyKind,
-    Query, ReadCount, Refusal, Sequence, SessionId, StampedCommand, TimeToLive, VersionedValue,
-    Victim,
+    Query, ReadCount, Refusal, Restarted, Sequence, SessionId, StampedCommand, TimeToLive,
+    VersionedValue, Victim,
 };
 use flotilla_core::raft::{
     AppendOutcome, AppendRequest, AppendResponse, CampaignType, Conflict, Entry, Membership,
     Message, Payload, PreVoteRequest, PreVoteResponse, ReadIndexRequest, ReadIndexResponse,
-    ReadTag, ReadVia, SnapshotOutcome, SnapshotRequest, SnapshotResponse, TimeoutNow, VoteRequest,
-    VoteResponse,
+    ReadTag, ReadVia, SnapshotOutcome, SnapshotRequest, SnapshotResponse, Status, TimeoutNow,
+    VoteRequest, VoteResponse,
 };
 use flotilla_core::replica::{
     Busy, ClientId, Consistency, Envelope, Outcome, Request, RequestBody, Response,
 };
 use flotilla_core::types::{
-    ClusterId, Incarnation, Index, Instant, LogTime, NodeId, Position, Term,
+    CalendarTime, ClusterId, Duration, Incarnation, Index, Instant, LogTime, NodeId, Position, Term,
 };
 use std::fmt::Write as _;
 use std::fs;
@@ -71,16 +71,7 @@ fn frames() -> Vec<Frame> {
         to: NodeId(3),
         traffic: Traffic::Requests,
     });
-    let messages = messages().into_iter().map(|message| {
-        Frame::Message(Envelope {
-            cluster: ClusterId(1),
-            from: NodeId(2),
-            from_incarnation: Incarnation(4),
-            to: NodeId(3),
-            to_incarnation: Incarnation(5),
-            message,
-        })
-    });
+    let messages = messages().into_iter().map(enveloped);
     let (client, id) = (ClientId(2), 6);
     let requests = bodies()
         .into_iter()
@@ -94,7 +85,65 @@ fn frames() -> Vec<Frame> {
     });
     let refused = Frame::Refused("why".into());
     let frames = [hello].into_iter().chain(messages).chain(requests);
-    frames.chain(responses).chain([refused]).collect()
+    let frames = frames.chain(responses).chain([refused]);
+    frames.chain(of_version_3()).collect()
+}
+
+fn of_version_3() -> Vec<Frame> {
+    let (at, settings) = (CalendarTime(27), vec![("policy".into(), "lru".into())]);
+    let operations = vec![
+        Operation::ExpireAt {
+            key: "k".into(),
+            at,
+        },
+        Operation::PutWhen {
+            key: "k".into(),
+            value: "v".into(),
+            when: Condition::Always,
+            expiry: Expiry::At(at),
+        },
+        Operation::Read(Query::Expiry { key: "k".into() }),
+        Operation::Read(Query::Settings),
+        Operation::Configure(settings.clone()),
+        Operation::RaiseLevel,
+    ];
+    let apply = Command::Apply(Apply {
+        session: SessionId(18),
+        sequence: Sequence(20),
+        acknowledged: Sequence(19),
+        operation: Operation::Series(operations),
+    });
+    let restarted = Restarted::new(vec![(NodeId(2), settings.clone())], settings);
+    let commands = [
+        apply,
+        Command::Restarted(Box::new(restarted)),
+        Command::Ahead(Duration(28)),
+    ];
+    let requests = commands.map(|command| {
+        Frame::Request(Request {
+            client: ClientId(2),
+            id: 6,
+            body: RequestBody::Command(command),
+        })
+    });
+    let status = || Status::new(Term(7), "x".into());
+    let messages = [
+        Message::StatusRequest(status()),
+        Message::StatusResponse(status()),
+    ];
+    let frames = [Frame::Echo].into_iter().chain(requests);
+    frames.chain(messages.map(enveloped)).collect()
+}
+
+fn enveloped(message: Message) -> Frame {
+    Frame::Message(Envelope {
+        cluster: ClusterId(1),
+        from: NodeId(2),
+        from_incarnation: Incarnation(4),
+        to: NodeId(3),
+        to_incarnation: Incarnation(5),
+        message,
+    })
 }
 
 fn position() -> Position {

@@ -11,7 +11,7 @@ use flotilla_core::sim::{
     World,
 };
 use flotilla_core::storage::DiskError;
-use flotilla_core::types::{ClusterId, Index, Instant, NodeId, Position, Term};
+use flotilla_core::types::{ClusterId, Index, Instant, Level, NodeId, Position, Term};
 use flotilla_core::view::{CAPTION_WORDS, Explanation, explain};
 use flotilla_tests::{FILES, Run};
 use std::collections::{BTreeMap, BTreeSet};
@@ -134,6 +134,27 @@ fn rare() -> Vec<SimEvent> {
             error: "it is too short".into(),
         }),
         SimEventKind::Replica(Replica::UnknownCommand { index: Index(13) }),
+        SimEventKind::Replica(Replica::LevelReached {
+            level: Level::TWO,
+            index: Index(1),
+        }),
+        SimEventKind::Replica(Replica::SettingChanged {
+            name: "policy".into(),
+            value: "lru".into(),
+        }),
+        SimEventKind::Replica(Replica::SettingDiffers {
+            name: "policy".into(),
+            own: "lru".into(),
+            used: "s3-fifo".into(),
+        }),
+        SimEventKind::Replica(Replica::CalendarsDisagree),
+        SimEventKind::Replica(Replica::Diverged { index: Index(13) }),
+        SimEventKind::CalendarSet { offset: 5_000_000 },
+        SimEventKind::Initialized,
+        SimEventKind::SettingEdited {
+            name: "policy".into(),
+            value: "lru".into(),
+        },
         SimEventKind::ClockDrifts { ppm: -500_000 },
         SimEventKind::Killed { unsynced: 120 },
         SimEventKind::ServerSlowed { factor: 20 },

@@ -166,7 +166,7 @@ fn syntax_errors_show_their_place() {
         ],
         &expect![[r#"
             nothing
-                the scenario has no version, so add the line `flotilla = 1`
+                the scenario has no version, so add the line `flotilla = 2`
             a cut file
                 can't read the scenario: line 2, column 16: invalid basic string, expected `"`
                   | name = "cut off
@@ -197,9 +197,9 @@ fn other_versions_are_refused() {
         ],
         &expect![[r#"
             no version
-                the scenario has no version, so add the line `flotilla = 1`
+                the scenario has no version, so add the line `flotilla = 2`
             a later one
-                the scenario has version 3, but this build reads version 1: use a newer Flotilla
+                the scenario has version 3, but this build reads versions 1 to 2: use a newer Flotilla
             a text
                 can't read the scenario: line 1, column 1: `flotilla` is "one", but must be a whole number
                   | flotilla = "one"
@@ -459,7 +459,7 @@ fn impossible_actions_are_refused_at_their_place() {
                   | actions = [ { at = "2s", do = "heal", node = 1 } ]
                   |                                       ^
             { at = "2s", do = "explode" }
-                action 1: line 6, column 32: `do` can't be `explode`. Did you mean `pause`?
+                action 1: line 6, column 32: `do` can't be `explode`. Did you mean `expect`?
                   | actions = [ { at = "2s", do = "explode" } ]
                   |                                ^
             { at = "2s" }
@@ -819,6 +819,7 @@ fn another(setting: &Setting) -> String {
                 .find(|choice| **choice != setting.given);
             (*other.expect("a choice offers two")).into()
         }
+        SettingKind::Duration if setting.default == setting.low => setting.high.clone(),
         SettingKind::Duration => halfway(&setting.default).to_string(),
         SettingKind::Bytes | SettingKind::Ppm | SettingKind::Count => {
             let given = setting.default.parse::<u64>();

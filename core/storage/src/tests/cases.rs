@@ -282,7 +282,7 @@ fn contradictions() -> Vec<Image> {
         Image { case, ..image }
     };
     let mark = WriteMark {
-        sequence: 1,
+        sequence: 99,
         offset: 1,
     };
     let header = history().records(&segment_file(1)).swap_remove(0);
@@ -305,7 +305,7 @@ fn contradictions() -> Vec<Image> {
     vec![
         wrong("an index is skipped", entry(2, 14)),
         wrong("the term goes down", entry(1, 13)),
-        wrong("a committed entry is replaced", entry(2, 5)),
+        wrong("a committed entry is replaced", entry(2, 10)),
         wrong("index 0", entry(2, 0)),
         wrong("an index beyond all bounds", entry(2, u64::MAX)),
         below("below the term that the header contains", &[entry(1, 13)]),

@@ -35,7 +35,14 @@ impl Run {
     fn change(&mut self) {
         match self.rng.below(20) {
             0 => self.server = self.server.clone().restarted(),
-            1 if self.commit > self.covered => {
+            1 if self.commit
+                > self
+                    .server
+                    .wal
+                    .snapshots()
+                    .last()
+                    .map_or(0, |newest| newest.position.index.0) =>
+            {
                 let covers = self.server.acknowledged.entries[&self.commit].position;
                 let mark = self.server.save(covers);
                 self.server.write(&[Record::Snapshot(mark)]);

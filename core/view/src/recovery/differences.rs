@@ -207,16 +207,14 @@ impl Comparison<'_> {
         let last = snapshot.map_or(0, |one| one.covers.index.0);
         let it = format!("its snapshot to {last}");
         Some(match why {
+            AsideReason::ObsoleteNote if name.starts_with("diverged") => return None,
             AsideReason::ObsoleteNote => (
                 "a note is about an earlier incarnation".into(),
                 ("notes", name.into(), "none".into()),
                 file(format!("note: {name}")),
             ),
-            AsideReason::BesideTakenBack => (
-                "a file is from a start with another cluster's id".into(),
-                ("files", name.into(), "only its own".into()),
-                file(name.into()),
-            ),
+            // The finding about the files that come back says it.
+            AsideReason::BesideTakenBack => return None,
             AsideReason::EarlierIncarnation => (
                 "it still has files of an earlier log".into(),
                 (
