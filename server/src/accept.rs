@@ -1,4 +1,4 @@
-//! Accepts connections, of clients and of other servers alike.
+//! Accepts connections, of clients and of other servers alike, and keeps open files in reserve.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -8,20 +8,58 @@ use tracing::warn;
 
 const PAUSE: Duration = Duration::from_millis(50);
 
-/// Calls `serve` for each connection, with its number from 1. `who` connects, for the log.
-pub async fn accept(listener: TcpListener, who: &str, serve: impl Fn(u64, TcpStream, SocketAddr)) {
-    let mut accepted = 0;
+/// Open files for the log, snapshots, threads and the model service.
+const OWN_FILES: u64 = 48;
+
+/// How many connections one server accepts from each other one, also those that are about to be replaced.
+pub const PER_SERVER: usize = 8;
+
+/// How many it opens to each.
+const TO_SERVER: usize = 3;
+
+/// `who` connects, for the log.
+pub async fn next(listener: &TcpListener, who: &str) -> (TcpStream, SocketAddr) {
     loop {
         match listener.accept().await {
-            Ok((socket, address)) => {
-                accepted += 1;
-                serve(accepted, socket, address);
-            }
+            Ok(accepted) => return accepted,
             Err(error) => {
-                // Mostly too many open files. Waiting may help.
+                // Mostly too many open files in the whole system. Waiting may help.
                 warn!("can't accept a connection of {who}: {error}");
                 sleep(PAUSE).await;
             }
         }
     }
+}
+
+/// Raises the limit of open files as far as `wanted` clients need, and returns how many fit.
+pub fn room_for_clients(wanted: u64, servers: usize) -> u64 {
+    let reserve = OWN_FILES + (servers * (PER_SERVER + TO_SERVER)) as u64;
+    let limit = raise_open_files(wanted + reserve);
+    let room = limit.saturating_sub(reserve).clamp(1, wanted);
+    if room < wanted {
+        warn!(
+            "the limit of {limit} open files leaves room for {room} clients, and `maxclients` is {wanted}: \
+             raise `ulimit -n` to {}",
+            wanted + reserve
+        );
+    }
+    room
+}
+
+/// Returns the limit.
+#[cfg(unix)]
+fn raise_open_files(wanted: u64) -> u64 {
+    use rustix::process::{Resource, getrlimit, setrlimit};
+    let mut limit = getrlimit(Resource::Nofile);
+    if limit.current.is_some_and(|current| current < wanted) {
+        limit.current = Some(wanted.min(limit.maximum.unwrap_or(wanted)));
+        // If the system refuses, fewer clients fit.
+        let _ = setrlimit(Resource::Nofile, limit);
+    }
+    getrlimit(Resource::Nofile).current.unwrap_or(wanted)
+}
+
+#[cfg(not(unix))]
+fn raise_open_files(wanted: u64) -> u64 {
+    wanted
 }

@@ -7,20 +7,24 @@
 mod transaction;
 
 use crate::accept;
+use crate::budget::{Budget, Share};
 use crate::commands::{self, Ask, Question, Task, Then};
 use crate::host::{Answer, Event, Inbox};
 use crate::resp::{Parser, Reply, Version};
-use bytes::BytesMut;
-use flotilla_cache::{Answer as CacheAnswer, Found, Query};
+use bytes::{Bytes, BytesMut};
+use flotilla_cache::{Answer as CacheAnswer, Found, Operation, Query};
 use flotilla_client::CallError;
 use flotilla_client::{Asked, ReadKind};
+use flotilla_types::Index;
 use std::collections::VecDeque;
 use std::io;
+use std::net::SocketAddr;
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
-use tokio::sync::mpsc;
-use tokio::time::sleep;
+use tokio::sync::{Semaphore, mpsc};
+use tokio::time::{sleep, timeout};
 use tracing::{debug, warn};
 use transaction::Transaction;
 
@@ -36,16 +40,46 @@ const UNREAD_TIMEOUT: Duration = Duration::from_secs(30);
 const MAX_UNSENT: usize = 1 << 20;
 const READ_BYTES: usize = 16 << 10;
 
-pub async fn accept(listener: TcpListener, inbox: Inbox) {
-    let serve = |number: u64, socket, address| {
-        let connection = Connection::new(number as i64, inbox.clone());
+/// How long a client that is closed for its memory may go on sending. Unread bytes would reset the connection, and
+/// the client might not get the reason.
+const LAST_WORDS: Duration = Duration::from_secs(1);
+
+pub async fn accept(listener: TcpListener, inbox: Inbox, clients: u64, budget: Arc<Budget>) {
+    let places = Arc::new(Semaphore::new(clients as usize));
+    for id in 1.. {
+        let (socket, address) = accept::next(&listener, "a client").await;
+        let Ok(place) = Arc::clone(&places).try_acquire_owned() else {
+            refuse(socket);
+            continue;
+        };
+        let connection = Connection::new(id, inbox.clone(), &budget);
         tokio::spawn(async move {
-            if let Err(error) = connection.serve(socket).await {
+            if let Err(error) = connection.serve(socket, address).await {
                 debug!("lost the client at {address}: {error}");
             }
+            drop(place);
         });
-    };
-    accept::accept(listener, "a client", serve).await;
+    }
+}
+
+/// At once, because the connection takes a file from the reserve. The client may have left.
+fn refuse(socket: TcpStream) {
+    if let Ok(mut socket) = socket.into_std() {
+        let _ = io::Write::write_all(&mut socket, b"-ERR max number of clients reached\r\n");
+        let _ = io::Read::read(&mut socket, &mut [0; READ_BYTES]);
+    }
+}
+
+/// Sends the rest of the present reply, and an error.
+async fn say_why(mut socket: TcpStream, rest: BytesMut, why: &str) -> io::Result<()> {
+    let mut error = Vec::new();
+    Reply::error(why).encode(Version::Resp2, &mut error);
+    socket.write_all(&rest).await?;
+    socket.write_all(&error).await?;
+    socket.shutdown().await?;
+    tokio::io::copy(&mut socket, &mut tokio::io::sink())
+        .await
+        .map(drop)
 }
 
 struct Connection {
@@ -71,6 +105,11 @@ struct Connection {
     /// The next commands may be a transaction that depends on the answer to WATCH.
     watching: bool,
     output: BytesMut,
+    /// What the buffer of `output` holds, sent or not.
+    output_bytes: usize,
+    share: Share,
+    /// The entry of its latest write.
+    written: Index,
     /// No more commands follow.
     closing: bool,
 }
@@ -88,7 +127,7 @@ struct Waiting {
 }
 
 impl Connection {
-    fn new(id: i64, inbox: Inbox) -> Connection {
+    fn new(id: i64, inbox: Inbox, budget: &Arc<Budget>) -> Connection {
         let (answers, received) = mpsc::unbounded_channel();
         Connection {
             id,
@@ -108,28 +147,49 @@ impl Connection {
             transaction: Transaction::default(),
             watching: false,
             output: BytesMut::new(),
+            output_bytes: 0,
+            share: budget.share(id),
+            written: Index::ZERO,
             closing: false,
         }
     }
 
-    async fn serve(mut self, mut socket: TcpStream) -> io::Result<()> {
+    async fn serve(mut self, mut socket: TcpStream, address: SocketAddr) -> io::Result<()> {
         socket.set_nodelay(true)?;
+        let Some(why) = self.exchange(&mut socket).await? else {
+            return Ok(());
+        };
+        warn!("closed the connection of the client at {address}: {why}");
+        let rest = std::mem::take(&mut self.output);
+        let is_short = self.output_bytes <= 4 * MAX_UNSENT;
+        drop(self);
+        match is_short {
+            true => timeout(LAST_WORDS, say_why(socket, rest, &why)).await?,
+            false => Ok(()),
+        }
+    }
+
+    /// Returns the reason if the client exceeds a limit.
+    async fn exchange(&mut self, socket: &mut TcpStream) -> io::Result<Option<String>> {
         let (mut from, mut to) = socket.split();
         loop {
             self.begin_commands();
             self.ask_next();
             self.write_replies();
             if self.closing && self.slots.is_empty() && self.output.is_empty() {
-                return Ok(());
+                return Ok(None);
             }
             let reads = self.can_begin();
             if reads {
-                self.input.reserve(READ_BYTES);
+                self.fit_input();
             }
-            let is_unread = self.reply_bytes >= MAX_REPLY_BYTES && !self.output.is_empty();
+            self.share.set(self.memory());
+            let is_unread = (self.reply_bytes >= MAX_REPLY_BYTES || self.share.is_tight())
+                && !self.output.is_empty();
             tokio::select! {
                 biased;
                 () = self.inbox.closed() => return Err(io::Error::other("the server has stopped")),
+                why = self.share.exceeded() => return Ok(Some(why)),
                 written = to.write_buf(&mut self.output), if !self.output.is_empty() => {
                     written?;
                 }
@@ -144,7 +204,7 @@ impl Connection {
                     self.closing |= read? == 0;
                 }
                 () = async { sleep(UNREAD_TIMEOUT).await }, if is_unread => {
-                    return Err(io::Error::other("it does not read its replies"));
+                    return Ok(Some(format!("it has read no replies for {UNREAD_TIMEOUT:?}, and {} bytes wait", self.reply_bytes)));
                 }
             }
         }
@@ -156,6 +216,28 @@ impl Connection {
             && self.under_way < MAX_COMMANDS
             && self.command_bytes < MAX_COMMAND_BYTES
             && self.reply_bytes < MAX_REPLY_BYTES
+            && !(self.share.is_tight() && (!self.slots.is_empty() || !self.output.is_empty()))
+    }
+
+    fn memory(&self) -> usize {
+        let unfinished = self.input.capacity() + self.parser.memory() + self.transaction.memory();
+        unfinished + self.command_bytes + self.reply_bytes + self.output_bytes
+    }
+
+    /// Makes room for the next read. A long word gets a buffer of its size, which is not kept afterwards.
+    fn fit_input(&mut self) {
+        let (len, wanted) = (self.input.len(), self.parser.wanted());
+        let fitting = wanted.max(len + READ_BYTES);
+        let is_short = self.input.capacity() < wanted.max(len + READ_BYTES / 4);
+        if is_short || self.input.capacity() > 4 * fitting {
+            let mut input = BytesMut::with_capacity(if wanted > len {
+                wanted + READ_BYTES
+            } else {
+                fitting
+            });
+            input.extend_from_slice(&self.input);
+            self.input = input;
+        }
     }
 
     /// Reads the commands in the input until one has to wait.
@@ -227,11 +309,11 @@ impl Connection {
     }
 
     fn add(&mut self, question: Question) {
-        let bytes = match &question.ask {
-            Ask::Write(operation) => operation.size() as usize,
-            Ask::Read(query) => query.size(),
+        let (bytes, parts) = match &question.ask {
+            Ask::Write(operation) => (operation.size() as usize, operation.count()),
+            Ask::Read(query) => (query.size(), query.keys().len()),
         };
-        let slot = self.open(bytes);
+        let slot = self.open(bytes + parts * size_of::<Operation>());
         self.waiting.push_back(Waiting { slot, question });
     }
 
@@ -282,13 +364,24 @@ impl Connection {
             }
         };
         let answers = self.answers.clone();
-        self.inbox.send(Event::Asked { asked, answers });
+        self.inbox.send(Event::Asked {
+            asked,
+            after: self.written,
+            answers,
+        });
     }
 
     fn on_answer(&mut self, answer: Answer) {
         match answer {
             Answer::Info(slot, reply) => self.finish(slot, reply),
-            Answer::Cluster(Ok(answers)) => {
+            Answer::Cluster(Ok(answers), index) => {
+                if self
+                    .asked
+                    .front()
+                    .is_some_and(|one| matches!(one.question.ask, Ask::Write(_)))
+                {
+                    self.written = self.written.max(index);
+                }
                 for answer in answers {
                     if let Some(Waiting { slot, question }) = self.asked.pop_front() {
                         self.note_watched(&question, &answer);
@@ -300,7 +393,7 @@ impl Connection {
                     self.waiting.push_front(unanswered);
                 }
             }
-            Answer::Cluster(Err(error)) => self.fail(&error),
+            Answer::Cluster(Err(error), _) => self.fail(&error),
         }
     }
 
@@ -337,8 +430,11 @@ impl Connection {
     }
 
     fn write_replies(&mut self) {
+        if !self.output.is_empty() {
+            return;
+        }
         let mut output = Vec::new();
-        while self.output.len() + output.len() < MAX_UNSENT
+        while output.len() < MAX_UNSENT
             && let Some(Slot {
                 version,
                 bytes,
@@ -350,7 +446,8 @@ impl Connection {
             self.slots.pop_front();
             self.first += 1;
         }
-        self.output.extend_from_slice(&output);
+        self.output_bytes = output.capacity();
+        self.output = Bytes::from(output).into();
     }
 }
 

@@ -3,26 +3,31 @@
 //! Sockets and the disk have tasks and threads of their own. They send [`Event`]s; only this loop
 //! touches the core. Everything that waits becomes one step of the replica.
 
+use crate::budget::Budget;
 use crate::disk::DiskThreads;
 use crate::info;
 use crate::log;
+use crate::model::ModelThread;
 use crate::peer::{Connection, Frame, Link, Traffic};
+use crate::repeater::Repeater;
 use crate::resp::Reply;
 use crate::timed::{Clock, TimedReplica, calendar};
 use flotilla_client::{Answers, Asked, Calls};
 use flotilla_raft::Message;
 use flotilla_replica::{
-    DiskQueue, Effects, Envelope, Input, Inputs, OperatorCommand, ReadError, Request, Response,
-    WriteId,
+    DiskQueue, Effects, Envelope, Input, Inputs, ModelResponse, OperatorCommand, ReadError,
+    Request, Response, WriteId,
 };
 use flotilla_storage::DiskError;
-use flotilla_types::{ClusterId, Duration, Incarnation, Instant, Level, NodeId};
+use flotilla_types::{ClusterId, Duration, Incarnation, Index, Instant, Level, NodeId};
 use std::collections::BTreeMap;
 use std::pin::pin;
+use std::sync::Arc;
 use std::time;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::task::yield_now;
 use tokio::time::{Instant as TimerInstant, sleep, sleep_until};
+use tracing::warn;
 
 /// Where the tasks of this server send their events. Messages between servers and reports of the
 /// disk never wait behind the requests of clients.
@@ -90,6 +95,8 @@ pub enum Event {
     /// A Redis client asks the cluster.
     Asked {
         asked: Asked,
+        /// The entry of its latest write.
+        after: Index,
         answers: UnboundedSender<Answer>,
     },
     /// A Redis client asks about this server.
@@ -127,6 +134,7 @@ pub enum Event {
     /// A message to another server has the entries, or the bytes of the snapshot, that it lacked.
     Complete(Envelope),
     ReadFailed(ReadError),
+    Model(ModelResponse),
     /// A request that another server has passed on.
     Request(Request),
     Closed {
@@ -138,7 +146,8 @@ pub enum Event {
 /// For a connection of a Redis client.
 #[derive(Debug)]
 pub enum Answer {
-    Cluster(Answers),
+    /// With the entry of the writes.
+    Cluster(Answers, Index),
     Info(u64, Reply),
 }
 
@@ -151,6 +160,10 @@ pub enum End {
     Failed(String),
 }
 
+/// A write to the log that takes longer is logged, and then no other for a while.
+const SLOW_WRITE: Duration = Duration::millis(100);
+const SLOW_WRITE_PAUSE: Duration = Duration::secs(60);
+
 /// How many requests to take into one step.
 const MAX_REQUESTS: usize = 1_024;
 /// How long a server that has shut down waits for the other ones to answer its clients.
@@ -158,12 +171,21 @@ const LAST_CALLS: Duration = Duration::secs(1);
 /// Enough for the connections to write what they have.
 const LAST_REPLIES: time::Duration = time::Duration::from_millis(10);
 
+/// The threads beside those for the disk.
+pub struct Threads {
+    pub model: ModelThread,
+    pub repeater: Repeater,
+}
+
 pub struct Host {
     cluster: ClusterId,
     node: NodeId,
     core: TimedReplica,
     clock: Clock,
     disk: DiskThreads,
+    threads: Threads,
+    /// The memory of its Redis clients.
+    budget: Arc<Budget>,
     /// For the next step of the replica.
     inputs: Inputs,
     calls: Calls<UnboundedSender<Answer>>,
@@ -183,8 +205,9 @@ impl Host {
         cluster: ClusterId,
         core: TimedReplica,
         clock: Clock,
-        disk: DiskThreads,
+        (disk, threads): (DiskThreads, Threads),
         calls: Calls<UnboundedSender<Answer>>,
+        budget: Arc<Budget>,
     ) -> Host {
         Host {
             cluster,
@@ -192,6 +215,8 @@ impl Host {
             core,
             clock,
             disk,
+            threads,
+            budget,
             inputs: Inputs::default(),
             calls,
             peers: BTreeMap::new(),
@@ -229,7 +254,9 @@ impl Host {
     fn deadline(&self) -> Instant {
         let replica = self.core.replica().deadline();
         let due = replica.into_iter().chain(self.calls.deadline()).min();
-        due.unwrap_or(self.core.now() + Duration::secs(1))
+        // The repeater must see that the loop runs.
+        let latest = self.core.now() + self.core.replica().config().raft.heartbeat_interval;
+        due.map_or(latest, |due| due.min(latest))
     }
 
     fn on_time(&mut self) {
@@ -263,15 +290,19 @@ impl Host {
 
     fn on_event(&mut self, event: Event) {
         match event {
-            Event::Asked { asked, answers } => {
+            Event::Asked {
+                asked,
+                after,
+                answers,
+            } => {
                 // After the replica has shut down, the connection is about to close.
                 if self.ends_by.is_none() {
                     self.calls
-                        .ask((self.core.now(), calendar()), asked, answers);
+                        .ask_after(after, (self.core.now(), calendar()), asked, answers);
                 }
             }
             Event::Info { slot, answers } => {
-                let reply = info::reply(self.core.replica(), &self.core.stats);
+                let reply = info::reply(self.core.replica(), &self.core.stats, &self.budget);
                 // Its client may have left.
                 let _ = answers.send(Answer::Info(slot, reply));
             }
@@ -281,7 +312,7 @@ impl Host {
                 took,
             } => {
                 if write.queue == DiskQueue::Log {
-                    self.core.stats.log_writes.add(took);
+                    self.note_log_write(took);
                 }
                 self.inputs.push(match result {
                     Ok(()) => Input::Durable(write),
@@ -309,12 +340,29 @@ impl Host {
             }
             Event::Message(envelope) => self.inputs.push(Input::Message(envelope)),
             Event::Complete(envelope) => self.send(envelope),
+            Event::Model(response) => self.inputs.push(Input::Model(response)),
             Event::ReadFailed(failed) => self.inputs.push(Input::ReadFailed(failed)),
             Event::Request(request) => self.inputs.push(Input::Request(request)),
             Event::Closed { connection } => {
                 self.askers.retain(|_, (known, _)| *known != connection);
             }
             Event::ShutDown => self.inputs.push(Input::Operator(OperatorCommand::ShutDown)),
+        }
+    }
+
+    fn note_log_write(&mut self, took: Duration) {
+        let (now, stats) = (self.core.now(), &mut self.core.stats);
+        stats.log_writes.add(took);
+        if took > SLOW_WRITE
+            && stats
+                .slow_write_logged
+                .is_none_or(|at| now.since(at) > SLOW_WRITE_PAUSE)
+        {
+            stats.slow_write_logged = Some(now);
+            warn!(
+                "the disk is slow: a write to the log took {} ms, and clients wait for that",
+                took.as_micros() / 1_000
+            );
         }
     }
 
@@ -328,6 +376,7 @@ impl Host {
             if !self.inputs.is_empty(self.core.replica()) {
                 self.core.step(&mut self.inputs);
                 self.calls.follow(self.core.now(), self.core.replica());
+                self.note_turn();
             } else if self.core.effects == Effects::default() {
                 break;
             }
@@ -354,10 +403,12 @@ impl Host {
                 self.deliver(response);
             }
             for event in effects.events.drain(..) {
+                self.core.stats.count(&event);
                 log::event(&event, self.cluster);
             }
-            // Settings with a model service are refused.
-            effects.questions.clear();
+            for question in effects.questions.drain(..) {
+                self.threads.model.ask(question);
+            }
             if !effects.discarded.is_empty() {
                 // This may take as long as a thousand steps.
                 let discarded = std::mem::take(&mut effects.discarded);
@@ -369,20 +420,32 @@ impl Host {
         self.calls.take_events().iter().for_each(log::client_event);
         for answered in self.calls.take_answers() {
             // Its client may have left.
-            let _ = answered.waiter.send(Answer::Cluster(answered.answers));
+            let _ = answered
+                .waiter
+                .send(Answer::Cluster(answered.answers, answered.index));
         }
         let askers = self.askers.values_mut().map(|(_, link)| link);
         self.peers.values_mut().chain(askers).for_each(Link::flush);
+        self.note_turn();
         self.core.flush_recording();
     }
 
+    fn note_turn(&self) {
+        let raft = self.core.replica().raft();
+        self.threads.repeater.turn((raft.term(), raft.leader()));
+    }
+
     fn send(&mut self, envelope: Envelope) {
-        if let Some(link) = self.peers.get_mut(&(envelope.to, Traffic::Messages))
-            && (link.knows_level_two() || !envelope.message.is_status())
-        {
-            // If it gets lost, the core sends it again.
-            let _ = link.send(&Frame::Message(envelope));
+        let Some(link) = self.peers.get_mut(&(envelope.to, Traffic::Messages)) else {
+            return;
+        };
+        if link.knows_level_two() {
+            self.threads.repeater.note(&envelope);
+        } else if envelope.message.level() > Level::ONE {
+            return;
         }
+        // If it gets lost, the core sends it again.
+        let _ = link.send(&Frame::Message(envelope));
     }
 
     /// Sends a request of this server's clients.

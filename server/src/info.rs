@@ -1,5 +1,6 @@
 //! What a server tells about itself.
 
+use crate::budget::Budget;
 use crate::resp::Reply;
 use crate::stats::Stats;
 use flotilla_raft::{Role, Standing};
@@ -9,7 +10,7 @@ use std::fmt::Write as _;
 
 /// In the format of Redis. `role` and `loading` are for clients that ask for them.
 #[must_use]
-pub fn reply(replica: &Replica, stats: &Stats) -> Reply {
+pub fn reply(replica: &Replica, stats: &Stats, clients: &Budget) -> Reply {
     let raft = replica.raft();
     let leader = raft.leader().map(|leader| leader.to_string());
     let role = match raft.role() {
@@ -39,6 +40,21 @@ pub fn reply(replica: &Replica, stats: &Stats) -> Reply {
             ("flotilla_version", env!("CARGO_PKG_VERSION").into()),
             ("process_id", std::process::id().to_string()),
             ("loading", "0".into()),
+        ],
+    );
+    section(
+        "Clients",
+        &[
+            ("connected_clients", clients.connections().to_string()),
+            ("mem_clients_normal", clients.used().to_string()),
+        ],
+    );
+    section(
+        "Memory",
+        &[
+            ("used_memory", cache.memory().to_string()),
+            ("maxmemory", cache.config().maxmemory.to_string()),
+            ("maxmemory_policy", cache.policy().to_string()),
         ],
     );
     section("Replication", &[("role", "master".into())]);
@@ -75,6 +91,8 @@ pub fn reply(replica: &Replica, stats: &Stats) -> Reply {
             ("log_writes", writes.count().to_string()),
             ("log_write_p90_us", micros(writes.percentile(90))),
             ("longest_step_us", micros(stats.longest_step)),
+            ("model_keys_chosen", stats.model_chosen.to_string()),
+            ("model_answers_unusable", stats.model_unusable.to_string()),
         ],
     );
     Reply::text(text)

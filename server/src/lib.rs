@@ -10,12 +10,15 @@
 //! | `host.rs` | the loop around the replica |
 //! | `connection.rs`, `resp.rs`, `commands.rs` | Redis clients |
 //! | `peer.rs` | other servers |
-//! | `accept.rs` | connections of both |
+//! | `repeater.rs` | keeps them from an election while a step takes long |
+//! | `accept.rs`, `budget.rs` | how many connections there may be, and the memory of all clients |
+//! | `model.rs` | the model of the learned policy, in a thread or over HTTP |
 //! | `disk.rs`, `timed.rs`, `record.rs` | the disk, the replica with its clock, recordings |
 //! | `info.rs`, `stats.rs`, `log.rs` | what a server tells about itself |
 //! | `dev.rs` | a whole cluster on one machine |
 
 mod accept;
+mod budget;
 
 pub mod commands;
 mod connection;
@@ -24,8 +27,10 @@ mod disk;
 mod host;
 mod info;
 mod log;
+pub mod model;
 pub mod peer;
 pub mod record;
+mod repeater;
 pub mod resp;
 pub mod serve;
 pub mod settings;

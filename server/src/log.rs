@@ -39,6 +39,13 @@ pub fn event(event: &Event, cluster: ClusterId) {
             "cache.{name} is {own} in this server's settings, but it uses the cluster's {used}. To change \
              that, use CONFIG SET, or restart all voters with the same new value"
         ),
+        // It tries again every few seconds.
+        Event::ModelPaused { failures, .. } if *failures < 4 || failures.is_power_of_two() => {
+            warn!(
+                "the last {failures} answers of the model were late or wrong, so S3-FIFO evicts until it answers well"
+            )
+        }
+        Event::ModelUsableAgain => info!("the model answers well again"),
         Event::CalendarsDisagree => warn!(
             "no majority of the servers' clocks agrees within a second, so keys may expire late: set the clocks"
         ),

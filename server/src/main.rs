@@ -4,9 +4,12 @@ use clap::{Args, Parser, Subcommand};
 use flotilla::dev::{self, Options};
 use flotilla::record::Recording;
 use flotilla::serve;
-use flotilla::settings::{Given, OWN, Settings, SettingsError, core_defaults, core_tables};
+use flotilla::settings::{
+    Given, OWN, Settings, SettingsError, all_tables, core_defaults, loopback,
+};
 use std::error::Error;
 use std::io::{self, IsTerminal, Read as _, Write as _};
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::{fs, thread};
@@ -67,6 +70,11 @@ enum Command {
     Replay { file: PathBuf },
     /// Print all settings with their defaults.
     Settings,
+    /// Run the model of the eviction policy `learned` as a service, for the setting `model.url`.
+    Model {
+        #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:7300", value_parser = loopback)]
+        listen: SocketAddr,
+    },
 }
 
 const SET: &str =
@@ -192,6 +200,7 @@ fn run(command: Command) -> Result<(), Box<dyn Error>> {
             print(&format!("{dir} is ready for its first start.\n"));
         }
         Command::Replay { file } => replay(&file)?,
+        Command::Model { listen } => model(listen)?,
         Command::Settings => print(&all_settings()),
     }
     Ok(())
@@ -246,6 +255,23 @@ async fn signal() -> io::Result<()> {
     tokio::signal::ctrl_c().await
 }
 
+fn model(address: SocketAddr) -> Result<(), Box<dyn Error>> {
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .enable_all()
+        .build()?;
+    runtime.block_on(async {
+        let listener = tokio::net::TcpListener::bind(address).await;
+        let listener = listener.map_err(|error| serve::ServeError::Listen {
+            setting: "--listen",
+            address,
+            error,
+        })?;
+        tracing::info!("the model answers at http://{address}/");
+        flotilla::model::serve(listener).await;
+        Ok(())
+    })
+}
+
 fn replay(file: &Path) -> Result<(), Box<dyn Error>> {
     let in_file = |error: &dyn Error| format!("{}: {error}", file.display());
     let bytes = fs::read(file).map_err(|error| in_file(&error))?;
@@ -271,7 +297,7 @@ fn all_settings() -> String {
         text += &format!("# {about}.\n# {name} =\n\n");
     }
     let mut config = core_defaults();
-    for (table, settings) in core_tables(&mut config) {
+    for (table, settings) in all_tables(&mut config) {
         text += &format!("# {}\n[{table}]\n\n", settings.about());
         for one in settings.settings() {
             let range = format!("{} to {} {}", one.low, one.high, one.unit);

@@ -8,6 +8,9 @@
 //! A connection begins with [`MAGIC`] and a [`Frame::Hello`]. Each frame is its length, as four
 //! little-endian bytes, and a [`Frame`] in postcard's format. TCP keeps the order and detects
 //! damage; the core expects that messages get lost.
+//!
+//! Since version 3, both sides send [`Frame::Echo`] four times a second. After a partition, TCP would wait for up to
+//! two minutes before it tries again, so a server replaces a connection that stays silent for a second.
 
 use crate::accept;
 use crate::host::{Event, Inbox};
@@ -24,8 +27,9 @@ use std::time::Duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 use tokio::net::{TcpListener, TcpStream};
-use tokio::sync::mpsc;
-use tokio::time::{sleep, timeout};
+use tokio::sync::{Semaphore, mpsc};
+use tokio::task::AbortHandle;
+use tokio::time::{Instant, Interval, MissedTickBehavior, interval_at, sleep, timeout};
 use tracing::{debug, info, warn};
 
 /// The last byte is the version of the protocol that this server writes: of the messages, and of the
@@ -49,8 +53,12 @@ const RECONNECT_PAUSE: Duration = Duration::from_millis(50);
 /// After the other server has refused the connection. Only a person can change that.
 const REFUSED_PAUSE: Duration = Duration::from_secs(5);
 const HELLO_TIMEOUT: Duration = Duration::from_secs(5);
+const ECHO_INTERVAL: Duration = Duration::from_millis(250);
+/// How many intervals of silence a server accepts that has connected, and one that has accepted.
+const SILENCE_CONNECTED: u32 = 4;
+const SILENCE_ACCEPTED: u32 = 40;
 /// Messages to a server that does not read them are dropped beyond this.
-const MAX_UNSENT: usize = 64 << 20;
+const MAX_UNSENT: usize = 32 << 20;
 const READ_BYTES: usize = 64 << 10;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -61,7 +69,8 @@ pub enum Frame {
     Response(Response),
     /// Says why the connection ends, if it did not begin well.
     Refused(String),
-    /// Follows the greeting since version 3. It comes back if the greeting was accepted.
+    /// Follows the greeting since version 3. It comes back if the greeting was accepted. Later ones show that the
+    /// connection works.
     Echo,
 }
 
@@ -161,38 +170,97 @@ impl Link {
     }
 }
 
-/// Starts the sending half. It ends with its link.
-fn start_writer(mut socket: OwnedWriteHalf, version: u8) -> Link {
-    let (to_writer, mut buffers) = mpsc::unbounded_channel::<Vec<u8>>();
+/// Starts the sending half. It ends with its link, or with the receiving half.
+fn start_writer(
+    socket: OwnedWriteHalf,
+    (version, echoes): (u8, bool),
+    reader: &mut Reader,
+) -> Link {
+    let (to_writer, buffers) = mpsc::unbounded_channel::<Vec<u8>>();
     let unsent = Arc::new(AtomicUsize::new(0));
-    let link = Link {
+    reader.writer =
+        Some(tokio::spawn(write(socket, buffers, Arc::clone(&unsent), echoes)).abort_handle());
+    Link {
         buffer: Vec::new(),
         to_writer,
-        unsent: Arc::clone(&unsent),
+        unsent,
         version,
-    };
-    tokio::spawn(async move {
-        while let Some(buffer) = buffers.recv().await {
-            if socket.write_all(&buffer).await.is_err() {
-                return;
+    }
+}
+
+async fn write(
+    mut socket: OwnedWriteHalf,
+    mut buffers: mpsc::UnboundedReceiver<Vec<u8>>,
+    unsent: Arc<AtomicUsize>,
+    echoes: bool,
+) -> io::Result<()> {
+    let (mut echo, mut ticks) = (Vec::new(), ticks());
+    encode(&Frame::Echo, &mut echo);
+    loop {
+        tokio::select! {
+            biased;
+            buffer = buffers.recv() => {
+                let Some(buffer) = buffer else { return Ok(()) };
+                socket.write_all(&buffer).await?;
+                unsent.fetch_sub(buffer.len(), Ordering::Relaxed);
             }
-            unsent.fetch_sub(buffer.len(), Ordering::Relaxed);
+            _ = ticks.tick(), if echoes => socket.write_all(&echo).await?,
         }
-    });
-    link
+    }
+}
+
+/// A pause of this server counts as one interval.
+fn ticks() -> Interval {
+    let mut ticks = interval_at(Instant::now() + ECHO_INTERVAL, ECHO_INTERVAL);
+    ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    ticks
+}
+
+/// What a connection begins with.
+pub(crate) fn greeting(hello: Hello, version: u8) -> Vec<u8> {
+    let mut bytes = [&MAGIC[..8], &[version]].concat();
+    encode(&Frame::Hello(hello), &mut bytes);
+    bytes
 }
 
 /// Reads frames until the connection ends.
 struct Reader {
     socket: OwnedReadHalf,
     input: BytesMut,
+    /// After how many ticks without a byte it gives up.
+    silence: Option<u32>,
+    ticks: Interval,
+    writer: Option<AbortHandle>,
+}
+
+impl Drop for Reader {
+    fn drop(&mut self) {
+        self.writer.iter().for_each(AbortHandle::abort);
+    }
 }
 
 impl Reader {
+    fn new(socket: OwnedReadHalf) -> Reader {
+        Reader {
+            socket,
+            input: BytesMut::new(),
+            silence: None,
+            ticks: ticks(),
+            writer: None,
+        }
+    }
+
     /// Returns false at the end of the connection.
     async fn read(&mut self) -> io::Result<bool> {
         self.input.reserve(READ_BYTES);
-        Ok(self.socket.read_buf(&mut self.input).await? > 0)
+        for _ in 0..=self.silence.unwrap_or(u32::MAX) {
+            tokio::select! {
+                biased;
+                read = self.socket.read_buf(&mut self.input) => return Ok(read? > 0),
+                _ = self.ticks.tick() => {}
+            }
+        }
+        Err(io::Error::new(io::ErrorKind::TimedOut, "it is silent"))
     }
 
     async fn next(&mut self) -> io::Result<Option<Frame>> {
@@ -268,22 +336,24 @@ async fn open(
     address: SocketAddr,
     version: u8,
 ) -> Result<Option<(Link, Reader)>, String> {
-    let Ok(socket) = TcpStream::connect(address).await else {
+    let patience = ECHO_INTERVAL * SILENCE_CONNECTED;
+    let Ok(Ok(socket)) = timeout(patience, TcpStream::connect(address)).await else {
         return Ok(None);
     };
     // Frames are small and urgent.
     let _ = socket.set_nodelay(true);
     let (socket, writer) = socket.into_split();
-    let (mut link, input) = (start_writer(writer, version), BytesMut::new());
-    let mut reader = Reader { socket, input };
-    link.buffer.extend(MAGIC[..8].iter().chain([&version]));
-    link.send(&Frame::Hello(hello));
+    let mut reader = Reader::new(socket);
+    let mut link = start_writer(writer, (version, version > FIRST_RELEASED), &mut reader);
+    link.buffer = greeting(hello, version);
     if version == FIRST_RELEASED {
+        link.flush();
         return Ok(Some((link, reader)));
     }
     link.send(&Frame::Echo);
     link.flush();
-    match timeout(HELLO_TIMEOUT, reader.next()).await {
+    reader.silence = Some(SILENCE_CONNECTED);
+    match timeout(patience, reader.next()).await {
         Ok(Ok(Some(Frame::Echo))) => Ok(Some((link, reader))),
         Ok(Ok(Some(Frame::Refused(why)))) => Err(why),
         Ok(Ok(Some(_))) => Err("it sent a frame of the wrong kind".into()),
@@ -299,8 +369,9 @@ async fn take_responses(to: NodeId, mut reader: Reader, inbox: &Inbox) -> Result
             Ok(Some(Frame::Response(response))) => {
                 inbox.send(Event::Response { from: to, response });
             }
+            Ok(Some(Frame::Echo)) => {}
             Ok(Some(Frame::Refused(why))) => return Err(why),
-            Ok(Some(Frame::Hello(_) | Frame::Message(_) | Frame::Request(_) | Frame::Echo)) => {
+            Ok(Some(Frame::Hello(_) | Frame::Message(_) | Frame::Request(_))) => {
                 return Err("it sent a frame of the wrong kind".into());
             }
             Err(error) if error.kind() == io::ErrorKind::Other => return Err(error.to_string()),
@@ -311,17 +382,28 @@ async fn take_responses(to: NodeId, mut reader: Reader, inbox: &Inbox) -> Result
 
 /// Accepts connections of the other servers.
 pub async fn accept(hello: Hello, listener: TcpListener, inbox: Inbox) {
-    let serve = |number, socket, address| {
-        let inbox = inbox.clone();
-        let connection = Connection(number);
+    accept_at_most(Semaphore::MAX_PERMITS, hello, listener, inbox).await;
+}
+
+/// Like [`accept()`]. Further connections wait.
+pub(crate) async fn accept_at_most(
+    connections: usize,
+    hello: Hello,
+    listener: TcpListener,
+    inbox: Inbox,
+) {
+    let places = Arc::new(Semaphore::new(connections));
+    for connection in (1..).map(Connection) {
+        let place = Arc::clone(&places).acquire_owned().await;
+        let ((socket, address), inbox) = (accept::next(&listener, "a server").await, inbox.clone());
         tokio::spawn(async move {
             if let Err(error) = receive(hello, socket, connection, &inbox).await {
                 warn!("closed the connection from {address}: {error}");
             }
             inbox.send(Event::Closed { connection });
+            drop(place);
         });
-    };
-    accept::accept(listener, "a server", serve).await;
+    }
 }
 
 /// Waits until the other server has introduced itself. `own` has this server in `to`.
@@ -350,8 +432,7 @@ async fn receive(
 ) -> io::Result<()> {
     let _ = socket.set_nodelay(true);
     let (socket, mut writer) = socket.into_split();
-    let input = BytesMut::new();
-    let mut reader = Reader { socket, input };
+    let mut reader = Reader::new(socket);
     let (Hello { from, traffic, .. }, version) = match greet(own, &mut reader).await {
         Ok(greeting) => greeting,
         Err(error) => {
@@ -362,12 +443,13 @@ async fn receive(
             return Err(error);
         }
     };
-    let mut link = start_writer(writer, version);
+    reader.silence = (version > FIRST_RELEASED).then_some(SILENCE_ACCEPTED);
     let mut next = reader.next().await?;
-    if next == Some(Frame::Echo) {
+    let echoes = next == Some(Frame::Echo);
+    let mut link = start_writer(writer, (version, echoes), &mut reader);
+    if echoes {
         link.send(&Frame::Echo);
         link.flush();
-        next = reader.next().await?;
     }
     // The connection ends with its link.
     let _link = match traffic {
@@ -382,12 +464,13 @@ async fn receive(
         }
     };
     while let Some(frame) = next {
-        let event = match (traffic, frame) {
-            (Traffic::Messages, Frame::Message(envelope)) => Event::Message(envelope),
-            (Traffic::Requests, Frame::Request(request)) => Event::Request(request),
+        let is_running = match (traffic, frame) {
+            (_, Frame::Echo) => true,
+            (Traffic::Messages, Frame::Message(envelope)) => inbox.send(Event::Message(envelope)),
+            (Traffic::Requests, Frame::Request(request)) => inbox.send(Event::Request(request)),
             _ => return Err(io::Error::other("it sent a frame of the wrong kind")),
         };
-        if !inbox.send(event) {
+        if !is_running {
             break;
         }
         next = reader.next().await?;

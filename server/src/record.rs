@@ -8,9 +8,11 @@
 //! the first difference, and names the release that has the recorded effects.
 //!
 //! A recording is [`MAGIC`], then frames: a length of eight little-endian bytes, and values in
-//! postcard's format. The first frame has a [`Start`], the release and the level of a new cluster, each other one a [`Step`]. A
+//! postcard's format. The first frame has a [`Start`], the release, the level of a new cluster and all
+//! settings by name, since those after release 0.1.0 have no position. Each other one has a [`Step`]. A
 //! server that was killed leaves the last one unfinished.
 
+use crate::settings::{all_tables, set_core};
 use bytes::Bytes;
 use flotilla_raft::EventLevel;
 use flotilla_replica::{Config, Effects, Input, Member, Replica, StartError};
@@ -137,9 +139,15 @@ impl Recorder {
     pub fn create(path: &Path, start: &Start) -> io::Result<Recorder> {
         let mut file = BufWriter::with_capacity(1 << 20, File::create_new(path)?);
         file.write_all(MAGIC)?;
+        let mut config = start.config.clone();
+        let named = all_tables(&mut config).map(|(table, settings)| {
+            let named = settings.settings().into_iter();
+            named.map(move |one| (format!("{table}.{}", one.name), one.given))
+        });
+        let named: Vec<(String, String)> = named.into_iter().flatten().collect();
         write(
             &mut file,
-            &(start, env!("CARGO_PKG_VERSION"), start.config.level),
+            &(start, env!("CARGO_PKG_VERSION"), start.config.level, named),
         )?;
         Ok(Recorder { file: Some(file) })
     }
@@ -294,9 +302,13 @@ fn decode_start(frame: &[u8]) -> Option<(Start, &str)> {
     if rest.is_empty() {
         return Some((start, FIRST_RELEASE));
     }
-    let (release, level) = postcard::take_from_bytes(rest).ok()?;
-    if !level.is_empty() {
-        start.config.level = decode_all(level)?;
+    let (release, rest) = postcard::take_from_bytes(rest).ok()?;
+    if !rest.is_empty() {
+        let (level, named): (_, Vec<(&str, &str)>) = decode_all(rest)?;
+        start.config.level = level;
+        for (name, text) in named {
+            set_core(&mut start.config, name, text).ok()?;
+        }
     }
     Some((start, release))
 }

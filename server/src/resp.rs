@@ -14,6 +14,9 @@ pub const MAX_WORDS: usize = 1 << 20;
 /// The longest line, as in Redis.
 const MAX_LINE: usize = 64 << 10;
 
+/// The handle of a word, and the line before it in the input.
+const WORD_MEMORY: usize = size_of::<Bytes>() + 8;
+
 /// After such an error the position of the next command is unknown, so the connection must close.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ProtocolError {
@@ -38,6 +41,8 @@ pub struct Parser {
     missing: usize,
     /// The bytes of the words so far.
     size: usize,
+    /// How long the input must be for the next word, if that is known.
+    wanted: usize,
 }
 
 impl Parser {
@@ -78,6 +83,18 @@ impl Parser {
         Ok(Some(std::mem::take(&mut self.words)))
     }
 
+    pub(crate) fn wanted(&self) -> usize {
+        self.wanted
+    }
+
+    /// What the words of an unfinished command take in memory.
+    pub(crate) fn memory(&self) -> usize {
+        match self.missing {
+            0 => 0,
+            _ => self.size + self.words.capacity() * WORD_MEMORY,
+        }
+    }
+
     /// Removes a string like `$3\r\nSET\r\n`.
     fn string(&mut self, input: &mut BytesMut) -> Result<Option<Bytes>, ProtocolError> {
         match input.first() {
@@ -97,6 +114,7 @@ impl Parser {
         }
         let start = end + 1;
         let Some(after) = input.get(start + len..start + len + 2) else {
+            self.wanted = start + len + 2;
             return Ok(None);
         };
         if after != b"\r\n" {
@@ -106,6 +124,7 @@ impl Parser {
         let word = input.split_to(len).freeze();
         input.advance(2);
         self.size += len;
+        self.wanted = 0;
         Ok(Some(word))
     }
 }

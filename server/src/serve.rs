@@ -1,23 +1,28 @@
 //! Starts one server, and starts it again if the cluster continues without its incarnation.
 
+use crate::accept;
+use crate::budget::Budget;
 use crate::connection;
 use crate::disk::DiskThreads;
-use crate::host::{self, End, Event, Host};
+use crate::host::{self, End, Event, Host, Threads};
+use crate::model::ModelThread;
 use crate::peer::{self, Hello, Traffic};
 use crate::record::{Recorder, Start};
+use crate::repeater::Repeater;
 use crate::settings::Settings;
 use crate::timed::{Clock, TimedReplica};
 use flotilla_client::{Calls, Client, Config as ClientConfig};
 use flotilla_raft::EventLevel;
-use flotilla_replica::{ClientId, StartError};
+use flotilla_replica::{ClientId, Replica, StartError};
 use flotilla_storage::{
     Directory, DirectoryError, Disk, DiskError, DiskOp, Identity, RecoveryError,
 };
-use flotilla_types::{Duration, Incarnation, NodeId, Rng};
+use flotilla_types::{Duration, Incarnation, Level, NodeId, Rng};
 use std::collections::BTreeMap;
 use std::io;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::SystemTime;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
@@ -172,6 +177,7 @@ async fn run(
     };
     let replica = TimedReplica::start(&start, &disk, (clock, recorder));
     let replica = replica.map_err(ServeError::Start)?;
+    warn_of_ignored(settings, replica.replica());
     let mut calls = Calls::new(
         client(settings),
         settings.core.cache.clone(),
@@ -196,8 +202,29 @@ async fn run(
         }
     }
     let own = hello(settings.node, Traffic::Messages);
-    tokio::spawn(peer::accept(own, peers, inbox.clone()));
-    tokio::spawn(connection::accept(clients, inbox.clone()));
+    let servers = settings.servers.len();
+    tokio::spawn(peer::accept_at_most(
+        servers * accept::PER_SERVER,
+        own,
+        peers,
+        inbox.clone(),
+    ));
+    let (room, budget) = (
+        accept::room_for_clients(settings.maxclients, servers),
+        Budget::new(settings.maxmemory_clients as usize),
+    );
+    tokio::spawn(connection::accept(
+        clients,
+        inbox.clone(),
+        room,
+        Arc::clone(&budget),
+    ));
+    let interval =
+        std::time::Duration::from_micros(settings.core.raft.heartbeat_interval.as_micros());
+    let threads = Threads {
+        model: ModelThread::start(settings.model_url.clone(), inbox.clone())?,
+        repeater: Repeater::start(settings.cluster, settings.servers.clone(), interval)?,
+    };
     tokio::spawn(async move {
         // An error means that no request to stop can come any more.
         if stop.wait_for(|stop| *stop).await.is_ok() {
@@ -208,10 +235,34 @@ async fn run(
         "{} of cluster {} serves Redis clients on {}",
         settings.node, settings.cluster, settings.listen
     );
-    let (end, disk) = Host::new(settings.cluster, replica, clock, disk, calls)
-        .run(events)
-        .await;
+    let (end, disk) = Host::new(
+        settings.cluster,
+        replica,
+        clock,
+        (disk, threads),
+        calls,
+        budget,
+    )
+    .run(events)
+    .await;
     Ok((end, disk.close()))
+}
+
+fn warn_of_ignored(settings: &Settings, replica: &Replica) {
+    let (cache, is_new) = (
+        &settings.core.cache,
+        replica.raft().log().last().index.0 == 0,
+    );
+    let level = if is_new {
+        settings.core.level
+    } else {
+        replica.level()
+    };
+    if level == Level::ONE && (cache.maxmemory > 0 || cache.policy.refuses()) {
+        warn!(
+            "at level 1, `maxmemory` is ignored, and any key may be evicted: raise the level, then use CONFIG SET"
+        );
+    }
 }
 
 async fn listen(setting: &'static str, address: SocketAddr) -> Result<TcpListener, ServeError> {

@@ -4,6 +4,7 @@
 //! same values and get the same errors. The settings of the core are declared there; this file only
 //! has other defaults for some.
 
+use crate::model::ModelUrl;
 use flotilla_cache::PolicyKind;
 use flotilla_replica::{Config, Consistency};
 use flotilla_types::{ClusterId, ConfigError, Duration, Level, NodeId};
@@ -27,6 +28,11 @@ pub struct Settings {
     /// How long a request waits, for example during an election.
     pub request_timeout: Duration,
     pub core: Config,
+    pub maxclients: u64,
+    /// In bytes.
+    pub maxmemory_clients: u64,
+    /// `None` for a model in a thread of the server.
+    pub model_url: Option<ModelUrl>,
 }
 
 /// The settings outside the core, with their descriptions.
@@ -47,8 +53,8 @@ pub const OWN: &[(&str, &str)] = &[
     ),
     (
         "reads",
-        "quorum: the leader checks with a majority before it answers a read. lease: it answers alone, \
-         which needs clocks that run right. stale: any server answers from its own data",
+        "quorum: the leader checks with a majority before a server answers a read. lease: it need not, \
+         if clocks run right. stale: each server answers from its own data, also without a leader",
     ),
     (
         "request_timeout",
@@ -57,6 +63,26 @@ pub const OWN: &[(&str, &str)] = &[
     (
         "level",
         "The level at which a new cluster starts: 2, or 1 if it has servers of release 0.1.0",
+    ),
+    (
+        "maxmemory",
+        "Short for cache.maxmemory, with units like 100mb",
+    ),
+    (
+        "maxmemory-policy",
+        "Another name for cache.policy. It also accepts allkeys-lru",
+    ),
+    (
+        "maxmemory-clients",
+        "The memory for the commands and replies of all clients, 512mb by default. Above it, the largest client is closed",
+    ),
+    (
+        "maxclients",
+        "How many clients may be connected, 10000 by default",
+    ),
+    (
+        "model.url",
+        "The service that scores keys for the policy `learned`. Without it, the model runs in the server",
     ),
 ];
 
@@ -78,15 +104,17 @@ pub fn core_defaults() -> Config {
     config.raft.inflight_bytes = 2 << 20;
     // A follower that writes could do nothing with more. So requests gather, and leave together.
     config.raft.inflight_appends = 1;
-    config.raft.snapshot_chunk_bytes = 24 << 10;
-    config.raft.snapshot_bytes_per_second = 64 << 20;
+    config.raft.snapshot_chunk_bytes = 256 << 10;
+    config.raft.snapshot_bytes_per_second = 256 << 20;
     config.raft.trailing_entries = 1_000_000;
     config.raft.memory_bytes = 8 << 20;
-    config.storage.segment_bytes = 64 << 20;
+    // With these two, the folder stays below 5 times its largest snapshot plus 600 MB.
+    config.storage.segment_bytes = 32 << 20;
+    config.snapshot.log_bytes = 80 << 20;
     config.snapshot.entries = 100_000;
-    config.snapshot.log_bytes = 128 << 20;
-    // A hundred or two small keys. So no step takes more than a few milliseconds.
-    config.snapshot.piece_bytes = 24 << 10;
+    // A few thousand small keys, which take a few milliseconds.
+    config.snapshot.piece_bytes = 256 << 10;
+    config.snapshot.sync_bytes = 16 << 20;
     config.raft.apply_bytes = 16 << 10;
     config.cache.capacity_bytes = 1 << 30;
     config.cache.key_bytes = 64 << 10;
@@ -155,15 +183,19 @@ impl Given {
                 let error = ConfigError::new(&name, value, "a text, a number, true or false");
                 return Err(SettingsError::new(source, error));
             };
-            self.0.insert(name, (text, source.into()));
+            self.insert(&name, text, source);
         }
         Ok(())
     }
 
     /// Adds a flag, which replaces the same setting of a file.
     pub fn set(&mut self, name: &str, text: impl Into<String>) {
-        let value = (text.into(), COMMAND_LINE.into());
-        self.0.insert(name.into(), value);
+        self.insert(name, text.into(), COMMAND_LINE);
+    }
+
+    fn insert(&mut self, name: &str, text: String, source: &str) {
+        let (name, text) = from_redis(name, text);
+        self.0.insert(name.into(), (text, source.into()));
     }
 
     /// Checks all settings.
@@ -204,8 +236,23 @@ impl Given {
             let level = text.parse().ok().and_then(Level::new);
             level.ok_or_else(|| format!("between 1 and {}", Level::NEWEST))
         })?;
+        let maxclients = self.optional("maxclients", 10_000, |text| {
+            text.parse()
+                .ok()
+                .filter(|clients| (1..=1_000_000).contains(clients))
+                .ok_or_else(|| "between 1 and 1000000".into())
+        })?;
+        let maxmemory_clients = self.optional("maxmemory-clients", 512 << 20, |text| {
+            bytes(text)
+                .filter(|bytes| *bytes >= 1 << 20)
+                .ok_or_else(|| "at least 1mb, as bytes or with kb, mb or gb".into())
+        })?;
+        let model_url = self.optional("model.url", None, |text| text.parse().map(Some))?;
         Ok(Settings {
             cluster,
+            maxclients,
+            maxmemory_clients,
+            model_url,
             node,
             dir,
             listen,
@@ -261,22 +308,55 @@ impl Given {
         };
         let valid = config.validate();
         valid.map_err(|error| SettingsError::new(source(&error), error))?;
-        check_policy(config.cache.policy)
-            .map_err(|error| SettingsError::new(source(&error), error))?;
+        if !self.0.contains_key("cache.capacity_bytes") {
+            // Its default must not be the lower limit.
+            config.cache.capacity_bytes = config
+                .cache
+                .maxmemory
+                .clamp(config.cache.capacity_bytes, 1 << 40);
+        }
         Ok(config)
     }
 }
 
-pub(crate) fn check_policy(policy: PolicyKind) -> Result<(), ConfigError> {
-    let accepted = "lru or s3-fifo: the server has no model service yet";
-    match policy {
-        PolicyKind::Learned => Err(ConfigError::new("cache.policy", policy, accepted)),
-        PolicyKind::Lru | PolicyKind::S3Fifo => Ok(()),
+/// The settings that Redis has too, by their names there and here.
+pub(crate) const REDIS_NAMES: [(&str, &str); 2] = [
+    ("maxmemory", "cache.maxmemory"),
+    ("maxmemory-policy", "cache.policy"),
+];
+
+/// Translates a setting as Redis writes it. Others stay as they are.
+pub(crate) fn from_redis(name: &str, text: String) -> (&str, String) {
+    let own = REDIS_NAMES
+        .iter()
+        .find(|(known, _)| *known == name)
+        .map_or(name, |(_, own)| own);
+    match own {
+        "cache.maxmemory" => (own, bytes(&text).map_or(text, |bytes| bytes.to_string())),
+        "cache.policy" if text == "allkeys-lru" => (own, PolicyKind::Lru.to_string()),
+        _ => (own, text),
     }
 }
 
+/// With the units of Redis: `k` is 1,000 bytes, and `kb` 1,024.
+fn bytes(text: &str) -> Option<u64> {
+    let text = text.trim().to_ascii_lowercase().replace('_', "");
+    let digits = text.trim_end_matches(|letter: char| !letter.is_ascii_digit());
+    let unit = match text[digits.len()..].trim() {
+        "" | "b" => 1,
+        "k" => 1_000,
+        "kb" => 1 << 10,
+        "m" => 1_000_000,
+        "mb" => 1 << 20,
+        "g" => 1_000_000_000,
+        "gb" => 1 << 30,
+        _ => return None,
+    };
+    digits.parse::<u64>().ok()?.checked_mul(unit)
+}
+
 /// The tables of the core's settings, by their names in files.
-pub fn core_tables(config: &mut Config) -> [(&'static str, &mut dyn flotilla_types::Settings); 7] {
+pub fn all_tables(config: &mut Config) -> [(&'static str, &mut dyn flotilla_types::Settings); 8] {
     [
         ("raft", &mut config.raft),
         ("storage", &mut config.storage),
@@ -285,11 +365,18 @@ pub fn core_tables(config: &mut Config) -> [(&'static str, &mut dyn flotilla_typ
         ("log_time", &mut config.log_time),
         ("digest", &mut config.digest),
         ("alerts", &mut config.alerts),
+        ("model", &mut config.model),
     ]
 }
 
-fn set_core(config: &mut Config, name: &str, text: &str) -> Result<(), ConfigError> {
-    let tables = core_tables(config);
+/// [`all_tables`] without `model`.
+pub fn core_tables(config: &mut Config) -> [(&'static str, &mut dyn flotilla_types::Settings); 7] {
+    let [tables @ .., _] = all_tables(config);
+    tables
+}
+
+pub(crate) fn set_core(config: &mut Config, name: &str, text: &str) -> Result<(), ConfigError> {
+    let tables = all_tables(config);
     let (table, field) = name.split_once('.').unwrap_or((name, ""));
     let names: Vec<&str> = tables.iter().map(|(name, _)| *name).collect();
     for (known, settings) in tables {
@@ -319,7 +406,8 @@ fn text_of(value: &toml::Value) -> Option<String> {
     }
 }
 
-fn loopback(text: &str) -> Result<SocketAddr, String> {
+/// An address of this machine. The error says what would be right.
+pub fn loopback(text: &str) -> Result<SocketAddr, String> {
     let address: SocketAddr = text
         .parse()
         .map_err(|_| "an address and a port, like 127.0.0.1:7001".to_owned())?;
@@ -479,11 +567,9 @@ mod tests {
                 "x",
                 "lisen is no setting, but must be a known name, perhaps listen",
             ),
-            (
-                "cache.policy",
-                "learned",
-                "cache.policy is learned, but must be lru or s3-fifo",
-            ),
+            ("maxmemory", "1tb", "cache.maxmemory"),
+            ("model.url", "ftp://host", "an address with http"),
+            ("maxmemory-clients", "5", "at least 1mb"),
         ];
         for (name, value, expected) in cases {
             let error = refused(name, value);

@@ -1,6 +1,7 @@
 //! What a server measures about its own work.
 
-use flotilla_types::Duration;
+use flotilla_replica::Event;
+use flotilla_types::{Duration, Instant};
 
 #[derive(Debug, Default)]
 pub struct Stats {
@@ -10,6 +11,20 @@ pub struct Stats {
     pub log_writes: Times,
     /// In processor time.
     pub longest_step: Duration,
+    pub slow_write_logged: Option<Instant>,
+    /// Keys that the model has chosen for eviction, and its answers that were of no use.
+    pub model_chosen: u64,
+    pub model_unusable: u64,
+}
+
+impl Stats {
+    pub fn count(&mut self, event: &Event) {
+        match event {
+            Event::ModelAnswered { chosen, .. } => self.model_chosen += chosen,
+            Event::ModelAnswerUnusable { .. } => self.model_unusable += 1,
+            _ => {}
+        }
+    }
 }
 
 /// Counts durations in ranges, each about a tenth wider than the one before.

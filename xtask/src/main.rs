@@ -46,6 +46,10 @@ Usage: cargo xtask COMMAND
   bench hit-ratio Measure eviction policies
   bench server    Measure three servers beside etcd and Redis
     --work          Only their processor time, memory, messages and longest steps
+    --against PROGRAM
+                    Only the loads, in turn with another build of the server
+  bench trace FILE
+                  Replay a trace through real servers, beside Redis
   bench page      Measure the page in a browser
     --minutes N     Watch its memory for N minutes (without it: 1)
     --only NAME     Run only the measurements with NAME in their title
@@ -82,7 +86,7 @@ fn run() -> Result<()> {
             return delegate("flotilla-soak", None, args);
         }
         "bench" => match args.subcommand()? {
-            Some(what) if what == "server" => {
+            Some(what) if what == "server" || what == "trace" => {
                 install::redis_and_etcd(&Shell::new()?)?;
                 build_server()?;
                 return delegate("flotilla-bench", Some(what), args);

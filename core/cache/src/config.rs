@@ -17,7 +17,7 @@ settings! {
         /// The capacity in bytes of keys and values. A write that needs room evicts other keys.
         capacity_bytes: u64 = 64 << 20, in 1 << 10..=1 << 40, "bytes";
         /// Which keys are evicted first.
-        policy: PolicyKind = PolicyKind::S3Fifo, in 0..=2;
+        policy: PolicyKind = PolicyKind::S3Fifo, in 0..=4;
         /// The longest key.
         key_bytes: u64 = 256, in 1..=65_536, "bytes";
         /// The longest value. At least 20 bytes, so that an increment can write any number.
@@ -48,6 +48,9 @@ settings! {
         /// session accepts one more request, whatever the size of its answer. It always accepts the
         /// first request that the client has not acknowledged.
         answer_bytes: u64 = 1 << 20, in 1..=1 << 30, "bytes";
+        /// The memory for keys, values and remembered answers, by a formula that includes their overhead.
+        /// 0 means no limit besides the capacity. It needs level 2.
+        maxmemory: u64 = 0, in 0..=1 << 44, "bytes" => skip;
     }
 }
 
@@ -79,10 +82,32 @@ pub enum PolicyKind {
     S3Fifo,
     /// A model learns which keys clients request again; S3-FIFO decides if it does not answer.
     Learned,
+    /// From level 2 on: evicts nothing, and refuses a write that doesn't fit.
+    #[serde(rename = "noeviction")]
+    #[strum(serialize = "noeviction")]
+    NoEviction,
+    /// From level 2 on: evicts the key that expires first, and none without an expiry.
+    VolatileTtl,
 }
 
 impl PolicyKind {
-    pub const ALL: &[PolicyKind] = <PolicyKind as VariantArray>::VARIANTS;
+    /// Those that may evict any key.
+    pub const ALL: &[PolicyKind] = &[PolicyKind::Lru, PolicyKind::S3Fifo, PolicyKind::Learned];
+
+    /// Whether it refuses a write rather than evict some keys.
+    #[must_use]
+    pub fn refuses(self) -> bool {
+        !PolicyKind::ALL.contains(&self)
+    }
+
+    /// The policy that keeps track of uses. At level 1, it also evicts.
+    pub(super) fn tracked(self) -> PolicyKind {
+        if self.refuses() {
+            PolicyKind::S3Fifo
+        } else {
+            self
+        }
+    }
 
     /// Its name in files.
     #[must_use]
@@ -105,7 +130,7 @@ impl SettingValue for PolicyKind {
     }
 
     fn read(text: &str) -> Result<PolicyKind, String> {
-        let mut all = PolicyKind::ALL.iter().copied();
+        let mut all = <PolicyKind as VariantArray>::VARIANTS.iter().copied();
         let named = all.find(|kind| kind.name() == text.trim());
         named.ok_or_else(|| format!("one of {}", PolicyKind::choices().join(", ")))
     }

@@ -2,6 +2,7 @@
 
 use super::command::{Command, Expiry, Operation, StampedCommand};
 use super::config::Config;
+use super::config::PolicyKind;
 use super::query::Query;
 use super::refusal::Refusal;
 use flotilla_types::{CalendarTime, Duration, Level, LogTime, NodeId, Settings};
@@ -132,6 +133,9 @@ impl Command {
         match self {
             Command::Apply(apply) => apply.operation.level(),
             Command::Found(_) | Command::Restarted(_) | Command::Ahead(_) => Level::TWO,
+            Command::Configure(change) if change.policy.is_some_and(PolicyKind::refuses) => {
+                Level::TWO
+            }
             _ => Level::ONE,
         }
     }

@@ -2,6 +2,7 @@
 //! once, has no indexes, and spells out every rule where it applies. It does not choose what to
 //! evict, but is told, and checks that the room was needed.
 
+use super::config::PolicyKind;
 use crate::session::encoded_size;
 use crate::{
     Answer, Apply, Command, Condition, Config, Description, Expiry, Found, Operation, Query,
@@ -35,7 +36,7 @@ pub enum Incomparable {
     /// The real cache removed a key that it must keep, or kept too much.
     Wrong(String),
     /// A batch failed after it had evicted keys, which are back, and what it found then is not known.
-    /// Or a scan follows the order in which entries were created.
+    /// Or a scan follows the order in which entries were created. Or `maxmemory` counts what a policy remembers.
     Unknown,
 }
 
@@ -107,6 +108,9 @@ impl NaiveCache {
         let timeout = self.config.session_timeout;
         self.sessions
             .retain(|_, session| session.active.0 + timeout > time);
+        if self.calendar.is_some() && self.config.maxmemory > 0 {
+            return Err(Incomparable::Unknown);
+        }
         let mut evicted = Evicted::new();
         for one in removed {
             match one.why {
@@ -126,6 +130,9 @@ impl NaiveCache {
         }
         let answer = self.execute_command(index, &stamped.command, &mut evicted)?;
         match evicted.front() {
+            Some(_) if self.config.maxmemory > 0 && self.calendar.is_some() => {
+                Err(Incomparable::Unknown)
+            }
             Some(key) => {
                 let why = format!("{key:?} was evicted, and no room was needed");
                 Err(Incomparable::Wrong(why))
@@ -335,9 +342,30 @@ impl NaiveCache {
             if self.bytes() + more <= self.config.capacity_bytes {
                 return Ok(());
             }
+            if self.refuses() {
+                if self.evictable(key).next().is_none() {
+                    return Ok(());
+                }
+                let is_allowed = self
+                    .evictable(key)
+                    .any(|(known, _)| Some(known) == evicted.front());
+                is_allowed.then_some(()).ok_or(Stop::NoRoom)?;
+            }
             let gone = evicted.pop_front().and_then(|key| self.keys.remove(&key));
             gone.ok_or(Stop::NoRoom)?;
         }
+    }
+
+    fn refuses(&self) -> bool {
+        self.calendar.is_some() && self.config.policy.refuses()
+    }
+
+    /// What a policy that refuses may evict for a write to `key`.
+    fn evictable(&self, key: &Bytes) -> impl Iterator<Item = (&Bytes, &VersionedValue)> {
+        let evicts = self.config.policy == PolicyKind::VolatileTtl;
+        self.keys
+            .iter()
+            .filter(move |(known, cached)| evicts && *known != key && cached.expires.is_some())
     }
 
     fn write(
@@ -350,6 +378,18 @@ impl NaiveCache {
         if given > capacity {
             let refusal = Refusal::LargerThanCache { given, capacity };
             return Err(Stop::NotDone(Answer::Refused(refusal)));
+        }
+        let before = self
+            .keys
+            .get(key)
+            .map_or(0, |cached| size(key, &cached.value));
+        let evictable: u64 = self
+            .evictable(key)
+            .map(|(key, cached)| size(key, &cached.value))
+            .sum();
+        if self.refuses() && given > before && self.bytes() + given - before - evictable > capacity
+        {
+            return Err(Stop::NotDone(Answer::Refused(Refusal::OutOfMemory)));
         }
         self.make_room((key, given), evicted)?;
         let version = cached.version;

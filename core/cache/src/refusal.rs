@@ -84,4 +84,7 @@ pub enum Refusal {
         "the level stays, because {member} has not said that it can use the next one: start it with this release"
     )]
     MemberBelowLevel { member: NodeId },
+    /// The policy may not evict enough keys, or the key alone needs more than `maxmemory`.
+    #[error("the cache is full, and its policy can't make room: delete keys, or raise its limits")]
+    OutOfMemory,
 }

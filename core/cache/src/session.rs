@@ -2,6 +2,7 @@
 
 use super::command::{Answer, Sequence, SessionId};
 use super::config::Config;
+use super::query::Found;
 use super::refusal::Refusal;
 use flotilla_types::{LogTime, NumberMap, Set, SmallMap};
 use serde::{Deserialize, Serialize};
@@ -76,7 +77,7 @@ impl Session {
     }
 
     /// The client has received all answers below `acknowledged`.
-    fn forget_below(&mut self, acknowledged: Sequence) {
+    fn forget_below(&mut self, acknowledged: Sequence, memory: &mut u64) {
         let below = acknowledged.0.saturating_sub(1);
         if below > self.forgotten {
             self.forgotten = below;
@@ -84,6 +85,7 @@ impl Session {
                 let kept = *sequence > below;
                 if !kept {
                     self.bytes -= encoded_size(answer);
+                    *memory -= answer_memory(answer);
                 }
                 kept
             });
@@ -93,6 +95,10 @@ impl Session {
     fn remember(&mut self, sequence: Sequence, answer: Answer) {
         self.bytes += encoded_size(&answer);
         self.answers.insert(sequence.0, answer);
+    }
+
+    fn memory(&self) -> u64 {
+        SESSION_MEMORY + self.answers.values().map(answer_memory).sum::<u64>()
     }
 
     /// The highest request number that was applied.
@@ -121,6 +127,22 @@ impl Session {
     }
 }
 
+const SESSION_MEMORY: u64 = 256;
+const ANSWER_MEMORY: u64 = 64;
+
+fn answer_memory(answer: &Answer) -> u64 {
+    ANSWER_MEMORY
+        + match answer {
+            Answer::Batch(all) | Answer::Series(all) => all.iter().map(answer_memory).sum(),
+            Answer::Found(Found::Values(all)) => {
+                ANSWER_MEMORY * all.len() as u64 + encoded_size(answer)
+            }
+            Answer::Found(Found::Described(all)) => ANSWER_MEMORY * all.len() as u64,
+            Answer::Found(_) => encoded_size(answer),
+            _ => 0,
+        }
+}
+
 /// Encoded bytes.
 pub(super) fn encoded_size(answer: &Answer) -> u64 {
     let size = postcard::serialize_with_flavor(answer, postcard::ser_flavors::Size::default());
@@ -135,6 +157,8 @@ pub(super) struct Sessions {
     open: NumberMap<Session>,
     /// The session that was silent for longest comes first.
     order: Set<(LogTime, u64, SessionId)>,
+    /// Of all sessions, by the formula of `maxmemory`.
+    memory: u64,
 }
 
 impl Sessions {
@@ -158,6 +182,7 @@ impl Sessions {
     pub(super) fn insert(&mut self, id: SessionId, session: Session) {
         self.order
             .insert((session.active, session.active_index, id));
+        self.memory += session.memory();
         self.open.insert(id.0, session);
     }
 
@@ -165,6 +190,7 @@ impl Sessions {
         let Some(session) = self.open.remove(id.0) else {
             return false;
         };
+        self.memory -= session.memory();
         self.order
             .remove(&(session.active, session.active_index, id));
         true
@@ -195,12 +221,13 @@ impl Sessions {
         };
         // A late copy of an old request acknowledges less than the session knows already. And no
         // request can acknowledge itself.
-        session.forget_below(acknowledged.min(sequence));
+        session.forget_below(acknowledged.min(sequence), &mut self.memory);
         session.look_up(sequence, config)
     }
 
     pub(super) fn remember(&mut self, id: SessionId, sequence: Sequence, answer: Answer) {
         if let Some(session) = self.open.get_mut(id.0) {
+            self.memory += answer_memory(&answer);
             session.remember(sequence, answer);
         }
     }
@@ -212,6 +239,7 @@ impl Sessions {
         };
         let gone = session.answers.remove(&sequence.0);
         session.bytes -= gone.as_ref().map_or(0, encoded_size);
+        self.memory -= gone.as_ref().map_or(0, answer_memory);
         session.forgotten = session.forgotten.min(sequence.0.saturating_sub(1));
         gone.is_some()
     }
@@ -236,6 +264,10 @@ impl Sessions {
     pub(super) fn is_expired(&self, id: SessionId, time: LogTime, config: &Config) -> bool {
         let session = self.open.get(id.0);
         session.is_none_or(|session| session.active + config.session_timeout <= time)
+    }
+
+    pub(super) fn memory(&self) -> u64 {
+        self.memory
     }
 
     pub(super) fn len(&self) -> usize {
@@ -268,6 +300,10 @@ impl Sessions {
             .iter()
             .map(|(id, one)| (one.active, one.active_index, SessionId(id)));
         assert_eq!(self.order, order.collect());
+        assert_eq!(
+            self.memory,
+            self.open.values().map(Session::memory).sum::<u64>()
+        );
         for session in self.open.values() {
             assert_eq!(
                 session.bytes,

@@ -16,6 +16,7 @@ use super::config::Config;
 use super::eviction::{Cursor, Eviction, Kept, Remnant};
 use super::level::{Calendar, NamedSettings};
 use super::session::Session;
+use super::state::Limits;
 use super::state::{Cache, State};
 use super::store::{Entries, Entry, Store, entries_after, key_hash};
 use bytes::Bytes;
@@ -93,8 +94,10 @@ pub struct SnapshotWriter {
     entries: Entries,
     config: Config,
     place: Place,
-    /// Encoded bytes that no piece has contained yet.
+    /// Rows that are being encoded.
     rest: Vec<u8>,
+    /// Encoded bytes that no piece has contained yet. A long row is not copied for each piece.
+    encoded: Bytes,
 }
 
 impl SnapshotWriter {
@@ -111,6 +114,7 @@ impl SnapshotWriter {
             place: Place::Head,
             config: cache.config.clone(),
             rest: format.to_le_bytes().into(),
+            encoded: Bytes::new(),
         }
     }
 
@@ -118,18 +122,21 @@ impl SnapshotWriter {
     /// one row beyond its end.
     pub fn next_piece(&mut self, max_bytes: usize) -> Option<Bytes> {
         let max_bytes = max_bytes.max(1);
-        while self.rest.len() < max_bytes && self.place != Place::Nothing {
-            self.encode_rows(max_bytes);
+        if self.encoded.len() < max_bytes {
+            self.rest.extend_from_slice(&self.encoded);
+            while self.rest.len() < max_bytes && self.place != Place::Nothing {
+                self.encode_rows(max_bytes);
+            }
+            self.encoded = core::mem::take(&mut self.rest).into();
         }
-        let behind = self.rest.split_off(max_bytes.min(self.rest.len()));
-        let piece = core::mem::replace(&mut self.rest, behind);
-        (!piece.is_empty()).then(|| piece.into())
+        let piece = self.encoded.split_to(max_bytes.min(self.encoded.len()));
+        (!piece.is_empty()).then_some(piece)
     }
 
     /// Whether the last piece was returned.
     #[must_use]
     pub fn is_done(&self) -> bool {
-        self.place == Place::Nothing && self.rest.is_empty()
+        self.place == Place::Nothing && self.encoded.is_empty()
     }
 
     /// Encodes rows of one kind until `rest` has `max_bytes` bytes.
@@ -273,7 +280,7 @@ impl SnapshotReader {
         if self.stage != Stage::End || !self.rest.is_empty() {
             return Err(RestoreError::CutShort { rows: self.rows });
         }
-        let fits = self.cache.bytes() <= self.cache.capacity();
+        let fits = self.cache.bytes() <= self.cache.capacity() || self.cache.policy().refuses();
         let has_settings = self.cache.calendar().is_some();
         if !fits || has_settings != (self.format == FORMAT) || !self.cache.state.eviction.is_whole()
         {
@@ -356,7 +363,10 @@ impl SnapshotReader {
                 entries_created,
                 mut eviction,
             } => {
-                eviction.set_capacity(capacity);
+                // With `maxmemory`, the policy has a capacity of its own.
+                if self.format != FORMAT {
+                    eviction.set_capacity(capacity);
+                }
                 (state.time, state.capacity, state.entries_created) =
                     (time, capacity, entries_created);
                 (self.cache.config.capacity_bytes, self.cache.config.policy) =
@@ -387,7 +397,11 @@ impl SnapshotReader {
             Row::Settings(calendar, settings) => {
                 state.calendar = Some(calendar);
                 let config = self.cache.config.with(&settings);
-                config.map(|config| self.cache.config = config).is_ok()
+                config.is_ok_and(|config| {
+                    state.limits = Limits::of(&config);
+                    self.cache.config = config;
+                    true
+                })
             }
         }
     }

@@ -41,6 +41,7 @@ pub(super) struct State {
     pub(super) sessions: Sessions,
     /// `None` at level 1.
     pub(super) calendar: Option<Calendar>,
+    pub(super) limits: Limits,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -118,9 +119,10 @@ impl Cache {
             capacity: config.capacity_bytes,
             entries_created: 0,
             store: Store::default(),
-            eviction: Eviction::new(config.policy, config.capacity_bytes),
+            eviction: Eviction::new(config.policy.tracked(), config.capacity_bytes),
             sessions: Sessions::default(),
             calendar: None,
+            limits: Limits::default(),
         };
         Cache { config, state }
     }
@@ -372,21 +374,26 @@ impl State {
     fn write(&mut self, place: Place<'_>, content: Content<'_>, out: &mut Applied) -> Executed {
         let (value, version, _) = content;
         let given = (place.key.len() + value.len()) as u64;
-        if given > self.capacity {
-            let capacity = self.capacity;
-            return Err(Answer::Refused(Refusal::LargerThanCache {
-                given,
-                capacity,
-            }));
-        }
+        let (more, own) = match place.former {
+            Former::Live { id, size } => (
+                Size {
+                    keys: 0,
+                    bytes: given.saturating_sub(size),
+                },
+                Some(id),
+            ),
+            Former::Absent | Former::Expired(_) => (Size::of_key(given), None),
+        };
+        self.check_room(given, more, own)?;
+        self.store.written += Size::of_key(given).memory();
         // A new write to an expired key gets a new entry id.
         let known = match place.former {
             Former::Expired(entry) => {
                 self.remove_and_report(entry, RemovalReason::Expired, out);
                 None
             }
-            Former::Live { id, size } => {
-                let evicted = self.make_room(given.saturating_sub(size), out);
+            Former::Live { id, .. } => {
+                let evicted = self.make_room(more, own, out);
                 // The key itself may have been evicted.
                 let stays = !evicted || self.store.get(id).is_some();
                 stays.then_some(id)
@@ -398,7 +405,7 @@ impl State {
             self.eviction.resize(id, entry.position, (before, given));
             entry.position = self.eviction.access(id, entry.known());
         } else {
-            self.make_room(given, out);
+            self.make_room(Size::of_key(given), None, out);
             self.entries_created += 1;
             let id = EntryId(self.entries_created);
             let position = self.eviction.insert(id, key_hash(place.key), given);
@@ -407,24 +414,6 @@ impl State {
             debug_assert!(is_new, "{id} or its key was there already");
         }
         Ok(Answer::Written { version })
-    }
-
-    /// Evicts until `more` bytes fit. Expired keys go first. Returns whether any key had to go.
-    fn make_room(&mut self, more: u64, out: &mut Applied) -> bool {
-        let full = self.store.bytes() + more > self.capacity;
-        while self.store.bytes() + more > self.capacity {
-            let expired = self.store.first_expired(self.time);
-            let (entry, why) = match expired {
-                Some(entry) => (entry, RemovalReason::Expired),
-                None => {
-                    let victim = self.eviction.victim(&mut self.store.entries);
-                    let entry = victim.expect("a cache with bytes has an entry");
-                    (entry, RemovalReason::Evicted(self.eviction.kind()))
-                }
-            };
-            self.remove_and_report(entry, why, out);
-        }
-        full
     }
 
     fn delete(&mut self, key: &[u8], out: &mut Applied) -> Answer {
@@ -544,7 +533,7 @@ impl State {
                 ..
             } => true,
             Operation::Put { key, value, .. } | Operation::PutWhen { key, value, .. } => {
-                (key.len() + value.len()) as u64 > self.capacity
+                self.may_lack_room((key.len() + value.len()) as u64)
             }
             Operation::Delete { .. } | Operation::Touch { .. } => false,
             _ => true,
@@ -836,7 +825,10 @@ impl Cache {
 
     #[must_use]
     pub fn policy(&self) -> PolicyKind {
-        self.state.eviction.kind()
+        self.state
+            .limits
+            .refusing
+            .unwrap_or(self.state.eviction.kind())
     }
 
     #[must_use]
@@ -923,7 +915,7 @@ impl Cache {
         self.state.sessions.check_invariants(limits);
         let (bytes, capacity) = (self.bytes(), self.state.capacity);
         assert!(
-            bytes <= capacity,
+            bytes <= capacity || self.policy().refuses(),
             "{bytes} bytes in a capacity of {capacity}"
         );
     }
@@ -951,7 +943,11 @@ impl Cache {
     }
 }
 
+mod room;
 mod settings;
+
+pub(super) use room::Limits;
+use room::Size;
 
 #[cfg(test)]
 mod properties;

@@ -122,9 +122,11 @@ pub(super) struct Store {
     hashes: KeyIndex,
     expiries: Set<(LogTime, EntryId)>,
     bytes: u64,
+    /// See [`Cache::memory_written`](super::Cache::memory_written).
+    pub(super) written: u64,
 }
 
-/// Without `hashes`: its shards depend on how many keys there once were.
+/// Without `hashes` and `written`, which depend on how the keys came there.
 impl PartialEq for Store {
     fn eq(&self, other: &Store) -> bool {
         (&self.entries, &self.expiries, self.bytes)
@@ -279,6 +281,11 @@ impl Store {
         let after = (time, EntryId(u64::MAX));
         let next = self.expiries.range(after..).next();
         next.is_some_and(|(expires, _)| *expires <= until)
+    }
+
+    /// The keys with an expiry, the earliest first.
+    pub(super) fn expiring(&self) -> impl Iterator<Item = (LogTime, EntryId)> {
+        self.expiries.iter().copied()
     }
 
     pub(super) fn first_expired(&self, time: LogTime) -> Option<EntryId> {

@@ -53,7 +53,12 @@ fn state(cache: &Cache) -> [Measure; 2] {
     let keys = Measure {
         amount: cache.bytes(),
         what: "bytes of keys and values",
-        max: cache.capacity(),
+        // The capacity may have been lowered.
+        max: if cache.policy().refuses() {
+            u64::MAX
+        } else {
+            cache.capacity()
+        },
     };
     let sessions = Measure {
         amount: cache.session_count() as u64,

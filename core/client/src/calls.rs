@@ -19,6 +19,9 @@ use std::collections::VecDeque;
 /// The most operations in one entry, and keys in one read, so that no step takes long.
 const MAX_TOGETHER: usize = 100;
 
+/// The same for the bytes of the operations.
+const MAX_TOGETHER_BYTES: u64 = 512 << 10;
+
 /// What a connection asks at once. It is not empty, and reads are of one [`ReadKind`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -50,6 +53,8 @@ pub struct Calls<W> {
     replica_limits: Config,
     level: Level,
     leader: Option<NodeId>,
+    /// This server, and the last entry that it has applied.
+    own: Option<(NodeId, Index)>,
     writes: VecDeque<Question<Operation, W>>,
     /// Writes that seem to exceed a limit.
     too_large: VecDeque<Question<Operation, W>>,
@@ -64,6 +69,8 @@ pub struct Calls<W> {
 struct Question<T, W> {
     parts: Vec<T>,
     since: Instant,
+    /// The entry of the connection's latest write.
+    after: Index,
     waiter: W,
 }
 
@@ -87,6 +94,7 @@ impl<W> Calls<W> {
             limits,
             level: Level::ONE,
             leader: None,
+            own: None,
             writes: VecDeque::new(),
             too_large: VecDeque::new(),
             reads: SmallMap::new(),
@@ -98,7 +106,18 @@ impl<W> Calls<W> {
     }
 
     /// `calendar` is what this server's calendar clock shows.
-    pub fn ask(&mut self, (since, calendar): (Instant, CalendarTime), asked: Asked, waiter: W) {
+    pub fn ask(&mut self, now: (Instant, CalendarTime), asked: Asked, waiter: W) {
+        self.ask_after(Index::ZERO, now, asked, waiter);
+    }
+
+    /// Like [`Calls::ask`]. Even a stale read sees the entry `after`.
+    pub fn ask_after(
+        &mut self,
+        after: Index,
+        (since, calendar): (Instant, CalendarTime),
+        asked: Asked,
+        waiter: W,
+    ) {
         let is_level_one = self.level == Level::ONE;
         match asked {
             Asked::Write(mut parts) => {
@@ -110,6 +129,7 @@ impl<W> Calls<W> {
                 self.ask_writes(Question {
                     parts,
                     since,
+                    after,
                     waiter,
                 });
             }
@@ -120,6 +140,7 @@ impl<W> Calls<W> {
                 self.ask_reads(Question {
                     parts,
                     since,
+                    after,
                     waiter,
                 });
             }
@@ -130,6 +151,10 @@ impl<W> Calls<W> {
     /// The former leader may be paused or cut off, so it may never say that it lost its leadership.
     pub fn follow(&mut self, now: Instant, replica: &Replica) {
         self.level = replica.level();
+        self.own = Some((replica.id(), replica.applied().index));
+        if self.level > Level::ONE {
+            self.client.read_at(replica.id());
+        }
         let limits = replica.cache().config();
         if *limits != self.replica_limits {
             if limits.session_timeout != self.replica_limits.session_timeout {

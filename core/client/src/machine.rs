@@ -32,6 +32,8 @@ pub struct Client {
     last_call: u64,
     /// The next server to ask.
     target: NodeId,
+    /// A server that is asked first for a read, and from when on.
+    nearby: Option<(NodeId, Instant)>,
     /// The client accepts no more calls, and closes its session once the requests in flight are
     /// over.
     shutting_down: bool,
@@ -73,6 +75,7 @@ impl Client {
             last_request: 0,
             last_call: 0,
             target: NodeId((id.0 - 1) % servers + 1),
+            nearby: None,
             shutting_down: false,
         }
     }
@@ -112,6 +115,12 @@ impl Client {
     /// The cluster's `cache.session_timeout` has changed.
     pub(super) fn set_keep_alive(&mut self, keep_alive: Duration) {
         self.config.keep_alive = keep_alive;
+    }
+
+    /// Reads go to this server first, which asks its leader only for an index. If it takes longer than the longest pause,
+    /// it may be behind: then they go to the leader for a while.
+    pub(super) fn read_at(&mut self, server: NodeId) {
+        self.nearby.get_or_insert((server, Instant::ZERO));
     }
 
     pub(super) fn config(&self) -> &Config {
@@ -177,6 +186,13 @@ impl Client {
             if sent.pausing {
                 self.send(now, request, out);
             } else {
+                if let Some((_, from)) = self
+                    .nearby
+                    .as_mut()
+                    .filter(|(server, _)| *server == sent.asked)
+                {
+                    *from = now + self.config.timeout;
+                }
                 self.set_target(request, self.next_server(sent));
                 self.resend(now, request, RetryReason::TimedOut, out);
             }
@@ -466,11 +482,21 @@ impl Client {
         let purpose = &self.requests[&request].purpose;
         let acknowledged = purpose.session().map(|session| self.acknowledged(session));
         let body = purpose.body(acknowledged.unwrap_or(Sequence(0)));
-        let to = purpose.only_server().unwrap_or(self.target);
+        let is_new_read = matches!(purpose, Purpose::Read { server: None, .. })
+            && self.requests[&request].attempts == 0;
+        let (to, timeout) = match self.nearby {
+            Some((server, from)) if is_new_read && from <= now && server != self.target => {
+                (server, self.config.backoff_max.min(self.config.timeout))
+            }
+            _ => (
+                purpose.only_server().unwrap_or(self.target),
+                self.config.timeout,
+            ),
+        };
         let (client, id) = (self.id, request);
         out.requests.push((to, Request { client, id, body }));
         if let Some(sent) = self.requests.get_mut(&request) {
-            sent.sent(to, now, self.config.timeout);
+            sent.sent(to, now, timeout);
         }
     }
 

@@ -82,6 +82,17 @@ impl Durability {
         }
     }
 
+    fn newest(&self, after: After) -> u64 {
+        match after {
+            After::HardState => self.hard_state,
+            After::Log => self.hard_state.max(self.log),
+        }
+    }
+
+    pub(super) fn has_stored(&self, what: After) -> bool {
+        self.is_durable(self.newest(what))
+    }
+
     /// Returns the message if it need not wait.
     #[must_use]
     pub fn hold_until_durable(
@@ -90,10 +101,7 @@ impl Durability {
         to: NodeId,
         message: Message,
     ) -> Option<Message> {
-        let needed = match after {
-            After::HardState => self.hard_state,
-            After::Log => self.hard_state.max(self.log),
-        };
+        let needed = self.newest(after);
         if needed <= self.durable && self.waiting.is_empty() {
             return Some(message);
         }

@@ -107,6 +107,9 @@ impl Raft {
 
     /// The election timer ran out.
     pub(super) fn campaign(&mut self, now: Instant, out: &mut Output) {
+        if self.is_storing_vote() {
+            return self.reset_election_timer(now);
+        }
         let why = self.campaign_reason();
         if self.config.pre_vote {
             self.become_pre_candidate(now, why, out);
@@ -226,6 +229,7 @@ impl Raft {
         self.term = self.term.next();
         self.vote = Some(self.id);
         let own_vote = self.persist_hard_state(out);
+        self.note_vote(now);
         let timer = self.new_timer(now);
         self.role = Role::Candidate(Candidate {
             votes: Vec::new(),
@@ -317,6 +321,7 @@ impl Raft {
             self.vote = Some(candidate);
             self.persist_hard_state(out);
             self.reset_election_timer(now);
+            self.note_vote(now);
         }
         if let Some((mutant, despite)) = ignored {
             out.report_bug(mutant, BugEffect::Voted { candidate, despite });
@@ -350,7 +355,8 @@ impl Raft {
                 }
             }
             // The election is over.
-            Role::Follower(_) | Role::PreCandidate(_) | Role::Leader(_) => {}
+            Role::PreCandidate(_) => self.note_late_vote(now),
+            Role::Follower(_) | Role::Leader(_) => {}
         }
     }
 

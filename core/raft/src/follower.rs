@@ -70,7 +70,7 @@ impl Raft {
             out.conflict = Some(conflict);
             return;
         }
-        let round = request.round;
+        let (round, is_heartbeat) = (request.round, request.entries.is_empty());
         let mutant = Mutant::AcceptsLowerTerm;
         if self.has_mutant(mutant) && request.term < self.term {
             let term = request.term;
@@ -97,7 +97,9 @@ impl Raft {
             clock: now,
             outcome,
         };
-        self.send_after(After::Log, leader, Message::AppendResponse(response), out);
+        if !(is_heartbeat && self.confirm_heartbeat(leader, &response, out)) {
+            self.send_after(After::Log, leader, Message::AppendResponse(response), out);
+        }
     }
 
     /// Follows `leader` and resets the election timer. Returns false if this server leads the term

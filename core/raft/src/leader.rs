@@ -304,6 +304,7 @@ impl Raft {
                     follower.state = ProgressState::Probe { waiting: true };
                 }
             }
+            AppendOutcome::Storing => {}
             AppendOutcome::Rejected(conflict) => {
                 if !self.detect_lost_entries(now, (from, response.round), conflict, out) {
                     self.on_append_rejected(from, conflict, out);

@@ -68,6 +68,7 @@ mod raft;
 mod reads;
 mod rejoin;
 mod role;
+mod slow_disk;
 mod snapshot;
 mod stickiness;
 #[cfg(test)]

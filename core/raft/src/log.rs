@@ -218,7 +218,11 @@ impl Log {
         };
         self.terms.drain(..self.term_place(index));
         self.terms[0] = Position::new(term, index);
-        while self.disk_only < index {
+        self.unload_all(index);
+    }
+
+    pub(super) fn unload_all(&mut self, upto: Index) {
+        while self.disk_only < upto {
             self.unload_first();
         }
     }

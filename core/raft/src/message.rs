@@ -11,7 +11,7 @@
 
 use crate::Entry;
 use bytes::Bytes;
-use flotilla_types::{Index, Instant, Position, Term};
+use flotilla_types::{Index, Instant, Level, Position, Term};
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -67,10 +67,24 @@ impl Message {
         }
     }
 
-    /// Whether it carries a [`Status`]. Release 0.1.0 can't read these.
+    /// Whether it carries a [`Status`].
     #[must_use]
     pub fn is_status(&self) -> bool {
         matches!(self, Message::StatusRequest(_) | Message::StatusResponse(_))
+    }
+
+    /// The lowest level whose servers can all read it.
+    #[must_use]
+    pub fn level(&self) -> Level {
+        match self {
+            Message::StatusRequest(_)
+            | Message::StatusResponse(_)
+            | Message::AppendResponse(AppendResponse {
+                outcome: AppendOutcome::Storing,
+                ..
+            }) => Level::TWO,
+            _ => Level::ONE,
+        }
     }
 
     /// Whether it is an acknowledgement that includes the earlier one, which then need not be sent.
@@ -81,7 +95,7 @@ impl Message {
                 AppendOutcome::Accepted { matched } => {
                     Some((response.term, response.round, matched))
                 }
-                AppendOutcome::Rejected(_) => None,
+                AppendOutcome::Rejected(_) | AppendOutcome::Storing => None,
             },
             _ => None,
         };
@@ -173,6 +187,9 @@ pub enum AppendOutcome {
     Accepted { matched: Index },
     /// The follower's log does not have the previous entry.
     Rejected(Conflict),
+    /// From level 2 on, for a heartbeat whose answer waits for the disk. It confirms the round, and says
+    /// nothing about the log.
+    Storing,
 }
 
 /// Lets the leader skip a whole term of conflicting entries at once (Raft paper, end of section

@@ -4,6 +4,7 @@
 //! follower, and a message with a lower one is rejected. Then `dispatch` calls the one function for
 //! that kind of message. Only the `become_*` functions change the role.
 
+use super::slow_disk::VoteTimes;
 use crate::durability::{After, Durability};
 use crate::membership_change::Memberships;
 use crate::reads::ForwardedReads;
@@ -14,8 +15,8 @@ use crate::{
 };
 use bytes::Bytes;
 use flotilla_types::{
-    Address, Duration, Fingerprint, Incarnation, Index, Instant, Mutant, Mutants, NodeId, Position,
-    Rng, Term, earlier,
+    Address, Duration, Fingerprint, Incarnation, Index, Instant, Level, Mutant, Mutants, NodeId,
+    Position, Rng, Term, earlier,
 };
 use std::sync::Arc;
 
@@ -76,6 +77,9 @@ pub struct Raft {
     pub(super) founding_command: Option<Bytes>,
     /// See [`Raft::set_foreign_from`].
     pub(super) foreign_from: Option<Index>,
+    /// See [`Raft::set_level`].
+    pub(super) level: Level,
+    pub(super) vote_times: VoteTimes,
 }
 
 impl Raft {
@@ -137,6 +141,8 @@ impl Raft {
             mutants: Mutants::default(),
             founding_command: None,
             foreign_from: None,
+            level: Level::ONE,
+            vote_times: VoteTimes::default(),
             config,
         };
         raft.reset_election_timer(now);
@@ -228,7 +234,9 @@ impl Raft {
             Message::ReadIndexRequest(request) => {
                 self.on_read_index_request(now, from, &request, out);
             }
-            Message::ReadIndexResponse(response) => self.on_read_index_response(&response, out),
+            Message::ReadIndexResponse(response) => {
+                self.on_read_index_response(from, &response, out)
+            }
             Message::StatusRequest(_) | Message::StatusResponse(_) => {}
         }
     }
@@ -350,6 +358,7 @@ impl Raft {
             let sent = self.with_mutants_applied(sent, out);
             out.messages.push(sent);
         }
+        self.note_stored_vote(now);
         self.count_own_vote(now, out);
         self.advance_commit(now, out);
         // A change of members may have left a quorum that has confirmed the reads already.
@@ -364,6 +373,11 @@ impl Raft {
             let stored = self.durability.durable_last().min(applied);
             self.log.unload(stored, self.config.memory_bytes);
         }
+    }
+
+    /// The host has applied the entries up to this one from its disk, and never gave their payloads.
+    pub fn unload_applied(&mut self, applied: Index) {
+        self.log.unload_all(applied);
     }
 
     pub(super) fn persist_hard_state(&mut self, out: &mut Output) -> u64 {

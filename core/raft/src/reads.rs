@@ -5,11 +5,12 @@
 //! a round share the next one. A follower asks its leader for the index and then reads its own
 //! state. A leader with a lease needs no round.
 
+use super::event::CommitReason;
 use crate::{
     BugEffect, Event, Leader, Message, Output, Raft, ReadId, ReadIndexRequest, ReadIndexResponse,
     ReadOutcome, ReadTag, ReadVia, Role,
 };
-use flotilla_types::{Duration, Index, Instant, Mutant, NodeId};
+use flotilla_types::{Duration, Index, Instant, Level, Mutant, NodeId};
 use std::sync::Arc;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -121,9 +122,23 @@ impl Raft {
 
     pub(super) fn on_read_index_response(
         &mut self,
+        leader: NodeId,
         response: &ReadIndexResponse,
         out: &mut Output,
     ) {
+        // The leader wrote the entries of its term, so the log matches up to there. The read need not wait for
+        // the next heartbeat.
+        if let Some(commit) = response.index
+            && self.level > Level::ONE
+            && self.log.term_at(commit) == Some(response.term)
+            && self.foreign_from.is_none()
+        {
+            self.raise_commit(
+                commit,
+                || CommitReason::LeaderCommit { leader, commit },
+                out,
+            );
+        }
         let mutant = Mutant::AnswerToEarlierRun;
         let (is_of_earlier_run, takes_any) =
             (response.read.run != self.run, self.has_mutant(mutant));

@@ -5,6 +5,7 @@ use super::error::StopError;
 use super::event::Event;
 use super::founding::Founded;
 use super::io::{Effects, Outcome};
+use super::pacing::RECORD_BYTES;
 use super::server::Replica;
 use flotilla_cache::{Command, Operation, Removed, SessionId, StampedCommand};
 use flotilla_raft::{Entry, EventLevel, Payload, Role};
@@ -36,7 +37,7 @@ impl Replica {
     }
 
     /// Returns how many operations the entry had, with the removal of keys that it caused.
-    fn apply(&mut self, now: Instant, entry: &Entry, out: &mut Effects) -> usize {
+    pub(super) fn apply(&mut self, now: Instant, entry: &Entry, out: &mut Effects) -> usize {
         let Position { term, index } = entry.position;
         assert!(
             index == self.applied.index.next() || self.member.mutants.any(),
@@ -57,6 +58,9 @@ impl Replica {
         };
         self.applied = entry.position;
         self.applied_bytes += entry.payload.len();
+        if self.founded.is_some() {
+            self.applied_bytes += RECORD_BYTES;
+        }
         self.time_advance.applied(index);
         self.model_client.applied(index);
         let level = self.cache.level();
@@ -124,7 +128,7 @@ impl Replica {
         }
     }
 
-    fn note_applied(&mut self, entry: &Entry) {
+    pub(super) fn note_applied(&mut self, entry: &Entry) {
         if let Some(founded) = self.founded.as_mut().filter(|_| self.failed.is_none()) {
             if founded.terms.marks(entry) {
                 Arc::make_mut(founded).terms.add(entry, self.digest.entries);

@@ -123,6 +123,16 @@ impl Replica {
 
     /// Follows the changes of the log that are not written yet. A second call changes nothing.
     pub(super) fn note_founding(&mut self) {
+        self.find_founding();
+        let is_new = self.raft.log().last() == Position::ZERO;
+        self.raft.set_level(if is_new {
+            self.config.level
+        } else {
+            self.level()
+        });
+    }
+
+    fn find_founding(&mut self) {
         let in_log = &mut self.foundings.in_log;
         if let Some(founded) = &self.founded {
             *in_log = Some(founded.entry);

@@ -15,6 +15,8 @@ pub(super) struct LogQueue {
     wal: Wal,
     /// Records that wait for the write in progress.
     queue: Vec<Record>,
+    /// The payload bytes in `queue`.
+    queued_bytes: u64,
     /// Operations without a record: repairs of recovery, and removals of old files.
     other_ops: Vec<DiskOp>,
     /// The number of the write in progress, and the last consensus record in it.
@@ -35,6 +37,7 @@ impl LogQueue {
         LogQueue {
             wal,
             queue: Vec::new(),
+            queued_bytes: 0,
             other_ops: repairs,
             inflight: None,
             written: 0,
@@ -54,6 +57,9 @@ impl LogQueue {
         if let Record::Snapshot(mark) | Record::Reset(mark) = &record {
             self.snapshot_record = Some((number, mark.position));
         }
+        if let Record::Entry(entry) = &record {
+            self.queued_bytes += entry.payload.len() as u64;
+        }
         self.queue.push(record);
         self.sealed = false;
     }
@@ -72,6 +78,16 @@ impl LogQueue {
         self.queue.len() as u64
     }
 
+    pub(super) fn queued_bytes(&self) -> u64 {
+        self.queued_bytes
+    }
+
+    /// Whether entries wait for the next write, and nothing else does.
+    pub(super) fn has_only_entries(&self) -> bool {
+        let is_entry = |record: &Record| matches!(record, Record::Entry(_));
+        !self.queue.is_empty() && self.other_ops.is_empty() && self.queue.iter().all(is_entry)
+    }
+
     /// Begins the next write if no write is in progress. `upto` is the newest consensus record in
     /// the queue. The write also contains the commit index: this costs no extra flush, and after a
     /// restart the server does not have to wait for its leader to repeat it.
@@ -87,6 +103,7 @@ impl LogQueue {
             }
             ops.extend(self.wal.append(&self.queue));
             self.queue.clear();
+            self.queued_bytes = 0;
         }
         self.written += 1;
         self.inflight = Some((self.written, upto));

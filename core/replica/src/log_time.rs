@@ -155,7 +155,11 @@ impl Replica {
         (origin, query): (RequestOrigin, Query),
         out: &mut Effects,
     ) -> Option<(RequestOrigin, Query)> {
-        let until = self.log_time(now);
+        let mut until = self.log_time(now);
+        if self.leads_in().is_none() && self.follows_calendar() {
+            // A follower's estimate is late.
+            until = until + self.config.raft.election_timeout_min;
+        }
         if !self.cache.expires_by(&query, until) {
             return Some((origin, query));
         }

@@ -146,7 +146,10 @@ impl Replica {
             log_records: self.log_queue.waiting(),
             snapshot_writes: self.snapshot_queue.pending(),
             proposals: self.proposals.len(),
-            reads: self.reads.len() + self.time_advance.len() + self.status.waiting(),
+            reads: self.reads.len()
+                + self.time_advance.len()
+                + self.status.waiting()
+                + self.pacing.waiting(),
         }
     }
 }

@@ -243,9 +243,7 @@ impl Replica {
 
     /// How many bytes are missing from the reserve.
     fn bytes_to_free(&self) -> u64 {
-        let capacity = self.cache.capacity();
-        let reserve = u128::from(capacity) * u128::from(self.config.model.reserve_ppm) / 1_000_000;
-        (self.cache.bytes() + reserve as u64).saturating_sub(capacity)
+        self.cache.bytes_to_free(self.config.model.reserve_ppm)
     }
 
     fn ask_model(&mut self, now: Instant, out: &mut Effects) {

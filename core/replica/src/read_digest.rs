@@ -2,12 +2,11 @@
 //!
 //! A lease read or a majority read changes no state, so other servers would not learn that its key
 //! is in use. The leader records a sample of its reads and adds a digest to the entries that it
-//! proposes. All servers apply the same digest, so their eviction agrees. Reads at followers are
-//! not counted, and a leader that steps down loses its records: this costs hits, but never
-//! agreement.
+//! proposes. All servers apply the same digest, so their eviction agrees. From level 2 on,
+//! followers send it a sample of their own. Records may get lost: this costs hits, but never agreement.
 
 use flotilla_cache::{EntryId, ReadCount};
-use flotilla_types::{NumberMap, settings, sort_by_key};
+use flotilla_types::{Duration, Index, Instant, NumberMap, settings, sort_by_key};
 
 settings! {
     /// How the leader reports reads to all servers, so that they know which keys are in use.
@@ -22,13 +21,15 @@ settings! {
     }
 }
 
-/// Reads that the leader has recorded and not reported yet.
+/// Reads that this server has recorded and not reported yet.
 #[derive(Clone, Debug, Default)]
 pub(super) struct ReadDigest {
     reads: u64,
     recorded: u64,
     /// By cache entry: the number of its last recorded read, and how often it was read.
     waiting: NumberMap<(u64, u32)>,
+    /// When a follower last reported, and what it had applied.
+    reported: (Instant, Index),
 }
 
 impl ReadDigest {
@@ -37,6 +38,14 @@ impl ReadDigest {
         if !self.reads.is_multiple_of(u64::from(config.one_in)) {
             return;
         }
+        self.add(ReadCount { entry, times: 1 }, config);
+    }
+
+    pub(super) fn add(
+        &mut self,
+        ReadCount { entry, times: more }: ReadCount,
+        config: &DigestConfig,
+    ) {
         let full = self.waiting.len() as u64 >= u64::from(config.keys_waiting);
         if full && self.waiting.get(entry.0).is_none() {
             return;
@@ -44,19 +53,40 @@ impl ReadDigest {
         self.recorded += 1;
         let (last, times) = self.waiting.get_or_insert_with(entry.0, Default::default);
         *last = self.recorded;
-        *times = times.saturating_add(1);
+        *times = times.saturating_add(more);
     }
 
     /// Returns the digest for the next entry. The keys with the oldest reads come first, so servers
     /// apply the reads in order.
     pub(super) fn take_next(&mut self, config: &DigestConfig) -> Vec<ReadCount> {
+        self.take(config.keys_per_entry as usize)
+    }
+
+    /// What a follower sends its leader now. Reads matter only when the leader writes entries, so `applied` must have
+    /// grown. Few keys wait for up to `pause`.
+    pub(super) fn take_report(
+        &mut self,
+        (now, applied): (Instant, Index),
+        pause: Duration,
+        config: &DigestConfig,
+    ) -> Vec<ReadCount> {
+        let (at, index) = self.reported;
+        let is_due = self.waiting.len() >= config.keys_per_entry as usize || now.since(at) >= pause;
+        if self.waiting.is_empty() || applied <= index || !is_due {
+            return Vec::new();
+        }
+        self.reported = (now, applied);
+        self.take(usize::MAX)
+    }
+
+    fn take(&mut self, keys: usize) -> Vec<ReadCount> {
         let mut order: Vec<(u64, EntryId)> = self
             .waiting
             .iter()
             .map(|(entry, (last, _))| (*last, EntryId(entry)))
             .collect();
         sort_by_key(&mut order, |(last, _)| *last);
-        order.truncate(config.keys_per_entry as usize);
+        order.truncate(keys);
         let taken = order.into_iter().filter_map(|(_, entry)| {
             let (_, times) = self.waiting.remove(entry.0)?;
             Some(ReadCount { entry, times })

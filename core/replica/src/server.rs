@@ -13,9 +13,11 @@ use super::io::{DiskQueue, Effects, EntryRead, Envelope, Input, OperatorCommand,
 use super::log_clock::LogClock;
 use super::log_queue::LogQueue;
 use super::log_time::TimeAdvance;
+use super::long_log;
 use super::model_service::ModelClient;
 use super::mutants;
 use super::observations::Observations;
+use super::pacing::Pacing;
 use super::read_digest::ReadDigest;
 use super::requests::{Proposals, Reads};
 use super::shutdown::Shutdown;
@@ -24,7 +26,7 @@ use super::snapshots::{RestoredState, restore_file};
 use super::status::Statuses;
 use flotilla_cache::Cache;
 use flotilla_raft::{EventLevel, Membership, Message, Output, Raft, ReadOutcome, Restored, Role};
-use flotilla_storage::{self, Disk, DiskError, Identity, Quarantine, SnapshotMark, Wal};
+use flotilla_storage::{self, Disk, DiskError, Quarantine, SnapshotMark, Wal};
 use flotilla_types::{
     Address, CalendarTime, Incarnation, Index, Instant, Level, Mutant, NodeId, Position, Term,
     earlier,
@@ -70,6 +72,7 @@ pub struct Replica {
     pub(super) called_at: Instant,
     pub(super) log_queue: LogQueue,
     pub(super) snapshot_queue: SnapshotQueue,
+    pub(super) pacing: Pacing,
     /// The content of a leader's snapshot, until consensus installs it.
     pub(super) received_state: Option<Box<RestoredState>>,
     /// Files that recovery set aside, in this run and before.
@@ -107,13 +110,7 @@ impl Replica {
         start: (Instant, &mut Effects),
     ) -> Result<Replica, StartError> {
         let (now, out) = start;
-        let identity = Identity {
-            cluster: member.cluster,
-            node: member.node,
-            incarnation: member.incarnation,
-        };
-        let mut recovered = flotilla_storage::recover(disk, identity, &config.storage)
-            .map_err(StartError::Recovery)?;
+        let (mut recovered, unloaded) = long_log::recover(&config, &member, disk)?;
         let restored = match &recovered.snapshot_before_repairs() {
             Some(file) => Some(restore_file(&config, &member, (disk, file))?),
             None => None,
@@ -167,8 +164,9 @@ impl Replica {
         let commit = raft.commit();
         let aside = flotilla_storage::list_quarantine(disk, &recovered.repairs);
         let quarantine = Quarantine::found(aside, now);
-        let snapshot_queue =
+        let mut snapshot_queue =
             SnapshotQueue::new(!recovered.repairs.is_empty(), member.snapshots_in_files);
+        snapshot_queue.sync_bytes = config.snapshot.sync_bytes;
         out.events.push(Event::Started {
             last: raft.log().last(),
             commit,
@@ -190,6 +188,7 @@ impl Replica {
             applied_bytes: 0,
             snapshot_queue,
             received_state: None,
+            pacing: Pacing::default(),
             quarantine,
             unnamed: Vec::new(),
             proposals: Proposals::default(),
@@ -213,6 +212,7 @@ impl Replica {
                 .raft
                 .set_founding_command(founding.stamped().encode());
         }
+        replica.apply_from_disk((disk, unloaded), now, out)?;
         replica.process_output(now, out);
         Ok(replica)
     }
@@ -303,6 +303,7 @@ impl Replica {
             return;
         }
         if self.superseded.is_none() {
+            self.release_writes(now, out);
             self.advance_if_due(now);
             self.ask_model_if_due(now, out);
             self.replace_refused_snapshot(now, out);
@@ -356,7 +357,7 @@ impl Replica {
         let shutdown = self.shutdown.as_ref().and_then(|shutdown| shutdown.until);
         let deadlines = earlier(self.raft.deadline(), shutdown);
         let late = self.model_client.deadline();
-        let at_once = self.has_more_to_apply.then_some(self.called_at);
+        let at_once = (self.has_more_to_apply || self.may_release()).then_some(self.called_at);
         let others = earlier(self.advance_at(self.called_at), earlier(late, at_once));
         earlier(deadlines, others)
     }
@@ -489,7 +490,9 @@ impl Replica {
         self.trim_quarantine(now, out);
         self.advance_shutdown(now, out);
         let (issued, commit) = (self.raft.records_issued(), self.raft.commit());
-        self.log_queue.flush(issued, commit, out);
+        if !self.delays_log() {
+            self.log_queue.flush(issued, commit, out);
+        }
         self.observations
             .observe(now, &self.raft, self.applied.index, &self.config.alerts);
     }

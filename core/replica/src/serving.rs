@@ -29,7 +29,11 @@ impl Replica {
             };
         }
         match request.body {
-            RequestBody::Command(command) => self.propose(now, origin, command, out),
+            RequestBody::Command(command) => {
+                if let Some(command) = self.pace(origin, command, out) {
+                    self.propose(now, origin, command, out);
+                }
+            }
             RequestBody::Read { query, consistency } => {
                 // Replicated limits may be outdated here until the read is confirmed.
                 let refusal = self.cache.config().query_refusal(&query);
@@ -51,7 +55,7 @@ impl Replica {
         }
     }
 
-    fn propose(
+    pub(super) fn propose(
         &mut self,
         now: Instant,
         origin: RequestOrigin,
@@ -88,7 +92,9 @@ impl Replica {
         now: Instant,
         change: Configure,
     ) -> Result<(), OperatorRefusal> {
-        if let Some(refusal) = flotilla_cache::Config::configure_refusal(&change) {
+        let needed = Command::Configure(change).level();
+        let too_new = (needed > self.level()).then_some(Refusal::Level { needed });
+        if let Some(refusal) = too_new.or(flotilla_cache::Config::configure_refusal(&change)) {
             return Err(OperatorRefusal::Configure(refusal));
         }
         let commands = [self.stamped(now, Command::Configure(change)).encode()];
@@ -96,7 +102,7 @@ impl Replica {
         proposed.map(|_| ()).map_err(OperatorRefusal::Propose)
     }
 
-    fn answer_busy(&self, origin: RequestOrigin, why: Busy, out: &mut Effects) {
+    pub(super) fn answer_busy(&self, origin: RequestOrigin, why: Busy, out: &mut Effects) {
         let client = origin.client();
         out.events.push(Event::AnsweredBusy { client, why });
         out.answers.push(origin.response(Outcome::Busy(why)));
@@ -145,13 +151,15 @@ impl Replica {
         }
     }
 
-    /// The leader records its reads, so that its next entry can report them to all servers.
+    /// The leader records its reads, so that its next entry can report them to all servers. From level 2 on,
+    /// a follower does too, and reports them to the leader.
     fn record_read(&mut self, query: &Query, out: &mut Effects) {
         self.touch_if_mutant(query, out);
-        if !matches!(self.raft.role(), Role::Leader(_)) {
+        let leads = self.leads_in().is_some();
+        if !leads && self.level() == Level::ONE {
             return self.read_digest.clear();
         }
-        if self.learns() {
+        if leads && self.learns() {
             self.record_requested_keys(query.keys());
         }
         for key in query.keys() {

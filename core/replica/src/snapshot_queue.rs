@@ -1,7 +1,7 @@
 //! Writes snapshot files.
 //!
 //! They are large, and no vote or acknowledgement waits for them, so they have a queue of their
-//! own. The server encodes and writes the next piece only once the one before is durable, so a step
+//! own. The server encodes and writes the next piece only once the one before is written, so a step
 //! copies at most one piece of the state. A snapshot counts once its file is durable and the log
 //! names it.
 
@@ -28,6 +28,8 @@ pub(super) struct SnapshotQueue {
     held: bool,
     /// See [`Member::snapshots_in_files`](super::Member::snapshots_in_files).
     pub(super) in_files: bool,
+    /// See [`SnapshotConfig::sync_bytes`](super::SnapshotConfig::sync_bytes).
+    pub(super) sync_bytes: u64,
 }
 
 /// What the write in progress contains.
@@ -48,6 +50,7 @@ pub(super) struct SnapshotJob {
     file: SnapshotFileWriter,
     /// Operations to execute before the next piece.
     before: Vec<DiskOp>,
+    unsynced: u64,
     snapshot: Snapshot,
     source: Source,
 }
@@ -110,18 +113,23 @@ impl SnapshotJob {
         SnapshotJob {
             file,
             before: vec![begins],
+            unsynced: 0,
             snapshot,
             source,
         }
     }
 
     /// Writes the next piece. After the last one, completes the file.
-    fn advance(mut self, max: u64) -> Result<(Vec<DiskOp>, Writing), StartError> {
+    fn advance(mut self, max: u64, sync_bytes: u64) -> Result<(Vec<DiskOp>, Writing), StartError> {
         let mut ops = std::mem::take(&mut self.before);
         let (piece, done) = self.next_piece(max);
+        self.unsynced += piece.len() as u64;
         ops.push(self.file.append(piece));
         if !done {
-            ops.push(self.file.sync());
+            if self.unsynced >= sync_bytes {
+                self.unsynced = 0;
+                ops.push(self.file.sync());
+            }
             if let Source::Leader { restoration, .. } = &mut self.source {
                 restoration.read(&self.snapshot.data, max)?;
             }
@@ -231,6 +239,20 @@ impl SnapshotQueue {
         self.pending() > 0
     }
 
+    /// How many bytes of this server's own snapshot are encoded, until it is durable. `u64::MAX` for all.
+    pub(super) fn own_progress(&self) -> Option<u64> {
+        let inflight = match &self.inflight {
+            Some((_, Writing::Pieces(job))) => Some(job),
+            Some((_, Writing::Last(saved))) if saved.restored.is_none() => return Some(u64::MAX),
+            _ => None,
+        };
+        let mut own = inflight
+            .into_iter()
+            .chain(&self.waiting)
+            .filter(|job| job.own_covers().is_some());
+        own.next().map(|job| job.snapshot.data.len())
+    }
+
     /// Files that are not durable.
     pub(super) fn pending(&self) -> u64 {
         let all = [
@@ -322,7 +344,7 @@ impl SnapshotQueue {
             return;
         }
         let (covers, unfinished) = (job.snapshot.covers, job.file.clone().abandon());
-        let (ops, mut writing) = job.advance(max).unwrap_or_else(|error| {
+        let (ops, mut writing) = job.advance(max, self.sync_bytes).unwrap_or_else(|error| {
             out.events.push(restore_failed(covers, &error));
             (vec![unfinished], Writing::Removal)
         });

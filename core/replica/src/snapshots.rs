@@ -61,6 +61,7 @@ impl Replica {
         }
         self.snapshot_at = self.applied.index;
         self.applied_bytes = 0;
+        self.pacing.begin_snapshot(&self.cache);
         let covers = self.applied;
         let membership = Arc::clone(self.raft.membership_at(covers.index));
         let head = SnapshotHead {

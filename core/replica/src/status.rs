@@ -10,6 +10,8 @@ use super::comparison::{Digests, Verdict};
 use super::io::{Consistency, Effects, Outcome, Request, RequestBody};
 use super::requests::RequestOrigin;
 use super::server::Replica;
+use bytes::Bytes;
+use flotilla_cache::ReadCount;
 use flotilla_cache::{Command, NamedSettings, Operation, Refusal, Restarted};
 use flotilla_raft::{Message, Role, Status};
 use flotilla_types::{
@@ -38,8 +40,10 @@ struct Question {
 #[derive(Serialize, Deserialize)]
 struct Report {
     digest: Option<(Index, AppliedDigest)>,
-    /// `None` if it only adds the digest to an earlier report.
+    /// `None` if it only adds to an earlier report.
     answer: Option<Answer>,
+    /// A sample of the reads that it has answered.
+    reads: Vec<ReadCount>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -236,7 +240,7 @@ impl Replica {
             calendar: self.own_calendar(now),
             settings: self.own_settings().clone(),
         };
-        self.report((leader, term), Some(answer));
+        self.report(now, (leader, term), Some(answer));
     }
 
     /// `commit` is that of the leader.
@@ -247,10 +251,24 @@ impl Replica {
         (self.status.knows_time, self.status.knew_time) = (true, true);
     }
 
-    fn report(&mut self, (leader, term): (NodeId, Term), answer: Option<Answer>) {
+    fn report(&mut self, now: Instant, (leader, term): (NodeId, Term), answer: Option<Answer>) {
         let digest = self.comparison.take_new();
-        if digest.is_some() || answer.is_some() {
-            let report = status(term, &Report { digest, answer });
+        let (applied, pause) = (self.applied.index, self.config.raft.heartbeat_interval);
+        let reads = match self.level() {
+            Level::ONE => Vec::new(),
+            _ => self
+                .read_digest
+                .take_report((now, applied), pause, &self.config.digest),
+        };
+        if digest.is_some() || answer.is_some() || !reads.is_empty() {
+            let report = status(
+                term,
+                &Report {
+                    digest,
+                    answer,
+                    reads,
+                },
+            );
             self.output
                 .messages
                 .push((leader, Message::StatusResponse(report)));
@@ -268,7 +286,7 @@ impl Replica {
             self.lead_status(now, out);
         }
         if let (None, Some(leader)) = (self.status.leads, self.raft.leader()) {
-            self.report((leader, self.term()), None);
+            self.report(now, (leader, self.term()), None);
         }
         let applied = self.applied.index;
         if self
@@ -286,6 +304,12 @@ impl Replica {
 /// The leader.
 impl Replica {
     fn on_report(&mut self, now: Instant, from: NodeId, report: Report) {
+        for read in report.reads {
+            self.read_digest.add(read, &self.config.digest);
+            if let Some(key) = self.cache.key_of(read.entry).filter(|_| self.learns()) {
+                self.record_requested_keys(&[Bytes::copy_from_slice(key)]);
+            }
+        }
         if let Some(digest) = report.digest {
             self.status.digests.add(from, digest);
         }

@@ -20,6 +20,7 @@ mod config;
 mod directory;
 mod disk;
 mod entry_range;
+mod in_parts;
 mod notes;
 mod quarantine;
 mod record;
@@ -39,6 +40,7 @@ pub use config::Config;
 pub use directory::{Directory, DirectoryError, DirectoryReader, Holder};
 pub use disk::{Disk, DiskError, DiskOp, FileInfo};
 pub use entry_range::EntryRange;
+pub use in_parts::recover_in_parts;
 pub use notes::{note_divergence, supersede};
 pub use quarantine::{Quarantine, Quarantined, list as list_quarantine};
 pub use record::{

@@ -121,7 +121,7 @@ pub const FORMAT: u16 = 2;
 /// In bytes. Limits what a damaged length can allocate, and so what can be written.
 pub const MAX_BODY: usize = 64 << 20;
 
-const HEAD: usize = 8;
+pub(super) const HEAD: usize = 8;
 
 impl Record {
     /// Appends the record to `out`.

@@ -13,6 +13,7 @@
 use super::cases::Case;
 use super::config::Config;
 use super::disk::{Disk, DiskError, DiskOp};
+use super::in_parts::Unloading;
 use super::notes::{DIVERGED, SUPERSEDED};
 use super::quarantine;
 use super::record::{HardState, Identity, LogEntry, Record, SnapshotMark};
@@ -84,24 +85,24 @@ pub fn recover(
     config: &Config,
 ) -> Result<Recovered, RecoveryError> {
     let Some(plan) = TakeBack::plan(disk, identity).map_err(RecoveryError::Disk)? else {
-        return recover_in_place(disk, identity, config, 0);
+        return recover_in_place(disk, identity, config, (0, None));
     };
-    let mut recovered = recover_in_place(&plan, identity, config, plan.next)?;
+    let mut recovered = recover_in_place(&plan, identity, config, (plan.next, None))?;
     recovered.repairs.splice(..0, plan.ops());
     recovered.report.steps.splice(..0, plan.findings());
     Ok(recovered)
 }
 
 /// Ignores what is set aside. The next segment has at least the number `next`.
-fn recover_in_place(
+pub(super) fn recover_in_place(
     disk: &dyn Disk,
     identity: Identity,
     config: &Config,
-    next: u64,
+    (next, unloading): (u64, Option<&mut Unloading<'_>>),
 ) -> Result<Recovered, RecoveryError> {
     let mut sorted = segments::sort(segments::load(disk, identity)?, identity);
     sorted.next = sorted.next.max(next);
-    let mut reading = segments::read(&sorted.own);
+    let mut reading = segments::read(disk, &sorted.own, unloading).map_err(RecoveryError::Disk)?;
     let mut report = Report {
         steps: std::mem::take(&mut sorted.findings),
     };

@@ -8,6 +8,9 @@
 //! valid checksums. Behind the last write, they count as torn bytes.
 
 use super::disk::Disk;
+use super::disk::DiskError;
+use super::in_parts::Unloading;
+use super::record;
 use super::record::{
     FORMAT, Identity, Record, RecordError, SegmentHeader, SegmentLen, WriteMark, is_unused,
 };
@@ -18,10 +21,9 @@ use super::wal::{Segment, segment_file, segment_sequence};
 use bytes::Bytes;
 use flotilla_types::{ClusterId, SmallSet, Term};
 
-/// A segment file with its header, before its records are checked.
+/// A segment file with its header. Its records are read later, one file at a time.
 pub(super) struct SegmentFile {
     pub(super) sequence: u64,
-    bytes: Bytes,
     /// `None` if it is damaged.
     header: Option<SegmentHeader>,
 }
@@ -60,7 +62,7 @@ pub(super) fn load(disk: &dyn Disk, expected: Identity) -> Result<Vec<SegmentFil
     let mut files = Vec::with_capacity(sequences.len());
     for sequence in sequences {
         let file = segment_file(sequence);
-        let bytes = disk.read(&file).map_err(RecoveryError::Disk)?;
+        let bytes = first_record(disk, &file).map_err(RecoveryError::Disk)?;
         if let Some(given) = Record::segment_format(&bytes).filter(|given| *given != FORMAT) {
             return Err(RecoveryError::Format { file, given });
         }
@@ -79,13 +81,17 @@ pub(super) fn load(disk: &dyn Disk, expected: Identity) -> Result<Vec<SegmentFil
                 expected,
             });
         }
-        files.push(SegmentFile {
-            sequence,
-            bytes,
-            header,
-        });
+        files.push(SegmentFile { sequence, header });
     }
     Ok(files)
+}
+
+fn first_record(disk: &dyn Disk, file: &str) -> Result<Bytes, DiskError> {
+    let head = disk.read_part(file, 0, record::HEAD as u64)?;
+    let len = head
+        .first_chunk()
+        .map_or(0, |len| u32::from_le_bytes(*len) as usize);
+    disk.read_part(file, 0, (record::HEAD + len.min(record::MAX_BODY)) as u64)
 }
 
 /// Separates the newest incarnation's segments from all others. Each incarnation begins with a
@@ -161,7 +167,11 @@ pub(super) struct Reading {
     pub(super) unsynced_from: u64,
 }
 
-pub(super) fn read(files: &[SegmentFile]) -> Reading {
+pub(super) fn read(
+    disk: &dyn Disk,
+    files: &[SegmentFile],
+    mut unloading: Option<&mut Unloading<'_>>,
+) -> Result<Reading, DiskError> {
     let mut reading = Reading::default();
     // When the newest segment began, all earlier ones were durable.
     let newest = files.iter().rfind(|file| file.header.is_some());
@@ -176,9 +186,13 @@ pub(super) fn read(files: &[SegmentFile]) -> Reading {
         // Only the header of a later segment lists it.
         let mut headers = files.iter().rev().filter_map(|file| file.header.as_ref());
         let known_len = headers.find_map(|it| lists(it, file.sequence));
-        reading.read_segment(file, known_len);
+        let bytes = disk.read(&file.name())?;
+        reading.read_segment((file, &bytes), known_len);
+        if let (Some(unloading), Some(part)) = (&mut unloading, &mut reading.current) {
+            unloading.after_segment(bytes.len() as u64, part);
+        }
     }
-    reading
+    Ok(reading)
 }
 
 /// The listed segments between two that exist. Counting from one number to the next could take
@@ -199,10 +213,10 @@ fn lists(header: &SegmentHeader, sequence: u64) -> Option<u64> {
 }
 
 impl Reading {
-    fn read_segment(&mut self, file: &SegmentFile, known_len: Option<u64>) {
+    fn read_segment(&mut self, (file, whole): (&SegmentFile, &[u8]), known_len: Option<u64>) {
         let mut segment = Segment::new(file.sequence);
-        let len = known_len.map_or(file.bytes.len(), |len| file.bytes.len().min(len as usize));
-        let bytes = &file.bytes[..len];
+        let len = known_len.map_or(whole.len(), |len| whole.len().min(len as usize));
+        let bytes = &whole[..len];
         if let Some(header) = &file.header
             && !self
                 .current
@@ -223,8 +237,10 @@ impl Reading {
         let cut = known_len.is_some_and(|known| known > len as u64);
         let fault = fault.or(cut.then_some(Fault::Record(RecordError::CutShort)));
         match fault {
-            Some(fault) => self.classify_fault(file, &segment, known_len, fault),
-            None if file.header.is_none() && known_len.is_none() => self.add_torn_write(file, 0),
+            Some(fault) => self.classify_fault((file, whole), &segment, known_len, fault),
+            None if file.header.is_none() && known_len.is_none() => {
+                self.add_torn_write((file, whole), 0)
+            }
             None => {}
         }
         if file.header.is_some() {
@@ -244,19 +260,19 @@ impl Reading {
     /// Decides whether a bad record is a torn write or damage.
     fn classify_fault(
         &mut self,
-        file: &SegmentFile,
+        (file, whole): (&SegmentFile, &[u8]),
         segment: &Segment,
         known: Option<u64>,
         fault: Fault,
     ) {
         let offset = segment.len as usize;
-        let proof = WriteMark::find(file.sequence, &file.bytes, offset);
+        let proof = WriteMark::find(file.sequence, whole, offset);
         let synced = known.is_some() || proof.is_some();
         if !synced && matches!(fault, Fault::Record(_)) {
-            return self.add_torn_write(file, segment.len);
+            return self.add_torn_write((file, whole), segment.len);
         }
         self.add_damage(file, segment.len, fault);
-        self.update_highest_term(&file.bytes[proof.unwrap_or(file.bytes.len())..]);
+        self.update_highest_term(&whole[proof.unwrap_or(whole.len())..]);
     }
 
     /// Applies the records up to the first bad one. `is_open`: no later segment says where this one ends.
@@ -329,8 +345,8 @@ impl Reading {
         Ok(())
     }
 
-    fn add_torn_write(&mut self, file: &SegmentFile, valid: u64) {
-        let (name, len) = (file.name(), file.bytes.len() as u64);
+    fn add_torn_write(&mut self, (file, whole): (&SegmentFile, &[u8]), valid: u64) {
+        let (name, len) = (file.name(), whole.len() as u64);
         self.findings.push(if valid == 0 {
             Finding::SegmentUnfinished {
                 file: name,

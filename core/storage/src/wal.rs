@@ -291,6 +291,24 @@ impl Wal {
         None
     }
 
+    /// About how many bytes were written after the entry at `index`.
+    #[must_use]
+    pub fn bytes_after(&self, index: Index) -> u64 {
+        let mut bytes = 0;
+        for segment in self.segments.iter().rev() {
+            let place = segment.places.partition_point(|(first, _)| *first <= index);
+            if place > 0 {
+                return bytes
+                    + segment
+                        .places
+                        .get(place)
+                        .map_or(0, |(_, offset)| segment.len - offset);
+            }
+            bytes += segment.len;
+        }
+        bytes
+    }
+
     #[must_use]
     pub fn hard_state(&self) -> HardState {
         self.state.hard_state

@@ -134,13 +134,16 @@ pub trait Settings {
 /// A number names its unit; a duration needs none, and a switch neither unit nor range. The
 /// documentation of a field is shown to people, so it is plain prose, and says neither default nor
 /// range: both are added where it is read.
+///
+/// Release 0.1.0 reads its settings by position, so a later one ends with `=> skip` and is not encoded. It
+/// is 0 by default, which means what that release does.
 #[macro_export]
 macro_rules! settings {
     (
         $(#[doc = $about:literal])*
         pub struct $table:ident {$(
             $(#[doc = $doc:literal])*
-            $field:ident: $type:ty = $default:expr $(, in $range:expr)? $(, $unit:literal)?;
+            $field:ident: $type:ty = $default:expr $(, in $range:expr)? $(, $unit:literal)? $(=> $serde:ident)?;
         )*}
     ) => {
         $(#[doc = $about])*
@@ -151,6 +154,7 @@ macro_rules! settings {
                 "\n\nDefault: `", stringify!($default), "`",
                 $("; accepted: `", stringify!($range), "`",)? "."
             )]
+            $(#[serde($serde)])?
             pub $field: $type,
         )*}
 

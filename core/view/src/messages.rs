@@ -73,6 +73,7 @@ fn peer_label(message: &Message) -> String {
         Message::AppendResponse(response) => match &response.outcome {
             AppendOutcome::Accepted { matched } => format!("stored {matched}"),
             AppendOutcome::Rejected(_) => "rejected".into(),
+            AppendOutcome::Storing => "storing".into(),
         },
         Message::SnapshotRequest(request) => {
             let sent = request.offset + request.data.len() as u64;
@@ -295,6 +296,9 @@ fn peer_detail(sent: &InFlight, message: &Message) -> (String, Vec<Field>) {
                     format!(
                         "{from} tells {to} that it has stored everything up to entry {matched}."
                     )
+                }
+                AppendOutcome::Storing => {
+                    format!("{from} tells {to} that it still follows, and waits for its disk.")
                 }
                 AppendOutcome::Rejected(conflict) => {
                     fields.push(field("refused", conflict.previous));

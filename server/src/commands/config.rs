@@ -3,7 +3,7 @@
 use super::options::matches;
 use super::{Task, Then, quoted, read, unknown_subcommand, write, wrong_count};
 use crate::resp::Reply;
-use crate::settings::check_policy;
+use crate::settings::{REDIS_NAMES, from_redis};
 use bytes::Bytes;
 use flotilla_cache::{Config, NamedSettings, Operation, Query};
 use flotilla_types::{ConfigError, Level, Settings};
@@ -19,7 +19,8 @@ const FIXED: [(&str, &str); 2] = [("save", ""), ("appendonly", "yes")];
 static REPLICATED: LazyLock<Vec<String>> = LazyLock::new(|| {
     let cache = Config::default().settings().into_iter();
     let cache = cache.map(|setting| format!("{TABLE}{}", setting.name));
-    cache.chain([LEVEL.into()]).collect()
+    let of_redis = REDIS_NAMES.map(|(name, _)| name.into());
+    cache.chain([LEVEL.into()]).chain(of_redis).collect()
 });
 
 pub(super) fn config(words: &[Bytes]) -> Result<Task, Reply> {
@@ -42,7 +43,10 @@ fn is_asked(patterns: &[Bytes], name: &str) -> bool {
 }
 
 pub(super) fn reply(patterns: &[Bytes], found: Option<(Level, &NamedSettings)>) -> Reply {
-    let value = |name: &str| match (name.strip_prefix(TABLE), found?) {
+    let value = |name: &str| match (
+        from_redis(name, String::new()).0.strip_prefix(TABLE),
+        found?,
+    ) {
         (Some(name), (_, all)) => Some(all.iter().find(|(known, _)| known == name)?.1.clone()),
         (None, (level, _)) => Some(level.to_string()),
     };
@@ -65,6 +69,7 @@ fn change(pairs: &[[Bytes; 2]]) -> Result<Operation, Reply> {
     let mut changes = NamedSettings::new();
     for [name, value] in pairs {
         let (name, value) = (quoted(name).to_ascii_lowercase(), quoted(value));
+        let (name, value) = from_redis(&name, value);
         match name.strip_prefix(TABLE) {
             Some(name) => changes.push((name.into(), value)),
             None if name == LEVEL => return raise(&value, pairs.len()),
@@ -76,8 +81,7 @@ fn change(pairs: &[[Bytes; 2]]) -> Result<Operation, Reply> {
             }
         }
     }
-    let changed = Config::default().with(&changes).map_err(Reply::error)?;
-    check_policy(changed.policy).map_err(Reply::error)?;
+    Config::default().with(&changes).map_err(Reply::error)?;
     Ok(Operation::Configure(changes))
 }
 

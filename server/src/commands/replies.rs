@@ -201,6 +201,7 @@ fn command_at(commands: &[(Part, Then)], mut operation: usize) -> usize {
 fn refused(refusal: &Refusal) -> Reply {
     match refusal {
         Refusal::NotANumber => not_a_number(),
+        Refusal::OutOfMemory => Reply::Error(format!("OOM {refusal}")),
         Refusal::Overflow { .. } => Reply::error("increment or decrement would overflow"),
         Refusal::TimeToLiveTooLong { given, limit } => {
             let (given, limit) = (given.div_ceil(1_000_000), limit / 1_000_000);

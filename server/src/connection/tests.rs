@@ -16,7 +16,7 @@ impl Client {
     fn new() -> Client {
         let (inbox, events) = inbox();
         Client {
-            connection: Connection::new(1, inbox),
+            connection: Connection::new(1, inbox, &crate::budget::Budget::new(1 << 30)),
             events,
         }
     }
@@ -39,7 +39,8 @@ impl Client {
     }
 
     fn answer(&mut self, answers: Answers) -> &mut Client {
-        self.connection.on_answer(Answer::Cluster(answers));
+        self.connection
+            .on_answer(Answer::Cluster(answers, flotilla_types::Index::ZERO));
         self.connection.begin_commands();
         self.connection.ask_next();
         self

@@ -5,6 +5,7 @@ use crate::commands::{Part, Question, Task, Then};
 use crate::resp::Reply;
 use bytes::Bytes;
 use flotilla_cache::Operation;
+use std::collections::BTreeMap;
 
 /// More would not fit into one entry of the log.
 const MAX_BYTES: u64 = 32 << 20;
@@ -14,7 +15,8 @@ pub struct Transaction {
     /// Set between MULTI and EXEC.
     open: Option<Queued>,
     /// Keys with the versions that they must still have.
-    watched: Vec<(Bytes, Option<u64>)>,
+    watched: BTreeMap<Bytes, Option<u64>>,
+    watched_bytes: usize,
     /// WATCH got no answer, so EXEC must not succeed.
     unwatchable: bool,
 }
@@ -28,16 +30,29 @@ struct Queued {
     failed: bool,
 }
 
+/// For a watched key, a command or an operation.
+const ITEM_MEMORY: usize = 128;
+
 const QUEUED: Task = Task::Reply(Reply::Status("QUEUED"));
 
 impl Transaction {
     /// Remembers the versions of keys. A key that is watched already keeps its first one.
     pub fn watch(&mut self, keys: impl Iterator<Item = (Bytes, Option<u64>)>) {
         for (key, version) in keys {
-            if !self.watched.iter().any(|(known, _)| *known == key) {
-                self.watched.push((key, version));
+            if !self.watched.contains_key(&key) {
+                self.watched_bytes += key.len();
+                // The key would keep the buffer of its command from being freed.
+                self.watched.insert(Bytes::copy_from_slice(&key), version);
             }
         }
+    }
+
+    /// Roughly.
+    pub fn memory(&self) -> usize {
+        let queued = self.open.as_ref().map_or(0, |it| {
+            it.bytes as usize + ITEM_MEMORY * (it.commands.len() + it.operations.len())
+        });
+        queued + self.watched_bytes + ITEM_MEMORY * self.watched.len()
     }
 
     pub fn watch_failed(&mut self) {
@@ -92,6 +107,7 @@ impl Transaction {
             open,
             watched,
             unwatchable,
+            ..
         } = std::mem::take(self);
         let queued = open.unwrap_or_default();
         if queued.failed {
@@ -119,6 +135,7 @@ impl Transaction {
 
 impl Queued {
     fn add_ready(&mut self, reply: Reply) -> Task {
+        self.bytes += reply.size() as u64;
         self.commands.push((Part::Ready(reply), Then::Plain));
         QUEUED
     }
@@ -157,5 +174,26 @@ impl Queued {
         };
         self.commands.push((part, question.then));
         QUEUED
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// To compare each key with all earlier ones would take 45 billion comparisons.
+    #[test]
+    fn many_keys_are_watched_once_each_and_count_as_memory() {
+        let mut transaction = Transaction::default();
+        for version in [1, 2] {
+            transaction.watch((0..300_000).map(|key| (format!("{key:06}").into(), Some(version))));
+        }
+        assert!(
+            transaction
+                .watched
+                .values()
+                .all(|version| *version == Some(1))
+        );
+        assert_eq!(transaction.memory(), 300_000 * (6 + ITEM_MEMORY));
     }
 }

@@ -1,15 +1,19 @@
 //! A cluster of three, and short ways to ask it.
 
 use anyhow::{Result, ensure};
-use flotilla_soak::client::Reply;
+use flotilla_soak::client::{Client, Reply};
 use flotilla_soak::cluster::{Cluster, wait_for};
 use std::path::Path;
 use tempfile::TempDir;
 
 pub fn three(set: &[&str]) -> Result<(Cluster, TempDir)> {
+    servers(3, set)
+}
+
+pub fn servers(count: u16, set: &[&str]) -> Result<(Cluster, TempDir)> {
     let place = tempfile::tempdir()?;
     let program = Path::new(env!("CARGO_BIN_EXE_flotilla"));
-    let mut cluster = Cluster::new(program, place.path(), 3, set)?;
+    let mut cluster = Cluster::new(program, place.path(), count, set)?;
     cluster.start_all()?;
     cluster.wait_until_whole()?;
     Ok((cluster, place))
@@ -57,4 +61,19 @@ pub fn wait_for_keys(cluster: &Cluster, keys: u32) -> Result<()> {
     wait_for(&format!("{keys} keys everywhere"), || {
         cluster.nodes().all(has).then_some(())
     })
+}
+
+pub fn number(cluster: &Cluster, node: usize, name: &str) -> Result<u64> {
+    wait_for(name, || cluster.info(node, name)?.parse().ok())
+}
+
+/// Sets the keys with these numbers, a hundred at a time.
+pub fn fill(client: &mut Client, numbers: std::ops::Range<u32>, value: &str) -> Result<()> {
+    let keys: Vec<String> = numbers.map(|number| format!("{number:010}")).collect();
+    for keys in keys.chunks(100) {
+        let pairs = keys.iter().flat_map(|key| [key, value]);
+        let reply = text(client.ask(&["MSET"].into_iter().chain(pairs).collect::<Vec<_>>())?);
+        ensure!(reply == "OK", "{reply}");
+    }
+    Ok(())
 }

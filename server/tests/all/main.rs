@@ -4,11 +4,15 @@
 //! `cargo test -p flotilla --test all killed` runs one module.
 #![cfg(unix)]
 
+#[cfg(target_os = "linux")]
+mod bounds;
 mod clients;
 mod common;
 mod dev;
+mod eviction;
 mod expiry;
 mod faults;
+mod followers;
 mod formats;
 mod identity;
 mod killed;

@@ -59,8 +59,13 @@ fn main() -> ExitCode {
         "reads" => reads::compare(if quick { 2_000 } else { 50_000 }, rounds),
         "simulation" => world::compare(if quick { 10 } else { 60 }, rounds),
         "hit-ratio" => return hit_ratio::run(),
-        "server" => {
-            if let Err(error) = server::run() {
+        name @ ("server" | "trace") => {
+            let run = if name == "server" {
+                server::run
+            } else {
+                server::trace::run
+            };
+            if let Err(error) = run() {
                 eprintln!("error: {error:#}");
                 return ExitCode::FAILURE;
             }

@@ -146,10 +146,23 @@ impl Cluster {
     }
 
     pub fn start_with(&mut self, node: usize, flags: &[&str]) -> Result<()> {
+        let mut command = self.command("serve", node);
+        command.args(flags);
+        self.spawn(node, command)
+    }
+
+    /// Starts a server in a shell that has run these commands.
+    pub fn start_after(&mut self, node: usize, commands: &str) -> Result<()> {
+        let (mut shell, serve) = (Command::new("sh"), self.command("serve", node));
+        shell.args(["-c", &format!("{commands}; exec \"$0\" \"$@\"")]);
+        shell.arg(serve.get_program()).args(serve.get_args());
+        self.spawn(node, shell)
+    }
+
+    fn spawn(&mut self, node: usize, mut command: Command) -> Result<()> {
         let log = self.dir.join(format!("n{node}.log"));
         let log = File::options().create(true).append(true).open(log)?;
-        let mut command = self.command("serve", node);
-        command.args(flags).stdin(Stdio::null()).stderr(log);
+        command.stdin(Stdio::null()).stderr(log);
         self.running[node - 1] = Some(command.spawn()?);
         Ok(())
     }

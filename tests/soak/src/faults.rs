@@ -18,6 +18,7 @@ pub enum Fault {
     PauseLeader,
     PauseFollower,
     DeleteFolder,
+    None,
 }
 
 impl Fault {
@@ -44,6 +45,7 @@ impl fmt::Display for Fault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Fault::KillLeader => "kill the leader",
+            Fault::None => "no fault",
             Fault::KillFollower => "kill a follower",
             Fault::KillAll => "kill all servers",
             Fault::PauseLeader => "pause the leader",
@@ -99,12 +101,13 @@ pub fn round(cluster: &mut Cluster, fault: Fault, name: &str) -> Result<Round> {
     let leader = cluster.wait_for_leader()?;
     let follower = leader % cluster.ports().len() + 1;
     let node = match fault {
-        Fault::KillLeader | Fault::KillAll | Fault::PauseLeader => leader,
+        Fault::KillLeader | Fault::KillAll | Fault::PauseLeader | Fault::None => leader,
         Fault::KillFollower | Fault::PauseFollower | Fault::DeleteFolder => follower,
     };
     let begin = clock.now();
     match fault {
         Fault::KillLeader | Fault::KillFollower => cluster.kill(node)?,
+        Fault::None => {}
         Fault::KillAll => cluster.nodes().try_for_each(|node| cluster.kill(node))?,
         Fault::PauseLeader | Fault::PauseFollower => cluster.signal(node, "STOP")?,
         Fault::DeleteFolder => {
@@ -117,6 +120,7 @@ pub fn round(cluster: &mut Cluster, fault: Fault, name: &str) -> Result<Round> {
     match fault {
         Fault::KillLeader | Fault::KillFollower | Fault::DeleteFolder => cluster.start(node)?,
         Fault::KillAll => cluster.start_all()?,
+        Fault::None => {}
         Fault::PauseLeader | Fault::PauseFollower => cluster.signal(node, "CONT")?,
     }
     let after = || format!("after \"{fault}\" of n{node}");

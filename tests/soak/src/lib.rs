@@ -1,10 +1,13 @@
 //! Runs real servers as processes, breaks them, and judges what their clients saw.
 //!
 //! `cluster.rs` starts, kills and pauses servers; `load.rs` has the clients; `judge.rs` hands what
-//! they saw to the linearizability checker of the core; `faults.rs` has the faults.
+//! they saw to the linearizability checker of the core; `faults.rs` has the faults. `bulk.rs` fills the
+//! cache, and `usage.rs` measures memory, disk and open files.
 
+pub mod bulk;
 pub mod client;
 pub mod cluster;
 pub mod faults;
 pub mod judge;
 pub mod load;
+pub mod usage;

@@ -2,8 +2,10 @@
 
 use anyhow::{Result, ensure};
 use clap::Parser;
+use flotilla_soak::bulk::Bulk;
 use flotilla_soak::cluster::{Cluster, built_server};
 use flotilla_soak::faults::{Fault, MAX_SILENCE, round};
+use flotilla_soak::usage::Usage;
 use flotilla_types::{Duration as Micros, Rng};
 use std::time::{Duration, Instant};
 
@@ -22,21 +24,42 @@ struct Cli {
     /// Draws the order of the faults
     #[arg(long, default_value_t = 1)]
     seed: u64,
+    /// Only load, and fail at an election
+    #[arg(long)]
+    no_faults: bool,
 }
+
+/// In bytes.
+const MAXMEMORY: u64 = 100 << 20;
+
+/// How often the usage is printed.
+const PERIOD: Duration = Duration::from_secs(300);
 
 fn main() -> Result<()> {
     let cli = Cli::parse();
-    let set: Vec<&str> = cli.set.iter().map(String::as_str).collect();
+    let maxmemory = format!("maxmemory={MAXMEMORY}");
+    let mut set = vec![&*maxmemory, "cache.policy=volatile-ttl"];
+    set.extend(cli.set.iter().map(String::as_str));
     let dir = tempfile::tempdir()?;
     let mut cluster = Cluster::new(&built_server()?, dir.path(), cli.servers, &set)?;
     cluster.start_all()?;
     let (mut rng, begin) = (Rng::new(cli.seed), Instant::now());
     let (mut rounds, mut answers, mut late) = (0, 0, Vec::new());
     let mut silence = Micros::ZERO;
+    cluster.wait_until_whole()?;
+    let (bulk, term) = (Bulk::start(cluster.ports()), cluster.info(1, "raft_term"));
+    let (mut usage, mut periods) = (Usage::default(), Vec::new());
     while begin.elapsed() < Duration::from_secs(cli.minutes * 60) {
         let fault = Fault::ALL[rng.below(Fault::ALL.len() as u64) as usize];
+        let fault = if cli.no_faults { Fault::None } else { fault };
         rounds += 1;
         let round = round(&mut cluster, fault, &format!("r{rounds}"))?;
+        if cfg!(target_os = "linux") {
+            usage = usage.max(Usage::of_all(&mut cluster)?);
+        }
+        if begin.elapsed() > PERIOD * (periods.len() as u32 + 1) {
+            periods.push(std::mem::take(&mut usage));
+        }
         println!("{round}");
         answers += round.verdict.answers;
         if fault.is_kill() {
@@ -46,14 +69,48 @@ fn main() -> Result<()> {
             }
         }
     }
+    periods.extend((usage.files > 0).then_some(usage));
+    println!("\n{} MB of values filled the cache.", bulk.finish() >> 20);
+    report(&periods)?;
     println!(
-        "\n{rounds} faults, {answers} answers, none contradicts another. Longest time without answers \
+        "\n{rounds} rounds, {answers} answers, none contradicts another. Longest time without answers \
          after a kill: {} ms",
         silence.as_micros() / 1_000
+    );
+    let last_term = cluster.info(1, "raft_term");
+    ensure!(
+        !cli.no_faults || last_term == term,
+        "nothing failed, and the term went from {term:?} to {last_term:?}"
     );
     ensure!(
         late.is_empty(),
         "after the kills in rounds {late:?}, no client got an answer for more than {MAX_SILENCE}"
+    );
+    Ok(())
+}
+
+/// Fails beyond the bounds that `docs/server.md` states. These clients need almost none of their own memory.
+fn report(periods: &[Usage]) -> Result<()> {
+    println!(
+        "The most of any server in each {} minutes:",
+        PERIOD.as_secs() / 60
+    );
+    for usage in periods {
+        let [memory, folder, snapshot] =
+            [usage.peak_memory, usage.folder, usage.largest_snapshot].map(|bytes| bytes >> 20);
+        println!(
+            "{memory:>6} MB memory, {folder:>6} MB folder, {snapshot:>6} MB snapshot, {:>4} open files",
+            usage.files
+        );
+    }
+    let most = periods.iter().copied().fold(Usage::default(), Usage::max);
+    ensure!(
+        most.peak_memory < 2 * MAXMEMORY + 200_000_000,
+        "a server used too much memory"
+    );
+    ensure!(
+        most.folder < 5 * most.largest_snapshot + 600_000_000,
+        "a folder grew too large"
     );
     Ok(())
 }

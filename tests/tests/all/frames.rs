@@ -130,6 +130,12 @@ fn of_version_3() -> Vec<Frame> {
     let messages = [
         Message::StatusRequest(status()),
         Message::StatusResponse(status()),
+        Message::AppendResponse(AppendResponse {
+            term: Term(7),
+            round: 9,
+            clock: Instant(10),
+            outcome: AppendOutcome::Storing,
+        }),
     ];
     let frames = [Frame::Echo].into_iter().chain(requests);
     frames.chain(messages.map(enveloped)).collect()

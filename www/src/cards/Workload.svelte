@@ -16,6 +16,8 @@ const POLICIES: Record<PolicyKind, string> = {
   lru: 'LRU',
   's3-fifo': 'S3-FIFO',
   learned: 'Learned',
+  noeviction: 'No eviction',
+  'volatile-ttl': 'Only keys with an expiry',
 };
 const READS = [
   { id: 'quorum', name: 'ask a majority' },

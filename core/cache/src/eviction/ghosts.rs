@@ -44,6 +44,10 @@ impl Ghosts {
         self.places.insert(key_hash, place).is_none() && vacant && place < self.next
     }
 
+    pub(super) fn len(&self) -> u64 {
+        self.order.len() as u64
+    }
+
     pub(super) fn bytes(&self) -> u64 {
         self.bytes
     }

@@ -193,6 +193,11 @@ impl History {
         self.live.len() as u64 / BURST_PART
     }
 
+    /// By the formula of `maxmemory`.
+    pub(super) fn memory(&self) -> u64 {
+        192 * self.live.len() as u64 + 144 * self.ghosts.len() as u64
+    }
+
     pub(super) fn tick(&self) -> u64 {
         self.tick
     }

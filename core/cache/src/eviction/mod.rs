@@ -49,6 +49,8 @@ pub trait Entries {
     fn set_position(&mut self, entry: EntryId, position: Position);
 }
 
+const GHOST_MEMORY: u64 = 64;
+
 /// An eviction policy.
 trait Policy {
     /// Returns the position of a new entry.
@@ -74,6 +76,10 @@ trait Policy {
     /// Restores such a piece; false if it is impossible.
     fn remember(&mut self, _remnant: &Remnant) -> bool {
         false
+    }
+    /// How many keys that left it remembers.
+    fn ghosts(&self) -> u64 {
+        0
     }
     /// Whether the restored pieces are consistent.
     fn is_whole(&self) -> bool {
@@ -102,7 +108,7 @@ impl ActivePolicy {
     fn new(kind: PolicyKind, capacity: u64) -> ActivePolicy {
         match kind {
             PolicyKind::Lru => ActivePolicy::Lru(Lru::default()),
-            PolicyKind::S3Fifo | PolicyKind::Learned => ActivePolicy::S3Fifo(S3Fifo::new(capacity)),
+            _ => ActivePolicy::S3Fifo(S3Fifo::new(capacity)),
         }
     }
 
@@ -234,6 +240,12 @@ impl Eviction {
     #[must_use]
     pub fn tick(&self) -> u64 {
         self.history.as_ref().map_or(0, History::tick)
+    }
+
+    /// What it needs beyond a place for each entry, by the formula of `maxmemory`.
+    pub(super) fn memory(&self) -> u64 {
+        GHOST_MEMORY * self.active.as_policy().ghosts()
+            + self.history.as_ref().map_or(0, History::memory)
     }
 
     pub fn set_capacity(&mut self, capacity: u64) {

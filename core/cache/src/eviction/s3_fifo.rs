@@ -149,6 +149,10 @@ impl Policy for S3Fifo {
         self.ghosts.restore(place, (key_hash, size))
     }
 
+    fn ghosts(&self) -> u64 {
+        self.ghosts.len()
+    }
+
     fn is_whole(&self) -> bool {
         self.ghosts.bytes() <= self.ghost_bound()
     }

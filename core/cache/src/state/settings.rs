@@ -1,6 +1,7 @@
 //! The commands that change settings. A change counts from its entry on: values that a lower limit
 //! would refuse stay in the cache.
 
+use super::room::{Limits, Size};
 use super::{Applied, Cache};
 use crate::{Answer, Calendar, Config, Configure, Founding};
 use flotilla_types::{Duration, Level};
@@ -22,15 +23,24 @@ impl Cache {
             return Answer::Refused(refusal);
         }
         if let Some(policy) = change.policy {
+            // Policies that refuse use the queues of S3-FIFO.
+            let keeps_queues = (policy.refuses() || self.policy().refuses())
+                && policy.tracked() == self.state.eviction.kind();
             self.config.policy = policy;
-            let entries = &mut self.state.store.entries;
-            self.state.eviction.switch(policy, entries);
+            if !keeps_queues {
+                self.state
+                    .eviction
+                    .switch(policy.tracked(), &mut self.state.store.entries);
+            }
         }
         if let Some(capacity) = change.capacity {
             (self.config.capacity_bytes, self.state.capacity) = (capacity, capacity);
             self.state.eviction.set_capacity(capacity);
-            self.state.make_room(0, out);
         }
+        if self.level() > Level::ONE {
+            self.state.limits = Limits::of(&self.config);
+        }
+        self.state.make_room(Size::default(), None, out);
         Answer::Configured
     }
 
@@ -54,6 +64,7 @@ impl Cache {
         changes: &[(String, String)],
         out: &mut Applied,
     ) -> Answer {
+        let maxmemory = self.config.maxmemory;
         self.config = match self.config.with(changes) {
             Ok(config) => config,
             Err(refusal) => return Answer::Refused(refusal),
@@ -61,7 +72,8 @@ impl Cache {
         let (policy, capacity) = (self.config.policy, self.config.capacity_bytes);
         let change = Configure {
             policy: (policy != self.policy()).then_some(policy),
-            capacity: (capacity != self.capacity()).then_some(capacity),
+            capacity: (capacity != self.capacity() || maxmemory != self.config.maxmemory)
+                .then_some(capacity),
         };
         self.configure(change, out)
     }

@@ -173,3 +173,53 @@ fn lifetimes_run_down_while_log_time_is_ahead_of_the_calendar() {
             .is_some_and(|it| it.cache().get(b"short").is_none())
     );
 }
+
+/// Returns the world after 30 s, and whether a folder was ever too large.
+fn under_load(level: u8, tables: &str, actions: &str) -> (World, bool) {
+    let text = format!(
+        "flotilla = {level}\nname = 'n'\nseed = 3\nend = '30s'\nnodes = 3\nactions = [{actions}
+        {{ at = '5s', do = 'workload', for = '20s', rate = 40, keys = 40, value_least = 200, value_most = 200, reads_percent = 0 }}]\n{tables}"
+    );
+    let scenario = Arc::new(Scenario::parse(&text).unwrap_or_else(|error| panic!("{error}")));
+    let (mut world, mut is_too_large) = (World::new(Arc::clone(&scenario)), false);
+    while world.next_time().is_some_and(|next| next < scenario.end) {
+        world.step();
+        is_too_large |= world.steps() % 50 == 0
+            && world
+                .nodes()
+                .iter()
+                .any(|node| super::folders::too_large(&world, node).is_some());
+    }
+    (world, is_too_large)
+}
+
+#[test]
+fn writers_are_slowed_when_snapshots_fall_behind() {
+    let tables = "[snapshot]\nlog_bytes = 2000\npiece_bytes = 20\n[storage]\nsegment_bytes = 1000\n[disk]\nsync_latency = '5ms'";
+    assert!(under_load(1, tables, "").1);
+    let (world, is_too_large) = under_load(2, tables, "");
+    assert!(
+        !is_too_large && keys(&world)[0] > Some(30),
+        "{:?}",
+        keys(&world)
+    );
+}
+
+#[test]
+fn slow_disks_have_one_leader_also_beside_a_fast_one() {
+    let tables = "[raft]\nheartbeat_interval = '25ms'\nelection_timeout_min = '100ms'\nelection_timeout_max = '200ms'\n\
+                  [disk]\nsync_latency = '3ms'\n[network]\nlatency = '50ms'\n[clients]\ntimeout = '5s'";
+    for first in [1, 2] {
+        let slow = (first..=3)
+            .map(|node| format!("{{ at = '0s', do = 'slow_disk', node = {node}, factor = 100 }},"));
+        let slow: String = slow.collect();
+        assert_eq!(keys(&under_load(1, tables, &slow).0), [Some(0); 3]);
+        let (world, _) = under_load(2, tables, &slow);
+        assert!(
+            world.elections() == 1 && keys(&world)[2] > Some(5),
+            "{} {:?}",
+            world.elections(),
+            keys(&world)
+        );
+    }
+}

@@ -11,6 +11,7 @@ mod contents;
 mod coverage;
 mod disks;
 mod expiry;
+mod folders;
 mod histories;
 mod late;
 mod leases;
@@ -249,6 +250,10 @@ impl CheckedRun {
             ("Late", self.late.observe(world, step, clocks)),
             ("Reads", reads.filter(|_| is_survivable)),
             ("Calm", calm),
+            (
+                "Folder",
+                is_calm.then(|| folders::observe(world, step)).flatten(),
+            ),
             ("Expiry", self.expiry.observe(world, step)),
             ("Returns", self.returns.observe(world, step)),
         ];

@@ -137,7 +137,7 @@ impl Promise {
             Message::AppendRequest(_) | Message::SnapshotRequest(_) => (None, None),
             Message::AppendResponse(response) => match response.outcome {
                 AppendOutcome::Accepted { matched } => (None, Some(matched)),
-                AppendOutcome::Rejected(_) => (None, None),
+                AppendOutcome::Rejected(_) | AppendOutcome::Storing => (None, None),
             },
             Message::SnapshotResponse(response) => match response.outcome {
                 SnapshotOutcome::Installed { matched } => (None, Some(matched)),

@@ -3,7 +3,8 @@
 use super::{Calls, InFlight, Question, answers};
 use crate::{Call, CallError, CallResult, Reply};
 use flotilla_cache::{Answer, Found, Query};
-use flotilla_types::{Index, Instant, Level};
+use flotilla_replica::Consistency;
+use flotilla_types::{Index, Instant, Level, NodeId};
 
 /// Reads of one kind can be answered together.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -54,6 +55,17 @@ impl<W> Calls<W> {
         self.reads.get_or_default(kind).push_back(question);
     }
 
+    /// This server answers a stale read, unless it lacks a write of that connection.
+    fn path(&self, question: &Question<Query, W>) -> (Consistency, Option<NodeId>) {
+        match (self.consistency, self.own) {
+            (Consistency::Stale, Some((own, applied))) if applied >= question.after => {
+                (Consistency::Stale, Some(own))
+            }
+            (Consistency::Stale, Some(_)) => (Consistency::Quorum, None),
+            (consistency, _) => (consistency, None),
+        }
+    }
+
     /// Returns false if no reads wait.
     pub(super) fn send_reads(&mut self, now: Instant) -> bool {
         let most = self.most_together();
@@ -61,9 +73,12 @@ impl<W> Calls<W> {
             return false;
         };
         let (mut together, mut keys, mut oldest) = (Vec::new(), 0, now);
+        let path = waiting.front().map(|first| self.path(first));
         while let Some(next) = waiting.front() {
             keys += next.parts.iter().map(|one| one.keys().len()).sum::<usize>();
-            if !together.is_empty() && (kind == ReadKind::Other || keys > most) {
+            if !together.is_empty()
+                && (kind == ReadKind::Other || keys > most || Some(self.path(next)) != path)
+            {
                 break;
             }
             oldest = oldest.min(next.since);
@@ -72,10 +87,11 @@ impl<W> Calls<W> {
         if !waiting.is_empty() {
             self.reads.insert(kind, waiting);
         }
+        let (consistency, server) = path.unwrap_or((self.consistency, None));
         let call = Call::Read {
             query: joined(&together),
-            consistency: self.consistency,
-            server: None,
+            consistency,
+            server,
         };
         let id = self
             .client

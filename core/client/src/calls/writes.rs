@@ -1,6 +1,6 @@
 //! Writes that wait together become a series.
 
-use super::{Calls, InFlight, Question, answers};
+use super::{Calls, InFlight, MAX_TOGETHER_BYTES, Question, answers};
 use crate::{Call, CallError, CallResult, Reply};
 use flotilla_cache::{Found, Operation, Query, Refusal};
 use flotilla_replica::Consistency;
@@ -44,7 +44,7 @@ impl<W> Calls<W> {
             bytes += one.size();
             let is_alone = matches!(one, Operation::Configure(_) | Operation::RaiseLevel)
                 || one.level() > self.level;
-            count <= most && bytes <= self.limits.batch_bytes && !is_alone
+            count <= most && bytes <= self.limits.batch_bytes.min(MAX_TOGETHER_BYTES) && !is_alone
         });
         fits.count()
     }
@@ -52,15 +52,16 @@ impl<W> Calls<W> {
     /// Returns false if no writes wait.
     pub(super) fn send_writes(&mut self, now: Instant) -> bool {
         let (mut all, mut waiters) = (Vec::new(), Vec::new());
-        let (mut oldest, mut bytes) = (now, 0);
+        let (mut oldest, mut count, mut bytes) = (now, 0, 0);
         while let Some(next) = self.writes.front() {
-            let fits = self.fitting(&next.parts, (all.len(), bytes)) == next.parts.len();
+            let fits = self.fitting(&next.parts, (count, bytes)) == next.parts.len();
             if !fits && !all.is_empty() {
                 break;
             }
             let Some(next) = self.writes.pop_front() else {
                 break;
             };
+            count += next.parts.iter().map(Operation::count).sum::<usize>();
             bytes += next.parts.iter().map(Operation::size).sum::<u64>();
             oldest = oldest.min(next.since);
             waiters.push((next.parts.len(), next.waiter));
@@ -150,5 +151,77 @@ impl<W> Calls<W> {
                 _ => self.refuse_or_write(question),
             }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::{Asked, Calls, Client, Config};
+    use flotilla_cache::{Answer, Command, Operation, SessionId};
+    use flotilla_replica::{ClientId, Consistency, Outcome, RequestBody, Response};
+    use flotilla_types::{CalendarTime, Duration, Index, Instant, Rng};
+
+    /// How many operations each entry gets, if each of `waiters` asks for a batch.
+    fn entries(waiters: u32, (keys, bytes): (usize, usize)) -> Vec<usize> {
+        let (now, second) = (Instant::ZERO, Duration::secs(1));
+        let config = Config {
+            window: 64,
+            timeout: second,
+            deadline: second,
+            backoff_min: second,
+            backoff_max: second,
+            keep_alive: second,
+        };
+        let limits = flotilla_cache::Config {
+            value_bytes: 1 << 20,
+            batch_bytes: 8 << 20,
+            ..Default::default()
+        };
+        let mut calls = Calls::new(
+            Client::new(ClientId(1), config, 1, Rng::new(1)),
+            limits,
+            Consistency::Quorum,
+        );
+        let put = Operation::Put {
+            key: "k".into(),
+            value: vec![0; bytes].into(),
+            ttl: None,
+        };
+        for waiter in 0..waiters {
+            calls.ask(
+                (now, CalendarTime(0)),
+                Asked::Write(vec![Operation::Batch(vec![put.clone(); keys])]),
+                waiter,
+            );
+        }
+        calls.send(now);
+        let (to, opening) = calls.take_requests().remove(0);
+        let outcome = Outcome::Applied {
+            index: Index(1),
+            answer: Answer::SessionOpened(SessionId(1)),
+        };
+        calls.on_response(
+            now,
+            to,
+            Response {
+                client: opening.client,
+                id: opening.id,
+                outcome,
+            },
+        );
+        let counts = calls
+            .take_requests()
+            .into_iter()
+            .map(|(_, request)| match request.body {
+                RequestBody::Command(Command::Apply(apply)) => apply.operation.count(),
+                other => panic!("{other:?}"),
+            });
+        counts.collect()
+    }
+
+    #[test]
+    fn writes_share_an_entry_up_to_its_bounds() {
+        assert_eq!(entries(51, (50, 1)), [vec![100; 25], vec![50]].concat());
+        assert_eq!(entries(5, (1, 200_000)), [2, 2, 1]);
     }
 }

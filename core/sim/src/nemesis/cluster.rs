@@ -54,10 +54,11 @@ pub(super) fn draw(mode: Mode, seed: u64, rng: &mut Rng) -> Drawn {
     if mode != Mode::Calm && rng.chance(500_000) {
         scenario.actions = set_clocks(nodes, rng).collect();
     }
+    hosts(mode, &mut scenario, rng);
     let workloads = workloads(&scenario, lease_reads, rng);
     scenario.actions.extend(workloads);
     let victims = victims(mode, &kinds, voters, rng);
-    hosts(mode, &mut scenario, rng);
+
     if scenario.server.level == Level::ONE && !kinds.is_empty() && rng.chance(600_000) {
         kinds.push(FaultKind::RaiseLevel);
     }
@@ -85,6 +86,32 @@ fn hosts(mode: Mode, scenario: &mut Scenario, rng: &mut Rng) {
     }
     if mode != Mode::Calm && rng.chance(300_000) {
         scenario.server.cache.page_keys = rng.between(2, 10);
+    }
+    if scenario.server.level == Level::ONE {
+        return;
+    }
+    let server = &mut scenario.server;
+    if rng.chance(400_000) {
+        server.snapshot.log_bytes = 1_024 << rng.below(4);
+        server.snapshot.sync_bytes = rng.below(3) * 2_000;
+    }
+    if mode == Mode::Calm && rng.chance(400_000) {
+        // A sync takes longer than the election timeout, and no second leader may be elected.
+        scenario.disk.sync_latency = Latency::Uniform(Duration::millis(1), Duration::millis(400));
+        scenario.server.cache.session_timeout = Duration::secs(120);
+        let clients = &mut scenario.clients;
+        (clients.timeout, clients.deadline, clients.keep_alive) =
+            (Duration::secs(30), Duration::secs(60), Duration::secs(30));
+    } else if mode != Mode::Calm && rng.chance(150_000) {
+        server.cache.maxmemory = rng.between(3_000, 12_000);
+    }
+    let cache = &mut scenario.server.cache;
+    if cache.policy != PolicyKind::Learned && rng.chance(200_000) {
+        cache.policy = if rng.chance(500_000) {
+            PolicyKind::NoEviction
+        } else {
+            PolicyKind::VolatileTtl
+        };
     }
 }
 

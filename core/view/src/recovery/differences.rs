@@ -207,7 +207,6 @@ impl Comparison<'_> {
         let last = snapshot.map_or(0, |one| one.covers.index.0);
         let it = format!("its snapshot to {last}");
         Some(match why {
-            AsideReason::ObsoleteNote if name.starts_with("diverged") => return None,
             AsideReason::ObsoleteNote => (
                 "a note is about an earlier incarnation".into(),
                 ("notes", name.into(), "none".into()),

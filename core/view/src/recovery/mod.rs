@@ -211,7 +211,7 @@ fn differences(
         Finding::SetAside { why, .. } => match why {
             AsideReason::SnapshotUnnamed => has(Case::NewIncarnation),
             AsideReason::SnapshotForeign { .. } => has(Case::OtherCluster),
-            AsideReason::ObsoleteNote => has(Case::Superseded),
+            AsideReason::ObsoleteNote => has(Case::Superseded) || has(Case::Diverged),
             _ => false,
         },
         Finding::Gap { .. } => [Case::Damage, Case::LogContradiction, Case::SegmentMissing]

@@ -7,7 +7,7 @@ mod belady;
 mod simulate;
 mod synthetic;
 mod table;
-mod trace;
+pub(crate) mod trace;
 
 use clap::Parser;
 use flotilla_core::cache::PolicyKind;

@@ -4,19 +4,19 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Request {
-    pub(super) object: u64,
-    pub(super) size: u64,
+pub(crate) struct Request {
+    pub(crate) object: u64,
+    pub(crate) size: u64,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Trace {
-    pub(super) name: String,
-    pub(super) requests: Vec<Request>,
+pub(crate) struct Trace {
+    pub(crate) name: String,
+    pub(crate) requests: Vec<Request>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct TraceError {
+pub(crate) struct TraceError {
     path: PathBuf,
     place: Option<String>,
     what: String,
@@ -40,7 +40,7 @@ const CSV_COLUMNS: &str = "time,object,size, or object,size, or object";
 
 impl Trace {
     /// Reads a trace: CSV if the name ends in `.csv`, libCacheSim's oracleGeneral otherwise.
-    pub(super) fn read(path: &Path) -> Result<Trace, TraceError> {
+    pub(crate) fn read(path: &Path) -> Result<Trace, TraceError> {
         let wrong = |place: Option<String>, what: String| TraceError {
             path: path.to_path_buf(),
             place,
@@ -68,14 +68,14 @@ impl Trace {
     }
 
     /// The total size of all distinct objects.
-    pub(super) fn footprint(&self) -> u64 {
+    pub(crate) fn footprint(&self) -> u64 {
         let sizes = self.requests.iter().map(|asked| (asked.object, asked.size));
         let sizes: std::collections::BTreeMap<u64, u64> = sizes.collect();
         sizes.values().sum()
     }
 
     /// For each request the number of the next one for the same object.
-    pub(super) fn next_requests(&self) -> Vec<Option<u64>> {
+    pub(crate) fn next_requests(&self) -> Vec<Option<u64>> {
         let mut seen = std::collections::BTreeMap::new();
         let mut next = vec![None; self.requests.len()];
         for (number, asked) in self.requests.iter().enumerate().rev() {

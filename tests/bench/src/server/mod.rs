@@ -7,6 +7,7 @@
 mod etcd;
 mod process;
 mod redis;
+pub mod trace;
 mod work;
 
 use anyhow::{Context, Result};
@@ -15,9 +16,12 @@ use process::{Child, Usage};
 use std::path::Path;
 use std::process::Command;
 
-/// Bytes of each value.
+/// Bytes of each value, unless a row names others.
 const VALUE: usize = 100;
+const LARGE_VALUES: [usize; 2] = [10_000, 500_000];
 const KEYS: u32 = 100_000;
+/// Of large values, there are fewer keys.
+const MAX_DATA: usize = 100_000_000;
 /// For each line of the table.
 const SECONDS: f64 = 3.0;
 const CONNECTIONS: [u32; 3] = [1, 50, 500];
@@ -35,6 +39,14 @@ struct Load {
     connections: u32,
     /// How many requests each connection sends before it waits for their answers.
     pipeline: u32,
+    /// Bytes of each value.
+    value: usize,
+}
+
+impl Load {
+    fn keys(self) -> u64 {
+        u64::from(KEYS).min((MAX_DATA / self.value) as u64)
+    }
 }
 
 /// What the clients saw.
@@ -63,6 +75,9 @@ pub fn run() -> Result<()> {
     // Temporary folders may be in memory.
     let target = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../target");
     let place = tempfile::tempdir_in(&target)?;
+    if let Some(other) = std::env::args().skip_while(|arg| arg != "--against").nth(1) {
+        return pair(place.path(), Path::new(&other));
+    }
     if !std::env::args().any(|arg| arg == "--work") {
         compare(place.path())?;
         println!();
@@ -70,20 +85,106 @@ pub fn run() -> Result<()> {
     work::run(&place.path().join("work"))
 }
 
+fn start(program: &Path, place: &Path) -> Result<Cluster> {
+    std::fs::create_dir_all(place)?;
+    let mut cluster = Cluster::new(program, place, 3, &[])?;
+    cluster.start_all()?;
+    cluster.wait_until_whole()?;
+    Ok(cluster)
+}
+
+/// The leader and a follower.
+fn subjects_of(cluster: &Cluster) -> Result<[Subject; 2]> {
+    let leader = cluster.wait_for_leader()?;
+    let subject = |name, node| Subject {
+        name,
+        port: cluster.port(node),
+        processes: cluster.processes(),
+        run: redis::run,
+    };
+    Ok([
+        subject("flotilla, 3 servers", leader),
+        subject("flotilla, at a follower", leader % 3 + 1),
+    ])
+}
+
+/// Reads find what the writes before them have stored. The second value says whether it also runs at a follower.
+fn loads() -> Vec<(Load, bool)> {
+    let mut loads = Vec::new();
+    for value in [VALUE].into_iter().chain(LARGE_VALUES) {
+        for operation in [Operation::Set, Operation::Get] {
+            for connections in CONNECTIONS {
+                for pipeline in PIPELINES {
+                    let load = Load {
+                        operation,
+                        connections,
+                        pipeline,
+                        value,
+                    };
+                    if value == VALUE || (connections, pipeline) == (50, 1) {
+                        loads.push((load, value == VALUE && connections == 50));
+                    }
+                }
+            }
+        }
+    }
+    loads
+}
+
+/// Runs each load on this server and on another program in turn, and prints medians.
+fn pair(place: &Path, other: &Path) -> Result<()> {
+    const PAIRS: usize = 3;
+    let clusters = [
+        start(&built_server()?, &place.join("own"))?,
+        start(other, &place.join("other"))?,
+    ];
+    println!(
+        "| request | bytes | connections | pipeline | server | requests/s | the other | ratio |"
+    );
+    println!("|---|--:|--:|--:|---|--:|--:|--:|");
+    for (load, at_follower) in loads() {
+        for server in 0..=usize::from(at_follower) {
+            let (mut rates, mut name) = ([Vec::new(), Vec::new()], "");
+            for turn in 0..2 * PAIRS {
+                // Each is first as often as the other.
+                let side = turn.div_ceil(2) % 2;
+                let subject = &subjects_of(&clusters[side])?[server];
+                rates[side].push(redis::run(subject.port, load)?.per_second);
+                name = subject.name;
+            }
+            let ratio = crate::median(
+                rates[0]
+                    .iter()
+                    .zip(&rates[1])
+                    .map(|(own, other)| own / other)
+                    .collect(),
+            );
+            let [own, other] = rates.map(crate::median);
+            println!(
+                "{} {name} | {own:.0} | {other:.0} | {ratio:.2} |",
+                cells(load)
+            );
+        }
+    }
+    Ok(())
+}
+
+fn cells(load: Load) -> String {
+    let operation = match load.operation {
+        Operation::Set => "SET",
+        Operation::Get => "GET",
+    };
+    format!(
+        "| {operation} | {} | {} | {} |",
+        load.value, load.connections, load.pipeline
+    )
+}
+
 fn compare(place: &Path) -> Result<()> {
-    let mut flotilla = Cluster::new(&built_server()?, place, 3, &[])?;
-    flotilla.start_all()?;
-    flotilla.wait_until_whole()?;
-    let leader = flotilla.wait_for_leader()?;
+    let flotilla = start(&built_server()?, place)?;
     let (etcd, etcd_port) = etcd::start(&place.join("etcd"), 3)?;
     let (redis, redis_port) = redis::start(place)?;
-    let subjects = [
-        Subject {
-            name: "flotilla, 3 servers",
-            port: flotilla.port(leader),
-            processes: flotilla.processes(),
-            run: redis::run,
-        },
+    let others = [
         Subject {
             name: "etcd, 3 servers",
             port: etcd_port,
@@ -98,22 +199,15 @@ fn compare(place: &Path) -> Result<()> {
         },
     ];
     println!(
-        "| request | connections | pipeline | server | requests/s | median ms | 99% ms | refused | processor us/request | memory MB |"
+        "| request | bytes | connections | pipeline | server | requests/s | median ms | 99% ms | refused | processor us/request | memory MB |"
     );
-    println!("|---|--:|--:|---|--:|--:|--:|--:|--:|--:|");
-    // Reads find what the writes before them have stored.
-    for operation in [Operation::Set, Operation::Get] {
-        for connections in CONNECTIONS {
-            for pipeline in PIPELINES {
-                let load = Load {
-                    operation,
-                    connections,
-                    pipeline,
-                };
-                for subject in &subjects {
-                    println!("{}", line(subject, load)?);
-                }
-            }
+    println!("|---|--:|--:|--:|---|--:|--:|--:|--:|--:|--:|");
+    for (load, at_follower) in loads() {
+        let own = subjects_of(&flotilla)?;
+        // The client of etcd sends only short values.
+        let others = &others[usize::from(load.value > VALUE)..];
+        for subject in own[..=usize::from(at_follower)].iter().chain(others) {
+            println!("{}", line(subject, load)?);
         }
     }
     Ok(())
@@ -124,14 +218,9 @@ fn line(subject: &Subject, load: Load) -> Result<String> {
     let seen = (subject.run)(subject.port, load).context(subject.name)?;
     let after = Usage::of(&subject.processes)?;
     let processor = (after.processor - before.processor).as_micros() as f64;
-    let operation = match load.operation {
-        Operation::Set => "SET",
-        Operation::Get => "GET",
-    };
     Ok(format!(
-        "| {operation} | {} | {} | {} | {:.0} | {:.2} | {:.2} | {} | {:.0} | {} |",
-        load.connections,
-        load.pipeline,
+        "{} {} | {:.0} | {:.2} | {:.2} | {} | {:.0} | {} |",
+        cells(load),
         subject.name,
         seen.per_second,
         seen.median_ms,
@@ -151,7 +240,7 @@ fn conditions() -> Result<String> {
         Ok(text.lines().next().unwrap_or_default().to_owned())
     };
     Ok(format!(
-        "{}, {} cores. {}. {}. Values of {VALUE} bytes, {KEYS} keys, {SECONDS} s for each line.",
+        "{}, {} cores. {}. {}. At most {KEYS} keys, {SECONDS} s for each line.",
         process::processor_name()?,
         std::thread::available_parallelism()?,
         first_line("etcd", "--version")?,

@@ -1,7 +1,7 @@
 //! Redis, and its own benchmark, which also measures Flotilla.
 
 use super::process::Child;
-use super::{KEYS, Load, Operation, SECONDS, Seen, VALUE};
+use super::{Load, Operation, SECONDS, Seen};
 use anyhow::{Context, Result, ensure};
 use flotilla_soak::client::Client;
 use flotilla_soak::cluster::{PATIENCE, free_ports, wait_for};
@@ -49,8 +49,8 @@ fn benchmark(port: u16, load: Load, requests: u64) -> Result<Seen> {
         ("-n", requests),
         ("-c", load.connections.into()),
         ("-P", load.pipeline.into()),
-        ("-d", VALUE as u64),
-        ("-r", KEYS.into()),
+        ("-d", load.value as u64),
+        ("-r", load.keys()),
     ] {
         command.args([flag, &number.to_string()]);
     }

@@ -26,6 +26,7 @@ const PIPELINED: Load = Load {
     operation: Operation::Set,
     connections: 50,
     pipeline: 16,
+    value: super::VALUE,
 };
 
 pub fn run(place: &Path) -> Result<()> {

@@ -220,7 +220,7 @@ impl Server {
             }
             Message::AppendResponse(answer) => match answer.outcome {
                 AppendOutcome::Accepted { matched } => this_term && self.durable.last() >= matched,
-                AppendOutcome::Rejected(_) => this_term,
+                AppendOutcome::Rejected(_) | AppendOutcome::Storing => this_term,
             },
             Message::VoteResponse(_) | Message::SnapshotResponse(_) => this_term,
             Message::PreVoteRequest(_)

@@ -42,7 +42,7 @@ fn kind() -> impl Strategy<Value = PolicyKind> {
 fn naive(kind: PolicyKind) -> Box<dyn NaivePolicy> {
     match kind {
         PolicyKind::Lru => Box::new(twins::Lru::default()),
-        PolicyKind::S3Fifo | PolicyKind::Learned => Box::new(twins::S3Fifo::new(CAPACITY)),
+        _ => Box::new(twins::S3Fifo::new(CAPACITY)),
     }
 }
 

@@ -1,0 +1,190 @@
+//! Whether a write fits into the cache, and which keys go to make room for it.
+
+use super::{Applied, Cache, RemovalReason, State};
+use crate::command::{Answer, EntryId};
+use crate::config::{Config, PolicyKind};
+use crate::refusal::Refusal;
+
+/// What a key needs besides its bytes: its entry, and its places in the index, the policy and the order of
+/// expiry. The formula decides what is evicted, so it changes only with the level.
+const KEY_MEMORY: u64 = 200;
+
+/// The settings that level 1 ignores.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub(crate) struct Limits {
+    maxmemory: Option<u64>,
+    /// The policy, if it [refuses](PolicyKind::refuses).
+    pub(crate) refusing: Option<PolicyKind>,
+}
+
+impl Limits {
+    pub(crate) fn of(config: &Config) -> Limits {
+        Limits {
+            maxmemory: Some(config.maxmemory).filter(|bytes| *bytes > 0),
+            refusing: Some(config.policy).filter(|policy| policy.refuses()),
+        }
+    }
+}
+
+/// Some keys, and the bytes of keys and values.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) struct Size {
+    pub(super) keys: u64,
+    pub(super) bytes: u64,
+}
+
+impl Size {
+    pub(super) fn of_key(bytes: u64) -> Size {
+        Size { keys: 1, bytes }
+    }
+
+    /// An allocator rounds sizes up, by an eighth on average.
+    pub(super) fn memory(self) -> u64 {
+        self.keys * KEY_MEMORY + self.bytes + self.bytes / 8
+    }
+}
+
+impl State {
+    /// What the store has with `more`, and without `less`.
+    fn size(&self, more: Size, less: Size) -> Size {
+        Size {
+            keys: self.store.len() as u64 + more.keys - less.keys,
+            bytes: self.store.bytes() + more.bytes - less.bytes,
+        }
+    }
+
+    fn memory(&self, size: Size) -> u64 {
+        size.memory() + self.sessions.memory() + self.eviction.memory()
+    }
+
+    fn exceeds_maxmemory(&self, size: Size) -> bool {
+        self.limits
+            .maxmemory
+            .is_some_and(|limit| self.memory(size) > limit)
+    }
+
+    fn fits(&self, size: Size) -> bool {
+        size.bytes <= self.capacity && !self.exceeds_maxmemory(size)
+    }
+
+    /// Whether [`State::check_room`] may refuse a key with this many bytes.
+    pub(super) fn may_lack_room(&self, bytes: u64) -> bool {
+        let is_too_large = |limit| Size::of_key(bytes).memory() > limit;
+        bytes > self.capacity
+            || self.limits.refusing.is_some()
+            || self.limits.maxmemory.is_some_and(is_too_large)
+    }
+
+    /// Refuses a key of `given` bytes, which adds `more`, unless there is room or the policy can make it. `own` is
+    /// the entry that it overwrites.
+    pub(super) fn check_room(
+        &self,
+        given: u64,
+        more: Size,
+        own: Option<EntryId>,
+    ) -> Result<(), Answer> {
+        let capacity = self.capacity;
+        if given > capacity {
+            return Err(Answer::Refused(Refusal::LargerThanCache {
+                given,
+                capacity,
+            }));
+        }
+        let has_room = match self.limits.refusing {
+            None => !self.may_lack_room(given),
+            Some(_) if more == Size::default() => true,
+            Some(_) => {
+                let (mut freed, mut removable) = (Size::default(), self.removable(own));
+                while !self.fits(self.size(more, freed))
+                    && let Some(entry) = removable.next()
+                {
+                    freed.keys += 1;
+                    freed.bytes += self.store.entries[entry.0].size();
+                }
+                self.fits(self.size(more, freed))
+            }
+        };
+        has_room
+            .then_some(())
+            .ok_or(Answer::Refused(Refusal::OutOfMemory))
+    }
+
+    /// The keys that a policy which refuses may remove, in order.
+    fn removable(&self, own: Option<EntryId>) -> impl Iterator<Item = EntryId> {
+        let evicts = self.limits.refusing == Some(PolicyKind::VolatileTtl);
+        let allowed = self
+            .store
+            .expiring()
+            .take_while(move |(expires, _)| evicts || *expires <= self.time);
+        allowed
+            .map(|(_, entry)| entry)
+            .filter(move |entry| Some(*entry) != own)
+    }
+
+    /// Evicts until `more` fits, or the policy allows no more. Expired keys go first. Returns whether any key
+    /// had to go.
+    pub(super) fn make_room(
+        &mut self,
+        more: Size,
+        own: Option<EntryId>,
+        out: &mut Applied,
+    ) -> bool {
+        let before = out.removed.len();
+        while !self.fits(self.size(more, Size::default()))
+            && let Some((entry, why)) = self.next_to_remove(more, own)
+        {
+            self.remove_and_report(entry, why, out);
+        }
+        out.removed.len() > before
+    }
+
+    fn next_to_remove(
+        &mut self,
+        more: Size,
+        own: Option<EntryId>,
+    ) -> Option<(EntryId, RemovalReason)> {
+        if let Some(entry) = self.store.first_expired(self.time) {
+            return Some((entry, RemovalReason::Expired));
+        }
+        if let Some(policy) = self.limits.refusing {
+            return Some((self.removable(own).next()?, RemovalReason::Evicted(policy)));
+        }
+        if self.exceeds_maxmemory(self.size(more, Size::default())) {
+            // The queues of a policy have shares of what the cache can hold.
+            self.eviction.set_capacity(self.store.bytes());
+        }
+        let victim = self.eviction.victim(&mut self.store.entries)?;
+        Some((victim, RemovalReason::Evicted(self.eviction.kind())))
+    }
+}
+
+impl Cache {
+    /// What counts towards `maxmemory`. It is the same on all servers.
+    #[must_use]
+    pub fn memory(&self) -> u64 {
+        self.state
+            .memory(self.state.size(Size::default(), Size::default()))
+    }
+
+    /// Grows by the memory of each key that is written. A clone of the cache keeps at most the growth since then
+    /// from being freed.
+    #[must_use]
+    pub fn memory_written(&self) -> u64 {
+        self.state.store.written
+    }
+
+    /// How many bytes must go so that this share of each limit is free.
+    #[must_use]
+    pub fn bytes_to_free(&self, share_ppm: u32) -> u64 {
+        let missing = |used: u64, limit: u64| {
+            let reserve = u128::from(limit) * u128::from(share_ppm) / 1_000_000;
+            (used + reserve as u64).saturating_sub(limit)
+        };
+        let of_memory = self
+            .state
+            .limits
+            .maxmemory
+            .map(|limit| missing(self.memory(), limit));
+        missing(self.bytes(), self.capacity()).max(of_memory.unwrap_or(0))
+    }
+}

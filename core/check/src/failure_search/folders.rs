@@ -1,0 +1,43 @@
+//! Checks that no folder grows beyond its bound at level 2, while nothing fails. Writers are slowed for that.
+
+use flotilla_replica::Event;
+use flotilla_sim::{Node, Place, SimEventKind, Step, World};
+use flotilla_types::Level;
+
+/// More than the entry of a request has in a run without faults.
+const ENTRY_BYTES: u64 = 400;
+
+/// Returns whose folder is too large. It is largest when a snapshot has become durable.
+pub(super) fn observe(world: &World, step: &Step) -> Option<String> {
+    let is_paced = world.scenario().server.level > Level::ONE;
+    step.events
+        .iter()
+        .filter(|_| is_paced)
+        .find_map(|event| match (event.place, &event.kind) {
+            (Place::Node(node), SimEventKind::Replica(Event::SnapshotDurable { .. })) => {
+                too_large(world, world.node(node))
+            }
+            _ => None,
+        })
+}
+
+/// The log has the entries since the beginning of the third snapshot from the end.
+pub(super) fn too_large(world: &World, node: &Node) -> Option<String> {
+    let (replica, scenario) = (node.replica()?, world.scenario());
+    let files = node.device().disk().files().map(|file| file.info);
+    let log: u64 = files
+        .filter(|file| flotilla_storage::segment_sequence(&file.name).is_some())
+        .map(|file| file.len)
+        .sum();
+    let clients = &scenario.clients;
+    let in_flight =
+        ENTRY_BYTES * u64::from(clients.count * clients.window.max(clients.connections));
+    let bound =
+        3 * (replica.log_allowance() + in_flight) + 4 * scenario.server.storage.segment_bytes;
+    (log > bound).then(|| {
+        format!(
+            "{} has {log} bytes of log, and the bound is {bound}",
+            node.id()
+        )
+    })
+}

@@ -1,0 +1,99 @@
+//! From level 2 on, a slow disk causes no election, and prevents none.
+//!
+//! A follower answers a heartbeat before its log is stored. No election timer ends while a vote is being
+//! stored, and a candidate waits as much longer as votes take. The time for which a follower sticks to its
+//! leader stays the same, and so does the lease.
+
+use super::durability::After;
+use super::message::{AppendOutcome, AppendResponse, Message};
+use super::output::Output;
+use super::raft::Raft;
+use super::role::Role;
+use flotilla_types::{Duration, Instant, Level, NodeId, Term};
+
+/// A vote that takes more election timeouts than this is taken for a pause of the server.
+const MAX_TIMEOUTS: u64 = 10;
+
+/// How long votes take.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(super) struct VoteTimes {
+    /// Since when its own vote waits for the disk.
+    storing_since: Option<Instant>,
+    /// When it last asked for votes, and in which term.
+    asked: Option<(Term, Instant)>,
+    /// How long a vote took that came after the election was over.
+    late: Duration,
+}
+
+impl Raft {
+    /// The level that the cluster has reached. At level 1, servers behave as release 0.1.0 does.
+    pub fn set_level(&mut self, level: Level) {
+        self.level = level;
+    }
+
+    /// Confirms the round of a heartbeat at once if `response` must wait. Returns whether an answer that
+    /// waits already says the same about the log.
+    pub(super) fn confirm_heartbeat(
+        &self,
+        leader: NodeId,
+        response: &AppendResponse,
+        out: &mut Output,
+    ) -> bool {
+        let durability = &self.durability;
+        if self.level == Level::ONE
+            || !durability.has_stored(After::HardState)
+            || durability.has_stored(After::Log)
+        {
+            return false;
+        }
+        let storing = AppendResponse {
+            outcome: AppendOutcome::Storing,
+            ..response.clone()
+        };
+        out.messages
+            .push((leader, Message::AppendResponse(storing)));
+        matches!(
+            (durability.waiting_messages().last(), &response.outcome),
+            (Some((_, _, Message::AppendResponse(waiting))), AppendOutcome::Accepted { .. })
+                if waiting.term == response.term && waiting.outcome == response.outcome
+        )
+    }
+
+    pub(super) fn note_vote(&mut self, now: Instant) {
+        if self.level > Level::ONE {
+            self.vote_times.storing_since = Some(now);
+        }
+    }
+
+    pub(super) fn is_storing_vote(&self) -> bool {
+        self.vote_times.storing_since.is_some()
+    }
+
+    /// The election begins only now, when the vote or the requests for votes leave.
+    pub(super) fn note_stored_vote(&mut self, now: Instant) {
+        let is_stored = self.durability.has_stored(After::HardState);
+        let Some(since) = self.vote_times.storing_since.take_if(|_| is_stored) else {
+            return;
+        };
+        self.reset_election_timer(now);
+        if let Role::Candidate(candidate) = &mut self.role {
+            let took = now
+                .since(since)
+                .max(std::mem::take(&mut self.vote_times.late))
+                .0;
+            let took = took.min(MAX_TIMEOUTS * self.config.election_timeout_max.0);
+            // A voter may first finish another write. Candidates that begin within one write of each other
+            // split the vote, so the range grows too.
+            let more = self.rng.between(2 * took, 6 * took);
+            candidate.timer.fires_at = candidate.timer.fires_at + Duration(more);
+            self.vote_times.asked = Some((self.term, now));
+        }
+    }
+
+    /// The voter's disk may be slower than this server's.
+    pub(super) fn note_late_vote(&mut self, now: Instant) {
+        if let Some((_, at)) = self.vote_times.asked.filter(|(term, _)| *term == self.term) {
+            self.vote_times.late = now.since(at);
+        }
+    }
+}

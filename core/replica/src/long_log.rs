@@ -1,0 +1,74 @@
+//! Starts with a log that is longer than `raft.memory_bytes`: committed entries are applied from the disk, a few at a
+//! time.
+
+use super::codec;
+use super::config::{Config, Member};
+use super::error::StartError;
+use super::founding::FoundingEntry;
+use super::io::Effects;
+use super::server::Replica;
+use flotilla_raft::{EventLevel, Payload};
+use flotilla_storage::{Disk, DiskError, Identity, LogEntry, Recovered, RecoveryError};
+use flotilla_types::{Index, Instant, Level};
+
+/// Also returns the last entry that may lack its payload.
+pub(super) fn recover(
+    config: &Config,
+    member: &Member,
+    disk: &dyn Disk,
+) -> Result<(Recovered, Index), StartError> {
+    let identity = Identity {
+        cluster: member.cluster,
+        node: member.node,
+        incarnation: member.incarnation,
+    };
+    // A host for level 1 may expect the events of all entries.
+    let in_parts = config.level > Level::ONE && !member.mutants.any();
+    let bytes = if in_parts {
+        config.raft.memory_bytes
+    } else {
+        u64::MAX
+    };
+    let is_needed = |stored: &LogEntry| {
+        codec::entry(stored.clone()).is_none_or(|entry| {
+            !matches!(entry.payload, Payload::Command(_)) || FoundingEntry::of(&entry).is_some()
+        })
+    };
+    flotilla_storage::recover_in_parts(disk, identity, &config.storage, (bytes, &is_needed))
+        .map_err(StartError::Recovery)
+}
+
+impl Replica {
+    /// Applies the entries up to `last`. It reports no event for each, which would hold its command.
+    pub(super) fn apply_from_disk(
+        &mut self,
+        (disk, last): (&dyn Disk, Index),
+        now: Instant,
+        out: &mut Effects,
+    ) -> Result<(), StartError> {
+        let level = std::mem::replace(&mut self.output.level, EventLevel::Rare);
+        while self.applied.index < last && self.failed.is_none() {
+            let entries = self
+                .read_next(disk, last)
+                .map_err(|error| StartError::Recovery(RecoveryError::Disk(error)))?;
+            for stored in entries {
+                let position = stored.position;
+                let entry = codec::entry(stored).ok_or(StartError::UnknownEntry { position })?;
+                if self.failed.is_none() {
+                    self.apply(now, &entry, out);
+                    self.note_applied(&entry);
+                }
+            }
+        }
+        self.output.level = level;
+        self.raft.unload_applied(last);
+        Ok(())
+    }
+
+    fn read_next(&self, disk: &dyn Disk, last: Index) -> Result<Vec<LogEntry>, DiskError> {
+        let range = self.wal().find(self.applied.index.next());
+        range
+            .expect("recovery has read the entry")
+            .read(disk, last.since(self.applied.index))
+    }
+}

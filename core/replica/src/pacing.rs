@@ -1,0 +1,156 @@
+//! From level 2 on, writers are slowed when snapshots fall behind, so that disk and memory stay within bounds.
+//!
+//! While a server writes a snapshot, its log can't shrink, and values that the snapshot has can't be freed. So both
+//! may grow only in step with the snapshot's progress. A leader holds back requests, and a follower the writes to
+//! its log: then its acknowledgements wait, and the leader sends no more.
+
+use super::io::{Busy, Effects};
+use super::requests::RequestOrigin;
+use super::server::Replica;
+use flotilla_cache::{Cache, Command};
+use flotilla_raft::Message;
+use flotilla_types::{Instant, Level, List};
+
+/// What an entry needs in a segment besides its payload, at most.
+pub(super) const RECORD_BYTES: u64 = 48;
+
+/// About what a key needs in a snapshot besides its bytes.
+const ROW_BYTES: u64 = 20;
+
+/// What may be written during a snapshot besides a share of `maxmemory`.
+const MEMORY_ALLOWED: u64 = 32 << 20;
+
+/// Beyond these, requests are refused, and their clients ask again.
+const MAX_HELD: usize = 10_000;
+const MAX_HELD_BYTES: u64 = 48 << 20;
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Pacing {
+    /// The expected size of the newest snapshot.
+    snapshot_bytes: u64,
+    /// [`Cache::memory_written`] when it began.
+    written_before: u64,
+    held: List<(RequestOrigin, Command)>,
+    held_bytes: u64,
+}
+
+impl Pacing {
+    pub(super) fn begin_snapshot(&mut self, cache: &Cache) {
+        self.snapshot_bytes = cache.bytes() + ROW_BYTES * cache.len() as u64;
+        self.written_before = cache.memory_written();
+    }
+
+    pub(super) fn waiting(&self) -> u64 {
+        self.held.len() as u64
+    }
+
+    /// An eighth of `whole` is allowed at once, and the rest as `done` approaches the snapshot's size.
+    fn allowed(&self, whole: u64, done: u64) -> u64 {
+        let total = u128::from(self.snapshot_bytes.max(1));
+        let rest = u128::from(whole - whole / 8) * u128::from(done).min(total) / total;
+        whole / 8 + rest as u64
+    }
+}
+
+fn size(command: &Command) -> u64 {
+    match command {
+        Command::Apply(apply) => apply.operation.size(),
+        _ => 0,
+    }
+}
+
+impl Replica {
+    /// How much the log may grow from the beginning of one snapshot to that of the next.
+    #[must_use]
+    pub fn log_allowance(&self) -> u64 {
+        let largest = self
+            .wal()
+            .snapshots()
+            .map(|mark| mark.len)
+            .max()
+            .unwrap_or(0);
+        let log_bytes = self.config.snapshot.log_bytes;
+        (log_bytes + log_bytes / 8).max(largest / 2)
+    }
+
+    /// Only while this server has work that needs no other one, so it never stays true.
+    fn is_behind(&self) -> bool {
+        let logged = || self.wal().bytes_after(self.snapshot_at);
+        let Some(done) = self.snapshot_queue.own_progress() else {
+            let raft = &self.config.raft;
+            let in_memory = raft.memory_bytes + raft.uncommitted_bytes;
+            return self.has_more_to_apply
+                && (self.raft.log().bytes() > in_memory || logged() > self.log_allowance());
+        };
+        let (pacing, maxmemory) = (&self.pacing, self.cache.config().maxmemory);
+        let written = self
+            .cache
+            .memory_written()
+            .saturating_sub(pacing.written_before);
+        logged() > pacing.allowed(self.log_allowance(), done)
+            || (maxmemory > 0 && written > pacing.allowed(MEMORY_ALLOWED + maxmemory / 4, done))
+    }
+
+    /// Whether a leader proposes nothing for its clients now. Its followers can commit without its own disk, so
+    /// that must not fall behind either.
+    fn holds_back_writes(&self) -> bool {
+        self.level() > Level::ONE
+            && (self.log_queue.queued_bytes() > self.config.raft.uncommitted_bytes
+                || self.is_behind())
+    }
+
+    /// Whether a follower begins no write to its log now.
+    pub(super) fn delays_log(&self) -> bool {
+        let is_answer =
+            |(_, _, message): &(_, _, Message)| matches!(message, Message::AppendResponse(_));
+        self.level() > Level::ONE
+            && self.leads_in().is_none()
+            && self.shutdown.is_none()
+            && self.is_behind()
+            && self.log_queue.has_only_entries()
+            && self.raft.waiting_messages().all(is_answer)
+    }
+
+    /// Returns the command, unless it must wait.
+    pub(super) fn pace(
+        &mut self,
+        origin: RequestOrigin,
+        command: Command,
+        out: &mut Effects,
+    ) -> Option<Command> {
+        let waits = self.pacing.waiting() > 0 || self.holds_back_writes();
+        if !waits || self.leads_in().is_none() || !matches!(command, Command::Apply(_)) {
+            return Some(command);
+        }
+        let (bytes, limit) = (self.pacing.held_bytes, MAX_HELD_BYTES);
+        if bytes >= limit || self.pacing.held.len() >= MAX_HELD {
+            self.answer_busy(origin, Busy::Uncommitted { bytes, limit }, out);
+        } else {
+            self.pacing.held_bytes += size(&command);
+            self.pacing.held.push_back((origin, command));
+        }
+        None
+    }
+
+    /// Proposes the commands that may continue, oldest first.
+    pub(super) fn release_writes(&mut self, now: Instant, out: &mut Effects) {
+        let mut room = self.config.raft.append_bytes;
+        while room > 0 && self.may_release() {
+            let Some((origin, command)) = self.pacing.held.pop_front() else {
+                break;
+            };
+            self.pacing.held_bytes -= size(&command);
+            room = room.saturating_sub(size(&command));
+            match self.shutdown {
+                Some(_) => self.redirect(origin, out),
+                None => self.propose(now, origin, command, out),
+            }
+        }
+    }
+
+    /// Whether commands wait that need not.
+    pub(super) fn may_release(&self) -> bool {
+        self.pacing.waiting() > 0
+            && (self.leads_in().is_none() || self.shutdown.is_some() || !self.holds_back_writes())
+    }
+}

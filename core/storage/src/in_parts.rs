@@ -1,0 +1,71 @@
+//! Recovers a long log without holding it in memory.
+
+use super::config::Config;
+use super::disk::Disk;
+use super::record::{Identity, LogEntry};
+use super::recover::{Completeness, Recovered, recover, recover_in_place};
+use super::replay::LogPart;
+use super::report::RecoveryError;
+use super::take_back::TakeBack;
+use bytes::Bytes;
+use flotilla_types::Index;
+
+/// Drops the payloads of committed entries while segments are read.
+pub(super) struct Unloading<'a> {
+    /// How many more bytes may be read before it begins.
+    room: u64,
+    is_needed: &'a dyn Fn(&LogEntry) -> bool,
+    /// The last entry that may lack its payload.
+    upto: Index,
+}
+
+impl Unloading<'_> {
+    pub(super) fn after_segment(&mut self, bytes: u64, part: &mut LogPart) {
+        self.room = self.room.saturating_sub(bytes);
+        if self.room > 0 {
+            return;
+        }
+        let committed = part.commit.min(part.last().index);
+        let first = self.upto.since(part.base) as usize;
+        let entries = part
+            .entries
+            .iter_mut()
+            .take(committed.since(part.base) as usize);
+        for entry in entries.skip(first).filter(|entry| !(self.is_needed)(entry)) {
+            entry.payload = Bytes::new();
+        }
+        self.upto = self.upto.max(committed);
+    }
+}
+
+/// Like [`recover`]. But if the log has more than `bytes`, committed entries up to the returned index lack their
+/// payloads, unless `is_needed` wants them. [`Wal::find`](super::Wal::find) says where they are.
+///
+/// If recovery must rename or write the log again, nothing is left out.
+///
+/// # Errors
+/// The server must not start. The error says why, and what to do.
+pub fn recover_in_parts(
+    disk: &dyn Disk,
+    identity: Identity,
+    config: &Config,
+    (bytes, is_needed): (u64, &dyn Fn(&LogEntry) -> bool),
+) -> Result<(Recovered, Index), RecoveryError> {
+    if TakeBack::plan(disk, identity)
+        .map_err(RecoveryError::Disk)?
+        .is_none()
+    {
+        let mut unloading = Unloading {
+            room: bytes,
+            is_needed,
+            upto: Index::ZERO,
+        };
+        let recovered = recover_in_place(disk, identity, config, (0, Some(&mut unloading)))?;
+        let is_kept =
+            recovered.completeness == Completeness::Complete && unloading.upto <= recovered.commit;
+        if is_kept || unloading.upto == Index::ZERO {
+            return Ok((recovered, unloading.upto));
+        }
+    }
+    Ok((recover(disk, identity, config)?, Index::ZERO))
+}

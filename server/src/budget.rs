@@ -1,0 +1,141 @@
+//! The memory of all Redis clients together: unfinished commands, transactions, and replies that wait.
+//!
+//! Above half of the limit, connections that use much begin no more commands. Above the limit, the largest is closed.
+
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard};
+use tokio::sync::Notify;
+
+/// A connection that uses less is never slowed.
+const SMALL: usize = 256 << 10;
+
+/// Shares are counted in steps of this size, so that most commands change nothing.
+const STEP: usize = 4 << 10;
+
+#[derive(Debug)]
+pub struct Budget {
+    limit: usize,
+    total: AtomicUsize,
+    /// The bytes of each connection that is not being closed.
+    shares: Mutex<BTreeMap<i64, (usize, Arc<Notify>)>>,
+}
+
+/// What one connection uses.
+#[derive(Debug)]
+pub struct Share {
+    budget: Arc<Budget>,
+    id: i64,
+    bytes: usize,
+    exceeded: Arc<Notify>,
+}
+
+impl Budget {
+    pub fn new(limit: usize) -> Arc<Budget> {
+        Arc::new(Budget {
+            limit,
+            total: AtomicUsize::new(0),
+            shares: Mutex::default(),
+        })
+    }
+
+    pub fn share(self: &Arc<Budget>, id: i64) -> Share {
+        let exceeded = Arc::new(Notify::new());
+        self.shares().insert(id, (0, Arc::clone(&exceeded)));
+        Share {
+            budget: Arc::clone(self),
+            id,
+            bytes: 0,
+            exceeded,
+        }
+    }
+
+    pub fn used(&self) -> usize {
+        self.total.load(Ordering::Relaxed)
+    }
+
+    pub fn connections(&self) -> usize {
+        self.shares().len()
+    }
+
+    fn shares(&self) -> MutexGuard<'_, BTreeMap<i64, (usize, Arc<Notify>)>> {
+        self.shares
+            .lock()
+            .expect("nothing panics while it holds the lock")
+    }
+
+    fn remove(&self, id: i64) -> Option<Arc<Notify>> {
+        let (bytes, exceeded) = self.shares().remove(&id)?;
+        self.total.fetch_sub(bytes, Ordering::Relaxed);
+        Some(exceeded)
+    }
+
+    fn close_largest(&self) {
+        let largest = self
+            .shares()
+            .iter()
+            .max_by_key(|(_, (bytes, _))| *bytes)
+            .map(|(id, _)| *id);
+        if let Some(exceeded) = largest.and_then(|id| self.remove(id)) {
+            exceeded.notify_one();
+        }
+    }
+}
+
+impl Share {
+    pub fn set(&mut self, bytes: usize) {
+        let (budget, bytes) = (&self.budget, bytes.next_multiple_of(STEP));
+        if std::mem::replace(&mut self.bytes, bytes) == bytes {
+            return;
+        }
+        if let Some((known, _)) = budget.shares().get_mut(&self.id) {
+            budget.total.fetch_add(bytes, Ordering::Relaxed);
+            budget
+                .total
+                .fetch_sub(std::mem::replace(known, bytes), Ordering::Relaxed);
+        }
+        while budget.used() > budget.limit {
+            budget.close_largest();
+        }
+    }
+
+    /// Whether the connection should first finish what it has begun.
+    pub fn is_tight(&self) -> bool {
+        self.bytes > SMALL && self.budget.used() > self.budget.limit / 2
+    }
+
+    /// Waits until the connection must be closed, and says why.
+    pub async fn exceeded(&self) -> String {
+        self.exceeded.notified().await;
+        format!(
+            "all clients together need more memory than `maxmemory-clients` allows ({} bytes), and this one needs \
+             most ({} bytes)",
+            self.budget.limit, self.bytes
+        )
+    }
+}
+
+impl Drop for Share {
+    fn drop(&mut self) {
+        self.budget.remove(self.id);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Budget;
+
+    #[test]
+    fn the_largest_is_closed_first_whoever_grows() {
+        let budget = Budget::new(100 << 20);
+        let mut shares = [1, 2, 3].map(|id| budget.share(id));
+        for (share, megabytes) in shares.iter_mut().zip([30, 60, 20]) {
+            share.set(megabytes << 20);
+        }
+        assert_eq!(budget.shares().keys().collect::<Vec<_>>(), [&1, &3]);
+        shares[1].set(70 << 20);
+        assert_eq!(budget.used(), 50 << 20);
+        drop(shares);
+        assert_eq!((budget.used(), budget.connections()), (0, 0));
+    }
+}

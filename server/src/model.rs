@@ -1,0 +1,92 @@
+//! The model of the learned eviction policy: in a thread of the server, or as a service over HTTP and JSON.
+//!
+//! No write waits for it, and the core checks every answer. `docs/cache.md` describes the requests.
+
+mod http;
+
+pub use http::{ModelUrl, serve};
+
+use crate::host::{Event, Inbox};
+use flotilla_cache::Candidate;
+use flotilla_cache::eviction::Sample;
+use flotilla_cache::model::{MAX_SCORE, Model};
+use flotilla_replica::{ModelError, ModelRequest, ModelResponse, Score, Scored};
+use serde::{Deserialize, Serialize};
+use std::{io, thread};
+use tokio::sync::mpsc;
+use tracing::warn;
+
+#[derive(Serialize, Deserialize)]
+struct Question {
+    samples: Vec<Sample>,
+    candidates: Vec<Candidate>,
+}
+
+#[derive(Serialize, Deserialize)]
+struct Answer {
+    scores: Vec<Scored>,
+}
+
+/// Learns from the samples, then scores the candidates.
+fn answer(model: &mut Model, question: &Question) -> Answer {
+    question
+        .samples
+        .iter()
+        .for_each(|sample| model.learn(sample));
+    let scores = question.candidates.iter().map(|candidate| Scored {
+        entry: candidate.entry,
+        score: Score(f64::from(model.score(&candidate.features)) / f64::from(MAX_SCORE)),
+    });
+    Answer {
+        scores: scores.collect(),
+    }
+}
+
+/// Its thread ends with it.
+pub(crate) struct ModelThread(mpsc::Sender<ModelRequest>);
+
+impl ModelThread {
+    pub(crate) fn start(url: Option<ModelUrl>, inbox: Inbox) -> io::Result<ModelThread> {
+        let (sender, requests) = mpsc::channel(1);
+        let runtime = tokio::runtime::Builder::new_current_thread()
+            .enable_all()
+            .build()?;
+        let work = move || runtime.block_on(work(url, requests, inbox));
+        thread::Builder::new().name("model".into()).spawn(work)?;
+        Ok(ModelThread(sender))
+    }
+
+    /// The answer is an [`Event::Model`]. While earlier questions wait, there is none.
+    pub(crate) fn ask(&self, request: ModelRequest) {
+        let _ = self.0.try_send(request);
+    }
+}
+
+async fn work(url: Option<ModelUrl>, mut requests: mpsc::Receiver<ModelRequest>, inbox: Inbox) {
+    let (mut model, mut service, mut logged) = (None, url.map(http::Service::new), None);
+    while let Some(ModelRequest {
+        run,
+        id,
+        samples,
+        candidates,
+    }) = requests.recv().await
+    {
+        let question = Question {
+            samples,
+            candidates,
+        };
+        let answer = match &mut service {
+            Some(service) => service.ask(&question).await,
+            None => Ok(answer(model.get_or_insert_with(Model::new), &question)),
+        };
+        let why = answer.as_ref().err().cloned();
+        if let Some(why) = why.as_ref().filter(|_| why != logged) {
+            warn!("{why}");
+        }
+        logged = why;
+        let scores = answer
+            .map(|answer| answer.scores)
+            .map_err(|_| ModelError::Unreachable);
+        inbox.send(Event::Model(ModelResponse { run, id, scores }));
+    }
+}

@@ -1,0 +1,205 @@
+//! Repeats a server's latest heartbeats, or its answers to them, while its loop is busy.
+//!
+//! Some steps take longer than an election timeout: a new policy for millions of keys, or a lower capacity. The other
+//! servers would take that for a failure. A network may duplicate any message, so the copies break no rule. They have
+//! old rounds, and extend no lease.
+
+use crate::peer::{self, Frame, Hello, Traffic};
+use flotilla_raft::{AppendOutcome, Message};
+use flotilla_replica::Envelope;
+use flotilla_types::{ClusterId, NodeId, Term};
+use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
+use std::io::{self, Write as _};
+use std::net::{SocketAddr, TcpStream};
+use std::sync::{Arc, Mutex, MutexGuard, Weak};
+use std::thread;
+use std::time::{Duration, Instant};
+
+/// A loop that is busy for longer may never continue, so the others should elect a leader.
+const LONGEST_STEP: Duration = Duration::from_secs(10);
+
+/// Its thread ends with it.
+pub struct Repeater(Arc<Mutex<Latest>>);
+
+struct Latest {
+    /// The loop runs at least once in each heartbeat interval.
+    turn: Instant,
+    leader: (Term, Option<NodeId>),
+    messages: BTreeMap<NodeId, Envelope>,
+}
+
+fn lock(latest: &Mutex<Latest>) -> MutexGuard<'_, Latest> {
+    latest
+        .lock()
+        .expect("nothing panics while it holds the lock")
+}
+
+impl Repeater {
+    /// `servers` are the addresses of all, n1 first.
+    pub fn start(
+        cluster: ClusterId,
+        servers: Vec<SocketAddr>,
+        interval: Duration,
+    ) -> io::Result<Repeater> {
+        let latest = Arc::new(Mutex::new(Latest {
+            turn: Instant::now(),
+            leader: Default::default(),
+            messages: BTreeMap::new(),
+        }));
+        let sender = Sender {
+            cluster,
+            servers,
+            interval,
+            sockets: BTreeMap::new(),
+        };
+        let shared = Arc::downgrade(&latest);
+        thread::Builder::new()
+            .name("repeater".into())
+            .spawn(move || sender.run(&shared))?;
+        Ok(Repeater(latest))
+    }
+
+    /// The loop has run. This is its term and its leader now.
+    pub fn turn(&self, leader: (Term, Option<NodeId>)) {
+        let mut latest = lock(&self.0);
+        latest.turn = Instant::now();
+        if std::mem::replace(&mut latest.leader, leader) != leader {
+            latest.messages.clear();
+        }
+    }
+
+    /// The server sends this message.
+    pub fn note(&self, envelope: &Envelope) {
+        let shows_life = match &envelope.message {
+            Message::AppendRequest(request) => request.entries.is_empty(),
+            Message::AppendResponse(response) => {
+                !matches!(response.outcome, AppendOutcome::Rejected(_))
+            }
+            _ => false,
+        };
+        if shows_life {
+            lock(&self.0).messages.insert(envelope.to, envelope.clone());
+        }
+    }
+}
+
+/// It has connections of its own, because the loop's thread serves the others.
+struct Sender {
+    cluster: ClusterId,
+    servers: Vec<SocketAddr>,
+    interval: Duration,
+    sockets: BTreeMap<NodeId, TcpStream>,
+}
+
+impl Sender {
+    fn run(mut self, latest: &Weak<Mutex<Latest>>) {
+        let mut used = Instant::now();
+        while let Some(late) = latest
+            .upgrade()
+            .map(|latest| self.late_messages(&lock(&latest)))
+        {
+            for envelope in late {
+                let to = envelope.to;
+                if self.send(envelope).is_err() {
+                    self.sockets.remove(&to);
+                }
+                used = Instant::now();
+            }
+            // Before the other server closes a silent connection.
+            if used.elapsed() > LONGEST_STEP / 2 {
+                self.sockets.clear();
+            }
+            thread::sleep(self.interval);
+        }
+    }
+
+    fn late_messages(&self, latest: &Latest) -> Vec<Envelope> {
+        let is_late = (self.interval * 3 / 2..LONGEST_STEP).contains(&latest.turn.elapsed());
+        latest
+            .messages
+            .values()
+            .filter(|_| is_late)
+            .cloned()
+            .collect()
+    }
+
+    fn send(&mut self, envelope: Envelope) -> io::Result<()> {
+        let (from, to, mut bytes) = (envelope.from, envelope.to, Vec::new());
+        let socket = match self.sockets.entry(to) {
+            Entry::Occupied(known) => known.into_mut(),
+            Entry::Vacant(place) => {
+                let hello = Hello {
+                    cluster: self.cluster,
+                    from,
+                    to,
+                    traffic: Traffic::Messages,
+                };
+                bytes = peer::greeting(hello, *peer::READABLE.end());
+                let socket = TcpStream::connect_timeout(
+                    &self.servers[to.0 as usize - 1],
+                    2 * self.interval,
+                )?;
+                socket.set_nodelay(true)?;
+                socket.set_nonblocking(true)?;
+                place.insert(socket)
+            }
+        };
+        peer::encode(&Frame::Message(envelope), &mut bytes);
+        socket.write_all(&bytes)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use bytes::BytesMut;
+    use flotilla_raft::AppendResponse;
+    use flotilla_types::{Incarnation, Index};
+    use std::io::Read as _;
+    use std::net::TcpListener;
+
+    #[test]
+    fn while_the_loop_is_busy_the_latest_answer_is_sent_again() -> io::Result<()> {
+        let other = TcpListener::bind("127.0.0.1:0")?;
+        let repeater = Repeater::start(
+            ClusterId(1),
+            vec![other.local_addr()?],
+            Duration::from_millis(20),
+        )?;
+        let (clock, outcome) = (
+            flotilla_types::Instant::ZERO,
+            AppendOutcome::Accepted { matched: Index(5) },
+        );
+        let answer = Envelope {
+            cluster: ClusterId(1),
+            from: NodeId(2),
+            from_incarnation: Incarnation::FIRST,
+            to: NodeId(1),
+            to_incarnation: Incarnation::FIRST,
+            message: Message::AppendResponse(AppendResponse {
+                term: Term(1),
+                round: 3,
+                clock,
+                outcome,
+            }),
+        };
+        repeater.note(&answer);
+        let (mut socket, mut bytes) = (other.accept()?.0, [0; 100]);
+        socket.read_exact(&mut bytes)?;
+        let mut input = BytesMut::from(&bytes[peer::MAGIC.len()..]);
+        assert!(matches!(
+            peer::decode(&mut input),
+            Ok(Some(Frame::Hello(_)))
+        ));
+        for _ in 0..2 {
+            assert_eq!(
+                peer::decode(&mut input),
+                Ok(Some(Frame::Message(answer.clone())))
+            );
+        }
+        repeater.turn((Term(2), None));
+        assert!(lock(&repeater.0).messages.is_empty());
+        Ok(())
+    }
+}
