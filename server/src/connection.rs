@@ -71,10 +71,10 @@ fn refuse(socket: TcpStream) {
 }
 
 /// Sends the rest of the present reply, and an error.
-async fn say_why(mut socket: TcpStream, rest: BytesMut, why: &str) -> io::Result<()> {
+async fn say_why(mut socket: TcpStream, rest: &[u8], why: &str) -> io::Result<()> {
     let mut error = Vec::new();
     Reply::error(why).encode(Version::Resp2, &mut error);
-    socket.write_all(&rest).await?;
+    socket.write_all(rest).await?;
     socket.write_all(&error).await?;
     socket.shutdown().await?;
     tokio::io::copy(&mut socket, &mut tokio::io::sink())
@@ -160,12 +160,12 @@ impl Connection {
             return Ok(());
         };
         warn!("closed the connection of the client at {address}: {why}");
-        let rest = std::mem::take(&mut self.output);
-        let is_short = self.output_bytes <= 4 * MAX_UNSENT;
+        // From here on, its memory is not counted.
+        let rest = (self.output.len() <= READ_BYTES).then(|| self.output.to_vec());
         drop(self);
-        match is_short {
-            true => timeout(LAST_WORDS, say_why(socket, rest, &why)).await?,
-            false => Ok(()),
+        match rest {
+            Some(rest) => timeout(LAST_WORDS, say_why(socket, &rest, &why)).await?,
+            None => Ok(()),
         }
     }
 

@@ -397,8 +397,12 @@ pub(crate) async fn accept_at_most(
         let place = Arc::clone(&places).acquire_owned().await;
         let ((socket, address), inbox) = (accept::next(&listener, "a server").await, inbox.clone());
         tokio::spawn(async move {
-            if let Err(error) = receive(hello, socket, connection, &inbox).await {
-                warn!("closed the connection from {address}: {error}");
+            match receive(hello, socket, connection, &inbox).await {
+                // A server that ends may not have read its last echo.
+                Err(error) if error.kind() != io::ErrorKind::ConnectionReset => {
+                    warn!("closed the connection from {address}: {error}")
+                }
+                _ => {}
             }
             inbox.send(Event::Closed { connection });
             drop(place);

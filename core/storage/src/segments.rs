@@ -306,7 +306,9 @@ impl Reading {
     fn is_left_over(&self, sequence: u64, record: &Record, mut rest: &[u8]) -> bool {
         let is_older = |record: &Record| match (record, &self.current) {
             (Record::Write(mark), _) => mark.sequence < sequence,
-            (Record::Entry(entry), Some(part)) => entry.position.index <= part.covered(),
+            (Record::Entry(entry), Some(part)) => {
+                (1..=part.covered().0).contains(&entry.position.index.0)
+            }
             _ => false,
         };
         let is_past = |part: &LogPart| part.is_past(record);

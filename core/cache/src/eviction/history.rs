@@ -193,9 +193,9 @@ impl History {
         self.live.len() as u64 / BURST_PART
     }
 
-    /// By the formula of `maxmemory`.
+    /// By the formula of `maxmemory`. The ghosts that even an empty cache has don't count.
     pub(super) fn memory(&self) -> u64 {
-        192 * self.live.len() as u64 + 144 * self.ghosts.len() as u64
+        192 * self.live.len() as u64 + 144 * self.ghosts.len().saturating_sub(MIN_GHOSTS) as u64
     }
 
     pub(super) fn tick(&self) -> u64 {

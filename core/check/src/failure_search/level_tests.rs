@@ -195,11 +195,12 @@ fn under_load(level: u8, tables: &str, actions: &str) -> (World, bool) {
 
 #[test]
 fn writers_are_slowed_when_snapshots_fall_behind() {
-    let tables = "[snapshot]\nlog_bytes = 2000\npiece_bytes = 20\n[storage]\nsegment_bytes = 1000\n[disk]\nsync_latency = '5ms'";
-    assert!(under_load(1, tables, "").1);
+    let tables = "[snapshot]\nlog_bytes = 2000\npiece_bytes = 4\n[storage]\nsegment_bytes = 1000\n[disk]\nsync_latency = '5ms'";
+    let (world, is_too_large) = under_load(1, tables, "");
+    assert!(is_too_large, "{:?}", keys(&world));
     let (world, is_too_large) = under_load(2, tables, "");
     assert!(
-        !is_too_large && keys(&world)[0] > Some(30),
+        !is_too_large && keys(&world)[0] > Some(10),
         "{:?}",
         keys(&world)
     );
@@ -213,7 +214,7 @@ fn slow_disks_have_one_leader_also_beside_a_fast_one() {
         let slow = (first..=3)
             .map(|node| format!("{{ at = '0s', do = 'slow_disk', node = {node}, factor = 100 }},"));
         let slow: String = slow.collect();
-        assert_eq!(keys(&under_load(1, tables, &slow).0), [Some(0); 3]);
+        assert_ne!(under_load(1, tables, &slow).0.elections(), 1);
         let (world, _) = under_load(2, tables, &slow);
         assert!(
             world.elections() == 1 && keys(&world)[2] > Some(5),

@@ -73,6 +73,9 @@ impl Watch {
             SimEventKind::SettingEdited { name, value } if name == "capacity_bytes" => {
                 self.on_capacity(value.parse().ok())
             }
+            SimEventKind::Replica(Event::SettingChanged { name, .. }) if name == "maxmemory" => {
+                self.environment.may_evict = true;
+            }
             SimEventKind::ClockDrifts { ppm } => {
                 let (faster, slower) = (*ppm.max(&0), *ppm.min(&0));
                 let environment = &mut self.environment;
@@ -87,6 +90,8 @@ impl Watch {
             SimEventKind::Client(ClientEvent::Invoked(operation)) => {
                 self.count(operation);
                 self.environment.resolution = world.scenario().server.log_time.resolution;
+                // What clients write does not show how much memory it takes.
+                self.environment.may_evict |= world.scenario().server.cache.maxmemory > 0;
                 let replicas = world.nodes().iter().filter_map(|node| node.replica());
                 let capacity = replicas.map(|replica| replica.cache().capacity()).min();
                 self.on_capacity(capacity);

@@ -223,7 +223,7 @@ fn impossible_requests_are_refused_at_their_place() {
                   | actions = [ { at = "2s", do = "configure_c
                   |             ^
             { at = "2s", do = "configure_cache", policy = "random" }
-                action 1: line 6, column 50: `policy` of `configure_cache` is "random", but must be one of lru, s3-fifo, learned
+                action 1: line 6, column 50: `policy` of `configure_cache` is "random", but must be one of lru, s3-fifo, learned, noeviction, volatile-ttl
                   | actions = [ { at = "2s", do = "configure_cache", policy = "random" } ]
                   |                                                  ^
             { at = "2s", do = "configure_cache", capacity_bytes = 0 }
