@@ -17,9 +17,12 @@ pub struct DiskThreads {
     /// Reads snapshots and old entries for other servers.
     reads: DiskThread,
     segment: u64,
-    /// Bytes that were written to the log since the last preparation.
+    /// Bytes of small writes to the log since the last preparation.
     logged: u64,
 }
+
+/// For such writes, a segment of zeros saves less than it costs to write it.
+const LARGE_WRITE: u64 = 256 << 10;
 
 enum Task {
     Write(Write),
@@ -53,7 +56,8 @@ impl DiskThreads {
     /// See [`DiskThreads::have_ended`].
     pub fn write(&mut self, write: Write) {
         if write.id.queue == DiskQueue::Log {
-            self.logged += write.ops.iter().map(appended).sum::<u64>();
+            let bytes = write.ops.iter().map(appended).sum::<u64>();
+            self.logged += if bytes < LARGE_WRITE { bytes } else { 0 };
             // A server with little to write needs no segment in advance.
             if self.logged > self.segment / 2 {
                 self.logged = 0;

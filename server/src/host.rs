@@ -15,8 +15,8 @@ use crate::timed::{Clock, TimedReplica, calendar};
 use flotilla_client::{Answers, Asked, Calls};
 use flotilla_raft::Message;
 use flotilla_replica::{
-    DiskQueue, Effects, Envelope, Input, Inputs, ModelResponse, OperatorCommand, ReadError,
-    Request, Response, WriteId,
+    DiskQueue, Effects, Envelope, Input, Inputs, ModelResponse, OperatorCommand, Outcome,
+    ReadError, Request, Response, WriteId,
 };
 use flotilla_storage::DiskError;
 use flotilla_types::{ClusterId, Duration, Incarnation, Index, Instant, Level, NodeId};
@@ -467,6 +467,8 @@ impl Host {
 
     /// Delivers an answer of this server's replica. Clients are named after their servers.
     fn deliver(&mut self, response: Response) {
+        self.core.stats.reads_answered +=
+            u64::from(matches!(response.outcome, Outcome::Read { .. }));
         let asker = NodeId(response.client.0);
         if asker == self.node {
             self.calls.on_response(self.core.now(), self.node, response);

@@ -88,6 +88,7 @@ pub fn reply(replica: &Replica, stats: &Stats, clients: &Budget) -> Reply {
         "Work",
         &[
             ("messages_sent", stats.messages.to_string()),
+            ("reads_answered", stats.reads_answered.to_string()),
             ("log_writes", writes.count().to_string()),
             ("log_write_p90_us", micros(writes.percentile(90))),
             ("longest_step_us", micros(stats.longest_step)),

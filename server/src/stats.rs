@@ -11,6 +11,8 @@ pub struct Stats {
     pub log_writes: Times,
     /// In processor time.
     pub longest_step: Duration,
+    /// Each has the reads that waited together.
+    pub reads_answered: u64,
     pub slow_write_logged: Option<Instant>,
     /// Keys that the model has chosen for eviction, and its answers that were of no use.
     pub model_chosen: u64,

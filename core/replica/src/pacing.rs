@@ -60,17 +60,24 @@ fn size(command: &Command) -> u64 {
 }
 
 impl Replica {
-    /// How much the log may grow from the beginning of one snapshot to that of the next.
-    #[must_use]
-    pub fn log_allowance(&self) -> u64 {
+    /// After how many bytes of entries the next snapshot begins. Large ones are rarer, or the disk would write little else.
+    pub(super) fn snapshot_interval(&self) -> u64 {
         let largest = self
             .wal()
             .snapshots()
             .map(|mark| mark.len)
             .max()
-            .unwrap_or(0);
-        let log_bytes = self.config.snapshot.log_bytes;
-        (log_bytes + log_bytes / 8).max(largest / 2)
+            .filter(|_| self.founded.is_some());
+        self.config
+            .snapshot
+            .log_bytes
+            .max(largest.unwrap_or(0) / 9 * 4)
+    }
+
+    /// How much the log may grow from the beginning of one snapshot to that of the next.
+    #[must_use]
+    pub fn log_allowance(&self) -> u64 {
+        self.snapshot_interval() / 8 * 9
     }
 
     /// Only while this server has work that needs no other one, so it never stays true.

@@ -106,6 +106,10 @@ impl Device {
         lane.writes.len() == 1
     }
 
+    pub(crate) fn is_idle(&mut self, lane: DiskQueue) -> bool {
+        self.lane(lane).writes.is_empty()
+    }
+
     /// Runs operations until the lane waits for a sync or a write is done.
     pub fn drive(&mut self, lane: DiskQueue) -> Progress {
         loop {

@@ -458,8 +458,14 @@ impl World {
                     );
                 }
                 Progress::Durable(write) => {
+                    let is_idle = node.device.is_idle(lane);
                     self.record(Place::Node(id), SimEventKind::WriteDurable { write });
                     self.input(id, Input::Durable(write));
+                    // A write that follows from the input drives the lane itself. At level 1 it gets a second timer, which
+                    // ends a later sync early, because those scenarios must keep their events.
+                    if is_idle && self.scenario.server.level > flotilla_types::Level::ONE {
+                        return;
+                    }
                 }
                 Progress::Failed(write, error) => {
                     return self.input(id, Input::WriteFailed { write, error });

@@ -89,7 +89,9 @@ impl LogPart {
                 state.term < known.term || (state.term == known.term && forgets_vote)
             }
             Record::Entry(entry) => entry.position.index <= self.commit.min(self.last().index),
-            Record::Snapshot(mark) | Record::Reset(mark) => mark.position.index <= self.covered(),
+            Record::Snapshot(mark) | Record::Reset(mark) => {
+                mark.position.index < self.covered() || self.snapshots.last() == Some(mark)
+            }
             Record::Commit(_) | Record::Segment(_) | Record::Write(_) => false,
         }
     }

@@ -1,9 +1,9 @@
 //! Followers answer reads, and a silent connection to one is replaced.
 
-use crate::common::{ask, three, wait_for_keys, write};
+use crate::common::{ask, number, restart, three, wait_for_keys, write};
 use anyhow::{Result, ensure};
 use flotilla_soak::client::Reply;
-use flotilla_soak::cluster::free_ports;
+use flotilla_soak::cluster::{free_ports, wait_for};
 use std::io::{self, Read, Write};
 use std::net::{Ipv4Addr, TcpListener, TcpStream};
 use std::sync::Arc;
@@ -29,6 +29,33 @@ fn a_stale_read_sees_the_writes_of_its_connection_and_needs_no_leader() -> Resul
         .filter(|node| *node != follower)
         .try_for_each(|node| cluster.kill(node))?;
     assert_eq!(ask(&cluster, follower, "GET counter")?, "50");
+    Ok(())
+}
+
+#[test]
+fn a_follower_answers_reads_from_its_own_data() -> Result<()> {
+    for reads in ["reads=quorum", "reads=lease", "reads=stale"] {
+        let (cluster, _place) = three(&[reads])?;
+        let follower = cluster.wait_for_leader()? % 3 + 1;
+        for value in 1..=20 {
+            assert_eq!(
+                ask(&cluster, follower % 3 + 1, "INCR counter")?,
+                value.to_string()
+            );
+            let found = ask(&cluster, follower, "GET counter")?;
+            ensure!(
+                found == value.to_string() || reads == "reads=stale",
+                "{reads}: {found} after {value}"
+            );
+        }
+        // On a busy machine, some go to the leader.
+        wait_for("a read at the follower", || {
+            ask(&cluster, follower, "GET counter").ok()?;
+            number(&cluster, follower, "reads_answered")
+                .ok()
+                .filter(|reads| *reads > 0)
+        })?;
+    }
     Ok(())
 }
 
@@ -90,7 +117,7 @@ fn a_silent_connection_is_replaced() -> Result<()> {
         cluster.peer_port(2)
     );
     for node in [1, 2] {
-        crate::common::restart(&mut cluster, node, &[&servers])?;
+        restart(&mut cluster, node, &[&servers])?;
     }
     epoch.fetch_add(1, Ordering::Relaxed);
     ensure!(ask(&cluster, 1, "SET after 1")? == "OK");

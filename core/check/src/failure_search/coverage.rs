@@ -93,6 +93,8 @@ coverage_marks! {
     FilesTakenBack = "starts that took back their files",
     OtherFounding = "servers that refused another founding",
     CommittedConflict = "servers that kept committed entries against a leader",
+    HeartbeatConfirmed = "heartbeats answered while the disk was busy",
+    OutOfMemory = "writes refused because the cache was full",
 }
 
 /// The count of each situation.
@@ -143,6 +145,9 @@ impl Observer for Coverage {
                 SimEventKind::Client(event) => self.on_client(event),
                 SimEventKind::Sent { message, .. } if asks_leader(world, *message) => {
                     self.count_one(CoverageMark::FollowerRead);
+                }
+                SimEventKind::Sent { message, .. } if is_storing(world, *message) => {
+                    self.count_one(CoverageMark::HeartbeatConfirmed);
                 }
                 SimEventKind::ClockSet { .. } if is_reading_by_lease(world) => {
                     self.count_one(CoverageMark::JumpDuringLeaseRead);
@@ -214,6 +219,9 @@ impl Coverage {
                 Answer::NotSwapped { .. } => self.count_one(CoverageMark::OperationFailed),
                 _ => {}
             },
+            OperationResult::Refused(Refusal::OutOfMemory) => {
+                self.count_one(CoverageMark::OutOfMemory)
+            }
             OperationResult::Refused(_) => self.count_one(CoverageMark::OperationFailed),
             OperationResult::Found { .. }
             | OperationResult::FoundMany { .. }
@@ -318,6 +326,14 @@ impl Coverage {
 fn asks_leader(world: &World, message: MessageId) -> bool {
     let sent = world.network().get(message).map(|sent| &sent.payload);
     matches!(sent, Some(Payload::Peer(envelope)) if matches!(envelope.message, Message::ReadIndexRequest(_)))
+}
+
+fn is_storing(world: &World, message: MessageId) -> bool {
+    let Some(Payload::Peer(envelope)) = world.network().get(message).map(|sent| &sent.payload)
+    else {
+        return false;
+    };
+    matches!(&envelope.message, Message::AppendResponse(response) if response.outcome == flotilla_raft::AppendOutcome::Storing)
 }
 
 /// Whether this server knows of a change that is not complete.

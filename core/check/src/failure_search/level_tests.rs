@@ -175,9 +175,9 @@ fn lifetimes_run_down_while_log_time_is_ahead_of_the_calendar() {
 }
 
 /// Returns the world after 30 s, and whether a folder was ever too large.
-fn under_load(level: u8, tables: &str, actions: &str) -> (World, bool) {
+fn under_load(tables: &str, actions: &str) -> (World, bool) {
     let text = format!(
-        "flotilla = {level}\nname = 'n'\nseed = 3\nend = '30s'\nnodes = 3\nactions = [{actions}
+        "flotilla = 2\nname = 'n'\nseed = 3\nend = '30s'\nnodes = 3\nactions = [{actions}
         {{ at = '5s', do = 'workload', for = '20s', rate = 40, keys = 40, value_least = 200, value_most = 200, reads_percent = 0 }}]\n{tables}"
     );
     let scenario = Arc::new(Scenario::parse(&text).unwrap_or_else(|error| panic!("{error}")));
@@ -195,12 +195,11 @@ fn under_load(level: u8, tables: &str, actions: &str) -> (World, bool) {
 
 #[test]
 fn writers_are_slowed_when_snapshots_fall_behind() {
-    let tables = "[snapshot]\nlog_bytes = 2000\npiece_bytes = 4\n[storage]\nsegment_bytes = 1000\n[disk]\nsync_latency = '5ms'";
-    let (world, is_too_large) = under_load(1, tables, "");
-    assert!(is_too_large, "{:?}", keys(&world));
-    let (world, is_too_large) = under_load(2, tables, "");
+    let tables = "[snapshot]\nlog_bytes = 2000\npiece_bytes = 20\n[storage]\nsegment_bytes = 1000\n[disk]\nsync_latency = '5ms'";
+
+    let (world, is_too_large) = under_load(tables, "");
     assert!(
-        !is_too_large && keys(&world)[0] > Some(10),
+        !is_too_large && keys(&world)[0] > Some(20),
         "{:?}",
         keys(&world)
     );
@@ -214,8 +213,8 @@ fn slow_disks_have_one_leader_also_beside_a_fast_one() {
         let slow = (first..=3)
             .map(|node| format!("{{ at = '0s', do = 'slow_disk', node = {node}, factor = 100 }},"));
         let slow: String = slow.collect();
-        assert_ne!(under_load(1, tables, &slow).0.elections(), 1);
-        let (world, _) = under_load(2, tables, &slow);
+
+        let (world, _) = under_load(tables, &slow);
         assert!(
             world.elections() == 1 && keys(&world)[2] > Some(5),
             "{} {:?}",

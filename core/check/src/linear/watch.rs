@@ -2,6 +2,7 @@
 
 use super::model::Environment;
 use flotilla_cache::Command;
+use flotilla_cache::RemovalReason;
 use flotilla_raft::CommitReason;
 use flotilla_replica::Event;
 use flotilla_sim::{ClientEvent, Operation, Place, SimEvent, SimEventKind, World};
@@ -73,8 +74,10 @@ impl Watch {
             SimEventKind::SettingEdited { name, value } if name == "capacity_bytes" => {
                 self.on_capacity(value.parse().ok())
             }
-            SimEventKind::Replica(Event::SettingChanged { name, .. }) if name == "maxmemory" => {
-                self.environment.may_evict = true;
+            // What clients write does not show how much memory it takes.
+            SimEventKind::Replica(Event::KeysRemoved { removed, .. }) if has_maxmemory(world) => {
+                self.environment.may_evict |=
+                    removed.iter().any(|one| one.why != RemovalReason::Expired);
             }
             SimEventKind::ClockDrifts { ppm } => {
                 let (faster, slower) = (*ppm.max(&0), *ppm.min(&0));
@@ -90,8 +93,7 @@ impl Watch {
             SimEventKind::Client(ClientEvent::Invoked(operation)) => {
                 self.count(operation);
                 self.environment.resolution = world.scenario().server.log_time.resolution;
-                // What clients write does not show how much memory it takes.
-                self.environment.may_evict |= world.scenario().server.cache.maxmemory > 0;
+
                 let replicas = world.nodes().iter().filter_map(|node| node.replica());
                 let capacity = replicas.map(|replica| replica.cache().capacity()).min();
                 self.on_capacity(capacity);
@@ -151,10 +153,15 @@ impl Watch {
     }
 }
 
+fn has_maxmemory(world: &World) -> bool {
+    let mut running = world.nodes().iter().filter_map(|node| node.replica());
+    running.any(|replica| replica.cache().config().maxmemory > 0)
+}
+
 #[cfg(test)]
 mod tests {
     use super::Watch;
-    use flotilla_cache::{Command, Configure, Execution};
+    use flotilla_cache::{Command, Configure, Execution, RemovalReason};
     use flotilla_raft::{ClockJump, CommitReason};
     use flotilla_replica::{ClientId, Event};
     use flotilla_sim::{ClientEvent, Operation, Place, Scenario, SimEvent, SimEventKind, World};

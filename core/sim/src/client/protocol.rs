@@ -11,7 +11,7 @@ use flotilla_types::{CalendarTime, Instant, NodeId, Rng, SmallMap};
 
 #[derive(Clone, Debug)]
 pub(super) enum Protocol {
-    Direct(Client),
+    Direct(Box<Client>),
     Through(Box<Through>),
 }
 
@@ -33,7 +33,7 @@ impl Protocol {
     pub(super) fn new(id: ClientId, config: &ClientConfig, servers: u32, rng: Rng) -> Protocol {
         let client = Client::new(id, config.for_one_client(), servers, rng.clone());
         if config.connections == 0 {
-            return Protocol::Direct(client);
+            return Protocol::Direct(Box::new(client));
         }
         Protocol::Through(Box::new(Through {
             calls: Calls::new(
