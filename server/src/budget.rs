@@ -104,9 +104,13 @@ impl Share {
         self.bytes > SMALL && self.budget.used() > self.budget.limit / 2
     }
 
-    /// Waits until the connection must be closed, and says why.
-    pub async fn exceeded(&self) -> String {
-        self.exceeded.notified().await;
+    /// Waits until the connection must be closed.
+    pub fn exceeded(&self) -> impl Future<Output = ()> + use<> {
+        let exceeded = Arc::clone(&self.exceeded);
+        async move { exceeded.notified().await }
+    }
+
+    pub fn why_closed(&self) -> String {
         format!(
             "all clients together need more memory than `maxmemory-clients` allows ({} bytes), and this one needs \
              most ({} bytes)",

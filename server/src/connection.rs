@@ -19,6 +19,7 @@ use flotilla_types::Index;
 use std::collections::VecDeque;
 use std::io;
 use std::net::SocketAddr;
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -172,6 +173,9 @@ impl Connection {
     /// Returns the reason if the client exceeds a limit.
     async fn exchange(&mut self, socket: &mut TcpStream) -> io::Result<Option<String>> {
         let (mut from, mut to) = socket.split();
+        // Once, because each new wait takes a lock.
+        let inbox = self.inbox.clone();
+        let (mut stopped, mut exceeded) = (pin!(inbox.closed()), pin!(self.share.exceeded()));
         loop {
             self.begin_commands();
             self.ask_next();
@@ -188,8 +192,8 @@ impl Connection {
                 && !self.output.is_empty();
             tokio::select! {
                 biased;
-                () = self.inbox.closed() => return Err(io::Error::other("the server has stopped")),
-                why = self.share.exceeded() => return Ok(Some(why)),
+                () = &mut stopped => return Err(io::Error::other("the server has stopped")),
+                () = &mut exceeded => return Ok(Some(self.share.why_closed())),
                 written = to.write_buf(&mut self.output), if !self.output.is_empty() => {
                     written?;
                 }
@@ -227,14 +231,12 @@ impl Connection {
     /// Makes room for the next read. A long word gets a buffer of its size, which is not kept afterwards.
     fn fit_input(&mut self) {
         let (len, wanted) = (self.input.len(), self.parser.wanted());
-        let fitting = wanted.max(len + READ_BYTES);
-        let is_short = self.input.capacity() < wanted.max(len + READ_BYTES / 4);
-        if is_short || self.input.capacity() > 4 * fitting {
-            let mut input = BytesMut::with_capacity(if wanted > len {
-                wanted + READ_BYTES
-            } else {
-                fitting
-            });
+        let (least, fitting) = match wanted > len {
+            true => (wanted, wanted.max(READ_BYTES)),
+            false => (len + READ_BYTES / 4, len + READ_BYTES),
+        };
+        if self.input.capacity() < least {
+            let mut input = BytesMut::with_capacity(fitting);
             input.extend_from_slice(&self.input);
             self.input = input;
         }

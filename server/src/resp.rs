@@ -204,6 +204,7 @@ impl Reply {
             Reply::Integer(number) => line(out, ':', number),
             Reply::Bulk(bytes) => {
                 line(out, '$', bytes.len());
+                out.reserve(bytes.len() + 2);
                 out.extend_from_slice(bytes);
                 out.extend_from_slice(b"\r\n");
             }

@@ -86,16 +86,7 @@ pub(crate) fn bindings(sh: &Shell, profile: &str) -> Result<()> {
     let install = start(install.env("PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD", "1"))
         .context("install Node.js 20.19 or later, with npm, from nodejs.org")?;
     let bindgen = start(cmd!(sh, "cargo build --locked -p flotilla-bindgen"))?;
-    let core = [
-        "-p",
-        "flotilla-web",
-        "--target",
-        TARGET,
-        "--profile",
-        profile,
-    ];
-    // Cargo skips link-time optimization if it also builds the `rlib`, which only the tests need.
-    let core = cmd!(sh, "cargo rustc --locked --crate-type=cdylib {core...}").run();
+    let core = compile_core(sh, profile).run();
     for (command, mut child) in [install, bindgen] {
         ensure!(child.wait()?.success(), "`{command}` failed");
     }
@@ -143,4 +134,17 @@ pub(crate) fn in_browser<'a>(sh: &'a Shell, script: &str) -> Result<Cmd<'a>> {
     let port = TcpListener::bind("127.0.0.1:0")?.local_addr()?.port();
     let script = cmd!(sh, "npm --prefix www run {script}").env("CHROMIUM_PATH", chromium);
     Ok(script.env("FLOTILLA_PORT", port.to_string()))
+}
+
+pub(crate) fn compile_core<'a>(sh: &'a Shell, profile: &str) -> Cmd<'a> {
+    let core = [
+        "-p",
+        "flotilla-web",
+        "--target",
+        TARGET,
+        "--profile",
+        profile,
+    ];
+    // Cargo skips link-time optimization if it also builds the `rlib`, which only the tests need.
+    cmd!(sh, "cargo rustc --locked --crate-type=cdylib {core...}")
 }

@@ -2,6 +2,8 @@
 
 use std::env;
 use std::hash::{BuildHasher, RandomState};
+use std::process::Command;
+use std::thread;
 use std::time::Instant;
 
 use anyhow::{Context, Result, ensure};
@@ -95,6 +97,11 @@ pub(crate) fn run(sh: &Shell, plan: &Plan) -> Result<()> {
     }
     if plan.has("native") {
         install::redis_clients(sh)?;
+    }
+    if plan.has("wasm-size") && plan.has("native") {
+        // For minutes it keeps only one processor busy. The stage waits for it, and reports its errors.
+        let mut compile = Command::from(site::compile_core(sh, "page").arg("--quiet"));
+        thread::spawn(move || compile.output());
     }
     let mut times = String::new();
     for (name, stage) in STAGES.into_iter().filter(|(name, _)| plan.has(name)) {
