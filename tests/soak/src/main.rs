@@ -1,8 +1,9 @@
 //! `cargo xtask soak`: one fault after another, for as long as wanted.
 
-use anyhow::{Result, ensure};
+use anyhow::{Result, bail, ensure};
 use clap::Parser;
 use flotilla_soak::bulk::Bulk;
+use flotilla_soak::client::Reply;
 use flotilla_soak::cluster::{Cluster, built_server};
 use flotilla_soak::faults::{Fault, MAX_SILENCE, round};
 use flotilla_soak::usage::Usage;
@@ -54,6 +55,9 @@ fn main() -> Result<()> {
         let fault = if cli.no_faults { Fault::None } else { fault };
         rounds += 1;
         let round = round(&mut cluster, fault, &format!("r{rounds}"))?;
+        if rounds % 20 == 0 {
+            delete_checked_keys(&cluster)?;
+        }
         if cfg!(target_os = "linux") {
             usage = usage.max(Usage::of_all(&mut cluster)?);
         }
@@ -113,4 +117,35 @@ fn report(periods: &[Usage]) -> Result<()> {
         "a folder grew too large"
     );
     Ok(())
+}
+
+/// They have no expiry, so they would fill the cache.
+fn delete_checked_keys(cluster: &Cluster) -> Result<()> {
+    let (mut client, mut cursor) = (cluster.client(1)?, "0".to_owned());
+    let text = |reply: &Reply| match reply {
+        Reply::Bulk(bytes) => String::from_utf8_lossy(bytes).into_owned(),
+        _ => String::new(),
+    };
+    loop {
+        let page = client.ask(&["SCAN", &cursor, "MATCH", "r*", "COUNT", "1000"])?;
+        let Reply::Array(parts) = &page else {
+            bail!("SCAN got {page:?}")
+        };
+        let [next, Reply::Array(keys)] = &parts[..] else {
+            bail!("SCAN got {page:?}")
+        };
+        let keys: Vec<String> = keys.iter().map(text).collect();
+        if !keys.is_empty() {
+            client.ask(
+                &["DEL"]
+                    .into_iter()
+                    .chain(keys.iter().map(String::as_str))
+                    .collect::<Vec<_>>(),
+            )?;
+        }
+        cursor = text(next);
+        if cursor == "0" {
+            return Ok(());
+        }
+    }
 }

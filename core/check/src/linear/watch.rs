@@ -161,7 +161,7 @@ fn has_maxmemory(world: &World) -> bool {
 #[cfg(test)]
 mod tests {
     use super::Watch;
-    use flotilla_cache::{Command, Configure, Execution, RemovalReason};
+    use flotilla_cache::{Command, Configure, Execution};
     use flotilla_raft::{ClockJump, CommitReason};
     use flotilla_replica::{ClientId, Event};
     use flotilla_sim::{ClientEvent, Operation, Place, Scenario, SimEvent, SimEventKind, World};

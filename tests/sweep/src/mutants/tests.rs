@@ -11,10 +11,19 @@ use std::{env, fs};
 /// In each line a known bug, and the mode and seed of a run that catches it.
 const STORED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../seeds/known-bugs.txt");
 
-/// The first of these runs that fails, if an event of it names the bug.
-fn catching(mutant: Mutant, jobs: &[Job]) -> Result<Option<Job>> {
-    let caught = search(mutant, jobs, None, &ProgressBar::hidden())?;
-    Ok(caught.and_then(|caught| caught.named.and(Some(caught.job))))
+/// The first of these runs that fails, and in which an event names the bug.
+fn catching(mutant: Mutant, mut jobs: &[Job]) -> Result<Option<Job>> {
+    while let Some(caught) = search(mutant, jobs, None, &ProgressBar::hidden())? {
+        if caught.named.is_some() {
+            return Ok(Some(caught.job));
+        }
+        let is_caught = |job: &Job| (job.mode, job.seed) == (caught.job.mode, caught.job.seed);
+        jobs = &jobs[jobs
+            .iter()
+            .position(is_caught)
+            .map_or(jobs.len(), |place| place + 1)..];
+    }
+    Ok(None)
 }
 
 /// A seed gives another run when the simulation changes, so `cargo xtask bless` searches for new ones.
@@ -43,6 +52,7 @@ fn every_known_bug_is_caught_by_its_stored_seed() -> Result<()> {
             "{line} fails without the bug too: {:?}",
             sound.problem
         );
+        println!("{line}");
         writeln!(lines, "{line}")?;
     }
     assert!(
