@@ -40,7 +40,12 @@ export const MESSAGE_SHAPES: Record<MessageKind, { path: string; answer: boolean
 };
 
 /** What a leader sends regularly, and the answers. They have no label: there are too many. */
-const REGULAR: [MessageKind, ...MessageKind[]] = ['heartbeat', 'heartbeatResponse', 'status', 'statusResponse'];
+const REGULAR: [MessageKind, ...MessageKind[]] = [
+  'heartbeat',
+  'heartbeatResponse',
+  'status',
+  'statusResponse',
+];
 export const isHeartbeat = (kind: MessageKind): boolean => REGULAR.includes(kind);
 
 /** In pixels. */
