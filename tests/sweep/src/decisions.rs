@@ -4,7 +4,7 @@ use flotilla_core::check::{Check, Checker};
 use std::fmt;
 
 /// A sweep fails if more answers in a million stay undecided.
-const MAX_UNDECIDED_PPM: u64 = 2_000;
+const MAX_UNDECIDED_PPM: u64 = 1_000;
 
 /// In fewer answers, one unlucky run would decide the share.
 const MIN_ANSWERS: u64 = 200_000;
