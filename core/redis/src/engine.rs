@@ -1,0 +1,75 @@
+//! What the core knows of scripts: a host supplies the engine that runs them.
+
+use crate::value::{Value, Version};
+use bytes::Bytes;
+use core::fmt::Debug;
+use core::panic::RefUnwindSafe;
+
+/// The most work of a command, a transaction or a script. A unit is about one instruction of Lua, or
+/// 10 ns. It decides answers, so it changes only with the level.
+pub const MAX_WORK: u64 = 100_000_000;
+
+/// Runs scripts when their entries are applied. All servers of a cluster need the same engine, and its
+/// results, its calls and its charges must depend on nothing but the script and the replies.
+pub trait ScriptEngine: Debug + Send + Sync + RefUnwindSafe {
+    /// Only compiles, for SCRIPT LOAD.
+    fn compile(&self, source: &[u8], context: &mut dyn ScriptContext) -> Result<(), ScriptError>;
+
+    /// An error that the script raises is an ordinary reply.
+    fn run(
+        &self,
+        script: &Script<'_>,
+        context: &mut dyn ScriptContext,
+    ) -> Result<Value, ScriptError>;
+}
+
+/// One run of a script.
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub struct Script<'a> {
+    /// Without its `#!` line, which is an empty line here.
+    pub source: &'a [u8],
+    /// Forty hexadecimal digits.
+    pub sha1: &'a str,
+    pub keys: &'a [Bytes],
+    pub arguments: &'a [Bytes],
+    /// For its random numbers.
+    pub seed: u64,
+}
+
+impl<'a> Script<'a> {
+    #[must_use]
+    pub fn new(source: &'a [u8], sha1: &'a str) -> Script<'a> {
+        Script {
+            source,
+            sha1,
+            keys: &[],
+            arguments: &[],
+            seed: 0,
+        }
+    }
+}
+
+/// What a script can reach.
+pub trait ScriptContext {
+    /// Runs a command, and charges its work. `words` is not empty. The reply has the shape of `version`.
+    fn call(&mut self, words: &[Bytes], version: Version) -> Result<Value, Stopped>;
+
+    /// Counts work towards [`MAX_WORK`].
+    fn charge(&mut self, work: u64) -> Result<(), Stopped>;
+}
+
+/// The work is used up. The script must end at once.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Stopped;
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum ScriptError {
+    /// With the compiler's message. The script is not kept.
+    NotCompiled(String),
+    /// See [`Stopped`]. The script's writes are undone.
+    TooMuchWork,
+    /// It has allocated more than `limit` bytes. Its writes are undone.
+    TooMuchMemory { limit: u64 },
+}
