@@ -4,11 +4,13 @@ use super::config::PolicyKind;
 use super::level::{Founding, NamedSettings, Restarted};
 use super::query::{Found, Query};
 use super::refusal::Refusal;
+use super::state::Seen;
 use bytes::Bytes;
 use core::fmt;
 use flotilla_types::LogTime;
 use flotilla_types::{CalendarTime, Duration};
 use serde::{Deserialize, Serialize};
+use std::sync::Arc;
 
 /// A client session: the log index of the command that opened it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -160,7 +162,7 @@ pub enum Operation {
         version: Option<u64>,
     },
     /// Executes the operations as if each had come alone, one after the other. It ends early once
-    /// they have found `found_bytes`; the number of answers shows how many were executed.
+    /// they have found `found_bytes`, or Redis commands among them have taken long; the number of answers shows how many were executed.
     Series(Vec<Operation>),
     /// Lets a key expire at a calendar time. Value and version stay. Level 2.
     ExpireAt {
@@ -172,6 +174,49 @@ pub enum Operation {
     /// The leader raises the cluster to level 2 before it proposes this, or refuses it. It can't be part
     /// of a batch or a series.
     RaiseLevel,
+    /// Runs when it is applied. In a batch, a reply that is an error undoes the whole batch. Level 2.
+    Redis(RedisCommand),
+    /// Only for a batch: nothing changes if the key has changed since [`Query::Watch`] saw it. Level 2.
+    Unchanged {
+        database: u8,
+        key: Bytes,
+        seen: Seen,
+    },
+}
+
+/// A command as a Redis client sent it.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct RedisCommand {
+    pub database: u8,
+    /// Whether the reply is encoded in RESP3, and not in RESP2.
+    pub resp3: bool,
+    /// The name and the arguments.
+    pub words: Arc<[Bytes]>,
+}
+
+impl RedisCommand {
+    /// For database 0, in RESP2.
+    #[must_use]
+    pub fn new(words: Vec<Bytes>) -> RedisCommand {
+        RedisCommand {
+            database: 0,
+            resp3: false,
+            words: words.into(),
+        }
+    }
+
+    /// The bytes of its arguments.
+    #[must_use]
+    pub fn size(&self) -> usize {
+        self.words.iter().skip(1).map(Bytes::len).sum()
+    }
+
+    /// Roughly how many keys it names, and at least 1.
+    #[must_use]
+    pub fn count(&self) -> usize {
+        (self.words.len() / 2).max(1)
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -238,21 +283,25 @@ impl Operation {
             | Operation::Batch(_)
             | Operation::Configure(_)
             | Operation::RaiseLevel
+            | Operation::Redis(_)
+            | Operation::Unchanged { .. }
             | Operation::Series(_) => return None,
         };
         Some(Parts { key, value, ttl })
     }
 
-    /// `None` for a listing or an empty batch.
+    /// `None` for a listing or an empty batch. Of a Redis command, the first argument.
     #[must_use]
     pub fn key(&self) -> Option<&Bytes> {
         if let Some(operations) = self.inner() {
             return operations.iter().find_map(Operation::key);
         }
-        if let Operation::Read(query) = self {
-            return query.keys().first();
+        match self {
+            Operation::Read(query) => query.keys().first(),
+            Operation::Redis(command) => command.words.get(1),
+            Operation::Unchanged { key, .. } => Some(key),
+            _ => self.parts().map(|parts| parts.key),
         }
-        self.parts().map(|parts| parts.key)
     }
 
     #[must_use]
@@ -273,7 +322,8 @@ impl Operation {
             Operation::Batch(all) | Operation::Series(all) => {
                 all.iter().map(Operation::count).sum()
             }
-            Operation::Read(query) => query.keys().len(),
+            Operation::Read(query) => query.count(),
+            Operation::Redis(command) => command.count(),
             _ => 1,
         }
         .max(1)
@@ -285,12 +335,15 @@ impl Operation {
         if let Some(operations) = self.inner() {
             return operations.iter().map(Operation::size).sum();
         }
-        if let Operation::Read(query) = self {
-            return query.size() as u64;
-        }
-        self.parts().map_or(0, |parts| {
-            (parts.key.len() + parts.value.map_or(0, Bytes::len)) as u64
-        })
+        let size = match self {
+            Operation::Read(query) => query.size(),
+            Operation::Redis(command) => command.size(),
+            Operation::Unchanged { key, .. } => key.len(),
+            _ => self.parts().map_or(0, |parts| {
+                parts.key.len() + parts.value.map_or(0, Bytes::len)
+            }),
+        };
+        size as u64
     }
 }
 
@@ -348,6 +401,14 @@ pub enum Answer {
     AsExpected,
     /// The answers of the operations of a series that were executed.
     Series(Vec<Answer>),
+    /// To a Redis command, encoded.
+    Reply(Bytes),
+}
+
+impl From<Refusal> for Answer {
+    fn from(refusal: Refusal) -> Answer {
+        Answer::Refused(refusal)
+    }
 }
 
 // `nesting.rs` has the counterpart, `Deserialize`.
@@ -362,6 +423,7 @@ impl Answer {
     pub(super) fn found_bytes(&self) -> u64 {
         match self {
             Answer::Found(found) => found.size(),
+            Answer::Reply(reply) => reply.len() as u64,
             Answer::Batch(answers) => answers.iter().map(Answer::found_bytes).sum(),
             _ => 0,
         }
@@ -389,6 +451,7 @@ impl Answer {
             | Answer::Evicted { .. }
             | Answer::Configured
             | Answer::AsExpected
+            | Answer::Reply(_)
             | Answer::Refused(_) => None,
         }
     }
@@ -403,7 +466,7 @@ pub struct DecodeError {
 /// More than most commands need besides their data, in bytes.
 const MOST_METADATA: usize = 32;
 /// The same for each of their operations.
-const OPERATION_METADATA: usize = 8;
+const OPERATION_METADATA: usize = 24;
 
 impl StampedCommand {
     /// A command without a stamp: no time passes, and no reads are counted.

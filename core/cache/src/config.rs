@@ -1,8 +1,9 @@
 //! The limits of the cache, and the checks of requests against them.
 
-use super::command::{Answer, Configure, Operation, Parts, TimeToLive};
+use super::command::{Answer, Configure, Operation, Parts, RedisCommand, TimeToLive};
 use super::query::Query;
 use super::refusal::Refusal;
+use super::store::DATABASES;
 use bytes::Bytes;
 use core::fmt;
 use core::ops::RangeInclusive;
@@ -144,6 +145,13 @@ impl SettingValue for PolicyKind {
     }
 }
 
+/// More than the options of a command with one key and one value have.
+const OPTION_BYTES: u64 = 64;
+
+fn check_database(given: u8) -> Option<Refusal> {
+    (given >= DATABASES).then_some(Refusal::NoDatabase { given })
+}
+
 /// The capacities that can be configured.
 pub(super) const CAPACITIES: RangeInclusive<u64> = 1 << 10..=1 << 40;
 
@@ -182,8 +190,11 @@ impl Config {
             };
             return self.check_batch(operations, nested);
         }
-        if let Operation::Read(query) = operation {
-            return self.query_refusal(query);
+        match operation {
+            Operation::Read(query) => return self.query_refusal(query),
+            Operation::Redis(command) => return self.command_refusal(command),
+            Operation::Unchanged { database, .. } => return check_database(*database),
+            _ => {}
         }
         let Parts { key, value, ttl } = operation.parts()?;
         self.check_key(key)
@@ -208,7 +219,28 @@ impl Config {
                 .or_else(|| self.check_key_length(prefix))
                 .or_else(|| self.check_key_length(after.as_ref()?)),
             Query::Scan { limit, .. } => self.check_page(*limit),
-            Query::Count | Query::Settings => None,
+            Query::Count | Query::Settings | Query::Copies(_) => None,
+            Query::Redis(commands) => self
+                .check_count(commands.len())
+                .or_else(|| commands.iter().find_map(|one| self.command_refusal(one))),
+            Query::Watch { database, keys } => {
+                self.check_count(keys.len()).or(check_database(*database))
+            }
+        }
+    }
+
+    /// Which of its words are keys, and which values, shows only when it runs.
+    fn command_refusal(&self, command: &RedisCommand) -> Option<Refusal> {
+        let one_key = self.key_bytes + self.value_bytes + OPTION_BYTES;
+        let (given, limit) = (command.size() as u64, self.batch_bytes.max(one_key));
+        let longest = command.words.iter().max_by_key(|word| word.len());
+        match longest {
+            None => Some(Refusal::NothingToDo),
+            Some(word) if word.len() as u64 > self.key_bytes.max(self.value_bytes) => {
+                self.check_value(word)
+            }
+            _ if given > limit => Some(Refusal::BatchTooLarge { given, limit }),
+            _ => check_database(command.database),
         }
     }
 
@@ -235,7 +267,7 @@ impl Config {
         }
     }
 
-    fn check_key_length(&self, key: &Bytes) -> Option<Refusal> {
+    pub(super) fn check_key_length(&self, key: &[u8]) -> Option<Refusal> {
         let (given, limit) = (key.len() as u64, self.key_bytes);
         (given > limit).then_some(Refusal::KeyTooLong { given, limit })
     }

@@ -150,7 +150,9 @@ impl Operation {
                 all.iter().map(Operation::level).max().unwrap_or_default()
             }
             Operation::Read(query) => query.level(),
-            Operation::ExpireAt { .. }
+            Operation::Redis(_)
+            | Operation::Unchanged { .. }
+            | Operation::ExpireAt { .. }
             | Operation::Configure(_)
             | Operation::RaiseLevel
             | Operation::PutWhen {
@@ -167,7 +169,11 @@ impl Query {
     #[must_use]
     pub fn level(&self) -> Level {
         match self {
-            Query::Expiry { .. } | Query::Settings => Level::TWO,
+            Query::Redis(_)
+            | Query::Copies(_)
+            | Query::Watch { .. }
+            | Query::Expiry { .. }
+            | Query::Settings => Level::TWO,
             _ => Level::ONE,
         }
     }

@@ -4,7 +4,8 @@
 //! [`Cache::apply`] applies the commands of the log in order. Log indexes are its version numbers
 //! and log time is its clock. It does not know terms, servers or wall-clock time.
 //!
-//! Start with `command.rs` and `query.rs`, then `state.rs`, `session.rs` and `snapshot.rs`.
+//! Start with `command.rs` and `query.rs`, then `state.rs`, `session.rs` and `snapshot.rs`. Redis
+//! commands get their meaning from an [`Interpreter`], and see a [`Keyspace`].
 
 mod candidate;
 mod command;
@@ -18,6 +19,7 @@ pub mod naive;
 mod nesting;
 mod query;
 mod refusal;
+mod scripts;
 mod session;
 mod snapshot;
 mod state;
@@ -27,14 +29,18 @@ mod text;
 pub use candidate::Candidate;
 pub use command::{
     Answer, Apply, Command, Condition, Configure, DecodeError, EntryId, Expiry, Operation,
-    ReadCount, Sequence, SessionId, StampedCommand, TimeToLive, Victim,
+    ReadCount, RedisCommand, Sequence, SessionId, StampedCommand, TimeToLive, Victim,
 };
 pub use config::{Config, PolicyKind};
 pub use level::{Calendar, Founding, NamedSettings, Restarted};
 pub use query::{Description, Found, Query, VersionedValue};
 pub use refusal::Refusal;
+pub use scripts::Scripts;
 pub use session::Session;
 pub use snapshot::{RestoreError, SnapshotReader, SnapshotWriter};
-pub use state::{Applied, Cache, Execution, RemovalReason, Removed};
-pub use store::{Entry, key_hash};
+pub use state::{
+    Applied, Cache, Execution, Interpreter, Keyspace, MAX_WORK, RemovalReason, Removed, Replied,
+    Seen,
+};
+pub use store::{DATABASES, Entry, KeyCount, key_hash};
 pub use text::text;

@@ -37,6 +37,7 @@ pub enum Incomparable {
     Wrong(String),
     /// A batch failed after it had evicted keys, which are back, and what it found then is not known.
     /// Or a scan follows the order in which entries were created. Or `maxmemory` counts what a policy remembers.
+    /// Or it is a Redis command, whose meaning is written only once.
     Unknown,
 }
 
@@ -515,6 +516,7 @@ impl NaiveCache {
                 Ok(Answer::Touched { existed })
             }
             Operation::RaiseLevel => Ok(Answer::Configured),
+            Operation::Redis(_) | Operation::Unchanged { .. } => Err(Stop::Unknown),
             Operation::Configure(changes) => self.change_settings(changes, evicted),
             Operation::Series(operations) => self.execute_series(index, operations, evicted),
             Operation::Read(query) => self.find(query, self.time).map(Answer::Found),
@@ -641,7 +643,9 @@ impl NaiveCache {
             Query::Count => Found::Counted {
                 keys: self.keys.len() as u64,
             },
-            Query::Scan { .. } => return Err(Stop::Unknown),
+            Query::Scan { .. } | Query::Redis(_) | Query::Copies(_) | Query::Watch { .. } => {
+                return Err(Stop::Unknown);
+            }
             Query::Expiry { key } => {
                 let (epoch, ahead) = self.calendar.unwrap_or_default();
                 let at = |expires: LogTime| CalendarTime((epoch + expires.0).saturating_sub(ahead));
@@ -666,7 +670,13 @@ fn bytes_of(found: &Found) -> u64 {
             .sum(),
         Found::Page { keys, .. } => keys.iter().map(|(key, _)| key.len()).sum::<usize>(),
         Found::Scanned { keys, .. } => keys.iter().map(Bytes::len).sum(),
-        Found::Described(_) | Found::Counted { .. } | Found::Expiry(_) | Found::Settings(..) => 0,
+        Found::Replies(replies) => replies.iter().map(Bytes::len).sum(),
+        Found::Watched(_)
+        | Found::Copies(_)
+        | Found::Described(_)
+        | Found::Counted { .. }
+        | Found::Expiry(_)
+        | Found::Settings(..) => 0,
     };
     bytes as u64
 }

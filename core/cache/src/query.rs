@@ -1,9 +1,10 @@
 //! Reads, and what they find. A read may go through the log or not.
 
-use super::command::EntryId;
+use super::command::{EntryId, RedisCommand};
 use super::level::NamedSettings;
+use super::state::Seen;
 use bytes::Bytes;
-use flotilla_types::{CalendarTime, Level};
+use flotilla_types::{CalendarTime, Index, Level};
 use flotilla_types::{Duration, LogTime};
 use serde::{Deserialize, Serialize};
 
@@ -45,16 +46,39 @@ pub enum Query {
     },
     /// Level 2.
     Settings,
+    /// Commands that only read, at one point of the log. Only outside the log. Level 2.
+    Redis(Vec<RedisCommand>),
+    /// For [`Operation::Unchanged`](super::Operation::Unchanged). Only outside the log. Level 2.
+    Watch {
+        database: u8,
+        keys: Vec<Bytes>,
+    },
+    /// How many servers have this entry on their disks. Only the leader knows. Level 2.
+    Copies(Index),
 }
 
 impl Query {
-    /// Empty for a listing.
+    /// Empty for a listing, and for Redis commands.
     #[must_use]
     pub fn keys(&self) -> &[Bytes] {
         match self {
             Query::Get { key } | Query::Expiry { key } => std::slice::from_ref(key),
-            Query::GetMany { keys } | Query::Describe { keys } => keys,
-            Query::List { .. } | Query::Count | Query::Scan { .. } | Query::Settings => &[],
+            Query::GetMany { keys } | Query::Describe { keys } | Query::Watch { keys, .. } => keys,
+            Query::List { .. }
+            | Query::Count
+            | Query::Scan { .. }
+            | Query::Settings
+            | Query::Copies(_)
+            | Query::Redis(_) => &[],
+        }
+    }
+
+    /// How many keys it names, roughly.
+    #[must_use]
+    pub fn count(&self) -> usize {
+        match self {
+            Query::Redis(commands) => commands.iter().map(RedisCommand::count).sum(),
+            _ => self.keys().len(),
         }
     }
 
@@ -65,8 +89,10 @@ impl Query {
             Query::Get { .. }
             | Query::GetMany { .. }
             | Query::Expiry { .. }
+            | Query::Watch { .. }
             | Query::Describe { .. } => self.keys().iter().map(Bytes::len).sum(),
-            Query::Count | Query::Scan { .. } | Query::Settings => 0,
+            Query::Redis(commands) => commands.iter().map(RedisCommand::size).sum(),
+            Query::Count | Query::Scan { .. } | Query::Copies(_) | Query::Settings => 0,
             Query::List { prefix, after, .. } => {
                 prefix.len() + after.as_ref().map_or(0, Bytes::len)
             }
@@ -99,6 +125,10 @@ pub enum Found {
     /// `None` if the key is absent, and `Some(None)` if it does not expire.
     Expiry(Option<Option<CalendarTime>>),
     Settings(Level, NamedSettings),
+    /// To the first commands, encoded. The others were not run, because these took long or found much.
+    Replies(Vec<Bytes>),
+    Watched(Vec<Seen>),
+    Copies(u64),
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -118,7 +148,10 @@ impl Found {
             Found::Values(values) => values.iter().flatten().map(of).sum(),
             Found::Page { keys, .. } => keys.iter().map(|(key, _)| key.len() as u64).sum(),
             Found::Scanned { keys, .. } => keys.iter().map(|key| key.len() as u64).sum(),
-            Found::Described(_)
+            Found::Replies(replies) => replies.iter().map(|reply| reply.len() as u64).sum(),
+            Found::Watched(_)
+            | Found::Copies(_)
+            | Found::Described(_)
             | Found::Counted { .. }
             | Found::Expiry(_)
             | Found::Settings(..) => 0,

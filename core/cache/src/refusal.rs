@@ -87,4 +87,12 @@ pub enum Refusal {
     /// The policy may not evict enough keys, or the key alone needs more than `maxmemory`.
     #[error("the cache is full, and its policy can't make room: delete keys, or raise its limits")]
     OutOfMemory,
+    #[error(
+        "this takes more than the {limit} units of work that a command, a transaction or a script may take"
+    )]
+    TooMuchWork { limit: u64 },
+    #[error("this program has no interpreter for Redis commands")]
+    NoInterpreter,
+    #[error("there is no database {given}: they are numbered from 0 to 15")]
+    NoDatabase { given: u8 },
 }

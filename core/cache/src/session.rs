@@ -139,6 +139,7 @@ fn answer_memory(answer: &Answer) -> u64 {
             }
             Answer::Found(Found::Described(all)) => ANSWER_MEMORY * all.len() as u64,
             Answer::Found(_) => encoded_size(answer),
+            Answer::Reply(reply) => reply.len() as u64,
             _ => 0,
         }
 }

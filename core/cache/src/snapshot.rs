@@ -1,7 +1,7 @@
 //! Snapshots of the cache, written and read piece by piece.
 //!
 //! A snapshot is a format number and rows: the head, the settings, the keys with their metadata (the one that came
-//! first is first), the sessions in order, what eviction remembers of keys that left, and the end. Each
+//! first is first), the sessions in order, what eviction remembers of keys that left, the scripts, and the end. Each
 //! row is its length in four bytes, little-endian, followed by its postcard encoding. Indexes that the
 //! rows determine, such as the order of expiry, are not stored. Equal states give equal bytes, whatever
 //! the size of the pieces.
@@ -15,10 +15,11 @@ use super::command::{EntryId, SessionId};
 use super::config::Config;
 use super::eviction::{Cursor, Eviction, Kept, Remnant};
 use super::level::{Calendar, NamedSettings};
+use super::scripts::Rank;
 use super::session::Session;
-use super::state::Limits;
 use super::state::{Cache, State};
-use super::store::{Entries, Entry, Store, entries_after, key_hash};
+use super::state::{Limits, Removals};
+use super::store::{DATABASES, Entries, Entry, Store, entries_after, key_hash};
 use bytes::Bytes;
 use flotilla_types::LogTime;
 use serde::{Deserialize, Serialize, Serializer};
@@ -56,6 +57,26 @@ enum Row<'a, E = Box<Eviction>, K = Kept, N = u64> {
     End(N),
     /// Follows the head.
     Settings(Calendar, NamedSettings),
+    /// A key of another database than 0.
+    KeyIn {
+        database: u8,
+        #[serde(borrow)]
+        key: KeyRow<'a>,
+        kept: K,
+    },
+    /// Follows the settings once a Redis command was applied. `scripts` counts all that were ever kept.
+    Commands {
+        removed: Vec<(u64, u64)>,
+        forgotten: u64,
+        scripts: u64,
+    },
+    Script {
+        rank: Rank,
+        #[serde(serialize_with = "as_bytes")]
+        name: &'a [u8],
+        #[serde(serialize_with = "as_bytes")]
+        source: &'a [u8],
+    },
 }
 
 #[derive(Serialize, Deserialize)]
@@ -82,6 +103,8 @@ enum Place {
     Keys(EntryId),
     Sessions(Option<SessionId>),
     Remnants(Cursor),
+    /// The scripts from this rank on.
+    Scripts(Rank),
     End,
     Nothing,
 }
@@ -160,6 +183,14 @@ impl SnapshotWriter {
                         &mut self.rest,
                     );
                 }
+                if let Some(Removals { keys, forgotten }) = &state.removals {
+                    let row = Row::Commands {
+                        removed: keys.iter().map(|(id, key)| (id, *key)).collect(),
+                        forgotten: *forgotten,
+                        scripts: state.scripts.kept,
+                    };
+                    encode(&row, &mut self.rest);
+                }
                 self.place = Place::Keys(EntryId(0));
             }
             Place::Keys(last) => {
@@ -173,7 +204,15 @@ impl SnapshotWriter {
                         expires: known.expires,
                     };
                     let kept = state.eviction.kept(entry, known.position);
-                    encode(&Row::Key { key, kept }, &mut self.rest);
+                    let row = match known.database() {
+                        0 => Row::Key { key, kept },
+                        database => Row::KeyIn {
+                            database,
+                            key,
+                            kept,
+                        },
+                    };
+                    encode(&row, &mut self.rest);
                     if self.rest.len() >= max_bytes {
                         next = Place::Keys(entry);
                         break;
@@ -196,6 +235,14 @@ impl SnapshotWriter {
                 Some((next, remnant)) => {
                     encode(&Row::Remnant(remnant), &mut self.rest);
                     self.place = Place::Remnants(next);
+                }
+                None if state.scripts.count() > 0 => self.place = Place::Scripts(Rank::default()),
+                None => self.place = Place::End,
+            },
+            Place::Scripts(from) => match state.scripts.first_from(*from) {
+                Some((rank, name, source)) => {
+                    encode(&Row::Script { rank, name, source }, &mut self.rest);
+                    self.place = Place::Scripts((rank.0, rank.1 + 1));
                 }
                 None => self.place = Place::End,
             },
@@ -236,10 +283,12 @@ enum Stage {
     Nothing,
     Head,
     Settings,
-    /// Like remnants, these have no order of their own; the cache refuses duplicates.
+    Commands,
+    /// Like remnants and scripts, these have no order of their own; the cache refuses duplicates.
     Key,
     Session(SessionId),
     Remnant,
+    Script,
     End,
 }
 
@@ -338,19 +387,36 @@ impl SnapshotReader {
         };
         let stage = match &row {
             Row::Head { .. } => Stage::Head,
-            Row::Key { .. } => Stage::Key,
+            Row::Key { .. } | Row::KeyIn { .. } => Stage::Key,
+            Row::Commands { .. } => Stage::Commands,
+            Row::Script { .. } => Stage::Script,
             Row::Session(id, _) => Stage::Session(*id),
             Row::Remnant(_) => Stage::Remnant,
             Row::End(_) => Stage::End,
             Row::Settings(..) => Stage::Settings,
         };
-        let again = stage == self.stage && matches!(stage, Stage::Key | Stage::Remnant);
+        let again =
+            stage == self.stage && matches!(stage, Stage::Key | Stage::Remnant | Stage::Script);
         let begun = stage == Stage::Head || self.stage >= Stage::Head;
         if !rest.is_empty() || !begun || !(stage > self.stage || again) {
             return None;
         }
         self.stage = stage;
         self.restore(row).then_some(())
+    }
+
+    fn restore_key(&mut self, database: u8, row: &KeyRow<'_>, kept: Kept) -> bool {
+        let state = &mut self.cache.state;
+        let known = Entry::new(
+            database,
+            row.key,
+            (row.value, row.version, row.expires),
+            kept.position,
+        );
+        let for_policy = (row.entry, key_hash(row.key), known.size());
+        self.keys.push((row.entry, known));
+        (1..=state.entries_created).contains(&row.entry.0)
+            && state.eviction.restore(for_policy, kept)
     }
 
     /// Adds the row to the cache; false if the row is impossible.
@@ -374,16 +440,31 @@ impl SnapshotReader {
                 state.eviction = *eviction;
                 true
             }
-            Row::Key { key: row, kept } => {
-                let known = Entry::new(
-                    row.key,
-                    (row.value, row.version, row.expires),
-                    kept.position,
-                );
-                let for_policy = (row.entry, key_hash(row.key), known.size());
-                self.keys.push((row.entry, known));
-                (1..=state.entries_created).contains(&row.entry.0)
-                    && state.eviction.restore(for_policy, kept)
+            Row::Key { key, kept } => self.restore_key(0, &key, kept),
+            Row::KeyIn {
+                database,
+                key,
+                kept,
+            } => (1..DATABASES).contains(&database) && self.restore_key(database, &key, kept),
+            Row::Commands {
+                removed,
+                forgotten,
+                scripts,
+            } => {
+                let removals = state.removals.insert(Removals {
+                    forgotten,
+                    ..Removals::default()
+                });
+                state.scripts.kept = scripts;
+                scripts < u64::MAX / 2
+                    && removed
+                        .into_iter()
+                        .all(|(id, key)| id > forgotten && removals.keys.insert(id, key).is_none())
+            }
+            Row::Script { rank, name, source } => {
+                rank.1 <= state.scripts.kept
+                    && state.removals.is_some()
+                    && state.scripts.restore(name, source, rank)
             }
             Row::Session(id, session) => {
                 let session = session.validated();

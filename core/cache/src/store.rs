@@ -15,7 +15,8 @@ use flotilla_types::{Fingerprint, LogTime, NumberMap, Set, sort_by_key};
 pub struct Entry {
     /// The key, then the value: a request needs both, and waits for memory only once.
     bytes: EcoBytes,
-    key_len: usize,
+    key_len: u32,
+    database: u8,
     /// The log index of the latest write.
     pub version: u64,
     /// `None` if it does not expire.
@@ -29,6 +30,7 @@ pub(super) type Content<'a> = (&'a [u8], u64, Option<LogTime>);
 
 impl Entry {
     pub(super) fn new(
+        database: u8,
         key: &[u8],
         (value, version, expires): Content<'_>,
         position: Position,
@@ -38,7 +40,8 @@ impl Entry {
         bytes.extend_from_slice(value);
         Entry {
             bytes,
-            key_len: key.len(),
+            key_len: key.len() as u32,
+            database,
             version,
             expires,
             position,
@@ -49,21 +52,26 @@ impl Entry {
     pub(super) fn overwrite(&mut self, content: Content<'_>) {
         let (value, version, expires) = content;
         if value.len() == self.value().len() {
-            self.bytes.make_mut()[self.key_len..].copy_from_slice(value);
+            self.bytes.make_mut()[self.key_len as usize..].copy_from_slice(value);
             (self.version, self.expires) = (version, expires);
         } else {
-            *self = Entry::new(self.key(), content, self.position);
+            *self = Entry::new(self.database, self.key(), content, self.position);
         }
     }
 
     #[must_use]
+    pub fn database(&self) -> u8 {
+        self.database
+    }
+
+    #[must_use]
     pub fn key(&self) -> &[u8] {
-        &self.bytes[..self.key_len]
+        &self.bytes[..self.key_len as usize]
     }
 
     #[must_use]
     pub fn value(&self) -> &[u8] {
-        &self.bytes[self.key_len..]
+        &self.bytes[self.key_len as usize..]
     }
 
     /// Whether it has expired at `time`, removed or not.
@@ -75,7 +83,7 @@ impl Entry {
     #[must_use]
     pub fn versioned(&self) -> VersionedValue {
         let mut value = Bytes::from_owner(self.bytes.clone());
-        value.advance(self.key_len);
+        value.advance(self.key_len as usize);
         VersionedValue {
             value,
             version: self.version,
@@ -93,6 +101,18 @@ impl Entry {
     pub(super) fn known(&self) -> (u64, Position) {
         (self.size(), self.position)
     }
+}
+
+/// Redis's databases are numbered from 0. Operations and queries use database 0, unless they name another one.
+pub const DATABASES: u8 = 16;
+
+/// The keys of one database.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct KeyCount {
+    pub keys: u32,
+    /// Those with an expiry.
+    pub expiring: u32,
 }
 
 /// By [`EntryId`].
@@ -114,7 +134,7 @@ impl eviction::Entries for Entries {
 
 /// All keys, including expired ones that are not removed yet. Cloning is cheap.
 ///
-/// Invariants: `hashes` and `expiries` are indexes of `entries`, and `bytes` is the sum of the
+/// Invariants: `hashes`, `expiries` and `counts` are indexes of `entries`, and `bytes` is the sum of the
 /// lengths of all keys and values.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Store {
@@ -122,6 +142,7 @@ pub(super) struct Store {
     hashes: KeyIndex,
     expiries: Set<(LogTime, EntryId)>,
     bytes: u64,
+    counts: [KeyCount; DATABASES as usize],
     /// See [`Cache::memory_written`](super::Cache::memory_written).
     pub(super) written: u64,
 }
@@ -158,14 +179,22 @@ pub fn key_hash(key: &[u8]) -> u64 {
 }
 
 impl Store {
-    pub(super) fn find(&self, key: &[u8]) -> Option<(EntryId, &Entry)> {
-        self.find_hashed(key_hash(key), key)
+    /// An empty store in the place of another one.
+    pub(super) fn after(former: &Store) -> Store {
+        Store {
+            written: former.written + former.bytes,
+            ..Store::default()
+        }
     }
 
-    fn find_hashed(&self, hash: u64, key: &[u8]) -> Option<(EntryId, &Entry)> {
+    pub(super) fn find(&self, database: u8, key: &[u8]) -> Option<(EntryId, &Entry)> {
+        self.find_hashed(key_hash(key), database, key)
+    }
+
+    fn find_hashed(&self, hash: u64, database: u8, key: &[u8]) -> Option<(EntryId, &Entry)> {
         let candidates = self.hashes.get(hash);
         let mut candidates = candidates.map(|id| (id, &self.entries[id.0]));
-        candidates.find(|(_, entry)| entry.key() == key)
+        candidates.find(|(_, entry)| entry.database == database && entry.key() == key)
     }
 
     /// Brings the keys with these hashes into the processor's cache. To find one key, the processor waits for
@@ -197,14 +226,19 @@ impl Store {
         let hashes = Vec::from_iter(entries.iter().map(|(_, entry)| key_hash(entry.key())));
         self.hashes.prefetch(&hashes);
         entries.drain(..).zip(hashes).all(|((id, entry), hash)| {
-            self.find_hashed(hash, entry.key()).is_none() && self.insert_hashed(hash, id, entry)
+            self.find_hashed(hash, entry.database, entry.key())
+                .is_none()
+                && self.insert_hashed(hash, id, entry)
         })
     }
 
     fn insert_hashed(&mut self, hash: u64, id: EntryId, entry: Entry) -> bool {
         self.hashes.insert(hash, id);
         self.bytes += entry.size();
+        let count = &mut self.counts[usize::from(entry.database)];
+        count.keys += 1;
         if let Some(expires) = entry.expires {
+            count.expiring += 1;
             self.expiries.insert((expires, id));
         }
         self.entries.insert(id.0, entry).is_none()
@@ -222,10 +256,13 @@ impl Store {
         let expires = entry.expires;
         self.bytes = self.bytes - size + entry.size();
         if former != expires {
+            let count = &mut self.counts[usize::from(entry.database)];
             if let Some(former) = former {
+                count.expiring -= 1;
                 self.expiries.remove(&(former, id));
             }
             if let Some(expires) = expires {
+                count.expiring += 1;
                 self.expiries.insert((expires, id));
             }
         }
@@ -236,7 +273,10 @@ impl Store {
         let entry = self.entries.remove(id.0)?;
         self.bytes -= entry.size();
         self.hashes.remove(key_hash(entry.key()), id);
+        let count = &mut self.counts[usize::from(entry.database)];
+        count.keys -= 1;
         if let Some(expires) = entry.expires {
+            count.expiring -= 1;
             self.expiries.remove(&(expires, id));
         }
         Some(entry)
@@ -272,8 +312,22 @@ impl Store {
     }
 
     /// Expired keys that are not removed yet.
-    pub(super) fn expired(&self, time: LogTime) -> usize {
-        self.expiries.range(..=(time, EntryId(u64::MAX))).count()
+    pub(super) fn expired(&self, time: LogTime) -> impl Iterator<Item = EntryId> {
+        self.expiries
+            .range(..=(time, EntryId(u64::MAX)))
+            .map(|(_, id)| *id)
+    }
+
+    pub(super) fn counts(&self) -> &[KeyCount] {
+        &self.counts
+    }
+
+    /// The keys of a database that have not expired at `time`.
+    pub(super) fn count(&self, database: u8, time: LogTime) -> u64 {
+        let expired = self
+            .expired(time)
+            .filter(|id| self.entries[id.0].database == database);
+        u64::from(self.counts[usize::from(database)].keys) - expired.count() as u64
     }
 
     /// Whether a key expires after `time` and no later than `until`.
@@ -303,8 +357,18 @@ impl Store {
         let bytes: u64 = entries().map(|(_, entry)| entry.size()).sum();
         assert_eq!(self.bytes, bytes);
         assert_eq!(self.hashes.len(), self.len());
-        assert!(entries().all(|(id, entry)| self.find(entry.key()).is_some_and(|it| it.0 == id)));
+        assert!(entries().all(|(id, entry)| {
+            self.find(entry.database, entry.key())
+                .is_some_and(|it| it.0 == id)
+        }));
         let mortal = entries().filter_map(|(id, entry)| Some((entry.expires?, id)));
         assert_eq!(self.expiries, mortal.collect());
+        let mut counts = [KeyCount::default(); DATABASES as usize];
+        for (_, entry) in entries() {
+            let count = &mut counts[usize::from(entry.database)];
+            count.keys += 1;
+            count.expiring += u32::from(entry.expires.is_some());
+        }
+        assert_eq!(self.counts, counts);
     }
 }

@@ -1,6 +1,6 @@
 //! Requests as a person would write them.
 
-use super::command::{Condition, Expiry, Operation, TimeToLive};
+use super::command::{Condition, Expiry, Operation, RedisCommand, TimeToLive};
 use super::query::Query;
 use bytes::Bytes;
 use core::fmt::{Display, Formatter, Result};
@@ -95,6 +95,8 @@ impl Display for Operation {
                 write!(f, "let {} expire at {}", text(key), Instant(at.0))
             }
             Operation::RaiseLevel => f.write_str("raise the level"),
+            Operation::Redis(command) => command.fmt(f),
+            Operation::Unchanged { key, .. } => write!(f, "expect no change of {}", text(key)),
             Operation::Configure(settings) => {
                 for (place, (name, value)) in settings.iter().enumerate() {
                     let before = if place == 0 { "set" } else { "," };
@@ -147,9 +149,35 @@ impl Display for Query {
             Query::Count => f.write_str("count the keys"),
             Query::Expiry { key } => write!(f, "get the expiry of {}", text(key)),
             Query::Settings => f.write_str("get the settings"),
+            Query::Copies(index) => write!(f, "count the copies of entry {index}"),
+            Query::Watch { keys, .. } => write!(f, "watch {}", first(keys)),
+            Query::Redis(commands) => match &commands[..] {
+                [] => f.write_str("read nothing"),
+                [one] => one.fmt(f),
+                [first, rest @ ..] => write!(f, "{first} and {} more", rest.len()),
+            },
             Query::Scan { after, limit } => {
                 write!(f, "list all keys by age after {after}, at most {limit}")
             }
+        }
+    }
+}
+
+impl Display for RedisCommand {
+    fn fmt(&self, f: &mut Formatter<'_>) -> Result {
+        for (place, word) in self.words.iter().take(2 * TOLD).enumerate() {
+            match (place, text(word)) {
+                (0, name) => f.write_str(&name.to_ascii_uppercase())?,
+                (_, word) if word.is_empty() || word.contains(' ') => write!(f, " \"{word}\"")?,
+                (_, word) => write!(f, " {word}")?,
+            }
+        }
+        if self.words.len() > 2 * TOLD {
+            f.write_str(" …")?;
+        }
+        match self.database {
+            0 => Ok(()),
+            database => write!(f, " in database {database}"),
         }
     }
 }

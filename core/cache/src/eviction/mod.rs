@@ -248,6 +248,11 @@ impl Eviction {
             + self.history.as_ref().map_or(0, History::memory)
     }
 
+    /// Forgets all entries.
+    pub(super) fn clear(&mut self) {
+        *self = Eviction::new(self.kind, self.capacity);
+    }
+
     pub fn set_capacity(&mut self, capacity: u64) {
         self.capacity = capacity;
         self.active.policy().set_capacity(capacity);

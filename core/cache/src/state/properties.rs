@@ -242,14 +242,15 @@ proptest! {
         // Other tests cover refused operations and reads that find too much together.
         prop_assume!(cache.config.rejection(&operation).is_none());
         let unlimited = Config { found_bytes: u64::MAX, ..cache.config.clone() };
+        let mut applying = super::Applying { index, config: &unlimited, interpreter: None, work: 0, work_limit: 0 };
         let mut one_by_one = cache.state.clone();
         let (mut together, mut apart) = (Applied::none(), Applied::none());
         let done: Result<Vec<Answer>, Answer> = operations
             .iter()
-            .map(|one| one_by_one.execute((index, &unlimited), one, &mut apart))
+            .map(|one| one_by_one.execute(&mut applying, one, &mut apart))
             .collect();
         let before = cache.state.clone();
-        let answer = cache.state.execute((index, &unlimited), &operation, &mut together);
+        let answer = cache.state.execute(&mut applying, &operation, &mut together);
         cache.check_invariants();
         match (done, answer) {
             (Ok(answers), Ok(answer)) => {

@@ -1,7 +1,7 @@
 //! Whether a write fits into the cache, and which keys go to make room for it.
 
 use super::{Applied, Cache, RemovalReason, State};
-use crate::command::{Answer, EntryId};
+use crate::command::EntryId;
 use crate::config::{Config, PolicyKind};
 use crate::refusal::Refusal;
 
@@ -82,13 +82,10 @@ impl State {
         given: u64,
         more: Size,
         own: Option<EntryId>,
-    ) -> Result<(), Answer> {
+    ) -> Result<(), Refusal> {
         let capacity = self.capacity;
         if given > capacity {
-            return Err(Answer::Refused(Refusal::LargerThanCache {
-                given,
-                capacity,
-            }));
+            return Err(Refusal::LargerThanCache { given, capacity });
         }
         let has_room = match self.limits.refusing {
             None => !self.may_lack_room(given),
@@ -104,9 +101,7 @@ impl State {
                 self.fits(self.size(more, freed))
             }
         };
-        has_room
-            .then_some(())
-            .ok_or(Answer::Refused(Refusal::OutOfMemory))
+        has_room.then_some(()).ok_or(Refusal::OutOfMemory)
     }
 
     /// The keys that a policy which refuses may remove, in order.

@@ -1,0 +1,187 @@
+//! Finds, writes and removes entries, and keeps versions, sizes, expiry and eviction in step.
+
+use super::room::Size;
+use super::{Applied, RemovalReason, Removed, State};
+use crate::store::{Content, Entry, key_hash};
+use crate::{Answer, Config, EntryId, Query, Refusal, TimeToLive};
+use bytes::Bytes;
+use flotilla_types::{CalendarTime, Duration, LogTime};
+
+/// A key that was looked up for a write.
+pub(super) struct Place<'a> {
+    database: u8,
+    key: &'a [u8],
+    former: Former,
+}
+
+enum Former {
+    Absent,
+    Expired(EntryId),
+    Live { id: EntryId, size: u64 },
+}
+
+impl State {
+    pub(super) fn expiry(&self, ttl: Option<TimeToLive>) -> Option<LogTime> {
+        ttl.map(|ttl| self.time + Duration::micros(ttl.0))
+    }
+
+    /// A time in the past is accepted, and the key is gone at once.
+    pub(super) fn expiry_at(&self, at: CalendarTime, config: &Config) -> Result<LogTime, Refusal> {
+        let expires = self.calendar.unwrap_or_default().log_time(at);
+        let (given, limit) = (expires.since(self.time).0, config.ttl_max.0);
+        match given > limit {
+            true => Err(Refusal::TimeToLiveTooLong { given, limit }),
+            false => Ok(expires),
+        }
+    }
+
+    /// Where a write to the key goes, and what the key has now, unless that has expired.
+    pub(super) fn place<'a>(&self, database: u8, key: &'a [u8]) -> (Place<'a>, Option<&Entry>) {
+        let found = self.store.find(database, key);
+        let live = found
+            .map(|(_, entry)| entry)
+            .filter(|entry| !entry.is_expired(self.time));
+        let former = match (found, live) {
+            (None, _) => Former::Absent,
+            (Some((id, _)), None) => Former::Expired(id),
+            (Some((id, _)), Some(entry)) => Former::Live {
+                id,
+                size: entry.size(),
+            },
+        };
+        (
+            Place {
+                database,
+                key,
+                former,
+            },
+            live,
+        )
+    }
+
+    /// `None` if the key is absent or has expired.
+    pub(super) fn live(&self, key: &[u8]) -> Option<(EntryId, &Entry)> {
+        let found = self.store.find(0, key);
+        found.filter(|(_, cached)| !cached.is_expired(self.time))
+    }
+
+    /// `None` if the entry is absent or has expired.
+    pub(super) fn live_at(&self, entry: EntryId) -> Option<&Entry> {
+        let cached = self.store.get(entry);
+        cached.filter(|cached| !cached.is_expired(self.time))
+    }
+
+    pub(super) fn write(
+        &mut self,
+        place: Place<'_>,
+        content: Content<'_>,
+        out: &mut Applied,
+    ) -> Result<(), Refusal> {
+        let (value, ..) = content;
+        let given = (place.key.len() + value.len()) as u64;
+        let (more, own) = match place.former {
+            Former::Live { id, size } => (
+                Size {
+                    keys: 0,
+                    bytes: given.saturating_sub(size),
+                },
+                Some(id),
+            ),
+            Former::Absent | Former::Expired(_) => (Size::of_key(given), None),
+        };
+        self.check_room(given, more, own)?;
+        self.store.written += Size::of_key(given).memory();
+        // A new write to an expired key gets a new entry id.
+        let known = match place.former {
+            Former::Expired(entry) => {
+                self.remove_and_report(entry, RemovalReason::Expired, out);
+                None
+            }
+            Former::Live { id, .. } => {
+                let evicted = self.make_room(more, own, out);
+                // The key itself may have been evicted.
+                let stays = !evicted || self.store.get(id).is_some();
+                stays.then_some(id)
+            }
+            Former::Absent => None,
+        };
+        if let Some(id) = known {
+            let (entry, before) = self.store.update(id, |entry| entry.overwrite(content));
+            self.eviction.resize(id, entry.position, (before, given));
+            entry.position = self.eviction.access(id, entry.known());
+        } else {
+            self.make_room(Size::of_key(given), None, out);
+            self.entries_created += 1;
+            let id = EntryId(self.entries_created);
+            let position = self.eviction.insert(id, key_hash(place.key), given);
+            let entry = Entry::new(place.database, place.key, content, position);
+            let is_new = self.store.insert(id, entry);
+            debug_assert!(is_new, "{id} or its key was there already");
+        }
+        Ok(())
+    }
+
+    /// Returns whether the key existed.
+    pub(super) fn delete(&mut self, database: u8, key: &[u8], out: &mut Applied) -> bool {
+        let known = self.store.find(database, key);
+        let known = known.map(|(entry, cached)| (entry, cached.is_expired(self.time)));
+        match known {
+            Some((entry, true)) => self.remove_and_report(entry, RemovalReason::Expired, out),
+            Some((entry, false)) => drop(self.remove(entry)),
+            None => {}
+        }
+        known.is_some_and(|(_, expired)| !expired)
+    }
+
+    /// Removes an entry and reports it in `out`.
+    pub(super) fn remove_and_report(
+        &mut self,
+        entry: EntryId,
+        why: RemovalReason,
+        out: &mut Applied,
+    ) {
+        if let Some(gone) = self.remove(entry) {
+            let (size, key) = (gone.size(), Bytes::copy_from_slice(gone.key()));
+            out.removed.push(Removed { key, size, why });
+        }
+    }
+
+    pub(super) fn remove(&mut self, entry: EntryId) -> Option<Entry> {
+        self.eviction.remove(entry, &mut self.store.entries);
+        let gone = self.store.remove(entry)?;
+        if let Some(removals) = &mut self.removals {
+            removals.add(entry, &gone);
+        }
+        Some(gone)
+    }
+
+    pub(super) fn touch(&mut self, key: &Bytes, expires: Option<LogTime>) -> Answer {
+        let Some((id, _)) = self.live(key) else {
+            return Answer::Touched { existed: false };
+        };
+        let (entry, _) = self.store.update(id, |cached| cached.expires = expires);
+        entry.position = self.eviction.access(id, entry.known());
+        Answer::Touched { existed: true }
+    }
+
+    pub(super) fn record_uses(&mut self, query: &Query) {
+        for key in query.keys() {
+            if let Some((entry, _)) = self.live(key) {
+                self.record_use(entry);
+            }
+        }
+    }
+
+    /// Does nothing if the entry has left.
+    pub(crate) fn record_use(&mut self, id: EntryId) {
+        let entries = &mut self.store.entries;
+        let Some(entry) = entries.get(id.0) else {
+            return;
+        };
+        let position = self.eviction.access(id, entry.known());
+        // A change copies what a snapshot or the page's timeline shares, so make none without need.
+        if position != entry.position {
+            entries.get_mut(id.0).expect("it was just found").position = position;
+        }
+    }
+}

@@ -1,0 +1,453 @@
+//! The keys as a Redis command sees them. The command knows nothing of versions, sizes and eviction.
+
+use super::operations::{Applying, Executed};
+use super::watch::{REMEMBERED, Removals};
+use super::{Applied, Cache, State};
+use crate::store::{Entry, Store, key_hash};
+use crate::{Answer, Config, EntryId, RedisCommand, Refusal, Scripts};
+use bytes::Bytes;
+use core::cell::{Cell, RefCell};
+use flotilla_types::{CalendarTime, Fingerprint, Index, LogTime};
+
+/// The most work of a command, a transaction or a script. A unit is about one instruction of Lua, or 10 ns.
+/// It decides answers, so it changes only with the level, as do all charges.
+pub const MAX_WORK: u64 = 100_000_000;
+
+/// After this much work, the other commands of a series or a read wait for a later step.
+pub(super) const STEP_WORK: u64 = 500_000;
+
+const LOOKUP_WORK: u64 = 20;
+const WRITE_WORK: u64 = 50;
+/// For a key that a listing passes.
+const PASS_WORK: u64 = 2;
+const BYTES_PER_WORK: u64 = 16;
+
+/// Runs a Redis command, and returns its encoded reply.
+pub type Interpreter<'a> = &'a dyn Fn(&mut Keyspace<'_>, &RedisCommand) -> Bytes;
+
+/// All databases, of which one is selected. What takes `&self` changes nothing, and may run outside the log.
+pub struct Keyspace<'a> {
+    access: Access<'a>,
+    config: &'a Config,
+    database: u8,
+    /// At or after the time of the last entry.
+    now: LogTime,
+    /// Keys that expire by this time are absent.
+    expired_by: LogTime,
+    seed: Cell<u64>,
+    work_left: Cell<u64>,
+    /// Entries that were read, for the eviction policy.
+    used: RefCell<Vec<EntryId>>,
+    misses: Cell<u64>,
+}
+
+enum Access<'a> {
+    Read(&'a State),
+    Write(&'a mut State, &'a mut Applied, Index),
+}
+
+/// What Redis commands outside the log have found.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Replied {
+    /// To the first commands, and to at least one.
+    pub replies: Vec<Bytes>,
+    /// Of each lookup that found a key.
+    pub used: Vec<EntryId>,
+    pub misses: u64,
+}
+
+impl<'a> Keyspace<'a> {
+    fn new(access: Access<'a>, config: &'a Config, now: LogTime, seed: u64) -> Keyspace<'a> {
+        Keyspace {
+            access,
+            config,
+            database: 0,
+            now,
+            expired_by: now,
+            seed: Cell::new(seed),
+            work_left: Cell::new(MAX_WORK),
+            used: RefCell::default(),
+            misses: Cell::new(0),
+        }
+    }
+
+    fn state(&self) -> &State {
+        match &self.access {
+            Access::Read(state) => state,
+            Access::Write(state, ..) => state,
+        }
+    }
+
+    #[must_use]
+    pub fn limits(&self) -> &Config {
+        self.config
+    }
+
+    #[must_use]
+    pub fn database(&self) -> u8 {
+        self.database
+    }
+
+    #[must_use]
+    pub fn scripts(&self) -> &Scripts {
+        &self.state().scripts
+    }
+
+    /// Log time, as the calendar shows it.
+    #[must_use]
+    pub fn now(&self) -> CalendarTime {
+        self.state().calendar.unwrap_or_default().time(self.now)
+    }
+
+    /// The same on all servers that apply this entry.
+    #[must_use]
+    pub fn random(&self) -> u64 {
+        self.seed.set(Fingerprint::of(&self.seed.get()));
+        self.seed.get()
+    }
+
+    /// Counts work before it is done. After a refusal, no more is accepted.
+    pub fn charge(&self, work: u64) -> Result<(), Refusal> {
+        self.count(work);
+        match self.work_left.get() {
+            0 => Err(Refusal::TooMuchWork { limit: MAX_WORK }),
+            _ => Ok(()),
+        }
+    }
+
+    /// For work that the limits of keys and values bound. The next charge may be refused for it.
+    fn count(&self, work: u64) {
+        self.work_left
+            .set(self.work_left.get().saturating_sub(work));
+    }
+
+    /// The same for copying or comparing bytes.
+    pub fn count_bytes(&self, bytes: usize) {
+        self.count(bytes as u64 / BYTES_PER_WORK);
+    }
+
+    fn find(&self, key: &[u8]) -> Option<(EntryId, &Entry)> {
+        self.count(LOOKUP_WORK);
+        self.count_bytes(key.len());
+        let found = self.state().store.find(self.database, key);
+        found.filter(|(_, entry)| self.is_visible(entry))
+    }
+
+    fn is_visible(&self, entry: &Entry) -> bool {
+        entry.database() == self.database && !entry.is_expired(self.expired_by)
+    }
+
+    /// Counts as a use of the key.
+    #[must_use]
+    pub fn get(&self, key: &[u8]) -> Option<&Entry> {
+        let Some((id, entry)) = self.find(key) else {
+            self.misses.set(self.misses.get() + 1);
+            return None;
+        };
+        self.used.borrow_mut().push(id);
+        Some(entry)
+    }
+
+    /// Does not count as a use.
+    #[must_use]
+    pub fn peek(&self, key: &[u8]) -> Option<&Entry> {
+        self.find(key).map(|(_, entry)| entry)
+    }
+
+    #[must_use]
+    pub fn expiry(&self, entry: &Entry) -> Option<CalendarTime> {
+        let calendar = self.state().calendar.unwrap_or_default();
+        entry.expires.map(|expires| calendar.time(expires))
+    }
+
+    /// What the entry counts towards `maxmemory`.
+    #[must_use]
+    pub fn memory(&self, entry: &Entry) -> u64 {
+        super::room::Size::of_key(entry.size()).memory()
+    }
+
+    #[must_use]
+    pub fn key_count(&self) -> u64 {
+        let store = &self.state().store;
+        self.count(PASS_WORK * store.expired(self.expired_by).count() as u64);
+        store.count(self.database, self.expired_by)
+    }
+
+    /// The entries up to this one, youngest first. `None` stands for one that has expired, or belongs to another
+    /// database. A key keeps its place as long as it exists.
+    pub fn entries(&self, up_to: EntryId) -> impl Iterator<Item = (EntryId, Option<&Entry>)> {
+        let all = self.state().store.entries.range(0..=up_to.0).rev();
+        all.map(|(id, entry)| {
+            self.count(PASS_WORK);
+            (EntryId(id), self.is_visible(entry).then_some(entry))
+        })
+    }
+
+    #[must_use]
+    pub fn random_entry(&self) -> Option<&Entry> {
+        let all = &self.state().store.entries;
+        let (oldest, youngest) = (all.first()?.0, all.last()?.0);
+        let draw = || oldest + self.random() % (youngest - oldest + 1);
+        // Where ids have long gaps, the entry below a gap is chosen more often.
+        let mut drawn = (0..32).filter_map(|_| all.get(draw()));
+        let below = |id| self.entries(EntryId(id)).find_map(|(_, entry)| entry);
+        drawn
+            .find(|entry| self.is_visible(entry))
+            .or_else(|| below(draw()))
+            .or_else(|| below(youngest))
+    }
+}
+
+/// Only in the log.
+impl Keyspace<'_> {
+    fn writable(&mut self) -> (&mut State, &mut Applied, Index) {
+        match &mut self.access {
+            Access::Write(state, out, index) => (state, out, *index),
+            Access::Read(_) => unreachable!("reads outside the log get no `&mut Keyspace`"),
+        }
+    }
+
+    /// `database` is below [`DATABASES`](crate::DATABASES).
+    pub fn select(&mut self, database: u8) {
+        assert!(database < crate::DATABASES, "database {database}");
+        self.database = database;
+    }
+
+    /// Refuses a value of this length before it is made.
+    pub fn check_value(&self, bytes: u64) -> Result<(), Refusal> {
+        let (given, limit) = (bytes, self.config.value_bytes);
+        match given > limit {
+            true => Err(Refusal::ValueTooLong { given, limit }),
+            false => Ok(()),
+        }
+    }
+
+    fn check_sizes(&self, key: &[u8], value: &[u8]) -> Result<(), Refusal> {
+        match self.config.check_key_length(key) {
+            Some(refusal) => Err(refusal),
+            None => self.check_value(value.len() as u64),
+        }
+    }
+
+    fn log_time(&self, at: Option<CalendarTime>) -> Result<Option<LogTime>, Refusal> {
+        at.map(|at| self.state().expiry_at(at, self.config))
+            .transpose()
+    }
+
+    /// A time in the past deletes the key. After a refusal, nothing has changed.
+    pub fn set(
+        &mut self,
+        key: &[u8],
+        value: &[u8],
+        expires: Option<CalendarTime>,
+    ) -> Result<(), Refusal> {
+        self.check_sizes(key, value)?;
+        match self.log_time(expires)? {
+            Some(expires) if expires <= self.now => {
+                self.delete(key);
+                Ok(())
+            }
+            expires => self.write(key, value, |_| expires),
+        }
+    }
+
+    /// Like [`Keyspace::set`], but the key keeps its expiry.
+    pub fn set_value(&mut self, key: &[u8], value: &[u8]) -> Result<(), Refusal> {
+        self.check_sizes(key, value)?;
+        self.write(key, value, |before| before)
+    }
+
+    /// Sets all keys, without an expiry, or none.
+    pub fn set_all(&mut self, pairs: &[[Bytes; 2]]) -> Result<(), Refusal> {
+        let may_fail = |[key, value]: &[Bytes; 2]| {
+            self.check_sizes(key, value).is_err()
+                || self.state().may_lack_room((key.len() + value.len()) as u64)
+        };
+        let set = |keyspace: &mut Keyspace<'_>| {
+            pairs
+                .iter()
+                .try_for_each(|[key, value]| keyspace.set(key, value, None))
+        };
+        match pairs.iter().any(may_fail) {
+            true => self.all_or_nothing(set),
+            false => {
+                self.state()
+                    .store
+                    .prefetch(&Vec::from_iter(pairs.iter().map(|[key, _]| key_hash(key))));
+                set(self)
+            }
+        }
+    }
+
+    fn write(
+        &mut self,
+        key: &[u8],
+        value: &[u8],
+        expiry: impl FnOnce(Option<LogTime>) -> Option<LogTime>,
+    ) -> Result<(), Refusal> {
+        self.count(WRITE_WORK);
+        self.count_bytes(key.len() + value.len());
+        let database = self.database;
+        let (state, out, index) = self.writable();
+        let (place, before) = state.place(database, key);
+        let expires = expiry(before.and_then(|entry| entry.expires));
+        state.write(place, (value, index.0, expires), out)
+    }
+
+    /// Does nothing if the key is absent. A time in the past deletes it. WATCH notices the change.
+    pub fn set_expiry(&mut self, key: &[u8], expires: Option<CalendarTime>) -> Result<(), Refusal> {
+        let expires = self.log_time(expires)?;
+        if expires.is_some_and(|expires| expires <= self.now) {
+            self.delete(key);
+        } else if let Some((id, _)) = self.find(key) {
+            self.count(WRITE_WORK);
+            let (state, _, index) = self.writable();
+            let (entry, _) = state.store.update(id, |entry| {
+                (entry.version, entry.expires) = (index.0, expires)
+            });
+            entry.position = state.eviction.access(id, entry.known());
+        }
+        Ok(())
+    }
+
+    /// Returns whether the key existed.
+    pub fn delete(&mut self, key: &[u8]) -> bool {
+        self.count(WRITE_WORK);
+        self.count_bytes(key.len());
+        let database = self.database;
+        let (state, out, _) = self.writable();
+        state.delete(database, key, out)
+    }
+
+    /// Deletes all keys of one database, or of all.
+    pub fn flush(&mut self, database: Option<u8>) -> Result<(), Refusal> {
+        let store = &self.state().store;
+        let all = store.len();
+        let doomed = database.map_or(all, |database| {
+            store.counts()[usize::from(database)].keys as usize
+        });
+        if doomed == all && all > REMEMBERED {
+            self.charge(PASS_WORK * REMEMBERED as u64)?;
+            let (state, ..) = self.writable();
+            state.store = Store::after(&state.store);
+            state.eviction.clear();
+            state.removals = Some(Removals {
+                forgotten: state.entries_created,
+                ..Removals::default()
+            });
+        } else if doomed > 0 {
+            self.charge(PASS_WORK * all as u64 + LOOKUP_WORK * doomed as u64)?;
+            let (state, ..) = self.writable();
+            let entries = state.store.entries.iter();
+            let entries =
+                entries.filter(|(_, entry)| database.is_none_or(|it| it == entry.database()));
+            for id in Vec::from_iter(entries.map(|(id, _)| EntryId(id))) {
+                state.remove(id);
+            }
+        }
+        Ok(())
+    }
+
+    /// `is_loaded`: for SCRIPT LOAD, whose scripts stay longer than those of EVAL.
+    pub fn keep_script(&mut self, name: &[u8], source: &[u8], is_loaded: bool) {
+        self.writable().0.scripts.keep(name, source, is_loaded);
+    }
+
+    pub fn flush_scripts(&mut self) {
+        self.writable().0.scripts = Scripts::default();
+    }
+
+    /// Undoes all changes if `change` fails.
+    pub fn all_or_nothing<T, E>(
+        &mut self,
+        change: impl FnOnce(&mut Keyspace<'_>) -> Result<T, E>,
+    ) -> Result<T, E> {
+        let (state, out, _) = self.writable();
+        let (before, removed, used) = (state.clone(), out.removed.len(), self.used.get_mut().len());
+        change(self).inspect_err(|_| {
+            self.used.get_mut().truncate(used);
+            let (state, out, _) = self.writable();
+            *state = before;
+            out.removed.truncate(removed);
+        })
+    }
+}
+
+impl State {
+    /// An error is `Err`, so that it undoes a transaction.
+    pub(super) fn interpret(
+        &mut self,
+        applying: &mut Applying<'_>,
+        command: &RedisCommand,
+        out: &mut Applied,
+    ) -> Executed {
+        let interpreter = applying.interpreter.ok_or(Refusal::NoInterpreter)?;
+        self.removals.get_or_insert_default();
+        let (now, seed) = (self.time, Fingerprint::of(&(applying.index, applying.work)));
+        let mut keyspace = Keyspace::new(
+            Access::Write(self, out, applying.index),
+            applying.config,
+            now,
+            seed,
+        );
+        keyspace.select(command.database);
+        keyspace.work_left.set(applying.work_limit - applying.work);
+        keyspace.charge(LOOKUP_WORK)?;
+        let reply = interpreter(&mut keyspace, command);
+        applying.work = applying.work_limit - keyspace.work_left.get();
+        for id in keyspace.used.into_inner() {
+            // A write has counted its use already.
+            if self
+                .store
+                .get(id)
+                .is_some_and(|entry| entry.version != applying.index.0)
+            {
+                self.record_use(id);
+            }
+        }
+        match reply.starts_with(b"-") {
+            true => Err(Answer::Reply(reply)),
+            false => Ok(Answer::Reply(reply)),
+        }
+    }
+}
+
+impl Cache {
+    /// Runs Redis commands that only read, until they have found `found_bytes` or taken a step's time. `now` is
+    /// as for [`Cache::find`]. Keys that expire by `expired_by` are absent, like those that the log has expired.
+    pub fn read(
+        &self,
+        commands: &[RedisCommand],
+        now: LogTime,
+        expired_by: LogTime,
+        seed: u64,
+        interpreter: impl Fn(&Keyspace<'_>, &RedisCommand) -> Bytes,
+    ) -> Replied {
+        if commands.len() > 1 {
+            let keys = commands.iter().filter_map(|command| command.words.get(1));
+            self.state
+                .store
+                .prefetch(&Vec::from_iter(keys.map(|key| key_hash(key))));
+        }
+        let mut keyspace = Keyspace::new(Access::Read(&self.state), &self.config, now, seed);
+        keyspace.expired_by = expired_by.max(self.state.time);
+        let (mut replies, mut bytes, mut work) = (Vec::with_capacity(commands.len()), 0, 0);
+        for command in commands {
+            keyspace.database = command.database;
+            keyspace.work_left.set(MAX_WORK);
+            let reply = interpreter(&keyspace, command);
+            bytes += reply.len() as u64;
+            work += MAX_WORK - keyspace.work_left.get();
+            replies.push(reply);
+            if bytes >= self.config.found_bytes || work >= STEP_WORK {
+                break;
+            }
+        }
+        Replied {
+            replies,
+            used: keyspace.used.into_inner(),
+            misses: keyspace.misses.get(),
+        }
+    }
+}

@@ -1,0 +1,265 @@
+//! Executes operations, alone and in batches and series.
+
+use super::keyspace::{Interpreter, MAX_WORK, STEP_WORK};
+use super::{Applied, State};
+use crate::store::{Entry, key_hash};
+use crate::{Answer, Condition, Config, Expiry, Operation, Refusal};
+use bytes::Bytes;
+use flotilla_types::Index;
+
+/// `Err` if the operation changed nothing; a batch then fails as a whole.
+pub(super) type Executed = Result<Answer, Answer>;
+
+/// What the operations of one entry share.
+pub(super) struct Applying<'a> {
+    pub(super) index: Index,
+    pub(super) config: &'a Config,
+    pub(super) interpreter: Option<Interpreter<'a>>,
+    /// Of its Redis commands so far.
+    pub(super) work: u64,
+    /// Where the work of the present command or transaction must end.
+    pub(super) work_limit: u64,
+}
+
+impl State {
+    /// Executes an operation that [`Config::rejection`] accepts.
+    pub(super) fn execute(
+        &mut self,
+        applying: &mut Applying<'_>,
+        operation: &Operation,
+        out: &mut Applied,
+    ) -> Executed {
+        let (index, config) = (applying.index, applying.config);
+        match operation {
+            Operation::Put { key, value, ttl } => {
+                let expires = self.expiry(*ttl);
+                let (place, _) = self.place(0, key);
+                self.write(place, (value, index.0, expires), out)?;
+                Ok(Answer::Written { version: index.0 })
+            }
+            Operation::Delete { key } => Ok(Answer::Deleted {
+                existed: self.delete(0, key, out),
+            }),
+            Operation::Redis(command) => self.interpret(applying, command, out),
+            Operation::Unchanged {
+                database,
+                key,
+                seen,
+            } => match self.is_unchanged(*database, key, *seen) {
+                true => Ok(Answer::AsExpected),
+                false => Err(Answer::NotSwapped { current: None }),
+            },
+            Operation::Read(query) => {
+                let found = self.find(query, (self.time, config))?;
+                self.record_uses(query);
+                Ok(Answer::Found(found))
+            }
+            Operation::Touch { key, ttl } => Ok(self.touch(key, self.expiry(*ttl))),
+            Operation::ExpireAt { key, at } => {
+                let expires = self.expiry_at(*at, config)?;
+                Ok(self.touch(key, Some(expires)))
+            }
+            Operation::RaiseLevel => Ok(Answer::Configured),
+            Operation::Configure(_) => Err(Answer::Refused(Refusal::BatchInBatch)),
+            Operation::CompareAndSwap {
+                key,
+                expected,
+                value,
+                ttl,
+            } => {
+                let (place, known) = self.place(0, key);
+                let current = known.map(|cached| cached.version);
+                if current != *expected {
+                    return Err(Answer::NotSwapped { current });
+                }
+                let expires = self.expiry(*ttl);
+                self.write(place, (value, index.0, expires), out)?;
+                Ok(Answer::Written { version: index.0 })
+            }
+            Operation::Increment { key, by } => self.increment(index, (key, *by), out),
+            Operation::Batch(operations) => self.batch(applying, operations, out),
+            Operation::Append { key, value } => self.append((index, config), (key, value), out),
+            Operation::PutWhen {
+                key,
+                value,
+                when,
+                expiry,
+            } => {
+                let (place, known) = self.place(0, key);
+                let current = known.map(|cached| cached.version);
+                let holds = match when {
+                    Condition::Always => true,
+                    Condition::IfAbsent => current.is_none(),
+                    Condition::IfPresent => current.is_some(),
+                };
+                if !holds {
+                    return Ok(Answer::NotSwapped { current });
+                }
+                let expires = match expiry {
+                    Expiry::Kept => known.and_then(|cached| cached.expires),
+                    Expiry::Never => None,
+                    Expiry::After(ttl) => self.expiry(Some(*ttl)),
+                    Expiry::At(at) => Some(self.expiry_at(*at, config)?),
+                };
+                self.write(place, (value, index.0, expires), out)?;
+                Ok(Answer::Written { version: index.0 })
+            }
+            Operation::Expect { key, version } => {
+                let current = self.live(key).map(|(_, cached)| cached.version);
+                match current == *version {
+                    true => Ok(Answer::AsExpected),
+                    false => Err(Answer::NotSwapped { current }),
+                }
+            }
+            Operation::Series(operations) => Ok(self.series(applying, operations, out)),
+        }
+    }
+
+    fn increment(&mut self, index: Index, (key, by): (&Bytes, i64), out: &mut Applied) -> Executed {
+        let (place, cached) = self.place(0, key);
+        let expires = cached.and_then(|cached| cached.expires);
+        let Some(before) = cached.map_or(Some(0), |cached| parse_number(cached.value())) else {
+            return Err(Answer::Refused(Refusal::NotANumber));
+        };
+        let Some(value) = before.checked_add(by) else {
+            return Err(Answer::Refused(Refusal::Overflow { value: before, by }));
+        };
+        let (text, version) = (value.to_string(), index.0);
+        self.write(place, (text.as_bytes(), version, expires), out)?;
+        Ok(Answer::Counted { value, version })
+    }
+
+    fn append(
+        &mut self,
+        (index, config): (Index, &Config),
+        (key, value): (&Bytes, &Bytes),
+        out: &mut Applied,
+    ) -> Executed {
+        let (place, cached) = self.place(0, key);
+        let expires = cached.and_then(|cached| cached.expires);
+        let before = cached.map_or(&[][..], Entry::value);
+        let (given, limit) = ((before.len() + value.len()) as u64, config.value_bytes);
+        if given > limit {
+            return Err(Answer::Refused(Refusal::ValueTooLong { given, limit }));
+        }
+        let (whole, version) = ([before, value].concat(), index.0);
+        self.write(place, (&whole, version, expires), out)?;
+        let bytes = given;
+        Ok(Answer::Appended { bytes, version })
+    }
+
+    /// `found_bytes` limits what all reads find together. A failed batch changes nothing: the state
+    /// goes back to a copy. Without a copy, writes change the store in place, so there is one only if
+    /// an operation may fail after another one has changed something.
+    fn batch(
+        &mut self,
+        applying: &mut Applying<'_>,
+        operations: &[Operation],
+        out: &mut Applied,
+    ) -> Executed {
+        let expects = |operation: &&Operation| matches!(operation, Operation::Expect { .. });
+        let mut later = operations.iter().skip_while(expects).skip(1);
+        // A script may fail after it has written.
+        let has_commands = operations
+            .iter()
+            .any(|one| matches!(one, Operation::Redis(_)));
+        let copy =
+            (has_commands || later.any(|operation| self.may_fail(operation))).then(|| self.clone());
+        let removed = out.removed.len();
+        self.prefetch(operations);
+        let mut answers = Vec::with_capacity(operations.len());
+        let mut found = 0;
+        for (operation, at) in operations.iter().zip(0..) {
+            let done = self.execute(applying, operation, out);
+            match done
+                .and_then(|answer| limit_found(answer, &mut found, applying.config.found_bytes))
+            {
+                Ok(answer) => answers.push(answer),
+                Err(answer) => {
+                    if let Some(copy) = copy {
+                        *self = copy;
+                    }
+                    out.removed.truncate(removed);
+                    let answer = Box::new(answer);
+                    return Err(Answer::BatchNotDone { at, answer });
+                }
+            }
+        }
+        Ok(Answer::Batch(answers))
+    }
+
+    fn prefetch(&self, operations: &[Operation]) {
+        if operations.len() > 1 {
+            let keys = operations.iter().filter_map(Operation::key);
+            self.store
+                .prefetch(&Vec::from_iter(keys.map(|key| key_hash(key))));
+        }
+    }
+
+    fn may_fail(&self, operation: &Operation) -> bool {
+        match operation {
+            Operation::PutWhen {
+                expiry: Expiry::At(_),
+                ..
+            } => true,
+            Operation::Put { key, value, .. } | Operation::PutWhen { key, value, .. } => {
+                self.may_lack_room((key.len() + value.len()) as u64)
+            }
+            Operation::Delete { .. } | Operation::Touch { .. } => false,
+            _ => true,
+        }
+    }
+
+    /// Executes an operation, unless a limit forbids it.
+    pub(super) fn answer(
+        &mut self,
+        applying: &mut Applying<'_>,
+        operation: &Operation,
+        out: &mut Applied,
+    ) -> Answer {
+        applying.work_limit = applying.work + MAX_WORK;
+        match applying.config.rejection(operation) {
+            Some(answer) => answer,
+            None => self
+                .execute(applying, operation, out)
+                .unwrap_or_else(|not_done| not_done),
+        }
+    }
+
+    fn series(
+        &mut self,
+        applying: &mut Applying<'_>,
+        operations: &[Operation],
+        out: &mut Applied,
+    ) -> Answer {
+        self.prefetch(operations);
+        let mut answers = Vec::with_capacity(operations.len());
+        let mut found = 0;
+        for operation in operations {
+            let answer = self.answer(applying, operation, out);
+            found += answer.found_bytes();
+            answers.push(answer);
+            if found >= applying.config.found_bytes || applying.work >= STEP_WORK {
+                break;
+            }
+        }
+        Answer::Series(answers)
+    }
+}
+
+/// The value as a number, if an increment would write it the same way. So `+1` and `01` are not
+/// numbers, and adding 0 never changes a value.
+fn parse_number(value: &[u8]) -> Option<i64> {
+    let number: i64 = core::str::from_utf8(value).ok()?.parse().ok()?;
+    (number.to_string().as_bytes() == value).then_some(number)
+}
+
+/// The answer, unless the reads of a batch have found more than `limit` bytes so far.
+fn limit_found(answer: Answer, sum: &mut u64, limit: u64) -> Executed {
+    *sum += answer.found_bytes();
+    if *sum > limit {
+        let found = *sum;
+        return Err(Answer::Refused(Refusal::FoundTooLarge { found, limit }));
+    }
+    Ok(answer)
+}

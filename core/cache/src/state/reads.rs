@@ -1,0 +1,106 @@
+//! Answers queries. They see database 0, unless they name another one.
+
+use super::State;
+use crate::store::entries_after;
+use crate::{Config, Description, EntryId, Found, Query, Refusal};
+use bytes::Bytes;
+use flotilla_types::{Level, LogTime};
+
+impl State {
+    /// Refuses a read of several keys that finds more than `found_bytes`. `now` is the time for which
+    /// it says how long keys still live.
+    pub(super) fn find(
+        &self,
+        query: &Query,
+        (now, config): (LogTime, &Config),
+    ) -> Result<Found, Refusal> {
+        let max_bytes = config.found_bytes;
+        let value = |key: &Bytes| self.live(key).map(|(_, cached)| cached.versioned());
+        match query {
+            // `value_bytes` limits a single value.
+            Query::Get { key } => Ok(Found::Value(value(key))),
+            Query::GetMany { keys } => {
+                let live = keys.iter().filter_map(|key| self.live(key));
+                let found = live.map(|(_, cached)| cached.value().len() as u64).sum();
+                match found > max_bytes {
+                    true => Err(Refusal::FoundTooLarge {
+                        found,
+                        limit: max_bytes,
+                    }),
+                    false => Ok(Found::Values(keys.iter().map(value).collect())),
+                }
+            }
+            Query::List {
+                prefix,
+                after,
+                limit,
+            } => Ok(self.page(prefix, after.as_deref(), (*limit, max_bytes))),
+            Query::Describe { keys } => {
+                let describe = |key: &Bytes| {
+                    self.live(key).map(|(_, cached)| Description {
+                        version: cached.version,
+                        bytes: cached.value().len() as u64,
+                        left: cached.expires.map(|expires| expires.since(now)),
+                    })
+                };
+                Ok(Found::Described(keys.iter().map(describe).collect()))
+            }
+            Query::Count => Ok(Found::Counted {
+                keys: self.store.count(0, self.time),
+            }),
+            Query::Scan { after, limit } => Ok(self.scan(*after, (*limit, max_bytes))),
+            Query::Expiry { key } => {
+                let calendar = self.calendar.unwrap_or_default();
+                let expires = self.live(key).map(|(_, cached)| cached.expires);
+                Ok(Found::Expiry(expires.map(|at| Some(calendar.time(at?)))))
+            }
+            Query::Settings => Ok(Found::Settings(Level::TWO, config.named())),
+            Query::Watch { database, keys } => Ok(Found::Watched(
+                keys.iter().map(|key| self.seen(*database, key)).collect(),
+            )),
+            Query::Redis(_) => Err(Refusal::NoInterpreter),
+            // A cache knows no other servers.
+            Query::Copies(_) => Ok(Found::Copies(1)),
+        }
+    }
+
+    /// At most `limit` keys and `max_bytes` bytes, but at least one entry. Expired keys count as
+    /// well, so that a page never takes long.
+    fn scan(&self, after: EntryId, (limit, max_bytes): (u32, u64)) -> Found {
+        let (mut keys, mut bytes, mut last) = (Vec::new(), 0, after);
+        for ((entry, known), passed) in entries_after(&self.store.entries, after).zip(0..) {
+            if passed == limit || bytes >= max_bytes {
+                let next = Some(last);
+                return Found::Scanned { keys, next };
+            }
+            last = entry;
+            bytes += known.key().len() as u64;
+            if known.database() == 0 && !known.is_expired(self.time) {
+                keys.push(Bytes::copy_from_slice(known.key()));
+            }
+        }
+        Found::Scanned { keys, next: None }
+    }
+
+    /// At most `limit` keys and `max_bytes` bytes, but at least one key if there is any: a client
+    /// could not continue after an empty page.
+    fn page(&self, prefix: &[u8], after: Option<&[u8]>, (limit, max_bytes): (u32, u64)) -> Found {
+        let all = self.store.with_prefix(prefix).into_iter();
+        let later = all
+            .map(|(_, known)| known)
+            .filter(|known| after.is_none_or(|after| known.key() > after));
+        let mut found = later.filter(|known| known.database() == 0 && !known.is_expired(self.time));
+        let mut keys: Vec<(Bytes, u64)> = Vec::new();
+        let mut bytes = 0;
+        let more = found.any(|known| {
+            bytes += known.key().len() as u64;
+            let full = keys.len() as u64 >= u64::from(limit);
+            if full || (bytes > max_bytes && !keys.is_empty()) {
+                return true;
+            }
+            keys.push((Bytes::copy_from_slice(known.key()), known.version));
+            false
+        });
+        Found::Page { keys, more }
+    }
+}

@@ -1,0 +1,76 @@
+//! Whether a key has changed since WATCH saw it.
+//!
+//! A key that exists has a version. For one that was absent, the cache remembers the youngest keys that have
+//! left: only a key that was created since can have come and gone.
+
+use super::State;
+use crate::EntryId;
+use crate::store::Entry;
+use flotilla_types::{Fingerprint, NumberMap};
+use serde::{Deserialize, Serialize};
+
+/// If more keys came and went since WATCH, an absent key counts as changed.
+pub(super) const REMEMBERED: usize = 4_096;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum Seen {
+    Version(u64),
+    /// The key was absent, and this was the youngest entry that the cache had ever had.
+    Absent(EntryId),
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(crate) struct Removals {
+    /// The digests of database and key, by [`EntryId`].
+    pub(crate) keys: NumberMap<u64>,
+    /// The youngest entry that has left and is not in `keys`.
+    pub(crate) forgotten: u64,
+}
+
+fn digest(database: u8, key: &[u8]) -> u64 {
+    Fingerprint::of(&(database, key))
+}
+
+impl Removals {
+    pub(super) fn add(&mut self, id: EntryId, entry: &Entry) {
+        if id.0 <= self.forgotten {
+            return;
+        }
+        self.keys
+            .insert(id.0, digest(entry.database(), entry.key()));
+        if self.keys.len() > REMEMBERED
+            && let Some((oldest, _)) = self.keys.first()
+        {
+            self.forgotten = oldest;
+            self.keys.pop_first();
+        }
+    }
+
+    fn may_have(&self, database: u8, key: &[u8], after: EntryId) -> bool {
+        let wanted = digest(database, key);
+        let mut later = self.keys.range(after.0.saturating_add(1)..=u64::MAX);
+        self.forgotten > after.0 || later.any(|(_, known)| *known == wanted)
+    }
+}
+
+impl State {
+    pub(super) fn seen(&self, database: u8, key: &[u8]) -> Seen {
+        match self.place(database, key) {
+            (_, Some(entry)) => Seen::Version(entry.version),
+            (_, None) => Seen::Absent(EntryId(self.entries_created)),
+        }
+    }
+
+    pub(super) fn is_unchanged(&self, database: u8, key: &[u8], seen: Seen) -> bool {
+        let Seen::Absent(youngest) = seen else {
+            return self.seen(database, key) == seen;
+        };
+        let is_there = self
+            .store
+            .find(database, key)
+            .is_some_and(|(id, entry)| id > youngest || !entry.is_expired(self.time));
+        let removals = self.removals.as_ref();
+        !is_there && !removals.is_some_and(|all| all.may_have(database, key, youngest))
+    }
+}

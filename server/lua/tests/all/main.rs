@@ -1,0 +1,7 @@
+//! The engine, through its interface. `server/tests/scripts.txt` compares its replies with Redis's.
+
+mod context;
+mod determinism;
+mod limits;
+mod replies;
+mod sandbox;
