@@ -11,6 +11,7 @@ pub use flotilla_cache as cache;
 pub use flotilla_check as check;
 pub use flotilla_client as client;
 pub use flotilla_raft as raft;
+pub use flotilla_redis as redis;
 pub use flotilla_replica as replica;
 pub use flotilla_sim as sim;
 pub use flotilla_storage as storage;

@@ -5,10 +5,6 @@ use bytes::Bytes;
 use core::fmt::Debug;
 use core::panic::RefUnwindSafe;
 
-/// The most work of a command, a transaction or a script. A unit is about one instruction of Lua, or
-/// 10 ns. It decides answers, so it changes only with the level.
-pub const MAX_WORK: u64 = 100_000_000;
-
 /// Runs scripts when their entries are applied. All servers of a cluster need the same engine, and its
 /// results, its calls and its charges must depend on nothing but the script and the replies.
 pub trait ScriptEngine: Debug + Send + Sync + RefUnwindSafe {
@@ -55,7 +51,7 @@ pub trait ScriptContext {
     /// Runs a command, and charges its work. `words` is not empty. The reply has the shape of `version`.
     fn call(&mut self, words: &[Bytes], version: Version) -> Result<Value, Stopped>;
 
-    /// Counts work towards [`MAX_WORK`].
+    /// Counts work towards [`MAX_WORK`](crate::MAX_WORK).
     fn charge(&mut self, work: u64) -> Result<(), Stopped>;
 }
 

@@ -1,7 +1,41 @@
-//! The commands of Redis.
+//! The commands of Redis: [one table](COMMANDS), and one function for each.
+//!
+//! A command travels through the log as its arguments. When its entry is applied, [`execute`] runs its function
+//! against the cache's [`Keyspace`](flotilla_cache::Keyspace). One that only reads may also run outside the log, with
+//! [`read`]. The functions know nothing of versions, eviction, sessions or connections.
+//!
+//! To add a command, add a row to `table.rs`, and its function and test to the file of its family, such as
+//! `strings.rs`. `COMMAND`, `docs/commands.md` and random commands follow from the row.
 
+mod arguments;
+mod bitfield;
+mod bits;
+mod command;
+mod describe;
 mod engine;
+mod expiry;
+mod interpreter;
+mod keys;
+mod lcs;
+mod line;
+mod numbers;
+mod pattern;
+mod scripts;
+mod server;
+mod strings;
+mod syntax;
+mod table;
+#[cfg(test)]
+mod testing;
 mod value;
 
-pub use engine::{MAX_WORK, Script, ScriptContext, ScriptEngine, ScriptError, Stopped};
+pub use arguments::{Error, Outcome, database, integer, number, quoted};
+pub use command::{Command, Family, Flag, Run, ServerCommand, find};
+pub use engine::{Script, ScriptContext, ScriptEngine, ScriptError, Stopped};
+pub use flotilla_cache::MAX_WORK;
+pub use interpreter::{execute, expires_by, keys_of, read};
+pub use line::split_line;
+pub use pattern::matches;
+pub use syntax::random_word;
+pub use table::COMMANDS;
 pub use value::{Value, Version};

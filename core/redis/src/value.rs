@@ -1,7 +1,10 @@
 //! Replies, and their encoding in RESP2 and RESP3.
 //! <https://redis.io/docs/latest/develop/reference/protocol-spec/>
 
+use crate::arguments::number;
 use bytes::Bytes;
+use core::fmt::{self, Display, Formatter};
+use flotilla_cache::{RedisCommand, text};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Version {
@@ -31,4 +34,305 @@ pub enum Value {
     BigNumber(Bytes),
     /// With its format, like `txt`.
     Verbatim([u8; 3], Bytes),
+}
+
+impl Version {
+    #[must_use]
+    pub fn of(command: &RedisCommand) -> Version {
+        if command.resp3 {
+            Version::Resp3
+        } else {
+            Version::Resp2
+        }
+    }
+}
+
+impl From<i64> for Value {
+    fn from(number: i64) -> Value {
+        Value::Integer(number)
+    }
+}
+
+/// A count or a length.
+impl From<usize> for Value {
+    fn from(count: usize) -> Value {
+        Value::Integer(count as i64)
+    }
+}
+
+/// As most commands say it: 1 or 0.
+impl From<bool> for Value {
+    fn from(yes: bool) -> Value {
+        Value::Integer(yes.into())
+    }
+}
+
+impl From<Option<Bytes>> for Value {
+    fn from(bytes: Option<Bytes>) -> Value {
+        bytes.map_or(Value::Nil, Value::Bulk)
+    }
+}
+
+impl FromIterator<Value> for Value {
+    fn from_iter<T: IntoIterator<Item = Value>>(items: T) -> Value {
+        Value::Array(items.into_iter().collect())
+    }
+}
+
+/// More than the type and the length of a value take in RESP.
+const HEADER_BYTES: usize = 16;
+
+/// How deep [`Value::decode`] follows arrays in arrays.
+const MAX_DEPTH: usize = 200;
+
+impl Value {
+    pub const OK: Value = Value::status("OK");
+
+    #[must_use]
+    pub const fn status(text: &'static str) -> Value {
+        Value::Status(Bytes::from_static(text.as_bytes()))
+    }
+
+    #[must_use]
+    pub fn text(text: impl Into<String>) -> Value {
+        Value::Bulk(text.into().into())
+    }
+
+    /// A map whose keys are names.
+    pub fn fields(fields: impl IntoIterator<Item = (&'static str, Value)>) -> Value {
+        let fields = fields.into_iter();
+        Value::Map(
+            fields
+                .map(|(name, value)| (Value::Bulk(name.into()), value))
+                .collect(),
+        )
+    }
+
+    /// Its encoded bytes, roughly.
+    #[must_use]
+    pub fn size(&self) -> usize {
+        HEADER_BYTES
+            + match self {
+                Value::Status(bytes)
+                | Value::Bulk(bytes)
+                | Value::BigNumber(bytes)
+                | Value::Verbatim(_, bytes) => bytes.len(),
+                Value::Error(text) => text.len(),
+                Value::Array(items) | Value::Set(items) => items
+                    .iter()
+                    .map(Value::size)
+                    .fold(0, usize::saturating_add)
+                    .min(usize::MAX / 2),
+                Value::Map(pairs) => pairs
+                    .iter()
+                    .map(|(key, value)| key.size() + value.size())
+                    .sum(),
+                Value::Integer(_)
+                | Value::Nil
+                | Value::NilArray
+                | Value::Double(_)
+                | Value::Boolean(_) => 0,
+            }
+    }
+
+    #[must_use]
+    pub fn encoded(&self, version: Version) -> Bytes {
+        if *self == Value::OK {
+            return Bytes::from_static(b"+OK\r\n");
+        }
+        let mut out = Vec::with_capacity(self.size());
+        self.encode(version, &mut out);
+        out.into()
+    }
+
+    fn encode(&self, version: Version, out: &mut Vec<u8>) {
+        let choose = |resp2, resp3| {
+            if version == Version::Resp2 {
+                resp2
+            } else {
+                resp3
+            }
+        };
+        match (self, version) {
+            (Value::Status(text), _) => line(out, b'+', text),
+            (Value::Error(text), _) => line(out, b'-', text.as_bytes()),
+            (Value::Integer(number), _) => header(out, b':', *number),
+            (Value::Nil, Version::Resp2) => header(out, b'$', -1),
+            (Value::NilArray, Version::Resp2) => header(out, b'*', -1),
+            (Value::Nil | Value::NilArray, Version::Resp3) => line(out, b'_', b""),
+            (Value::Bulk(bytes), _)
+            | (Value::BigNumber(bytes) | Value::Verbatim(_, bytes), Version::Resp2) => {
+                string(out, b'$', bytes)
+            }
+            (Value::BigNumber(digits), Version::Resp3) => line(out, b'(', digits),
+            (Value::Verbatim(format, text), Version::Resp3) => {
+                string(out, b'=', &[format, &b":"[..], text].concat())
+            }
+            (Value::Double(number), Version::Resp2) => {
+                string(out, b'$', double(*number).as_bytes())
+            }
+            (Value::Double(number), Version::Resp3) => line(out, b',', double(*number).as_bytes()),
+            (Value::Boolean(yes), Version::Resp2) => header(out, b':', (*yes).into()),
+            (Value::Boolean(yes), Version::Resp3) => {
+                line(out, b'#', if *yes { b"t" } else { b"f" })
+            }
+            (Value::Array(items) | Value::Set(items), _) => {
+                let kind = if matches!(self, Value::Set(_)) {
+                    choose(b'*', b'~')
+                } else {
+                    b'*'
+                };
+                header(out, kind, items.len() as i64);
+                items.iter().for_each(|item| item.encode(version, out));
+            }
+            (Value::Map(pairs), _) => {
+                header(
+                    out,
+                    choose(b'*', b'%'),
+                    pairs.len() as i64 * i64::from(choose(2, 1)),
+                );
+                pairs
+                    .iter()
+                    .flat_map(|(key, value)| [key, value])
+                    .for_each(|item| item.encode(version, out));
+            }
+        }
+    }
+
+    /// Removes the first value from `input`. `None` if that is incomplete, or not RESP.
+    pub fn decode(input: &mut &[u8]) -> Option<Value> {
+        decode(input, MAX_DEPTH)
+    }
+}
+
+/// A line end in the text would end the reply early.
+fn line(out: &mut Vec<u8>, kind: u8, text: &[u8]) {
+    out.push(kind);
+    out.extend(text.iter().map(|byte| {
+        if matches!(byte, b'\r' | b'\n') {
+            b' '
+        } else {
+            *byte
+        }
+    }));
+    out.extend_from_slice(b"\r\n");
+}
+
+fn header(out: &mut Vec<u8>, kind: u8, number: i64) {
+    out.push(kind);
+    out.extend_from_slice(itoa::Buffer::new().format(number).as_bytes());
+    out.extend_from_slice(b"\r\n");
+}
+
+fn string(out: &mut Vec<u8>, kind: u8, bytes: &[u8]) {
+    header(out, kind, bytes.len() as i64);
+    out.extend_from_slice(bytes);
+    out.extend_from_slice(b"\r\n");
+}
+
+/// The shortest digits that give the number again, with an exponent where C's `%.17g` has one.
+fn double(number: f64) -> String {
+    let scientific = format!("{number:e}").to_lowercase();
+    let parts = scientific.split_once('e');
+    match parts.and_then(|(digits, exponent)| Some((digits, exponent.parse::<i32>().ok()?))) {
+        None => scientific,
+        Some((_, -4..17)) => number.to_string(),
+        Some((digits, exponent)) => format!("{digits}e{exponent:+03}"),
+    }
+}
+
+fn decode(input: &mut &[u8], depth: usize) -> Option<Value> {
+    let (kind, rest) = input.split_first()?;
+    let end = rest.windows(2).position(|pair| pair == b"\r\n")?;
+    let (line, count) = (&rest[..end], number(&rest[..end]));
+    *input = &rest[end + 2..];
+    let mut next = || decode(input, depth.checked_sub(1)?);
+    Some(match (kind, count) {
+        (b'+', _) => Value::Status(Bytes::copy_from_slice(line)),
+        (b'-', _) => Value::Error(String::from_utf8_lossy(line).into()),
+        (b':', _) => Value::Integer(count?),
+        (b'_', _) | (b'$', Some(-1)) => Value::Nil,
+        (b'*', Some(-1)) => Value::NilArray,
+        (b'#', _) => Value::Boolean(line == b"t"),
+        (b',', _) => Value::Double(core::str::from_utf8(line).ok()?.parse().ok()?),
+        (b'(', _) => Value::BigNumber(Bytes::copy_from_slice(line)),
+        (b'*', _) => Value::Array((0..count?).map(|_| next()).collect::<Option<_>>()?),
+        (b'~', _) => Value::Set((0..count?).map(|_| next()).collect::<Option<_>>()?),
+        (b'%', _) => Value::Map(
+            (0..count?)
+                .map(|_| Some((next()?, next()?)))
+                .collect::<Option<_>>()?,
+        ),
+        (b'$' | b'=', _) => {
+            let (bytes, rest) = input.split_at_checked(usize::try_from(count?).ok()?)?;
+            *input = rest.strip_prefix(b"\r\n")?;
+            match kind {
+                b'$' => Value::Bulk(Bytes::copy_from_slice(bytes)),
+                _ => Value::Verbatim(
+                    *bytes.first_chunk()?,
+                    Bytes::copy_from_slice(bytes.get(4..)?),
+                ),
+            }
+        }
+        _ => return None,
+    })
+}
+
+/// In one line. Of a long string, only its beginning.
+impl Display for Value {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        let mut list = |items: &mut dyn Iterator<Item = &Value>| {
+            write!(
+                f,
+                "[{}]",
+                items.map(Value::to_string).collect::<Vec<_>>().join(" ")
+            )
+        };
+        match self {
+            Value::Array(items) | Value::Set(items) => list(&mut items.iter()),
+            Value::Map(pairs) => list(&mut pairs.iter().flat_map(|(key, value)| [key, value])),
+            Value::Status(bytes) | Value::BigNumber(bytes) => f.write_str(&text(bytes)),
+            Value::Bulk(bytes) | Value::Verbatim(_, bytes) => write!(f, "\"{}\"", text(bytes)),
+            Value::Error(text) => f.write_str(text),
+            Value::Integer(number) => number.fmt(f),
+            Value::Nil | Value::NilArray => f.write_str("nil"),
+            Value::Double(number) => f.write_str(&double(*number)),
+            Value::Boolean(yes) => yes.fmt(f),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Value, Version};
+
+    #[test]
+    fn every_type_is_read_back_from_resp3_and_has_a_form_in_resp2() {
+        let all = Value::Array(vec![
+            Value::fields([("a", Value::Set(vec![Value::OK]))]),
+            Value::Error("ERR no".into()),
+            Value::Nil,
+            Value::Double(1e21),
+            Value::Double(-0.25),
+            Value::Boolean(true),
+            Value::BigNumber("123".into()),
+            Value::Verbatim(*b"txt", "a\r\nb".into()),
+        ]);
+        let encoded = all.encoded(Version::Resp3);
+        assert_eq!(Value::decode(&mut &encoded[..]), Some(all.clone()));
+        assert!((0..encoded.len()).all(|end| Value::decode(&mut &encoded[..end]).is_none()));
+        let resp2 = String::from_utf8_lossy(&all.encoded(Version::Resp2)).replace("\r\n", " ");
+        assert_eq!(
+            resp2,
+            "*8 *2 $1 a *1 +OK -ERR no $-1 $5 1e+21 $5 -0.25 :1 $3 123 $4 a b "
+        );
+    }
+
+    #[test]
+    fn a_line_end_cannot_end_an_error() {
+        assert_eq!(
+            Value::Error("ERR a\r\n+OK".into()).encoded(Version::Resp2),
+            "-ERR a  +OK\r\n"
+        );
+    }
 }

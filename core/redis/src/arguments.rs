@@ -1,0 +1,132 @@
+//! Reads arguments, and words the errors that commands share.
+
+use crate::value::Value;
+use bytes::Bytes;
+use core::fmt::Display;
+use flotilla_cache::{DATABASES, Refusal};
+
+/// A reply that begins with a code in capital letters, like `ERR`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Error(pub String);
+
+pub type Outcome = Result<Value, Error>;
+
+impl Error {
+    #[must_use]
+    pub fn new(message: impl Display) -> Error {
+        Error(format!("ERR {message}"))
+    }
+
+    #[must_use]
+    pub fn syntax() -> Error {
+        Error::new("syntax error")
+    }
+
+    /// `name` may name a subcommand, as in `config|set`.
+    #[must_use]
+    pub fn arity(name: &str) -> Error {
+        Error::new(format_args!(
+            "wrong number of arguments for '{name}' command"
+        ))
+    }
+
+    /// For a subcommand that is unknown, or has other arguments.
+    #[must_use]
+    pub fn subcommand(command: &str, given: &[u8]) -> Error {
+        let syntax = crate::COMMANDS
+            .iter()
+            .find(|row| row.name == command)
+            .map_or("", |row| row.syntax);
+        Error::new(format_args!(
+            "unknown subcommand or wrong number of arguments for '{}'. Flotilla has {} {syntax}",
+            quoted(given),
+            command.to_ascii_uppercase()
+        ))
+    }
+}
+
+impl From<Refusal> for Error {
+    fn from(refusal: Refusal) -> Error {
+        match refusal {
+            Refusal::OutOfMemory => Error(format!("OOM {refusal}")),
+            Refusal::NotANumber => Error::new("value is not an integer or out of range"),
+            Refusal::Overflow { .. } => Error::new("increment or decrement would overflow"),
+            Refusal::TimeToLiveTooLong { given, limit } => {
+                let (given, limit) = (given.div_ceil(1_000_000), limit / 1_000_000);
+                Error::new(format_args!(
+                    "the time to live is {given} seconds, and at most {limit} are accepted"
+                ))
+            }
+            Refusal::Level { needed } => {
+                Error::new(format_args!("{refusal} with CONFIG SET level {needed}"))
+            }
+            other => Error::new(other),
+        }
+    }
+}
+
+impl From<Error> for Value {
+    fn from(error: Error) -> Value {
+        Value::Error(error.0)
+    }
+}
+
+/// At most 128 bytes, as Redis quotes them.
+#[must_use]
+pub fn quoted(word: &[u8]) -> String {
+    String::from_utf8_lossy(&word[..word.len().min(128)]).into_owned()
+}
+
+/// Reads a decimal number as Redis writes it: without a plus sign, spaces or leading zeros.
+#[must_use]
+pub fn number(text: &[u8]) -> Option<i64> {
+    let (sign, digits) = match text {
+        [b'0'] | [b'1'..=b'9', ..] => (1, text),
+        [b'-', digits @ ..] if matches!(digits, [b'1'..=b'9', ..]) => (-1, digits),
+        _ => return None,
+    };
+    digits.iter().try_fold(0_i64, |sum, digit| {
+        let digit = i64::from(char::from(*digit).to_digit(10)?);
+        sum.checked_mul(10)?.checked_add(sign * digit)
+    })
+}
+
+pub fn integer(word: &[u8]) -> Result<i64, Error> {
+    number(word).ok_or_else(|| Refusal::NotANumber.into())
+}
+
+pub fn database(word: &[u8]) -> Result<u8, Error> {
+    let database = u8::try_from(integer(word)?)
+        .ok()
+        .filter(|database| *database < DATABASES);
+    database.ok_or_else(|| Error::new("DB index is out of range"))
+}
+
+/// The options behind a command's fixed arguments.
+pub(crate) struct Options<'a>(pub(crate) &'a [Bytes]);
+
+impl<'a> Options<'a> {
+    /// The name of the next option, in capital letters.
+    pub(crate) fn name(&mut self) -> Option<Vec<u8>> {
+        let name = self.0.split_off_first()?;
+        Some(name.to_ascii_uppercase())
+    }
+
+    pub(crate) fn value(&mut self) -> Result<&'a Bytes, Error> {
+        self.0.split_off_first().ok_or_else(Error::syntax)
+    }
+}
+
+/// The places from `start` to `end`, both included, among `len`. Negative ones count from the end.
+pub(crate) fn places(start: i64, end: i64, len: usize) -> core::ops::Range<usize> {
+    let len = len as i64;
+    let place = |given: i64| {
+        if given < 0 {
+            (len + given).max(0)
+        } else {
+            given
+        }
+    };
+    let end = place(end).min(len - 1) + 1;
+    place(start).min(end) as usize..end as usize
+}

@@ -1,0 +1,202 @@
+//! Whole numbers of up to 64 bits, anywhere in a value.
+
+use crate::arguments::{Error, Options, Outcome, integer, number};
+use crate::bits::{bit, offset, set_bit};
+use crate::strings::{bytes, padded};
+use crate::value::Value;
+use bytes::Bytes;
+use flotilla_cache::Keyspace;
+
+/// For reading or writing one field, bit by bit.
+const FIELD_WORK: u64 = 30;
+
+#[derive(Clone, Copy)]
+struct Field {
+    is_signed: bool,
+    bits: u64,
+    offset: u64,
+}
+
+#[derive(Clone, Copy)]
+enum Overflow {
+    Wrap,
+    Saturate,
+    Fail,
+}
+
+#[derive(Clone, Copy)]
+enum Action {
+    Get,
+    Set(i64, Overflow),
+    Add(i64, Overflow),
+}
+
+impl Field {
+    fn parse(options: &mut Options<'_>) -> Result<Field, Error> {
+        let encoding = options
+            .value()?
+            .split_first()
+            .map(|(sign, bits)| (sign, number(bits)));
+        let (is_signed, bits) = match encoding {
+            Some((b'i', Some(bits @ 1..=64))) => (true, bits),
+            Some((b'u', Some(bits @ 1..=63))) => (false, bits),
+            _ => {
+                return Err(Error::new(
+                    "Invalid bitfield type. Use i1 to i64, or u1 to u63",
+                ));
+            }
+        };
+        let offset = offset(match &options.value()?[..] {
+            [b'#', place @ ..] => number(place).and_then(|place| place.checked_mul(bits)),
+            given => number(given),
+        })?;
+        Ok(Field {
+            is_signed,
+            bits: bits as u64,
+            offset,
+        })
+    }
+
+    fn min(self) -> i128 {
+        if self.is_signed {
+            -(1 << (self.bits - 1))
+        } else {
+            0
+        }
+    }
+
+    fn wrapped(self, number: i128) -> i128 {
+        (number - self.min()).rem_euclid(1 << self.bits) + self.min()
+    }
+
+    /// `None` if it fails.
+    fn fitted(self, number: i128, overflow: Overflow) -> Option<i128> {
+        match overflow {
+            Overflow::Wrap => Some(self.wrapped(number)),
+            Overflow::Saturate => Some(number.clamp(self.min(), self.wrapped(self.min() - 1))),
+            Overflow::Fail => (self.wrapped(number) == number).then_some(number),
+        }
+    }
+
+    fn get(self, value: &[u8]) -> i128 {
+        self.wrapped((0..self.bits).fold(0, |sum, at| {
+            sum * 2 + i128::from(bit(value, self.offset + at))
+        }))
+    }
+
+    fn set(self, value: &mut [u8], number: i128) {
+        (0..self.bits).for_each(|at| {
+            set_bit(
+                value,
+                self.offset + at,
+                (number >> (self.bits - 1 - at)) & 1 == 1,
+            )
+        });
+    }
+
+    /// Returns the reply.
+    fn apply(self, action: Action, value: &mut [u8]) -> Option<i128> {
+        let before = self.get(value);
+        let after = match action {
+            Action::Get => return Some(before),
+            // Redis takes a negative number for a large one here.
+            Action::Set(number, overflow) if !self.is_signed => {
+                self.fitted((number as u64).into(), overflow)?
+            }
+            Action::Set(number, overflow) => self.fitted(number.into(), overflow)?,
+            Action::Add(by, overflow) => self.fitted(before + i128::from(by), overflow)?,
+        };
+        self.set(value, after);
+        Some(if matches!(action, Action::Set(..)) {
+            before
+        } else {
+            after
+        })
+    }
+}
+
+fn parse(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Result<Vec<(Field, Action)>, Error> {
+    let (mut options, mut overflow, mut all) = (Options(args), Overflow::Wrap, Vec::new());
+    while let Some(name) = options.name() {
+        keyspace.charge(FIELD_WORK)?;
+        match &name[..] {
+            b"GET" => all.push((Field::parse(&mut options)?, Action::Get)),
+            b"SET" => all.push((
+                Field::parse(&mut options)?,
+                Action::Set(integer(options.value()?)?, overflow),
+            )),
+            b"INCRBY" => all.push((
+                Field::parse(&mut options)?,
+                Action::Add(integer(options.value()?)?, overflow),
+            )),
+            b"OVERFLOW" => {
+                overflow = match options.name().as_deref() {
+                    Some(b"WRAP") => Overflow::Wrap,
+                    Some(b"SAT") => Overflow::Saturate,
+                    Some(b"FAIL") => Overflow::Fail,
+                    _ => return Err(Error::new("Invalid OVERFLOW type specified")),
+                }
+            }
+            _ => return Err(Error::syntax()),
+        }
+    }
+    Ok(all)
+}
+
+/// How many bytes the value needs for the writes. `None` if there are none.
+fn needed(all: &[(Field, Action)]) -> Option<u64> {
+    let writes = all
+        .iter()
+        .filter(|(_, action)| !matches!(action, Action::Get));
+    writes
+        .map(|(field, _)| (field.offset + field.bits).div_ceil(8))
+        .max()
+}
+
+fn read(value: &[u8], all: &[(Field, Action)]) -> Value {
+    all.iter()
+        .map(|(field, _)| Value::Integer(field.get(value) as i64))
+        .collect()
+}
+
+pub(crate) fn bitfield(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
+    let (all, before) = (parse(keyspace, &args[1..])?, bytes(keyspace, &args[0]));
+    let Some(len) = needed(&all) else {
+        return Ok(read(before, &all));
+    };
+    let mut value = padded(keyspace, before, len)?;
+    let replies = all
+        .iter()
+        .map(|(field, action)| field.apply(*action, &mut value));
+    let reply = replies
+        .map(|reply| reply.map_or(Value::Nil, |number| Value::Integer(number as i64)))
+        .collect();
+    if value != before {
+        keyspace.set_value(&args[0], &value)?;
+    }
+    Ok(reply)
+}
+
+pub(crate) fn bitfield_ro(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
+    let all = parse(keyspace, &args[1..])?;
+    match needed(&all) {
+        Some(_) => Err(Error::new("BITFIELD_RO only supports the GET subcommand")),
+        None => Ok(read(bytes(keyspace, &args[0]), &all)),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::testing::check;
+
+    #[test]
+    fn a_field_wraps_saturates_or_fails() {
+        check("
+            BITFIELD k SET i8 #1 127 INCRBY i8 8 1 GET u4 8 => [0 -128 8]
+            BITFIELD k OVERFLOW SAT INCRBY i8 8 -1 INCRBY u2 0 9 OVERFLOW FAIL INCRBY u2 0 1 => [-128 3 nil]
+            BITFIELD_RO k GET i64 0 GET u8 1000 => [-4575657221408423936 0]
+            BITFIELD_RO k SET u1 0 1 => ERR BITFIELD_RO only…
+            BITFIELD k GET u64 0 => ERR Invalid bitfield type…
+        ");
+    }
+}

@@ -1,0 +1,247 @@
+//! What a row of the table says about a command.
+
+use crate::arguments::{Error, Outcome, integer, quoted};
+use crate::engine::ScriptEngine;
+use crate::table::{COMMANDS, LACKING};
+use bytes::Bytes;
+use flotilla_cache::Keyspace;
+use flotilla_types::Level;
+
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Command {
+    /// In small letters.
+    pub name: &'static str,
+    /// The number of words with the name, or at least as many if it is negative.
+    pub arity: i64,
+    pub(crate) keys: Keys,
+    pub flags: &'static [Flag],
+    /// The lowest level of a cluster that has it.
+    pub level: Level,
+    pub family: Family,
+    /// The arguments: `NAME` stands for itself, `[a|b]` is optional, `<a|b>` is not, and `...` repeats.
+    pub syntax: &'static str,
+    pub summary: &'static str,
+    pub run: Run,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Family {
+    String,
+    Bitmap,
+    Generic,
+    Scripting,
+    Transactions,
+    Connection,
+    Server,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Flag {
+    /// Its time does not grow with the data.
+    Fast,
+    /// The order of its reply has no meaning.
+    Unordered,
+    /// The same data may give another reply: it depends on time or chance, or on how keys are stored.
+    Varies,
+}
+
+/// Which words are keys.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Keys {
+    None,
+    /// Places of words. A negative `last` counts from the end.
+    Range {
+        first: usize,
+        last: i64,
+        step: usize,
+    },
+    /// The second argument says how many follow it.
+    Counted,
+}
+
+/// Each function gets the words behind the name, and as many as the arity allows.
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub enum Run {
+    /// Needs no data.
+    Alone(fn(&[Bytes]) -> Outcome),
+    Read(fn(&Keyspace<'_>, &[Bytes]) -> Outcome),
+    /// After an error, it has changed nothing.
+    Write(fn(&mut Keyspace<'_>, &[Bytes]) -> Outcome),
+    Script(fn(&mut Keyspace<'_>, &[Bytes], &dyn ScriptEngine) -> Outcome),
+    Server(ServerCommand),
+}
+
+/// A command about a connection or a server. The server that gets it has its function.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ServerCommand {
+    Auth,
+    Client,
+    Config,
+    Discard,
+    Exec,
+    Hello,
+    Info,
+    Monitor,
+    Multi,
+    Quit,
+    Reset,
+    Select,
+    Slowlog,
+    Unwatch,
+    Wait,
+    WaitAof,
+    Watch,
+}
+
+/// The row of a command, which is at least a name.
+///
+/// # Errors
+/// There is no such command, or it has another number of arguments.
+pub fn find(words: &[Bytes]) -> Result<&'static Command, Error> {
+    let command = named(&words[0]).ok_or_else(|| unknown(words))?;
+    let given = words.len() as i64;
+    match command.arity {
+        exact @ 0.. if given == exact => Ok(command),
+        least @ ..0 if given >= -least => Ok(command),
+        _ => Err(Error::arity(command.name)),
+    }
+}
+
+/// The places in [`COMMANDS`], by the hashes of the names; a taken slot passes a row on to the next one.
+static INDEX: [u16; SLOTS] = {
+    let (mut index, mut row) = ([EMPTY; SLOTS], 0);
+    while row < COMMANDS.len() {
+        let mut slot = slot(COMMANDS[row].name.as_bytes());
+        while index[slot] != EMPTY {
+            slot = (slot + 1) % SLOTS;
+        }
+        index[slot] = row as u16;
+        row += 1;
+    }
+    index
+};
+const SLOTS: usize = (4 * COMMANDS.len()).next_power_of_two();
+const EMPTY: u16 = u16::MAX;
+
+/// The same for capital and small letters.
+const fn slot(mut name: &[u8]) -> usize {
+    let mut hash = 0;
+    while let [byte, rest @ ..] = name {
+        (hash, name) = (
+            (hash * 31 + byte.to_ascii_lowercase() as usize) % SLOTS,
+            rest,
+        );
+    }
+    hash
+}
+
+pub(crate) fn named(name: &[u8]) -> Option<&'static Command> {
+    let rows = (slot(name)..).map_while(|slot| COMMANDS.get(usize::from(INDEX[slot % SLOTS])));
+    rows.into_iter()
+        .find(|row| row.name.as_bytes().eq_ignore_ascii_case(name))
+}
+
+/// Begins with the words of Redis, which some clients look for.
+fn unknown(words: &[Bytes]) -> Error {
+    let name = quoted(&words[0]);
+    let mut text = format!("unknown command '{name}', with args beginning with: ");
+    let end = text.len() + 128;
+    for word in &words[1..] {
+        if text.len() >= end {
+            break;
+        }
+        text += &format!("'{}' ", quoted(word));
+    }
+    if LACKING
+        .split(' ')
+        .any(|lacking| lacking.eq_ignore_ascii_case(&name))
+    {
+        text += "(Redis has this command, and Flotilla does not)";
+    }
+    Error::new(text)
+}
+
+impl Command {
+    /// Its place in [`COMMANDS`].
+    #[must_use]
+    pub fn number(&self) -> usize {
+        (core::ptr::from_ref(self).addr() - COMMANDS.as_ptr().addr()) / size_of::<Command>()
+    }
+
+    /// The keys among its words. A script may use others, too.
+    #[must_use]
+    pub fn keys<'a>(
+        &self,
+        words: &'a [Bytes],
+    ) -> impl ExactSizeIterator<Item = &'a Bytes> + use<'a> {
+        let (places, step) = match self.keys {
+            Keys::None => (0..0, 1),
+            Keys::Range {
+                first,
+                last: last @ 0..,
+                step,
+            } => (first..last as usize + 1, step),
+            Keys::Range { first, last, step } => {
+                (first..(words.len() as i64 + last + 1) as usize, step)
+            }
+            Keys::Counted => {
+                let count = words
+                    .get(2)
+                    .and_then(|count| usize::try_from(integer(count).ok()?).ok());
+                (3..count.unwrap_or(0).saturating_add(3), 1)
+            }
+        };
+        words.get(places).unwrap_or_default().iter().step_by(step)
+    }
+}
+
+impl Family {
+    /// As `COMMAND DOCS` names it.
+    #[must_use]
+    pub fn name(self) -> &'static str {
+        match self {
+            Family::String => "string",
+            Family::Bitmap => "bitmap",
+            Family::Generic => "generic",
+            Family::Scripting => "scripting",
+            Family::Transactions => "transactions",
+            Family::Connection => "connection",
+            Family::Server => "server",
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{COMMANDS, LACKING, named};
+    use crate::testing::check;
+
+    #[test]
+    fn every_row_is_found_by_its_name_and_no_other_command() {
+        for row in COMMANDS {
+            assert_eq!(
+                named(row.name.to_uppercase().as_bytes()).map(|found| found.summary),
+                Some(row.summary)
+            );
+        }
+        assert_eq!(
+            LACKING
+                .split(' ')
+                .find(|name| named(name.as_bytes()).is_some()),
+            None
+        );
+    }
+
+    #[test]
+    fn a_command_that_flotilla_lacks_differs_from_a_typing_error() {
+        check("
+            GEOPOS a => ERR unknown command 'GEOPOS', with args beginning with: 'a' (Redis has this command, and Flotilla does not)
+            GTE a => ERR unknown command 'GTE', with args beginning with: 'a'
+            GET a b => ERR wrong number of arguments for 'get' command
+        ");
+    }
+}

@@ -1,0 +1,345 @@
+//! Keys, whatever their values are.
+
+use crate::arguments::{Error, Options, Outcome, database, integer};
+use crate::interpreter::check_found;
+use crate::pattern::matches_with_work;
+use crate::value::Value;
+use bytes::Bytes;
+use flotilla_cache::{Entry, EntryId, Keyspace};
+
+pub(crate) fn del(keyspace: &mut Keyspace<'_>, keys: &[Bytes]) -> Outcome {
+    Ok(keys
+        .iter()
+        .filter(|key| keyspace.delete(key))
+        .count()
+        .into())
+}
+
+pub(crate) fn exists(keyspace: &Keyspace<'_>, keys: &[Bytes]) -> Outcome {
+    Ok(keys
+        .iter()
+        .filter_map(|key| keyspace.peek(key))
+        .count()
+        .into())
+}
+
+pub(crate) fn touch(keyspace: &Keyspace<'_>, keys: &[Bytes]) -> Outcome {
+    Ok(keys
+        .iter()
+        .filter_map(|key| keyspace.get(key))
+        .count()
+        .into())
+}
+
+pub(crate) fn type_of(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
+    Ok(Value::status(
+        keyspace.peek(&args[0]).map_or("none", |_| "string"),
+    ))
+}
+
+pub(crate) fn dbsize(keyspace: &Keyspace<'_>, _: &[Bytes]) -> Outcome {
+    Ok(Value::Integer(keyspace.key_count() as i64))
+}
+
+fn name(entry: &Entry) -> Value {
+    Value::Bulk(Bytes::copy_from_slice(entry.key()))
+}
+
+pub(crate) fn randomkey(keyspace: &Keyspace<'_>, _: &[Bytes]) -> Outcome {
+    Ok(keyspace.random_entry().map_or(Value::Nil, name))
+}
+
+pub(crate) fn memory(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
+    let (key, mut options) = match args {
+        [usage, key, options @ ..] if usage.eq_ignore_ascii_case(b"USAGE") => {
+            (key, Options(options))
+        }
+        _ => return Err(Error::subcommand("memory", &args[0])),
+    };
+    while let Some(name) = options.name() {
+        if name != b"SAMPLES" || integer(options.value()?)? < 0 {
+            return Err(Error::syntax());
+        }
+    }
+    Ok(keyspace.peek(key).map_or(Value::Nil, |entry| {
+        Value::Integer(keyspace.memory(entry) as i64)
+    }))
+}
+
+/// A key in a database.
+type Name<'a> = (u8, &'a [u8]);
+
+#[derive(Clone, Copy, PartialEq)]
+enum Source {
+    Stays,
+    Goes,
+}
+
+#[derive(Clone, Copy, PartialEq)]
+enum Existing {
+    Stays,
+    IsReplaced,
+}
+
+/// Returns whether the key exists, and was written to `to` with its expiry.
+fn transfer(
+    keyspace: &mut Keyspace<'_>,
+    key: &[u8],
+    to: Name<'_>,
+    source: Source,
+    existing: Existing,
+) -> Result<bool, Error> {
+    let from = keyspace.database();
+    if (from, key) == to {
+        return Err(Error::new("source and destination objects are the same"));
+    }
+    let Some(entry) = keyspace.get(key) else {
+        return Ok(false);
+    };
+    let (value, expires) = (entry.versioned().value, keyspace.expiry(entry));
+    keyspace.select(to.0);
+    let is_free = existing == Existing::IsReplaced || keyspace.peek(to.1).is_none();
+    // The source goes first, so that its room is free.
+    let written = is_free.then(|| {
+        keyspace.all_or_nothing(|keyspace| {
+            if source == Source::Goes {
+                keyspace.select(from);
+                keyspace.delete(key);
+                keyspace.select(to.0);
+            }
+            keyspace.set(to.1, &value, expires)
+        })
+    });
+    keyspace.select(from);
+    Ok(written.transpose()?.is_some())
+}
+
+fn renamed(keyspace: &mut Keyspace<'_>, args: &[Bytes], existing: Existing) -> Result<bool, Error> {
+    keyspace
+        .peek(&args[0])
+        .ok_or_else(|| Error::new("no such key"))?;
+    let to = (keyspace.database(), &args[1][..]);
+    Ok(args[0] != args[1] && transfer(keyspace, &args[0], to, Source::Goes, existing)?)
+}
+
+pub(crate) fn rename(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
+    renamed(keyspace, args, Existing::IsReplaced).map(|_| Value::OK)
+}
+
+pub(crate) fn renamenx(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
+    renamed(keyspace, args, Existing::Stays).map(Value::from)
+}
+
+pub(crate) fn move_key(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
+    let to = (database(&args[1])?, &args[0][..]);
+    transfer(keyspace, &args[0], to, Source::Goes, Existing::Stays).map(Value::from)
+}
+
+pub(crate) fn copy(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
+    let (mut options, mut to, mut existing) =
+        (Options(&args[2..]), keyspace.database(), Existing::Stays);
+    while let Some(name) = options.name() {
+        match &name[..] {
+            b"DB" => to = database(options.value()?)?,
+            b"REPLACE" => existing = Existing::IsReplaced,
+            _ => return Err(Error::syntax()),
+        }
+    }
+    transfer(keyspace, &args[0], (to, &args[1]), Source::Stays, existing).map(Value::from)
+}
+
+/// `[ASYNC|SYNC]` makes no difference here.
+pub(crate) fn flush_option(args: &[Bytes]) -> Result<(), Error> {
+    match args {
+        [] => Ok(()),
+        [mode] if mode.eq_ignore_ascii_case(b"ASYNC") || mode.eq_ignore_ascii_case(b"SYNC") => {
+            Ok(())
+        }
+        _ => Err(Error::syntax()),
+    }
+}
+
+pub(crate) fn flushdb(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
+    flush_option(args)?;
+    keyspace.flush(Some(keyspace.database()))?;
+    Ok(Value::OK)
+}
+
+pub(crate) fn flushall(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
+    flush_option(args)?;
+    keyspace.flush(None)?;
+    Ok(Value::OK)
+}
+
+fn is_match(keyspace: &Keyspace<'_>, pattern: &[u8], entry: &Entry) -> Result<bool, Error> {
+    let (is_match, work) = matches_with_work(pattern, entry.key());
+    keyspace.charge(work)?;
+    Ok(is_match)
+}
+
+pub(crate) fn keys(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
+    let (mut found, mut bytes) = (Vec::new(), 0);
+    for entry in keyspace
+        .entries(EntryId(u64::MAX))
+        .filter_map(|(_, entry)| entry)
+    {
+        if is_match(keyspace, &args[0], entry)? {
+            let name = name(entry);
+            bytes += name.size();
+            check_found(keyspace, bytes)?;
+            found.push(name);
+        }
+    }
+    Ok(Value::Array(found))
+}
+
+/// A cursor is this plus the entry where the next page begins. Lower ones are from level 1, which scans in the
+/// other direction: they begin again. JavaScript can hold the sum.
+const CURSORS: u64 = 1 << 52;
+
+/// How many entries a page passes at most for each that it may return.
+const PASSED: u64 = 100;
+
+/// From the youngest key to the oldest, so it ends however many keys are created meanwhile.
+pub(crate) fn scan(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
+    let cursor = core::str::from_utf8(&args[0])
+        .ok()
+        .and_then(|cursor| cursor.parse::<u64>().ok());
+    let from = cursor
+        .ok_or_else(|| Error::new("invalid cursor"))?
+        .checked_sub(CURSORS);
+    let (mut options, mut pattern, mut count, mut has_type) =
+        (Options(&args[1..]), &b"*"[..], 10, true);
+    while let Some(name) = options.name() {
+        match (&name[..], options.value()?) {
+            (b"MATCH", given) => pattern = given,
+            (b"COUNT", given) if integer(given)? > 0 => {
+                count = keyspace.limits().page_keys.min(integer(given)? as u64)
+            }
+            (b"TYPE", given) => has_type = given.eq_ignore_ascii_case(b"string"),
+            _ => return Err(Error::syntax()),
+        }
+    }
+    let (mut found, mut next, mut room, mut bytes) = (Vec::new(), 0, count * PASSED, 0);
+    for (id, entry) in keyspace.entries(EntryId(from.unwrap_or(u64::MAX))) {
+        bytes += entry.map_or(0, |entry| name(entry).size());
+        // With half of the limit, the cursor fits as well.
+        if room == 0 || (!found.is_empty() && check_found(keyspace, 2 * bytes).is_err()) {
+            next = CURSORS + id.0;
+            break;
+        }
+        room = room.saturating_sub(entry.map_or(1, |_| PASSED));
+        if let Some(entry) = entry
+            && has_type
+            && is_match(keyspace, pattern, entry)?
+        {
+            found.push(name(entry));
+        }
+    }
+    Ok(Value::Array(vec![
+        Value::text(next.to_string()),
+        Value::Array(found),
+    ]))
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::Value;
+    use crate::testing::{Tester, check};
+    use flotilla_cache::{Answer, Config, Found, Operation, Query};
+
+    #[test]
+    fn databases_have_keys_of_their_own() {
+        check(
+            r#"
+            SET k zero EX 9 => OK
+            COPY k k DB 1 => 1
+            COPY k k => ERR source and destination…
+            MOVE k 1 => 0
+            RENAME k renamed => OK
+            RENAME k renamed => ERR no such key
+            select 1
+            SET other one => OK
+            RENAMENX k other => 0
+            KEYS * => ["other" "k"]
+            TTL k => 9
+            FLUSHDB => OK
+            RANDOMKEY => nil
+            select 0
+            RANDOMKEY => "renamed"
+            MOVE renamed 15 => 1
+            select 15
+            DBSIZE => 1
+        "#,
+        );
+    }
+
+    #[test]
+    fn a_scan_ends_although_keys_are_created_faster_than_it_reads_them() {
+        let (mut tester, mut cursor, mut found) =
+            (Tester::new(Config::default()), "0".to_owned(), 0);
+        (0..35).for_each(|key| drop(tester.ask(&format!("SET old{key} 1"))));
+        for page in 0..4 {
+            let Value::Array(reply) = tester.ask(&format!("SCAN {cursor}")) else {
+                panic!("no page")
+            };
+            cursor = reply[0].to_string().replace('"', "");
+            found += reply[1].to_string().matches("old").count();
+            (0..20).for_each(|key| drop(tester.ask(&format!("SET new{page}-{key} 1"))));
+        }
+        assert_eq!((&*cursor, found), ("0", 35));
+    }
+
+    /// Whether a transaction that watches `k` succeeds after these lines.
+    fn succeeds(before: &str, meanwhile: &str) -> bool {
+        let mut tester = Tester::new(Config::default());
+        tester.check(before);
+        let watch = Query::Watch {
+            database: 0,
+            keys: vec!["k".into()],
+        };
+        let Ok(Found::Watched(seen)) = tester.cache.find(&watch, tester.cache.time()) else {
+            panic!("not watched")
+        };
+        tester.check(meanwhile);
+        tester.apply(Operation::Unchanged {
+            database: 0,
+            key: "k".into(),
+            seen: seen[0],
+        }) == Answer::AsExpected
+    }
+
+    #[test]
+    fn watch_notices_every_change_of_its_key_and_no_other() {
+        let many = |command: &str| {
+            (0..5_000)
+                .map(|key| command.replace('#', &key.to_string()))
+                .collect::<String>()
+        };
+        let (set, created) = ("SET k 1 EX 9 => OK", many("SET old# 1 => OK\n"));
+        for (before, meanwhile, expected) in [
+            (set, "EXPIRE k 100 => 1", false),
+            (set, "wait 9000", false),
+            (set, "EXPIRE k 100 NX => 0\nSET other 1 => OK", true),
+            ("", "SET k 1 => OK\nDEL k => 1", false),
+            ("", "SET k 1 PX 1 => OK\nwait 1", false),
+            ("", "select 1\nSET k 1 => OK\nFLUSHALL => OK", true),
+            (&created, &many("DEL old# => 1\n"), true),
+            (
+                &created,
+                "SET k 1 => OK\nFLUSHALL => OK\nDBSIZE => 0",
+                false,
+            ),
+            (
+                "",
+                &format!(
+                    "SET k 1 => OK\nDEL k => 1\n{created}{}",
+                    many("DEL old# => 1\n")
+                ),
+                false,
+            ),
+        ] {
+            assert_eq!(succeeds(before, meanwhile), expected, "{:.40}", meanwhile);
+        }
+    }
+}

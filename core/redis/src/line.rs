@@ -1,0 +1,50 @@
+//! Commands as people type them.
+
+use bytes::Bytes;
+
+/// Splits a line as `redis-cli` does. `None` if a quote does not end, or more follows it.
+#[must_use]
+pub fn split_line(mut line: &[u8]) -> Option<Vec<Bytes>> {
+    let mut words = Vec::new();
+    loop {
+        line = line.trim_ascii_start();
+        if line.is_empty() {
+            return Some(words);
+        }
+        let plain = line
+            .iter()
+            .take_while(|byte| !byte.is_ascii_whitespace() && !b"\"'".contains(byte));
+        let mut word = Vec::from_iter(plain.copied());
+        line = &line[word.len()..];
+        if let [quote @ (b'"' | b'\''), rest @ ..] = line {
+            line = unquote(rest, *quote, &mut word)
+                .filter(|rest| rest.first().is_none_or(u8::is_ascii_whitespace))?;
+        }
+        words.push(word.into());
+    }
+}
+
+/// Adds the text up to the closing quote to `word`, and returns the rest.
+fn unquote<'a>(mut text: &'a [u8], quote: u8, word: &mut Vec<u8>) -> Option<&'a [u8]> {
+    let hex = |digit: &u8| char::from(*digit).to_digit(16).map(|digit| digit as u8);
+    loop {
+        let (byte, rest) = match (quote, text) {
+            (b'"', [b'\\', b'x', high, low, rest @ ..]) if hex(high).and(hex(low)).is_some() => {
+                (hex(high)? << 4 | hex(low)?, rest)
+            }
+            (b'"', [b'\\', escaped, rest @ ..]) => (
+                b"nrtba"
+                    .iter()
+                    .position(|it| it == escaped)
+                    .map_or(*escaped, |at| b"\n\r\t\x08\x07"[at]),
+                rest,
+            ),
+            (b'\'', [b'\\', b'\'', rest @ ..]) => (quote, rest),
+            (_, [byte, rest @ ..]) if *byte == quote => return Some(rest),
+            (_, [byte, rest @ ..]) => (*byte, rest),
+            (_, []) => return None,
+        };
+        word.push(byte);
+        text = rest;
+    }
+}

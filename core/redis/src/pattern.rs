@@ -1,0 +1,107 @@
+//! The patterns of KEYS, SCAN and CONFIG GET: `*`, `?`, `[a-z]`, `[^a]`, and `\` before any of these.
+
+use flotilla_cache::MAX_WORK;
+
+const STEPS_PER_WORK: u64 = 4;
+
+/// Whether the whole text matches.
+#[must_use]
+pub fn matches(pattern: &[u8], text: &[u8]) -> bool {
+    matches_with_work(pattern, text).0
+}
+
+/// Gives up after [`MAX_WORK`]. After a mismatch it only goes back to the last `*`, so it takes no longer than the
+/// product of both lengths.
+pub(crate) fn matches_with_work(pattern: &[u8], text: &[u8]) -> (bool, u64) {
+    if pattern == b"*" || text.is_empty() {
+        return (matches!(pattern, b"*" | b""), 0);
+    }
+    let (mut place, mut at, mut star, mut steps) = (0, 0, None, 0);
+    while at < text.len() && steps < MAX_WORK * STEPS_PER_WORK {
+        let (is_match, len) = first_part(&pattern[place..], text[at]);
+        steps += 1 + len as u64;
+        if pattern.get(place) == Some(&b'*') {
+            place += 1;
+            star = Some((place, at));
+        } else if is_match {
+            (place, at) = (place + len, at + 1);
+        } else if let Some((after, from)) = star {
+            star = Some((after, from + 1));
+            (place, at) = (after, from + 1);
+        } else {
+            break;
+        }
+    }
+    let stars = pattern[place..]
+        .iter()
+        .take_while(|byte| **byte == b'*')
+        .count();
+    (
+        at == text.len() && place + stars == pattern.len(),
+        (steps + stars as u64) / STEPS_PER_WORK,
+    )
+}
+
+/// Whether the first part of the pattern matches the byte, and how long that part is.
+fn first_part(pattern: &[u8], byte: u8) -> (bool, usize) {
+    let (mut members, is_negated) = match pattern {
+        [] => return (false, 0),
+        [b'?', ..] => return (true, 1),
+        [b'\\', escaped, ..] => return (*escaped == byte, 2),
+        [b'[', b'^', members @ ..] => (members, true),
+        [b'[', members @ ..] => (members, false),
+        [one, ..] => return (*one == byte, 1),
+    };
+    let mut found = false;
+    loop {
+        let (low, high, rest) = match members {
+            [b'\\', one, rest @ ..] => (one, one, rest),
+            [b']', rest @ ..] | rest @ [] => {
+                return (found != is_negated, pattern.len() - rest.len());
+            }
+            [low, b'-', high, rest @ ..] => (low.min(high), low.max(high), rest),
+            [one, rest @ ..] => (one, one, rest),
+        };
+        found |= (*low..=*high).contains(&byte);
+        members = rest;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::matches;
+
+    #[test]
+    fn patterns_match_as_in_redis() {
+        let cases = [
+            ("*", "", true),
+            ("", "", true),
+            ("", "a", false),
+            ("user:*", "user:17", true),
+            ("user:*", "users", false),
+            ("*:*:end", "a:b:c:end", true),
+            ("a*b*c", "aXbXbXc", true),
+            ("a*b*c", "aXbXbX", false),
+            ("h?llo", "hello", true),
+            ("h?llo", "hllo", false),
+            ("h[ae]llo", "hallo", true),
+            ("h[ae]llo", "hillo", false),
+            ("h[^e]llo", "hello", false),
+            ("h[^e]llo", "hbllo", true),
+            ("k[0-9]", "k7", true),
+            ("k[9-0]", "k7", true),
+            ("k[0-9]", "kx", false),
+            ("\\*", "*", true),
+            ("\\*", "x", false),
+            ("a[\\]]", "a]", true),
+            ("k[", "k", false),
+            ("k[ab", "ka", true),
+        ];
+        for (pattern, text, expected) in cases {
+            let found = matches(pattern.as_bytes(), text.as_bytes());
+            assert_eq!(found, expected, "{pattern} {text}");
+        }
+        let many = "*a".repeat(50);
+        assert!(!matches(many.as_bytes(), &[b'a'; 49]), "and soon");
+    }
+}

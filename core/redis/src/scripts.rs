@@ -1,0 +1,226 @@
+//! EVAL and SCRIPT. The host's [`ScriptEngine`] runs the Lua; its calls come back to the table.
+
+use crate::arguments::{Error, Outcome, database, integer, quoted};
+use crate::command::{Run, ServerCommand, find};
+use crate::engine::{Script, ScriptContext, ScriptEngine, ScriptError, Stopped};
+use crate::interpreter::{check_found, run};
+use crate::keys::flush_option;
+use crate::value::{Value, Version};
+use bytes::Bytes;
+use flotilla_cache::{Keyspace, MAX_WORK};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Access {
+    MayWrite,
+    OnlyReads,
+}
+
+fn sha1(keyspace: &Keyspace<'_>, source: &[u8]) -> String {
+    keyspace.count_bytes(4 * source.len());
+    sha1_smol::Sha1::from(source).digest().to_string()
+}
+
+/// The keys and the other arguments.
+fn split(args: &[Bytes]) -> Result<(&[Bytes], &[Bytes]), Error> {
+    let count = usize::try_from(integer(&args[1])?)
+        .map_err(|_| Error::new("Number of keys can't be negative"))?;
+    args[2..]
+        .split_at_checked(count)
+        .ok_or_else(|| Error::new("Number of keys can't be greater than number of args"))
+}
+
+/// The Lua behind a first line like `#!lua flags=no-writes`, and what that line allows.
+fn body(source: &[u8]) -> Result<(&[u8], Access), Error> {
+    if !source.starts_with(b"#!") {
+        return Ok((source, Access::MayWrite));
+    }
+    let end = source
+        .iter()
+        .position(|byte| *byte == b'\n')
+        .ok_or_else(|| Error::new("Invalid script shebang"))?;
+    let mut words = source[..end]
+        .split(u8::is_ascii_whitespace)
+        .filter(|word| !word.is_empty());
+    let unexpected = |word: &[u8]| {
+        Error::new(format_args!(
+            "unexpected '{}' in the script's first line: write #!lua flags=…",
+            quoted(word)
+        ))
+    };
+    if let Some(engine) = words.next().filter(|engine| *engine != b"#!lua") {
+        return Err(unexpected(engine));
+    }
+    let mut access = Access::MayWrite;
+    for word in words {
+        for flag in word
+            .strip_prefix(b"flags=")
+            .ok_or_else(|| unexpected(word))?
+            .split(|byte| *byte == b',')
+        {
+            match flag {
+                b"no-writes" => access = Access::OnlyReads,
+                b"" | b"allow-oom" | b"allow-stale" | b"no-cluster" | b"allow-cross-slot-keys" => {}
+                _ => return Err(unexpected(flag)),
+            }
+        }
+    }
+    Ok((&source[end..], access))
+}
+
+pub(crate) fn eval(
+    keyspace: &mut Keyspace<'_>,
+    args: &[Bytes],
+    engine: &dyn ScriptEngine,
+    access: Access,
+) -> Outcome {
+    let name = sha1(keyspace, &args[0]);
+    let reply = call(keyspace, engine, (&name, &args[0]), split(args)?, access)?;
+    keyspace.keep_script(name.as_bytes(), &args[0], false);
+    Ok(reply)
+}
+
+pub(crate) fn evalsha(
+    keyspace: &mut Keyspace<'_>,
+    args: &[Bytes],
+    engine: &dyn ScriptEngine,
+    access: Access,
+) -> Outcome {
+    let missing = || Error("NOSCRIPT No matching script. Please use EVAL.".into());
+    if args[0].len() != 40 {
+        return Err(missing());
+    }
+    let (name, args) = (quoted(&args[0]).to_ascii_lowercase(), split(args)?);
+    let source = keyspace
+        .scripts()
+        .get(name.as_bytes())
+        .ok_or_else(missing)?
+        .clone();
+    call(keyspace, engine, (&name, &source), args, access)
+}
+
+/// An error that the script raises is `Ok`, and its earlier writes stay.
+fn call(
+    keyspace: &mut Keyspace<'_>,
+    engine: &dyn ScriptEngine,
+    (name, source): (&str, &[u8]),
+    (keys, arguments): (&[Bytes], &[Bytes]),
+    access: Access,
+) -> Outcome {
+    let (lua, allowed) = body(source)?;
+    if lua.len() < source.len() && (access, allowed) == (Access::OnlyReads, Access::MayWrite) {
+        return Err(Error::new(
+            "Can not execute a script with write flag using *_ro command.",
+        ));
+    }
+    let access = if allowed == Access::OnlyReads {
+        allowed
+    } else {
+        access
+    };
+    let script = Script {
+        keys,
+        arguments,
+        seed: keyspace.random(),
+        ..Script::new(lua, name)
+    };
+    keyspace.all_or_nothing(|keyspace| {
+        let reply = engine.run(&script, &mut Context { keyspace, access })?;
+        check_found(keyspace, reply.size())?;
+        Ok(reply)
+    })
+}
+
+impl From<ScriptError> for Error {
+    fn from(error: ScriptError) -> Error {
+        let stopped = |limit: String| {
+            Error::new(format_args!(
+                "the script was stopped and undone: it needs more than {limit}"
+            ))
+        };
+        match error {
+            ScriptError::NotCompiled(why) => {
+                Error::new(format_args!("Error compiling script (new function): {why}"))
+            }
+            ScriptError::TooMuchWork => stopped(format!("{MAX_WORK} units of work")),
+            ScriptError::TooMuchMemory { limit } => stopped(format!("{limit} bytes of memory")),
+        }
+    }
+}
+
+pub(crate) fn script(
+    keyspace: &mut Keyspace<'_>,
+    args: &[Bytes],
+    engine: &dyn ScriptEngine,
+) -> Outcome {
+    match (&args[0].to_ascii_uppercase()[..], &args[1..]) {
+        (b"LOAD", [source]) => {
+            let (lua, access) = body(source)?;
+            engine.compile(lua, &mut Context { keyspace, access })?;
+            let name = sha1(keyspace, source);
+            keyspace.keep_script(name.as_bytes(), source, true);
+            Ok(Value::text(name))
+        }
+        (b"EXISTS", names @ [_, ..]) => Ok(names
+            .iter()
+            .map(|name| {
+                keyspace
+                    .scripts()
+                    .get(&name.to_ascii_lowercase())
+                    .is_some()
+                    .into()
+            })
+            .collect()),
+        (b"FLUSH", options) => {
+            flush_option(options)?;
+            keyspace.flush_scripts();
+            Ok(Value::OK)
+        }
+        // Its entry is applied after any script before it has ended.
+        (b"KILL", []) => Err(Error("NOTBUSY No scripts in execution right now.".into())),
+        _ => Err(Error::subcommand("script", &args[0])),
+    }
+}
+
+struct Context<'a, 'b> {
+    keyspace: &'a mut Keyspace<'b>,
+    access: Access,
+}
+
+impl Context<'_, '_> {
+    fn run(&mut self, words: &[Bytes]) -> Outcome {
+        let row = find(words)?;
+        match row.run {
+            Run::Write(_) if self.access == Access::OnlyReads => Err(Error::new(
+                "Write commands are not allowed from read-only scripts.",
+            )),
+            Run::Server(ServerCommand::Select) => {
+                self.keyspace.select(database(&words[1])?);
+                Ok(Value::OK)
+            }
+            Run::Script(_) | Run::Server(_) => {
+                Err(Error::new("This Redis command is not allowed from script"))
+            }
+            Run::Alone(_) | Run::Read(_) | Run::Write(_) => run(self.keyspace, row, words, None),
+        }
+    }
+}
+
+impl ScriptContext for Context<'_, '_> {
+    fn call(&mut self, words: &[Bytes], version: Version) -> Result<Value, Stopped> {
+        let reply = match self.run(words).unwrap_or_else(Value::from) {
+            plain @ (Value::Status(_)
+            | Value::Error(_)
+            | Value::Integer(_)
+            | Value::Bulk(_)
+            | Value::Nil) => plain,
+            // The script sees what a client would.
+            other => Value::decode(&mut &other.encoded(version)[..]).unwrap_or(Value::Nil),
+        };
+        self.keyspace.count_bytes(reply.size());
+        self.charge(0).map(|()| reply)
+    }
+
+    fn charge(&mut self, work: u64) -> Result<(), Stopped> {
+        self.keyspace.charge(work).map_err(|_| Stopped)
+    }
+}

@@ -1,0 +1,244 @@
+//! Values as strings of bytes.
+
+use crate::arguments::{Error, Options, Outcome, integer, places};
+use crate::expiry::{self, Scale};
+use crate::value::Value;
+use bytes::Bytes;
+use flotilla_cache::{Entry, Keyspace};
+
+/// Shares the bytes of a long value with the entry.
+fn value(keyspace: &Keyspace<'_>, key: &[u8]) -> Option<Bytes> {
+    keyspace.get(key).map(|entry| entry.versioned().value)
+}
+
+/// Empty if the key is absent.
+pub(crate) fn bytes<'a>(keyspace: &'a Keyspace<'_>, key: &[u8]) -> &'a [u8] {
+    keyspace.get(key).map_or(&[], Entry::value)
+}
+
+/// A copy of the value with at least `len` bytes. New ones are zero.
+pub(crate) fn padded(keyspace: &Keyspace<'_>, before: &[u8], len: u64) -> Result<Vec<u8>, Error> {
+    keyspace.check_value(len)?;
+    let mut value = before.to_vec();
+    value.resize(before.len().max(len as usize), 0);
+    keyspace.count_bytes(value.len());
+    Ok(value)
+}
+
+pub(crate) fn get(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
+    Ok(value(keyspace, &args[0]).into())
+}
+
+pub(crate) fn mget(keyspace: &Keyspace<'_>, keys: &[Bytes]) -> Outcome {
+    Ok(keys.iter().map(|key| value(keyspace, key).into()).collect())
+}
+
+pub(crate) fn strlen(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
+    Ok(bytes(keyspace, &args[0]).len().into())
+}
+
+pub(crate) fn getrange(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
+    let (start, end) = (integer(&args[1])?, integer(&args[2])?);
+    let value = value(keyspace, &args[0])
+        .filter(|_| start >= 0 || start <= end)
+        .unwrap_or_default();
+    Ok(Value::Bulk(value.slice(places(start, end, value.len()))))
+}
+
+/// The options of SET and GETEX that name an expiry.
+#[derive(Clone, Copy)]
+enum Lifetime<'a> {
+    Unnamed,
+    /// KEEPTTL or PERSIST.
+    Keyword,
+    Time(Scale, &'a [u8]),
+}
+
+impl<'a> Lifetime<'a> {
+    /// An option may be repeated, and excludes the others.
+    fn with(
+        self,
+        name: &[u8],
+        keyword: &[u8],
+        options: &mut Options<'a>,
+    ) -> Result<Lifetime<'a>, Error> {
+        match (self, Scale::of_option(name)) {
+            (Lifetime::Unnamed | Lifetime::Keyword, None) if name == keyword => {
+                Ok(Lifetime::Keyword)
+            }
+            (Lifetime::Unnamed, Some(scale)) => Ok(Lifetime::Time(scale, options.value()?)),
+            (Lifetime::Time(before, _), Some(scale)) if before == scale => {
+                Ok(Lifetime::Time(scale, options.value()?))
+            }
+            _ => Err(Error::syntax()),
+        }
+    }
+}
+
+pub(crate) fn set(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
+    let (key, new, mut options) = (&args[0], &args[1], Options(&args[2..]));
+    let (mut must_exist, mut gets, mut lifetime) = (None, false, Lifetime::Unnamed);
+    while let Some(name) = options.name() {
+        match &name[..] {
+            b"NX" if must_exist != Some(true) => must_exist = Some(false),
+            b"XX" if must_exist != Some(false) => must_exist = Some(true),
+            b"GET" => gets = true,
+            name => lifetime = lifetime.with(name, b"KEEPTTL", &mut options)?,
+        }
+    }
+    let expires = match lifetime {
+        Lifetime::Time(scale, time) => Some(scale.positive_time(keyspace, time, "set")?),
+        Lifetime::Unnamed | Lifetime::Keyword => None,
+    };
+    let before = gets.then(|| Value::from(value(keyspace, key)));
+    if must_exist.is_some_and(|must| must != keyspace.peek(key).is_some()) {
+        return Ok(before.unwrap_or(Value::Nil));
+    }
+    match lifetime {
+        Lifetime::Keyword => keyspace.set_value(key, new)?,
+        Lifetime::Unnamed | Lifetime::Time(..) => keyspace.set(key, new, expires)?,
+    }
+    Ok(before.unwrap_or(Value::OK))
+}
+
+pub(crate) fn getex(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
+    let (key, mut options, mut lifetime) = (&args[0], Options(&args[1..]), Lifetime::Unnamed);
+    while let Some(name) = options.name() {
+        lifetime = lifetime.with(&name, b"PERSIST", &mut options)?;
+    }
+    let Some(value) = value(keyspace, key) else {
+        return Ok(Value::Nil);
+    };
+    match lifetime {
+        Lifetime::Unnamed => {}
+        Lifetime::Keyword => drop(expiry::persist(keyspace, args)?),
+        Lifetime::Time(scale, time) => {
+            keyspace.set_expiry(key, Some(scale.positive_time(keyspace, time, "getex")?))?
+        }
+    }
+    Ok(Value::Bulk(value))
+}
+
+pub(crate) fn setex(
+    keyspace: &mut Keyspace<'_>,
+    args: &[Bytes],
+    scale: Scale,
+    command: &str,
+) -> Outcome {
+    let expires = scale.positive_time(keyspace, &args[1], command)?;
+    keyspace.set(&args[0], &args[2], Some(expires))?;
+    Ok(Value::OK)
+}
+
+pub(crate) fn getset(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
+    let before = value(keyspace, &args[0]);
+    keyspace.set(&args[0], &args[1], None)?;
+    Ok(before.into())
+}
+
+pub(crate) fn getdel(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
+    let before = value(keyspace, &args[0]);
+    keyspace.delete(&args[0]);
+    Ok(before.into())
+}
+
+fn pairs<'a>(args: &'a [Bytes], command: &str) -> Result<&'a [[Bytes; 2]], Error> {
+    match args.as_chunks() {
+        (pairs, []) => Ok(pairs),
+        _ => Err(Error::arity(command)),
+    }
+}
+
+pub(crate) fn mset(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
+    keyspace.set_all(pairs(args, "mset")?)?;
+    Ok(Value::OK)
+}
+
+pub(crate) fn msetnx(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
+    let pairs = pairs(args, "msetnx")?;
+    let are_new = pairs.iter().all(|[key, _]| keyspace.peek(key).is_none());
+    if are_new {
+        keyspace.set_all(pairs)?;
+    }
+    Ok(are_new.into())
+}
+
+pub(crate) fn append(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
+    let whole = [bytes(keyspace, &args[0]), &args[1]].concat();
+    keyspace.set_value(&args[0], &whole)?;
+    Ok(whole.len().into())
+}
+
+pub(crate) fn setrange(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
+    let (key, part) = (&args[0], &args[2]);
+    let offset =
+        u64::try_from(integer(&args[1])?).map_err(|_| Error::new("offset is out of range"))?;
+    let before = bytes(keyspace, key);
+    if part.is_empty() {
+        return Ok(before.len().into());
+    }
+    let mut value = padded(keyspace, before, offset + part.len() as u64)?;
+    value[offset as usize..][..part.len()].copy_from_slice(part);
+    keyspace.set_value(key, &value)?;
+    Ok(value.len().into())
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::testing::{Tester, check};
+    use flotilla_cache::{Config, PolicyKind};
+
+    #[test]
+    fn set_follows_its_options() {
+        check(
+            r#"
+            SET k 1 XX => nil
+            SET k 1 NX EX 9 => OK
+            SET k 2 NX GET => "1"
+            SET k 3 KEEPTTL GET => "1"
+            SET k 4 KEEPTTL EX 1 => ERR syntax error
+            TTL k => 9
+            GETSET k 5 => "3"
+            TTL k => -1
+            SET '' empty => OK
+            GETDEL '' => "empty"
+            MGET k '' => ["5" nil]
+        "#,
+        );
+    }
+
+    #[test]
+    fn parts_of_a_value_are_read_and_written() {
+        check(
+            r#"
+            APPEND k hello => 5
+            SETRANGE k 4 -you => 8
+            GETRANGE k -3 100 => "you"
+            GETRANGE k -1 -3 => ""
+            SETRANGE k 9223372036854775807 x => ERR the value has 9223372036854775808 bytes…
+            SETRANGE absent 5 '' => 0
+            EXISTS absent => 0
+        "#,
+        );
+    }
+
+    #[test]
+    fn mset_writes_all_keys_or_none() {
+        let config = Config {
+            capacity_bytes: 1_024,
+            policy: PolicyKind::NoEviction,
+            ..Config::default()
+        };
+        let (half, long) = ("x".repeat(600), "k".repeat(257));
+        Tester::new(config).check(&format!(
+            "
+            MSET a {half} b {half} => OOM…
+            MSET a 1 {long} 2 => ERR the key has 257 bytes…
+            DBSIZE => 0
+            MSETNX a 1 b 2 => 1
+            MSETNX c 1 b 2 => 0
+            DBSIZE => 2
+        "
+        ));
+    }
+}

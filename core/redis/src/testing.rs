@@ -1,0 +1,111 @@
+//! Commands against one cache, for the tests of each family.
+
+use crate::{Value, execute};
+use bytes::Bytes;
+use flotilla_cache::{
+    Answer, Apply, Cache, Command, Config, Founding, Operation, RedisCommand, Sequence, SessionId,
+    StampedCommand,
+};
+use flotilla_types::{CalendarTime, Duration, Index, LogTime};
+
+/// Its calendar begins 1,000 s after 1970.
+pub(crate) struct Tester {
+    pub(crate) cache: Cache,
+    index: u64,
+    time: LogTime,
+    database: u8,
+}
+
+impl Tester {
+    pub(crate) fn new(config: Config) -> Tester {
+        let mut cache = Cache::new(config.clone());
+        cache.apply(
+            Index(1),
+            &Founding::new(1, CalendarTime(1_000_000_000), &config).stamped(),
+        );
+        cache.apply(
+            Index(2),
+            &StampedCommand::without_stamp(Command::OpenSession),
+        );
+        Tester {
+            cache,
+            index: 2,
+            time: LogTime::ZERO,
+            database: 0,
+        }
+    }
+
+    pub(crate) fn apply(&mut self, operation: Operation) -> Answer {
+        self.index += 1;
+        let sequence = Sequence(self.index);
+        let command = Command::Apply(Apply {
+            session: SessionId(2),
+            sequence,
+            acknowledged: sequence,
+            operation,
+        });
+        let stamped = StampedCommand {
+            time: self.time,
+            ..StampedCommand::without_stamp(command)
+        };
+        let (applied, _) = self.cache.apply_with(
+            Index(self.index),
+            &stamped,
+            Some(&|keyspace, command| execute(keyspace, command, None)),
+        );
+        applied.answer
+    }
+
+    /// `''` is an empty word.
+    pub(crate) fn command(&self, line: &str) -> Operation {
+        let words = line
+            .split(' ')
+            .map(|word| Bytes::from(word.replace("''", "")));
+        let mut command = RedisCommand::new(words.collect());
+        command.database = self.database;
+        Operation::Redis(command)
+    }
+
+    pub(crate) fn ask(&mut self, line: &str) -> Value {
+        match self.apply(self.command(line)) {
+            Answer::Reply(reply) => Value::decode(&mut &reply[..]).expect("RESP"),
+            other => panic!("{line}: {other:?}"),
+        }
+    }
+
+    /// Each line is `command => reply`, `wait MILLISECONDS` or `select DATABASE`. A reply may end with `…`.
+    #[track_caller]
+    pub(crate) fn check(&mut self, lines: &str) {
+        for line in lines.lines().map(str::trim).filter(|line| !line.is_empty()) {
+            match (line.split_once(" => "), line.split_once(' ')) {
+                (Some((command, expected)), _) => {
+                    let reply = self.ask(command).to_string();
+                    let begins = expected
+                        .strip_suffix('…')
+                        .is_some_and(|start| reply.starts_with(start));
+                    assert!(
+                        begins || reply.trim() == expected,
+                        "{line}, and got {reply}"
+                    );
+                }
+                (_, Some(("wait", time))) => {
+                    self.time = self.time + Duration::millis(time.parse().expect("a time"))
+                }
+                (_, Some(("select", database))) => {
+                    self.database = database.parse().expect("a number")
+                }
+                _ => panic!("{line}"),
+            }
+        }
+        self.cache.check_invariants();
+        assert_eq!(
+            Cache::restore(Config::default(), &self.cache.snapshot()).as_ref(),
+            Ok(&self.cache)
+        );
+    }
+}
+
+#[track_caller]
+pub(crate) fn check(lines: &str) {
+    Tester::new(Config::default()).check(lines);
+}
