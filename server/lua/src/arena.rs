@@ -24,12 +24,16 @@ pub struct Arena {
 }
 
 impl Arena {
-    pub fn new() -> Arena {
-        let mut mapping = MmapOptions::new()
+    pub fn reserve() -> std::io::Result<MmapMut> {
+        MmapOptions::new()
             .len(ALIGNMENT + CAPACITY_BYTES)
             .no_reserve_swap()
             .map_anon()
-            .expect("a 64-bit process can reserve 5 GiB of addresses");
+    }
+
+    pub fn new() -> Arena {
+        let mut mapping =
+            Arena::reserve().expect("scripts need 5 GiB of addresses: see `Lua::check`");
         let start = mapping.as_mut_ptr();
         Arena {
             _mapping: mapping,

@@ -34,6 +34,17 @@ compile_error!("the sizes and hashes of Lua's objects must be the same on all se
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Lua;
 
+impl Lua {
+    /// Scripts need 5 GiB of addresses, though not of memory. Without them a server can't apply its log, so the first
+    /// script ends the thread.
+    ///
+    /// # Errors
+    /// The system does not give them to this process.
+    pub fn check() -> std::io::Result<()> {
+        arena::Arena::reserve().map(drop)
+    }
+}
+
 impl ScriptEngine for Lua {
     fn compile(&self, source: &[u8], context: &mut dyn ScriptContext) -> Result<(), ScriptError> {
         Machine::with(|machine| machine.compile(source, context))
