@@ -22,7 +22,8 @@ const MAX_TOGETHER: usize = 100;
 /// The same for the bytes of the operations.
 const MAX_TOGETHER_BYTES: u64 = 512 << 10;
 
-/// What a connection asks at once. It is not empty, and reads are of one [`ReadKind`].
+/// What a connection asks at once. It is not empty, and reads are of one [`ReadKind`]. Each [`Query::Redis`]
+/// has one command, and gets an [`Answer::Reply`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Asked {

@@ -1,6 +1,7 @@
 //! Applies committed entries to the cache, and answers their clients.
 
 use super::applied_digest::AppliedDigest;
+use super::commands::requested_keys;
 use super::error::StopError;
 use super::event::Event;
 use super::founding::Founded;
@@ -14,6 +15,9 @@ use std::sync::Arc;
 
 /// What an operation counts as at least, in bytes. See [`flotilla_raft::Config::apply_bytes`].
 const SMALLEST_OPERATION: u64 = 64;
+
+/// The [work](flotilla_cache::MAX_WORK) of Redis commands that counts as one operation.
+const OPERATION_WORK: u64 = 100;
 
 impl Replica {
     /// Applies as much as one step may. The rest follows at once, with the next step.
@@ -78,11 +82,11 @@ impl Replica {
             && leads
             && self.learns()
         {
-            self.record_requested_keys(&apply.operation.keys());
+            self.record_requested_keys(&requested_keys(&apply.operation));
         }
         let stamped = self.with_mutants((now, index), stamped, out);
         let before = changes_settings(&stamped.command).then(|| self.cache.config().clone());
-        let applied = self.cache.apply(index, &stamped);
+        let (applied, work) = self.apply_to_cache(index, &stamped);
         self.digest.add_effects(&applied, level);
         self.apply_beside_cache(index, &stamped.command, out);
         let changes = before.map(|before| self.cache.config().differences(&before));
@@ -91,7 +95,7 @@ impl Replica {
         }
         self.forget_if_mutant(index, (&stamped.command, &applied), out);
         let taken = applied.execution;
-        let work = operations + applied.removed.len();
+        let work = operations.max((work / OPERATION_WORK) as usize) + applied.removed.len();
         if self.event_level() == EventLevel::All {
             out.events.push(Event::Applied {
                 index,

@@ -1,7 +1,7 @@
 //! One server: consensus, storage and cache behind one function, [`Replica::step`].
 //!
 //! This crate connects the three and knows none of their rules. Start with `io.rs` (inputs and
-//! effects) and `server.rs` (the order in which a step works). Then `serving.rs` (client requests), `applying.rs`,
+//! effects) and `server.rs` (the order in which a step works). Then `serving.rs` (client requests), `applying.rs`, `commands.rs`,
 //! `log_queue.rs` and `snapshot_queue.rs` (writes to disk), `snapshots.rs` and `shutdown.rs`.
 //! Level 2 adds `founding.rs`, and `status.rs` with what follows from it: `calendar.rs`,
 //! `replicated_settings.rs` and `comparison.rs`.
@@ -14,6 +14,7 @@ mod applied_digest;
 mod applying;
 mod calendar;
 mod codec;
+mod commands;
 mod comparison;
 mod config;
 mod damaged_snapshot;
@@ -48,6 +49,7 @@ mod test_bench;
 pub use alerts::{Alert, AlertKey, AlertKind, DiskUsage, QuorumCount, Severity};
 pub use alerts_config::AlertsConfig;
 pub use applied_digest::AppliedDigest;
+pub use commands::KeyStats;
 pub use config::{Config, Member, SnapshotConfig};
 pub use error::{StartError, StopError};
 pub use event::{BugEffect, Event, OperatorRefusal, SnapshotReason};

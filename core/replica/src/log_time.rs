@@ -160,7 +160,7 @@ impl Replica {
             // A follower's estimate is late.
             until = until + self.config.raft.election_timeout_min;
         }
-        if !self.cache.expires_by(&query, until) {
+        if !self.expires_by(&query, until) {
             return Some((origin, query));
         }
         let mutant = Mutant::ServesExpiredKeys;

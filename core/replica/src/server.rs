@@ -3,6 +3,7 @@
 
 use super::applied_digest::AppliedDigest;
 use super::codec;
+use super::commands::KeyStats;
 use super::comparison::Comparison;
 use super::config::{Config, Member};
 use super::damaged_snapshot::Refusals;
@@ -26,6 +27,7 @@ use super::snapshots::{RestoredState, restore_file};
 use super::status::Statuses;
 use flotilla_cache::Cache;
 use flotilla_raft::{EventLevel, Membership, Message, Output, Raft, ReadOutcome, Restored, Role};
+use flotilla_redis::ScriptEngine;
 use flotilla_storage::{self, Disk, DiskError, Quarantine, SnapshotMark, Wal};
 use flotilla_types::{
     Address, CalendarTime, Incarnation, Index, Instant, Level, Mutant, NodeId, Position, Term,
@@ -53,6 +55,8 @@ pub struct Replica {
     pub(super) member: Member,
     pub(super) raft: Raft,
     pub(super) cache: Cache,
+    pub(super) scripts: Option<Arc<dyn ScriptEngine>>,
+    pub(super) key_stats: KeyStats,
     /// The last entry in the cache. Invariant: `applied <= commit`.
     pub(super) applied: Position,
     /// Equal on servers that have applied the same entries, also through snapshots.
@@ -109,7 +113,21 @@ impl Replica {
         disk: &dyn Disk,
         start: (Instant, &mut Effects),
     ) -> Result<Replica, StartError> {
-        let (now, out) = start;
+        Replica::start_with_scripts(None, config, member, seed, disk, start)
+    }
+
+    /// Like [`Replica::start`]. Without an engine, scripts get an error, so all servers of a cluster need the same.
+    ///
+    /// # Errors
+    /// The server must not start with this disk. Nothing was changed.
+    pub fn start_with_scripts(
+        scripts: Option<Arc<dyn ScriptEngine>>,
+        config: Arc<Config>,
+        member: Member,
+        seed: u64,
+        disk: &dyn Disk,
+        (now, out): (Instant, &mut Effects),
+    ) -> Result<Replica, StartError> {
         let (mut recovered, unloaded) = long_log::recover(&config, &member, disk)?;
         let restored = match &recovered.snapshot_before_repairs() {
             Some(file) => Some(restore_file(&config, &member, (disk, file))?),
@@ -177,6 +195,8 @@ impl Replica {
             log_queue: LogQueue::new(recovered.wal, recovered.repairs, commit),
             raft,
             cache: state.cache,
+            scripts,
+            key_stats: KeyStats::default(),
             applied,
             digest: state.digest,
             founded: state.founded,
@@ -618,6 +638,11 @@ impl Replica {
     #[must_use]
     pub fn writes_pending(&self) -> u64 {
         self.log_queue.pending() + u64::from(self.snapshot_queue.is_busy())
+    }
+
+    #[must_use]
+    pub fn is_writing_snapshot(&self) -> bool {
+        self.snapshot_queue.is_busy()
     }
 
     /// Why the server has stopped by itself.

@@ -4,9 +4,9 @@ use super::event::{Event, OperatorRefusal};
 use super::io::{Busy, Consistency, Effects, Outcome, Request, RequestBody, Staleness};
 use super::requests::RequestOrigin;
 use super::server::Replica;
-use flotilla_cache::{Command, Configure, Query, Refusal};
+use flotilla_cache::{Command, Configure, Found, Query, Refusal};
 use flotilla_raft::{EventLevel, ProposeRefusal, ReadVia, Role};
-use flotilla_types::{Instant, Level};
+use flotilla_types::{Index, Instant, Level, LogTime};
 
 impl Replica {
     pub(super) fn on_request(&mut self, now: Instant, request: Request, out: &mut Effects) {
@@ -169,6 +169,19 @@ impl Replica {
         }
     }
 
+    /// How many servers have the entry on their disks. `None` unless this one leads.
+    fn copies(&self, entry: Index) -> Option<u64> {
+        let Role::Leader(leader) = self.raft.role() else {
+            return None;
+        };
+        let stored = leader
+            .progress
+            .iter()
+            .map(|follower| follower.matched)
+            .chain([self.raft.durable_last()]);
+        Some(stored.filter(|last| *last >= entry).count() as u64)
+    }
+
     fn answer_read(
         &mut self,
         now: Instant,
@@ -178,12 +191,18 @@ impl Replica {
     ) {
         let index = self.applied.index;
         let time = self.log_time(now);
-        let found = match self.cache.config().query_refusal(&query) {
-            Some(refusal) => Err(refusal),
-            None if staleness.is_some() && self.founded.is_some() => {
-                self.cache.find_unexpired(&query, time)
+        let is_stale = staleness.is_some() && self.founded.is_some();
+        let found = match (self.cache.config().query_refusal(&query), &query) {
+            (Some(refusal), _) => Err(refusal),
+            (None, Query::Redis(commands)) => {
+                Ok(self.read_commands(now, commands, if is_stale { time } else { LogTime::ZERO }))
             }
-            None => self.cache.find(&query, time),
+            (None, Query::Copies(entry)) => match self.copies(*entry) {
+                Some(copies) => Ok(Found::Copies(copies)),
+                None => return self.redirect(origin, out),
+            },
+            (None, _) if is_stale => self.cache.find_unexpired(&query, time),
+            (None, _) => self.cache.find(&query, time),
         };
         let found = match found {
             Ok(found) => found,
@@ -192,7 +211,12 @@ impl Replica {
                 return out.answers.push(origin.response(refused));
             }
         };
-        self.record_read(&query, out);
+        if !matches!(
+            query,
+            Query::Redis(_) | Query::Watch { .. } | Query::Copies(_)
+        ) {
+            self.record_read(&query, out);
+        }
         if self.event_level() == EventLevel::All {
             out.events.push(Event::ReadServed {
                 client: origin.client(),

@@ -14,6 +14,7 @@ pub enum ReadKind {
     Descriptions,
     /// Only one at a time.
     Other,
+    Commands,
 }
 
 impl ReadKind {
@@ -22,6 +23,7 @@ impl ReadKind {
         match query {
             Query::Get { .. } | Query::GetMany { .. } => ReadKind::Values,
             Query::Describe { .. } => ReadKind::Descriptions,
+            Query::Redis(_) => ReadKind::Commands,
             _ => ReadKind::Other,
         }
     }
@@ -47,7 +49,7 @@ impl<W> Calls<W> {
         };
         let (mut keys, most) = (0, self.most_together());
         let fits = parts.iter().take_while(|query| {
-            keys += query.keys().len();
+            keys += query.count();
             keys <= most && self.limits.query_refusal(query).is_none()
         });
         let fits = fits.count().max(1);
@@ -58,6 +60,7 @@ impl<W> Calls<W> {
     /// This server answers a stale read, unless it lacks a write of that connection.
     fn path(&self, question: &Question<Query, W>) -> (Consistency, Option<NodeId>) {
         match (self.consistency, self.own) {
+            _ if matches!(question.parts[0], Query::Copies(_)) => (Consistency::Quorum, None),
             (Consistency::Stale, Some((own, applied))) if applied >= question.after => {
                 (Consistency::Stale, Some(own))
             }
@@ -75,7 +78,7 @@ impl<W> Calls<W> {
         let (mut together, mut keys, mut oldest) = (Vec::new(), 0, now);
         let path = waiting.front().map(|first| self.path(first));
         while let Some(next) = waiting.front() {
-            keys += next.parts.iter().map(|one| one.keys().len()).sum::<usize>();
+            keys += next.parts.iter().map(Query::count).sum::<usize>();
             if !together.is_empty()
                 && (kind == ReadKind::Other || keys > most || Some(self.path(next)) != path)
             {
@@ -122,6 +125,13 @@ impl<W> Calls<W> {
             }
         };
         match found {
+            Found::Replies(all) => {
+                // The replies may end early. Then the rest was not run.
+                let mut all = all.into_iter().map(Answer::Reply);
+                for Question { parts, waiter, .. } in questions {
+                    self.answer(waiter, Ok(all.by_ref().take(parts.len()).collect()), index);
+                }
+            }
             Found::Values(all) if parts > 1 => {
                 let mut all = all.into_iter();
                 self.share((questions, index), |query| match query {
@@ -160,6 +170,13 @@ fn joined<W>(questions: &[Question<Query, W>]) -> Query {
     }
     let all = questions.iter().flat_map(|one| &one.parts);
     let kind = all.clone().next().map(ReadKind::of);
+    if kind == Some(ReadKind::Commands) {
+        let commands = all.flat_map(|query| match query {
+            Query::Redis(commands) => &commands[..],
+            _ => &[],
+        });
+        return Query::Redis(commands.cloned().collect());
+    }
     let keys = all.flat_map(|query| query.keys()).cloned().collect();
     match kind {
         Some(ReadKind::Descriptions) => Query::Describe { keys },
