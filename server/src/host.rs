@@ -3,15 +3,22 @@
 //! Sockets and the disk have tasks and threads of their own. They send [`Event`]s; only this loop
 //! touches the core. Everything that waits becomes one step of the replica.
 
-use crate::budget::Budget;
-use crate::disk::DiskThreads;
-use crate::info;
-use crate::log;
-use crate::model::ModelThread;
-use crate::peer::{Connection, Frame, Link, Traffic};
-use crate::repeater::Repeater;
-use crate::resp::Reply;
-use crate::timed::{Clock, TimedReplica, calendar};
+mod disk;
+pub mod model;
+pub mod serve;
+pub(crate) mod timed;
+
+use crate::clients::registry::Registry;
+use crate::cluster::peer::{Connection, Frame, Link, Traffic};
+use crate::cluster::repeater::Repeater;
+use crate::host::disk::DiskThreads;
+use crate::host::model::ModelThread;
+use crate::operators::info;
+use crate::operators::log;
+use bytes::Bytes;
+use flotilla_redis::Value;
+
+use crate::host::timed::{Clock, TimedReplica, calendar};
 use flotilla_client::{Answers, Asked, Calls};
 use flotilla_raft::Message;
 use flotilla_replica::{
@@ -102,6 +109,7 @@ pub enum Event {
     /// A Redis client asks about this server.
     Info {
         slot: u64,
+        sections: Vec<Bytes>,
         answers: UnboundedSender<Answer>,
     },
     Written {
@@ -148,7 +156,10 @@ pub enum Event {
 pub enum Answer {
     /// With the entry of the writes.
     Cluster(Answers, Index),
-    Info(u64, Reply),
+    Info(u64, Value),
+    /// A line for MONITOR.
+    Monitored(Bytes),
+    Killed,
 }
 
 /// Why the loop ended.
@@ -184,8 +195,7 @@ pub struct Host {
     clock: Clock,
     disk: DiskThreads,
     threads: Threads,
-    /// The memory of its Redis clients.
-    budget: Arc<Budget>,
+    clients: Arc<Registry>,
     /// For the next step of the replica.
     inputs: Inputs,
     calls: Calls<UnboundedSender<Answer>>,
@@ -207,7 +217,7 @@ impl Host {
         clock: Clock,
         (disk, threads): (DiskThreads, Threads),
         calls: Calls<UnboundedSender<Answer>>,
-        budget: Arc<Budget>,
+        clients: Arc<Registry>,
     ) -> Host {
         Host {
             cluster,
@@ -216,7 +226,7 @@ impl Host {
             clock,
             disk,
             threads,
-            budget,
+            clients,
             inputs: Inputs::default(),
             calls,
             peers: BTreeMap::new(),
@@ -227,6 +237,7 @@ impl Host {
 
     /// Runs until the server is shut down or cannot continue. Returns the disk with all writes.
     pub async fn run(mut self, mut events: Events) -> (End, DiskThreads) {
+        self.follow_replica();
         let mut timer = pin!(sleep_until(TimerInstant::now()));
         loop {
             self.carry_out();
@@ -261,6 +272,10 @@ impl Host {
 
     fn on_time(&mut self) {
         let now = self.core.now();
+        self.core
+            .stats
+            .command_rate
+            .sample(now, || self.clients.counts.commands_processed());
         if self.core.replica().deadline().is_some_and(|due| due <= now) {
             self.inputs.push(Input::Deadline);
         }
@@ -301,8 +316,18 @@ impl Host {
                         .ask_after(after, (self.core.now(), calendar()), asked, answers);
                 }
             }
-            Event::Info { slot, answers } => {
-                let reply = info::reply(self.core.replica(), &self.core.stats, &self.budget);
+            Event::Info {
+                slot,
+                sections,
+                answers,
+            } => {
+                let reply = info::reply(
+                    &sections,
+                    self.core.now(),
+                    self.core.replica(),
+                    &self.core.stats,
+                    &self.clients,
+                );
                 // Its client may have left.
                 let _ = answers.send(Answer::Info(slot, reply));
             }
@@ -375,7 +400,7 @@ impl Host {
             }
             if !self.inputs.is_empty(self.core.replica()) {
                 self.core.step(&mut self.inputs);
-                self.calls.follow(self.core.now(), self.core.replica());
+                self.follow_replica();
                 self.note_turn();
             } else if self.core.effects == Effects::default() {
                 break;
@@ -428,6 +453,16 @@ impl Host {
         self.peers.values_mut().chain(askers).for_each(Link::flush);
         self.note_turn();
         self.core.flush_recording();
+    }
+
+    fn follow_replica(&mut self) {
+        let replica = self.core.replica();
+        self.calls.follow(self.core.now(), replica);
+        let has_entries = replica.raft().log().last().index > Index::ZERO;
+        self.clients.follow(
+            has_entries.then(|| replica.level()),
+            replica.cache().config(),
+        );
     }
 
     fn note_turn(&self) {

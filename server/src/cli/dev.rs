@@ -2,9 +2,9 @@
 //!
 //! Each server is a process of its own, so it can be killed like any other.
 
+use crate::cli::settings::{Given, Settings, SettingsError};
+use crate::host::serve::{self, ServeError};
 use crate::random;
-use crate::serve::{self, ServeError};
-use crate::settings::{Given, Settings, SettingsError};
 use flotilla_storage::{Directory, DirectoryError, DirectoryReader};
 use flotilla_types::{ClusterId, Level};
 use std::fs::{self, File};

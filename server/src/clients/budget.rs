@@ -54,8 +54,8 @@ impl Budget {
         self.total.load(Ordering::Relaxed)
     }
 
-    pub fn connections(&self) -> usize {
-        self.shares().len()
+    pub fn limit(&self) -> usize {
+        self.limit
     }
 
     fn shares(&self) -> MutexGuard<'_, BTreeMap<i64, (usize, Arc<Notify>)>> {
@@ -140,6 +140,6 @@ mod tests {
         shares[1].set(70 << 20);
         assert_eq!(budget.used(), 50 << 20);
         drop(shares);
-        assert_eq!((budget.used(), budget.connections()), (0, 0));
+        assert_eq!((budget.used(), budget.shares().len()), (0, 0));
     }
 }

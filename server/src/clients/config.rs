@@ -1,48 +1,78 @@
-//! CONFIG GET and CONFIG SET: the settings of the cache, and the level.
+//! CONFIG: the settings of the cache and the level, which the cluster replicates, and some of this server.
 
-use super::options::matches;
-use super::{Task, Then, quoted, read, unknown_subcommand, write, wrong_count};
-use crate::resp::Reply;
-use crate::settings::{REDIS_NAMES, from_redis};
+use super::registry::Registry;
+use super::request::{Purpose, Request};
+use super::session::Begun;
+
+use crate::cli::settings::{REDIS_NAMES, from_redis};
 use bytes::Bytes;
-use flotilla_cache::{Config, NamedSettings, Operation, Query};
-use flotilla_types::{ConfigError, Level, Settings};
+use flotilla_cache::{Config, DATABASES, NamedSettings, Operation, Query};
+use flotilla_redis::{Error, Value, integer, matches, quoted};
+use flotilla_types::{ConfigError, Level};
 use std::sync::LazyLock;
 
 const LEVEL: &str = "level";
 const TABLE: &str = "cache.";
 
-/// `redis-benchmark` asks for these two.
-const FIXED: [(&str, &str); 2] = [("save", ""), ("appendonly", "yes")];
-
 /// The names of the settings that the cluster replicates.
 static REPLICATED: LazyLock<Vec<String>> = LazyLock::new(|| {
-    let cache = Config::default().settings().into_iter();
-    let cache = cache.map(|setting| format!("{TABLE}{}", setting.name));
+    let cache = Config::default()
+        .named()
+        .into_iter()
+        .map(|(name, _)| format!("{TABLE}{name}"));
     let of_redis = REDIS_NAMES.map(|(name, _)| name.into());
     cache.chain([LEVEL.into()]).chain(of_redis).collect()
 });
 
-pub(super) fn config(words: &[Bytes]) -> Result<Task, Reply> {
-    match (&words[1].to_ascii_lowercase()[..], &words[2..]) {
-        (b"get", patterns) if REPLICATED.iter().any(|name| is_asked(patterns, name)) => {
-            read(Query::Settings, Then::Settings(patterns.to_vec()))
+pub fn config(args: &[Bytes], registry: &Registry) -> Result<Begun, Error> {
+    match (&args[0].to_ascii_uppercase()[..], &args[1..]) {
+        (b"GET", patterns) if REPLICATED.iter().any(|name| is_asked(patterns, name)) => {
+            Ok(Request::read(
+                Operation::Read(Query::Settings),
+                Purpose::Settings(patterns.to_vec()),
+            )
+            .into())
         }
-        (b"get", patterns) => Ok(Task::Reply(reply(patterns, None))),
-        (b"set", pairs) => match pairs.as_chunks() {
-            (pairs @ [_, ..], []) => write(change(pairs)?, Then::Plain),
-            _ => Err(wrong_count("config|set")),
+        (b"GET", patterns @ [_, ..]) => Ok(reply(patterns, registry, None).into()),
+        (b"SET", pairs) => match pairs.as_chunks() {
+            ([[name, value]], []) if registry.slowlog.has_setting(name) => {
+                registry.slowlog.set(name, integer(value)?);
+                Ok(Value::OK.into())
+            }
+            (pairs @ [_, ..], []) => Ok(Request::write(change(pairs)?, Purpose::Reply).into()),
+            _ => Err(Error::arity("config|set")),
         },
-        _ => Err(unknown_subcommand(words)),
+        _ => Err(Error::subcommand("config", &args[0])),
     }
 }
 
 fn is_asked(patterns: &[Bytes], name: &str) -> bool {
-    let mut patterns = patterns.iter();
-    patterns.any(|pattern| matches(&pattern.to_ascii_lowercase(), name.as_bytes()))
+    patterns
+        .iter()
+        .any(|pattern| matches(&pattern.to_ascii_lowercase(), name.as_bytes()))
 }
 
-pub(super) fn reply(patterns: &[Bytes], found: Option<(Level, &NamedSettings)>) -> Reply {
+/// What tools ask a Redis, as it applies to this server.
+fn own(registry: &Registry) -> impl Iterator<Item = (&'static str, String)> {
+    let all = [
+        ("save", String::new()),
+        ("appendonly", "yes".into()),
+        ("appendfsync", "always".into()),
+        ("databases", DATABASES.to_string()),
+        ("timeout", "0".into()),
+        ("bind", registry.address.ip().to_string()),
+        ("port", registry.address.port().to_string()),
+        ("maxclients", registry.maxclients.to_string()),
+        ("maxmemory-clients", registry.budget.limit().to_string()),
+    ];
+    all.into_iter().chain(registry.slowlog.settings())
+}
+
+pub fn reply(
+    patterns: &[Bytes],
+    registry: &Registry,
+    found: Option<(Level, &NamedSettings)>,
+) -> Value {
     let value = |name: &str| match (
         from_redis(name, String::new()).0.strip_prefix(TABLE),
         found?,
@@ -53,19 +83,13 @@ pub(super) fn reply(patterns: &[Bytes], found: Option<(Level, &NamedSettings)>) 
     let replicated = REPLICATED
         .iter()
         .filter_map(|name| Some((name.as_str(), value(name)?)));
-    let all = FIXED
-        .into_iter()
-        .map(|(name, value)| (name, value.into()))
-        .chain(replicated);
-    let asked = all.filter(|(name, _)| is_asked(patterns, name));
-    Reply::Map(
-        asked
-            .map(|(name, value)| (name, Reply::text(value)))
-            .collect(),
-    )
+    let asked = own(registry)
+        .chain(replicated)
+        .filter(|(name, _)| is_asked(patterns, name));
+    Value::fields(asked.map(|(name, value)| (name, Value::text(value))))
 }
 
-fn change(pairs: &[[Bytes; 2]]) -> Result<Operation, Reply> {
+fn change(pairs: &[[Bytes; 2]]) -> Result<Operation, Error> {
     let mut changes = NamedSettings::new();
     for [name, value] in pairs {
         let (name, value) = (quoted(name).to_ascii_lowercase(), quoted(value));
@@ -74,25 +98,25 @@ fn change(pairs: &[[Bytes; 2]]) -> Result<Operation, Reply> {
             Some(name) => changes.push((name.into(), value)),
             None if name == LEVEL => return raise(&value, pairs.len()),
             None => {
-                return Err(Reply::error(format_args!(
-                    "`{name}` can't be set while the cluster runs: only `{LEVEL}` and the settings that \
-                     `CONFIG GET {TABLE}*` lists"
+                return Err(Error::new(format_args!(
+                    "`{name}` can't be set while the cluster runs: only `{LEVEL}`, the settings that \
+                     `CONFIG GET {TABLE}*` lists, and one of `slowlog-*` at a time"
                 )));
             }
         }
     }
-    Config::default().with(&changes).map_err(Reply::error)?;
+    Config::default().with(&changes)?;
     Ok(Operation::Configure(changes))
 }
 
-fn raise(level: &str, settings: usize) -> Result<Operation, Reply> {
+fn raise(level: &str, settings: usize) -> Result<Operation, Error> {
     if level != Level::NEWEST.to_string() {
         let accepted = format!("{}, because a level only rises", Level::NEWEST);
-        return Err(Reply::error(ConfigError::new(LEVEL, level, accepted)));
+        return Err(Error::new(ConfigError::new(LEVEL, level, accepted)));
     }
     match settings {
         1 => Ok(Operation::RaiseLevel),
-        _ => Err(Reply::error(format_args!(
+        _ => Err(Error::new(format_args!(
             "set `{LEVEL}` alone, before other settings"
         ))),
     }

@@ -4,30 +4,30 @@
 //! whatever happens to the cluster meanwhile: a connection asks one question at a time, and the
 //! commands that arrive before its answer form the next one.
 
-mod transaction;
+mod asking;
 
-use crate::accept;
-use crate::budget::{Budget, Share};
-use crate::commands::{self, Ask, Question, Task, Then};
+use super::budget::Share;
+use super::registry::Registry;
+use super::request::{Request, Words};
+use super::resp::Parser;
+use super::session::{Begun, Session};
 use crate::host::{Answer, Event, Inbox};
-use crate::resp::{Parser, Reply, Version};
 use bytes::{Bytes, BytesMut};
-use flotilla_cache::{Answer as CacheAnswer, Found, Operation, Query};
-use flotilla_client::CallError;
-use flotilla_client::{Asked, ReadKind};
+use flotilla_cache::{Answer as CacheAnswer, Operation};
+
+use flotilla_redis::{Error, Value, Version, find};
 use flotilla_types::Index;
 use std::collections::VecDeque;
 use std::io;
 use std::net::SocketAddr;
 use std::pin::pin;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use tokio::net::{TcpListener, TcpStream};
-use tokio::sync::{Semaphore, mpsc};
-use tokio::time::{sleep, timeout};
-use tracing::{debug, warn};
-use transaction::Transaction;
+use tokio::net::TcpStream;
+use tokio::sync::mpsc;
+use tokio::time::{sleep, sleep_until, timeout};
+use tracing::warn;
 
 /// How many commands of one connection may be under way, and how many bytes they may have. One more
 /// may exceed the bytes.
@@ -40,41 +40,15 @@ const UNREAD_TIMEOUT: Duration = Duration::from_secs(30);
 /// How many bytes are encoded ahead of the client.
 const MAX_UNSENT: usize = 1 << 20;
 const READ_BYTES: usize = 16 << 10;
-
+/// A longer reply is sent without a copy.
+const LONG_REPLY: usize = 32 << 10;
 /// How long a client that is closed for its memory may go on sending. Unread bytes would reset the connection, and
 /// the client might not get the reason.
 const LAST_WORDS: Duration = Duration::from_secs(1);
 
-pub async fn accept(listener: TcpListener, inbox: Inbox, clients: u64, budget: Arc<Budget>) {
-    let places = Arc::new(Semaphore::new(clients as usize));
-    for id in 1.. {
-        let (socket, address) = accept::next(&listener, "a client").await;
-        let Ok(place) = Arc::clone(&places).try_acquire_owned() else {
-            refuse(socket);
-            continue;
-        };
-        let connection = Connection::new(id, inbox.clone(), &budget);
-        tokio::spawn(async move {
-            if let Err(error) = connection.serve(socket, address).await {
-                debug!("lost the client at {address}: {error}");
-            }
-            drop(place);
-        });
-    }
-}
-
-/// At once, because the connection takes a file from the reserve. The client may have left.
-fn refuse(socket: TcpStream) {
-    if let Ok(mut socket) = socket.into_std() {
-        let _ = io::Write::write_all(&mut socket, b"-ERR max number of clients reached\r\n");
-        let _ = io::Read::read(&mut socket, &mut [0; READ_BYTES]);
-    }
-}
-
 /// Sends the rest of the present reply, and an error.
 async fn say_why(mut socket: TcpStream, rest: &[u8], why: &str) -> io::Result<()> {
-    let mut error = Vec::new();
-    Reply::error(why).encode(Version::Resp2, &mut error);
+    let error = Value::from(Error::new(why)).encoded(Version::Resp2);
     socket.write_all(rest).await?;
     socket.write_all(&error).await?;
     socket.shutdown().await?;
@@ -83,14 +57,12 @@ async fn say_why(mut socket: TcpStream, rest: &[u8], why: &str) -> io::Result<()
         .map(drop)
 }
 
-struct Connection {
-    id: i64,
+pub struct Connection {
+    session: Session,
     inbox: Inbox,
-    answers: mpsc::UnboundedSender<Answer>,
     received: mpsc::UnboundedReceiver<Answer>,
     input: BytesMut,
     parser: Parser,
-    version: Version,
     /// Commands without a sent reply, oldest first. The first one has the number `first`.
     slots: VecDeque<Slot>,
     first: u64,
@@ -102,10 +74,15 @@ struct Connection {
     under_way: usize,
     command_bytes: usize,
     reply_bytes: usize,
-    transaction: Transaction,
-    /// The next commands may be a transaction that depends on the answer to WATCH.
-    watching: bool,
-    output: BytesMut,
+    /// The next commands depend on an answer.
+    is_paused: bool,
+    /// When WAIT asks again.
+    asks_at: Option<Instant>,
+    /// The cluster has said that it is at level 1, before this server knew.
+    was_too_new: bool,
+    /// When the latest input or answer came.
+    now: Instant,
+    output: Bytes,
     /// What the buffer of `output` holds, sent or not.
     output_bytes: usize,
     share: Share,
@@ -113,31 +90,34 @@ struct Connection {
     written: Index,
     /// No more commands follow.
     closing: bool,
+    /// By CLIENT KILL. It gets the replies that its socket takes at once.
+    is_killed: bool,
 }
 
 struct Slot {
     version: Version,
     /// Of the command, or of its reply once there is one.
     bytes: usize,
-    reply: Option<Reply>,
+    reply: Option<Bytes>,
+    /// Until it has a reply, for the statistics.
+    command: Option<Words>,
+    began: Instant,
 }
 
 struct Waiting {
     slot: u64,
-    question: Question,
+    request: Request,
 }
 
 impl Connection {
-    fn new(id: i64, inbox: Inbox, budget: &Arc<Budget>) -> Connection {
+    pub fn new(id: i64, address: SocketAddr, inbox: Inbox, registry: &Arc<Registry>) -> Connection {
         let (answers, received) = mpsc::unbounded_channel();
         Connection {
-            id,
+            session: Session::new(Arc::clone(registry), registry.add(id, address, answers)),
             inbox,
-            answers,
             received,
             input: BytesMut::new(),
             parser: Parser::default(),
-            version: Version::default(),
             slots: VecDeque::new(),
             first: 0,
             asked: VecDeque::new(),
@@ -145,17 +125,21 @@ impl Connection {
             under_way: 0,
             command_bytes: 0,
             reply_bytes: 0,
-            transaction: Transaction::default(),
-            watching: false,
-            output: BytesMut::new(),
+            is_paused: false,
+            asks_at: None,
+            was_too_new: false,
+            now: Instant::now(),
+            output: Bytes::new(),
             output_bytes: 0,
-            share: budget.share(id),
+            share: registry.budget.share(id),
             written: Index::ZERO,
             closing: false,
+            is_killed: false,
         }
     }
 
-    async fn serve(mut self, mut socket: TcpStream, address: SocketAddr) -> io::Result<()> {
+    pub async fn serve(mut self, mut socket: TcpStream) -> io::Result<()> {
+        let address = self.session.client.address;
         socket.set_nodelay(true)?;
         let Some(why) = self.exchange(&mut socket).await? else {
             return Ok(());
@@ -180,24 +164,27 @@ impl Connection {
             self.begin_commands();
             self.ask_next();
             self.write_replies();
-            if self.closing && self.slots.is_empty() && self.output.is_empty() {
+            if self.is_killed || (self.closing && self.slots.is_empty() && self.output.is_empty()) {
                 return Ok(None);
             }
-            let reads = self.can_begin();
+            // A client that leaves during WAIT must be noticed.
+            let reads = self.can_begin()
+                || (self.asks_at.is_some() && !self.closing && self.input.len() < READ_BYTES);
             if reads {
                 self.fit_input();
             }
             self.share.set(self.memory());
             let is_unread = (self.reply_bytes >= MAX_REPLY_BYTES || self.share.is_tight())
                 && !self.output.is_empty();
+            let asks_at = self.asks_at;
             tokio::select! {
                 biased;
                 () = &mut stopped => return Err(io::Error::other("the server has stopped")),
                 () = &mut exceeded => return Ok(Some(self.share.why_closed())),
                 written = to.write_buf(&mut self.output), if !self.output.is_empty() => {
-                    written?;
-                }
+                    self.session.registry.counts.output_bytes.add(written? as u64); }
                 Some(answer) = self.received.recv() => {
+                    self.now = Instant::now();
                     self.on_answer(answer);
                     while let Ok(answer) = self.received.try_recv() {
                         self.on_answer(answer);
@@ -205,8 +192,12 @@ impl Connection {
                 }
                 read = from.read_buf(&mut self.input), if reads => {
                     // After the end, the client may still wait for replies.
-                    self.closing |= read? == 0;
+                    let read = read?;
+                    self.closing |= read == 0;
+                    self.now = Instant::now();
+                    self.session.registry.counts.input_bytes.add(read as u64);
                 }
+                () = async { sleep_until(asks_at.unwrap_or(self.now).into()).await }, if asks_at.is_some() => self.asks_at = None,
                 () = async { sleep(UNREAD_TIMEOUT).await }, if is_unread => {
                     return Ok(Some(format!("it has read no replies for {UNREAD_TIMEOUT:?}, and {} bytes wait", self.reply_bytes)));
                 }
@@ -216,7 +207,7 @@ impl Connection {
 
     fn can_begin(&self) -> bool {
         !self.closing
-            && !self.watching
+            && !self.is_paused
             && self.under_way < MAX_COMMANDS
             && self.command_bytes < MAX_COMMAND_BYTES
             && self.reply_bytes < MAX_REPLY_BYTES
@@ -224,7 +215,8 @@ impl Connection {
     }
 
     fn memory(&self) -> usize {
-        let unfinished = self.input.capacity() + self.parser.memory() + self.transaction.memory();
+        let unfinished =
+            self.input.capacity() + self.parser.memory() + self.session.transaction.memory();
         unfinished + self.command_bytes + self.reply_bytes + self.output_bytes
     }
 
@@ -244,212 +236,160 @@ impl Connection {
 
     /// Reads the commands in the input until one has to wait.
     fn begin_commands(&mut self) {
+        let mut latest = None;
         while self.can_begin() {
-            let words = match self.parser.next(&mut self.input) {
-                Ok(Some(words)) => words,
-                Ok(None) => return,
+            match self.parser.next(&mut self.input) {
+                Ok(Some(words)) if is_http(&words[0]) => {
+                    warn!(
+                        "closed a connection that sent an HTTP request. A web page may have made a browser send it"
+                    );
+                    self.closing = true;
+                }
+                Ok(Some(words)) => latest = self.begin(words).or(latest),
+                Ok(None) => break,
                 Err(error) => {
                     self.closing = true;
-                    let message = format_args!("Protocol error: {error}");
-                    return self.reply(Reply::error(message));
-                }
-            };
-            if is_http(&words[0]) {
-                warn!(
-                    "closed a connection that sent an HTTP request. A web page may have made a browser send it"
-                );
-                self.closing = true;
-                return;
-            }
-            match self.transaction.take(commands::translate(&words), self.id) {
-                Task::Reply(reply) => self.reply(reply),
-                Task::Ask(question) => self.add(question),
-                Task::Info => {
-                    let slot = self.open(0);
-                    let answers = self.answers.clone();
-                    // The channel closes with the server.
-                    self.inbox.send(Event::Info { slot, answers });
-                }
-                Task::Id => self.reply(Reply::Integer(self.id)),
-                Task::Hello(version) => {
-                    self.version = version.unwrap_or(self.version);
-                    self.reply(hello(self.version, self.id));
-                }
-                Task::Watch(keys) => {
-                    self.watching = true;
-                    self.add(Question {
-                        ask: Ask::Read(Query::Describe { keys }),
-                        then: Then::Watched,
-                    });
-                }
-                Task::Quit => {
-                    self.closing = true;
-                    self.reply(Reply::OK);
-                }
-                Task::Multi | Task::Exec | Task::Discard | Task::Unwatch => {
-                    unreachable!("the transaction has handled it")
+                    self.refuse(Error::new(format_args!("Protocol error: {error}")));
                 }
             }
         }
+        if let Some(name) = latest {
+            self.session.publish((name, self.now), self.memory());
+        }
     }
 
-    fn reply(&mut self, reply: Reply) {
-        let slot = self.open(0);
-        self.finish(slot, reply);
+    /// Returns the name of the command, if there is such a one.
+    fn begin(&mut self, words: Vec<Bytes>) -> Option<&'static str> {
+        let row = find(&words).map_err(|error| match words[0].eq_ignore_ascii_case(b"EXEC") {
+            true => {
+                self.session.transaction = Default::default();
+                self.refuse(Error(format!(
+                    "EXECABORT Transaction discarded because of: {}",
+                    error.0
+                )));
+            }
+            false => self.refuse(error),
+        });
+        let row = row.ok()?;
+        let command = self.session.command(words);
+        let (words, bytes) = (
+            Arc::clone(&command.words),
+            command.size() + command.words.len() * size_of::<Bytes>(),
+        );
+        let begun = self
+            .session
+            .begin(row, command)
+            .unwrap_or_else(|error| Begun::Reply(error.into()));
+        let bytes = match &begun {
+            Begun::Request(Request {
+                operation: batch @ Operation::Batch(all),
+                ..
+            }) => batch.size() as usize + all.len() * size_of::<Operation>(),
+            _ => bytes,
+        };
+        let slot = self.open(Some((row, words)), bytes);
+        match begun {
+            Begun::Reply(reply) => self.finish_with(slot, &reply),
+            Begun::Request(request) if matches!(&request.operation, Operation::Batch(all) if all.is_empty()) =>
+            {
+                self.answered(Waiting { slot, request }, CacheAnswer::Batch(Vec::new()));
+            }
+            Begun::Request(request) => {
+                self.is_paused = request.pauses();
+                self.waiting.push_back(Waiting { slot, request });
+            }
+            Begun::Info(sections) => {
+                let answers = self.session.client.answers.clone();
+                // The channel closes with the server.
+                self.inbox.send(Event::Info {
+                    slot,
+                    sections,
+                    answers,
+                });
+            }
+            Begun::Quit => {
+                self.closing = true;
+                self.finish_with(slot, &Value::OK);
+            }
+        }
+        Some(row.name)
+    }
+
+    fn refuse(&mut self, error: Error) {
+        self.session.transaction.refused();
+        let slot = self.open(None, 0);
+        self.finish_with(slot, &error.into());
     }
 
     /// Adds a command without a reply. Returns its number.
-    fn open(&mut self, bytes: usize) -> u64 {
+    fn open(&mut self, command: Option<Words>, bytes: usize) -> u64 {
         self.under_way += 1;
         self.command_bytes += bytes;
         self.slots.push_back(Slot {
-            version: self.version,
+            version: self.session.version,
             bytes,
             reply: None,
+            command,
+            began: self.now,
         });
         self.first + self.slots.len() as u64 - 1
     }
 
-    fn add(&mut self, question: Question) {
-        let (bytes, parts) = match &question.ask {
-            Ask::Write(operation) => (operation.size() as usize, operation.count()),
-            Ask::Read(query) => (query.size(), query.keys().len()),
-        };
-        let slot = self.open(bytes + parts * size_of::<Operation>());
-        self.waiting.push_back(Waiting { slot, question });
+    fn version(&self, slot: u64) -> Version {
+        self.slots[(slot - self.first) as usize].version
     }
 
-    fn finish(&mut self, slot: u64, reply: Reply) {
-        let slot = &mut self.slots[(slot - self.first) as usize];
+    fn finish_with(&mut self, slot: u64, reply: &Value) {
+        self.finish(slot, reply.encoded(self.version(slot)));
+    }
+
+    fn finish(&mut self, slot: u64, reply: Bytes) {
+        let (
+            slot,
+            Session {
+                registry, client, ..
+            },
+        ) = (&mut self.slots[(slot - self.first) as usize], &self.session);
+        if let Some((row, words)) = slot.command.take() {
+            registry.finished(client, (row, &words), &reply, self.now - slot.began);
+        }
+        if reply.starts_with(b"-") {
+            registry.counts.errors.add(1);
+        }
         self.under_way -= 1;
         self.command_bytes -= slot.bytes;
-        slot.bytes = size(&reply);
+        slot.bytes = size_of::<Slot>() + reply.len();
         self.reply_bytes += slot.bytes;
         slot.reply = Some(reply);
-    }
-
-    /// Asks for as many of the next commands as can be answered together.
-    fn ask_next(&mut self) {
-        if !self.asked.is_empty() || self.waiting.is_empty() {
-            return;
-        }
-        let writes = |one: &Waiting| matches!(one.question.ask, Ask::Write(_));
-        let count = if writes(&self.waiting[0]) {
-            // Reads between writes go through the log with them.
-            self.waiting
-                .iter()
-                .rposition(writes)
-                .map_or(0, |last| last + 1)
-        } else {
-            let kind = |one: &Waiting| match &one.question.ask {
-                Ask::Read(query) => {
-                    Some(ReadKind::of(query)).filter(|kind| *kind != ReadKind::Other)
-                }
-                Ask::Write(_) => None,
-            };
-            let first = kind(&self.waiting[0]);
-            let alike = |one: &&Waiting| first.is_some() && kind(one) == first;
-            self.waiting.iter().take_while(alike).count().max(1)
-        };
-        self.asked.extend(self.waiting.drain(..count));
-        let asked = match writes(&self.asked[0]) {
-            true => {
-                let all = self.asked.iter().map(|one| one.question.ask.clone());
-                Asked::Write(all.map(Ask::into_operation).collect())
-            }
-            false => {
-                let all = self.asked.iter().filter_map(|one| match &one.question.ask {
-                    Ask::Read(query) => Some(query.clone()),
-                    Ask::Write(_) => None,
-                });
-                Asked::Read(all.collect())
-            }
-        };
-        let answers = self.answers.clone();
-        self.inbox.send(Event::Asked {
-            asked,
-            after: self.written,
-            answers,
-        });
-    }
-
-    fn on_answer(&mut self, answer: Answer) {
-        match answer {
-            Answer::Info(slot, reply) => self.finish(slot, reply),
-            Answer::Cluster(Ok(answers), index) => {
-                if self
-                    .asked
-                    .front()
-                    .is_some_and(|one| matches!(one.question.ask, Ask::Write(_)))
-                {
-                    self.written = self.written.max(index);
-                }
-                for answer in answers {
-                    if let Some(Waiting { slot, question }) = self.asked.pop_front() {
-                        self.note_watched(&question, &answer);
-                        self.finish(slot, question.then.reply(answer));
-                    }
-                }
-                // The cluster may answer only the first ones, if the answers are large.
-                while let Some(unanswered) = self.asked.pop_back() {
-                    self.waiting.push_front(unanswered);
-                }
-            }
-            Answer::Cluster(Err(error), _) => self.fail(&error),
-        }
-    }
-
-    fn fail(&mut self, error: &CallError) {
-        for Waiting { slot, question } in std::mem::take(&mut self.asked) {
-            if question.then == Then::Watched {
-                self.watching = false;
-                self.transaction.watch_failed();
-            }
-            // A read that went through the log with writes has changed nothing.
-            let may_have_been_applied = false;
-            let error = match question.ask {
-                Ask::Read(_) => CallError::DeadlineExceeded {
-                    may_have_been_applied,
-                },
-                Ask::Write(_) => error.clone(),
-            };
-            self.finish(slot, commands::of_error(error));
-        }
-    }
-
-    fn note_watched(&mut self, question: &Question, answer: &CacheAnswer) {
-        if question.then != Then::Watched {
-            return;
-        }
-        self.watching = false;
-        if let (Ask::Read(query), CacheAnswer::Found(Found::Described(found))) =
-            (&question.ask, answer)
-        {
-            let versions = found.iter().map(|known| known.map(|known| known.version));
-            self.transaction
-                .watch(query.keys().iter().cloned().zip(versions));
-        }
     }
 
     fn write_replies(&mut self) {
         if !self.output.is_empty() {
             return;
         }
-        let mut output = Vec::new();
-        while output.len() < MAX_UNSENT
-            && let Some(Slot {
-                version,
-                bytes,
-                reply: Some(reply),
-            }) = self.slots.front()
-        {
-            reply.encode(*version, &mut output);
-            self.reply_bytes -= *bytes;
-            self.slots.pop_front();
-            self.first += 1;
+        let ready = self.slots.iter().map_while(|slot| slot.reply.as_ref());
+        let (mut count, mut bytes) = (0, 0);
+        for reply in ready {
+            if count > 0 && (bytes >= MAX_UNSENT || reply.len().max(bytes / count) > LONG_REPLY) {
+                break;
+            }
+            (count, bytes) = (count + 1, bytes + reply.len());
         }
-        self.output_bytes = output.capacity();
-        self.output = Bytes::from(output).into();
+        let mut replies = self.slots.drain(..count).filter_map(|slot| {
+            self.reply_bytes -= slot.bytes;
+            slot.reply
+        });
+        self.output = match count {
+            0 | 1 => replies.next().unwrap_or_default(),
+            _ => replies
+                .fold(Vec::with_capacity(bytes), |mut all, reply| {
+                    all.extend_from_slice(&reply);
+                    all
+                })
+                .into(),
+        };
+        self.first += count as u64;
+        self.output_bytes = bytes;
     }
 }
 
@@ -457,27 +397,6 @@ impl Connection {
 /// taken for commands.
 fn is_http(command: &[u8]) -> bool {
     command.eq_ignore_ascii_case(b"POST") || command.eq_ignore_ascii_case(b"Host:")
-}
-
-fn size(reply: &Reply) -> usize {
-    size_of::<Slot>() + reply.size()
-}
-
-fn hello(version: Version, id: i64) -> Reply {
-    let proto = match version {
-        Version::Resp2 => 2,
-        Version::Resp3 => 3,
-    };
-    Reply::Map(vec![
-        ("server", Reply::text("flotilla")),
-        ("version", Reply::text(env!("CARGO_PKG_VERSION"))),
-        ("proto", Reply::Integer(proto)),
-        ("id", Reply::Integer(id)),
-        ("mode", Reply::text("standalone")),
-        // Every server accepts writes.
-        ("role", Reply::text("master")),
-        ("modules", Reply::Array(Vec::new())),
-    ])
 }
 
 #[cfg(test)]

@@ -1,13 +1,13 @@
-//! The commands of Redis that the cache offers, declared once in [`COMMANDS`].
+//! The commands of release 0.1.0 as its operations, for a cluster at level 1. This module never grows.
 //!
 //! Each is translated into one question to the cache, and the cache's answer into a reply of Redis.
-//! So a command takes effect at one moment, and any commands can form a transaction.
 
-mod config;
 mod options;
 mod replies;
+pub(super) mod reply;
+pub(super) mod requests;
 
-use crate::resp::{Reply, Version, number};
+use crate::clients::resp::{Reply, Version, number};
 use bytes::Bytes;
 use flotilla_cache::{
     Answer, Condition, EntryId, Expiry, Found, Operation, Query, TimeToLive, VersionedValue,
@@ -93,7 +93,7 @@ const COMMANDS: &[Command] = commands! {
     "auth"        -2 read  NO_KEYS => |_| Err(Reply::error("AUTH <password> called without any password configured for the default user. Are you sure your configuration is correct?"));
     "client"      -2 read  NO_KEYS => client;
     "command"     -1 read  NO_KEYS => command;
-    "config"      -2 read  NO_KEYS => config::config;
+    "config"      -2 read  NO_KEYS => config;
     "dbsize"       1 read  NO_KEYS => |_| read(Query::Count, Then::Plain);
     "decr"         2 write ONE_KEY => |words| add(&words[1], Some(-1));
     "decrby"       3 write ONE_KEY => |words| add(&words[1], number(&words[2]).and_then(i64::checked_neg));
@@ -318,6 +318,7 @@ fn get_with_expiry(words: &[Bytes]) -> Result<Task, Reply> {
         [option] if option.eq_ignore_ascii_case(b"PERSIST") => Operation::Touch { key, ttl: None },
         [option, time] => {
             let kind = Unit::of_option(option).ok_or_else(syntax_error)?;
+            time_to_live(time, kind.0, b"getex")?;
             set_expiry(&key, time, kind, b"getex")?
         }
         _ => return Err(syntax_error()),
@@ -380,6 +381,21 @@ fn client(words: &[Bytes]) -> Result<Task, Reply> {
         b"ID" => Ok(Task::Id),
         _ => Err(unknown_subcommand(words)),
     }
+}
+
+fn config(words: &[Bytes]) -> Result<Task, Reply> {
+    if !words[1].eq_ignore_ascii_case(b"GET") {
+        return Err(unknown_subcommand(words));
+    }
+    let known = [("save", ""), ("appendonly", "yes")];
+    let asked = |name: &str| {
+        words[2..]
+            .iter()
+            .any(|word| word.eq_ignore_ascii_case(name.as_bytes()))
+    };
+    let found = known.into_iter().filter(|(name, _)| asked(name));
+    let found = found.map(|(name, value)| (name, Reply::text(value)));
+    Ok(Task::Reply(Reply::Map(found.collect())))
 }
 
 fn command(words: &[Bytes]) -> Result<Task, Reply> {

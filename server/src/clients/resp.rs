@@ -1,11 +1,13 @@
-//! The Redis protocol: reads commands and writes replies, in RESP2 and RESP3.
+//! Reads the commands of Redis clients.
 //!
 //! A client sends arrays of strings, or a line of words, as `redis-benchmark` does first. A server
 //! needs no other part of the protocol, so this small parser replaces a library for all of it.
 //! <https://redis.io/docs/latest/develop/reference/protocol-spec/>
 
+pub use super::level_one::reply::Reply;
 use bytes::{Buf, Bytes, BytesMut};
-use std::io::Write as _;
+use flotilla_redis::split_line;
+pub use flotilla_redis::{Version, number};
 
 /// The longest command, in bytes and in words. With its encoding it must fit into a record of the
 /// log, which has at most 64 MiB.
@@ -30,6 +32,8 @@ pub enum ProtocolError {
     StringLength,
     #[error("expected a line end after a string")]
     ExpectedLineEnd,
+    #[error("unbalanced quotes in request")]
+    UnbalancedQuotes,
 }
 
 /// Reads commands from a stream, however it is cut into pieces.
@@ -53,9 +57,7 @@ impl Parser {
             let Some(end) = line_end(input)? else {
                 return Ok(None);
             };
-            let line = input.split_to(end).freeze();
-            input.advance(1);
-            let line = line.strip_suffix(b"\r").map_or(&line[..], |line| line);
+            let line = input[..end].strip_suffix(b"\r").unwrap_or(&input[..end]);
             if let Some(count) = line.strip_prefix(b"*") {
                 let count = number(count).ok_or(ProtocolError::WordCount)?;
                 // Like Redis, ignores an empty command.
@@ -64,11 +66,12 @@ impl Parser {
                     return Err(ProtocolError::WordCount);
                 }
                 self.size = 0;
+                self.words.reserve_exact(self.missing.min(64));
+                input.advance(end + 1);
                 continue;
             }
-            let words = line.split(u8::is_ascii_whitespace);
-            let words = words.filter(|word| !word.is_empty());
-            let words: Vec<Bytes> = words.map(Bytes::copy_from_slice).collect();
+            let words = split_line(line).ok_or(ProtocolError::UnbalancedQuotes)?;
+            input.advance(end + 1);
             if !words.is_empty() {
                 return Ok(Some(words));
             }
@@ -138,108 +141,9 @@ fn line_end(input: &[u8]) -> Result<Option<usize>, ProtocolError> {
     }
 }
 
-/// Reads a decimal number as Redis writes it: without a plus sign, spaces or leading zeros.
-#[must_use]
-pub fn number(text: &[u8]) -> Option<i64> {
-    match text {
-        [b'0'] | [b'1'..=b'9', ..] | [b'-', b'1'..=b'9', ..] => {
-            std::str::from_utf8(text).ok()?.parse().ok()
-        }
-        _ => None,
-    }
-}
-
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Version {
-    #[default]
-    Resp2,
-    Resp3,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Reply {
-    Status(&'static str),
-    /// Begins with a code in capital letters, like `ERR`.
-    Error(String),
-    Integer(i64),
-    Bulk(Bytes),
-    Nil,
-    Array(Vec<Reply>),
-    Map(Vec<(&'static str, Reply)>),
-}
-
-impl Reply {
-    pub const OK: Reply = Reply::Status("OK");
-
-    #[must_use]
-    pub fn error(message: impl std::fmt::Display) -> Reply {
-        Reply::Error(format!("ERR {message}"))
-    }
-
-    #[must_use]
-    pub fn text(text: impl Into<String>) -> Reply {
-        Reply::Bulk(text.into().into())
-    }
-
-    /// Bytes in memory, roughly.
-    #[must_use]
-    pub fn size(&self) -> usize {
-        let content = match self {
-            Reply::Bulk(bytes) => bytes.len(),
-            Reply::Error(text) => text.len(),
-            Reply::Array(items) => items.iter().map(Reply::size).sum(),
-            Reply::Map(items) => items.iter().map(|(_, item)| item.size()).sum(),
-            Reply::Status(_) | Reply::Integer(_) | Reply::Nil => 0,
-        };
-        size_of::<Reply>() + content
-    }
-
-    pub fn encode(&self, version: Version, out: &mut Vec<u8>) {
-        match self {
-            Reply::Status(text) => line(out, '+', text),
-            Reply::Error(text) => {
-                let one_line = text.replace(char::is_control, " ");
-                line(out, '-', one_line);
-            }
-            Reply::Integer(number) => line(out, ':', number),
-            Reply::Bulk(bytes) => {
-                line(out, '$', bytes.len());
-                out.reserve(bytes.len() + 2);
-                out.extend_from_slice(bytes);
-                out.extend_from_slice(b"\r\n");
-            }
-            Reply::Nil => out.extend_from_slice(match version {
-                Version::Resp2 => b"$-1\r\n",
-                Version::Resp3 => b"_\r\n",
-            }),
-            Reply::Array(items) => {
-                line(out, '*', items.len());
-                for item in items {
-                    item.encode(version, out);
-                }
-            }
-            Reply::Map(items) => {
-                match version {
-                    Version::Resp2 => line(out, '*', items.len() * 2),
-                    Version::Resp3 => line(out, '%', items.len()),
-                }
-                for (name, item) in items {
-                    line(out, '$', name.len());
-                    line(out, name, "");
-                    item.encode(version, out);
-                }
-            }
-        }
-    }
-}
-
-fn line(out: &mut Vec<u8>, kind: impl std::fmt::Display, text: impl std::fmt::Display) {
-    write!(out, "{kind}{text}\r\n").expect("memory takes every byte");
-}
-
 #[cfg(test)]
 mod tests {
-    use super::{MAX_LINE, Parser, ProtocolError, Reply, Version, number};
+    use super::{MAX_LINE, Parser, ProtocolError, number};
     use bytes::{Bytes, BytesMut};
 
     /// The commands in `input`, delivered in pieces of `piece` bytes.
@@ -302,18 +206,13 @@ mod tests {
     }
 
     #[test]
-    fn replies_follow_the_version_of_the_client() {
-        let map = Reply::Map(vec![("a", Reply::Integer(-1)), ("b", Reply::Nil)]);
-        let reply = Reply::Array(vec![map, Reply::OK, Reply::error("two\nlines")]);
-        let encoded = |version| {
-            let mut out = Vec::new();
-            reply.encode(version, &mut out);
-            String::from_utf8(out).expect("text")
-        };
-        let rest = "+OK\r\n-ERR two lines\r\n";
-        let two = "*3\r\n*4\r\n$1\r\na\r\n:-1\r\n$1\r\nb\r\n$-1\r\n";
-        assert_eq!(encoded(Version::Resp2), format!("{two}{rest}"));
-        let three = "*3\r\n%2\r\n$1\r\na\r\n:-1\r\n$1\r\nb\r\n_\r\n";
-        assert_eq!(encoded(Version::Resp3), format!("{three}{rest}"));
+    fn a_line_may_have_quotes() {
+        let line = br#"SET "a b" 'it\'s' "\x41\n\"" '' un"quo ted"
+"#;
+        let expected = ["SET", "a b", "it's", "A\n\"", "", "unquo ted"].map(Bytes::from);
+        assert_eq!(parsed(line, 5), Ok(vec![expected.into()]));
+        for line in [&b"GET \"a\n"[..], b"GET 'a'b\n"] {
+            assert_eq!(parsed(line, 5), Err(ProtocolError::UnbalancedQuotes));
+        }
     }
 }

@@ -4,7 +4,7 @@
 //! servers would take that for a failure. A network may duplicate any message, so the copies break no rule. They have
 //! old rounds, and extend no lease.
 
-use crate::peer::{self, Frame, Hello, Traffic};
+use crate::cluster::peer::{self, Frame, Hello, Traffic};
 use flotilla_raft::{AppendOutcome, Message};
 use flotilla_replica::Envelope;
 use flotilla_types::{ClusterId, NodeId, Term};

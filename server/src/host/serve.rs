@@ -1,16 +1,17 @@
 //! Starts one server, and starts it again if the cluster continues without its incarnation.
 
 use crate::accept;
-use crate::budget::Budget;
-use crate::connection;
-use crate::disk::DiskThreads;
+use crate::cli::settings::Settings;
+use crate::clients::budget::Budget;
+use crate::clients::listener;
+use crate::clients::registry::Registry;
+use crate::cluster::peer::{self, Hello, Traffic};
+use crate::cluster::repeater::Repeater;
+use crate::host::disk::DiskThreads;
+use crate::host::model::ModelThread;
+use crate::host::timed::{Clock, TimedReplica};
 use crate::host::{self, End, Event, Host, Threads};
-use crate::model::ModelThread;
-use crate::peer::{self, Hello, Traffic};
-use crate::record::{Recorder, Start};
-use crate::repeater::Repeater;
-use crate::settings::Settings;
-use crate::timed::{Clock, TimedReplica};
+use crate::operators::record::{Recorder, Start};
 use flotilla_client::{Calls, Client, Config as ClientConfig};
 use flotilla_raft::EventLevel;
 use flotilla_replica::{ClientId, Replica, StartError};
@@ -130,6 +131,11 @@ pub fn serve(
     record: Option<&Path>,
     stop: &watch::Receiver<bool>,
 ) -> Result<(), ServeError> {
+    if let Err(error) = flotilla_lua::Lua::check() {
+        warn!(
+            "the first script will stop this server, because it can't reserve 5 GiB of addresses ({error}): raise `ulimit -v`"
+        );
+    }
     let mut record = record;
     loop {
         let mut disk = Directory::open(&settings.dir)?;
@@ -178,12 +184,12 @@ async fn run(
     let replica = TimedReplica::start(&start, &disk, (clock, recorder));
     let replica = replica.map_err(ServeError::Start)?;
     warn_of_ignored(settings, replica.replica());
-    let mut calls = Calls::new(
+    let calls = Calls::new(
         client(settings),
         settings.core.cache.clone(),
         settings.reads,
     );
-    calls.follow(clock.now(), replica.replica());
+
     let disk = DiskThreads::start(disk, &inbox, settings.core.storage.segment_bytes)?;
 
     let hello = |to, traffic| Hello {
@@ -209,15 +215,15 @@ async fn run(
         peers,
         inbox.clone(),
     ));
-    let (room, budget) = (
+    let registry = Registry::new(
+        settings.listen,
         accept::room_for_clients(settings.maxclients, servers),
         Budget::new(settings.maxmemory_clients as usize),
     );
-    tokio::spawn(connection::accept(
+    tokio::spawn(listener::accept(
         clients,
         inbox.clone(),
-        room,
-        Arc::clone(&budget),
+        Arc::clone(&registry),
     ));
     let interval =
         std::time::Duration::from_micros(settings.core.raft.heartbeat_interval.as_micros());
@@ -241,7 +247,7 @@ async fn run(
         clock,
         (disk, threads),
         calls,
-        budget,
+        registry,
     )
     .run(events)
     .await;

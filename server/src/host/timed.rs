@@ -1,7 +1,7 @@
 //! The replica with its clock, its effects and maybe a recording.
 
-use crate::record::{Recorder, Start};
-use crate::stats::Stats;
+use crate::operators::record::{Recorder, Start};
+use crate::operators::stats::Stats;
 use flotilla_replica::{Effects, Inputs, Replica, StartError};
 use flotilla_storage::Disk;
 use flotilla_types::{CalendarTime, Duration, Instant};

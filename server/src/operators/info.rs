@@ -1,100 +1,261 @@
-//! What a server tells about itself.
+//! INFO: what a server tells about itself, in the sections of Redis and some of its own.
 
-use crate::budget::Budget;
-use crate::resp::Reply;
-use crate::stats::Stats;
+use super::process::{self, RUN_ID};
+use super::stats::Stats;
+use crate::clients::registry::Registry;
+use crate::host::timed::calendar;
+use bytes::Bytes;
 use flotilla_raft::{Role, Standing};
+use flotilla_redis::{COMMANDS, Value};
 use flotilla_replica::Replica;
-use flotilla_types::Duration;
-use std::fmt::Write as _;
+use flotilla_types::Instant;
+use std::fmt::{Display, Write as _};
 
-/// In the format of Redis. `role` and `loading` are for clients that ask for them.
+/// The release of Redis whose commands these are. Clients choose by it what they send.
+pub const REDIS_VERSION: &str = "7.2.0";
+
+struct Info<'a> {
+    text: String,
+    /// Since the start.
+    now: Instant,
+    replica: &'a Replica,
+    stats: &'a Stats,
+    clients: &'a Registry,
+}
+
+type Section = (&'static str, fn(&mut Info<'_>));
+
+const SECTIONS: &[Section] = &[
+    ("Server", server),
+    ("Clients", clients),
+    ("Memory", memory),
+    ("Persistence", persistence),
+    ("Stats", stats),
+    ("Replication", replication),
+    ("CPU", cpu),
+    ("Commandstats", commandstats),
+    ("Cluster", |info| info.add("cluster_enabled", 0)),
+    ("Keyspace", keyspace),
+    ("Raft", raft),
+    ("Cache", cache),
+    ("Work", work),
+];
+
 #[must_use]
-pub fn reply(replica: &Replica, stats: &Stats, clients: &Budget) -> Reply {
-    let raft = replica.raft();
-    let leader = raft.leader().map(|leader| leader.to_string());
-    let role = match raft.role() {
-        Role::Leader(_) => "leader",
-        Role::Follower(_) => "follower",
-        Role::PreCandidate(_) | Role::Candidate(_) => "candidate",
+pub fn reply(
+    asked: &[Bytes],
+    now: Instant,
+    replica: &Replica,
+    stats: &Stats,
+    clients: &Registry,
+) -> Value {
+    let has = |name: &str| {
+        asked
+            .iter()
+            .any(|word| word.eq_ignore_ascii_case(name.as_bytes()))
     };
-    let standing = match raft.standing() {
-        Standing::Voter => "voter",
-        Standing::Learner => "learner",
-        Standing::NonMember => "non-member",
-        Standing::VoteOnHold => "vote on hold",
+    let (wants_all, wants_default) = (
+        has("all") || has("everything"),
+        asked.is_empty() || has("default"),
+    );
+    let mut info = Info {
+        text: String::new(),
+        now,
+        replica,
+        stats,
+        clients,
     };
-    let founding = replica.founding().map(|id| id.to_string());
-    let cache = replica.cache();
-    let mut text = String::new();
-    let mut section = |name: &str, lines: &[(&str, String)]| {
-        let _ = write!(text, "# {name}\r\n");
-        for (name, value) in lines {
-            let _ = write!(text, "{name}:{value}\r\n");
+    for (name, section) in SECTIONS {
+        if wants_all || has(name) || (wants_default && *name != "Commandstats") {
+            let gap = if info.text.is_empty() { "" } else { "\r\n" };
+            info.text += &format!("{gap}# {name}\r\n");
+            section(&mut info);
         }
-        text += "\r\n";
-    };
-    section(
-        "Server",
-        &[
-            ("flotilla_version", env!("CARGO_PKG_VERSION").into()),
-            ("process_id", std::process::id().to_string()),
-            ("loading", "0".into()),
-        ],
+    }
+    Value::Verbatim(*b"txt", info.text.into())
+}
+
+impl Info<'_> {
+    fn add(&mut self, name: impl Display, value: impl Display) {
+        let _ = write!(self.text, "{name}:{value}\r\n");
+    }
+
+    fn add_bytes(&mut self, name: &str, bytes: u64) {
+        self.add(name, bytes);
+        let step = (bytes.checked_ilog2().unwrap_or(0) / 10).min(4);
+        let (size, unit) = (
+            bytes as f64 / 1024_f64.powi(step as i32),
+            ["B", "K", "M", "G", "T"][step as usize],
+        );
+        self.add(
+            format_args!("{name}_human"),
+            format_args!("{size:.0$}{unit}", if step == 0 { 0 } else { 2 }),
+        );
+    }
+}
+
+fn server(info: &mut Info<'_>) {
+    // Some clients take the first field that ends in `version`.
+    info.add("redis_version", REDIS_VERSION);
+    info.add("flotilla_version", env!("CARGO_PKG_VERSION"));
+    info.add("redis_mode", "standalone");
+    info.add(
+        "os",
+        format_args!("{} {}", std::env::consts::OS, std::env::consts::ARCH),
     );
-    section(
-        "Clients",
-        &[
-            ("connected_clients", clients.connections().to_string()),
-            ("mem_clients_normal", clients.used().to_string()),
-        ],
+    info.add("arch_bits", usize::BITS);
+    info.add("process_id", std::process::id());
+    info.add("run_id", &*RUN_ID);
+    info.add("tcp_port", info.clients.address.port());
+    info.add("server_time_usec", calendar().0);
+    info.add("uptime_in_seconds", info.now.0 / 1_000_000);
+    info.add("uptime_in_days", info.now.0 / 86_400_000_000);
+}
+
+fn clients(info: &mut Info<'_>) {
+    info.add("connected_clients", info.clients.connections());
+    info.add("maxclients", info.clients.maxclients);
+    info.add("blocked_clients", 0);
+}
+
+fn memory(info: &mut Info<'_>) {
+    let cache = info.replica.cache();
+    info.add_bytes("used_memory", cache.memory());
+    if let Some((resident, peak)) = process::resident_bytes() {
+        info.add_bytes("used_memory_rss", resident);
+        info.add_bytes("used_memory_peak", peak);
+    }
+    info.add("used_memory_dataset", cache.bytes());
+    info.add("used_memory_scripts", cache.scripts().bytes());
+    info.add("number_of_cached_scripts", cache.scripts().count());
+    info.add_bytes("maxmemory", cache.config().maxmemory);
+    info.add("maxmemory_policy", cache.policy());
+    info.add("mem_clients_normal", info.clients.budget.used());
+}
+
+/// The log stands for Redis's append-only file. A server that can't write it stops.
+fn persistence(info: &mut Info<'_>) {
+    info.add("loading", 0);
+    info.add(
+        "rdb_bgsave_in_progress",
+        u8::from(info.replica.is_writing_snapshot()),
     );
-    section(
-        "Memory",
-        &[
-            ("used_memory", cache.memory().to_string()),
-            ("maxmemory", cache.config().maxmemory.to_string()),
-            ("maxmemory_policy", cache.policy().to_string()),
-        ],
+    info.add("rdb_last_bgsave_status", "ok");
+    info.add("aof_enabled", 1);
+    info.add("aof_rewrite_in_progress", 0);
+    info.add("aof_last_write_status", "ok");
+}
+
+fn stats(info: &mut Info<'_>) {
+    let (counts, keys) = (&info.clients.counts, info.replica.key_stats());
+    info.add("total_connections_received", counts.connections.get());
+    info.add("total_commands_processed", counts.commands_processed());
+    info.add(
+        "instantaneous_ops_per_sec",
+        info.stats.command_rate.per_second,
     );
-    section("Replication", &[("role", "master".into())]);
-    section(
-        "Raft",
-        &[
-            ("raft_node", replica.id().to_string()),
-            ("raft_incarnation", raft.incarnation().to_string()),
-            ("raft_role", role.into()),
-            ("raft_leader", leader.unwrap_or_else(|| "none".into())),
-            ("raft_vote", standing.into()),
-            ("raft_term", raft.term().to_string()),
-            ("raft_last", raft.log().last().index.to_string()),
-            ("raft_commit", raft.commit().to_string()),
-            ("raft_applied", replica.applied().index.to_string()),
-            ("raft_level", replica.cache().level().to_string()),
-            ("raft_founding", founding.unwrap_or_else(|| "none".into())),
-        ],
+    info.add("total_net_input_bytes", counts.input_bytes.get());
+    info.add("total_net_output_bytes", counts.output_bytes.get());
+    info.add("rejected_connections", counts.rejected_connections.get());
+    info.add("expired_keys", keys.expired);
+    info.add("evicted_keys", keys.evicted);
+    info.add("keyspace_hits", keys.hits);
+    info.add("keyspace_misses", keys.misses);
+    info.add("total_error_replies", counts.errors.get());
+}
+
+/// Every server takes writes, and no client should turn to another one.
+fn replication(info: &mut Info<'_>) {
+    info.add("role", "master");
+    info.add("connected_slaves", 0);
+    info.add("master_repl_offset", info.replica.applied().index);
+}
+
+fn cpu(info: &mut Info<'_>) {
+    if let Some((user, system)) = process::cpu_seconds() {
+        info.add("used_cpu_sys", format_args!("{system:.6}"));
+        info.add("used_cpu_user", format_args!("{user:.6}"));
+    }
+}
+
+fn commandstats(info: &mut Info<'_>) {
+    for (row, counts) in COMMANDS.iter().zip(&info.clients.counts.commands) {
+        let (calls, micros, failed) =
+            (counts.calls.get(), counts.micros.get(), counts.failed.get());
+        if calls > 0 {
+            let each = micros as f64 / calls as f64;
+            info.add(format_args!("cmdstat_{}", row.name), format_args!("calls={calls},usec={micros},usec_per_call={each:.2},rejected_calls=0,failed_calls={failed}"));
+        }
+    }
+}
+
+fn keyspace(info: &mut Info<'_>) {
+    for (database, count) in info.replica.cache().key_counts().iter().enumerate() {
+        if count.keys > 0 {
+            info.add(
+                format_args!("db{database}"),
+                format_args!("keys={},expires={},avg_ttl=0", count.keys, count.expiring),
+            );
+        }
+    }
+}
+
+fn raft(info: &mut Info<'_>) {
+    let (replica, raft) = (info.replica, info.replica.raft());
+    info.add("raft_node", replica.id());
+    info.add("raft_incarnation", raft.incarnation());
+    info.add(
+        "raft_role",
+        match raft.role() {
+            Role::Leader(_) => "leader",
+            Role::Follower(_) => "follower",
+            Role::PreCandidate(_) | Role::Candidate(_) => "candidate",
+        },
     );
-    section(
-        "Cache",
-        &[
-            ("cache_keys", cache.len().to_string()),
-            ("cache_bytes", cache.bytes().to_string()),
-            ("cache_sessions", cache.sessions().count().to_string()),
-        ],
+    info.add(
+        "raft_leader",
+        raft.leader()
+            .map_or("none".into(), |leader| leader.to_string()),
     );
-    let micros = |time: Duration| time.as_micros().to_string();
-    let writes = &stats.log_writes;
-    section(
-        "Work",
-        &[
-            ("messages_sent", stats.messages.to_string()),
-            ("reads_answered", stats.reads_answered.to_string()),
-            ("log_writes", writes.count().to_string()),
-            ("log_write_p90_us", micros(writes.percentile(90))),
-            ("longest_step_us", micros(stats.longest_step)),
-            ("model_keys_chosen", stats.model_chosen.to_string()),
-            ("model_answers_unusable", stats.model_unusable.to_string()),
-        ],
+    info.add(
+        "raft_vote",
+        match raft.standing() {
+            Standing::Voter => "voter",
+            Standing::Learner => "learner",
+            Standing::NonMember => "non-member",
+            Standing::VoteOnHold => "vote on hold",
+        },
     );
-    Reply::text(text)
+    info.add("raft_term", raft.term());
+    info.add("raft_last", raft.log().last().index);
+    info.add("raft_commit", raft.commit());
+    info.add("raft_applied", replica.applied().index);
+    info.add("raft_level", replica.cache().level());
+    info.add(
+        "raft_founding",
+        replica
+            .founding()
+            .map_or("none".into(), |id| id.to_string()),
+    );
+}
+
+fn cache(info: &mut Info<'_>) {
+    let cache = info.replica.cache();
+    info.add("cache_keys", cache.len());
+    info.add("cache_bytes", cache.bytes());
+    info.add("cache_sessions", cache.session_count());
+}
+
+fn work(info: &mut Info<'_>) {
+    let stats = info.stats;
+    info.add("messages_sent", stats.messages);
+    info.add("reads_answered", stats.reads_answered);
+    info.add("log_writes", stats.log_writes.count());
+    info.add(
+        "log_write_p90_us",
+        stats.log_writes.percentile(90).as_micros(),
+    );
+    info.add("longest_step_us", stats.longest_step.as_micros());
+    info.add("model_keys_chosen", stats.model_chosen);
+    info.add("model_answers_unusable", stats.model_unusable);
 }

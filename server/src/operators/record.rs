@@ -12,7 +12,7 @@
 //! settings by name, since those after release 0.1.0 have no position. Each other one has a [`Step`]. A
 //! server that was killed leaves the last one unfinished.
 
-use crate::settings::{all_tables, set_core};
+use crate::cli::settings::{all_tables, set_core};
 use bytes::Bytes;
 use flotilla_raft::EventLevel;
 use flotilla_replica::{Config, Effects, Input, Member, Replica, StartError};
@@ -71,7 +71,14 @@ impl Start {
 
     pub fn replica(&self, disk: &dyn Disk, out: &mut Effects) -> Result<Replica, StartError> {
         let (config, member) = (Arc::new(self.config.clone()), self.member());
-        let replica = Replica::start(config, member, self.seed, disk, (self.at, out))?;
+        let replica = Replica::start_with_scripts(
+            Some(Arc::new(flotilla_lua::Lua)),
+            config,
+            member,
+            self.seed,
+            disk,
+            (self.at, out),
+        )?;
         Ok(replica.with_event_level(self.events))
     }
 

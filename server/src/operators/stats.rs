@@ -17,6 +17,25 @@ pub struct Stats {
     /// Keys that the model has chosen for eviction, and its answers that were of no use.
     pub model_chosen: u64,
     pub model_unusable: u64,
+    pub command_rate: Rate,
+}
+
+/// How fast a count has grown in the latest whole second.
+#[derive(Debug, Default)]
+pub struct Rate {
+    sampled: (Instant, u64),
+    pub per_second: u64,
+}
+
+impl Rate {
+    pub fn sample(&mut self, now: Instant, count: impl FnOnce() -> u64) {
+        let passed = now.since(self.sampled.0);
+        if passed >= Duration::secs(1) {
+            let count = count();
+            self.per_second = (count - self.sampled.1) * 1_000_000 / passed.as_micros();
+            self.sampled = (now, count);
+        }
+    }
 }
 
 impl Stats {

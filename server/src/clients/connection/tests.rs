@@ -1,11 +1,12 @@
 //! A connection without a socket: commands go in, questions and replies come out.
 
 use super::{Connection, MAX_UNSENT};
+use crate::clients::budget::Budget;
+use crate::clients::registry::Registry;
 use crate::host::{Answer, Event, Events, inbox};
-use flotilla_cache::{
-    Answer as CacheAnswer, Description, Found, Operation, Query, Refusal, VersionedValue,
-};
+use flotilla_cache::{Answer as CacheAnswer, Config, Description, Found, Operation, Refusal, Seen};
 use flotilla_client::{Answers, Asked};
+use flotilla_types::{Index, Level};
 
 struct Client {
     connection: Connection,
@@ -13,12 +14,19 @@ struct Client {
 }
 
 impl Client {
-    fn new() -> Client {
-        let (inbox, events) = inbox();
+    /// `None`: the server does not know the level yet.
+    fn at(level: Option<Level>) -> Client {
+        let ((inbox, events), address) = (inbox(), ([127, 0, 0, 1], 7001).into());
+        let registry = Registry::new(address, 1, Budget::new(1 << 30));
+        registry.follow(level, &Config::default());
         Client {
-            connection: Connection::new(1, inbox, &crate::budget::Budget::new(1 << 30)),
+            connection: Connection::new(1, address, inbox, &registry),
             events,
         }
+    }
+
+    fn new() -> Client {
+        Client::at(Some(Level::TWO))
     }
 
     fn send(&mut self, input: &str) -> &mut Client {
@@ -30,64 +38,73 @@ impl Client {
     }
 
     /// What the connection asks the cluster now.
-    fn asks(&mut self) -> Option<Asked> {
-        match self.events.try_next() {
-            Some(Event::Asked { asked, .. }) => Some(asked),
+    fn asks(&mut self) -> String {
+        let (kind, all): (_, Vec<_>) = match self.events.try_next() {
+            Some(Event::Asked {
+                asked: Asked::Read(all),
+                ..
+            }) => ("read", all.into_iter().map(Operation::Read).collect()),
+            Some(Event::Asked {
+                asked: Asked::Write(all),
+                ..
+            }) => ("write", all),
             Some(other) => panic!("{other:?}"),
-            None => None,
-        }
+            None => return "nothing".into(),
+        };
+        format!(
+            "{kind} {}",
+            all.iter()
+                .map(Operation::to_string)
+                .collect::<Vec<_>>()
+                .join(", ")
+        )
     }
 
     fn answer(&mut self, answers: Answers) -> &mut Client {
         self.connection
-            .on_answer(Answer::Cluster(answers, flotilla_types::Index::ZERO));
-        self.connection.begin_commands();
-        self.connection.ask_next();
-        self
+            .on_answer(Answer::Cluster(answers, Index::ZERO));
+        self.send("")
     }
 
     /// The replies since the last call.
     fn replies(&mut self) -> String {
         self.connection.write_replies();
-        let output = self.connection.output.split();
-        String::from_utf8_lossy(&output).replace("\r\n", " ")
+        String::from_utf8_lossy(&std::mem::take(&mut self.connection.output)).replace("\r\n", " ")
     }
 }
 
-fn get(key: &'static str) -> Query {
-    let key = key.into();
-    Query::Get { key }
+fn replies(all: &str) -> Vec<CacheAnswer> {
+    all.split(", ")
+        .map(|one| CacheAnswer::Reply(format!("{one}\r\n").into()))
+        .collect()
 }
 
-fn value(text: &'static str) -> CacheAnswer {
-    CacheAnswer::Found(Found::Value(Some(VersionedValue {
-        value: text.into(),
-        version: 7,
-        expires: None,
-    })))
+fn not_done(at: u32, answer: CacheAnswer) -> Answers {
+    Ok(vec![CacheAnswer::BatchNotDone {
+        at,
+        answer: Box::new(answer),
+    }])
 }
-
-const WRITTEN: CacheAnswer = CacheAnswer::Written { version: 9 };
 
 #[test]
 fn hello_without_a_version_keeps_it() {
     let both = Client::new().send("HELLO 3\nHELLO\n").replies();
-    assert_eq!(both.matches("%7 ").count(), 2, "{both}");
-    let old = Client::new().send("HELLO\n").replies();
-    assert!(old.starts_with("*14 "), "{old}");
+    assert_eq!(both.matches("%8 ").count(), 2, "{both}");
+    let old = Client::new().send("HELLO 3\nRESET\nHELLO\n").replies();
+    assert!(old.contains("+RESET *16 "), "{old}");
 }
 
 #[test]
 fn replies_wait_until_the_client_reads() {
-    let line = format!("ECHO {}\n", "x".repeat(60_000));
+    let line = format!("ECHO {}\n", "x".repeat(20_000));
     let mut client = Client::new();
     let first = client.send(&line.repeat(100)).replies().len();
-    assert!((MAX_UNSENT..MAX_UNSENT + 70_000).contains(&first));
+    assert!((MAX_UNSENT..MAX_UNSENT + 30_000).contains(&first));
     let mut all = first;
     while !client.connection.slots.is_empty() {
         all += client.replies().len();
     }
-    assert_eq!(all, 100 * "$60000  ".len() + 100 * 60_000);
+    assert_eq!(all, 100 * "$20000  ".len() + 100 * 20_000);
     assert_eq!(client.connection.reply_bytes, 0);
 }
 
@@ -95,120 +112,148 @@ fn replies_wait_until_the_client_reads() {
 #[test]
 fn commands_that_arrive_before_an_answer_form_the_next_question() {
     let mut client = Client::new();
-    client.send("GET a\nGET b\nSET a 1\nGET a\nSET a 2\nPING\nGET a\n");
-    assert_eq!(client.asks(), Some(Asked::Read(vec![get("a"), get("b")])));
-    assert_eq!(client.asks(), None, "one question at a time");
-    client
-        .send("GET b\n")
-        .answer(Ok(vec![value("x"), value("y")]));
-    let Some(Asked::Write(operations)) = client.asks() else {
-        panic!("writes come next");
-    };
+    client.send("GET a\nTTL b\nSET a 1\nGET a\nSELECT 1\nSET a 2\nPING\nGET a\n");
+    assert_eq!(client.asks(), "read GET a, TTL b");
+    assert_eq!(client.asks(), "nothing", "one question at a time");
+    client.send("GET b\n").answer(Ok(replies(":1, :2")));
     // A read between writes goes through the log with them.
-    assert_eq!(operations.len(), 3);
-    assert_eq!(operations[1], Operation::Read(get("a")));
-    client.answer(Ok(vec![WRITTEN, value("1"), WRITTEN]));
-    assert_eq!(client.asks(), Some(Asked::Read(vec![get("a"), get("b")])));
-    assert_eq!(client.replies(), "$1 x $1 y +OK $1 1 +OK +PONG ");
+    assert_eq!(client.asks(), "write SET a 1, GET a, SET a 2 in database 1");
+    client.answer(Ok(replies(":3, :4, :5")));
+    assert_eq!(
+        client.asks(),
+        "read GET a in database 1, GET b in database 1"
+    );
+    assert_eq!(client.replies(), ":1 :2 :3 :4 +OK :5 +PONG ");
 }
 
 #[test]
 fn what_was_not_answered_is_asked_again() {
     let mut client = Client::new();
-    client.send("GET a\nGET b\nGET c\n");
-    assert!(client.asks().is_some());
-    client.answer(Ok(vec![value("x")]));
-    assert_eq!(client.asks(), Some(Asked::Read(vec![get("b"), get("c")])));
-    let refused = CacheAnswer::Refused(Refusal::NothingToDo);
-    client.answer(Ok(vec![refused, value("z")]));
-    assert!(client.replies().ends_with("$1 z "));
-}
-
-fn watched(version: Option<u64>) -> CacheAnswer {
-    let description = version.map(|version| Description {
-        version,
-        bytes: 1,
-        left: None,
-    });
-    CacheAnswer::Found(Found::Described(vec![description]))
+    client.send("GET a\nGET b\nGET c\n").asks();
+    assert_eq!(client.answer(Ok(replies(":1"))).asks(), "read GET b, GET c");
 }
 
 #[test]
 fn a_transaction_is_one_batch_that_tests_the_watched_keys() {
     let mut client = Client::new();
-    client.send("WATCH k\nMULTI\nSET k 1\nPING\nDEL a b\nGET k\nEXEC\n");
-    let keys = vec!["k".into()];
+    assert_eq!(
+        client
+            .send("WATCH k\nMULTI\nSET k 1\nSELECT 2\nDEL a\nEXEC\nGET k\n")
+            .asks(),
+        "read watch k"
+    );
+    client.answer(Ok(vec![CacheAnswer::Found(Found::Watched(vec![
+        Seen::Version(7),
+    ]))]));
     assert_eq!(
         client.asks(),
-        Some(Asked::Read(vec![Query::Describe { keys }]))
+        "write batch: expect no change of k; SET k 1; DEL a in database 2"
     );
-    client.answer(Ok(vec![watched(Some(7))]));
-    let Some(Asked::Write(operations)) = client.asks() else {
-        panic!("a transaction writes");
-    };
-    let [Operation::Batch(operations)] = &operations[..] else {
-        panic!("{operations:?} is no batch");
-    };
-    let (key, version) = ("k".into(), Some(7));
-    assert_eq!(operations[0], Operation::Expect { key, version });
-    assert_eq!(operations.len(), 5);
-    let queued = "+QUEUED ".repeat(4);
-    assert_eq!(client.replies(), format!("+OK +OK {queued}"));
-    let deleted = |existed| CacheAnswer::Deleted { existed };
-    let done = vec![
-        CacheAnswer::AsExpected,
-        WRITTEN,
-        deleted(true),
-        deleted(true),
-        value("1"),
-    ];
-    client.answer(Ok(vec![CacheAnswer::Batch(done)]));
-    assert_eq!(client.replies(), "*4 +OK +PONG :2 $1 1 ");
+    assert_eq!(client.replies(), "+OK +OK +QUEUED +QUEUED +QUEUED ");
+    client.answer(Ok(vec![CacheAnswer::Batch(
+        [vec![CacheAnswer::AsExpected], replies("+OK, :1")].concat(),
+    )]));
+    assert_eq!(
+        (&*client.replies(), &*client.asks()),
+        ("*3 +OK +OK :1 ", "read GET k in database 2")
+    );
 }
 
 #[test]
 fn a_transaction_fails_as_a_whole() {
-    let not_done = |at, answer| {
-        let answer = Box::new(answer);
-        Ok(vec![CacheAnswer::BatchNotDone { at, answer }])
-    };
     let mut client = Client::new();
-    client.send("WATCH k\n").asks();
-    client.answer(Ok(vec![watched(None)]));
-    client.send("MULTI\nDEL a b\nINCR k\nEXEC\n").asks();
+    client.send("MULTI\nSELECT 1\nINCR k\nEXEC\n").asks();
     client.replies();
-    let current = Some(8);
-    client.answer(not_done(0, CacheAnswer::NotSwapped { current }));
-    assert_eq!(client.replies(), "$-1 ", "another client wrote the key");
-
-    client.send("MULTI\nDEL a b\nINCR k\nEXEC\n").asks();
-    client.replies();
-    client.answer(not_done(2, CacheAnswer::Refused(Refusal::NotANumber)));
-    let failed = client.replies();
-    assert!(
-        failed.starts_with("-EXECABORT command 2 failed"),
-        "{failed}"
+    let failed = client
+        .answer(not_done(0, replies("-ERR not an integer").remove(0)))
+        .replies();
+    assert_eq!(
+        failed,
+        "-EXECABORT command 2 failed, so Flotilla has undone the whole transaction: ERR not an integer "
     );
-    assert!(failed.contains("not an integer"), "{failed}");
-
-    let wrong = client.send("MULTI\nFOO\nSET a 1\nEXEC\n").replies();
-    assert!(
-        wrong.contains("-EXECABORT Transaction discarded"),
-        "{wrong}"
-    );
-    assert_eq!(client.asks(), None);
-    for command in ["INFO", "HELLO", "MSETNX a 1"] {
+    for command in [
+        "FOO",
+        "GET",
+        "SELECT 16",
+        "INFO",
+        "HELLO",
+        "CONFIG SET level 2",
+    ] {
         let refused = client
-            .send(&format!("MULTI\n{command}\nDISCARD\n"))
+            .send(&format!("MULTI\n{command}\nSET a 1\nEXEC\n"))
             .replies();
-        assert!(
-            refused.contains("can't be part of a transaction"),
-            "{command}: {refused}"
-        );
+        assert!(refused.contains("-EXECABORT"), "{command}: {refused}");
     }
-    let nothing = client.send("MULTI\nEXEC\nEXEC\nDISCARD\n").replies();
+    assert_eq!(client.asks(), "nothing");
+    let nothing = client.send("MULTI\nEXEC\nEXEC\nDISCARD\nGET k\n").replies();
     assert_eq!(
         nothing,
         "+OK *0 -ERR EXEC without MULTI -ERR DISCARD without MULTI "
+    );
+    assert_eq!(client.asks(), "read GET k");
+}
+
+#[test]
+fn at_level_1_the_commands_of_the_first_release_travel_as_its_operations() {
+    let mut client = Client::at(Some(Level::ONE));
+    assert_eq!(
+        client.send("WATCH k\nMULTI\nPING\nDEL a b\nEXEC\n").asks(),
+        "read describe k"
+    );
+    let described = Description {
+        version: 7,
+        bytes: 1,
+        left: None,
+    };
+    client.answer(Ok(vec![CacheAnswer::Found(Found::Described(vec![Some(
+        described,
+    )]))]));
+    assert_eq!(
+        client.asks(),
+        "write batch: expect version 7 of k; delete a; delete b"
+    );
+    client.replies();
+    let deleted = CacheAnswer::Deleted { existed: true };
+    let done = CacheAnswer::Batch(vec![CacheAnswer::AsExpected, deleted.clone(), deleted]);
+    assert_eq!(client.answer(Ok(vec![done])).replies(), "*2 +PONG :2 ");
+    let invalid = client
+        .send("GETEX k EX 0\nSET k v EXAT 0\nEXPIRE k -9223372036854776\n")
+        .replies();
+    assert_eq!(
+        invalid.matches("-ERR invalid expire time").count(),
+        3,
+        "{invalid}"
+    );
+}
+
+#[test]
+fn a_server_that_does_not_know_the_level_tries_the_newest_first() {
+    let mut client = Client::at(None);
+    let too_new = || {
+        Ok(vec![CacheAnswer::Refused(Refusal::Level {
+            needed: Level::TWO,
+        })])
+    };
+    assert_eq!(
+        client.send("INCR k\nFLUSHALL\n").asks(),
+        "write INCR k, FLUSHALL"
+    );
+    assert_eq!(
+        client.answer(too_new()).asks(),
+        "write add 1 to k, FLUSHALL"
+    );
+    assert_eq!(
+        client
+            .answer(Ok(vec![CacheAnswer::Counted {
+                value: 1,
+                version: 5
+            }]))
+            .asks(),
+        "write FLUSHALL"
+    );
+    let replies = client.answer(too_new()).replies();
+    assert!(
+        replies.starts_with(":1 -ERR this needs level 2") && replies.contains("CONFIG SET level 2"),
+        "{replies}"
     );
 }

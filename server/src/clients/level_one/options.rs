@@ -1,10 +1,11 @@
 //! The options of commands: times, conditions and filters.
 
 use super::{not_a_number, quoted, syntax_error};
-use crate::resp::{Reply, number};
-use crate::timed::calendar;
+use crate::clients::resp::{Reply, number};
+use crate::host::timed::calendar;
 use bytes::Bytes;
 use flotilla_cache::{Condition, Expiry, Operation, TimeToLive};
+use flotilla_redis::matches;
 use flotilla_types::CalendarTime;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -70,9 +71,10 @@ pub fn time_to_live(word: &[u8], unit: Unit, command: &[u8]) -> Result<TimeToLiv
 
 /// 0 for a negative time.
 fn micros(word: &[u8], unit: Unit, command: &[u8]) -> Result<u64, Reply> {
-    let given = u64::try_from(number(word).ok_or_else(not_a_number)?).unwrap_or(0);
-    given
-        .checked_mul(unit.micros())
+    let given = number(word).ok_or_else(not_a_number)?;
+    let in_ms = given.checked_mul(unit.micros() as i64 / 1_000);
+    in_ms
+        .and_then(|ms| u64::try_from(ms).unwrap_or(0).checked_mul(1_000))
         .ok_or_else(|| invalid_time(command))
 }
 
@@ -126,7 +128,9 @@ impl WriteOptions {
                     let time = words.next().ok_or_else(syntax_error)?;
                     parsed.expiry = match clock {
                         Clock::FromNow => Expiry::After(time_to_live(time, unit, b"set")?),
-                        Clock::Calendar => Expiry::At(CalendarTime(micros(time, unit, b"set")?)),
+                        Clock::Calendar => {
+                            Expiry::At(CalendarTime(time_to_live(time, unit, b"set")?.0))
+                        }
                     };
                 }
             }
@@ -179,99 +183,3 @@ pub fn scan_options(words: &[Bytes]) -> Result<(Filter, u32), Reply> {
 
 /// `cache.page_keys` is at least this much by default.
 const MAX_PAGE: i64 = 1_000;
-
-/// Whether the whole text matches a pattern with `*`, `?`, `[a-z]`, `[^a]` and `\\`, as in Redis.
-/// After a mismatch it only goes back to the last `*`, so it takes no longer than the product of
-/// both lengths.
-pub(super) fn matches(pattern: &[u8], text: &[u8]) -> bool {
-    let (mut place, mut at) = (0, 0);
-    let mut star = None;
-    while at < text.len() {
-        if pattern.get(place) == Some(&b'*') {
-            star = Some((place + 1, at));
-            place += 1;
-        } else if let Some(len) = matches_one(&pattern[place..], text[at]) {
-            place += len;
-            at += 1;
-        } else if let Some((after, from)) = star {
-            star = Some((after, from + 1));
-            (place, at) = (after, from + 1);
-        } else {
-            return false;
-        }
-    }
-    pattern[place..].iter().all(|byte| *byte == b'*')
-}
-
-/// The length of the first part of the pattern, if it matches the byte.
-fn matches_one(pattern: &[u8], byte: u8) -> Option<usize> {
-    match pattern {
-        [b'?', ..] => Some(1),
-        [b'\\', escaped, ..] => (*escaped == byte).then_some(2),
-        [b'[', set @ ..] => {
-            let (set, negated) = match set {
-                [b'^', rest @ ..] => (rest, true),
-                _ => (set, false),
-            };
-            let end = set.iter().position(|byte| *byte == b']');
-            let end = end.unwrap_or(set.len());
-            let mut members = &set[..end];
-            let mut found = false;
-            loop {
-                members = match members {
-                    [low, b'-', high, rest @ ..] => {
-                        found |= (*low.min(high)..=*high.max(low)).contains(&byte);
-                        rest
-                    }
-                    [one, rest @ ..] => {
-                        found |= *one == byte;
-                        rest
-                    }
-                    [] => break,
-                };
-            }
-            let len = 1 + usize::from(negated) + end + 1;
-            (found != negated).then_some(len.min(pattern.len()))
-        }
-        [one, ..] => (*one == byte).then_some(1),
-        [] => None,
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::matches;
-
-    #[test]
-    fn patterns_match_as_in_redis() {
-        let cases = [
-            ("*", "", true),
-            ("", "", true),
-            ("", "a", false),
-            ("user:*", "user:17", true),
-            ("user:*", "users", false),
-            ("*:*:end", "a:b:c:end", true),
-            ("a*b*c", "aXbXbXc", true),
-            ("a*b*c", "aXbXbX", false),
-            ("h?llo", "hello", true),
-            ("h?llo", "hllo", false),
-            ("h[ae]llo", "hallo", true),
-            ("h[ae]llo", "hillo", false),
-            ("h[^e]llo", "hello", false),
-            ("h[^e]llo", "hbllo", true),
-            ("k[0-9]", "k7", true),
-            ("k[9-0]", "k7", true),
-            ("k[0-9]", "kx", false),
-            ("\\*", "*", true),
-            ("\\*", "x", false),
-            ("k[", "k", false),
-            ("k[ab", "ka", true),
-        ];
-        for (pattern, text, expected) in cases {
-            let found = matches(pattern.as_bytes(), text.as_bytes());
-            assert_eq!(found, expected, "{pattern} {text}");
-        }
-        let many = "*a".repeat(50);
-        assert!(!matches(many.as_bytes(), &[b'a'; 49]), "and soon");
-    }
-}

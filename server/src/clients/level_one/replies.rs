@@ -1,11 +1,12 @@
 //! How the cache's answers become replies of Redis.
 
-use super::config;
 use super::options::{Clock, Filter, Unit};
-use super::{Answer, Found, VersionedValue, not_a_number};
-use crate::resp::Reply;
-use flotilla_cache::{Description, Refusal};
+use super::{Answer, Found, VersionedValue};
+use crate::clients::request::{error_of, undone};
+use crate::clients::resp::Reply;
+use flotilla_cache::Description;
 use flotilla_client::CallError;
+use flotilla_redis::Error;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Then {
@@ -33,8 +34,6 @@ pub enum Then {
         watched: usize,
         commands: Vec<(Part, Then)>,
     },
-    /// The settings that match one of these patterns.
-    Settings(Vec<bytes::Bytes>),
 }
 
 /// What a command adds to a transaction.
@@ -79,7 +78,7 @@ impl Then {
             (_, Answer::Appended { bytes, .. }) => Reply::Integer(bytes as i64),
             (_, Answer::Found(found)) => self.found(found),
             (_, Answer::BatchNotDone { answer, .. }) => self.reply(*answer),
-            (_, Answer::Refused(refusal)) => refused(&refusal),
+            (_, Answer::Refused(refusal)) => Reply::Error(Error::from(refusal).0),
             // These answer requests that this program never sends.
             (
                 _,
@@ -89,6 +88,7 @@ impl Then {
                 | Answer::Advanced
                 | Answer::Evicted { .. }
                 | Answer::AsExpected
+                | Answer::Reply(_)
                 | Answer::Series(_)),
             ) => Reply::error(format_args!("unexpected answer {answer:?}")),
         }
@@ -112,10 +112,10 @@ impl Then {
                 (_, Some(_)) => -1,
                 (_, None) => -2,
             }),
-            Found::Settings(level, settings) => match self {
-                Then::Settings(patterns) => config::reply(patterns, Some((level, &settings))),
-                _ => Reply::Nil,
-            },
+            other @ (Found::Settings(..)
+            | Found::Replies(_)
+            | Found::Watched(_)
+            | Found::Copies(_)) => Reply::error(format_args!("unexpected answer {other:?}")),
             Found::Scanned { keys, next } => {
                 let accepted = |key: &bytes::Bytes| match self {
                     Then::Page(filter) => filter.accepts(key),
@@ -168,9 +168,7 @@ fn transaction(watched: usize, commands: &[(Part, Then)], answer: Answer) -> Rep
                 Reply::Error(why) => why,
                 other => format!("{other:?}"),
             };
-            return Reply::Error(format!(
-                "EXECABORT command {failed} failed, so Flotilla has undone the whole transaction: {why}"
-            ));
+            return Reply::Error(undone(failed, &why).0);
         }
         other => return Then::Plain.reply(other),
     };
@@ -198,33 +196,8 @@ fn command_at(commands: &[(Part, Then)], mut operation: usize) -> usize {
     commands.len()
 }
 
-fn refused(refusal: &Refusal) -> Reply {
-    match refusal {
-        Refusal::NotANumber => not_a_number(),
-        Refusal::OutOfMemory => Reply::Error(format!("OOM {refusal}")),
-        Refusal::Overflow { .. } => Reply::error("increment or decrement would overflow"),
-        Refusal::TimeToLiveTooLong { given, limit } => {
-            let (given, limit) = (given.div_ceil(1_000_000), limit / 1_000_000);
-            Reply::error(format_args!(
-                "the time to live is {given} seconds, and at most {limit} are accepted"
-            ))
-        }
-        other => Reply::error(other),
-    }
-}
-
 /// The reply if the cluster gave no answer.
 #[must_use]
 pub fn of_error(error: CallError) -> Reply {
-    match error {
-        CallError::Refused(refusal) => refused(&refusal),
-        // Clients know this code, and some then send the command again.
-        CallError::DeadlineExceeded {
-            may_have_been_applied: false,
-        }
-        | CallError::ShutDown => Reply::Error(format!("CLUSTERDOWN {error}")),
-        CallError::DeadlineExceeded { .. } | CallError::SessionExpired { .. } => {
-            Reply::Error(format!("UNCERTAIN {error}"))
-        }
-    }
+    Reply::Error(error_of(error).0)
 }

@@ -1,7 +1,7 @@
 //! What each command asks the cache, and what a client gets for each answer.
 
 use super::{COMMANDS, Question, Task, of_error, translate};
-use crate::resp::{Reply, Version};
+use crate::clients::resp::{Reply, Version};
 use bytes::Bytes;
 use flotilla_cache::{
     Answer, Condition, Description, EntryId, Expiry, Found, Operation, Query, Refusal, TimeToLive,

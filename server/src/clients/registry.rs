@@ -1,0 +1,389 @@
+//! What the connections of one server share: who is connected, who monitors, and what they have done.
+
+use super::budget::Budget;
+use super::slowlog::Slowlog;
+use crate::host::Answer;
+use crate::host::timed::calendar;
+use bytes::Bytes;
+use flotilla_cache::{Config, NamedSettings, RedisCommand};
+use flotilla_redis::{COMMANDS, Command, Error, Outcome, Value, Version, integer, quoted};
+use flotilla_types::Level;
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
+use std::sync::{Arc, Mutex, MutexGuard};
+use std::time::{Duration, Instant};
+use tokio::sync::mpsc::UnboundedSender;
+
+#[derive(Debug)]
+pub struct Registry {
+    pub address: SocketAddr,
+    pub maxclients: u64,
+    pub budget: Arc<Budget>,
+    pub slowlog: Slowlog,
+    pub counts: Counts,
+    /// False as long as the server does not know.
+    is_level_one: AtomicBool,
+    /// As this server has applied them.
+    settings: Mutex<Config>,
+    clients: Mutex<BTreeMap<i64, Arc<Client>>>,
+    monitors: Mutex<BTreeMap<i64, Arc<Client>>>,
+    has_monitors: AtomicBool,
+}
+
+/// Since the start.
+#[derive(Debug, Default)]
+pub struct Counts {
+    pub connections: Counter,
+    pub rejected_connections: Counter,
+    pub input_bytes: Counter,
+    pub output_bytes: Counter,
+    pub errors: Counter,
+    /// In the order of the table.
+    pub commands: Vec<CommandCounts>,
+}
+
+#[derive(Debug, Default)]
+pub struct CommandCounts {
+    pub calls: Counter,
+    pub failed: Counter,
+    /// How long their clients waited.
+    pub micros: Counter,
+}
+
+#[derive(Debug, Default)]
+pub struct Counter(AtomicU64);
+
+impl Counter {
+    pub fn add(&self, more: u64) {
+        self.0.fetch_add(more, Relaxed);
+    }
+
+    pub fn get(&self) -> u64 {
+        self.0.load(Relaxed)
+    }
+}
+
+/// A connection, as the others see it.
+#[derive(Debug)]
+pub struct Client {
+    pub id: i64,
+    pub address: SocketAddr,
+    connected: Instant,
+    pub answers: UnboundedSender<Answer>,
+    details: Mutex<Details>,
+}
+
+#[derive(Debug)]
+pub struct Details {
+    pub name: String,
+    pub library: [String; 2],
+    pub database: u8,
+    pub version: Version,
+    /// The commands in its open transaction.
+    pub queued: Option<usize>,
+    pub memory: usize,
+    pub latest: (&'static str, Instant),
+}
+
+pub fn lock<T>(shared: &Mutex<T>) -> MutexGuard<'_, T> {
+    shared
+        .lock()
+        .expect("nothing panics while it holds the lock")
+}
+
+impl Client {
+    pub fn details(&self) -> MutexGuard<'_, Details> {
+        lock(&self.details)
+    }
+}
+
+impl Counts {
+    pub fn commands_processed(&self) -> u64 {
+        self.commands.iter().map(|counts| counts.calls.get()).sum()
+    }
+}
+
+impl Registry {
+    pub fn new(address: SocketAddr, maxclients: u64, budget: Arc<Budget>) -> Arc<Registry> {
+        let commands = COMMANDS.iter().map(|_| CommandCounts::default()).collect();
+        Arc::new(Registry {
+            address,
+            maxclients,
+            budget,
+            slowlog: Slowlog::new(),
+            counts: Counts {
+                commands,
+                ..Counts::default()
+            },
+            is_level_one: false.into(),
+            settings: Mutex::default(),
+            clients: Mutex::default(),
+            monitors: Mutex::default(),
+            has_monitors: false.into(),
+        })
+    }
+
+    /// After each step of the replica. `level` is `None` as long as its log is empty.
+    pub fn follow(&self, level: Option<Level>, settings: &Config) {
+        self.is_level_one.store(level == Some(Level::ONE), Relaxed);
+        lock(&self.settings).clone_from(settings);
+    }
+
+    pub fn is_level_one(&self) -> bool {
+        self.is_level_one.load(Relaxed)
+    }
+
+    pub fn settings(&self) -> (Level, NamedSettings) {
+        (
+            if self.is_level_one() {
+                Level::ONE
+            } else {
+                Level::NEWEST
+            },
+            lock(&self.settings).named(),
+        )
+    }
+
+    pub fn connections(&self) -> usize {
+        lock(&self.clients).len()
+    }
+
+    pub fn add(
+        &self,
+        id: i64,
+        address: SocketAddr,
+        answers: UnboundedSender<Answer>,
+    ) -> Arc<Client> {
+        let connected = Instant::now();
+        let details = Mutex::new(Details {
+            name: String::new(),
+            library: Default::default(),
+            database: 0,
+            version: Version::Resp2,
+            queued: None,
+            memory: 0,
+            latest: ("NULL", connected),
+        });
+        let client = Arc::new(Client {
+            id,
+            address,
+            connected,
+            answers,
+            details,
+        });
+        self.counts.connections.add(1);
+        lock(&self.clients).insert(id, Arc::clone(&client));
+        client
+    }
+
+    pub fn remove(&self, client: &Client) {
+        self.stop_monitor(client);
+        lock(&self.clients).remove(&client.id);
+    }
+
+    pub fn start_monitor(&self, client: &Arc<Client>) {
+        lock(&self.monitors).insert(client.id, Arc::clone(client));
+        self.has_monitors.store(true, Relaxed);
+    }
+
+    pub fn stop_monitor(&self, client: &Client) {
+        let mut monitors = lock(&self.monitors);
+        monitors.remove(&client.id);
+        self.has_monitors.store(!monitors.is_empty(), Relaxed);
+    }
+
+    /// Shows a command to those who monitor.
+    pub fn begun(&self, client: &Client, row: &Command, command: &RedisCommand) {
+        if !self.has_monitors.load(Relaxed) {
+            return;
+        }
+        let now = calendar().0;
+        let mut line = format!(
+            "{}.{:06} [{} {}]",
+            now / 1_000_000,
+            now % 1_000_000,
+            command.database,
+            client.address
+        );
+        for word in without_secrets(row, &command.words) {
+            line += &format!(
+                " \"{}\"",
+                word.escape_ascii().to_string().replace("\\'", "'")
+            );
+        }
+        let line = Value::Status(line.into()).encoded(Version::Resp2);
+        for monitor in lock(&self.monitors).values() {
+            // Its client may have left.
+            let _ = monitor.answers.send(Answer::Monitored(line.clone()));
+        }
+    }
+
+    /// Counts a command with its reply.
+    pub fn finished(
+        &self,
+        client: &Client,
+        (row, words): (&Command, &[Bytes]),
+        reply: &[u8],
+        took: Duration,
+    ) {
+        let counts = &self.counts.commands[row.number()];
+        counts.calls.add(1);
+        counts.micros.add(took.as_micros() as u64);
+        if reply.starts_with(b"-") {
+            counts.failed.add(1);
+        }
+        if self.slowlog.is_slow(took) {
+            self.slowlog.add(
+                without_secrets(row, words),
+                took,
+                [client.address.to_string(), client.details().name.clone()],
+            );
+        }
+    }
+
+    /// A line of CLIENT LIST.
+    pub fn describe(&self, client: &Client) -> String {
+        let flags = if lock(&self.monitors).contains_key(&client.id) {
+            "O"
+        } else {
+            "N"
+        };
+        let Details {
+            name,
+            library: [library, release],
+            database,
+            version,
+            queued,
+            memory,
+            latest: (command, at),
+        } = &*client.details();
+        format!(
+            "id={} addr={} laddr={} name={name} age={} idle={} flags={} db={database} sub=0 psub=0 ssub=0 multi={} \
+             qbuf=0 qbuf-free=0 argv-mem=0 obl=0 oll=0 omem=0 tot-mem={memory} cmd={command} user=default resp={} \
+             lib-name={library} lib-ver={release}\n",
+            client.id,
+            client.address,
+            self.address,
+            client.connected.elapsed().as_secs(),
+            at.elapsed().as_secs(),
+            queued.map_or(flags, |_| "x"),
+            queued.map_or(-1, |count| count as i64),
+            protocol(*version),
+        )
+    }
+
+    fn all(&self) -> Vec<Arc<Client>> {
+        lock(&self.clients).values().cloned().collect()
+    }
+
+    pub fn list(&self, args: &[Bytes]) -> Outcome {
+        let mut clients = self.all();
+        match args {
+            [] => {}
+            [option, kind] if option.eq_ignore_ascii_case(b"TYPE") => {
+                if !is_normal(kind)? {
+                    clients.clear()
+                }
+            }
+            [option, ids @ ..] if option.eq_ignore_ascii_case(b"ID") && !ids.is_empty() => {
+                let ids = ids
+                    .iter()
+                    .map(|id| integer(id))
+                    .collect::<Result<std::collections::BTreeSet<_>, _>>()?;
+                clients.retain(|client| ids.contains(&client.id));
+            }
+            _ => return Err(Error::syntax()),
+        }
+        Ok(Value::Verbatim(
+            *b"txt",
+            clients
+                .iter()
+                .map(|client| self.describe(client))
+                .collect::<String>()
+                .into(),
+        ))
+    }
+
+    /// CLIENT KILL with an address alone, or with filters.
+    pub fn kill(&self, asker: &Client, args: &[Bytes]) -> Outcome {
+        let (mut clients, mut spares_asker) = (self.all(), args.len() > 1);
+        let is_at = |address: SocketAddr, given: &Bytes| address.to_string() == *given;
+        match args.as_chunks() {
+            ([], [address]) => clients.retain(|client| is_at(client.address, address)),
+            (filters @ [_, ..], []) => {
+                for [name, value] in filters {
+                    match (
+                        &name.to_ascii_uppercase()[..],
+                        &value.to_ascii_lowercase()[..],
+                    ) {
+                        (b"ID", id) => {
+                            let id = integer(id)?;
+                            clients.retain(|client| client.id == id);
+                        }
+                        (b"MAXAGE", age) => {
+                            let age = integer(age)?;
+                            clients.retain(|client| {
+                                client.connected.elapsed().as_secs() as i64 >= age
+                            });
+                        }
+                        (b"ADDR", _) => clients.retain(|client| is_at(client.address, value)),
+                        (b"LADDR", _) => clients.retain(|_| is_at(self.address, value)),
+                        (b"TYPE", kind) => {
+                            if !is_normal(kind)? {
+                                clients.clear()
+                            }
+                        }
+                        (b"USER", b"default") => {}
+                        (b"USER", _) => {
+                            return Err(Error::new(format_args!(
+                                "No such user '{}'",
+                                quoted(value)
+                            )));
+                        }
+                        (b"SKIPME", answer @ (b"yes" | b"no")) => spares_asker = answer == b"yes",
+                        _ => return Err(Error::syntax()),
+                    }
+                }
+            }
+            _ => return Err(Error::syntax()),
+        }
+        clients.retain(|client| !spares_asker || client.id != asker.id);
+        for client in &clients {
+            self.remove(client);
+            let _ = client.answers.send(Answer::Killed);
+        }
+        match (args.len(), clients.len()) {
+            (1, 0) => Err(Error::new("No such client")),
+            (1, _) => Ok(Value::OK),
+            (_, killed) => Ok(killed.into()),
+        }
+    }
+}
+
+pub fn protocol(version: Version) -> i64 {
+    match version {
+        Version::Resp2 => 2,
+        Version::Resp3 => 3,
+    }
+}
+
+/// All clients are of this type.
+fn is_normal(kind: &[u8]) -> Result<bool, Error> {
+    match &kind.to_ascii_lowercase()[..] {
+        b"normal" => Ok(true),
+        b"master" | b"replica" | b"slave" | b"pubsub" => Ok(false),
+        _ => Err(Error::new(format_args!(
+            "Unknown client type '{}'",
+            quoted(kind)
+        ))),
+    }
+}
+
+fn without_secrets<'a>(row: &Command, words: &'a [Bytes]) -> &'a [Bytes] {
+    if row.syntax.contains("password") {
+        &words[..1]
+    } else {
+        words
+    }
+}

@@ -1,0 +1,4 @@
+//! The connections between servers.
+
+pub mod peer;
+pub(crate) mod repeater;

@@ -1,0 +1,40 @@
+//! What Linux knows of this process. Elsewhere, INFO lacks these fields.
+
+use crate::random;
+use std::fs;
+use std::sync::LazyLock;
+
+/// Forty hexadecimal digits, by which a tool notices a restart.
+pub static RUN_ID: LazyLock<String> =
+    LazyLock::new(|| format!("{:016x}{:016x}{:08x}", random(), random(), random() as u32));
+
+/// Now, and at most so far.
+pub fn resident_bytes() -> Option<(u64, u64)> {
+    let status = fs::read_to_string("/proc/self/status").ok()?;
+    let bytes = |name| {
+        Some(
+            status
+                .split_once(name)?
+                .1
+                .split_whitespace()
+                .next()?
+                .parse::<u64>()
+                .ok()?
+                << 10,
+        )
+    };
+    bytes("VmRSS:").zip(bytes("VmHWM:"))
+}
+
+/// In the program, and in the kernel.
+pub fn cpu_seconds() -> Option<(f64, f64)> {
+    // Fields 14 and 15 of proc_pid_stat(5), in hundredths of a second. The name before them may have spaces.
+    let stat = fs::read_to_string("/proc/self/stat").ok()?;
+    let mut times = stat
+        .rsplit_once(')')?
+        .1
+        .split_whitespace()
+        .skip(11)
+        .map_while(|ticks| Some(ticks.parse::<f64>().ok()? / 100.0));
+    times.next().zip(times.next())
+}
