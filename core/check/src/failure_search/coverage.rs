@@ -95,6 +95,7 @@ coverage_marks! {
     CommittedConflict = "servers that kept committed entries against a leader",
     HeartbeatConfirmed = "heartbeats answered while the disk was busy",
     OutOfMemory = "writes refused because the cache was full",
+    RedisReply = "replies to Redis commands",
 }
 
 /// The count of each situation.
@@ -217,6 +218,7 @@ impl Coverage {
                     }
                 }
                 Answer::NotSwapped { .. } => self.count_one(CoverageMark::OperationFailed),
+                Answer::Reply(_) => self.count_one(CoverageMark::RedisReply),
                 _ => {}
             },
             OperationResult::Refused(Refusal::OutOfMemory) => {

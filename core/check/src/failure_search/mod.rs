@@ -7,6 +7,7 @@
 //! checks that are too slow for the page.
 
 mod clocks;
+mod commands;
 mod contents;
 mod coverage;
 mod disks;
@@ -33,6 +34,7 @@ pub use verdict::{Failure, reasons_not_idle};
 
 use crate::Checker;
 use clocks::Clocks;
+use commands::Commands;
 use contents::Contents;
 use disks::Disks;
 use expiry::Expiry;
@@ -64,6 +66,7 @@ pub struct CheckedRun {
     mode: Option<Mode>,
     checker: Checker,
     clocks: Clocks,
+    commands: Commands,
     contents: Contents,
     disks: Disks,
     expiry: Expiry,
@@ -128,6 +131,7 @@ impl CheckedRun {
     fn of(run: Run, mode: Option<Mode>, ends: Instant) -> CheckedRun {
         CheckedRun {
             clocks: Clocks::default(),
+            commands: Commands::default(),
             contents: Contents::of(run.world().scenario()),
             run,
             mode,
@@ -242,6 +246,12 @@ impl CheckedRun {
         let reads = self.reads.observe(world, step);
         let all = [
             ("Contents", self.contents.observe(world, step)),
+            (
+                "Commands",
+                is_survivable
+                    .then(|| self.commands.observe(world, step))
+                    .flatten(),
+            ),
             ("Restart", self.disks.observe(world, step, checker)),
             ("Promises", promises.filter(|_| is_survivable)),
             ("Messages", messages.filter(|_| clocks_keep_bound)),

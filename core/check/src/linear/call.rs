@@ -253,8 +253,12 @@ impl<'a> Response<'a> {
                 Found::Counted { .. }
                 | Found::Scanned { .. }
                 | Found::Expiry(_)
-                | Found::Settings(..),
+                | Found::Settings(..)
+                | Found::Replies(_)
+                | Found::Watched(_)
+                | Found::Copies(_),
             )
+            | Answer::Reply(_)
             | Answer::SessionOpened(_)
             | Answer::SessionKept
             | Answer::SessionClosed
@@ -346,6 +350,7 @@ impl<'a> Footprint<'a> {
             | Operation::Count {}
             | Operation::Scan { .. }
             | Operation::SetSetting { .. }
+            | Operation::Redis { .. }
             | Operation::RaiseLevel {} => {}
             Operation::GetMany { of, .. } | Operation::Describe { of } => {
                 self.keys.extend(of.iter().map(String::as_str))

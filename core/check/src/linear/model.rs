@@ -349,6 +349,7 @@ impl State {
             | Operation::Count {}
             | Operation::Scan { .. }
             | Operation::SetSetting { .. }
+            | Operation::Redis { .. }
             | Operation::RaiseLevel {} => vec![self.clone()],
             Operation::Increment { key, add } => self.add(context, (key, *add), response),
             Operation::Append { key, value } => self.append(context, (key, value), response),

@@ -141,6 +141,7 @@ impl Watch {
             | Operation::Count {}
             | Operation::Scan { .. }
             | Operation::SetSetting { .. }
+            | Operation::Redis { .. }
             | Operation::RaiseLevel {}
             | Operation::List { .. } => return,
         };

@@ -2,7 +2,7 @@
 
 use crate::scenario::{Operation, ReadPath};
 use bytes::Bytes;
-use flotilla_cache::{Answer, Found, Refusal, VersionedValue};
+use flotilla_cache::{Answer, Found, Query, Refusal, VersionedValue};
 use flotilla_client::{Call, CallError, CallResult, Reply};
 use flotilla_replica::{Consistency, Staleness};
 use serde::Serialize;
@@ -112,7 +112,14 @@ fn of_found(found: Found, (index, staleness): (u64, Option<Staleness>)) -> Opera
             index,
             staleness,
         },
+        Found::Replies(mut replies) if replies.len() == 1 => OperationResult::Applied {
+            index,
+            answer: Answer::Reply(replies.remove(0)),
+        },
         found @ (Found::Expiry(_)
+        | Found::Replies(_)
+        | Found::Watched(_)
+        | Found::Copies(_)
         | Found::Settings(..)
         | Found::Described(_)
         | Found::Counted { .. }
@@ -134,12 +141,14 @@ pub(super) fn call(operation: &Operation) -> Call {
         ReadPath::Stale => Consistency::Stale,
         ReadPath::Quorum => Consistency::Quorum,
     };
-    match operation.into() {
-        flotilla_cache::Operation::Read(query) => Call::Read {
-            query,
-            consistency,
-            server,
-        },
-        write => Call::Write(write),
+    let query = match operation.into() {
+        flotilla_cache::Operation::Read(query) => query,
+        flotilla_cache::Operation::Redis(command) => Query::Redis(vec![command]),
+        write => return Call::Write(write),
+    };
+    Call::Read {
+        query,
+        consistency,
+        server,
     }
 }

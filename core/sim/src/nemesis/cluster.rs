@@ -1,7 +1,7 @@
 //! Draws the cluster, its settings, its workload and the kinds of faults from a seed.
 
 use super::mode::{FaultKind, Mode};
-use super::{pick, requests};
+use super::{commands, pick, requests};
 use crate::latency::Latency;
 use crate::scenario::{Action, Distribution, Expect, ReadPath, Scenario, TimedAction, Workload};
 use flotilla_cache::PolicyKind;
@@ -73,7 +73,7 @@ pub(super) fn draw(mode: Mode, seed: u64, rng: &mut Rng) -> Drawn {
 
 /// The level, and the ways in which real servers differ from those that the page starts with.
 fn hosts(mode: Mode, scenario: &mut Scenario, rng: &mut Rng) {
-    if rng.chance(700_000) {
+    if rng.chance(700_000) || commands::are_sent(scenario.seed) {
         scenario.server.level = Level::NEWEST;
     }
     scenario.disk.snapshots_in_files = rng.chance(500_000);

@@ -10,9 +10,10 @@
 //! ISSTA 2012).
 //!
 //! Start with `mode.rs` (the faults of each mode) and `cluster.rs` (what is drawn before the run),
-//! then read this file. `requests.rs` draws extra requests, `operators.rs` what operators do, and `endurance.rs` is a run of days.
+//! then read this file. `requests.rs` and `commands.rs` draw extra requests, `operators.rs` what operators do, and `endurance.rs` is a run of days.
 
 mod cluster;
+mod commands;
 mod endurance;
 mod faults;
 mod mode;
@@ -54,6 +55,7 @@ pub struct Nemesis {
     /// The mean time between two faults and between two requests, in microseconds.
     gap: u64,
     request_gap: u64,
+    sends_commands: bool,
     next_fault: Instant,
     next_request: Instant,
     /// Faults that wait for the right moment.
@@ -101,12 +103,18 @@ impl FaultyRun {
         let mut rng = Rng::new(Fingerprint::of(&("nemesis", mode.name(), seed)));
         let mut drawn = cluster::draw(mode, seed, &mut rng);
         drawn.scenario.mutants = mutants;
+        let sends_commands = commands::are_sent(seed);
         let ends = FAULTS_BEGIN + FAULTS_LAST;
         let nemesis = Nemesis {
             victims: drawn.victims,
             // Mostly one fault at a time, sometimes many at once.
             gap: 15_000 << rng.below(7),
-            request_gap: rng.between(60_000, 600_000),
+            request_gap: if sends_commands {
+                commands::GAP
+            } else {
+                rng.between(60_000, 600_000)
+            },
+            sends_commands,
             next_fault: FAULTS_BEGIN,
             next_request: FAULTS_BEGIN,
             waiting: SmallSet::new(),
@@ -146,6 +154,7 @@ impl FaultyRun {
             undone: 0,
             lease_reads: true,
             probes: false,
+            sends_commands: false,
             probe: None,
             ends,
             lacks_one: false,
@@ -245,9 +254,12 @@ impl Nemesis {
             let gap = self.rng.between(1, 2 * self.request_gap);
             self.next_request = now + Duration::micros(gap);
             let is_calm = self.kinds.is_empty();
-            actions.extend(match is_calm && self.rng.chance(50_000) {
-                true => requests::long_read(world, &mut self.rng),
-                false => Some(requests::draw(world, self.lease_reads, &mut self.rng)),
+            actions.extend(if self.sends_commands && self.rng.chance(900_000) {
+                commands::draw(world, &mut self.rng)
+            } else if is_calm && self.rng.chance(50_000) {
+                requests::long_read(world, &mut self.rng)
+            } else {
+                Some(requests::draw(world, self.lease_reads, &mut self.rng))
             });
         }
         if self.next_fault <= now {

@@ -7,7 +7,8 @@ use super::model::bounds;
 use super::validate::check_text;
 use super::value::Value;
 use bytes::Bytes;
-use flotilla_cache::{Condition, EntryId, Expiry, Query, TimeToLive};
+use flotilla_cache::{Condition, DATABASES, EntryId, Expiry, Query, RedisCommand, TimeToLive};
+use flotilla_redis::{Command, Run, find, split_line};
 use flotilla_replica::ClientId;
 use flotilla_types::{CalendarTime, ConfigError, Duration, NodeId, check_range};
 use serde::{Serialize, Serializer};
@@ -128,6 +129,16 @@ described! {
         },
         /// Raises the cluster to level 2, if all members answer.
         RaiseLevel {},
+        /// Sends a Redis command. Needs level 2.
+        Redis {
+            /// As for redis-cli, like `INCRBY visits 2`.
+            command: String,
+            /// From 0 to 15; 0 if left out.
+            database: u32 = 0,
+            /// The server to ask, if the command only reads; any if left out.
+            node: Option<NodeId> = None,
+            path: ReadPath = ReadPath::default(),
+        },
     }
 }
 
@@ -175,6 +186,16 @@ impl Operation {
             Operation::Get { node, path, .. }
             | Operation::GetMany { node, path, .. }
             | Operation::List { node, path, .. } => Some((*node, *path)),
+            Operation::Redis {
+                command,
+                node,
+                path,
+                ..
+            } => {
+                let reads =
+                    row(command).is_ok_and(|row| matches!(row.run, Run::Read(_) | Run::Alone(_)));
+                reads.then_some((*node, *path))
+            }
             Operation::GetExpiry { .. }
             | Operation::Describe { .. }
             | Operation::Count {}
@@ -296,7 +317,29 @@ impl Operation {
                 check_text("name", name, 1, bounds::NAME)?;
                 check_text("value", value, 1, bounds::NAME)
             }
+            Operation::Redis {
+                command, database, ..
+            } => {
+                check_text("command", command, 1, bounds::VALUE)?;
+                check_range("database", *database, 0, u32::from(DATABASES) - 1)?;
+                row(command)
+                    .map(drop)
+                    .map_err(|accepted| ConfigError::new("command", command, accepted))
+            }
             Operation::Count {} | Operation::RaiseLevel {} => Ok(()),
+        }
+    }
+}
+
+/// `Err` says what is accepted.
+fn row(line: &str) -> Result<&'static Command, String> {
+    let words = split_line(line.as_bytes()).filter(|words| !words.is_empty());
+    match find(&words.ok_or("words, whose quotes are closed")?) {
+        Ok(row) if matches!(row.run, Run::Server(_)) => {
+            Err("a command about keys, because a simulated client has no connection".into())
+        }
+        found => {
+            found.map_err(|error| format!("a command that Flotilla has ({})", error.0.trim_end()))
         }
     }
 }
@@ -421,6 +464,14 @@ impl From<&Operation> for flotilla_cache::Operation {
                 flotilla_cache::Operation::Configure(vec![(name.clone(), value.clone())])
             }
             Operation::RaiseLevel {} => flotilla_cache::Operation::RaiseLevel,
+            Operation::Redis {
+                command, database, ..
+            } => {
+                let mut command =
+                    RedisCommand::new(split_line(command.as_bytes()).unwrap_or_default());
+                command.database = *database as u8;
+                flotilla_cache::Operation::Redis(command)
+            }
         }
     }
 }

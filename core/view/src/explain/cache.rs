@@ -1,6 +1,7 @@
 //! Commands, reads and answers of the cache, as labels.
 
 use flotilla_cache::{Answer, Command, Configure, Found, text};
+use flotilla_redis::Value;
 use flotilla_types::Instant;
 
 pub(crate) fn command_text(command: &Command) -> String {
@@ -45,6 +46,22 @@ pub(crate) fn found_text(found: &Found) -> String {
         Found::Expiry(Some(None)) => "no expiry".into(),
         Found::Expiry(Some(Some(at))) => format!("expires at {}", Instant(at.0)),
         Found::Settings(..) => "the settings".into(),
+        Found::Replies(replies) => match &replies[..] {
+            [one] => reply_text(one),
+            several => format!("{} replies", several.len()),
+        },
+        Found::Watched(keys) => format!("{} watched", key_count(keys.len())),
+        Found::Copies(copies) => format!("on {copies} disks"),
+    }
+}
+
+/// The reply to any Redis command, or its beginning.
+fn reply_text(mut reply: &[u8]) -> String {
+    match Value::decode(&mut reply) {
+        Some(Value::Error(error)) => error,
+        Some(Value::Array(all)) if all.len() > 4 => format!("a list of {}", all.len()),
+        Some(value) => value.to_string(),
+        None => "a reply".into(),
     }
 }
 
@@ -85,6 +102,7 @@ pub(crate) fn answer_text(answer: &Answer) -> String {
             several => format!("{several} requests answered"),
         },
         Answer::AsExpected => "as expected".into(),
+        Answer::Reply(reply) => reply_text(reply),
         Answer::BatchNotDone { at, answer } => {
             let answer = answer_text(answer);
             format!("nothing done, because of request {}: {answer}", at + 1)
