@@ -100,9 +100,10 @@ pub(crate) fn firefox(sh: &Shell) -> Result<PathBuf> {
     )
 }
 
-/// The Redis clients that the tests of the server use.
+/// The Redis clients that the tests of the server use, and the Redis that they compare it with.
 pub(crate) fn redis_clients(sh: &Shell) -> Result<()> {
-    programs(sh, &["redis-cli", "redis-benchmark"], &["redis-tools"])?;
+    let names = ["redis-cli", "redis-benchmark", "redis-server"];
+    programs(sh, &names, &["redis-tools", "redis-server"])?;
     let (wanted, folder) = ("server/tests/clients", "target/tools");
     let python = format!("{folder}/python");
     let pip = format!("{python}/bin/pip");

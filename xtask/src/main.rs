@@ -47,7 +47,7 @@ Usage: cargo xtask COMMAND
   bench server    Measure three servers beside etcd and Redis
     --work          Only their processor time, memory, messages and longest steps
     --against PROGRAM
-                    Only the loads, in turn with another build of the server
+                    Only the loads, in turn with another build of the server, or with `redis`
   bench trace FILE
                   Replay a trace through real servers, beside Redis
   bench page      Measure the page in a browser

@@ -64,6 +64,21 @@ fn ioredis() -> Result<()> {
 }
 
 #[test]
+fn libraries_for_locks_caches_and_rate_limits() -> Result<()> {
+    for (program, file) in [
+        (tools().join("python/bin/python"), "libraries.py"),
+        ("node".into(), "libraries.mjs"),
+    ] {
+        let ((cluster, _place), mut command) = (cluster()?, Command::new(program));
+        command.env("NODE_MODULES", tools().join("node/node_modules"));
+        run(command
+            .arg(script(file))
+            .args(cluster.ports().iter().map(u16::to_string)))?;
+    }
+    Ok(())
+}
+
+#[test]
 fn redis_rs() -> Result<()> {
     let (cluster, _place) = cluster()?;
     for (node, protocol) in [(1, "resp2"), (2, "resp3"), (3, "resp2")] {
@@ -107,7 +122,11 @@ fn redis_cli() -> Result<()> {
     assert_eq!(ask(3, "-3 get missing")?, "\n");
     ensure!(ask(1, "hset a b c")?.starts_with("ERR unknown command 'hset'"));
     ensure!(ask(1, "info")?.contains("raft_leader:n"));
-    ensure!(ask(1, "help get")?.contains("Get the value of a key"));
+    let help = ask(1, "help set")?;
+    ensure!(
+        help.contains("key value [NX|XX] [GET] [EX seconds|") && help.contains("Sets a value"),
+        "{help}"
+    );
     Ok(())
 }
 

@@ -1,9 +1,14 @@
 //! A cluster of three, and short ways to ask it.
 
 use anyhow::{Result, ensure};
+use bytes::Bytes;
+use flotilla_redis::{Value, Version, split_line};
 use flotilla_soak::client::{Client, Reply};
 use flotilla_soak::cluster::{Cluster, wait_for};
+use std::io::{Read, Write};
+use std::net::TcpStream;
 use std::path::Path;
+use std::time::Duration;
 use tempfile::TempDir;
 
 pub fn three(set: &[&str]) -> Result<(Cluster, TempDir)> {
@@ -76,4 +81,55 @@ pub fn fill(client: &mut Client, numbers: std::ops::Range<u32>, value: &str) -> 
         ensure!(reply == "OK", "{reply}");
     }
     Ok(())
+}
+
+/// It reads all types of RESP2 and RESP3.
+pub struct Connection {
+    socket: TcpStream,
+    input: Vec<u8>,
+}
+
+impl Connection {
+    pub fn to(port: u16) -> Result<Connection> {
+        let socket = TcpStream::connect(("127.0.0.1", port))?;
+        socket.set_read_timeout(Some(Duration::from_secs(60)))?;
+        Ok(Connection {
+            socket,
+            input: Vec::new(),
+        })
+    }
+
+    /// The line is split as `redis-cli` would.
+    pub fn ask(&mut self, line: &str) -> Result<Value> {
+        self.ask_words(&split_line(line.as_bytes()).expect("quotes are closed"))
+    }
+
+    /// The reply in one line.
+    pub fn text(&mut self, line: &str) -> Result<String> {
+        Ok(match self.ask(line)? {
+            Value::Bulk(text) | Value::Status(text) => String::from_utf8_lossy(&text).into(),
+            other => other.to_string(),
+        })
+    }
+
+    pub fn ask_words(&mut self, words: &[Bytes]) -> Result<Value> {
+        self.ask_bytes(
+            &Value::from_iter(words.iter().cloned().map(Value::Bulk)).encoded(Version::Resp2),
+        )
+    }
+
+    pub fn ask_bytes(&mut self, bytes: &[u8]) -> Result<Value> {
+        self.socket.write_all(bytes)?;
+        let mut piece = [0; 16 << 10];
+        loop {
+            let mut rest = &self.input[..];
+            if let Some(value) = Value::decode(&mut rest) {
+                self.input = rest.to_vec();
+                return Ok(value);
+            }
+            let read = self.socket.read(&mut piece)?;
+            ensure!(read > 0, "the server has closed the connection");
+            self.input.extend_from_slice(&piece[..read]);
+        }
+    }
 }

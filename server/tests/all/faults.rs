@@ -4,6 +4,7 @@
 use anyhow::Result;
 use flotilla_soak::cluster::Cluster;
 use flotilla_soak::faults::{Fault, round};
+use flotilla_soak::lock::Lockers;
 use std::path::Path;
 
 #[test]
@@ -12,8 +13,10 @@ fn nothing_acknowledged_is_lost() -> Result<()> {
     let program = Path::new(env!("CARGO_BIN_EXE_flotilla"));
     let mut cluster = Cluster::new(program, place.path(), 3, &[])?;
     cluster.start_all()?;
+    let lockers = Lockers::start(cluster.ports());
     for fault in Fault::ALL {
         println!("{}", round(&mut cluster, fault, &format!("{fault:?}"))?);
     }
+    assert!(lockers.finish(&mut cluster.client(1)?)? > 0);
     Ok(())
 }

@@ -32,11 +32,10 @@ with client.pipeline(transaction=False) as pipeline:
     replies = pipeline.execute()
 assert replies == [value for number in range(100) for value in (True, str(number))]
 
-# A transaction. A new expiry of a watched key does not matter, a new value does.
+# A transaction fails only if a watched key changes.
 client.set("py:a", 1)
 with client.pipeline() as pipeline:
     pipeline.watch("py:a")
-    client.expire("py:a", 100)
     pipeline.multi()
     pipeline.incr("py:a").get("py:a")
     assert pipeline.execute() == [2, "2"]

@@ -10,4 +10,5 @@ pub mod cluster;
 pub mod faults;
 pub mod judge;
 pub mod load;
+pub mod lock;
 pub mod usage;

@@ -6,6 +6,7 @@ use flotilla_soak::bulk::Bulk;
 use flotilla_soak::client::Reply;
 use flotilla_soak::cluster::{Cluster, built_server};
 use flotilla_soak::faults::{Fault, MAX_SILENCE, round};
+use flotilla_soak::lock::Lockers;
 use flotilla_soak::usage::Usage;
 use flotilla_types::{Duration as Micros, Rng};
 use std::time::{Duration, Instant};
@@ -49,6 +50,7 @@ fn main() -> Result<()> {
     let mut silence = Micros::ZERO;
     cluster.wait_until_whole()?;
     let (bulk, term) = (Bulk::start(cluster.ports()), cluster.info(1, "raft_term"));
+    let lockers = Lockers::start(cluster.ports());
     let (mut usage, mut periods) = (Usage::default(), Vec::new());
     while begin.elapsed() < Duration::from_secs(cli.minutes * 60) {
         let fault = Fault::ALL[rng.below(Fault::ALL.len() as u64) as usize];
@@ -75,6 +77,10 @@ fn main() -> Result<()> {
     }
     periods.extend((usage.files > 0).then_some(usage));
     println!("\n{} MB of values filled the cache.", bulk.finish() >> 20);
+    println!(
+        "A lock guarded {} increments, and none was lost.",
+        lockers.finish(&mut cluster.client(1)?)?
+    );
     report(&periods)?;
     println!(
         "\n{rounds} rounds, {answers} answers, none contradicts another. Longest time without answers \

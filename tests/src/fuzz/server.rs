@@ -4,17 +4,23 @@ use bytes::{Bytes, BytesMut};
 use flotilla::commands::{Task, translate};
 use flotilla::peer::{Frame, FrameError, Hello, Traffic, decode, encode};
 use flotilla::resp::{Parser, ProtocolError, Reply, Version};
+use flotilla_core::cache::{
+    self, Answer, Apply, Cache, Config, Founding, Operation, RedisCommand, Sequence, SessionId,
+    StampedCommand,
+};
+use flotilla_core::redis::{Value, execute};
 use flotilla_core::sim::Payload;
-use flotilla_core::types::{ClusterId, NodeId};
+use flotilla_core::types::{CalendarTime, ClusterId, Index, NodeId};
 
 type Command = Vec<Bytes>;
 
 /// A stream of a Redis client has the same commands, however it is cut into pieces. Each command is
-/// translated or refused, and reads back if it is written.
+/// run, translated for level 1 or refused, and reads back if it is written.
 pub fn resp(bytes: &[u8]) {
     let (commands, end) = commands(bytes, bytes.len());
     let piece = bytes.first().map_or(1, |first| usize::from(*first));
     assert_eq!(self::commands(bytes, piece), (commands.clone(), end));
+    run(&commands);
     for words in commands {
         assert!(!words.is_empty());
         if let Task::Reply(reply) = translate(&words) {
@@ -26,6 +32,44 @@ pub fn resp(bytes: &[u8]) {
         let read = self::commands(&written, written.len());
         assert_eq!(read, (vec![words], None));
     }
+}
+
+/// Each gets one whole reply, and the cache stays valid.
+fn run(commands: &[Command]) {
+    let mut cache = Cache::new(Config::default());
+    cache.apply(
+        Index(1),
+        &Founding::new(1, CalendarTime(1 << 50), &Config::default()).stamped(),
+    );
+    cache.apply(
+        Index(2),
+        &StampedCommand::without_stamp(cache::Command::OpenSession),
+    );
+    for (words, index) in commands.iter().zip(3..) {
+        let (sequence, operation) = (
+            Sequence(index),
+            Operation::Redis(RedisCommand::new(words.clone())),
+        );
+        let apply = cache::Command::Apply(Apply {
+            session: SessionId(2),
+            sequence,
+            acknowledged: sequence,
+            operation,
+        });
+        let (applied, _) = cache.apply_with(
+            Index(index),
+            &StampedCommand::without_stamp(apply),
+            Some(&|keyspace, command| execute(keyspace, command, None)),
+        );
+        if let Answer::Reply(reply) = applied.answer {
+            let mut rest = &reply[..];
+            assert!(
+                Value::decode(&mut rest).is_some() && rest.is_empty(),
+                "{reply:?}"
+            );
+        }
+    }
+    cache.check_invariants();
 }
 
 /// The commands, and the error that ends them. The stream comes in pieces of this length.

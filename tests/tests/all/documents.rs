@@ -1,6 +1,7 @@
 //! What documents say of the code is what the code says.
 
 use expect_test::expect_file;
+use flotilla_core::redis::COMMANDS;
 use flotilla_core::sim::{Action, Field, Verb};
 use flotilla_core::storage::cases::{self, Row};
 
@@ -56,6 +57,36 @@ fn every_action_is_documented() {
         "<!-- End of the actions. -->",
     );
     check("docs/scenarios.md", place, &table);
+}
+
+#[test]
+fn every_command_is_documented() {
+    let mut text = String::new();
+    for family in COMMANDS.chunk_by(|one, next| one.family == next.family) {
+        text += &format!(
+            "### {:?}\n\n| command | | level |\n|---|---|--:|\n",
+            family[0].family
+        );
+        for row in family {
+            let usage = format!(
+                "{} {}",
+                row.name.to_uppercase(),
+                row.syntax.replace('|', "\\|")
+            );
+            text += &format!(
+                "| `{}` | {} | {} |\n",
+                usage.trim_end(),
+                row.summary,
+                row.level
+            );
+        }
+        text += "\n";
+    }
+    let place = (
+        "<!-- Generated from core/redis/src/table.rs",
+        "<!-- End of the commands. -->",
+    );
+    check("docs/commands.md", place, &text[..text.len() - 1]);
 }
 
 #[test]

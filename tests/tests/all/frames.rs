@@ -8,8 +8,8 @@ use expect_test::expect_file;
 use flotilla::peer::{Frame, Hello, MAGIC, READABLE, Traffic, decode, encode};
 use flotilla_core::cache::{
     Answer, Apply, Command, Condition, Configure, EntryId, Expiry, Found, Operation, PolicyKind,
-    Query, ReadCount, Refusal, Restarted, Sequence, SessionId, StampedCommand, TimeToLive,
-    VersionedValue, Victim,
+    Query, ReadCount, RedisCommand, Refusal, Restarted, Seen, Sequence, SessionId, StampedCommand,
+    TimeToLive, VersionedValue, Victim,
 };
 use flotilla_core::raft::{
     AppendOutcome, AppendRequest, AppendResponse, CampaignType, Conflict, Entry, Membership,
@@ -138,7 +138,58 @@ fn of_version_3() -> Vec<Frame> {
         }),
     ];
     let frames = [Frame::Echo].into_iter().chain(requests);
-    frames.chain(messages.map(enveloped)).collect()
+    frames
+        .chain(messages.map(enveloped))
+        .chain(of_redis_commands())
+        .collect()
+}
+
+fn of_redis_commands() -> [Frame; 2] {
+    let (mut command, key) = (RedisCommand::new(vec!["GET".into(), "k".into()]), || {
+        "k".into()
+    });
+    (command.database, command.resp3) = (3, true);
+    let seen = vec![Seen::Version(17), Seen::Absent(EntryId(22))];
+    let operation = Operation::Batch(vec![
+        Operation::Unchanged {
+            database: 3,
+            key: key(),
+            seen: seen[0],
+        },
+        Operation::Redis(command.clone()),
+        Operation::Read(Query::Redis(vec![command])),
+        Operation::Read(Query::Watch {
+            database: 3,
+            keys: vec![key()],
+        }),
+        Operation::Read(Query::Copies(Index(8))),
+    ]);
+    let (client, id, sequence) = (ClientId(2), 6, Sequence(20));
+    let body = RequestBody::Command(Command::Apply(Apply {
+        session: SessionId(18),
+        sequence,
+        acknowledged: sequence,
+        operation,
+    }));
+    let found = [
+        Found::Replies(vec![key()]),
+        Found::Watched(seen),
+        Found::Copies(2),
+    ]
+    .map(Answer::Found);
+    let answer = Answer::Batch([Answer::Reply(key())].into_iter().chain(found).collect());
+    let outcome = Outcome::Applied {
+        index: Index(8),
+        answer,
+    };
+    [
+        Frame::Request(Request { client, id, body }),
+        Frame::Response(Response {
+            client,
+            id,
+            outcome,
+        }),
+    ]
 }
 
 fn enveloped(message: Message) -> Frame {

@@ -140,7 +140,9 @@ async fn ask(
     let begin = Instant::now();
     let (method, message) = match operation {
         Operation::Set => ("Put", fields(&[key.as_bytes(), &[b'x'; VALUE]])),
-        Operation::Get => ("Range", fields(&[key.as_bytes()])),
+        Operation::Get | Operation::LeaseGet | Operation::Script => {
+            ("Range", fields(&[key.as_bytes()]))
+        }
     };
     let request = Request::post(format!("http://127.0.0.1/etcdserverpb.KV/{method}"))
         .header("content-type", "application/grpc")

@@ -31,6 +31,10 @@ const PIPELINES: [u32; 2] = [1, 16];
 enum Operation {
     Set,
     Get,
+    /// With `reads = "lease"`.
+    LeaseGet,
+    /// A rate limit on one key.
+    Script,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -76,7 +80,7 @@ pub fn run() -> Result<()> {
     let target = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../target");
     let place = tempfile::tempdir_in(&target)?;
     if let Some(other) = std::env::args().skip_while(|arg| arg != "--against").nth(1) {
-        return pair(place.path(), Path::new(&other));
+        return pair(place.path(), &other);
     }
     if !std::env::args().any(|arg| arg == "--work") {
         compare(place.path())?;
@@ -85,12 +89,33 @@ pub fn run() -> Result<()> {
     work::run(&place.path().join("work"))
 }
 
-fn start(program: &Path, place: &Path) -> Result<Cluster> {
-    std::fs::create_dir_all(place)?;
-    let mut cluster = Cluster::new(program, place, 3, &[])?;
-    cluster.start_all()?;
-    cluster.wait_until_whole()?;
-    Ok(cluster)
+/// A cluster for each way of reading. One of them has work at a time.
+struct Clusters([Cluster; 2]);
+
+impl Clusters {
+    fn start(program: &Path, place: &Path) -> Result<Clusters> {
+        let start = |reads: &str| -> Result<Cluster> {
+            std::fs::create_dir_all(place.join(reads))?;
+            let mut cluster =
+                Cluster::new(program, &place.join(reads), 3, &[&format!("reads={reads}")])?;
+            cluster.start_all()?;
+            cluster.wait_until_whole()?;
+            Ok(cluster)
+        };
+        let clusters = [start("quorum")?, start("lease")?];
+        let fill = Load {
+            operation: Operation::Set,
+            connections: 50,
+            pipeline: 16,
+            value: VALUE,
+        };
+        redis::run(subjects_of(&clusters[1])?[0].port, fill)?;
+        Ok(Clusters(clusters))
+    }
+
+    fn subjects(&self, load: Load) -> Result<[Subject; 2]> {
+        subjects_of(&self.0[usize::from(load.operation == Operation::LeaseGet)])
+    }
 }
 
 /// The leader and a follower.
@@ -128,29 +153,54 @@ fn loads() -> Vec<(Load, bool)> {
             }
         }
     }
+    let more = [(Operation::LeaseGet, 1), (Operation::Script, 50)];
+    loads.extend(more.map(|(operation, connections)| {
+        (
+            Load {
+                operation,
+                connections,
+                pipeline: 1,
+                value: VALUE,
+            },
+            false,
+        )
+    }));
+    // Before large values replace the small ones.
+    loads.sort_by_key(|(load, _)| load.value);
     loads
 }
 
-/// Runs each load on this server and on another program in turn, and prints medians.
-fn pair(place: &Path, other: &Path) -> Result<()> {
+/// Runs each load on this server and on another in turn, and prints medians. `other` is a build of Flotilla, or `redis`.
+fn pair(place: &Path, other: &str) -> Result<()> {
     const PAIRS: usize = 3;
-    let clusters = [
-        start(&built_server()?, &place.join("own"))?,
-        start(other, &place.join("other"))?,
-    ];
+    let own = Clusters::start(&built_server()?, &place.join("own"))?;
+    let redis = (other == "redis")
+        .then(|| redis::start(place))
+        .transpose()?;
+    let other = redis
+        .is_none()
+        .then(|| Clusters::start(Path::new(other), &place.join("other")))
+        .transpose()?;
     println!(
         "| request | bytes | connections | pipeline | server | requests/s | the other | ratio |"
     );
     println!("|---|--:|--:|--:|---|--:|--:|--:|");
     for (load, at_follower) in loads() {
-        for server in 0..=usize::from(at_follower) {
-            let (mut rates, mut name) = ([Vec::new(), Vec::new()], "");
+        // An earlier release may have no scripts.
+        if load.operation == Operation::Script && other.is_some() {
+            continue;
+        }
+        for server in 0..=usize::from(at_follower && other.is_some()) {
+            let Subject { name, port, .. } = own.subjects(load)?[server];
+            let other_port = match &other {
+                Some(other) => other.subjects(load)?[server].port,
+                None => redis.as_ref().map_or(0, |(_, port)| *port),
+            };
+            let mut rates = [Vec::new(), Vec::new()];
             for turn in 0..2 * PAIRS {
                 // Each is first as often as the other.
                 let side = turn.div_ceil(2) % 2;
-                let subject = &subjects_of(&clusters[side])?[server];
-                rates[side].push(redis::run(subject.port, load)?.per_second);
-                name = subject.name;
+                rates[side].push(redis::run([port, other_port][side], load)?.per_second);
             }
             let ratio = crate::median(
                 rates[0]
@@ -173,6 +223,8 @@ fn cells(load: Load) -> String {
     let operation = match load.operation {
         Operation::Set => "SET",
         Operation::Get => "GET",
+        Operation::LeaseGet => "GET by lease",
+        Operation::Script => "EVAL",
     };
     format!(
         "| {operation} | {} | {} | {} |",
@@ -181,7 +233,7 @@ fn cells(load: Load) -> String {
 }
 
 fn compare(place: &Path) -> Result<()> {
-    let flotilla = start(&built_server()?, place)?;
+    let flotilla = Clusters::start(&built_server()?, place)?;
     let (etcd, etcd_port) = etcd::start(&place.join("etcd"), 3)?;
     let (redis, redis_port) = redis::start(place)?;
     let others = [
@@ -203,9 +255,11 @@ fn compare(place: &Path) -> Result<()> {
     );
     println!("|---|--:|--:|--:|---|--:|--:|--:|--:|--:|--:|");
     for (load, at_follower) in loads() {
-        let own = subjects_of(&flotilla)?;
-        // The client of etcd sends only short values.
-        let others = &others[usize::from(load.value > VALUE)..];
+        let own = flotilla.subjects(load)?;
+        // The client of etcd only writes and reads short values.
+        let suits_etcd =
+            load.value == VALUE && matches!(load.operation, Operation::Set | Operation::Get);
+        let others = &others[usize::from(!suits_etcd)..];
         for subject in own[..=usize::from(at_follower)].iter().chain(others) {
             println!("{}", line(subject, load)?);
         }

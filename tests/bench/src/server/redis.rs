@@ -8,6 +8,8 @@ use flotilla_soak::cluster::{PATIENCE, free_ports, wait_for};
 use std::path::Path;
 use std::process::Command;
 
+const SCRIPT: &str = "local n = redis.call('incr', KEYS[1]) if n == 1 then redis.call('expire', KEYS[1], 600) end return n";
+
 /// A server that stores each write on the disk before it answers, as the others do.
 pub fn start(place: &Path) -> Result<(Child, u16)> {
     let port = free_ports(1)[0];
@@ -39,12 +41,13 @@ pub fn run(port: u16, load: Load) -> Result<Seen> {
 }
 
 fn benchmark(port: u16, load: Load, requests: u64) -> Result<Seen> {
-    let name = match load.operation {
-        Operation::Set => "set",
-        Operation::Get => "get",
+    let what: &[&str] = match load.operation {
+        Operation::Set => &["-t", "set"],
+        Operation::Get | Operation::LeaseGet => &["-t", "get"],
+        Operation::Script => &["EVAL", SCRIPT, "1", "limit:__rand_int__"],
     };
     let mut command = Command::new("redis-benchmark");
-    command.args(["--csv", "-t", name, "-p", &port.to_string()]);
+    command.args(["--csv", "-p", &port.to_string()]);
     for (flag, number) in [
         ("-n", requests),
         ("-c", load.connections.into()),
@@ -54,7 +57,7 @@ fn benchmark(port: u16, load: Load, requests: u64) -> Result<Seen> {
     ] {
         command.args([flag, &number.to_string()]);
     }
-    let output = command.output()?;
+    let output = command.args(what).output()?;
     let text = String::from_utf8_lossy(&output.stdout);
     let errors = String::from_utf8_lossy(&output.stderr);
     ensure!(output.status.success(), "{command:?}: {text}{errors}");
@@ -65,7 +68,7 @@ fn benchmark(port: u16, load: Load, requests: u64) -> Result<Seen> {
 fn read(table: &str, requests: u64) -> Option<Seen> {
     let mut lines = table
         .lines()
-        .map(|line| line.split(',').map(|one| one.trim_matches('"')));
+        .map(|line| line.split("\",\"").map(|one| one.trim_matches('"')));
     let (names, values) = (lines.next()?, lines.next()?);
     let fields: Vec<(&str, &str)> = names.zip(values).collect();
     let number = |name: &str| -> Option<f64> {

@@ -1,0 +1,179 @@
+//! What operators and their tools ask a server.
+
+use crate::common::{Connection, ask, number, servers, three, wait_for_keys};
+use anyhow::{Context, Result, ensure};
+use flotilla_redis::Value;
+use flotilla_soak::cluster::wait_for;
+use std::io::{BufRead, BufReader};
+use std::process::{Command, Stdio};
+
+#[test]
+fn redis_cli_finds_the_largest_key_and_counts_all() -> Result<()> {
+    let (cluster, _place) = servers(1, &[])?;
+    let mut client = Connection::to(cluster.port(1))?;
+    for line in [
+        "MSET a 1 b 22",
+        "SETRANGE large 999 x",
+        "SELECT 1",
+        "SET other 1 EX 1000",
+        "GET other",
+        "GET none",
+    ] {
+        client.ask(line)?;
+    }
+    let cli = |flag: &str| {
+        let mut cli = Command::new("redis-cli");
+        cli.args(["-p", &cluster.port(1).to_string(), flag])
+            .stdout(Stdio::piped())
+            .spawn()
+    };
+    for (flag, bytes) in [("--bigkeys", 1_000), ("--memkeys", 200 + 1_005 * 9 / 8)] {
+        let text = String::from_utf8(cli(flag)?.wait_with_output()?.stdout)?;
+        ensure!(
+            text.contains("Sampled 3 keys") && text.contains(&format!("has {bytes} bytes")),
+            "{text}"
+        );
+    }
+    let mut stat = cli("--stat")?;
+    let row = BufReader::new(stat.stdout.take().context("piped")?)
+        .lines()
+        .nth(2);
+    stat.kill().and_then(|()| stat.wait())?;
+    let row = row.context("a row follows the heading")??;
+    // Keys, memory, clients, blocked ones, requests.
+    let columns = Vec::from_iter(row.split_whitespace());
+    ensure!(
+        columns[0] == "4"
+            && columns[1].ends_with('K')
+            && columns[3] == "0"
+            && columns[4].parse::<u32>()? > 6,
+        "{row}"
+    );
+    let info = client.text("INFO keyspace STATS")?;
+    for field in [
+        "db0:keys=3,expires=0",
+        "db1:keys=1,expires=1",
+        "keyspace_misses:1\r",
+    ] {
+        ensure!(info.contains(field) && !info.contains("# Server"), "{info}");
+    }
+    ensure!(
+        client
+            .text("INFO")?
+            .starts_with("# Server\r\nredis_version:7.2.0\r\nflotilla_version:")
+    );
+    assert_eq!(
+        client.text("CONFIG GET data* maxmemory-p*")?,
+        r#"["databases" "16" "maxmemory-policy" "s3-fifo"]"#
+    );
+    Ok(())
+}
+
+#[test]
+fn connections_are_listed_monitored_and_killed() -> Result<()> {
+    let (cluster, _place) = servers(1, &[])?;
+    let (mut worker, mut monitor, mut operator) = (
+        Connection::to(cluster.port(1))?,
+        Connection::to(cluster.port(1))?,
+        Connection::to(cluster.port(1))?,
+    );
+    monitor.ask("MONITOR")?;
+    for line in [
+        "HELLO 3 AUTH default secret SETNAME worker",
+        "SELECT 2",
+        "CONFIG SET slowlog-log-slower-than 0",
+        "SET k \"a\\nb\"",
+    ] {
+        worker.ask(line)?;
+    }
+    let shown = Vec::from_iter((0..4).filter_map(|_| monitor.text("").ok()));
+    ensure!(
+        shown[0].ends_with("] \"HELLO\"")
+            && shown[3].contains(" [2 127.0.0.1:")
+            && shown[3].ends_with(r#""SET" "k" "a\nb""#),
+        "{shown:?}"
+    );
+    let slow = operator.text("SLOWLOG GET 1")?;
+    ensure!(
+        slow.contains("[\"SET\" \"k\" ") && slow.ends_with("\"worker\"]]"),
+        "{slow}"
+    );
+    let id = worker.text("CLIENT ID")?;
+    let line = operator.text(&format!("CLIENT LIST ID {id}"))?;
+    ensure!(
+        ["name=worker ", "db=2 ", "resp=3 "]
+            .iter()
+            .all(|field| line.contains(field)),
+        "{line}"
+    );
+    assert_eq!(
+        operator.ask(&format!("CLIENT KILL ID {id}"))?,
+        Value::Integer(1)
+    );
+    ensure!(worker.text("").is_err() && !operator.text("CLIENT LIST")?.contains("worker"));
+    Ok(())
+}
+
+#[test]
+fn wait_counts_the_disks_that_have_the_write() -> Result<()> {
+    let (mut cluster, _place) = three(&[])?;
+    let leader = cluster.wait_for_leader()?;
+    let (asked, absent) = (leader % 3 + 1, (leader + 1) % 3 + 1);
+    let mut client = Connection::to(cluster.port(asked))?;
+    client.ask("SET k 1")?;
+    assert_eq!(client.text("WAIT 2 0")?, "2");
+    cluster.kill(absent)?;
+    client.ask("SET k 2")?;
+    assert_eq!(
+        (client.text("WAIT 2 50")?, client.text("WAITAOF 1 1 0")?),
+        ("1".into(), "[1 1]".into())
+    );
+    let clients = number(&cluster, asked, "connected_clients")?;
+    cluster.client(asked)?.send(&["WAIT", "5", "0"])?;
+    wait_for("the client that has left to be forgotten", || {
+        (number(&cluster, asked, "connected_clients").ok()? <= clients).then_some(())
+    })
+}
+
+#[test]
+fn keys_and_flushall_on_a_million_keys_cause_no_election() -> Result<()> {
+    let (cluster, _place) = three(&[])?;
+    let mut client = Connection::to(cluster.port(1))?;
+    for part in 0..100 {
+        client.ask(&format!(
+            "EVAL \"for n = 1, 10000 do redis.call('set', '{part}:' .. n, 1) end\" 0"
+        ))?;
+    }
+    wait_for_keys(&cluster, 1_000_000)?;
+    let term = number(&cluster, 1, "raft_term")?;
+    for node in cluster.nodes() {
+        assert_eq!(ask(&cluster, node, "KEYS *")?.split(' ').count(), 1_000_000);
+    }
+    assert_eq!(client.ask("FLUSHALL")?, Value::OK);
+    wait_for_keys(&cluster, 0)?;
+    assert_eq!(
+        (client.text("DBSIZE")?, number(&cluster, 1, "raft_term")?),
+        ("0".into(), term)
+    );
+    Ok(())
+}
+
+#[test]
+fn at_level_1_a_new_command_says_how_to_raise_the_level() -> Result<()> {
+    let (cluster, _place) = three(&["level=1"])?;
+    let mut client = Connection::to(cluster.port(2))?;
+    assert_eq!(
+        (client.text("INCR k")?, client.text("SELECT 1")?),
+        ("1".into(), "OK".into())
+    );
+    for line in ["INCR k", "KEYS *", "EVAL 'return 1' 0"] {
+        let reply = client.text(line)?;
+        ensure!(reply.ends_with("CONFIG SET level 2"), "{reply}");
+    }
+    assert_eq!(
+        (client.text("CONFIG SET level 2")?, client.text("MOVE k 0")?),
+        ("OK".into(), "0".into())
+    );
+    assert_eq!(ask(&cluster, 3, "INCRBYFLOAT k 0.5")?, "1.5");
+    Ok(())
+}
