@@ -670,7 +670,7 @@ fn bytes_of(found: &Found) -> u64 {
             .sum(),
         Found::Page { keys, .. } => keys.iter().map(|(key, _)| key.len()).sum::<usize>(),
         Found::Scanned { keys, .. } => keys.iter().map(Bytes::len).sum(),
-        Found::Replies(replies) => replies.iter().map(Bytes::len).sum(),
+        Found::Replies(replies) => replies.iter().flatten().map(Bytes::len).sum(),
         Found::Watched(_)
         | Found::Copies(_)
         | Found::Described(_)

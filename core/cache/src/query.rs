@@ -125,8 +125,9 @@ pub enum Found {
     /// `None` if the key is absent, and `Some(None)` if it does not expire.
     Expiry(Option<Option<CalendarTime>>),
     Settings(Level, NamedSettings),
-    /// To the first commands, encoded. The others were not run, because these took long or found much.
-    Replies(Vec<Bytes>),
+    /// To the first commands, encoded. The others were not run, because these took long or found much. Each
+    /// is in pieces, so that it shares long values with the cache until its client reads it.
+    Replies(Vec<Vec<Bytes>>),
     Watched(Vec<Seen>),
     Copies(u64),
 }
@@ -148,7 +149,11 @@ impl Found {
             Found::Values(values) => values.iter().flatten().map(of).sum(),
             Found::Page { keys, .. } => keys.iter().map(|(key, _)| key.len() as u64).sum(),
             Found::Scanned { keys, .. } => keys.iter().map(|key| key.len() as u64).sum(),
-            Found::Replies(replies) => replies.iter().map(|reply| reply.len() as u64).sum(),
+            Found::Replies(replies) => replies
+                .iter()
+                .flatten()
+                .map(|piece| piece.len() as u64)
+                .sum(),
             Found::Watched(_)
             | Found::Copies(_)
             | Found::Described(_)

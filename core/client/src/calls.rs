@@ -23,7 +23,7 @@ const MAX_TOGETHER: usize = 100;
 const MAX_TOGETHER_BYTES: u64 = 512 << 10;
 
 /// What a connection asks at once. It is not empty, and reads are of one [`ReadKind`]. Each [`Query::Redis`]
-/// has one command, and gets an [`Answer::Reply`].
+/// has one command, and gets an [`Answer::Reply`], or [`Found::Replies`] if its reply is in pieces.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Asked {

@@ -3,7 +3,7 @@
 use crate::arguments::{Error, Options, Outcome, integer, quoted};
 use crate::value::Value;
 use bytes::Bytes;
-use flotilla_cache::Keyspace;
+use flotilla_cache::{Keyspace, Refusal};
 use flotilla_types::CalendarTime;
 
 /// How a command counts time. The constants have the names of SET's options.
@@ -27,6 +27,8 @@ pub(crate) const PXAT: Scale = Scale {
     from_now: false,
     ..PX
 };
+
+const YEAR_10_000: CalendarTime = CalendarTime(253_402_300_800_000_000);
 
 impl Scale {
     pub(crate) fn of_option(name: &[u8]) -> Option<Scale> {
@@ -59,7 +61,19 @@ impl Scale {
             .checked_mul(self.unit_ms)
             .filter(|ms| ms.checked_add((origin / 1_000) as i64).is_some());
         let micros = ms.ok_or_else(|| invalid(command))?.saturating_mul(1_000);
-        Ok(CalendarTime(origin.saturating_add_signed(micros)))
+        let (at, limit) = (
+            CalendarTime(origin.saturating_add_signed(micros)),
+            keyspace.limits().ttl_max.0,
+        );
+        match u64::try_from(micros) {
+            Ok(given) if self.from_now && given > limit => {
+                Err(Refusal::TimeToLiveTooLong { given, limit }.into())
+            }
+            _ if at >= YEAR_10_000 => {
+                Err(Error::new("only times before the year 10000 are accepted"))
+            }
+            _ => Ok(at),
+        }
     }
 
     /// For a command that writes a value with it.
@@ -120,7 +134,7 @@ pub(crate) fn expire(
             Some(before) => !nx && (!gt || at > before) && (!lt || at < before),
         });
     if applies {
-        keyspace.set_expiry(key, Some(at))?;
+        keyspace.set_expiry(key, Some(at));
     }
     Ok(applies.into())
 }
@@ -130,7 +144,7 @@ pub(crate) fn persist(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
         .peek(&args[0])
         .is_some_and(|entry| keyspace.expiry(entry).is_some());
     if expires {
-        keyspace.set_expiry(&args[0], None)?;
+        keyspace.set_expiry(&args[0], None);
     }
     Ok(expires.into())
 }
@@ -184,6 +198,8 @@ mod tests {
             SET k w EXAT 0 => ERR invalid expire time in 'set' command
             EXPIRE k 99999999999 => ERR the time to live is 99999999999 seconds, and at most 31622400 are accepted
             TTL k => 200
+            PEXPIREAT k 9223372036854775807 => ERR only times before…
+            PEXPIREAT k 4102444800123 => 1
         ");
     }
 }

@@ -21,14 +21,14 @@ pub fn execute(
         .encoded(Version::of(command))
 }
 
-/// The same for a command that only reads, outside the log.
+/// The same for a command that only reads, outside the log. The reply is in pieces.
 #[must_use]
-pub fn read(keyspace: &Keyspace<'_>, command: &RedisCommand) -> Bytes {
+pub fn read(keyspace: &Keyspace<'_>, command: &RedisCommand) -> Vec<Bytes> {
     let words = &command.words;
     let outcome = find(words).and_then(|row| run_read(keyspace, row, words));
     outcome
         .unwrap_or_else(Value::from)
-        .encoded(Version::of(command))
+        .pieces(Version::of(command))
 }
 
 pub(crate) fn run(
@@ -62,8 +62,8 @@ fn run_read(keyspace: &Keyspace<'_>, row: &Command, words: &[Bytes]) -> Outcome 
             )));
         }
     };
-    // `value_bytes` limits a single value.
-    if !matches!(reply, Value::Bulk(_)) {
+    // `value_bytes` limits a single value, and listings have limits of their own.
+    if !matches!(reply, Value::Bulk(_)) && row.keys != Keys::None {
         check_found(keyspace, reply.size())?;
     }
     keyspace.count_bytes(reply.size());

@@ -5,7 +5,7 @@ use crate::interpreter::check_found;
 use crate::pattern::matches_with_work;
 use crate::value::Value;
 use bytes::Bytes;
-use flotilla_cache::{Entry, EntryId, Keyspace};
+use flotilla_cache::{Entry, EntryId, Keyspace, Refusal};
 
 pub(crate) fn del(keyspace: &mut Keyspace<'_>, keys: &[Bytes]) -> Outcome {
     Ok(keys
@@ -177,7 +177,11 @@ fn is_match(keyspace: &Keyspace<'_>, pattern: &[u8], entry: &Entry) -> Result<bo
     Ok(is_match)
 }
 
+/// It has room for a million keys, and fits into a message between servers.
+const MAX_LIST_BYTES: u64 = 64 << 20;
+
 pub(crate) fn keys(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
+    let limit = MAX_LIST_BYTES.min(4 * keyspace.limits().found_bytes);
     let (mut found, mut bytes) = (Vec::new(), 0);
     for entry in keyspace
         .entries(EntryId(u64::MAX))
@@ -185,8 +189,14 @@ pub(crate) fn keys(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
     {
         if is_match(keyspace, &args[0], entry)? {
             let name = name(entry);
-            bytes += name.size();
-            check_found(keyspace, bytes)?;
+            bytes += name.size() as u64;
+            if bytes > limit {
+                return Err(Refusal::FoundTooLarge {
+                    found: bytes,
+                    limit,
+                }
+                .into());
+            }
             found.push(name);
         }
     }

@@ -49,7 +49,11 @@ pub(crate) fn incrbyfloat(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcom
     let sum = match (before.fixed, by.fixed, before.near + by.near) {
         (Some(before), Some(by), _) => fixed_text(before + by),
         (_, _, sum) if sum.is_finite() => sum.to_string(),
-        _ => return Err(Error::new("increment would produce NaN or Infinity")),
+        _ => {
+            return Err(Error::new(
+                "increment would produce NaN or Infinity: only floats up to 1.8e308 are accepted",
+            ));
+        }
     };
     keyspace.set_value(&args[0], sum.as_bytes())?;
     Ok(Value::text(sum))
@@ -143,7 +147,7 @@ mod tests {
             INCRBYFLOAT k 0x1.9p5 => "0"
             INCRBYFLOAT k 9007199254740993 => "9007199254740993"
             INCRBYFLOAT k 1e-30 => "9007199254740993"
-            INCRBYFLOAT k inf => ERR increment would produce NaN or Infinity
+            INCRBYFLOAT k inf => ERR increment would produce NaN or Infinity…
             INCRBYFLOAT k nan => ERR value is not a valid float
             INCRBYFLOAT huge 1e21 => "1000000000000000000000"
         "#,

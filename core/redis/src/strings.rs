@@ -113,7 +113,7 @@ pub(crate) fn getex(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
         Lifetime::Unnamed => {}
         Lifetime::Keyword => drop(expiry::persist(keyspace, args)?),
         Lifetime::Time(scale, time) => {
-            keyspace.set_expiry(key, Some(scale.positive_time(keyspace, time, "getex")?))?
+            keyspace.set_expiry(key, Some(scale.positive_time(keyspace, time, "getex")?))
         }
     }
     Ok(Value::Bulk(value))

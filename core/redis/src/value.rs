@@ -82,6 +82,9 @@ impl FromIterator<Value> for Value {
 /// More than the type and the length of a value take in RESP.
 const HEADER_BYTES: usize = 16;
 
+/// A shorter string is copied.
+const SHARED_BYTES: usize = 512;
+
 /// How deep [`Value::decode`] follows arrays in arrays.
 const MAX_DEPTH: usize = 200;
 
@@ -143,6 +146,36 @@ impl Value {
         let mut out = Vec::with_capacity(self.size());
         self.encode(version, &mut out);
         out.into()
+    }
+
+    /// The same bytes, with a piece of its own for each long string, which is not copied.
+    pub(crate) fn pieces(&self, version: Version) -> Vec<Bytes> {
+        if self.size() < SHARED_BYTES {
+            return vec![self.encoded(version)];
+        }
+        let (mut pieces, mut out) = (Vec::new(), Vec::new());
+        self.encode_pieces(version, &mut pieces, &mut out);
+        pieces.push(out.into());
+        pieces
+    }
+
+    fn encode_pieces(&self, version: Version, pieces: &mut Vec<Bytes>, out: &mut Vec<u8>) {
+        match self {
+            Value::Bulk(bytes) if bytes.len() >= SHARED_BYTES => {
+                header(out, b'$', bytes.len() as i64);
+                pieces.extend([
+                    core::mem::replace(out, b"\r\n".into()).into(),
+                    bytes.clone(),
+                ]);
+            }
+            Value::Array(items) => {
+                header(out, b'*', items.len() as i64);
+                items
+                    .iter()
+                    .for_each(|item| item.encode_pieces(version, pieces, out));
+            }
+            other => other.encode(version, out),
+        }
     }
 
     fn encode(&self, version: Version, out: &mut Vec<u8>) {
@@ -325,6 +358,17 @@ mod tests {
         assert_eq!(
             resp2,
             "*8 *2 $1 a *1 +OK -ERR no $-1 $5 1e+21 $5 -0.25 :1 $3 123 $4 a b "
+        );
+    }
+
+    #[test]
+    fn a_long_string_is_shared_with_the_reply() {
+        let long = bytes::Bytes::from(vec![b'x'; 600]);
+        let reply = Value::Array(vec![Value::Nil, Value::Bulk(long.clone()), Value::OK]);
+        let pieces = reply.pieces(Version::Resp2);
+        assert_eq!(
+            (pieces[1].as_ptr(), pieces.concat()),
+            (long.as_ptr(), reply.encoded(Version::Resp2).into())
         );
     }
 

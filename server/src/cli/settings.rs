@@ -119,7 +119,7 @@ pub fn core_defaults() -> Config {
     config.cache.capacity_bytes = 1 << 30;
     config.cache.key_bytes = 64 << 10;
     config.cache.value_bytes = 1 << 20;
-    config.cache.ttl_max = Duration::secs(36_600 * 86_400);
+    config.cache.ttl_max = Duration::secs(3_660 * 86_400);
     // More would keep a server busy for longer than an election timeout.
     config.cache.batch_operations = 10_000;
     config.cache.batch_bytes = 8 << 20;

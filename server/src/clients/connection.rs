@@ -40,8 +40,7 @@ const UNREAD_TIMEOUT: Duration = Duration::from_secs(30);
 /// How many bytes are encoded ahead of the client.
 const MAX_UNSENT: usize = 1 << 20;
 const READ_BYTES: usize = 16 << 10;
-/// A longer reply is sent without a copy.
-const LONG_REPLY: usize = 32 << 10;
+
 /// How long a client that is closed for its memory may go on sending. Unread bytes would reset the connection, and
 /// the client might not get the reason.
 const LAST_WORDS: Duration = Duration::from_secs(1);
@@ -99,6 +98,8 @@ struct Slot {
     /// Of the command, or of its reply once there is one.
     bytes: usize,
     reply: Option<Bytes>,
+    /// The pieces that follow it.
+    rest: Vec<Bytes>,
     /// Until it has a reply, for the statistics.
     command: Option<Words>,
     began: Instant,
@@ -329,6 +330,7 @@ impl Connection {
             version: self.session.version,
             bytes,
             reply: None,
+            rest: Vec::new(),
             command,
             began: self.now,
         });
@@ -341,6 +343,15 @@ impl Connection {
 
     fn finish_with(&mut self, slot: u64, reply: &Value) {
         self.finish(slot, reply.encoded(self.version(slot)));
+    }
+
+    fn finish_in_pieces(&mut self, slot: u64, mut pieces: Vec<Bytes>) {
+        let first = pieces
+            .drain(..pieces.len().min(1))
+            .next()
+            .unwrap_or_default();
+        self.slots[(slot - self.first) as usize].rest = pieces;
+        self.finish(slot, first);
     }
 
     fn finish(&mut self, slot: u64, reply: Bytes) {
@@ -358,7 +369,8 @@ impl Connection {
         }
         self.under_way -= 1;
         self.command_bytes -= slot.bytes;
-        slot.bytes = size_of::<Slot>() + reply.len();
+        slot.bytes =
+            size_of::<Slot>() + reply.len() + slot.rest.iter().map(Bytes::len).sum::<usize>();
         self.reply_bytes += slot.bytes;
         slot.reply = Some(reply);
     }
@@ -367,28 +379,30 @@ impl Connection {
         if !self.output.is_empty() {
             return;
         }
-        let ready = self.slots.iter().map_while(|slot| slot.reply.as_ref());
+        let ready = self.slots.iter().take_while(|slot| slot.reply.is_some());
         let (mut count, mut bytes) = (0, 0);
-        for reply in ready {
-            if count > 0 && (bytes >= MAX_UNSENT || reply.len().max(bytes / count) > LONG_REPLY) {
+        for slot in ready {
+            if bytes >= MAX_UNSENT {
                 break;
             }
-            (count, bytes) = (count + 1, bytes + reply.len());
+            (count, bytes) = (count + 1, bytes + slot.bytes - size_of::<Slot>());
         }
-        let mut replies = self.slots.drain(..count).filter_map(|slot| {
-            self.reply_bytes -= slot.bytes;
-            slot.reply
-        });
-        self.output = match count {
-            0 | 1 => replies.next().unwrap_or_default(),
-            _ => replies
-                .fold(Vec::with_capacity(bytes), |mut all, reply| {
-                    all.extend_from_slice(&reply);
+        let is_one_piece = count == 1 && self.slots[0].rest.is_empty();
+        let mut pieces = self
+            .slots
+            .drain(..count)
+            .flat_map(|slot| slot.reply.into_iter().chain(slot.rest));
+        self.output = match is_one_piece {
+            true => pieces.next().unwrap_or_default(),
+            false => pieces
+                .fold(Vec::with_capacity(bytes), |mut all, piece| {
+                    all.extend_from_slice(&piece);
                     all
                 })
                 .into(),
         };
         self.first += count as u64;
+        self.reply_bytes -= bytes + count * size_of::<Slot>();
         self.output_bytes = bytes;
     }
 }

@@ -30,7 +30,7 @@ fn with_noeviction_a_lock_stays_and_a_write_gets_oom() -> Result<()> {
     );
     assert_eq!(
         ask(&cluster, 1, "CONFIG GET maxmemory*")?,
-        "maxmemory 10240 maxmemory-policy lru"
+        "maxmemory-clients 536870912 maxmemory 10240 maxmemory-policy lru"
     );
     ensure!(ask(&cluster, 3, "DBSIZE")?.parse::<u32>()? < 50);
     Ok(())

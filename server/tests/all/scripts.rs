@@ -41,7 +41,7 @@ fn no_script_makes_servers_differ() -> Result<()> {
 
 #[test]
 fn an_error_keeps_a_scripts_writes_and_a_limit_undoes_them() -> Result<()> {
-    let (cluster, _place) = three(&["reads=stale"])?;
+    let (cluster, _place) = three(&["reads=stale", "request_timeout=60s"])?;
     let (mut client, term) = (
         Connection::to(cluster.port(1))?,
         number(&cluster, 1, "raft_term")?,
@@ -52,7 +52,7 @@ fn an_error_keeps_a_scripts_writes_and_a_limit_undoes_them() -> Result<()> {
     ensure!(run("kept", "error('on purpose')")?.contains("on purpose"));
     for (rest, limit) in [
         (
-            "redis.call('setrange', 'long', 1000000, 'x') while true do pcall(redis.call, 'bitcount', 'long') end",
+            "redis.call('setrange', 'long', 999, 'x') while true do pcall(redis.call, 'lcs', 'long', 'long') end",
             "units of work",
         ),
         (

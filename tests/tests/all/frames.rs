@@ -172,7 +172,7 @@ fn of_redis_commands() -> [Frame; 2] {
         operation,
     }));
     let found = [
-        Found::Replies(vec![key()]),
+        Found::Replies(vec![vec![key()]]),
         Found::Watched(seen),
         Found::Copies(2),
     ]

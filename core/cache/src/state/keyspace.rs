@@ -50,8 +50,8 @@ enum Access<'a> {
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Replied {
-    /// To the first commands, and to at least one.
-    pub replies: Vec<Bytes>,
+    /// To the first commands, and to at least one. See [`Found::Replies`](crate::Found::Replies).
+    pub replies: Vec<Vec<Bytes>>,
     /// Of each lookup that found a key.
     pub used: Vec<EntryId>,
     pub misses: u64,
@@ -230,9 +230,8 @@ impl Keyspace<'_> {
         }
     }
 
-    fn log_time(&self, at: Option<CalendarTime>) -> Result<Option<LogTime>, Refusal> {
-        at.map(|at| self.state().expiry_at(at, self.config))
-            .transpose()
+    fn log_time(&self, at: Option<CalendarTime>) -> Option<LogTime> {
+        at.map(|at| self.state().calendar.unwrap_or_default().log_time(at))
     }
 
     /// A time in the past deletes the key. After a refusal, nothing has changed.
@@ -243,7 +242,7 @@ impl Keyspace<'_> {
         expires: Option<CalendarTime>,
     ) -> Result<(), Refusal> {
         self.check_sizes(key, value)?;
-        match self.log_time(expires)? {
+        match self.log_time(expires) {
             Some(expires) if expires <= self.now => {
                 self.delete(key);
                 Ok(())
@@ -296,8 +295,8 @@ impl Keyspace<'_> {
     }
 
     /// Does nothing if the key is absent. A time in the past deletes it. WATCH notices the change.
-    pub fn set_expiry(&mut self, key: &[u8], expires: Option<CalendarTime>) -> Result<(), Refusal> {
-        let expires = self.log_time(expires)?;
+    pub fn set_expiry(&mut self, key: &[u8], expires: Option<CalendarTime>) {
+        let expires = self.log_time(expires);
         if expires.is_some_and(|expires| expires <= self.now) {
             self.delete(key);
         } else if let Some((id, _)) = self.find(key) {
@@ -308,7 +307,6 @@ impl Keyspace<'_> {
             });
             entry.position = state.eviction.access(id, entry.known());
         }
-        Ok(())
     }
 
     /// Returns whether the key existed.
@@ -422,7 +420,7 @@ impl Cache {
         now: LogTime,
         expired_by: LogTime,
         seed: u64,
-        interpreter: impl Fn(&Keyspace<'_>, &RedisCommand) -> Bytes,
+        interpreter: impl Fn(&Keyspace<'_>, &RedisCommand) -> Vec<Bytes>,
     ) -> Replied {
         if commands.len() > 1 {
             let keys = commands.iter().filter_map(|command| command.words.get(1));
@@ -437,7 +435,7 @@ impl Cache {
             keyspace.database = command.database;
             keyspace.work_left.set(MAX_WORK);
             let reply = interpreter(&keyspace, command);
-            bytes += reply.len() as u64;
+            bytes += reply.iter().map(|piece| piece.len() as u64).sum::<u64>();
             work += MAX_WORK - keyspace.work_left.get();
             replies.push(reply);
             if bytes >= self.config.found_bytes || work >= STEP_WORK {

@@ -114,8 +114,9 @@ impl Commands {
                         == Answer::Reply(
                             cache
                                 .read(&[command], cache.time(), cache.time(), 0, read)
-                                .replies
-                                .remove(0),
+                                .replies[0]
+                                .concat()
+                                .into(),
                         )
             }
             (logged, _) => answers.is_empty() || answers.contains(&(logged, answer.clone())),

@@ -127,7 +127,10 @@ impl<W> Calls<W> {
         match found {
             Found::Replies(all) => {
                 // The replies may end early. Then the rest was not run.
-                let mut all = all.into_iter().map(Answer::Reply);
+                let mut all = all.into_iter().map(|mut pieces| match pieces.len() {
+                    1 => Answer::Reply(pieces.remove(0)),
+                    _ => Answer::Found(Found::Replies(vec![pieces])),
+                });
                 for Question { parts, waiter, .. } in questions {
                     self.answer(waiter, Ok(all.by_ref().take(parts.len()).collect()), index);
                 }

@@ -112,9 +112,9 @@ fn of_found(found: Found, (index, staleness): (u64, Option<Staleness>)) -> Opera
             index,
             staleness,
         },
-        Found::Replies(mut replies) if replies.len() == 1 => OperationResult::Applied {
+        Found::Replies(replies) if replies.len() == 1 => OperationResult::Applied {
             index,
-            answer: Answer::Reply(replies.remove(0)),
+            answer: Answer::Reply(replies[0].concat().into()),
         },
         found @ (Found::Expiry(_)
         | Found::Replies(_)

@@ -47,7 +47,7 @@ pub(crate) fn found_text(found: &Found) -> String {
         Found::Expiry(Some(Some(at))) => format!("expires at {}", Instant(at.0)),
         Found::Settings(..) => "the settings".into(),
         Found::Replies(replies) => match &replies[..] {
-            [one] => reply_text(one),
+            [one] => reply_text(&one.concat()),
             several => format!("{} replies", several.len()),
         },
         Found::Watched(keys) => format!("{} watched", key_count(keys.len())),

@@ -133,6 +133,9 @@ impl Connection {
 
     pub(super) fn answered(&mut self, Waiting { slot, request }: Waiting, answer: CacheAnswer) {
         self.is_paused &= !request.pauses();
+        if let CacheAnswer::Found(Found::Replies(mut replies)) = answer {
+            return self.finish_in_pieces(slot, replies.pop().unwrap_or_default());
+        }
         let reply = self.session.reply(request, answer, self.version(slot));
         self.finish(slot, reply);
     }
