@@ -233,12 +233,17 @@ impl Config {
     fn command_refusal(&self, command: &RedisCommand) -> Option<Refusal> {
         let one_key = self.key_bytes + self.value_bytes + OPTION_BYTES;
         let (given, limit) = (command.size() as u64, self.batch_bytes.max(one_key));
-        let longest = command.words.iter().max_by_key(|word| word.len());
-        match longest {
-            None => Some(Refusal::NothingToDo),
-            Some(word) if word.len() as u64 > self.key_bytes.max(self.value_bytes) => {
-                self.check_value(word)
-            }
+        let longest = self.key_bytes.max(self.value_bytes);
+        if given > longest
+            && let Some(word) = command
+                .words
+                .iter()
+                .find(|word| word.len() as u64 > longest)
+        {
+            return self.check_value(word);
+        }
+        match command.words.len() {
+            0 => Some(Refusal::NothingToDo),
             _ if given > limit => Some(Refusal::BatchTooLarge { given, limit }),
             _ => check_database(command.database),
         }

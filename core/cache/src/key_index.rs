@@ -1,16 +1,33 @@
 //! Finds entries by the hashes of their keys.
 //!
 //! The hashes stand in shards, and the index grows by one shard at a time, so no step moves all of them
-//! (Litwin, "Linear Hashing: A New Tool for File and Table Addressing", 1980). It never shrinks. The hash has no
-//! secret, so a client that searches for keys of one shard can make that shard long, and its changes slow.
+//! (Litwin, "Linear Hashing: A New Tool for File and Table Addressing", 1980). It never shrinks.
 
 use super::command::EntryId;
 use core::hint::black_box;
 use ecow::EcoVec;
 use flotilla_types::NumberMap;
+use siphasher::sip::SipHasher13;
 
 /// The mean number of entries in a shard, at most.
 const PER_SHARD: usize = 32;
+
+/// Hashes keys for the index. A client that knew it could search for keys of one shard, and make that shard slow. It
+/// influences no result, so each server may have its own.
+#[derive(Clone, Copy, Default, PartialEq, Eq, Hash)]
+pub struct HashSecret(pub [u64; 2]);
+
+impl HashSecret {
+    pub(super) fn hash(self, key: &[u8]) -> u64 {
+        SipHasher13::new_with_keys(self.0[0], self.0[1]).hash(key)
+    }
+}
+
+impl core::fmt::Debug for HashSecret {
+    fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
+        f.write_str("HashSecret")
+    }
+}
 
 /// In the order of the hashes.
 type Shard = EcoVec<(u64, EntryId)>;

@@ -32,6 +32,7 @@ pub use command::{
     ReadCount, RedisCommand, Sequence, SessionId, StampedCommand, TimeToLive, Victim,
 };
 pub use config::{Config, PolicyKind};
+pub use key_index::HashSecret;
 pub use level::{Calendar, Founding, NamedSettings, Restarted};
 pub use query::{Description, Found, Query, VersionedValue};
 pub use refusal::Refusal;

@@ -14,6 +14,7 @@ mod former;
 use super::command::{EntryId, SessionId};
 use super::config::Config;
 use super::eviction::{Cursor, Eviction, Kept, Remnant};
+use super::key_index::HashSecret;
 use super::level::{Calendar, NamedSettings};
 use super::scripts::Rank;
 use super::session::Session;
@@ -295,8 +296,13 @@ enum Stage {
 impl SnapshotReader {
     #[must_use]
     pub fn new(config: Config) -> SnapshotReader {
+        SnapshotReader::with_secret(config, HashSecret::default())
+    }
+
+    #[must_use]
+    pub fn with_secret(config: Config, secret: HashSecret) -> SnapshotReader {
         SnapshotReader {
-            cache: Cache::new(config),
+            cache: Cache::with_secret(config, secret),
             rest: Vec::new(),
             keys: Vec::new(),
             rows: 0,

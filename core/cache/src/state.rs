@@ -5,6 +5,7 @@ use super::command::SessionId;
 use super::command::{Answer, Apply, Command, EntryId, Operation, StampedCommand, Victim};
 use super::config::{Config, PolicyKind};
 use super::eviction::{Eviction, Features};
+use super::key_index::HashSecret;
 use super::level::Calendar;
 use super::query::{Found, Query};
 use super::refusal::Refusal;
@@ -100,11 +101,18 @@ impl Applied {
 impl Cache {
     #[must_use]
     pub fn new(config: Config) -> Cache {
+        Cache::with_secret(config, HashSecret::default())
+    }
+
+    #[must_use]
+    pub fn with_secret(config: Config, secret: HashSecret) -> Cache {
+        let mut store = Store::default();
+        store.secret = secret;
         let state = State {
             time: LogTime::ZERO,
             capacity: config.capacity_bytes,
             entries_created: 0,
-            store: Store::default(),
+            store,
             eviction: Eviction::new(config.policy.tracked(), config.capacity_bytes),
             sessions: Sessions::default(),
             calendar: None,

@@ -2,7 +2,7 @@
 
 use super::command::EntryId;
 use super::eviction::{self, Position};
-use super::key_index::KeyIndex;
+use super::key_index::{HashSecret, KeyIndex};
 use super::query::VersionedValue;
 use bytes::{Buf, Bytes};
 use core::hash::{Hash, Hasher};
@@ -140,6 +140,7 @@ impl eviction::Entries for Entries {
 pub(super) struct Store {
     pub(super) entries: Entries,
     hashes: KeyIndex,
+    pub(super) secret: HashSecret,
     expiries: Set<(LogTime, EntryId)>,
     bytes: u64,
     counts: [KeyCount; DATABASES as usize],
@@ -147,7 +148,7 @@ pub(super) struct Store {
     pub(super) written: u64,
 }
 
-/// Without `hashes` and `written`, which depend on how the keys came there.
+/// Without `hashes`, `secret` and `written`, which depend on the server and on how the keys came there.
 impl PartialEq for Store {
     fn eq(&self, other: &Store) -> bool {
         (&self.entries, &self.expiries, self.bytes)
@@ -183,12 +184,13 @@ impl Store {
     pub(super) fn after(former: &Store) -> Store {
         Store {
             written: former.written + former.bytes,
+            secret: former.secret,
             ..Store::default()
         }
     }
 
     pub(super) fn find(&self, database: u8, key: &[u8]) -> Option<(EntryId, &Entry)> {
-        self.find_hashed(key_hash(key), database, key)
+        self.find_hashed(self.secret.hash(key), database, key)
     }
 
     fn find_hashed(&self, hash: u64, database: u8, key: &[u8]) -> Option<(EntryId, &Entry)> {
@@ -197,10 +199,11 @@ impl Store {
         candidates.find(|(_, entry)| entry.database == database && entry.key() == key)
     }
 
-    /// Brings the keys with these hashes into the processor's cache. To find one key, the processor waits for
+    /// Brings these keys into the processor's cache. To find one key, the processor waits for
     /// index, entry and bytes, one after the other. Here it waits for those of many keys at the same time.
-    pub(super) fn prefetch(&self, hashes: &[u64]) {
-        self.hashes.prefetch(hashes);
+    pub(super) fn prefetch<'a>(&self, keys: impl Iterator<Item = &'a Bytes>) {
+        let hashes = Vec::from_iter(keys.map(|key| self.secret.hash(key)));
+        self.hashes.prefetch(&hashes);
         let ids = Vec::from_iter(
             hashes
                 .iter()
@@ -218,12 +221,16 @@ impl Store {
 
     /// Adds a key that is not there yet. Returns whether the id is new, too.
     pub(super) fn insert(&mut self, id: EntryId, entry: Entry) -> bool {
-        self.insert_hashed(key_hash(entry.key()), id, entry)
+        self.insert_hashed(self.secret.hash(entry.key()), id, entry)
     }
 
     /// Takes all entries. Returns false, and stops, at a key or an id that is there already.
     pub(super) fn insert_all(&mut self, entries: &mut Vec<(EntryId, Entry)>) -> bool {
-        let hashes = Vec::from_iter(entries.iter().map(|(_, entry)| key_hash(entry.key())));
+        let hashes = Vec::from_iter(
+            entries
+                .iter()
+                .map(|(_, entry)| self.secret.hash(entry.key())),
+        );
         self.hashes.prefetch(&hashes);
         entries.drain(..).zip(hashes).all(|((id, entry), hash)| {
             self.find_hashed(hash, entry.database, entry.key())
@@ -272,7 +279,7 @@ impl Store {
     pub(super) fn remove(&mut self, id: EntryId) -> Option<Entry> {
         let entry = self.entries.remove(id.0)?;
         self.bytes -= entry.size();
-        self.hashes.remove(key_hash(entry.key()), id);
+        self.hashes.remove(self.secret.hash(entry.key()), id);
         let count = &mut self.counts[usize::from(entry.database)];
         count.keys -= 1;
         if let Some(expires) = entry.expires {
@@ -284,7 +291,9 @@ impl Store {
 
     pub(super) fn share_with(&mut self, other: &Store) {
         self.entries.share_with(&other.entries);
-        self.hashes.share_with(&other.hashes);
+        if self.secret == other.secret {
+            self.hashes.share_with(&other.hashes);
+        }
     }
 
     /// The keys with a prefix, in their order. It looks at all keys.

@@ -141,9 +141,9 @@ pub(super) struct CacheDecoder {
 
 impl CacheDecoder {
     /// The cache begins at `start`.
-    pub(super) fn new(config: &flotilla_cache::Config, start: u64) -> CacheDecoder {
+    pub(super) fn new(config: &crate::Config, start: u64) -> CacheDecoder {
         CacheDecoder {
-            reader: SnapshotReader::new(config.clone()),
+            reader: SnapshotReader::with_secret(config.cache.clone(), config.hash_secret),
             offset: start,
         }
     }

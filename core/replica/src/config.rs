@@ -24,6 +24,9 @@ pub struct Config {
     /// settings by position.
     #[serde(skip)]
     pub level: Level,
+    /// A host with real clients draws it at random.
+    #[serde(skip)]
+    pub hash_secret: flotilla_cache::HashSecret,
 }
 
 settings! {

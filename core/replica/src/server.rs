@@ -134,7 +134,7 @@ impl Replica {
             None => None,
         };
         let empty = || RestoredState {
-            cache: Cache::new(config.cache.clone()),
+            cache: Cache::with_secret(config.cache.clone(), config.hash_secret),
             digest: AppliedDigest::default(),
             founded: None,
         };

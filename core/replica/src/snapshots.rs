@@ -261,7 +261,7 @@ impl Restoration {
             membership: Arc::new(head.membership),
             digest: head.digest,
             founded: head.founded,
-            cache: CacheDecoder::new(&config.cache, start),
+            cache: CacheDecoder::new(config, start),
         })
     }
 

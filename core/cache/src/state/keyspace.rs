@@ -3,7 +3,7 @@
 use super::operations::{Applying, Executed};
 use super::watch::{REMEMBERED, Removals};
 use super::{Applied, Cache, State};
-use crate::store::{Entry, Store, key_hash};
+use crate::store::{Entry, Store};
 use crate::{Answer, Config, EntryId, RedisCommand, Refusal, Scripts};
 use bytes::Bytes;
 use core::cell::{Cell, RefCell};
@@ -273,7 +273,7 @@ impl Keyspace<'_> {
             false => {
                 self.state()
                     .store
-                    .prefetch(&Vec::from_iter(pairs.iter().map(|[key, _]| key_hash(key))));
+                    .prefetch(pairs.iter().map(|[key, _]| key));
                 set(self)
             }
         }
@@ -424,12 +424,11 @@ impl Cache {
     ) -> Replied {
         if commands.len() > 1 {
             let keys = commands.iter().filter_map(|command| command.words.get(1));
-            self.state
-                .store
-                .prefetch(&Vec::from_iter(keys.map(|key| key_hash(key))));
+            self.state.store.prefetch(keys);
         }
         let mut keyspace = Keyspace::new(Access::Read(&self.state), &self.config, now, seed);
         keyspace.expired_by = expired_by.max(self.state.time);
+        keyspace.used.get_mut().reserve(commands.len());
         let (mut replies, mut bytes, mut work) = (Vec::with_capacity(commands.len()), 0, 0);
         for command in commands {
             keyspace.database = command.database;

@@ -2,7 +2,7 @@
 
 use super::keyspace::{Interpreter, MAX_WORK, STEP_WORK};
 use super::{Applied, State};
-use crate::store::{Entry, key_hash};
+use crate::store::Entry;
 use crate::{Answer, Condition, Config, Expiry, Operation, Refusal};
 use bytes::Bytes;
 use flotilla_types::Index;
@@ -190,9 +190,8 @@ impl State {
 
     fn prefetch(&self, operations: &[Operation]) {
         if operations.len() > 1 {
-            let keys = operations.iter().filter_map(Operation::key);
             self.store
-                .prefetch(&Vec::from_iter(keys.map(|key| key_hash(key))));
+                .prefetch(operations.iter().filter_map(Operation::key));
         }
     }
 
