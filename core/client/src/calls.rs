@@ -156,6 +156,16 @@ impl<W> Calls<W> {
         if self.level > Level::ONE {
             self.client.read_at(replica.id());
         }
+        let newest = replica
+            .raft()
+            .membership()
+            .voters
+            .last()
+            .copied()
+            .max(replica.raft().leader());
+        newest
+            .into_iter()
+            .for_each(|server| self.client.add_server(server));
         let limits = replica.cache().config();
         if *limits != self.replica_limits {
             if limits.session_timeout != self.replica_limits.session_timeout {

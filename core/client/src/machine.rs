@@ -149,6 +149,11 @@ impl Client {
         }
     }
 
+    /// The cluster has got a server with this number.
+    pub(crate) fn add_server(&mut self, server: NodeId) {
+        self.servers = self.servers.max(server.0);
+    }
+
     fn requests_where(&self, wanted: impl Fn(&InFlight) -> bool) -> Vec<u64> {
         let requests = self.requests.iter().filter(|(_, sent)| wanted(sent));
         requests.map(|(request, _)| *request).collect()

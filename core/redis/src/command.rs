@@ -83,6 +83,7 @@ pub enum ServerCommand {
     Config,
     Discard,
     Exec,
+    Flotilla,
     Hello,
     Info,
     Monitor,

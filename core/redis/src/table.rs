@@ -3,8 +3,8 @@
 
 use crate::command::Run::{Alone, Read, Script, Server, Write};
 use crate::command::ServerCommand::{
-    Auth, Client, Config, Discard, Exec, Hello, Info, Monitor, Multi, Quit, Reset, Select, Slowlog,
-    Unwatch, Wait, WaitAof, Watch,
+    Auth, Client, Config, Discard, Exec, Flotilla, Hello, Info, Monitor, Multi, Quit, Reset,
+    Select, Slowlog, Unwatch, Wait, WaitAof, Watch,
 };
 use crate::command::{Command, Family, Flag, Keys};
 use crate::expiry::{EX, EXAT, PX, PXAT};
@@ -179,7 +179,7 @@ pub static COMMANDS: &[Command] = table! {
     }
     Connection {
         "auth"        -2 NONE        [Fast]        1 => Server(Auth),
-            "[username] password", "Accepts the default user, who needs no password";
+            "[username] password", "Gives the connection the rights of a password";
         "client"      -2 NONE        []            1 => Server(Client),
             "<ID|INFO|GETNAME|SETNAME name|SETINFO attribute value|LIST [TYPE type|ID id ...]|KILL filter ...>", "Names, lists and closes the connections of this server";
         "echo"         2 NONE        [Fast]        1 => Alone(server::echo),
@@ -206,6 +206,8 @@ pub static COMMANDS: &[Command] = table! {
             "<GET pattern ...|SET <name value> ...>", "Reads and changes settings";
         "dbsize"       1 NONE        [Fast]        1 => Read(keys::dbsize),
             "", "Counts the keys of the database";
+        "flotilla"    -2 NONE        []            1 => Server(Flotilla),
+            "<STATUS|CHANGE <ADD node|REMOVE node> ...|TRANSFER [node]|BACKUP [NEXT]>", "What the program `flotilla` sends for an operator";
         "flushall"    -1 NONE        []            2 => Write(keys::flushall),
             "[ASYNC|SYNC]", "Deletes the keys of all databases";
         "flushdb"     -1 NONE        []            2 => Write(keys::flushdb),

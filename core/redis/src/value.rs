@@ -140,7 +140,7 @@ impl Value {
 
     #[must_use]
     pub fn encoded(&self, version: Version) -> Bytes {
-        if *self == Value::OK {
+        if matches!(self, Value::Status(text) if text == "OK") {
             return Bytes::from_static(b"+OK\r\n");
         }
         let mut out = Vec::with_capacity(self.size());

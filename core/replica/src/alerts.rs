@@ -107,7 +107,9 @@ pub enum Severity {
     Critical,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, strum::VariantArray,
+)]
 pub enum AlertKind {
     NoLeader,
     QuorumAtRisk,
@@ -157,6 +159,8 @@ impl Alert {
 }
 
 impl AlertKind {
+    pub const ALL: &[AlertKind] = <AlertKind as strum::VariantArray>::VARIANTS;
+
     /// For lists and filters: `quorum-at-risk`.
     #[must_use]
     pub fn name(self) -> &'static str {

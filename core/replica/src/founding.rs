@@ -64,6 +64,25 @@ impl Founded {
     }
 }
 
+impl Founded {
+    /// Of a cluster that begins with a state of another one. `settings` are those that this server starts with.
+    pub(super) fn restored(
+        cluster: ClusterId,
+        (index, digest): (Index, u64),
+        settings: &Config,
+    ) -> Founded {
+        let drawn = Foundings::new(Fingerprint::of(&(cluster.0, index.0, digest)), None).drawn;
+        Founded::new(
+            index,
+            &Founding::new(
+                part_of(cluster) | drawn | IS_FIRST,
+                CalendarTime::default(),
+                settings,
+            ),
+        )
+    }
+}
+
 /// What a server knows about foundings, committed or not.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Foundings {

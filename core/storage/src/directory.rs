@@ -291,7 +291,7 @@ impl Directory {
                 fs::rename(self.shared.path.join(SPARE), &path)?;
                 self.state().spare = Spare::Missing;
             }
-            let mut options = OpenOptions::new();
+            let mut options = private();
             let options = options.write(true).create_new(create && !has_zeros);
             let mut handle = options.open(path)?;
             // Zeros may follow.
@@ -474,6 +474,14 @@ fn check_name(file: &str) -> Result<(), DiskError> {
     })
 }
 
+/// Only its owner can read a file that this creates.
+fn private() -> OpenOptions {
+    let mut options = OpenOptions::new();
+    #[cfg(unix)]
+    std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
+    options
+}
+
 fn is_segment(file: &str) -> bool {
     segment_sequence(file).is_some()
 }
@@ -491,7 +499,7 @@ fn prepare_spare(folder: &Path, len: u64) -> io::Result<()> {
 
 /// Uses the blocks that the file has already.
 fn write_zeros(path: &Path, len: u64) -> io::Result<()> {
-    let mut options = OpenOptions::new();
+    let mut options = private();
     let mut file = options
         .write(true)
         .create(true)

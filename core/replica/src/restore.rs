@@ -1,0 +1,84 @@
+//! Begins a new cluster with the state of another one: from a backup, or from the one disk that is left.
+
+use super::applied_digest::AppliedDigest;
+use super::codec::{SnapshotEncoder, SnapshotHead};
+use super::config::{Config, Member};
+use super::error::StopError;
+use super::founding::Founded;
+use super::io::Effects;
+use super::server::Replica;
+use flotilla_cache::Cache;
+use flotilla_raft::Membership;
+use flotilla_storage::{
+    Disk, DiskOp, HardState, Identity, Record, RecoveryError, SnapshotFileWriter, recover,
+};
+use flotilla_types::{Incarnation, Index, Level, Position, Term};
+use std::sync::Arc;
+
+const PIECE_BYTES: usize = 1 << 20;
+
+/// Writes the files of a server of a new cluster to an empty disk. `cache` has applied the entries up to `index`, which
+/// is not 0. Every first voter needs the same cache: at level 2, another one gives another founding, and they refuse each
+/// other. `progress` gets the bytes written so far.
+///
+/// # Errors
+/// The disk fails.
+pub fn restore_disk(
+    (cache, index): (&Cache, Index),
+    config: &Config,
+    member: &Member,
+    disk: &mut dyn Disk,
+    mut progress: impl FnMut(u64),
+) -> Result<(), RecoveryError> {
+    let identity = Identity {
+        cluster: member.cluster,
+        node: member.node,
+        incarnation: Incarnation::FIRST,
+    };
+    let mut wal = recover(disk, identity, &config.storage)?.wal;
+    let digest = AppliedDigest::of_founding(member.cluster.0, cache);
+    let founded = (cache.level() > Level::ONE)
+        .then(|| Founded::restored(member.cluster, (index, digest.effects), &config.cache));
+    let head = SnapshotHead {
+        cluster: member.cluster,
+        digest,
+        membership: Membership::of_voters(&member.voters),
+        founded: founded.map(Arc::new),
+    };
+    let (term, mut encoder, mut written) = (Term(1), SnapshotEncoder::new(&head, cache), 0);
+    let (mut file, begin) = SnapshotFileWriter::begin(identity, Position::new(term, index));
+    let mut execute = |op: &DiskOp| op.execute(disk).map_err(RecoveryError::Disk);
+    execute(&begin)?;
+    while let Some(piece) = encoder.next_piece(PIECE_BYTES) {
+        written += piece.len() as u64;
+        execute(&file.append(piece))?;
+        progress(written);
+    }
+    let (mark, mut ops) = file.finish();
+    ops.extend(wal.append(&[
+        Record::HardState(HardState { term, vote: None }),
+        Record::Reset(mark),
+        Record::Commit(index),
+    ]));
+    ops.extend(wal.append(&[]));
+    ops.iter().try_for_each(execute)
+}
+
+impl Replica {
+    /// The cache after all entries of the log, and the index of the last one. Those that this server does not know to be
+    /// committed may have been acknowledged.
+    ///
+    /// # Errors
+    /// An entry has a command that this release does not know.
+    pub fn into_whole_state(mut self) -> Result<(Cache, Index), StopError> {
+        let (log, mut effects) = (self.raft.log().clone(), Effects::default());
+        for entry in log.range(self.applied.index, log.last().index) {
+            if self.failed.is_none() {
+                self.apply(self.called_at, entry, &mut effects);
+                effects.clear();
+            }
+        }
+        self.failed
+            .map_or(Ok((self.cache, self.applied.index)), Err)
+    }
+}
