@@ -1,4 +1,13 @@
-//! What the command line needs: settings from a file and flags, and a whole cluster on one machine.
+//! The program `flotilla`. `program.rs` has its commands.
 
 pub mod dev;
+pub(crate) mod files;
+mod import;
+mod inspect;
+mod operate;
+pub mod program;
+mod progress;
+mod remote;
+mod restore;
 pub mod settings;
+mod signals;

@@ -1,4 +1,7 @@
 //! The connections between servers.
 
+pub(crate) mod bootstrap;
+pub(crate) mod network;
+pub(crate) mod note;
 pub mod peer;
 pub(crate) mod repeater;

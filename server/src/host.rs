@@ -4,7 +4,11 @@
 //! touches the core. Everything that waits becomes one step of the replica.
 
 mod disk;
+pub(crate) mod folder;
+mod inbox;
 pub mod model;
+mod operations;
+mod orders;
 pub mod serve;
 pub(crate) mod timed;
 
@@ -13,154 +17,28 @@ use crate::cluster::peer::{Connection, Frame, Link, Traffic};
 use crate::cluster::repeater::Repeater;
 use crate::host::disk::DiskThreads;
 use crate::host::model::ModelThread;
-use crate::operators::info;
+pub use inbox::{Answer, Asker, Event, Events, Inbox, Inquiry, inbox};
+use operations::Operations;
+
 use crate::operators::log;
-use bytes::Bytes;
-use flotilla_redis::Value;
 
 use crate::host::timed::{Clock, TimedReplica, calendar};
-use flotilla_client::{Answers, Asked, Calls};
+use flotilla_client::Calls;
 use flotilla_raft::Message;
 use flotilla_replica::{
-    DiskQueue, Effects, Envelope, Input, Inputs, ModelResponse, OperatorCommand, Outcome,
-    ReadError, Request, Response, WriteId,
+    DiskQueue, Effects, Envelope, Input, Inputs, OperatorCommand, Outcome, Request, Response,
+    StopError,
 };
-use flotilla_storage::DiskError;
+
 use flotilla_types::{ClusterId, Duration, Incarnation, Index, Instant, Level, NodeId};
 use std::collections::BTreeMap;
 use std::pin::pin;
 use std::sync::Arc;
 use std::time;
-use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
+use tokio::sync::mpsc::UnboundedSender;
 use tokio::task::yield_now;
 use tokio::time::{Instant as TimerInstant, sleep, sleep_until};
 use tracing::warn;
-
-/// Where the tasks of this server send their events. Messages between servers and reports of the
-/// disk never wait behind the requests of clients.
-#[derive(Clone, Debug)]
-pub struct Inbox {
-    urgent: UnboundedSender<Event>,
-    requests: UnboundedSender<Event>,
-}
-
-pub struct Events {
-    urgent: UnboundedReceiver<Event>,
-    requests: UnboundedReceiver<Event>,
-}
-
-#[must_use]
-pub fn inbox() -> (Inbox, Events) {
-    let (urgent, urgent_events) = unbounded_channel();
-    let (requests, request_events) = unbounded_channel();
-    let events = Events {
-        urgent: urgent_events,
-        requests: request_events,
-    };
-    (Inbox { urgent, requests }, events)
-}
-
-impl Inbox {
-    /// Returns false if the server has stopped.
-    pub fn send(&self, event: Event) -> bool {
-        let queue = match event {
-            Event::Asked { .. } | Event::Info { .. } | Event::Request { .. } => &self.requests,
-            _ => &self.urgent,
-        };
-        queue.send(event).is_ok()
-    }
-
-    /// Waits until the server has stopped.
-    pub async fn closed(&self) {
-        self.urgent.closed().await;
-    }
-}
-
-impl Events {
-    #[cfg(test)]
-    pub fn try_next(&mut self) -> Option<Event> {
-        let urgent = self.urgent.try_recv().ok();
-        urgent.or_else(|| self.requests.try_recv().ok())
-    }
-
-    /// Waits for an event, and returns it with all others that are there, up to a limit.
-    async fn next(&mut self) -> Vec<Event> {
-        let first = tokio::select! {
-            biased;
-            event = self.urgent.recv() => event,
-            event = self.requests.recv() => event,
-        };
-        let mut all: Vec<Event> = first.into_iter().collect();
-        all.extend(std::iter::from_fn(|| self.urgent.try_recv().ok()));
-        all.extend(std::iter::from_fn(|| self.requests.try_recv().ok()).take(MAX_REQUESTS));
-        all
-    }
-}
-
-#[derive(Debug)]
-pub enum Event {
-    /// A Redis client asks the cluster.
-    Asked {
-        asked: Asked,
-        /// The entry of its latest write.
-        after: Index,
-        answers: UnboundedSender<Answer>,
-    },
-    /// A Redis client asks about this server.
-    Info {
-        slot: u64,
-        sections: Vec<Bytes>,
-        answers: UnboundedSender<Answer>,
-    },
-    Written {
-        write: WriteId,
-        result: Result<(), DiskError>,
-        took: Duration,
-    },
-    /// This server has connected to another one.
-    Connected {
-        to: NodeId,
-        traffic: Traffic,
-        link: Link,
-    },
-    /// The answer to a request that this server has passed on.
-    Response {
-        from: NodeId,
-        response: Response,
-    },
-    Disconnected {
-        to: NodeId,
-        traffic: Traffic,
-    },
-    /// Another server has connected to this one, to pass on requests.
-    Accepted {
-        from: NodeId,
-        connection: Connection,
-        link: Link,
-    },
-    Message(Envelope),
-    /// A message to another server has the entries, or the bytes of the snapshot, that it lacked.
-    Complete(Envelope),
-    ReadFailed(ReadError),
-    Model(ModelResponse),
-    /// A request that another server has passed on.
-    Request(Request),
-    Closed {
-        connection: Connection,
-    },
-    ShutDown,
-}
-
-/// For a connection of a Redis client.
-#[derive(Debug)]
-pub enum Answer {
-    /// With the entry of the writes.
-    Cluster(Answers, Index),
-    Info(u64, Value),
-    /// A line for MONITOR.
-    Monitored(Bytes),
-    Killed,
-}
 
 /// Why the loop ended.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -168,6 +46,8 @@ pub enum End {
     ShutDown,
     /// The cluster continues without this incarnation.
     Superseded(Incarnation),
+    /// It has no entries yet, and has learned how many servers founded the cluster.
+    OtherFounders(u32),
     Failed(String),
 }
 
@@ -175,8 +55,6 @@ pub enum End {
 const SLOW_WRITE: Duration = Duration::millis(100);
 const SLOW_WRITE_PAUSE: Duration = Duration::secs(60);
 
-/// How many requests to take into one step.
-const MAX_REQUESTS: usize = 1_024;
 /// How long a server that has shut down waits for the other ones to answer its clients.
 const LAST_CALLS: Duration = Duration::secs(1);
 /// Enough for the connections to write what they have.
@@ -196,6 +74,7 @@ pub struct Host {
     disk: DiskThreads,
     threads: Threads,
     clients: Arc<Registry>,
+    operations: Operations,
     /// For the next step of the replica.
     inputs: Inputs,
     calls: Calls<UnboundedSender<Answer>>,
@@ -218,6 +97,7 @@ impl Host {
         (disk, threads): (DiskThreads, Threads),
         calls: Calls<UnboundedSender<Answer>>,
         clients: Arc<Registry>,
+        operations: Operations,
     ) -> Host {
         Host {
             cluster,
@@ -227,6 +107,7 @@ impl Host {
             disk,
             threads,
             clients,
+            operations,
             inputs: Inputs::default(),
             calls,
             peers: BTreeMap::new(),
@@ -257,6 +138,7 @@ impl Host {
                 () = &mut timer => {}
             }
             self.on_time();
+            self.on_report_time();
             // Lets the sockets deliver more, so that one write to the disk serves many requests.
             yield_now().await;
         }
@@ -289,8 +171,18 @@ impl Host {
         if let Some(by) = replica.superseded() {
             return Some(End::Superseded(by));
         }
-        if let Some(failure) = replica.failure() {
-            return Some(End::Failed(failure.to_string()));
+        match replica.failure() {
+            Some(failure @ StopError::Disk(_)) => {
+                return Some(End::Failed(format!(
+                    "{failure}. Its folder is {}",
+                    self.operations.dir.display()
+                )));
+            }
+            Some(failure) => return Some(End::Failed(failure.to_string())),
+            None => {}
+        }
+        if let Some(count) = self.operations.other_founders {
+            return Some(End::OtherFounders(count));
         }
         if self.disk.have_ended() {
             return Some(End::Failed("a thread for the disk has ended".into()));
@@ -316,21 +208,9 @@ impl Host {
                         .ask_after(after, (self.core.now(), calendar()), asked, answers);
                 }
             }
-            Event::Info {
-                slot,
-                sections,
-                answers,
-            } => {
-                let reply = info::reply(
-                    &sections,
-                    self.core.now(),
-                    self.core.replica(),
-                    &self.core.stats,
-                    &self.clients,
-                );
-                // Its client may have left.
-                let _ = answers.send(Answer::Info(slot, reply));
-            }
+            Event::Inquiry(inquiry, asker) => self.on_inquiry(inquiry, asker),
+            Event::Observe(answer) => drop(answer.send(self.observed())),
+            Event::Note(from, note) => self.on_note(from, note),
             Event::Written {
                 write,
                 result,
@@ -346,14 +226,18 @@ impl Host {
             }
             Event::Connected { to, traffic, link } => {
                 self.peers.insert((to, traffic), link);
+                if traffic == Traffic::Messages {
+                    self.on_connected(to);
+                }
             }
             Event::Response { from, response } => {
                 self.calls.on_response(self.core.now(), from, response);
             }
             Event::Disconnected { to, traffic } => {
                 self.peers.remove(&(to, traffic));
-                if traffic == Traffic::Requests {
-                    self.calls.on_disconnected(self.core.now(), to);
+                match traffic {
+                    Traffic::Requests => self.calls.on_disconnected(self.core.now(), to),
+                    Traffic::Messages => warn!("lost the connection to {to}"),
                 }
             }
             Event::Accepted {
@@ -363,6 +247,7 @@ impl Host {
             } => {
                 self.askers.insert(from, (connection, link));
             }
+            Event::Message(_) if self.operations.other_founders.is_some() => {}
             Event::Message(envelope) => self.inputs.push(Input::Message(envelope)),
             Event::Complete(envelope) => self.send(envelope),
             Event::Model(response) => self.inputs.push(Input::Model(response)),
@@ -378,6 +263,7 @@ impl Host {
     fn note_log_write(&mut self, took: Duration) {
         let (now, stats) = (self.core.now(), &mut self.core.stats);
         stats.log_writes.add(took);
+        stats.log_syncs.add(time::Duration::from_micros(took.0));
         if took > SLOW_WRITE
             && stats
                 .slow_write_logged
@@ -429,6 +315,7 @@ impl Host {
             }
             for event in effects.events.drain(..) {
                 self.core.stats.count(&event);
+                self.operations.note_event(&event);
                 log::event(&event, self.cluster);
             }
             for question in effects.questions.drain(..) {
@@ -442,6 +329,8 @@ impl Host {
             // Keeps the buffers.
             self.core.effects = effects;
         }
+        self.answer_order();
+        self.begin_backups();
         self.calls.take_events().iter().for_each(log::client_event);
         for answered in self.calls.take_answers() {
             // Its client may have left.

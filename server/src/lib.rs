@@ -5,11 +5,12 @@
 //!
 //! | folder | what it does |
 //! |---|---|
-//! | `cli` | reads settings, and runs a whole cluster on one machine |
+//! | `cli` | the program: its commands, and its settings |
 //! | `host` | starts one server, and runs the loop around its replica, with the disk and the model |
 //! | `clients` | Redis clients |
 //! | `cluster` | other servers |
-//! | `operators` | what a server tells about itself |
+//! | `operators` | what a server tells about itself, and what it does for an operator |
+//! | `security` | passwords and TLS |
 
 mod accept;
 mod cli;
@@ -17,14 +18,17 @@ mod clients;
 mod cluster;
 mod host;
 mod operators;
+mod security;
 
+#[doc(hidden)]
+pub use cli::program::main;
 pub use cli::{dev, settings};
 pub use clients::{level_one as commands, resp};
 pub use cluster::peer;
 pub use host::{model, serve};
 pub use operators::record;
 
-/// A number that no other process draws. For names and seeds, not for secrets.
+/// A number that no other process draws, and no client can guess.
 #[must_use]
 pub fn random() -> u64 {
     use std::hash::{BuildHasher, Hasher, RandomState};

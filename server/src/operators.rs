@@ -1,7 +1,12 @@
-//! What a server tells about itself: INFO, its log, and recordings.
+//! What a server tells about itself: INFO, its log, metrics, status, recordings and backups.
 
+pub(crate) mod alerts;
+pub(crate) mod backup;
+pub(crate) mod http;
 pub(crate) mod info;
 pub(crate) mod log;
+pub(crate) mod metrics;
 mod process;
 pub mod record;
 pub(crate) mod stats;
+pub(crate) mod status;

@@ -2,12 +2,14 @@
 //!
 //! Each server is a process of its own, so it can be killed like any other.
 
+use super::files::replace;
+use super::settings::{names, variable};
 use crate::cli::settings::{Given, Settings, SettingsError};
+use crate::host::folder::has_data as is_used;
 use crate::host::serve::{self, ServeError};
 use crate::random;
 use flotilla_storage::{Directory, DirectoryError, DirectoryReader};
 use flotilla_types::{ClusterId, Level};
-use std::fs::{self, File};
 use std::io::{self, Write as _};
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
@@ -70,6 +72,8 @@ pub enum DevError {
     File { path: String, error: io::Error },
     #[error("can't start a server: {0}")]
     Process(io::Error),
+    #[error("`flotilla dev` runs without passwords and TLS: use `flotilla serve`")]
+    Closed,
 }
 
 fn in_file(path: &Path) -> impl FnOnce(io::Error) -> DevError {
@@ -113,14 +117,20 @@ pub fn prepare(options: &Options) -> Result<Vec<PathBuf>, DevError> {
         for (name, value) in &options.set {
             given.set(name, value);
         }
-        all.push(given.settings()?);
+        let settings = given.settings()?;
+        if settings.passwords.are_set() || settings.tls_dir.is_some() {
+            return Err(DevError::Closed);
+        }
+        all.push(settings);
     }
     if known.is_none() {
         all.iter().try_for_each(serve::init)?;
     }
     let write = |settings: &Settings| {
         let path = file_of(dir, settings.node.0 as u16);
-        let written = replace(&path, &settings.to_toml());
+        // Without the cluster's id, its data would be lost.
+        let written = replace(&path, settings.to_toml().as_bytes())
+            .map_err(|error| io::Error::other(error.root_cause().to_string()));
         written.map_err(in_file(&path)).map(|()| path)
     };
     all.iter().map(write).collect()
@@ -136,18 +146,6 @@ fn check_unused(dir: &Path) -> Result<(), ServeError> {
         }
     }
     Ok(())
-}
-
-/// A crash leaves the old file or the new one. Without the cluster's id, its data would be lost.
-fn replace(path: &Path, text: &str) -> io::Result<()> {
-    if fs::read_to_string(path).is_ok_and(|found| found == text) {
-        return Ok(());
-    }
-    let new = path.with_extension("toml.tmp");
-    let mut file = File::create(&new)?;
-    file.write_all(text.as_bytes())?;
-    file.sync_all()?;
-    fs::rename(new, path)
 }
 
 /// The settings of n1 in an existing cluster. Without any data there is none, even if settings are
@@ -178,10 +176,6 @@ fn count(options: &Options, known: Option<&Settings>) -> Result<u16, DevError> {
         }
         (given, found) => Ok(found.or(given).unwrap_or(3)),
     }
-}
-
-fn is_used(folder: &Path) -> bool {
-    fs::read_dir(folder).is_ok_and(|mut files| files.next().is_some())
 }
 
 /// Runs the cluster until `stop` becomes true.
@@ -251,6 +245,10 @@ fn start(path: &Path, set: &[(String, String)], node: u16) -> Result<Server, Dev
     let mut command = Command::new(program);
     command.arg("serve").arg("--config").arg(path);
     command.arg("--until-input-closes");
+    // Its settings are those of the file and the options.
+    for name in names() {
+        command.env_remove(variable(&name));
+    }
     for (name, value) in set {
         command.arg("--set").arg(format!("{name}={value}"));
     }

@@ -4,15 +4,26 @@
 //! same values and get the same errors. The settings of the core are declared there; this file only
 //! has other defaults for some.
 
+mod addresses;
+mod units;
+
+use super::files;
+use crate::host::folder;
 use crate::host::model::ModelUrl;
-use flotilla_cache::PolicyKind;
+pub use crate::security::passwords::Passwords;
+use crate::security::passwords::Right;
+pub(crate) use addresses::listening;
+pub use addresses::loopback;
+use addresses::{Address, own_place};
 use flotilla_replica::{Config, Consistency};
 use flotilla_types::{ClusterId, ConfigError, Duration, Level, NodeId};
 use std::collections::BTreeMap;
 use std::fmt;
 use std::fs;
-use std::net::{IpAddr, SocketAddr};
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
+use units::bytes;
+pub(crate) use units::{REDIS_NAMES, from_redis};
 
 /// What a server needs to start.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -22,7 +33,7 @@ pub struct Settings {
     pub dir: PathBuf,
     /// For Redis clients.
     pub listen: SocketAddr,
-    /// Where each server listens for the others, n1 first.
+    /// Where each server listens for the others, n1 first. Of a server in `names`, only the port counts.
     pub servers: Vec<SocketAddr>,
     pub reads: Consistency,
     /// How long a request waits, for example during an election.
@@ -33,6 +44,18 @@ pub struct Settings {
     pub maxmemory_clients: u64,
     /// `None` for a model in a thread of the server.
     pub model_url: Option<ModelUrl>,
+    /// The servers that are listed by a host name.
+    pub names: BTreeMap<NodeId, String>,
+    /// For the other servers, if not at this one's address in `servers`.
+    pub peer_listen: Option<SocketAddr>,
+    pub bootstrap: bool,
+    /// For metrics and probes.
+    pub http: Option<SocketAddr>,
+    pub logs_json: bool,
+    pub passwords: Passwords,
+    pub tls_dir: Option<PathBuf>,
+    /// Whether clients need TLS too, if there is a `tls_dir`.
+    pub tls_clients: bool,
 }
 
 /// The settings outside the core, with their descriptions.
@@ -41,7 +64,10 @@ pub const OWN: &[(&str, &str)] = &[
         "cluster",
         "16 hexadecimal digits that name the cluster. All its servers have the same, and no other cluster",
     ),
-    ("node", "The number of this server, from 1"),
+    (
+        "node",
+        "The number of this server, from 1. Without it, the server looks for its host name or its address in `servers`",
+    ),
     ("dir", "The folder for its data"),
     (
         "listen",
@@ -49,8 +75,36 @@ pub const OWN: &[(&str, &str)] = &[
     ),
     (
         "servers",
-        "The addresses where the servers of the cluster listen for each other, n1 first",
+        "The hosts and ports where the servers of the cluster listen for each other, n1 first",
     ),
+    (
+        "peer_listen",
+        "The address for the other servers. Without it, this server's own in `servers`, or 0.0.0.0 if that is a host name",
+    ),
+    (
+        "bootstrap",
+        "true: a server with an empty folder waits until all of `servers` answer, and founds the cluster if none has data",
+    ),
+    ("password", "The password that may read, write and operate"),
+    ("password_write", "A password that may read and write"),
+    ("password_read", "A password that may only read"),
+    ("password_file", "A file with `password`"),
+    ("password_write_file", "A file with `password_write`"),
+    ("password_read_file", "A file with `password_read`"),
+    (
+        "tls.dir",
+        "A folder with ca.crt, tls.crt and tls.key, as `flotilla certs` makes it. Servers and clients then need TLS",
+    ),
+    ("tls.clients", "false: clients connect without TLS"),
+    (
+        "open_to_anyone",
+        "true: listen beyond this machine without TLS or a password. Anyone who can connect can then read, change and destroy all data",
+    ),
+    (
+        "http",
+        "The address for /metrics, /livez and /readyz, without TLS and password",
+    ),
+    ("log_format", "text or json"),
     (
         "reads",
         "quorum: the leader checks with a majority before a server answers a read. lease: it need not, \
@@ -70,7 +124,7 @@ pub const OWN: &[(&str, &str)] = &[
     ),
     (
         "maxmemory-policy",
-        "Another name for cache.policy. It also accepts allkeys-lru",
+        "Another name for cache.policy. It also accepts the names of Redis's policies",
     ),
     (
         "maxmemory-clients",
@@ -147,8 +201,42 @@ impl SettingsError {
 }
 
 /// Settings as texts, each with the place that it comes from.
-#[derive(Clone, Debug, Default)]
-pub struct Given(BTreeMap<String, (String, String)>);
+#[derive(Clone, Default)]
+pub struct Given {
+    texts: BTreeMap<String, (String, String)>,
+    /// The folder of the file that was read.
+    file_folder: Option<(String, PathBuf)>,
+}
+
+/// Without the texts, which may be passwords.
+impl fmt::Debug for Given {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_set().entries(self.texts.keys()).finish()
+    }
+}
+
+/// The environment variable of a setting.
+pub(crate) fn variable(name: &str) -> String {
+    format!(
+        "FLOTILLA_{}",
+        name.replace(['.', '-'], "_").to_ascii_uppercase()
+    )
+}
+
+/// All settings, as files and flags name them.
+pub(crate) fn names() -> Vec<String> {
+    let mut config = core_defaults();
+    let core = all_tables(&mut config).map(|(table, settings)| {
+        settings
+            .settings()
+            .into_iter()
+            .map(move |one| format!("{table}.{}", one.name))
+    });
+    OWN.iter()
+        .map(|(name, _)| name.to_string())
+        .chain(core.into_iter().flatten())
+        .collect()
+}
 
 const COMMAND_LINE: &str = "the command line";
 
@@ -156,14 +244,34 @@ impl Given {
     /// Adds the settings of a file.
     pub fn read(&mut self, path: &Path) -> Result<(), SettingsError> {
         let name = path.display().to_string();
-        let text = fs::read_to_string(path).map_err(|error| SettingsError::new(&name, error))?;
+        let text = files::read_text(path).map_err(|error| SettingsError::new(&name, error))?;
+        self.file_folder = path.parent().map(|folder| (name.clone(), folder.into()));
         self.parse(&name, &text)
     }
 
+    /// Adds the environment's variables, which replace the same settings of a file. An empty one counts as absent.
+    pub fn read_environment(&mut self) {
+        for name in names() {
+            let variable = variable(&name);
+            if let Some(text) = std::env::var_os(&variable).filter(|text| !text.is_empty()) {
+                self.insert(&name, text.to_string_lossy().into(), &variable);
+            }
+        }
+    }
+
     pub fn parse(&mut self, name: &str, text: &str) -> Result<(), SettingsError> {
-        let table: toml::Table = text
-            .parse()
-            .map_err(|error| SettingsError::new(name, error))?;
+        // The parser would quote the line, which may have a password.
+        let table: toml::Table = text.parse().map_err(|error: toml::de::Error| {
+            let line = 1 + text
+                .bytes()
+                .take(error.span().map_or(0, |span| span.start))
+                .filter(|byte| *byte == b'\n')
+                .count();
+            SettingsError::new(
+                name,
+                format_args!("line {line}: {}", error.message().trim_end()),
+            )
+        })?;
         self.add_table(name, "", table)
     }
 
@@ -180,7 +288,12 @@ impl Given {
                 continue;
             }
             let Some(text) = text_of(&value) else {
-                let error = ConfigError::new(&name, value, "a text, a number, true or false");
+                let shown = if name.contains("password") {
+                    "no text".into()
+                } else {
+                    value.to_string()
+                };
+                let error = ConfigError::new(&name, shown, "a text, a number, true or false");
                 return Err(SettingsError::new(source, error));
             };
             self.insert(&name, text, source);
@@ -195,39 +308,86 @@ impl Given {
 
     fn insert(&mut self, name: &str, text: String, source: &str) {
         let (name, text) = from_redis(name, text);
-        self.0.insert(name.into(), (text, source.into()));
+        // A password replaces its file from an earlier source, and the other way round.
+        let other = name
+            .strip_suffix("_file")
+            .map_or(format!("{name}_file"), String::from);
+        self.texts.remove(&other);
+        self.texts.insert(name.into(), (text, source.into()));
     }
 
     /// Checks all settings.
     pub fn settings(mut self) -> Result<Settings, SettingsError> {
-        let servers: Vec<SocketAddr> = self.required(
+        let servers_source = self
+            .texts
+            .get("servers")
+            .map(|(_, source)| source.clone())
+            .unwrap_or_default();
+        let addresses = self.required(
             "servers",
             "for example 127.0.0.1:7101,127.0.0.1:7102,127.0.0.1:7103",
-            |text| text.split(',').map(|one| loopback(one.trim())).collect(),
+            Address::list,
         )?;
-        let most = servers.len() as u32;
-        let accepted = format!("between 1 and {most}, because `servers` lists {most}");
-        let node = self.required("node", &accepted, |text| {
-            let number = text.parse().ok().filter(|node| (1..=most).contains(node));
-            number.map(NodeId).ok_or_else(|| accepted.clone())
-        })?;
+        let node = self.node(&addresses)?;
         let cluster = self.required("cluster", &cluster_format(), |text| {
             parse_cluster(text).ok_or_else(cluster_format)
         })?;
-        let dir = self.required("dir", "the folder for the server's data", |text| {
-            let dir = (!text.is_empty()).then(|| PathBuf::from(text));
-            dir.ok_or_else(|| "the folder for the server's data".into())
+        let dir = self.dir()?;
+        let (passwords, tls_dir) = (
+            self.passwords()?,
+            self.optional("tls.dir", None, |text| path(text).map(Some))?,
+        );
+        let (tls_clients, is_open) = (
+            self.optional("tls.clients", true, switch)?,
+            self.optional("open_to_anyone", false, switch)?,
+        );
+        let (servers_are_safe, clients_are_safe) = (
+            is_open || tls_dir.is_some(),
+            is_open || (tls_dir.is_some() && tls_clients && passwords.are_set()),
+        );
+        let listen = self.required("listen", "for example 127.0.0.1:7001", |text| {
+            listening(text, clients_are_safe)
         })?;
-        let listen = self.required("listen", "for example 127.0.0.1:7001", loopback)?;
-        let reads = self.optional("reads", Consistency::Quorum, |text| match text {
-            "quorum" => Ok(Consistency::Quorum),
-            "lease" => Ok(Consistency::Lease),
-            "stale" => Ok(Consistency::Stale),
-            _ => Err("quorum, lease or stale".into()),
+        let http = self.optional("http", None, |text| {
+            listening(text, is_open || (servers_are_safe && passwords.are_set())).map(Some)
+        })?;
+        let peer_listen = self.optional("peer_listen", None, |text| {
+            listening(text, servers_are_safe).map(Some)
+        })?;
+        if peer_listen.is_none() {
+            let own = &addresses[node.0 as usize - 1];
+            listening(&own.socket.to_string(), servers_are_safe).map_err(|accepted| {
+                SettingsError::new(
+                    &servers_source,
+                    ConfigError::unread(
+                        &format!("{node}'s address in `servers`"),
+                        &own.to_string(),
+                        accepted,
+                    ),
+                )
+            })?;
+        }
+        let bootstrap = self.optional("bootstrap", false, switch)?;
+        let logs_json = self.optional("log_format", false, |text| {
+            match &*text.to_ascii_lowercase() {
+                "text" => Ok(false),
+                "json" => Ok(true),
+                _ => Err("text or json".into()),
+            }
+        })?;
+        let reads = self.optional("reads", Consistency::Quorum, |text| {
+            match &*text.to_ascii_lowercase() {
+                "quorum" => Ok(Consistency::Quorum),
+                "lease" => Ok(Consistency::Lease),
+                "stale" => Ok(Consistency::Stale),
+                _ => Err("quorum, lease or stale".into()),
+            }
         })?;
         // Below the 5 s after which redis-py gives up, and may send the command again.
         let request_timeout = self.optional("request_timeout", Duration::secs(4), |text| {
-            let given = text.parse().map_err(|_| Duration::FORMAT.to_owned())?;
+            let given = units::duration(text)
+                .parse()
+                .map_err(|_| Duration::FORMAT.to_owned())?;
             let accepted = Duration::millis(10)..=Duration::secs(3_600);
             let fits = accepted.contains(&given).then_some(given);
             fits.ok_or_else(|| "between 10ms and 3600s".into())
@@ -256,7 +416,19 @@ impl Given {
             node,
             dir,
             listen,
-            servers,
+            servers: addresses.iter().map(|address| address.socket).collect(),
+            names: (1..)
+                .map(NodeId)
+                .zip(addresses)
+                .filter_map(|(node, address)| Some((node, address.name?)))
+                .collect(),
+            peer_listen,
+            bootstrap,
+            http,
+            logs_json,
+            passwords,
+            tls_dir,
+            tls_clients,
             reads,
             request_timeout,
             core: Config {
@@ -266,6 +438,90 @@ impl Given {
         })
     }
 
+    fn node(&mut self, addresses: &[Address]) -> Result<NodeId, SettingsError> {
+        if !self.texts.contains_key("node") {
+            return own_place(addresses).map_err(|why| {
+                SettingsError::new(
+                    "settings",
+                    format_args!("`node` is missing, and {why}: give this server's number"),
+                )
+            });
+        }
+        let most = addresses.len() as u32;
+        self.required("node", "", |text| {
+            let number = text
+                .trim_start_matches('n')
+                .parse()
+                .ok()
+                .filter(|node| (1..=most).contains(node));
+            number
+                .map(NodeId)
+                .ok_or_else(|| format!("between 1 and {most}, because `servers` lists {most}"))
+        })
+    }
+
+    /// A relative folder follows the working directory. If a file names it, its data may lie beside that file instead.
+    fn dir(&mut self) -> Result<PathBuf, SettingsError> {
+        let source = self.texts.get("dir").map(|(_, source)| source.clone());
+        let dir = self.required("dir", "the folder for the server's data", path)?;
+        let Some((file, folder)) = self
+            .file_folder
+            .as_ref()
+            .filter(|(file, _)| Some(file) == source.as_ref() && dir.is_relative())
+        else {
+            return Ok(dir);
+        };
+        // The path may lead through the file's folder, as that of `flotilla dev` does.
+        let mut ends = (0..dir.iter().count()).map(|skipped| {
+            (
+                dir.iter().take(skipped).collect::<PathBuf>(),
+                dir.iter().skip(skipped).collect::<PathBuf>(),
+            )
+        });
+        let whole = fs::canonicalize(folder.join(".")).unwrap_or_default();
+        let beside = ends.find_map(|(start, end)| {
+            Some(folder.join(end))
+                .filter(|beside| whole.ends_with(start) && folder::has_data(beside))
+        });
+        match beside {
+            Some(beside) if !folder::has_data(&dir) => Ok(beside),
+            Some(beside) if fs::canonicalize(&beside).ok() != fs::canonicalize(&dir).ok() => {
+                let [here, beside] = [dir, beside].map(|dir| fs::canonicalize(&dir).unwrap_or(dir));
+                Err(SettingsError::new(
+                    file,
+                    format_args!(
+                        "`dir` is relative, and both {} and {} have data: write the whole path of the right one",
+                        here.display(),
+                        beside.display()
+                    ),
+                ))
+            }
+            _ => Ok(dir),
+        }
+    }
+
+    fn passwords(&mut self) -> Result<Passwords, SettingsError> {
+        let mut passwords = Passwords::default();
+        for (right, name) in Right::ALL {
+            let in_file = self.optional(&format!("{name}_file"), None, |file| {
+                files::read_password(&path(file)?)
+                    .map(Some)
+                    .map_err(|error| format!("a file with a password ({error})"))
+            })?;
+            match self.texts.remove(name).map(|(text, _)| text).or(in_file) {
+                Some(password) if !(1..=MAX_PASSWORD_BYTES).contains(&password.len()) => {
+                    return Err(SettingsError::new(
+                        "settings",
+                        format_args!("`{name}` must have 1 to {MAX_PASSWORD_BYTES} bytes"),
+                    ));
+                }
+                Some(password) => passwords.add(right, &password),
+                None => {}
+            }
+        }
+        Ok(passwords)
+    }
+
     /// `accepted` says what the setting looks like, for the case that it is missing.
     fn required<T>(
         &mut self,
@@ -273,7 +529,7 @@ impl Given {
         accepted: &str,
         read: impl FnOnce(&str) -> Result<T, String>,
     ) -> Result<T, SettingsError> {
-        let Some((text, source)) = self.0.remove(name) else {
+        let Some((text, source)) = self.texts.remove(name) else {
             let what = format!("`{name}` is missing: {accepted}");
             return Err(SettingsError::new("settings", what));
         };
@@ -289,7 +545,7 @@ impl Given {
         default: T,
         read: impl FnOnce(&str) -> Result<T, String>,
     ) -> Result<T, SettingsError> {
-        match self.0.contains_key(name) {
+        match self.texts.contains_key(name) {
             true => self.required(name, "", read),
             false => Ok(default),
         }
@@ -298,17 +554,17 @@ impl Given {
     /// Everything that is left belongs to the core.
     fn core(self) -> Result<Config, SettingsError> {
         let mut config = core_defaults();
-        for (name, (text, source)) in &self.0 {
+        for (name, (text, source)) in &self.texts {
             set_core(&mut config, name, text).map_err(|error| SettingsError::new(source, error))?;
         }
         // A rule for two settings may fail although only the other one was given.
-        let source = |error: &ConfigError| match self.0.get(&error.field) {
+        let source = |error: &ConfigError| match self.texts.get(&error.field) {
             Some((_, source)) => source.clone(),
             None => "settings".into(),
         };
         let valid = config.validate();
         valid.map_err(|error| SettingsError::new(source(&error), error))?;
-        if !self.0.contains_key("cache.capacity_bytes") {
+        if !self.texts.contains_key("cache.capacity_bytes") {
             // Its default must not be the lower limit.
             config.cache.capacity_bytes = config
                 .cache
@@ -317,42 +573,6 @@ impl Given {
         }
         Ok(config)
     }
-}
-
-/// The settings that Redis has too, by their names there and here.
-pub(crate) const REDIS_NAMES: [(&str, &str); 2] = [
-    ("maxmemory", "cache.maxmemory"),
-    ("maxmemory-policy", "cache.policy"),
-];
-
-/// Translates a setting as Redis writes it. Others stay as they are.
-pub(crate) fn from_redis(name: &str, text: String) -> (&str, String) {
-    let own = REDIS_NAMES
-        .iter()
-        .find(|(known, _)| *known == name)
-        .map_or(name, |(_, own)| own);
-    match own {
-        "cache.maxmemory" => (own, bytes(&text).map_or(text, |bytes| bytes.to_string())),
-        "cache.policy" if text == "allkeys-lru" => (own, PolicyKind::Lru.to_string()),
-        _ => (own, text),
-    }
-}
-
-/// With the units of Redis: `k` is 1,000 bytes, and `kb` 1,024.
-fn bytes(text: &str) -> Option<u64> {
-    let text = text.trim().to_ascii_lowercase().replace('_', "");
-    let digits = text.trim_end_matches(|letter: char| !letter.is_ascii_digit());
-    let unit = match text[digits.len()..].trim() {
-        "" | "b" => 1,
-        "k" => 1_000,
-        "kb" => 1 << 10,
-        "m" => 1_000_000,
-        "mb" => 1 << 20,
-        "g" => 1_000_000_000,
-        "gb" => 1 << 30,
-        _ => return None,
-    };
-    digits.parse::<u64>().ok()?.checked_mul(unit)
 }
 
 /// The tables of the core's settings, by their names in files.
@@ -406,22 +626,24 @@ fn text_of(value: &toml::Value) -> Option<String> {
     }
 }
 
-/// An address of this machine. The error says what would be right.
-pub fn loopback(text: &str) -> Result<SocketAddr, String> {
-    let address: SocketAddr = text
-        .parse()
-        .map_err(|_| "an address and a port, like 127.0.0.1:7001".to_owned())?;
-    let local = match address.ip() {
-        IpAddr::V4(ip) => ip.is_loopback(),
-        IpAddr::V6(ip) => ip.is_loopback(),
-    };
-    local.then_some(address).ok_or_else(|| {
-        format!(
-            "an address of this machine only, like 127.0.0.1:{}. Other machines can't connect yet, \
-             because there are no passwords and no TLS",
-            address.port()
-        )
-    })
+const MAX_PASSWORD_BYTES: usize = 1 << 10;
+
+fn switch(text: &str) -> Result<bool, String> {
+    match &*text.to_ascii_lowercase() {
+        "true" | "yes" | "on" | "1" => Ok(true),
+        "false" | "no" | "off" | "0" => Ok(false),
+        _ => Err("true or false".into()),
+    }
+}
+
+/// No shell has replaced `~` in a file, or behind `=`.
+fn path(text: &str) -> Result<PathBuf, String> {
+    match (Path::new(text).strip_prefix("~"), std::env::home_dir()) {
+        _ if text.is_empty() => Err("a path".into()),
+        (Ok(rest), Some(home)) => Ok(home.join(rest)),
+        (Ok(_), None) => Err("a path without ~, because HOME is not set".into()),
+        (Err(_), _) => Ok(text.into()),
+    }
 }
 
 fn parse_cluster(text: &str) -> Option<ClusterId> {
@@ -439,13 +661,26 @@ fn cluster_format() -> String {
 }
 
 impl Settings {
-    /// The settings as a file, without those of the core.
+    /// Where the others reach a server of `servers`.
+    pub(crate) fn address_of(&self, node: NodeId) -> String {
+        let socket = self.servers[node.0 as usize - 1];
+        Address {
+            name: self.names.get(&node).cloned(),
+            socket,
+        }
+        .to_string()
+    }
+
+    pub(crate) fn nodes(&self) -> impl Iterator<Item = NodeId> + use<> {
+        (1..=self.servers.len() as u32).map(NodeId)
+    }
+
+    /// The settings that every server needs, as a file.
     #[must_use]
     pub fn to_toml(&self) -> String {
         let servers: Vec<String> = self
-            .servers
-            .iter()
-            .map(|one| format!("\"{one}\""))
+            .nodes()
+            .map(|node| format!("\"{}\"", self.address_of(node)))
             .collect();
         let dir = toml::Value::String(self.dir.display().to_string());
         format!(
@@ -459,133 +694,4 @@ impl Settings {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::{Given, Settings, SettingsError};
-    use flotilla_replica::Consistency;
-    use flotilla_types::{ClusterId, Duration, NodeId};
-
-    const FILE: &str = "
-        cluster = \"00000000000000ff\"
-        node = 2
-        dir = \"data/n2\"
-        listen = \"127.0.0.1:7002\"
-        servers = [\"127.0.0.1:7101\", \"127.0.0.1:7102\"]
-        [raft]
-        heartbeat_interval = \"20ms\"
-        pre_vote = false
-        [cache]
-        sessions = 100
-    ";
-
-    fn parsed(text: &str, flags: &[(&str, &str)]) -> Result<Settings, SettingsError> {
-        let mut given = Given::default();
-        given.parse("n2.toml", text)?;
-        for (name, value) in flags {
-            given.set(name, *value);
-        }
-        given.settings()
-    }
-
-    #[test]
-    fn flags_replace_the_settings_of_the_file() {
-        let flags = [
-            ("listen", "[::1]:9"),
-            ("raft.pre_vote", "true"),
-            ("reads", "lease"),
-        ];
-        let settings = parsed(FILE, &flags).expect("all are possible");
-        assert_eq!(settings.cluster, ClusterId(255));
-        assert_eq!(settings.node, NodeId(2));
-        assert_eq!(settings.listen.to_string(), "[::1]:9");
-        assert_eq!(settings.reads, Consistency::Lease);
-        assert_eq!(settings.core.raft.heartbeat_interval, Duration::millis(20));
-        assert!(settings.core.raft.pre_vote);
-        assert_eq!(settings.core.cache.sessions, 100);
-        assert_eq!(
-            settings.core.cache.value_bytes,
-            1 << 20,
-            "the server's default"
-        );
-    }
-
-    #[test]
-    fn a_written_file_reads_back() {
-        let mut settings = parsed(FILE, &[]).expect("all are possible");
-        settings.core = super::core_defaults();
-        assert_eq!(parsed(&settings.to_toml(), &[]), Ok(settings));
-    }
-
-    #[test]
-    fn an_error_names_the_setting_its_source_and_what_is_right() {
-        let refused = |name: &str, value: &str| {
-            let refused = parsed(FILE, &[(name, value)]);
-            refused.expect_err("a wrong setting").to_string()
-        };
-        let cases = [
-            (
-                "listen",
-                "0.0.0.0:7001",
-                "listen is \"0.0.0.0:7001\", but must be an address of this machine only, like 127.0.0.1:7001",
-            ),
-            (
-                "servers",
-                "127.0.0.1:1,10.0.0.1:1",
-                "servers is \"127.0.0.1:1,10.0.0.1:1\", but must be an address of this machine only",
-            ),
-            (
-                "node",
-                "3",
-                "node is \"3\", but must be between 1 and 2, because `servers` lists 2",
-            ),
-            (
-                "cluster",
-                "x",
-                "cluster is \"x\", but must be 16 hexadecimal digits",
-            ),
-            (
-                "reads",
-                "fast",
-                "reads is \"fast\", but must be quorum, lease or stale",
-            ),
-            (
-                "request_timeout",
-                "5",
-                "request_timeout is \"5\", but must be a number and its unit",
-            ),
-            (
-                "raft.heartbeat_intervall",
-                "5ms",
-                "raft.heartbeat_intervall is no setting, but must be a known name, perhaps heartbeat_interval",
-            ),
-            (
-                "raft.heartbeat_interval",
-                "0ms",
-                "raft.heartbeat_interval is 0ms, but must be between 1ms and 30s",
-            ),
-            (
-                "lisen",
-                "x",
-                "lisen is no setting, but must be a known name, perhaps listen",
-            ),
-            ("maxmemory", "1tb", "cache.maxmemory"),
-            ("model.url", "ftp://host", "an address with http"),
-            ("maxmemory-clients", "5", "at least 1mb"),
-        ];
-        for (name, value, expected) in cases {
-            let error = refused(name, value);
-            assert!(error.starts_with("the command line: "), "{error}");
-            assert!(error.contains(expected), "{error}\n{expected}");
-        }
-    }
-
-    #[test]
-    fn an_error_in_a_file_names_the_file() {
-        let error = |text: &str| parsed(text, &[]).expect_err("wrong").to_string();
-        let file = FILE.replace("node = 2", "node = 0");
-        assert!(error(&file).starts_with("n2.toml: node is \"0\""));
-        assert!(error("node = ").contains("line 1"));
-        let missing = FILE.replace("cluster = \"00000000000000ff\"", "");
-        assert!(error(&missing).contains("`cluster` is missing: 16 hexadecimal digits"));
-        assert!(error("node = 2024-01-01").contains("node is 2024-01-01"));
-    }
-}
+mod tests;

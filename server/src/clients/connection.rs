@@ -11,7 +11,8 @@ use super::registry::Registry;
 use super::request::{Request, Words};
 use super::resp::Parser;
 use super::session::{Begun, Session};
-use crate::host::{Answer, Event, Inbox};
+use crate::host::{Answer, Asker, Event, Inbox, Inquiry};
+use crate::security::tls::{Reader, Writer};
 use bytes::{Bytes, BytesMut};
 use flotilla_cache::{Answer as CacheAnswer, Operation};
 
@@ -24,7 +25,7 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use tokio::net::TcpStream;
+
 use tokio::sync::mpsc;
 use tokio::time::{sleep, sleep_until, timeout};
 use tracing::warn;
@@ -43,15 +44,32 @@ const READ_BYTES: usize = 16 << 10;
 
 /// How long a client that is closed for its memory may go on sending. Unread bytes would reset the connection, and
 /// the client might not get the reason.
-const LAST_WORDS: Duration = Duration::from_secs(1);
+pub const LAST_WORDS: Duration = Duration::from_secs(1);
+
+/// Until a client has given a password, it gets this much time, this much memory and this many attempts.
+pub const STRANGER_TIME: Duration = Duration::from_secs(10);
+const STRANGER_BYTES: usize = 64 << 10;
+const STRANGER_ATTEMPTS: u32 = 5;
+
+/// Returns how many bytes it took. With TLS they may wait, so without any it flushes those.
+async fn send(to: &mut Writer, output: &mut Bytes) -> io::Result<usize> {
+    match output.is_empty() {
+        true => to.flush().await.map(|()| 0),
+        false => to.write_buf(output).await,
+    }
+}
 
 /// Sends the rest of the present reply, and an error.
-async fn say_why(mut socket: TcpStream, rest: &[u8], why: &str) -> io::Result<()> {
+pub async fn say_why(
+    (mut from, mut socket): (Reader, Writer),
+    rest: &[u8],
+    why: &str,
+) -> io::Result<()> {
     let error = Value::from(Error::new(why)).encoded(Version::Resp2);
     socket.write_all(rest).await?;
     socket.write_all(&error).await?;
     socket.shutdown().await?;
-    tokio::io::copy(&mut socket, &mut tokio::io::sink())
+    tokio::io::copy(&mut from, &mut tokio::io::sink())
         .await
         .map(drop)
 }
@@ -139,11 +157,15 @@ impl Connection {
         }
     }
 
-    pub async fn serve(mut self, mut socket: TcpStream) -> io::Result<()> {
+    /// `is_buffered`: with TLS.
+    pub async fn serve(
+        mut self,
+        mut socket: (Reader, Writer),
+        is_buffered: bool,
+    ) -> io::Result<()> {
         let address = self.session.client.address;
-        socket.set_nodelay(true)?;
-        let Some(why) = self.exchange(&mut socket).await? else {
-            return Ok(());
+        let Some(why) = self.exchange(&mut socket, is_buffered).await? else {
+            return timeout(LAST_WORDS, socket.1.shutdown()).await?;
         };
         warn!("closed the connection of the client at {address}: {why}");
         // From here on, its memory is not counted.
@@ -156,8 +178,12 @@ impl Connection {
     }
 
     /// Returns the reason if the client exceeds a limit.
-    async fn exchange(&mut self, socket: &mut TcpStream) -> io::Result<Option<String>> {
-        let (mut from, mut to) = socket.split();
+    async fn exchange(
+        &mut self,
+        (from, to): &mut (Reader, Writer),
+        is_buffered: bool,
+    ) -> io::Result<Option<String>> {
+        let (mut must_flush, mut known_at) = (false, Instant::now());
         // Once, because each new wait takes a lock.
         let inbox = self.inbox.clone();
         let (mut stopped, mut exceeded) = (pin!(inbox.closed()), pin!(self.share.exceeded()));
@@ -165,7 +191,21 @@ impl Connection {
             self.begin_commands();
             self.ask_next();
             self.write_replies();
-            if self.is_killed || (self.closing && self.slots.is_empty() && self.output.is_empty()) {
+            let is_stranger = self.session.right.is_none();
+            if !is_stranger {
+                known_at = self.now;
+            } else if self.input.len().max(self.parser.wanted())
+                + self.parser.memory()
+                + self.reply_bytes
+                > STRANGER_BYTES
+            {
+                return Ok(Some(format!(
+                    "before AUTH, at most {STRANGER_BYTES} bytes are accepted"
+                )));
+            }
+            if self.is_killed
+                || (self.closing && self.slots.is_empty() && self.output.is_empty() && !must_flush)
+            {
                 return Ok(None);
             }
             // A client that leaves during WAIT must be noticed.
@@ -182,8 +222,14 @@ impl Connection {
                 biased;
                 () = &mut stopped => return Err(io::Error::other("the server has stopped")),
                 () = &mut exceeded => return Ok(Some(self.share.why_closed())),
-                written = to.write_buf(&mut self.output), if !self.output.is_empty() => {
-                    self.session.registry.counts.output_bytes.add(written? as u64); }
+                () = async { sleep_until((known_at + STRANGER_TIME).into()).await }, if is_stranger => {
+                    return Ok(Some(format!("it has given no password within {STRANGER_TIME:?}")));
+                }
+                written = send(to, &mut self.output), if must_flush || !self.output.is_empty() => {
+                    let written = written?;
+                    must_flush = is_buffered && written > 0;
+                    self.session.registry.counts.output_bytes.add(written as u64);
+                }
                 Some(answer) = self.received.recv() => {
                     self.now = Instant::now();
                     self.on_answer(answer);
@@ -299,19 +345,31 @@ impl Connection {
                 self.is_paused = request.pauses();
                 self.waiting.push_back(Waiting { slot, request });
             }
-            Begun::Info(sections) => {
-                let answers = self.session.client.answers.clone();
+            Begun::Inquiry(mut inquiry) => {
+                if let Inquiry::Backup(entry) = &mut inquiry {
+                    *entry = self.written;
+                }
                 // The channel closes with the server.
-                self.inbox.send(Event::Info {
-                    slot,
-                    sections,
-                    answers,
-                });
+                self.inbox.send(Event::Inquiry(
+                    inquiry,
+                    Asker {
+                        slot,
+                        answers: self.session.client.answers.clone(),
+                    },
+                ));
             }
             Begun::Quit => {
                 self.closing = true;
                 self.finish_with(slot, &Value::OK);
             }
+        }
+        if self.session.wrong_passwords >= STRANGER_ATTEMPTS
+            && !std::mem::replace(&mut self.closing, true)
+        {
+            warn!(
+                "closed the connection of the client at {}: it gave {STRANGER_ATTEMPTS} wrong passwords",
+                self.session.client.address
+            );
         }
         Some(row.name)
     }

@@ -1,16 +1,23 @@
 //! Accepts Redis clients, as many as `maxclients` allows.
 
-use super::connection::Connection;
+use super::connection::{Connection, LAST_WORDS, STRANGER_TIME, say_why};
 use super::registry::Registry;
 use crate::accept;
 use crate::host::Inbox;
-use std::io::{Read as _, Write as _};
+use crate::security::tls::{self, Caller, Tls};
+use std::io::{self, Read as _, Write as _};
 use std::sync::Arc;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::Semaphore;
+use tokio::time::timeout;
 use tracing::debug;
 
-pub async fn accept(listener: TcpListener, inbox: Inbox, registry: Arc<Registry>) {
+pub async fn accept(
+    listener: TcpListener,
+    tls: Option<Arc<Tls>>,
+    inbox: Inbox,
+    registry: Arc<Registry>,
+) {
     let places = Arc::new(Semaphore::new(registry.maxclients as usize));
     for id in 1.. {
         let (socket, address) = accept::next(&listener, "a client").await;
@@ -20,13 +27,23 @@ pub async fn accept(listener: TcpListener, inbox: Inbox, registry: Arc<Registry>
             continue;
         };
         let connection = Connection::new(id, address, inbox.clone(), &registry);
+        let tls = tls.clone();
         tokio::spawn(async move {
-            if let Err(error) = connection.serve(socket).await {
+            if let Err(error) = serve(connection, socket, tls.as_deref()).await {
                 debug!("lost the client at {address}: {error}");
             }
             drop(place);
         });
     }
+}
+
+async fn serve(connection: Connection, socket: TcpStream, tls: Option<&Tls>) -> io::Result<()> {
+    if tls.is_some() && !timeout(STRANGER_TIME, tls::is_offered(&socket)).await?? {
+        let socket = tls::accept(socket, None, Caller::Client).await?;
+        return timeout(LAST_WORDS, say_why(socket, b"", "this server needs TLS")).await?;
+    }
+    let socket = timeout(STRANGER_TIME, tls::accept(socket, tls, Caller::Client)).await??;
+    connection.serve(socket, tls.is_some()).await
 }
 
 /// At once, because the connection takes a file from the reserve. The client may have left.

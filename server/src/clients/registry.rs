@@ -4,6 +4,8 @@ use super::budget::Budget;
 use super::slowlog::Slowlog;
 use crate::host::Answer;
 use crate::host::timed::calendar;
+use crate::operators::stats::Histogram;
+use crate::security::passwords::Passwords;
 use bytes::Bytes;
 use flotilla_cache::{Config, NamedSettings, RedisCommand};
 use flotilla_redis::{COMMANDS, Command, Error, Outcome, Value, Version, integer, quoted};
@@ -21,6 +23,7 @@ pub struct Registry {
     pub maxclients: u64,
     pub budget: Arc<Budget>,
     pub slowlog: Slowlog,
+    pub passwords: Passwords,
     pub counts: Counts,
     /// False as long as the server does not know.
     is_level_one: AtomicBool,
@@ -39,6 +42,7 @@ pub struct Counts {
     pub input_bytes: Counter,
     pub output_bytes: Counter,
     pub errors: Counter,
+    pub durations: Histogram,
     /// In the order of the table.
     pub commands: Vec<CommandCounts>,
 }
@@ -51,12 +55,13 @@ pub struct CommandCounts {
     pub micros: Counter,
 }
 
+/// Only the thread of the loop adds to it, so that needs no locked instruction.
 #[derive(Debug, Default)]
 pub struct Counter(AtomicU64);
 
 impl Counter {
     pub fn add(&self, more: u64) {
-        self.0.fetch_add(more, Relaxed);
+        self.0.store(self.get() + more, Relaxed);
     }
 
     pub fn get(&self) -> u64 {
@@ -105,12 +110,18 @@ impl Counts {
 }
 
 impl Registry {
-    pub fn new(address: SocketAddr, maxclients: u64, budget: Arc<Budget>) -> Arc<Registry> {
+    pub fn new(
+        address: SocketAddr,
+        maxclients: u64,
+        budget: Arc<Budget>,
+        passwords: Passwords,
+    ) -> Arc<Registry> {
         let commands = COMMANDS.iter().map(|_| CommandCounts::default()).collect();
         Arc::new(Registry {
             address,
             maxclients,
             budget,
+            passwords,
             slowlog: Slowlog::new(),
             counts: Counts {
                 commands,
@@ -229,6 +240,7 @@ impl Registry {
     ) {
         let counts = &self.counts.commands[row.number()];
         counts.calls.add(1);
+        self.counts.durations.add(took);
         counts.micros.add(took.as_micros() as u64);
         if reply.starts_with(b"-") {
             counts.failed.add(1);

@@ -4,7 +4,11 @@ use super::config;
 use super::registry::{Client, Registry, protocol};
 use super::request::{Purpose, Request, Wait, Words, undone};
 use super::transaction::Transaction;
+use crate::cluster::note::Order;
+use crate::host::Inquiry;
+use crate::operators::backup::Backup;
 use crate::operators::info::REDIS_VERSION;
+use crate::security::passwords::Right;
 use bytes::Bytes;
 use flotilla_cache::{Answer, Found, Operation, Query, RedisCommand};
 use flotilla_redis::{
@@ -22,6 +26,11 @@ pub struct Session {
     pub version: Version,
     database: u8,
     pub transaction: Transaction,
+    /// `None` until it has given a password.
+    pub right: Option<Right>,
+    pub wrong_passwords: u32,
+    /// The backup that it fetches.
+    pub backup: Option<Box<Backup>>,
 }
 
 /// What is left to do for a command.
@@ -29,8 +38,7 @@ pub struct Session {
 pub enum Begun {
     Reply(Value),
     Request(Request),
-    /// Ask the host loop for these sections.
-    Info(Vec<Bytes>),
+    Inquiry(Inquiry),
     Quit,
 }
 
@@ -55,6 +63,9 @@ impl Drop for Session {
 impl Session {
     pub fn new(registry: Arc<Registry>, client: Arc<Client>) -> Session {
         Session {
+            right: registry.passwords.first_right(),
+            wrong_passwords: 0,
+            backup: None,
             registry,
             client,
             version: Version::Resp2,
@@ -78,6 +89,8 @@ impl Session {
     }
 
     pub fn begin(&mut self, row: &'static Command, command: RedisCommand) -> Result<Begun, Error> {
+        self.check_right(row, &command.words)
+            .inspect_err(|_| self.transaction.refused())?;
         self.registry.begun(&self.client, row, &command);
         if self.transaction.queued().is_some() && !acts_at_once(row) {
             let added =
@@ -94,10 +107,87 @@ impl Session {
         })
     }
 
+    fn check_right(&self, row: &Command, words: &[Bytes]) -> Result<(), Error> {
+        if self.right == Some(Right::Operate) {
+            return Ok(());
+        }
+        match (self.right, Right::needed(row, words)) {
+            (None, Some(_)) => Err(no_password()),
+            (own, Some(needed)) if own < Some(needed) => Err(Error(format!(
+                "NOPERM '{}' needs a password that may {}",
+                row.name,
+                needed.verb()
+            ))),
+            _ => Ok(()),
+        }
+    }
+
+    /// The password alone decides. Without any, there is only the default user, who needs none.
+    fn auth(&mut self, args: &[Bytes]) -> Result<(), Error> {
+        let right = match (args, self.registry.passwords.are_set()) {
+            ([_], false) => {
+                return Err(Error::new(
+                    "AUTH <password> called without any password configured for the default user. Are you sure your configuration is correct?",
+                ));
+            }
+            ([user, _], false) => self.right.filter(|_| user == "default"),
+            ([password] | [_, password], true) => self.registry.passwords.right_of(password),
+            _ => return Err(Error::syntax()),
+        };
+        if right.is_none() {
+            self.wrong_passwords += u32::from(self.registry.passwords.are_set());
+            return Err(Error(
+                "WRONGPASS invalid username-password pair or user is disabled.".into(),
+            ));
+        }
+        if right < Some(Right::Operate) {
+            self.registry.stop_monitor(&self.client);
+        }
+        self.right = right;
+        Ok(())
+    }
+
+    fn operator_command(&mut self, args: &[Bytes]) -> Result<Begun, Error> {
+        let node = |word: &Bytes| {
+            u32::try_from(integer(word)?)
+                .ok()
+                .filter(|node| *node > 0)
+                .ok_or_else(|| Error::new("servers are numbered from 1"))
+        };
+        Ok(Begun::Inquiry(
+            match (&args[0].to_ascii_uppercase()[..], &args[1..]) {
+                (b"STATUS", []) => Inquiry::Status,
+                (b"TRANSFER", to @ ([] | [_])) => {
+                    Inquiry::Order(Order::Transfer(to.first().map(node).transpose()?))
+                }
+                (b"CHANGE", changes @ [_, ..]) if changes.len() % 2 == 0 => {
+                    let (mut add, mut remove) = (Vec::new(), Vec::new());
+                    for [verb, given] in changes.as_chunks().0 {
+                        match &verb.to_ascii_uppercase()[..] {
+                            b"ADD" => add.push(node(given)?),
+                            b"REMOVE" => remove.push(node(given)?),
+                            _ => return Err(Error::syntax()),
+                        }
+                    }
+                    Inquiry::Order(Order::Change { add, remove })
+                }
+                // The connection fills in the entry of its latest write.
+                (b"BACKUP", []) => Inquiry::Backup(Index::ZERO),
+                (b"BACKUP", [next]) if next.eq_ignore_ascii_case(b"NEXT") => {
+                    let piece = self.backup.as_mut().and_then(Iterator::next);
+                    self.backup.take_if(|_| piece.is_none());
+                    return Ok(Value::from(piece).into());
+                }
+                _ => return Err(Error::subcommand("flotilla", &args[0])),
+            },
+        ))
+    }
+
     fn run(&mut self, command: ServerCommand, args: &[Bytes]) -> Result<Begun, Error> {
         let is_open = self.transaction.queued().is_some();
         match command {
-            ServerCommand::Auth => auth(args)?,
+            ServerCommand::Auth => self.auth(args)?,
+            ServerCommand::Flotilla => return self.operator_command(args),
             ServerCommand::Client => return self.client_command(args).map(Begun::Reply),
             ServerCommand::Config => return config::config(args, &self.registry),
             ServerCommand::Discard if !is_open => return Err(Error::new("DISCARD without MULTI")),
@@ -107,7 +197,7 @@ impl Session {
             ServerCommand::Exec if !is_open => return Err(Error::new("EXEC without MULTI")),
             ServerCommand::Exec => return self.transaction.execute().map(Begun::Request),
             ServerCommand::Hello => return self.hello(args).map(Begun::Reply),
-            ServerCommand::Info => return Ok(Begun::Info(args.to_vec())),
+            ServerCommand::Info => return Ok(Begun::Inquiry(Inquiry::Info(args.to_vec()))),
             ServerCommand::Monitor => self.registry.start_monitor(&self.client),
             ServerCommand::Multi if is_open => {
                 return Err(Error::new("MULTI calls can not be nested"));
@@ -134,6 +224,7 @@ impl Session {
 
     fn reset(&mut self) -> Value {
         (self.version, self.database, self.transaction) = Default::default();
+        (self.right, self.backup) = (self.registry.passwords.first_right(), None);
         self.client.details().name.clear();
         self.registry.stop_monitor(&self.client);
         Value::status("RESET")
@@ -154,7 +245,9 @@ impl Session {
         let mut options = args.get(1..).unwrap_or_default();
         while let Some(option) = options.split_off_first() {
             match &option.to_ascii_uppercase()[..] {
-                b"AUTH" if options.len() >= 2 => auth(options.split_off(..2).unwrap_or_default())?,
+                b"AUTH" if options.len() >= 2 => {
+                    self.auth(options.split_off(..2).unwrap_or_default())?
+                }
                 b"SETNAME" if !options.is_empty() => {
                     self.client.details().name =
                         name(options.split_off_first().map_or(&[], |name| name))?
@@ -167,6 +260,7 @@ impl Session {
                 }
             }
         }
+        self.right.ok_or_else(no_password)?;
         self.version = version;
         Ok(Value::fields([
             ("server", Value::text("flotilla")),
@@ -320,10 +414,10 @@ fn acts_at_once(row: &Command) -> bool {
 
 /// Refuses what the connection can't answer alone and at once.
 fn check_queued(row: &Command, words: &[Bytes]) -> Result<(), Error> {
-    use ServerCommand::{Config, Hello, Info, Monitor, Wait, WaitAof};
+    use ServerCommand::{Config, Flotilla, Hello, Info, Monitor, Wait, WaitAof};
     match row.run {
         Run::Server(Config) if words[1].eq_ignore_ascii_case(b"GET") => Ok(()),
-        Run::Server(Config | Hello | Info | Monitor | Wait | WaitAof) => {
+        Run::Server(Config | Flotilla | Hello | Info | Monitor | Wait | WaitAof) => {
             Err(Error::new("this command can't be part of a transaction"))
         }
         _ => Ok(()),
@@ -340,18 +434,8 @@ fn plain(answer: Answer, version: Version) -> Bytes {
     reply.encoded(version)
 }
 
-/// The default user needs no password, and there is no other.
-fn auth(args: &[Bytes]) -> Result<(), Error> {
-    match args {
-        [_] => Err(Error::new(
-            "AUTH <password> called without any password configured for the default user. Are you sure your configuration is correct?",
-        )),
-        [user, _] if user == "default" => Ok(()),
-        [_, _] => Err(Error(
-            "WRONGPASS invalid username-password pair or user is disabled.".into(),
-        )),
-        _ => Err(Error::syntax()),
-    }
+fn no_password() -> Error {
+    Error("NOAUTH Authentication required.".into())
 }
 
 /// It stands in a line of CLIENT LIST.

@@ -12,25 +12,28 @@
 //! Since version 3, both sides send [`Frame::Echo`] four times a second. After a partition, TCP would wait for up to
 //! two minutes before it tries again, so a server replaces a connection that stays silent for a second.
 
+use super::network::Network;
 use crate::accept;
+use crate::clients::registry::lock;
 use crate::host::{Event, Inbox};
+use crate::security::tls::{self, Caller};
 use bytes::{Buf, BytesMut};
 use flotilla_replica::{Envelope, Request, Response};
 use flotilla_types::{ClusterId, NodeId};
 use serde::{Deserialize, Serialize};
 use std::io;
-use std::net::SocketAddr;
+
 use std::ops::RangeInclusive;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
+
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{Semaphore, mpsc};
 use tokio::task::AbortHandle;
 use tokio::time::{Instant, Interval, MissedTickBehavior, interval_at, sleep, timeout};
-use tracing::{debug, info, warn};
+use tracing::warn;
 
 /// The last byte is the version of the protocol that this server writes: of the messages, and of the
 /// commands in them.
@@ -50,8 +53,11 @@ const TOO_OLD: &str = "is too old for version";
 pub const MAX_FRAME: usize = 80 << 20;
 
 const RECONNECT_PAUSE: Duration = Duration::from_millis(50);
-/// After the other server has refused the connection. Only a person can change that.
-const REFUSED_PAUSE: Duration = Duration::from_secs(5);
+/// After the other server has refused the connection. Its address or its certificate may be about to change.
+const REFUSED_PAUSE: Duration = Duration::from_millis(500);
+/// A server that is gone for good costs one lookup in this time.
+const LONGEST_PAUSE: Duration = Duration::from_millis(250);
+const REFUSAL_LOG_PAUSE: Duration = Duration::from_secs(10);
 const HELLO_TIMEOUT: Duration = Duration::from_secs(5);
 const ECHO_INTERVAL: Duration = Duration::from_millis(250);
 /// How many intervals of silence a server accepts that has connected, and one that has accepted.
@@ -72,6 +78,8 @@ pub enum Frame {
     /// Follows the greeting since version 3. It comes back if the greeting was accepted. Later ones show that the
     /// connection works.
     Echo,
+    /// Since version 3: see `note.rs`.
+    Note(String),
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -171,11 +179,7 @@ impl Link {
 }
 
 /// Starts the sending half. It ends with its link, or with the receiving half.
-fn start_writer(
-    socket: OwnedWriteHalf,
-    (version, echoes): (u8, bool),
-    reader: &mut Reader,
-) -> Link {
+fn start_writer(socket: tls::Writer, (version, echoes): (u8, bool), reader: &mut Reader) -> Link {
     let (to_writer, buffers) = mpsc::unbounded_channel::<Vec<u8>>();
     let unsent = Arc::new(AtomicUsize::new(0));
     reader.writer =
@@ -189,7 +193,7 @@ fn start_writer(
 }
 
 async fn write(
-    mut socket: OwnedWriteHalf,
+    mut socket: tls::Writer,
     mut buffers: mpsc::UnboundedReceiver<Vec<u8>>,
     unsent: Arc<AtomicUsize>,
     echoes: bool,
@@ -206,6 +210,7 @@ async fn write(
             }
             _ = ticks.tick(), if echoes => socket.write_all(&echo).await?,
         }
+        socket.flush().await?;
     }
 }
 
@@ -225,7 +230,7 @@ pub(crate) fn greeting(hello: Hello, version: u8) -> Vec<u8> {
 
 /// Reads frames until the connection ends.
 struct Reader {
-    socket: OwnedReadHalf,
+    socket: tls::Reader,
     input: BytesMut,
     /// After how many ticks without a byte it gives up.
     silence: Option<u32>,
@@ -240,7 +245,7 @@ impl Drop for Reader {
 }
 
 impl Reader {
-    fn new(socket: OwnedReadHalf) -> Reader {
+    fn new(socket: tls::Reader) -> Reader {
         Reader {
             socket,
             input: BytesMut::new(),
@@ -285,7 +290,7 @@ impl Reader {
         let found = self.input.split_to(MAGIC.len());
         let (name, version) = (&found[..8], found[8]);
         let why = if name != &MAGIC[..8] {
-            "it is not a Flotilla server; Redis clients use the port in `listen`".into()
+            "it is not a Flotilla server, or only one of both has `tls.dir`; Redis clients use the port in `listen`".into()
         } else if version > *READABLE.end() {
             format!("{own} {TOO_OLD} {version} of the protocol: upgrade {own} first")
         } else if version < *READABLE.start() {
@@ -300,16 +305,17 @@ impl Reader {
 }
 
 /// Connects to another server again and again.
-pub async fn connect(hello: Hello, address: SocketAddr, inbox: Inbox) {
+pub(crate) async fn connect(hello: Hello, network: Arc<Network>, inbox: Inbox) {
     let Hello { to, traffic, .. } = hello;
+    let (mut logged, mut failures) = (None, 0);
     loop {
-        let opened = match open(hello, address, *READABLE.end()).await {
-            Err(why) if why.contains(TOO_OLD) => open(hello, address, FIRST_RELEASED).await,
+        let opened = match open(hello, &network, *READABLE.end()).await {
+            Err(why) if why.contains(TOO_OLD) => open(hello, &network, FIRST_RELEASED).await,
             opened => opened,
         };
+        failures += 1;
         let refused = match opened {
             Ok(Some((link, reader))) => {
-                debug!(%to, %address, "connected");
                 if !inbox.send(Event::Connected { to, traffic, link }) {
                     return;
                 }
@@ -317,32 +323,54 @@ pub async fn connect(hello: Hello, address: SocketAddr, inbox: Inbox) {
                 if !inbox.send(Event::Disconnected { to, traffic }) {
                     return;
                 }
-                debug!(%to, "connection ended");
+                failures = 0;
                 refused
             }
             opened => opened.map(|_| ()),
         };
-        if let Err(why) = refused {
-            warn!("{to} at {address} refused the connection: {why}");
+        let refused = refused.err();
+        if let Some(why) = &refused {
+            if traffic == Traffic::Messages && refused != logged {
+                warn!(
+                    "{to} at {} refused the connection: {why}",
+                    network.address(to)
+                );
+            }
             sleep(REFUSED_PAUSE).await;
         }
-        sleep(RECONNECT_PAUSE).await;
+        logged = refused;
+        sleep(if failures < 100 {
+            RECONNECT_PAUSE
+        } else {
+            LONGEST_PAUSE
+        })
+        .await;
     }
+}
+
+/// Whether settings or certificates are wrong, and not the connection lost.
+fn is_refusal(error: &io::Error) -> bool {
+    matches!(
+        error.kind(),
+        io::ErrorKind::Other | io::ErrorKind::InvalidData
+    )
 }
 
 /// Greets the other server. `None` if it can't be reached; the error says why it refuses.
 async fn open(
     hello: Hello,
-    address: SocketAddr,
+    network: &Network,
     version: u8,
 ) -> Result<Option<(Link, Reader)>, String> {
     let patience = ECHO_INTERVAL * SILENCE_CONNECTED;
-    let Ok(Ok(socket)) = timeout(patience, TcpStream::connect(address)).await else {
-        return Ok(None);
+    // A lookup and a handshake take several round trips.
+    let (socket, writer) = match timeout(2 * patience, network.dial(hello.to)).await {
+        Ok(Ok(halves)) => halves,
+        Ok(Err(error)) if error.kind() == io::ErrorKind::InvalidData => {
+            return Err(format!("TLS failed: {error}"));
+        }
+        Ok(Err(_)) | Err(_) => return Ok(None),
     };
-    // Frames are small and urgent.
-    let _ = socket.set_nodelay(true);
-    let (socket, writer) = socket.into_split();
     let mut reader = Reader::new(socket);
     let mut link = start_writer(writer, (version, version > FIRST_RELEASED), &mut reader);
     link.buffer = greeting(hello, version);
@@ -357,7 +385,7 @@ async fn open(
         Ok(Ok(Some(Frame::Echo))) => Ok(Some((link, reader))),
         Ok(Ok(Some(Frame::Refused(why)))) => Err(why),
         Ok(Ok(Some(_))) => Err("it sent a frame of the wrong kind".into()),
-        Ok(Err(error)) if error.kind() == io::ErrorKind::Other => Err(error.to_string()),
+        Ok(Err(error)) if is_refusal(&error) => Err(error.to_string()),
         Ok(Ok(None) | Err(_)) | Err(_) => Ok(None),
     }
 }
@@ -371,38 +399,38 @@ async fn take_responses(to: NodeId, mut reader: Reader, inbox: &Inbox) -> Result
             }
             Ok(Some(Frame::Echo)) => {}
             Ok(Some(Frame::Refused(why))) => return Err(why),
-            Ok(Some(Frame::Hello(_) | Frame::Message(_) | Frame::Request(_))) => {
+            Ok(Some(Frame::Hello(_) | Frame::Message(_) | Frame::Request(_) | Frame::Note(_))) => {
                 return Err("it sent a frame of the wrong kind".into());
             }
-            Err(error) if error.kind() == io::ErrorKind::Other => return Err(error.to_string()),
+            Err(error) if is_refusal(&error) => return Err(error.to_string()),
             Ok(None) | Err(_) => return Ok(()),
         }
     }
 }
 
-/// Accepts connections of the other servers.
-pub async fn accept(hello: Hello, listener: TcpListener, inbox: Inbox) {
-    accept_at_most(Semaphore::MAX_PERMITS, hello, listener, inbox).await;
-}
-
-/// Like [`accept()`]. Further connections wait.
-pub(crate) async fn accept_at_most(
+/// Accepts this many connections of the other servers. Further ones wait.
+pub(crate) async fn accept(
     connections: usize,
-    hello: Hello,
+    network: Arc<Network>,
     listener: TcpListener,
     inbox: Inbox,
 ) {
+    let logged = Arc::new(Mutex::new((String::new(), Instant::now())));
     let places = Arc::new(Semaphore::new(connections));
     for connection in (1..).map(Connection) {
         let place = Arc::clone(&places).acquire_owned().await;
         let ((socket, address), inbox) = (accept::next(&listener, "a server").await, inbox.clone());
+        let (network, logged) = (Arc::clone(&network), Arc::clone(&logged));
         tokio::spawn(async move {
-            match receive(hello, socket, connection, &inbox).await {
-                // A server that ends may not have read its last echo.
-                Err(error) if error.kind() != io::ErrorKind::ConnectionReset => {
-                    warn!("closed the connection from {address}: {error}")
+            if let Err(error) = receive(&network, socket, connection, &inbox).await
+                && is_refusal(&error)
+            {
+                // The other side tries again and again.
+                let (why, mut logged) = (error.to_string(), lock(&logged));
+                if logged.0 != why || logged.1.elapsed() > REFUSAL_LOG_PAUSE {
+                    warn!("closed the connection from {address}: {why}");
+                    *logged = (why, Instant::now());
                 }
-                _ => {}
             }
             inbox.send(Event::Closed { connection });
             drop(place);
@@ -424,18 +452,22 @@ async fn greet(own: Hello, reader: &mut Reader) -> io::Result<(Hello, u8)> {
         );
         return Err(io::Error::other(why));
     }
-    info!("{} connected", hello.from);
+
     Ok((hello, version))
 }
 
 async fn receive(
-    own: Hello,
+    network: &Network,
     socket: TcpStream,
     connection: Connection,
     inbox: &Inbox,
 ) -> io::Result<()> {
-    let _ = socket.set_nodelay(true);
-    let (socket, mut writer) = socket.into_split();
+    let own = network.hello(network.node, Traffic::Messages);
+    let (socket, mut writer) = timeout(
+        HELLO_TIMEOUT,
+        tls::accept(socket, network.tls.as_deref(), Caller::Server),
+    )
+    .await??;
     let mut reader = Reader::new(socket);
     let (Hello { from, traffic, .. }, version) = match greet(own, &mut reader).await {
         Ok(greeting) => greeting,
@@ -443,7 +475,7 @@ async fn receive(
             let mut refusal = Vec::new();
             encode(&Frame::Refused(error.to_string()), &mut refusal);
             // It may have left.
-            let _ = writer.write_all(&refusal).await;
+            let _ = (writer.write_all(&refusal).await, writer.flush().await);
             return Err(error);
         }
     };
@@ -471,6 +503,9 @@ async fn receive(
         let is_running = match (traffic, frame) {
             (_, Frame::Echo) => true,
             (Traffic::Messages, Frame::Message(envelope)) => inbox.send(Event::Message(envelope)),
+            (Traffic::Messages, Frame::Note(note)) => {
+                serde_json::from_str(&note).map_or(true, |note| inbox.send(Event::Note(from, note)))
+            }
             (Traffic::Requests, Frame::Request(request)) => inbox.send(Event::Request(request)),
             _ => return Err(io::Error::other("it sent a frame of the wrong kind")),
         };

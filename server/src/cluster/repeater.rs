@@ -4,17 +4,20 @@
 //! servers would take that for a failure. A network may duplicate any message, so the copies break no rule. They have
 //! old rounds, and extend no lease.
 
-use crate::cluster::peer::{self, Frame, Hello, Traffic};
+use super::network::Network;
+use super::peer::{self, Frame, Traffic};
+use crate::security::tls::Writer;
 use flotilla_raft::{AppendOutcome, Message};
 use flotilla_replica::Envelope;
-use flotilla_types::{ClusterId, NodeId, Term};
+use flotilla_types::{NodeId, Term};
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
-use std::io::{self, Write as _};
-use std::net::{SocketAddr, TcpStream};
+use std::io;
 use std::sync::{Arc, Mutex, MutexGuard, Weak};
 use std::thread;
 use std::time::{Duration, Instant};
+use tokio::io::AsyncWriteExt as _;
+use tokio::time::{sleep, timeout};
 
 /// A loop that is busy for longer may never continue, so the others should elect a leader.
 const LONGEST_STEP: Duration = Duration::from_secs(10);
@@ -36,27 +39,24 @@ fn lock(latest: &Mutex<Latest>) -> MutexGuard<'_, Latest> {
 }
 
 impl Repeater {
-    /// `servers` are the addresses of all, n1 first.
-    pub fn start(
-        cluster: ClusterId,
-        servers: Vec<SocketAddr>,
-        interval: Duration,
-    ) -> io::Result<Repeater> {
+    pub fn start(network: Arc<Network>, interval: Duration) -> io::Result<Repeater> {
         let latest = Arc::new(Mutex::new(Latest {
             turn: Instant::now(),
             leader: Default::default(),
             messages: BTreeMap::new(),
         }));
         let sender = Sender {
-            cluster,
-            servers,
+            network,
             interval,
             sockets: BTreeMap::new(),
         };
         let shared = Arc::downgrade(&latest);
+        let runtime = tokio::runtime::Builder::new_current_thread()
+            .enable_all()
+            .build()?;
         thread::Builder::new()
             .name("repeater".into())
-            .spawn(move || sender.run(&shared))?;
+            .spawn(move || runtime.block_on(sender.run(&shared)))?;
         Ok(Repeater(latest))
     }
 
@@ -86,14 +86,13 @@ impl Repeater {
 
 /// It has connections of its own, because the loop's thread serves the others.
 struct Sender {
-    cluster: ClusterId,
-    servers: Vec<SocketAddr>,
+    network: Arc<Network>,
     interval: Duration,
-    sockets: BTreeMap<NodeId, TcpStream>,
+    sockets: BTreeMap<NodeId, Writer>,
 }
 
 impl Sender {
-    fn run(mut self, latest: &Weak<Mutex<Latest>>) {
+    async fn run(mut self, latest: &Weak<Mutex<Latest>>) {
         let mut used = Instant::now();
         while let Some(late) = latest
             .upgrade()
@@ -101,7 +100,10 @@ impl Sender {
         {
             for envelope in late {
                 let to = envelope.to;
-                if self.send(envelope).is_err() {
+                if !matches!(
+                    timeout(4 * self.interval, self.send(envelope)).await,
+                    Ok(Ok(()))
+                ) {
                     self.sockets.remove(&to);
                 }
                 used = Instant::now();
@@ -110,7 +112,7 @@ impl Sender {
             if used.elapsed() > LONGEST_STEP / 2 {
                 self.sockets.clear();
             }
-            thread::sleep(self.interval);
+            sleep(self.interval).await;
         }
     }
 
@@ -124,29 +126,21 @@ impl Sender {
             .collect()
     }
 
-    fn send(&mut self, envelope: Envelope) -> io::Result<()> {
-        let (from, to, mut bytes) = (envelope.from, envelope.to, Vec::new());
+    async fn send(&mut self, envelope: Envelope) -> io::Result<()> {
+        let (to, mut bytes) = (envelope.to, Vec::new());
         let socket = match self.sockets.entry(to) {
             Entry::Occupied(known) => known.into_mut(),
             Entry::Vacant(place) => {
-                let hello = Hello {
-                    cluster: self.cluster,
-                    from,
-                    to,
-                    traffic: Traffic::Messages,
-                };
-                bytes = peer::greeting(hello, *peer::READABLE.end());
-                let socket = TcpStream::connect_timeout(
-                    &self.servers[to.0 as usize - 1],
-                    2 * self.interval,
-                )?;
-                socket.set_nodelay(true)?;
-                socket.set_nonblocking(true)?;
-                place.insert(socket)
+                bytes = peer::greeting(
+                    self.network.hello(to, Traffic::Messages),
+                    *peer::READABLE.end(),
+                );
+                place.insert(self.network.dial(to).await?.1)
             }
         };
         peer::encode(&Frame::Message(envelope), &mut bytes);
-        socket.write_all(&bytes)
+        socket.write_all(&bytes).await?;
+        socket.flush().await
     }
 }
 
@@ -155,18 +149,16 @@ mod tests {
     use super::*;
     use bytes::BytesMut;
     use flotilla_raft::AppendResponse;
-    use flotilla_types::{Incarnation, Index};
+    use flotilla_types::{ClusterId, Incarnation, Index};
     use std::io::Read as _;
     use std::net::TcpListener;
 
     #[test]
     fn while_the_loop_is_busy_the_latest_answer_is_sent_again() -> io::Result<()> {
         let other = TcpListener::bind("127.0.0.1:0")?;
-        let repeater = Repeater::start(
-            ClusterId(1),
-            vec![other.local_addr()?],
-            Duration::from_millis(20),
-        )?;
+        let network = Network::new(ClusterId(1), NodeId(2), None);
+        network.set_address(NodeId(1), &other.local_addr()?.to_string());
+        let repeater = Repeater::start(network, Duration::from_millis(20))?;
         let (clock, outcome) = (
             flotilla_types::Instant::ZERO,
             AppendOutcome::Accepted { matched: Index(5) },

@@ -1,23 +1,27 @@
 //! Starts one server, and starts it again if the cluster continues without its incarnation.
 
+use super::folder;
+use super::operations::Operations;
 use crate::accept;
 use crate::cli::settings::Settings;
 use crate::clients::budget::Budget;
 use crate::clients::listener;
 use crate::clients::registry::Registry;
-use crate::cluster::peer::{self, Hello, Traffic};
+use crate::cluster::bootstrap::is_new_cluster;
+use crate::cluster::network::Network;
 use crate::cluster::repeater::Repeater;
 use crate::host::disk::DiskThreads;
 use crate::host::model::ModelThread;
 use crate::host::timed::{Clock, TimedReplica};
-use crate::host::{self, End, Event, Host, Threads};
+use crate::host::{self, End, Event, Host, Inbox, Threads};
+use crate::operators::http;
 use crate::operators::record::{Recorder, Start};
+use crate::security::tls::Tls;
+use flotilla_cache::HashSecret;
 use flotilla_client::{Calls, Client, Config as ClientConfig};
 use flotilla_raft::EventLevel;
-use flotilla_replica::{ClientId, Replica, StartError};
-use flotilla_storage::{
-    Directory, DirectoryError, Disk, DiskError, DiskOp, Identity, RecoveryError,
-};
+use flotilla_replica::{ClientId, Config, Replica, StartError};
+use flotilla_storage::{Directory, DirectoryError, DiskError, DiskOp, Identity, RecoveryError};
 use flotilla_types::{Duration, Incarnation, Level, NodeId, Rng};
 use std::collections::BTreeMap;
 use std::io;
@@ -49,10 +53,7 @@ pub enum ServeError {
     Recovery(RecoveryError),
     #[error("{} has data already. `init` is only for the servers of a new cluster: start this one with `flotilla serve`", .path.display())]
     NotEmpty { path: PathBuf },
-    #[error(
-        "`servers` lists {given}, but {} belongs to a cluster of {found}. The number of servers can't change yet: \
-         list all {found} again, n1 first", .path.display()
-    )]
+    #[error("{} says {found:?}, but must have the number of servers that founded the cluster, perhaps {given}", .path.display())]
     OtherCount {
         path: PathBuf,
         found: String,
@@ -66,6 +67,8 @@ pub enum ServeError {
     Stopped(String),
     #[error("{0}")]
     System(#[from] io::Error),
+    #[error("{0}")]
+    Tls(String),
 }
 
 /// Prepares the folder of a new server in a new cluster: it has never voted and lost nothing. An
@@ -74,48 +77,31 @@ pub enum ServeError {
 /// # Errors
 /// The folder is not empty, or the disk fails.
 pub fn init(settings: &Settings) -> Result<(), ServeError> {
-    let mut disk = Directory::open(&settings.dir)?;
-    if !disk.list().is_empty() {
-        let path = settings.dir.clone();
-        return Err(ServeError::NotEmpty { path });
+    init_folder(settings, &mut folder::open_empty(settings)?)
+        .map_err(|error| in_folder(error, settings))
+}
+
+/// The core names only the file.
+fn in_folder(error: ServeError, settings: &Settings) -> ServeError {
+    match error {
+        ServeError::Disk(error) => {
+            ServeError::Stopped(format!("{error}, in {}", settings.dir.display()))
+        }
+        other => other,
     }
+}
+
+fn init_folder(settings: &Settings, disk: &mut Directory) -> Result<(), ServeError> {
+    folder::set_founders(disk, settings.servers.len() as u32)?;
     let identity = Identity {
         cluster: settings.cluster,
         node: settings.node,
         incarnation: Incarnation::FIRST,
     };
-    let recovered = flotilla_storage::recover(&disk, identity, &settings.core.storage);
+    let recovered = flotilla_storage::recover(disk, identity, &settings.core.storage);
     let mut log = recovered.map_err(ServeError::Recovery)?.wal;
     // The header of the first segment names the incarnation.
-    execute(&log.append(&[]), &mut disk)?;
-    check_count(settings, &mut disk)
-}
-
-/// Has the number of servers in the cluster.
-const COUNT: &str = "servers";
-
-/// Until the first snapshot, the core takes the members of the cluster from the settings. With
-/// another number, servers would disagree on what a majority is. So the first start decides.
-fn check_count(settings: &Settings, disk: &mut Directory) -> Result<(), ServeError> {
-    let given = settings.servers.len();
-    if !disk.list().iter().any(|file| file.name == COUNT) {
-        // A crash leaves the whole file or none.
-        let new = format!("{COUNT}.tmp");
-        disk.remove(&new)?;
-        disk.append(&new, given.to_string().as_bytes())?;
-        disk.sync(&new)?;
-        disk.rename(&new, COUNT)?;
-        disk.sync_dir()?;
-    }
-    let found = disk.read(COUNT)?;
-    if found == given.to_string() {
-        return Ok(());
-    }
-    Err(ServeError::OtherCount {
-        path: settings.dir.clone(),
-        found: String::from_utf8_lossy(&found).into(),
-        given,
-    })
+    Ok(execute(&log.append(&[]), disk)?)
 }
 
 fn execute(ops: &[DiskOp], disk: &mut Directory) -> Result<(), DiskError> {
@@ -136,15 +122,53 @@ pub fn serve(
             "the first script will stop this server, because it can't reserve 5 GiB of addresses ({error}): raise `ulimit -v`"
         );
     }
-    let mut record = record;
+    serve_in_folder(settings, record, stop).map_err(|error| in_folder(error, settings))
+}
+
+/// With the runtime, all its tasks and connections end. A lookup of a name may go on for long.
+fn in_runtime<T>(task: impl Future<Output = Result<T, ServeError>>) -> Result<T, ServeError> {
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .enable_all()
+        .build()?;
+    let result = runtime.block_on(task);
+    runtime.shutdown_background();
+    result
+}
+
+fn serve_in_folder(
+    settings: &Settings,
+    mut record: Option<&Path>,
+    stop: &watch::Receiver<bool>,
+) -> Result<(), ServeError> {
+    let tls = settings
+        .tls_dir
+        .as_deref()
+        .map(Tls::open)
+        .transpose()
+        .map_err(ServeError::Tls)?
+        .map(Arc::new);
+    let mut disk = Directory::open(&settings.dir)?;
+    folder::make_private(&settings.dir);
+    if settings.bootstrap && !folder::has_data(&settings.dir) {
+        match in_runtime(bootstrap(settings, tls.clone(), stop.clone()))? {
+            None => return Ok(()),
+            Some(true) => {
+                info!("no server has data, so this one founds the cluster with the others");
+                init_folder(settings, &mut disk)?;
+            }
+            Some(false) => info!("the cluster exists, so this server joins it"),
+        }
+    }
     loop {
-        let mut disk = Directory::open(&settings.dir)?;
-        check_count(settings, &mut disk)?;
-        // With the runtime, all tasks and connections of the run end.
-        let runtime = tokio::runtime::Builder::new_current_thread()
-            .enable_all()
-            .build()?;
-        let (end, mut disk) = runtime.block_on(run(settings, disk, record.take(), stop.clone()))?;
+        let founders = folder::founders(settings, &mut disk)?;
+        let end;
+        (end, disk) = in_runtime(run(
+            settings,
+            (disk, founders),
+            tls.clone(),
+            record.take(),
+            stop.clone(),
+        ))?;
         match end {
             End::ShutDown => return Ok(()),
             End::Failed(why) => return Err(ServeError::Stopped(why)),
@@ -152,23 +176,56 @@ pub fn serve(
                 warn!("starts again as a new incarnation");
                 execute(&flotilla_storage::supersede(by), &mut disk)?;
             }
+            End::OtherFounders(count) => folder::set_founders(&mut disk, count)?,
         }
+        drop(disk);
+        disk = Directory::open(&settings.dir)?;
     }
+}
+
+/// Whether the cluster is new. `None` if the server is stopped first.
+async fn bootstrap(
+    settings: &Settings,
+    tls: Option<Arc<Tls>>,
+    mut stop: watch::Receiver<bool>,
+) -> Result<Option<bool>, ServeError> {
+    let (inbox, mut events) = host::inbox();
+    let network = connect(settings, tls, &inbox).await?;
+    tokio::select! {
+      is_new = is_new_cluster(settings, &network, &mut events) => Ok(Some(is_new)),
+      Ok(_) = stop.wait_for(|stop| *stop) => Ok(None),
+    }
+}
+
+/// Opens the ports for other servers and for monitoring.
+async fn connect(
+    settings: &Settings,
+    tls: Option<Arc<Tls>>,
+    inbox: &Inbox,
+) -> Result<Arc<Network>, ServeError> {
+    let peers = match settings.peer_listen {
+        Some(address) => listen("peer_listen", address).await?,
+        None => listen("servers", settings.servers[settings.node.0 as usize - 1]).await?,
+    };
+    if let Some(address) = settings.http {
+        tokio::spawn(http::serve(listen("http", address).await?, inbox.clone()));
+    }
+    Ok(Network::start(settings, tls, peers, inbox))
 }
 
 async fn run(
     settings: &Settings,
-    disk: Directory,
+    (disk, founders): (Directory, u32),
+    tls: Option<Arc<Tls>>,
     record: Option<&Path>,
     mut stop: watch::Receiver<bool>,
 ) -> Result<(End, Directory), ServeError> {
     let (inbox, events) = host::inbox();
-    let peer_address = settings.servers[settings.node.0 as usize - 1];
-    let peers = listen("servers", peer_address).await?;
+    let network = connect(settings, tls.clone(), &inbox).await?;
     let clients = listen("listen", settings.listen).await?;
 
     let clock = Clock::start();
-    let mut start = start(settings, clock);
+    let mut start = start(settings, founders, clock);
     let recorder = match record {
         None => None,
         Some(path) => {
@@ -192,36 +249,16 @@ async fn run(
 
     let disk = DiskThreads::start(disk, &inbox, settings.core.storage.segment_bytes)?;
 
-    let hello = |to, traffic| Hello {
-        cluster: settings.cluster,
-        from: settings.node,
-        to,
-        traffic,
-    };
-    for (address, node) in settings.servers.iter().zip(1..) {
-        if NodeId(node) == settings.node {
-            continue;
-        }
-        for traffic in [Traffic::Messages, Traffic::Requests] {
-            let hello = hello(NodeId(node), traffic);
-            tokio::spawn(peer::connect(hello, *address, inbox.clone()));
-        }
-    }
-    let own = hello(settings.node, Traffic::Messages);
     let servers = settings.servers.len();
-    tokio::spawn(peer::accept_at_most(
-        servers * accept::PER_SERVER,
-        own,
-        peers,
-        inbox.clone(),
-    ));
     let registry = Registry::new(
         settings.listen,
         accept::room_for_clients(settings.maxclients, servers),
         Budget::new(settings.maxmemory_clients as usize),
+        settings.passwords.clone(),
     );
     tokio::spawn(listener::accept(
         clients,
+        tls.filter(|_| settings.tls_clients),
         inbox.clone(),
         Arc::clone(&registry),
     ));
@@ -229,8 +266,9 @@ async fn run(
         std::time::Duration::from_micros(settings.core.raft.heartbeat_interval.as_micros());
     let threads = Threads {
         model: ModelThread::start(settings.model_url.clone(), inbox.clone())?,
-        repeater: Repeater::start(settings.cluster, settings.servers.clone(), interval)?,
+        repeater: Repeater::start(Arc::clone(&network), interval)?,
     };
+    let operations = Operations::new(network, inbox.clone(), settings.dir.clone(), founders);
     tokio::spawn(async move {
         // An error means that no request to stop can come any more.
         if stop.wait_for(|stop| *stop).await.is_ok() {
@@ -248,6 +286,7 @@ async fn run(
         (disk, threads),
         calls,
         registry,
+        operations,
     )
     .run(events)
     .await;
@@ -280,17 +319,20 @@ async fn listen(setting: &'static str, address: SocketAddr) -> Result<TcpListene
     })
 }
 
-fn start(settings: &Settings, clock: Clock) -> Start {
+pub(crate) fn start(settings: &Settings, founders: u32, clock: Clock) -> Start {
     // Only used if the disk is empty or lacks data. Then it must be higher than all earlier ones.
     // If the clock was set back, the cluster says so.
     let since_1970 = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
     let incarnation = Incarnation(since_1970.as_millis() as u64);
     Start {
-        config: settings.core.clone(),
+        config: Config {
+            hash_secret: HashSecret([crate::random(), crate::random()]),
+            ..settings.core.clone()
+        },
         cluster: settings.cluster,
         node: settings.node,
         incarnation: incarnation.max(Incarnation(Incarnation::FIRST.0 + 1)),
-        voters: (1..=settings.servers.len() as u32).map(NodeId).collect(),
+        voters: (1..=founders).map(NodeId).collect(),
         seed: crate::random(),
         at: clock.now(),
         events: match tracing::enabled!(tracing::Level::TRACE) {

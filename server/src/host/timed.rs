@@ -16,27 +16,41 @@ pub struct TimedReplica {
     pub stats: Stats,
 }
 
-/// Microseconds since the start of this run.
+/// Microseconds since the start of this run. It counts the time in which the machine was suspended, or a lease would
+/// outlast it.
 #[derive(Clone, Copy, Debug)]
-pub struct Clock(time::Instant);
+pub struct Clock(time::Duration);
 
 impl Clock {
     #[must_use]
     pub fn start() -> Clock {
-        Clock(time::Instant::now())
+        Clock(since_boot())
     }
 
     #[must_use]
     pub fn now(self) -> Instant {
-        let passed = self.0.elapsed().as_micros();
+        let passed = since_boot().saturating_sub(self.0).as_micros();
         Instant(u64::try_from(passed).expect("no process runs for 2^64 microseconds"))
     }
 
     #[must_use]
     pub fn time_of(self, instant: Instant) -> time::Instant {
-        self.0 + time::Duration::from_micros(instant.0)
+        time::Instant::now() + time::Duration::from_micros(instant.since(self.now()).0)
     }
 }
+
+/// The standard library's clock stands still during a suspend, on Linux and on macOS.
+#[cfg(unix)]
+fn since_boot() -> time::Duration {
+    #[cfg(target_os = "linux")]
+    let now = rustix::time::clock_gettime(rustix::time::ClockId::Boottime);
+    #[cfg(not(target_os = "linux"))]
+    let now = rustix::time::clock_gettime(rustix::time::ClockId::Monotonic);
+    time::Duration::new(now.tv_sec as u64, now.tv_nsec as u32)
+}
+
+#[cfg(not(unix))]
+use processor_time as since_boot;
 
 /// What the machine's calendar clock shows.
 pub fn calendar() -> CalendarTime {

@@ -217,15 +217,7 @@ fn raft(info: &mut Info<'_>) {
         raft.leader()
             .map_or("none".into(), |leader| leader.to_string()),
     );
-    info.add(
-        "raft_vote",
-        match raft.standing() {
-            Standing::Voter => "voter",
-            Standing::Learner => "learner",
-            Standing::NonMember => "non-member",
-            Standing::VoteOnHold => "vote on hold",
-        },
-    );
+    info.add("raft_vote", standing(raft.standing()));
     info.add("raft_term", raft.term());
     info.add("raft_last", raft.log().last().index);
     info.add("raft_commit", raft.commit());
@@ -258,4 +250,13 @@ fn work(info: &mut Info<'_>) {
     info.add("longest_step_us", stats.longest_step.as_micros());
     info.add("model_keys_chosen", stats.model_chosen);
     info.add("model_answers_unusable", stats.model_unusable);
+}
+
+pub fn standing(standing: Standing) -> &'static str {
+    match standing {
+        Standing::Voter => "voter",
+        Standing::Learner => "learner",
+        Standing::NonMember => "non-member",
+        Standing::VoteOnHold => "vote on hold",
+    }
 }

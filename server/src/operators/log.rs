@@ -4,7 +4,7 @@ use flotilla_client::Event as ClientEvent;
 use flotilla_raft::{Event as RaftEvent, FollowReason};
 use flotilla_replica::Event;
 use flotilla_storage::Finding;
-use flotilla_types::{ClusterId, Duration};
+use flotilla_types::{ClusterId, Duration, NodeId};
 use tracing::{debug, error, info, trace, warn};
 
 /// `cluster` is the id in this server's settings.
@@ -12,12 +12,21 @@ pub fn event(event: &Event, cluster: ClusterId) {
     match event {
         Event::Raft(event) => raft_event(event),
         Event::Recovery(finding) => recovery(finding, cluster),
-        Event::Started { last, commit } => info!("last entry {last}, committed up to {commit}"),
+        Event::Started { last, commit } => info!(
+            "the log ends at entry {}, and is committed up to {commit}",
+            last.index
+        ),
         Event::SnapshotTaken { covers, bytes, .. } => {
-            info!("takes a snapshot up to entry {covers}, {bytes} bytes");
+            info!(
+                "takes a snapshot up to entry {}, {bytes} bytes",
+                covers.index
+            );
         }
         Event::RestoreFailed { covers, error } => {
-            error!("can't read the leader's snapshot up to entry {covers}: {error}");
+            error!(
+                "can't read the leader's snapshot up to entry {}: {error}",
+                covers.index
+            );
         }
         Event::DiskFailed { error } => error!("{error}"),
         Event::EntriesUnreadable(failed) => error!("{failed}; sends a snapshot instead"),
@@ -77,13 +86,26 @@ fn raft_event(event: &RaftEvent) {
         RaftEvent::BecameFollower {
             term,
             why: FollowReason::QuorumLost { heard, .. },
-        } => warn!("steps down in term {term}: it reaches only {heard:?}"),
+        } => warn!("steps down in term {term}: it reaches only {}", list(heard)),
         RaftEvent::SnapshotInstalled { .. } => info!("installed the leader's snapshot"),
         RaftEvent::SnapshotDamaged { covers } => warn!(
-            "the leader's snapshot up to entry {covers} has a wrong checksum. If this repeats, the \
-             leader takes a new one"
+            "the leader's snapshot up to entry {} has a wrong checksum. If this repeats, the \
+             leader takes a new one",
+            covers.index
         ),
-        RaftEvent::VoteRestored { .. } => info!("a vote counts again: {event:?}"),
+        RaftEvent::VoteRestored { address, .. } => {
+            info!("{} has caught up, so its vote counts again", address.node)
+        }
+        RaftEvent::MembershipCommitted { membership, .. } if !membership.is_joint() => {
+            match &membership.learners[..] {
+                [] => info!("the members are {}", list(&membership.voters)),
+                learners => info!(
+                    "the members are {}; catching up: {}",
+                    list(&membership.voters),
+                    list(learners)
+                ),
+            }
+        }
         RaftEvent::TooManyVotesOnHold { .. } => {
             error!(
                 "too many servers may have lost data, so no leader can be elected. If this is a \
@@ -102,7 +124,7 @@ fn recovery(finding: &Finding, own: ClusterId) {
     match finding {
         Finding::DataMissing { .. } => warn!(
             "the folder is empty. The server's vote counts once it has the cluster's data. If this \
-             is a new cluster, stop the servers and run `flotilla init` for each"
+             is a new cluster, use --bootstrap, or stop the servers and run `flotilla init` for each"
         ),
         Finding::OtherCluster { cluster } => warn!(
             "the folder has data of cluster {cluster}, but `cluster` is {own}, so the data is set aside. If \
@@ -128,5 +150,14 @@ pub fn client_event(event: &ClientEvent) {
         ClientEvent::SessionOpened(session) => debug!(%session, "session opened"),
         ClientEvent::SessionExpired(session) => info!(%session, "session expired"),
         other => trace!("{other:?}"),
+    }
+}
+
+/// `n1, n2 and n3`.
+pub fn list(nodes: &[NodeId]) -> String {
+    match Vec::from_iter(nodes.iter().map(NodeId::to_string)).split_last() {
+        None => "none".into(),
+        Some((only, [])) => only.clone(),
+        Some((last, others)) => format!("{} and {last}", others.join(", ")),
     }
 }

@@ -144,7 +144,7 @@ pub struct Recorder {
 impl Recorder {
     /// Fails if the file exists: it may be an earlier recording.
     pub fn create(path: &Path, start: &Start) -> io::Result<Recorder> {
-        let mut file = BufWriter::with_capacity(1 << 20, File::create_new(path)?);
+        let mut file = BufWriter::with_capacity(1 << 20, crate::cli::files::create_private(path)?);
         file.write_all(MAGIC)?;
         let mut config = start.config.clone();
         let named = all_tables(&mut config).map(|(table, settings)| {

@@ -1,5 +1,6 @@
 //! What a server measures about its own work.
 
+use crate::clients::registry::Counter;
 use flotilla_replica::Event;
 use flotilla_types::{Duration, Instant};
 
@@ -9,6 +10,7 @@ pub struct Stats {
     pub messages: u64,
     /// Writes to the log, each with its sync.
     pub log_writes: Times,
+    pub log_syncs: Histogram,
     /// In processor time.
     pub longest_step: Duration,
     /// Each has the reads that waited together.
@@ -18,6 +20,39 @@ pub struct Stats {
     pub model_chosen: u64,
     pub model_unusable: u64,
     pub command_rate: Rate,
+}
+
+/// The upper bounds of its buckets, in microseconds.
+const BOUNDS: [u64; 15] = [
+    100, 250, 500, 1_000, 2_500, 5_000, 10_000, 25_000, 50_000, 100_000, 250_000, 500_000,
+    1_000_000, 2_500_000, 5_000_000,
+];
+
+/// Durations, for Prometheus.
+#[derive(Debug, Default)]
+pub struct Histogram {
+    counts: [Counter; BOUNDS.len() + 1],
+    micros: Counter,
+}
+
+impl Histogram {
+    pub fn add(&self, time: std::time::Duration) {
+        let micros = time.as_micros() as u64;
+        self.counts[BOUNDS.partition_point(|bound| *bound < micros)].add(1);
+        self.micros.add(micros);
+    }
+
+    /// Each upper bound in seconds, with the count above the one before. The last bucket has no bound.
+    pub fn buckets(&self) -> impl Iterator<Item = (Option<f64>, u64)> {
+        self.counts
+            .iter()
+            .enumerate()
+            .map(|(at, count)| (BOUNDS.get(at).map(|bound| *bound as f64 / 1e6), count.get()))
+    }
+
+    pub fn seconds(&self) -> f64 {
+        self.micros.get() as f64 / 1e6
+    }
 }
 
 /// How fast a count has grown in the latest whole second.

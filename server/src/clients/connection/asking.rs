@@ -82,7 +82,11 @@ impl Connection {
 
     pub(super) fn on_answer(&mut self, answer: Answer) {
         match answer {
-            Answer::Info(slot, reply) => self.finish_with(slot, &reply),
+            Answer::Reply(slot, reply) => self.finish_with(slot, &reply),
+            Answer::Backup(slot, backup) => {
+                self.finish_with(slot, &Value::Integer(backup.bytes as i64));
+                self.session.backup = Some(backup);
+            }
             Answer::Monitored(line) => {
                 let slot = self.open(None, 0);
                 self.finish(slot, line);

@@ -17,7 +17,7 @@ impl Client {
     /// `None`: the server does not know the level yet.
     fn at(level: Option<Level>) -> Client {
         let ((inbox, events), address) = (inbox(), ([127, 0, 0, 1], 7001).into());
-        let registry = Registry::new(address, 1, Budget::new(1 << 30));
+        let registry = Registry::new(address, 1, Budget::new(1 << 30), Default::default());
         registry.follow(level, &Config::default());
         Client {
             connection: Connection::new(1, address, inbox, &registry),

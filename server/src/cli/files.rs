@@ -1,0 +1,93 @@
+//! Small files that people edit, and files that must be whole or absent.
+
+use anyhow::{Context, Result};
+use std::fs::{self, File, OpenOptions};
+use std::io::{self, Read as _, Write as _};
+use std::path::{Path, PathBuf};
+
+const MAX_TEXT_BYTES: u64 = 1 << 20;
+
+/// Also with a byte order mark, and in UTF-16, as Windows saves it.
+pub fn read_text(path: &Path) -> io::Result<String> {
+    let mut bytes = Vec::new();
+    if File::open(path)?
+        .take(MAX_TEXT_BYTES + 1)
+        .read_to_end(&mut bytes)? as u64
+        > MAX_TEXT_BYTES
+    {
+        return Err(io::Error::other(format!(
+            "it has more than {MAX_TEXT_BYTES} bytes"
+        )));
+    }
+    let utf16 = |rest: &[u8], unit: fn([u8; 2]) -> u16| {
+        String::from_utf16(&Vec::from_iter(
+            rest.as_chunks().0.iter().copied().map(unit),
+        ))
+        .ok()
+    };
+    let text = match &bytes[..] {
+        [0xff, 0xfe, rest @ ..] => utf16(rest, u16::from_le_bytes),
+        [0xfe, 0xff, rest @ ..] => utf16(rest, u16::from_be_bytes),
+        [0xef, 0xbb, 0xbf, rest @ ..] | rest => String::from_utf8(rest.into()).ok(),
+    };
+    text.ok_or_else(|| io::Error::other("it is not text in UTF-8"))
+}
+
+/// Without the line end that an editor or `echo` adds.
+pub fn read_password(path: &Path) -> io::Result<String> {
+    Ok(read_text(path)?.trim_end_matches(['\r', '\n']).into())
+}
+
+/// A new file that only its owner can read.
+pub fn create_private(path: &Path) -> io::Result<File> {
+    let mut options = OpenOptions::new();
+    #[cfg(unix)]
+    std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
+    options.write(true).create_new(true).open(path)
+}
+
+/// A file that gets its name only when it is whole. Until then, a former one stays.
+pub struct Unfinished {
+    pub file: File,
+    pub path: PathBuf,
+    name: PathBuf,
+}
+
+impl Unfinished {
+    pub fn create(name: &Path) -> Result<Unfinished> {
+        let path = PathBuf::from(format!("{}.{}.tmp", name.display(), std::process::id()));
+        let _ = fs::remove_file(&path);
+        let file =
+            create_private(&path).with_context(|| format!("can't write {}", name.display()))?;
+        Ok(Unfinished {
+            file,
+            path,
+            name: name.into(),
+        })
+    }
+
+    pub fn finish(self) -> Result<()> {
+        let renamed = self
+            .file
+            .sync_all()
+            .and_then(|()| fs::rename(&self.path, &self.name));
+        renamed.with_context(|| format!("can't write {}", self.name.display()))?;
+        // Not every system can sync a folder.
+        let _ = File::open(self.name.with_file_name(".")).and_then(|folder| folder.sync_all());
+        Ok(())
+    }
+}
+
+impl Drop for Unfinished {
+    fn drop(&mut self) {
+        let _ = fs::remove_file(&self.path);
+    }
+}
+
+pub fn replace(path: &Path, bytes: &[u8]) -> Result<()> {
+    let mut new = Unfinished::create(path)?;
+    new.file
+        .write_all(bytes)
+        .with_context(|| format!("can't write {}", path.display()))?;
+    new.finish()
+}

@@ -1,0 +1,163 @@
+//! `status`, `member`, `transfer` and `backup`: what an operator asks of a running cluster.
+
+use super::files::Unfinished;
+use super::program::print;
+use super::progress::Progress;
+use super::remote::{Remote, Target};
+use crate::cluster::note::Report;
+use crate::operators::backup;
+use crate::operators::status::Status;
+use anyhow::{Context, Result, bail, ensure};
+use flotilla_cache::Config;
+use flotilla_redis::Value;
+use std::io::Write as _;
+use std::path::Path;
+use std::thread::sleep;
+use std::time::{Duration, Instant};
+
+const PAUSE: Duration = Duration::from_millis(100);
+/// How long a cluster may take to show what it was told, or to have a leader.
+const PATIENCE: Duration = Duration::from_secs(10);
+
+fn fetch(remote: &mut Remote) -> Result<Status> {
+    let Value::Bulk(json) = remote.ask(&["FLOTILLA", "STATUS"])? else {
+        bail!("this is no server of Flotilla")
+    };
+    Ok(serde_json::from_slice(&json)?)
+}
+
+pub fn status(target: &Target, json: bool) -> Result<()> {
+    let status = fetch(&mut target.connect()?)?;
+    print(&if json {
+        serde_json::to_string_pretty(&status)? + "\n"
+    } else {
+        status.to_string()
+    });
+    Ok(())
+}
+
+/// Waits as long as the cluster is changing: a new server may need hours to catch up.
+pub fn change(target: &Target, add: &[u32], remove: &[u32]) -> Result<()> {
+    let mut remote = target.connect()?;
+    let changes = [("ADD", add), ("REMOVE", remove)]
+        .into_iter()
+        .flat_map(|(verb, nodes)| {
+            nodes
+                .iter()
+                .flat_map(move |node| [verb.into(), node.to_string()])
+        });
+    let changes = Vec::from_iter(changes);
+    remote.ask(&Vec::from_iter(
+        ["FLOTILLA", "CHANGE"]
+            .into_iter()
+            .chain(changes.iter().map(String::as_str)),
+    ))?;
+    let is_done = |leader: &&Report| {
+        !leader.is_changing
+            && add.iter().all(|node| leader.voters.contains(node))
+            && !remove
+                .iter()
+                .any(|node| leader.voters.contains(node) || leader.learners.contains(node))
+    };
+    let (mut progress, mut moved_at) = (Progress::new(), Instant::now());
+    loop {
+        let status = fetch(&mut remote).context(
+            "the change has begun, and may be complete: ask another server for `flotilla status`",
+        )?;
+        if let Some(leader) = status.leader().filter(is_done) {
+            let voters = Vec::from_iter(leader.voters.iter().map(|node| format!("n{node}")));
+            let stop = if remove.is_empty() {
+                ""
+            } else {
+                " What was removed can be stopped."
+            };
+            drop(progress);
+            print(&format!("The members are {}.{stop}\n", voters.join(", ")));
+            return Ok(());
+        }
+        if let Some(leader) = status.leader().filter(|leader| leader.is_changing) {
+            moved_at = Instant::now();
+            let lag = |node: &u32| {
+                leader
+                    .lags
+                    .get(node)
+                    .map_or(format!("n{node} has not answered"), |lag| {
+                        format!("n{node} lacks {lag} entries")
+                    })
+            };
+            progress.show(|| {
+                format!(
+                    "{}. Ctrl-C only ends the wait",
+                    Vec::from_iter(add.iter().map(lag)).join(", ")
+                )
+            });
+        }
+        ensure!(
+            moved_at.elapsed() < PATIENCE,
+            "the change did not take place, perhaps because the leader changed: try again\n\n{status}"
+        );
+        sleep(PAUSE);
+    }
+}
+
+pub fn transfer(target: &Target, to: Option<u32>) -> Result<()> {
+    let (mut remote, node) = (target.connect()?, to.map(|node| node.to_string()));
+    let (before, begin) = (
+        fetch(&mut remote)?.leader().map(|leader| leader.node),
+        Instant::now(),
+    );
+    if to.is_none() || before != to {
+        remote.ask(&Vec::from_iter(
+            ["FLOTILLA", "TRANSFER"].into_iter().chain(node.as_deref()),
+        ))?;
+    }
+    loop {
+        let status = fetch(&mut remote)?;
+        if let Some(leader) = status
+            .leader()
+            .filter(|leader| to.map_or(Some(leader.node) != before, |to| to == leader.node))
+        {
+            print(&format!("n{} leads.\n", leader.node));
+            return Ok(());
+        }
+        ensure!(
+            begin.elapsed() < PATIENCE / 2,
+            "leadership did not move: the next leader must run and have caught up\n\n{status}"
+        );
+        sleep(PAUSE);
+    }
+}
+
+pub fn backup(target: &Target, path: &Path) -> Result<()> {
+    let (mut remote, mut new) = (target.connect()?, Unfinished::create(path)?);
+    // A transaction goes through the log, so the backup has every write that was acknowledged before it.
+    for command in ["MULTI", "DBSIZE", "EXEC"] {
+        remote.ask(&[command]).context(
+            "a backup needs a majority of the servers; without one, use `flotilla rescue`",
+        )?;
+    }
+    let Value::Integer(total) = remote.ask(&["FLOTILLA", "BACKUP"])? else {
+        bail!("this is no server of Flotilla")
+    };
+    let (mut progress, mut bytes) = (Progress::new(), 0);
+    while let Value::Bulk(piece) = remote.ask(&["FLOTILLA", "BACKUP", "NEXT"])? {
+        new.file
+            .write_all(&piece)
+            .with_context(|| format!("can't write {}", path.display()))?;
+        bytes += piece.len() as u64;
+        progress.show_bytes("fetching", bytes, total as u64);
+    }
+    let saved = backup::read(&new.path, Config::default(), |read| {
+        progress.show_bytes("verifying", read, bytes)
+    })?;
+    new.finish()?;
+    drop(progress);
+    print(&format!(
+        "{} has {} keys in {bytes} bytes: cluster {} after entry {}. It was read back and verified.\n",
+        path.display(),
+        saved.cache.len(),
+        saved.cluster,
+        saved.entry
+    ));
+    Ok(())
+}

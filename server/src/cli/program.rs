@@ -1,0 +1,501 @@
+//! The commands and flags of the program.
+
+use super::dev::{self, Options};
+use super::remote::Target;
+use super::settings::{
+    Given, OWN, Settings, SettingsError, all_tables, core_defaults, loopback, names, variable,
+};
+use super::signals::{ignore_hangup, stop_on_signal};
+use super::{import, inspect, operate, restore};
+use crate::host::{folder, model, serve};
+use crate::operators::record::Recording;
+use crate::security::certificates;
+use crate::security::tls::Tls;
+use anyhow::{Result, anyhow};
+use clap::{Args, Parser, Subcommand};
+use std::error::Error;
+use std::fs;
+use std::io::{self, IsTerminal, Write as _};
+use std::net::{SocketAddr, ToSocketAddrs as _};
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+/// A replicated cache for Redis clients. It keeps every acknowledged write while a majority of its
+/// servers is left.
+#[derive(Parser)]
+#[command(version, max_term_width = 100)]
+struct Cli {
+    #[command(subcommand)]
+    command: Command,
+    /// Log more: -v for details, -vv for every event of the core.
+    #[arg(short, long, global = true, action = clap::ArgAction::Count)]
+    verbose: u8,
+}
+
+#[derive(Subcommand)]
+enum Command {
+    /// Run a whole cluster on this machine.
+    Dev {
+        /// The number of servers. Without it: as many as before, or 3.
+        #[arg(long)]
+        servers: Option<u16>,
+        /// The folder for the data of all servers.
+        #[arg(long, default_value = "flotilla-data")]
+        dir: PathBuf,
+        /// The port of the first server. The others use the next ports.
+        #[arg(long, default_value_t = 7001)]
+        port: u16,
+        #[arg(long, value_name = "NAME=VALUE", value_parser = name_and_value, help = SET)]
+        set: Vec<(String, String)>,
+    },
+    /// Run one server.
+    Serve {
+        #[command(flatten)]
+        from: From,
+        /// Write every input of the core to this file, for `flotilla replay`.
+        #[arg(long, value_name = "FILE")]
+        record: Option<PathBuf>,
+        /// Stop when the standard input closes.
+        #[arg(long, hide = true)]
+        until_input_closes: bool,
+    },
+    /// Prepare the folder of a new server in a new cluster.
+    ///
+    /// Run it once for each server, before the first start. A server without data can't know
+    /// whether it is new or has lost everything, and must not vote in the second case.
+    Init {
+        #[command(flatten)]
+        from: From,
+    },
+    /// Test a server's settings, and start nothing.
+    Check {
+        #[command(flatten)]
+        from: From,
+    },
+    /// Make the certificates of a cluster, or renew them.
+    Certs {
+        /// The host names and IP addresses of all servers, also like *.example.org.
+        #[arg(required = true)]
+        hosts: Vec<String>,
+        #[arg(long, default_value = "certs")]
+        dir: PathBuf,
+        /// How long the servers' certificate is valid.
+        #[arg(long, default_value_t = 825, value_parser = clap::value_parser!(u32).range(1..=7_300))]
+        days: u32,
+    },
+    /// Show all servers of a running cluster.
+    Status {
+        #[arg(long)]
+        json: bool,
+        #[command(flatten)]
+        target: Target,
+    },
+    /// Change the members of a running cluster.
+    Member {
+        #[command(subcommand)]
+        change: Change,
+        #[command(flatten)]
+        target: Target,
+    },
+    /// Hand over leadership.
+    Transfer {
+        /// The next leader. Without it, the server with the most complete log.
+        #[arg(value_parser = node)]
+        to: Option<u32>,
+        #[command(flatten)]
+        target: Target,
+    },
+    /// Write all data of a running cluster to one file, and verify it.
+    Backup {
+        file: PathBuf,
+        #[command(flatten)]
+        target: Target,
+    },
+    /// Prepare a server of a new cluster from a backup.
+    ///
+    /// Run it for each server, with the same file, before the first start. The cluster needs a new id.
+    Restore {
+        file: PathBuf,
+        #[command(flatten)]
+        from: From,
+    },
+    /// Prepare a server of a new cluster from the one folder that is left of a former one.
+    ///
+    /// It says what may be lost, and changes nothing without --yes.
+    Rescue {
+        /// It stays as it is.
+        folder: PathBuf,
+        /// The backup that it writes. The other new servers are restored from it.
+        #[arg(long, value_name = "FILE", default_value = "rescued.backup")]
+        backup: PathBuf,
+        #[arg(long)]
+        yes: bool,
+        #[command(flatten)]
+        from: From,
+    },
+    /// Copy the strings of a Redis into a running cluster, and list the keys that it can't take.
+    Import {
+        /// An RDB file, or redis://HOST:PORT. The password of that Redis is read from REDISCLI_AUTH.
+        source: String,
+        #[command(flatten)]
+        target: Target,
+    },
+    /// Check a server's folder or a backup, and change nothing.
+    Inspect { path: PathBuf },
+    /// Repeat a recording and compare what the core does.
+    Replay { file: PathBuf },
+    /// Print all settings with their defaults.
+    Settings,
+    /// Run the model of the eviction policy `learned` as a service, for the setting `model.url`.
+    Model {
+        #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:7300", value_parser = loopback)]
+        listen: SocketAddr,
+    },
+}
+
+#[derive(Subcommand)]
+enum Change {
+    /// Add servers that run already. Each votes once it has caught up.
+    Add {
+        #[arg(required = true, value_parser = node)]
+        nodes: Vec<u32>,
+    },
+    /// Remove servers. Their numbers are never used again.
+    Remove {
+        #[arg(required = true, value_parser = node)]
+        nodes: Vec<u32>,
+    },
+    /// Add one server and remove another, in one change.
+    Replace {
+        #[arg(value_parser = node)]
+        old: u32,
+        #[arg(value_parser = node)]
+        new: u32,
+    },
+}
+
+fn node(text: &str) -> Result<u32, &'static str> {
+    text.trim_start_matches('n')
+        .parse()
+        .ok()
+        .filter(|node| *node > 0)
+        .ok_or("write a server's number, like 4 or n4")
+}
+
+const SET: &str =
+    "Any other setting, like raft.heartbeat_interval=20ms. `flotilla settings` lists them";
+
+/// Where the settings come from.
+#[derive(Args)]
+struct From {
+    /// A TOML file with settings. Variables like FLOTILLA_LISTEN replace them, and flags replace both.
+    #[arg(long, value_name = "FILE", env = "FLOTILLA_CONFIG")]
+    config: Option<PathBuf>,
+    /// The number of this server, from 1. Without it, the server looks for itself in --servers.
+    #[arg(long)]
+    node: Option<String>,
+    /// The name of the cluster: 16 hexadecimal digits.
+    #[arg(long, value_name = "ID")]
+    cluster: Option<String>,
+    /// The folder for the server's data.
+    #[arg(long)]
+    dir: Option<String>,
+    /// The address for Redis clients.
+    #[arg(long, value_name = "ADDRESS")]
+    listen: Option<String>,
+    /// Where the servers listen for each other, n1 first, separated by commas.
+    #[arg(long, value_name = "ADDRESSES")]
+    servers: Option<String>,
+    /// With an empty folder, found the cluster once all servers answer and none has data.
+    #[arg(long)]
+    bootstrap: bool,
+    /// Listen beyond this machine without TLS or a password: anyone who can connect can read, change and destroy all data.
+    #[arg(long)]
+    open_to_anyone: bool,
+    #[arg(long, value_name = "NAME=VALUE", value_parser = name_and_value, help = SET)]
+    set: Vec<(String, String)>,
+}
+
+fn name_and_value(text: &str) -> Result<(String, String), String> {
+    let (name, value) = text
+        .split_once('=')
+        .ok_or("write NAME=VALUE, like raft.heartbeat_interval=20ms")?;
+    Ok((name.trim().into(), value.trim().into()))
+}
+
+impl From {
+    fn settings(self) -> Result<Settings, SettingsError> {
+        let mut given = Given::default();
+        if let Some(path) = &self.config {
+            given.read(path)?;
+        }
+        given.read_environment();
+        let switch = |is_on: bool| is_on.then(|| "true".into());
+        let flags = [
+            ("bootstrap", switch(self.bootstrap)),
+            ("open_to_anyone", switch(self.open_to_anyone)),
+            ("node", self.node),
+            ("cluster", self.cluster),
+            ("dir", self.dir),
+            ("listen", self.listen),
+            ("servers", self.servers),
+        ];
+        for (name, value) in flags {
+            if let Some(value) = value {
+                given.set(name, value);
+            }
+        }
+        for (name, value) in self.set {
+            given.set(&name, value);
+        }
+        given.settings()
+    }
+}
+
+#[must_use]
+pub fn main() -> ExitCode {
+    // Linux clears a huge page of memory as a whole, which is half of the longest steps.
+    #[cfg(target_os = "linux")]
+    let _ = rustix::thread::disable_transparent_huge_pages(true);
+    let cli = Cli::parse();
+    match run(cli.command, cli.verbose) {
+        Ok(()) => ExitCode::SUCCESS,
+        Err(error) => {
+            // The errors of the core and of the server have their causes in their own text.
+            let (mut text, causes) = (
+                error.to_string(),
+                error.chain().skip(1).map(ToString::to_string),
+            );
+            causes.for_each(|cause| {
+                if !text.contains(&cause) {
+                    text = format!("{text}: {cause}")
+                }
+            });
+            match LOGS_JSON.load(Ordering::Relaxed) {
+                true => tracing::error!("{text}"),
+                false => drop(writeln!(io::stderr(), "error: {text}")),
+            }
+            ExitCode::FAILURE
+        }
+    }
+}
+
+static LOGS_JSON: AtomicBool = AtomicBool::new(false);
+
+fn start_log(verbose: u8, is_json: bool) {
+    let level = match verbose {
+        0 => tracing::Level::INFO,
+        1 => tracing::Level::DEBUG,
+        _ => tracing::Level::TRACE,
+    };
+    let log = tracing_subscriber::fmt()
+        .with_max_level(level)
+        .with_target(false)
+        .with_writer(io::stderr)
+        // Otherwise the server panics when its log has no reader any more.
+        .log_internal_errors(false);
+    LOGS_JSON.store(is_json, Ordering::Relaxed);
+    match is_json {
+        true => log.json().flatten_event(true).init(),
+        false => log.with_ansi(io::stderr().is_terminal()).init(),
+    }
+}
+
+fn run(command: Command, verbose: u8) -> Result<()> {
+    if !matches!(command, Command::Serve { .. }) {
+        start_log(verbose, false);
+    }
+    match command {
+        Command::Dev {
+            servers,
+            dir,
+            port,
+            set,
+        } => {
+            let options = Options {
+                dir,
+                servers,
+                port,
+                set,
+            };
+            let stop = stop_on_signal(false)?;
+            let runtime = tokio::runtime::Builder::new_current_thread()
+                .enable_all()
+                .build()?;
+            runtime.block_on(dev::run(&options, stop))?;
+        }
+        Command::Serve {
+            from,
+            record,
+            until_input_closes,
+        } => {
+            let settings = from.settings()?;
+            start_log(verbose, settings.logs_json);
+            ignore_hangup()?;
+            let stop = stop_on_signal(until_input_closes)?;
+            serve::serve(&settings, record.as_deref(), &stop)?;
+        }
+        Command::Init { from } => {
+            let settings = from.settings()?;
+            serve::init(&settings)?;
+            let dir = settings.dir.display();
+            print(&format!("{dir} is ready for its first start.\n"));
+        }
+        Command::Check { from } => check(&from.settings()?)?,
+        Command::Certs { hosts, dir, days } => {
+            let made = if certificates::write(&dir, &hosts, days)? {
+                "a new authority"
+            } else {
+                "its former authority"
+            };
+            print(&format!(
+                "{} has a certificate for {days} days, of {made}.\nCopy ca.crt, tls.crt and tls.key to each server's `tls.dir`, and give ca.crt to clients. Keep ca.key to renew.\n",
+                dir.display()
+            ));
+        }
+        Command::Status { json, target } => operate::status(&target, json)?,
+        Command::Member { change, target } => match change {
+            Change::Add { nodes } => operate::change(&target, &nodes, &[])?,
+            Change::Remove { nodes } => operate::change(&target, &[], &nodes)?,
+            Change::Replace { old, new } => operate::change(&target, &[new], &[old])?,
+        },
+        Command::Transfer { to, target } => operate::transfer(&target, to)?,
+        Command::Backup { file, target } => operate::backup(&target, &file)?,
+        Command::Restore { file, from } => restore::restore(&file, &from.settings()?)?,
+        Command::Rescue {
+            folder,
+            backup,
+            yes,
+            from,
+        } => restore::rescue(&folder, yes.then_some(&backup), &from.settings()?)?,
+        Command::Import { source, target } => import::import(&source, &target)?,
+        Command::Inspect { path } => inspect::inspect(&path)?,
+        Command::Replay { file } => replay(&file)?,
+        Command::Model { listen } => model(listen)?,
+        Command::Settings => print(&all_settings()),
+    }
+    Ok(())
+}
+
+/// A program that closes the output, like `head`, has read enough.
+pub(super) fn print(text: &str) {
+    let _ = io::stdout().write_all(text.as_bytes());
+}
+
+fn check(settings: &Settings) -> Result<()> {
+    settings
+        .tls_dir
+        .as_deref()
+        .map(Tls::open)
+        .transpose()
+        .map_err(|error| anyhow!(error))?;
+    let dir = std::path::absolute(&settings.dir)?;
+    let parent = dir.parent().filter(|parent| !parent.is_dir());
+    parent.map_or(Ok(()), |parent| {
+        Err(anyhow!(
+            "`dir` can't be created, because {} does not exist",
+            parent.display()
+        ))
+    })?;
+    let (has, protection) = (
+        if folder::has_data(&dir) {
+            "has data"
+        } else {
+            "has no data yet"
+        },
+        [
+            if settings.tls_dir.is_some() && settings.tls_clients {
+                "with TLS"
+            } else {
+                "without TLS"
+            },
+            if settings.passwords.are_set() {
+                "with a password"
+            } else {
+                "without a password"
+            },
+        ],
+    );
+    let mut text = format!(
+        "The settings are valid. This is {} of {} servers of cluster {}.\n{} {has}.\nClients connect to {}, {}.\n",
+        settings.node,
+        settings.servers.len(),
+        settings.cluster,
+        dir.display(),
+        settings.listen,
+        protection.join(" and ")
+    );
+    for address in settings
+        .nodes()
+        .map(|node| settings.address_of(node))
+        .filter(|address| address.to_socket_addrs().is_err())
+    {
+        text += &format!("Warning: {address} can't be looked up now.\n");
+    }
+    let known = Vec::from_iter(
+        names()
+            .iter()
+            .map(|name| variable(name))
+            .chain(["config", "address"].map(variable)),
+    );
+    let given = std::env::vars_os().map(|(name, _)| name.to_string_lossy().into_owned());
+    for name in given.filter(|name| name.starts_with("FLOTILLA_") && !known.contains(name)) {
+        text += &format!("Warning: the variable {name} is no setting, and is ignored.\n");
+    }
+    print(&text);
+    Ok(())
+}
+
+fn model(address: SocketAddr) -> Result<()> {
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .enable_all()
+        .build()?;
+    runtime.block_on(async {
+        let listener = tokio::net::TcpListener::bind(address).await;
+        let listener = listener.map_err(|error| serve::ServeError::Listen {
+            setting: "--listen",
+            address,
+            error,
+        })?;
+        tracing::info!("the model answers at http://{address}/");
+        model::serve(listener).await;
+        Ok(())
+    })
+}
+
+fn replay(file: &Path) -> Result<()> {
+    let in_file = |error: &dyn Error| anyhow!("{}: {error}", file.display());
+    let bytes = fs::read(file).map_err(|error| in_file(&error))?;
+    let recording = Recording::read(&bytes).map_err(|error| in_file(&error))?;
+    let (steps, release) = (recording.steps(), recording.release());
+    let replica = recording.replay(|_| {}).map_err(|error| {
+        let own = env!("CARGO_PKG_VERSION");
+        let error = in_file(&error);
+        anyhow!("{error}. Release {release} recorded its {steps} steps, and this is {own}")
+    })?;
+    print(&format!(
+        "{steps} steps had the same effects as in the recording. {} has applied entry {}.\n",
+        replica.id(),
+        replica.applied()
+    ));
+    Ok(())
+}
+
+/// All settings with their defaults, as a file.
+fn all_settings() -> String {
+    let mut text = "# Settings of a server. Those without a value have no default.\n# Each is also a variable, like FLOTILLA_RAFT_PRE_VOTE.\n\n".to_owned();
+    for (name, about) in OWN {
+        text += &format!("# {about}.\n# {name} =\n\n");
+    }
+    let mut config = core_defaults();
+    for (table, settings) in all_tables(&mut config) {
+        text += &format!("# {}\n[{table}]\n\n", settings.about());
+        for one in settings.settings() {
+            let range = format!("{} to {} {}", one.low, one.high, one.unit);
+            text += &format!("# {}\n# {}\n", one.about, range.trim_end());
+            text += &format!("{} = \"{}\"\n\n", one.name, one.given);
+        }
+    }
+    text
+}

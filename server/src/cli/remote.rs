@@ -1,0 +1,176 @@
+//! The program as a Redis client, which waits for each reply.
+
+use super::files::read_password;
+use super::settings::listening;
+use crate::security::tls::{self, Reader, Writer};
+use anyhow::{Context, Result, anyhow, bail, ensure};
+use bytes::{Buf as _, Bytes, BytesMut};
+use clap::Args;
+use flotilla_redis::{Value, Version};
+use std::env;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::runtime::Runtime;
+use tokio::time::timeout;
+
+const PATIENCE: Duration = Duration::from_secs(30);
+/// The longest value of Redis, and a little more.
+const MAX_REPLY_BYTES: usize = 513 << 20;
+
+/// Which server to ask. Any of the cluster will do.
+#[derive(Args)]
+pub struct Target {
+    /// A server's address for clients. Without it, the port of FLOTILLA_LISTEN on this machine, or 127.0.0.1:7001.
+    #[arg(
+        long,
+        global = true,
+        value_name = "HOST:PORT",
+        env = "FLOTILLA_ADDRESS"
+    )]
+    address: Option<String>,
+    /// A file with the password. FLOTILLA_PASSWORD may have the password itself.
+    #[arg(
+        long,
+        global = true,
+        value_name = "FILE",
+        env = "FLOTILLA_PASSWORD_FILE"
+    )]
+    password_file: Option<PathBuf>,
+    /// Use TLS. The folder has ca.crt.
+    #[arg(long, global = true, value_name = "DIR", env = "FLOTILLA_TLS_DIR")]
+    tls_dir: Option<PathBuf>,
+}
+
+impl Target {
+    pub fn connect(&self) -> Result<Remote> {
+        let own = env::var("FLOTILLA_LISTEN")
+            .ok()
+            .and_then(|listen| listening(&listen, true).ok());
+        let own = own.map(|own| {
+            if own.ip().is_unspecified() {
+                format!("127.0.0.1:{}", own.port())
+            } else {
+                own.to_string()
+            }
+        });
+        let address = self
+            .address
+            .clone()
+            .or(own)
+            .unwrap_or("127.0.0.1:7001".into());
+        let in_file = self
+            .password_file
+            .as_ref()
+            .map(|file| read_password(file).with_context(|| file.display().to_string()));
+        let password = in_file.transpose()?.or(env::var("FLOTILLA_PASSWORD").ok());
+        let uses_tls = env::var("FLOTILLA_TLS_CLIENTS").map_or(true, |given| given != "false");
+        let mut remote = Remote::connect(&address, self.tls_dir.as_deref().filter(|_| uses_tls))?;
+        if let Some(password) = password.filter(|password| !password.is_empty()) {
+            remote.ask(&["AUTH", &password])?;
+        }
+        Ok(remote)
+    }
+}
+
+pub struct Remote {
+    address: String,
+    socket: (Reader, Writer),
+    input: BytesMut,
+    runtime: Runtime,
+}
+
+impl Remote {
+    pub fn connect(address: &str, tls_dir: Option<&Path>) -> Result<Remote> {
+        let address = if address.starts_with(':') {
+            format!("127.0.0.1{address}")
+        } else {
+            address.into()
+        };
+        ensure!(
+            address
+                .rsplit_once(':')
+                .is_some_and(|(_, port)| port.parse::<u16>().is_ok()),
+            "{address:?} is no host and port, like 127.0.0.1:7001"
+        );
+        let config = tls_dir
+            .map(tls::of_client)
+            .transpose()
+            .map_err(|error| anyhow!(error))?;
+        let runtime = tokio::runtime::Builder::new_current_thread()
+            .enable_all()
+            .build()?;
+        let socket =
+            runtime.block_on(async { timeout(PATIENCE, tls::connect(&address, config)).await? });
+        let how = if tls_dir.is_some() { " with TLS" } else { "" };
+        Ok(Remote {
+            socket: socket.with_context(|| format!("can't connect to {address}{how}"))?,
+            address,
+            input: BytesMut::new(),
+            runtime,
+        })
+    }
+
+    /// An error reply is `Err`.
+    pub fn ask(&mut self, words: &[&str]) -> Result<Value> {
+        match self
+            .ask_all(&[words
+                .iter()
+                .map(|word| Bytes::copy_from_slice(word.as_bytes()))
+                .collect()])?
+            .remove(0)
+        {
+            Value::Error(error) if error.starts_with("NOAUTH") => {
+                bail!("{} needs a password", self.address)
+            }
+            Value::Error(error) if error.ends_with("needs TLS") => {
+                bail!("{} needs TLS: pass --tls-dir", self.address)
+            }
+            Value::Error(error) => bail!("{}", error.strip_prefix("ERR ").unwrap_or(&error)),
+            reply => Ok(reply),
+        }
+    }
+
+    /// Sends all commands at once.
+    pub fn ask_all(&mut self, commands: &[Vec<Bytes>]) -> Result<Vec<Value>> {
+        let encoded = commands.iter().map(|words| {
+            Value::from_iter(words.iter().cloned().map(Value::Bulk)).encoded(Version::Resp2)
+        });
+        let (output, (reader, writer), input) = (
+            Vec::from_iter(encoded).concat(),
+            &mut self.socket,
+            &mut self.input,
+        );
+        let send = async {
+            writer.write_all(&output).await?;
+            anyhow::Ok(writer.flush().await?)
+        };
+        let receive = async {
+            let mut replies = Vec::new();
+            while replies.len() < commands.len() {
+                let mut rest = &input[..];
+                if let Some(reply) = Value::decode(&mut rest) {
+                    input.advance(input.len() - rest.len());
+                    replies.push(reply);
+                    continue;
+                }
+                ensure!(
+                    input.first().is_none_or(|kind| b"+-:$*".contains(kind))
+                        && input.len() < MAX_REPLY_BYTES,
+                    "it does not speak the protocol of Redis"
+                );
+                input.reserve(64 << 10);
+                ensure!(
+                    timeout(PATIENCE, reader.read_buf(input)).await?? > 0,
+                    "it has closed the connection"
+                );
+            }
+            Ok(replies)
+        };
+        let both = self
+            .runtime
+            .block_on(async { tokio::try_join!(send, receive) });
+        both.map(|((), replies)| replies)
+            .with_context(|| format!("no reply from {}", self.address))
+    }
+}

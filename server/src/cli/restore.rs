@@ -1,0 +1,151 @@
+//! `restore` and `rescue`: a new cluster with the data of a former one.
+
+use super::files::Unfinished;
+use super::inspect::{damage, owner};
+use super::program::print;
+use super::progress::Progress;
+use super::settings::Settings;
+use crate::host::timed::Clock;
+use crate::host::{folder, serve};
+use crate::operators::backup::{self, Backup};
+use crate::operators::record::Start;
+use anyhow::{Context, Result, bail, ensure};
+use flotilla_cache::Cache;
+use flotilla_replica::{Effects, Event, restore_disk};
+use flotilla_storage::DirectoryReader;
+use flotilla_types::{ClusterId, Index};
+use std::io::Write as _;
+use std::path::{Path, PathBuf};
+
+fn check_new(former: ClusterId, settings: &Settings) -> Result<()> {
+    ensure!(
+        former != settings.cluster,
+        "`cluster` is the id of the former cluster, whose servers could then connect. Give all new servers another one, like {}",
+        ClusterId(crate::random())
+    );
+    ensure!(
+        !folder::has_data(&settings.dir),
+        "{} has data already: choose an empty `dir`",
+        settings.dir.display()
+    );
+    Ok(())
+}
+
+pub fn restore(file: &Path, settings: &Settings) -> Result<()> {
+    let (mut progress, total) = (
+        Progress::new(),
+        file.metadata().map_or(0, |found| found.len()),
+    );
+    let saved = backup::read(file, settings.core.cache.clone(), |read| {
+        progress.show_bytes("reading", read, total)
+    })?;
+    drop(progress);
+    check_new(saved.cluster, settings)?;
+    found(&saved.cache, saved.entry, settings)
+}
+
+fn found(cache: &Cache, entry: Index, settings: &Settings) -> Result<()> {
+    let (mut disk, count, mut progress) = (
+        folder::open_empty(settings)?,
+        settings.servers.len() as u32,
+        Progress::new(),
+    );
+    let (start, dir) = (
+        serve::start(settings, count, Clock::start()),
+        settings.dir.display(),
+    );
+    let context = || format!("can't write {dir}; empty it before you try again");
+    folder::set_founders(&mut disk, count).with_context(context)?;
+    restore_disk(
+        (cache, entry),
+        &start.config,
+        &start.member(),
+        &mut disk,
+        |bytes| progress.show_bytes("writing", bytes, cache.bytes()),
+    )
+    .with_context(context)?;
+    drop(progress);
+    let others = if count > 1 {
+        " Restore the other servers from the same file, then start all."
+    } else {
+        ""
+    };
+    print(&format!(
+        "{dir} has {} keys, and is ready for its first start.{others}\n",
+        cache.len()
+    ));
+    Ok(())
+}
+
+/// Without a file for the backup, it only says what may be lost.
+pub fn rescue(dir: &Path, file: Option<&PathBuf>, settings: &Settings) -> Result<()> {
+    let disk = DirectoryReader::open(dir)?;
+    if let Some(holder) = disk.holder() {
+        bail!(
+            "{} is in use by {holder}: stop that server first",
+            dir.display()
+        );
+    }
+    let former = owner(&disk)
+        .with_context(|| format!("{} has no log and no snapshot of a server", dir.display()))?;
+    check_new(former.cluster, settings)?;
+    let founders = folder::read_founders(&disk).unwrap_or(former.node.0);
+    let start = Start {
+        cluster: former.cluster,
+        node: former.node,
+        ..serve::start(settings, founders, Clock::start())
+    };
+    let _ = writeln!(std::io::stderr(), "reading {}", dir.display());
+    let mut effects = Effects::default();
+    let replica = start.replica(&disk, &mut effects)?;
+    let (commit, is_on_hold) = (replica.raft().commit(), replica.raft().is_vote_on_hold());
+    let (cache, last) = replica.into_whole_state()?;
+    ensure!(
+        last > Index::ZERO,
+        "{} has no entry that can be read",
+        dir.display()
+    );
+    let mut text = format!(
+        "{} is the folder of {} of cluster {}. It has {} keys after entry {last}.\n\n\
+         What may be lost: every write after that entry. The other servers may have acknowledged some without this one.\n",
+        dir.display(),
+        former.node,
+        former.cluster,
+        cache.len()
+    );
+    if last > commit {
+        text += &format!(
+            "What may be too much: entries {} to {last}, of which this server does not know whether they were committed. They are kept.\n",
+            commit.next()
+        );
+    }
+    if is_on_hold {
+        text += "This server has lost data before, and had not caught up.\n";
+    }
+    for event in &effects.events {
+        if let Event::Recovery(finding) = event
+            && let Some(damage) = damage(finding)
+        {
+            text += &format!("Damage: {damage}\n");
+        }
+    }
+    print(&(text + "\n"));
+    let Some(file) = file else {
+        bail!(
+            "nothing was written. If no other folder has a later entry, run this again with --yes"
+        );
+    };
+    ensure!(
+        !file.exists(),
+        "{} exists already: choose another --backup",
+        file.display()
+    );
+    let mut new = Unfinished::create(file)?;
+    Backup::new(former.cluster, last, &cache)
+        .try_for_each(|piece| new.file.write_all(&piece))
+        .with_context(|| format!("can't write {}", file.display()))?;
+    new.finish()?;
+    print(&format!("{} is a backup of that state.\n", file.display()));
+    drop(cache);
+    restore(file, settings)
+}

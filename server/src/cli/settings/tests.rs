@@ -1,0 +1,250 @@
+use super::{Given, Settings, SettingsError};
+use flotilla_replica::Consistency;
+use flotilla_types::{ClusterId, Duration, NodeId};
+
+const FILE: &str = "
+        cluster = \"00000000000000ff\"
+        node = 2
+        dir = \"data/n2\"
+        listen = \"127.0.0.1:7002\"
+        servers = [\"127.0.0.1:7101\", \"127.0.0.1:7102\"]
+        [raft]
+        heartbeat_interval = \"20ms\"
+        pre_vote = false
+        [cache]
+        sessions = 100
+    ";
+
+fn parsed(text: &str, flags: &[(&str, &str)]) -> Result<Settings, SettingsError> {
+    let mut given = Given::default();
+    given.parse("n2.toml", text)?;
+    for (name, value) in flags {
+        given.set(name, *value);
+    }
+    given.settings()
+}
+
+#[test]
+fn flags_replace_the_settings_of_the_file() {
+    let flags = [
+        ("listen", "[::1]:9"),
+        ("raft.pre_vote", "true"),
+        ("reads", "lease"),
+    ];
+    let settings = parsed(FILE, &flags).expect("all are possible");
+    assert_eq!(settings.cluster, ClusterId(255));
+    assert_eq!(settings.node, NodeId(2));
+    assert_eq!(settings.listen.to_string(), "[::1]:9");
+    assert_eq!(settings.reads, Consistency::Lease);
+    assert_eq!(settings.core.raft.heartbeat_interval, Duration::millis(20));
+    assert!(settings.core.raft.pre_vote);
+    assert_eq!(settings.core.cache.sessions, 100);
+    assert_eq!(
+        settings.core.cache.value_bytes,
+        1 << 20,
+        "the server's default"
+    );
+}
+
+#[test]
+fn a_written_file_reads_back() {
+    let mut settings = parsed(FILE, &[]).expect("all are possible");
+    settings.core = super::core_defaults();
+    assert_eq!(parsed(&settings.to_toml(), &[]), Ok(settings));
+}
+
+#[test]
+fn an_error_names_the_setting_its_source_and_what_is_right() {
+    let refused = |name: &str, value: &str| {
+        let refused = parsed(FILE, &[(name, value)]);
+        refused.expect_err("a wrong setting").to_string()
+    };
+    let cases = [
+        (
+            "listen",
+            "0.0.0.0:7001",
+            "listen is \"0.0.0.0:7001\", but must be an address of this machine only, like 127.0.0.1:7001",
+        ),
+        (
+            "servers",
+            "127.0.0.1:1,10.0.0.1:1",
+            "n2's address in `servers` is \"10.0.0.1:1\", but must be an address of this machine only",
+        ),
+        ("servers", "localhost:1, :1", "127.0.0.1:1 stands twice"),
+        ("servers", "a:1,b", "a host and a port"),
+        (
+            "node",
+            "3",
+            "node is \"3\", but must be between 1 and 2, because `servers` lists 2",
+        ),
+        (
+            "cluster",
+            "x",
+            "cluster is \"x\", but must be 16 hexadecimal digits",
+        ),
+        (
+            "reads",
+            "fast",
+            "reads is \"fast\", but must be quorum, lease or stale",
+        ),
+        (
+            "request_timeout",
+            "5",
+            "request_timeout is \"5\", but must be a number and its unit",
+        ),
+        (
+            "raft.heartbeat_intervall",
+            "5ms",
+            "raft.heartbeat_intervall is no setting, but must be a known name, perhaps heartbeat_interval",
+        ),
+        (
+            "raft.heartbeat_interval",
+            "0ms",
+            "raft.heartbeat_interval is 0ms, but must be between 1ms and 30s",
+        ),
+        (
+            "lisen",
+            "x",
+            "lisen is no setting, but must be a known name, perhaps listen",
+        ),
+        ("maxmemory", "1xb", "cache.maxmemory"),
+        ("model.url", "ftp://host", "an address with http"),
+        ("maxmemory-clients", "5", "at least 1mb"),
+    ];
+    for (name, value, expected) in cases {
+        let error = refused(name, value);
+        assert!(error.starts_with("the command line: "), "{error}");
+        assert!(error.contains(expected), "{error}\n{expected}");
+    }
+}
+
+#[test]
+fn an_error_in_a_file_names_the_file() {
+    let error = |text: &str| parsed(text, &[]).expect_err("wrong").to_string();
+    let file = FILE.replace("node = 2", "node = 0");
+    assert!(error(&file).starts_with("n2.toml: node is \"0\""));
+    assert!(error("node = ").contains("line 1"));
+    let missing = FILE.replace("cluster = \"00000000000000ff\"", "");
+    assert!(error(&missing).contains("`cluster` is missing: 16 hexadecimal digits"));
+    assert!(error("node = 2024-01-01").contains("node is 2024-01-01"));
+}
+
+#[test]
+fn settings_are_read_as_people_type_them() {
+    let typed = [
+        ("maxmemory", "1 GiB"),
+        ("cache.value_bytes", "2MB"),
+        ("cache.capacity_bytes", "2gb"),
+        ("cache.session_timeout", "5m"),
+        ("cache.ttl_max", "30d"),
+        ("request_timeout", "1h"),
+        ("listen", ":7001"),
+        ("http", "localhost:9121"),
+        ("dir", "~/data"),
+    ];
+    let Settings {
+        core,
+        request_timeout,
+        listen,
+        http,
+        dir,
+        ..
+    } = parsed(FILE, &typed).expect("all are possible");
+    assert_eq!(
+        (
+            core.cache.maxmemory,
+            core.cache.value_bytes,
+            core.cache.capacity_bytes
+        ),
+        (1 << 30, 2 << 20, 2 << 30)
+    );
+    assert_eq!(
+        [
+            core.cache.session_timeout,
+            core.cache.ttl_max,
+            request_timeout
+        ],
+        [300, 30 * 86_400, 3_600].map(Duration::secs)
+    );
+    assert_eq!(
+        format!("{listen} {http:?}"),
+        "127.0.0.1:7001 Some(127.0.0.1:9121)"
+    );
+    assert_eq!(
+        Some(dir),
+        std::env::home_dir().map(|home| home.join("data"))
+    );
+    for (given, policy) in [
+        ("LRU", "lru"),
+        ("allkeys-lfu", "s3-fifo"),
+        ("Volatile-LRU", "volatile-ttl"),
+        ("noeviction", "noeviction"),
+    ] {
+        assert_eq!(
+            parsed(FILE, &[("maxmemory-policy", given)]).map(|it| it.core.cache.policy.name()),
+            Ok(policy)
+        );
+    }
+}
+
+#[test]
+fn beyond_loopback_a_server_needs_tls_and_a_password_or_the_flag() {
+    let (anywhere, tls, password) = (
+        ("listen", "0.0.0.0:1"),
+        ("tls.dir", "certs"),
+        ("password_read", "secret"),
+    );
+    let named = ("servers", "a.example:1,b.example:1");
+    for (flags, is_accepted) in [
+        (&[anywhere, tls][..], false),
+        (&[anywhere, password], false),
+        (&[anywhere, tls, password, ("tls.clients", "false")], false),
+        (&[named, password], false),
+        (&[("http", "0.0.0.0:1")], false),
+        (&[("peer_listen", "[::]:1")], false),
+        (&[anywhere, tls, password], true),
+        (&[named, tls], true),
+        (&[anywhere, named, ("open_to_anyone", "true")], true),
+    ] {
+        let settings = parsed(FILE, flags);
+        assert_eq!(settings.is_ok(), is_accepted, "{flags:?}");
+        assert!(!format!("{settings:?}").contains("secret\""));
+    }
+    let error = parsed("\npassword = secret", &[])
+        .expect_err("no quotes")
+        .to_string();
+    assert!(
+        error.contains("line 2") && !error.contains("secret"),
+        "{error}"
+    );
+}
+
+#[test]
+fn a_relative_folder_is_found_beside_its_file() -> std::io::Result<()> {
+    let place = tempfile::tempdir()?;
+    let folder = place.path().join("data");
+    std::fs::create_dir_all(folder.join("n2"))?;
+    let dir = |text: &str| {
+        std::fs::write(folder.join("n2.toml"), text).expect("it can be written");
+        let mut given = Given::default();
+        given
+            .read(&folder.join("n2.toml"))
+            .and_then(|()| given.settings())
+            .expect("it is valid")
+            .dir
+    };
+    assert_eq!(dir(FILE), std::path::Path::new("data/n2"));
+    std::fs::write(folder.join("n2/wal-00000001.log"), "")?;
+    for text in [
+        FILE.into(),
+        FILE.replace("data/n2", "n2"),
+        format!("\u{feff}{}", FILE.replace('\n', "\r\n")),
+    ] {
+        assert_eq!(dir(&text), folder.join("n2"));
+    }
+    assert_eq!(
+        dir(&FILE.replace("data/n2", "other/n2")),
+        std::path::Path::new("other/n2")
+    );
+    Ok(())
+}

@@ -1,0 +1,65 @@
+//! When a server stops.
+
+use std::io::{self, Read as _};
+use std::thread;
+use tokio::sync::watch;
+
+/// True after Ctrl-C or a request to terminate. These signals have a thread of their own, because a
+/// server may use more than one runtime.
+pub fn stop_on_signal(or_input_closes: bool) -> io::Result<watch::Receiver<bool>> {
+    let (stop, stopped) = watch::channel(false);
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .enable_all()
+        .build()?;
+    if or_input_closes {
+        let stop = stop.clone();
+        thread::spawn(move || {
+            let mut input = io::stdin().lock();
+            while input.read(&mut [0; 64]).is_ok_and(|read| read > 0) {}
+            let _ = stop.send(true);
+        });
+    }
+    thread::spawn(move || {
+        runtime.block_on(async {
+            if signal().await.is_ok() {
+                let _ = stop.send(true);
+            }
+            // A second signal ends the process at once.
+            if signal().await.is_ok() {
+                std::process::exit(130);
+            }
+        });
+    });
+    Ok(stopped)
+}
+
+#[cfg(unix)]
+async fn signal() -> io::Result<()> {
+    use tokio::signal::unix::{SignalKind, signal};
+    let mut terminate = signal(SignalKind::terminate())?;
+    tokio::select! {
+        result = tokio::signal::ctrl_c() => result,
+        _ = terminate.recv() => Ok(()),
+    }
+}
+
+#[cfg(not(unix))]
+async fn signal() -> io::Result<()> {
+    tokio::signal::ctrl_c().await
+}
+
+/// Tools send it so that a program reads its files again, and a closed terminal sends it.
+#[cfg(unix)]
+pub fn ignore_hangup() -> io::Result<()> {
+    use tokio::signal::unix::{SignalKind, signal};
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .enable_io()
+        .build()?;
+    // The handler stays for the life of the process.
+    runtime.block_on(async { signal(SignalKind::hangup()).map(drop) })
+}
+
+#[cfg(not(unix))]
+pub fn ignore_hangup() -> io::Result<()> {
+    Ok(())
+}

@@ -1,0 +1,98 @@
+//! Where the other servers are. A server connects to those that its settings list, and to each that connects to it and
+//! tells its address. So a new or moved server needs no change in the settings of the others.
+
+use super::peer::{self, Hello, Traffic};
+use crate::accept;
+use crate::cli::settings::Settings;
+use crate::clients::registry::lock;
+use crate::host::Inbox;
+use crate::security::tls::{self, Reader, Tls, Writer};
+use flotilla_types::{ClusterId, NodeId};
+use std::collections::BTreeMap;
+use std::io;
+use std::sync::{Arc, Mutex};
+use tokio::net::TcpListener;
+
+/// How many servers may connect, however few the settings list.
+const LEAST_SERVERS: usize = 9;
+
+pub struct Network {
+    cluster: ClusterId,
+    pub node: NodeId,
+    pub tls: Option<Arc<Tls>>,
+    addresses: Mutex<BTreeMap<NodeId, String>>,
+}
+
+impl Network {
+    /// Connects and accepts until the runtime ends.
+    pub fn start(
+        settings: &Settings,
+        tls: Option<Arc<Tls>>,
+        listener: TcpListener,
+        inbox: &Inbox,
+    ) -> Arc<Network> {
+        let network = Network::new(settings.cluster, settings.node, tls);
+        for node in settings.nodes() {
+            network.learn(node, &settings.address_of(node), inbox);
+        }
+        let places = settings.servers.len().max(LEAST_SERVERS) * accept::PER_SERVER;
+        tokio::spawn(peer::accept(
+            places,
+            Arc::clone(&network),
+            listener,
+            inbox.clone(),
+        ));
+        network
+    }
+
+    pub fn new(cluster: ClusterId, node: NodeId, tls: Option<Arc<Tls>>) -> Arc<Network> {
+        Arc::new(Network {
+            cluster,
+            node,
+            tls,
+            addresses: Mutex::default(),
+        })
+    }
+
+    /// Returns whether it had one already.
+    pub fn set_address(&self, node: NodeId, address: &str) -> bool {
+        lock(&self.addresses).insert(node, address.into()).is_some()
+    }
+
+    /// Connects to a new server. A connection that works stays.
+    pub fn learn(self: &Arc<Network>, node: NodeId, address: &str, inbox: &Inbox) {
+        if !self.set_address(node, address) && node != self.node {
+            for traffic in [Traffic::Messages, Traffic::Requests] {
+                tokio::spawn(peer::connect(
+                    self.hello(node, traffic),
+                    Arc::clone(self),
+                    inbox.clone(),
+                ));
+            }
+        }
+    }
+
+    pub fn address(&self, node: NodeId) -> String {
+        lock(&self.addresses)
+            .get(&node)
+            .cloned()
+            .unwrap_or_default()
+    }
+
+    pub fn hello(&self, to: NodeId, traffic: Traffic) -> Hello {
+        Hello {
+            cluster: self.cluster,
+            from: self.node,
+            to,
+            traffic,
+        }
+    }
+
+    pub async fn dial(&self, to: NodeId) -> io::Result<(Reader, Writer)> {
+        tls::connect(
+            &self.address(to),
+            self.tls.as_ref().map(|tls| tls.to_servers()),
+        )
+        .await
+    }
+}

@@ -1,0 +1,75 @@
+//! What servers tell each other beside the messages of the core. It is JSON, so that releases can add to it: a server
+//! ignores a note that it can't read, and takes a missing field for empty.
+
+use super::peer::{Frame, Link};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Note {
+    /// The first frame of a connection for messages, and then twice a second.
+    Report(Box<Report>),
+    /// For the leader, with a number for the answer.
+    Order(u64, Order),
+    Done(u64, Result<(), String>),
+}
+
+/// What an operator asks of the leader.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Order {
+    Change { add: Vec<u32>, remove: Vec<u32> },
+    Transfer(Option<u32>),
+}
+
+/// A server as it sees itself. `flotilla status --json` prints these.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Report {
+    pub node: u32,
+    /// Where the other servers reach it.
+    pub address: String,
+    pub version: String,
+    pub level: u8,
+    /// How many servers founded its cluster.
+    pub founders: u32,
+    pub role: String,
+    pub member_as: String,
+    pub term: u64,
+    pub leader: Option<u32>,
+    pub last: u64,
+    pub committed: u64,
+    pub applied: u64,
+    pub keys: u64,
+    /// Why it is not ready.
+    pub not_ready: Option<String>,
+    pub disk_used_bytes: u64,
+    pub disk_capacity_bytes: u64,
+    pub alerts: Vec<AlertReport>,
+    pub voters: Vec<u32>,
+    pub learners: Vec<u32>,
+    /// A change of the members is not complete.
+    pub is_changing: bool,
+    /// Of a leader: how many entries each follower lacks.
+    pub lags: BTreeMap<u32, u64>,
+}
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct AlertReport {
+    pub name: String,
+    pub severity: String,
+    pub text: String,
+}
+
+impl Note {
+    /// It may get lost. Release 0.1.0 gets none.
+    pub fn send(&self, link: &mut Link) {
+        if link.knows_level_two() {
+            link.send(&Frame::Note(
+                serde_json::to_string(self).expect("every note can be encoded"),
+            ));
+        }
+    }
+}

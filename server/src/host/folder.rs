@@ -1,0 +1,107 @@
+//! A server's folder, beyond the files of the core.
+
+use super::serve::ServeError;
+use crate::cli::settings::Settings;
+use flotilla_replica::DiskUsage;
+use flotilla_storage::{Directory, Disk, DiskError, is_snapshot_file, segment_sequence};
+use std::fs;
+use std::path::Path;
+
+/// Has the number of servers that founded the cluster. Until a log or a snapshot says otherwise, they are its members.
+/// With another number, servers would disagree on what a majority is. So the first start decides.
+const FOUNDERS: &str = "servers";
+
+fn is_data(name: &str) -> bool {
+    segment_sequence(name).is_some()
+        || is_snapshot_file(name)
+        || name.contains(".quarantine")
+        || name.starts_with("superseded")
+        || name.starts_with("diverged")
+}
+
+fn names(dir: &Path) -> impl Iterator<Item = String> + use<> {
+    fs::read_dir(dir)
+        .into_iter()
+        .flatten()
+        .flatten()
+        .map(|file| file.file_name().to_string_lossy().into())
+}
+
+/// Files like `.keep` are none.
+pub fn has_data(dir: &Path) -> bool {
+    names(dir).any(|name| is_data(&name))
+}
+
+/// Opens the folder of a server that has no data yet.
+pub fn open_empty(settings: &Settings) -> Result<Directory, ServeError> {
+    let disk = Directory::open(&settings.dir)?;
+    match has_data(&settings.dir) {
+        true => Err(ServeError::NotEmpty {
+            path: settings.dir.clone(),
+        }),
+        false => Ok(disk),
+    }
+}
+
+/// A folder that does not say so gets the number of `servers`.
+pub fn founders(settings: &Settings, disk: &mut Directory) -> Result<u32, ServeError> {
+    let given = settings.servers.len();
+    if !disk.list().iter().any(|file| file.name == FOUNDERS) {
+        set_founders(disk, given as u32)?;
+    }
+    read_founders(disk).map_err(|found| ServeError::OtherCount {
+        path: settings.dir.join(FOUNDERS),
+        found,
+        given,
+    })
+}
+
+/// The error has what the file says instead.
+pub fn read_founders(disk: &dyn Disk) -> Result<u32, String> {
+    let found = String::from_utf8_lossy(&disk.read(FOUNDERS).unwrap_or_default())
+        .trim()
+        .to_owned();
+    found
+        .parse()
+        .ok()
+        .filter(|count| (1..=1_000).contains(count))
+        .ok_or(found)
+}
+
+/// A crash leaves the whole file or the former one.
+pub fn set_founders(disk: &mut Directory, count: u32) -> Result<(), DiskError> {
+    let new = format!("{FOUNDERS}.tmp");
+    disk.remove(&new)?;
+    disk.append(&new, count.to_string().as_bytes())?;
+    disk.sync(&new)?;
+    disk.rename(&new, FOUNDERS)?;
+    disk.sync_dir()
+}
+
+/// Release 0.1.0 let others read its files. A file of another owner stays as it is.
+#[cfg(unix)]
+pub fn make_private(dir: &Path) {
+    use std::os::unix::fs::PermissionsExt as _;
+    for name in names(dir).filter(|name| is_data(name) || name == ".old") {
+        let _ = fs::set_permissions(dir.join(name), fs::Permissions::from_mode(0o600));
+    }
+}
+
+#[cfg(not(unix))]
+pub fn make_private(_: &Path) {}
+
+/// Of its file system, as `df` counts it.
+#[cfg(unix)]
+pub fn usage(dir: &Path) -> Option<DiskUsage> {
+    let system = rustix::fs::statvfs(dir).ok()?;
+    let used = system.f_blocks.saturating_sub(system.f_bfree) * system.f_frsize;
+    Some(DiskUsage {
+        used,
+        capacity: used + system.f_bavail * system.f_frsize,
+    })
+}
+
+#[cfg(not(unix))]
+pub fn usage(_: &Path) -> Option<DiskUsage> {
+    None
+}

@@ -1,0 +1,293 @@
+//! The loop's work for operators: reports between servers, alerts, readiness and backups.
+
+use super::orders::Orders;
+use super::{Answer, Asker, Host, Inbox, Inquiry, folder};
+use crate::cluster::network::Network;
+use crate::cluster::note::{Note, Report};
+use crate::cluster::peer::Traffic;
+use crate::operators::backup::Backup;
+use crate::operators::http::Observed;
+use crate::operators::status::Status;
+use crate::operators::{alerts, info, metrics};
+use flotilla_raft::Standing;
+use flotilla_redis::Value;
+use flotilla_replica::{Alert, AlertKey, DiskUsage, Event};
+use flotilla_types::{Duration, Index, Instant, Level, NodeId};
+use std::collections::{BTreeMap, VecDeque};
+use std::path::PathBuf;
+use std::sync::Arc;
+use tracing::{info, warn};
+
+const REPORT_PAUSE: Duration = Duration::millis(500);
+
+/// A server whose latest report is older counts as unreachable.
+const REPORT_LIFE: Duration = Duration::secs(2);
+
+/// A server has caught up if it has applied what the leader had committed this many reports ago, or in its first one.
+const CATCH_UP_REPORTS: usize = 6;
+
+pub struct Operations {
+    network: Arc<Network>,
+    inbox: Inbox,
+    pub dir: PathBuf,
+    founders: u32,
+    /// See [`End::OtherFounders`](super::End::OtherFounders).
+    pub other_founders: Option<u32>,
+    reports: BTreeMap<NodeId, (Instant, Report)>,
+    /// From the latest reports of leaders, oldest first.
+    commits: VecDeque<u64>,
+    next_report: Instant,
+    disk: Option<DiskUsage>,
+    alerts: BTreeMap<AlertKey, Alert>,
+    /// They wait for these entries.
+    backups: Vec<(Index, Asker)>,
+    pub(super) orders: Orders,
+}
+
+impl Operations {
+    pub fn new(network: Arc<Network>, inbox: Inbox, dir: PathBuf, founders: u32) -> Operations {
+        Operations {
+            network,
+            inbox,
+            disk: folder::usage(&dir),
+            dir,
+            founders,
+            other_founders: None,
+            reports: BTreeMap::new(),
+            commits: VecDeque::new(),
+            next_report: Instant::ZERO,
+            alerts: BTreeMap::new(),
+            backups: Vec::new(),
+            orders: Orders::default(),
+        }
+    }
+
+    pub fn note_event(&mut self, event: &Event) {
+        if let Event::OperatorRefused { why } = event {
+            self.orders.refusal = Some(why.to_string());
+        }
+    }
+
+    pub(super) fn report_of(&self, node: NodeId, now: Instant) -> Option<&Report> {
+        self.reports
+            .get(&node)
+            .filter(|(at, _)| now.since(*at) < REPORT_LIFE)
+            .map(|(_, report)| report)
+    }
+}
+
+impl Host {
+    pub(super) fn on_inquiry(&mut self, inquiry: Inquiry, asker: Asker) {
+        match inquiry {
+            Inquiry::Info(sections) => asker.reply(info::reply(
+                &sections,
+                self.core.now(),
+                self.core.replica(),
+                &self.core.stats,
+                &self.clients,
+            )),
+            Inquiry::Status => asker.reply(Value::text(
+                serde_json::to_string(&self.status()).expect("it can be encoded"),
+            )),
+            Inquiry::Order(order) => self.on_order(order, asker),
+            Inquiry::Backup(entry) => self.operations.backups.push((entry, asker)),
+        }
+    }
+
+    pub(super) fn begin_backups(&mut self) {
+        let replica = self.core.replica();
+        let due = self.operations.backups.extract_if(.., |(entry, asker)| {
+            *entry <= replica.applied().index || asker.answers.is_closed()
+        });
+        for (_, asker) in due {
+            let backup = Backup::new(self.cluster, replica.applied().index, replica.cache());
+            let _ = asker
+                .answers
+                .send(Answer::Backup(asker.slot, backup.into()));
+        }
+    }
+
+    pub(super) fn on_connected(&mut self, to: NodeId) {
+        info!(
+            "connected to {to} at {}",
+            self.operations.network.address(to)
+        );
+        self.tell(to, &Note::Report(self.report().into()));
+    }
+
+    /// Returns false if there is no connection.
+    pub(super) fn tell(&mut self, to: NodeId, note: &Note) -> bool {
+        let link = self
+            .peers
+            .get_mut(&(to, Traffic::Messages))
+            .filter(|link| link.knows_level_two());
+        link.map(|link| note.send(link)).is_some()
+    }
+
+    pub(super) fn on_note(&mut self, from: NodeId, note: Note) {
+        match note {
+            Note::Report(report) => self.on_report(from, *report),
+            Note::Order(id, order) => self.on_passed_order(from, id, order),
+            Note::Done(id, result) => self.operations.orders.done(id, result),
+        }
+    }
+
+    fn on_report(&mut self, from: NodeId, report: Report) {
+        let (operations, last) = (
+            &mut self.operations,
+            self.core.replica().raft().log().last().index,
+        );
+        if from == self.node {
+            return warn!(
+                "the server at {} is also {from}: give each its own `node`",
+                report.address
+            );
+        }
+        // The settings of a server that has moved name its present address.
+        operations
+            .network
+            .learn(from, &report.address, &operations.inbox);
+        if last == Index::ZERO && report.last > 0 && report.founders != operations.founders {
+            operations.other_founders = Some(report.founders);
+        }
+        if report.leader == Some(report.node) {
+            operations.commits.push_back(report.committed);
+            operations
+                .commits
+                .drain(..operations.commits.len().saturating_sub(CATCH_UP_REPORTS));
+        }
+        operations.reports.insert(from, (self.core.now(), report));
+    }
+
+    pub(super) fn on_report_time(&mut self) {
+        let now = self.core.now();
+        if now < self.operations.next_report {
+            return;
+        }
+        let operations = &mut self.operations;
+        (operations.next_report, operations.disk) =
+            (now + REPORT_PAUSE, folder::usage(&operations.dir));
+        let raised = self.core.replica().alerts(now, operations.disk).into_iter();
+        let raised = BTreeMap::from_iter(raised.map(|alert| (alert.key(), alert)));
+        alerts::log_changes(&operations.alerts, &raised);
+        operations.alerts = raised;
+        operations.orders.give_up(now);
+        let note = Note::Report(self.report().into());
+        let links = self
+            .peers
+            .iter_mut()
+            .filter(|((_, traffic), _)| *traffic == Traffic::Messages);
+        links.for_each(|(_, link)| note.send(link));
+    }
+
+    fn not_ready(&self) -> Option<&'static str> {
+        let (replica, now) = (self.core.replica(), self.core.now());
+        let metrics = replica.metrics(now);
+        // A leader of release 0.1.0 sends no reports.
+        let needed = self
+            .operations
+            .commits
+            .front()
+            .copied()
+            .or((replica.level() == Level::ONE).then_some(0));
+        let leads = metrics.leader == Some(self.node);
+        Some(match metrics.standing {
+            _ if self.ends_by.is_some() => "it shuts down",
+            Standing::NonMember => "it is not a member",
+            _ if metrics.leader.is_none() || metrics.leaderless_for.is_some() => "it has no leader",
+            Standing::VoteOnHold | Standing::Learner => "it is catching up",
+            _ if metrics.applied == Index::ZERO
+                || (!leads && needed.is_none_or(|needed| metrics.applied.0 < needed)) =>
+            {
+                "it is catching up"
+            }
+            Standing::Voter => return None,
+        })
+    }
+
+    fn report(&self) -> Report {
+        let (replica, operations) = (self.core.replica(), &self.operations);
+        let (raft, metrics) = (replica.raft(), replica.metrics(self.core.now()));
+        let numbers = |nodes: &[NodeId]| nodes.iter().map(|node| node.0).collect();
+        Report {
+            node: self.node.0,
+            address: operations.network.address(self.node),
+            version: env!("CARGO_PKG_VERSION").into(),
+            level: replica.level().to_string().parse().unwrap_or_default(),
+            founders: operations.founders,
+            role: metrics.role.name().into(),
+            member_as: info::standing(metrics.standing).into(),
+            term: metrics.term.0,
+            leader: metrics.leader.map(|leader| leader.0),
+            last: metrics.last.0,
+            committed: metrics.commit.0,
+            applied: metrics.applied.0,
+            keys: metrics.cache_keys,
+            not_ready: self.not_ready().map(String::from),
+            disk_used_bytes: operations.disk.map_or(0, |disk| disk.used),
+            disk_capacity_bytes: operations.disk.map_or(0, |disk| disk.capacity),
+            alerts: operations.alerts.values().map(alerts::report).collect(),
+            voters: numbers(&raft.membership().all_voters()),
+            learners: numbers(&raft.membership().learners),
+            is_changing: raft.membership().wanted.is_some()
+                || raft.membership_index() > raft.commit(),
+            lags: metrics
+                .followers
+                .iter()
+                .filter_map(|follower| Some((follower.node.0, follower.lag?)))
+                .collect(),
+        }
+    }
+
+    fn status(&self) -> Status {
+        let (operations, own) = (&self.operations, self.report());
+        let others = operations
+            .reports
+            .keys()
+            .filter_map(|node| operations.report_of(*node, self.core.now()));
+        let mut servers = Vec::from_iter(others.cloned().chain([own.clone()]));
+        let members = own.voters.iter().chain(&own.learners).copied();
+        let silent = Vec::from_iter(
+            members.filter(|node| servers.iter().all(|report| report.node != *node)),
+        );
+        servers.extend(silent.into_iter().map(|node| {
+            let is_old = self
+                .peers
+                .get(&(NodeId(node), Traffic::Messages))
+                .is_some_and(|link| !link.knows_level_two());
+            let (role, version) = if is_old {
+                ("unknown", "0.1.0")
+            } else {
+                ("unreachable", "")
+            };
+            Report {
+                node,
+                address: operations.network.address(NodeId(node)),
+                role: role.into(),
+                version: version.into(),
+                ..Report::default()
+            }
+        }));
+        servers.sort_by_key(|report| report.node);
+        Status {
+            cluster: self.cluster.to_string(),
+            asked: self.node.0,
+            servers,
+        }
+    }
+
+    pub(super) fn observed(&self) -> Observed {
+        let report = self.report();
+        let metrics = metrics::text(
+            self.core.now(),
+            self.core.replica(),
+            &report,
+            &self.core.stats,
+            &self.clients,
+        );
+        Observed {
+            not_ready: report.not_ready,
+            metrics,
+        }
+    }
+}

@@ -1,0 +1,192 @@
+//! Changes of the members and of the leader. Any server takes an operator's order, and passes it on to the leader.
+
+use super::{Asker, Host};
+use crate::cluster::note::{Note, Order};
+use crate::operators::log::list;
+use flotilla_raft::{MembershipChange, Role};
+use flotilla_redis::{Error, Value};
+use flotilla_replica::{Input, OperatorCommand};
+use flotilla_types::{Duration, Instant, Level, NodeId};
+use std::collections::BTreeMap;
+
+const PATIENCE: Duration = Duration::secs(3);
+
+#[derive(Default)]
+pub struct Orders {
+    /// Those that wait for the leader, and since when.
+    passed_on: BTreeMap<u64, (Instant, Asker)>,
+    /// Whose order is among the inputs of the next step.
+    current: Option<Origin>,
+    /// Why that step refused it.
+    pub(super) refusal: Option<String>,
+}
+
+enum Origin {
+    Client(Asker),
+    Server(NodeId, u64),
+}
+
+fn reply(asker: Asker, result: Result<(), String>) {
+    asker.reply(result.map_or_else(|why| Error::new(why).into(), |()| Value::OK));
+}
+
+impl Orders {
+    pub(super) fn done(&mut self, id: u64, result: Result<(), String>) {
+        if let Some((_, asker)) = self.passed_on.remove(&id) {
+            reply(asker, result);
+        }
+    }
+
+    pub(super) fn give_up(&mut self, now: Instant) {
+        let late = self
+            .passed_on
+            .iter()
+            .filter(|(_, (since, _))| now.since(*since) > PATIENCE);
+        for id in Vec::from_iter(late.map(|(id, _)| *id)) {
+            self.done(
+                id,
+                Err(
+                    "the leader did not answer. `flotilla status` shows whether it has begun"
+                        .into(),
+                ),
+            );
+        }
+    }
+}
+
+impl Host {
+    pub(super) fn on_order(&mut self, order: Order, asker: Asker) {
+        let (now, id) = (self.core.now(), crate::random());
+        // A server that is no member hears of the leader only in reports.
+        let reported = self
+            .peers
+            .keys()
+            .filter_map(|(node, _)| self.operations.report_of(*node, now))
+            .filter(|report| report.leader == Some(report.node));
+        let reported = reported
+            .max_by_key(|report| report.term)
+            .map(|report| NodeId(report.node));
+        match self.core.replica().metrics(now).leader.or(reported) {
+            Some(leader) if leader == self.node => self.begin_order(order, Origin::Client(asker)),
+            Some(leader) if self.tell(leader, &Note::Order(id, order)) => {
+                drop(self.operations.orders.passed_on.insert(id, (now, asker)))
+            }
+            Some(leader) => reply(
+                asker,
+                Err(format!(
+                    "this server can't reach the leader {leader}, or that has an older release"
+                )),
+            ),
+            None => reply(
+                asker,
+                Err("there is no leader. Without a majority, only `flotilla rescue` helps".into()),
+            ),
+        }
+    }
+
+    pub(super) fn on_passed_order(&mut self, from: NodeId, id: u64, order: Order) {
+        self.begin_order(order, Origin::Server(from, id));
+    }
+
+    fn begin_order(&mut self, order: Order, origin: Origin) {
+        let command = match order {
+            _ if self.operations.orders.current.is_some() => {
+                Err("another order is in progress".into())
+            }
+            Order::Transfer(to) => Ok(OperatorCommand::TransferLeadership { to: to.map(NodeId) }),
+            Order::Change { add, remove } => self
+                .change(&add, &remove)
+                .map(OperatorCommand::ChangeMembership),
+        };
+        match command {
+            Ok(command) => {
+                self.inputs.push(Input::Operator(command));
+                self.operations.orders.current = Some(origin);
+            }
+            Err(why) => self.answer(origin, Err(why)),
+        }
+    }
+
+    /// After the step.
+    pub(super) fn answer_order(&mut self) {
+        let orders = &mut self.operations.orders;
+        if let (refusal, Some(origin)) = (orders.refusal.take(), orders.current.take()) {
+            self.answer(origin, refusal.map_or(Ok(()), Err));
+        }
+    }
+
+    fn answer(&mut self, origin: Origin, result: Result<(), String>) {
+        match origin {
+            Origin::Client(asker) => reply(asker, result),
+            Origin::Server(node, id) => drop(self.tell(node, &Note::Done(id, result))),
+        }
+    }
+
+    /// The error says why the change would be wrong.
+    fn change(&self, add: &[u32], remove: &[u32]) -> Result<MembershipChange, String> {
+        let (replica, now) = (self.core.replica(), self.core.now());
+        let (raft, members) = (replica.raft(), replica.raft().membership());
+        let Role::Leader(leader) = raft.role() else {
+            return Err("this server no longer leads: try again".into());
+        };
+        if replica.level() == Level::ONE {
+            return Err(
+                "members change only at level 2: upgrade all servers, then use CONFIG SET level 2"
+                    .into(),
+            );
+        }
+        let mut voters = members
+            .wanted
+            .as_ref()
+            .map_or(&members.voters, |wanted| &wanted.voters)
+            .clone();
+        for node in remove.iter().copied().map(NodeId) {
+            let place = voters.iter().position(|voter| *voter == node);
+            voters.remove(place.ok_or_else(|| {
+                format!(
+                    "{node} is no member; the members are {}",
+                    list(&members.members())
+                )
+            })?);
+        }
+        for node in add.iter().copied().map(NodeId) {
+            if voters.contains(&node) {
+                return Err(format!("{node} is a member already"));
+            }
+            if !members.retired.contains(&node) && self.operations.report_of(node, now).is_none() {
+                return Err(format!(
+                    "{node} has not connected. Start it first, with `servers` that list all members and itself"
+                ));
+            }
+            voters.push(node);
+        }
+        // The core lets new voters catch up first.
+        let (on_hold, silence) = (
+            raft.votes_on_hold(),
+            replica.config().alerts.follower_silence,
+        );
+        let answers = |node: NodeId| {
+            leader
+                .progress
+                .iter()
+                .any(|known| known.node == node && now.since(known.heard_at) < silence)
+        };
+        let is_missing = |node: &NodeId| {
+            *node != self.node
+                && members.is_voter(*node)
+                && (on_hold.contains(node) || !answers(*node))
+        };
+        let missing = Vec::from_iter(voters.iter().copied().filter(is_missing));
+        if !voters.is_empty() && 2 * missing.len() >= voters.len() {
+            return Err(format!(
+                "the members would be {}, and without {} they have no majority. Start or remove what is down first",
+                list(&voters),
+                list(&missing)
+            ));
+        }
+        Ok(MembershipChange {
+            voters,
+            learners: Vec::new(),
+        })
+    }
+}

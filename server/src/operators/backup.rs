@@ -1,0 +1,133 @@
+//! A backup: the state of a cluster after one entry, in one file.
+//!
+//! The file is [`MAGIC`]; the cluster's id, the entry and the calendar time in microseconds, each as eight
+//! little-endian bytes; a snapshot of the cache; and the CRC-32C of all that.
+
+use crate::host::timed::calendar;
+use anyhow::{Context, Result, bail, ensure};
+use bytes::Bytes;
+use flotilla_cache::{Cache, Config, SnapshotReader, SnapshotWriter};
+use flotilla_types::{CalendarTime, ClusterId, Index};
+use std::fs::File;
+use std::io::Read as _;
+use std::path::Path;
+
+/// The last byte is the version of the format.
+const MAGIC: &[u8; 9] = b"FLOTBAK\0\x01";
+const HEAD_BYTES: usize = MAGIC.len() + 24;
+
+/// A server encodes a piece between two steps.
+const PIECE_BYTES: usize = 256 << 10;
+
+/// Encodes the file piece by piece. Meanwhile it keeps former values from being freed.
+#[derive(Debug)]
+pub struct Backup {
+    head: Option<Bytes>,
+    cache: SnapshotWriter,
+    /// `None` after the end.
+    checksum: Option<u32>,
+    /// Roughly the size of the file.
+    pub bytes: u64,
+}
+
+impl Backup {
+    pub fn new(cluster: ClusterId, entry: Index, cache: &Cache) -> Backup {
+        let numbers = [cluster.0, entry.0, calendar().0].map(u64::to_le_bytes);
+        let head = [&MAGIC[..], numbers.as_flattened()].concat();
+        Backup {
+            head: Some(head.into()),
+            cache: SnapshotWriter::new(cache),
+            checksum: Some(0),
+            bytes: cache.bytes() + 20 * cache.len() as u64,
+        }
+    }
+}
+
+impl Iterator for Backup {
+    type Item = Bytes;
+
+    fn next(&mut self) -> Option<Bytes> {
+        let checksum = self.checksum.take()?;
+        let Some(piece) = self
+            .head
+            .take()
+            .or_else(|| self.cache.next_piece(PIECE_BYTES))
+        else {
+            return Some(checksum.to_le_bytes().to_vec().into());
+        };
+        self.checksum = Some(crc32c::crc32c_append(checksum, &piece));
+        Some(piece)
+    }
+}
+
+/// What a file has.
+pub struct Saved {
+    pub cluster: ClusterId,
+    pub entry: Index,
+    pub time: CalendarTime,
+    pub cache: Cache,
+}
+
+/// Reads and checks all of it. A backup of level 1 has no settings, and gets `config`. `progress` gets the bytes read so far.
+pub fn read(path: &Path, config: Config, mut progress: impl FnMut(u64)) -> Result<Saved> {
+    let mut read = || {
+        let (mut file, mut head) = (File::open(path)?, Vec::new());
+        let len = file.metadata()?.len();
+        file.by_ref()
+            .take(HEAD_BYTES as u64)
+            .read_to_end(&mut head)?;
+        let numbers = match (head.strip_prefix(&MAGIC[..8]), &head[..]) {
+            (Some([version, ..]), _) if *version > MAGIC[8] => {
+                bail!("a newer release wrote it: use that release or a later one")
+            }
+            (Some([_, numbers @ ..]), _) => Vec::from_iter(
+                numbers
+                    .as_chunks()
+                    .0
+                    .iter()
+                    .copied()
+                    .map(u64::from_le_bytes),
+            ),
+            (_, [0x1f, 0x8b, ..] | [0x28, 0xb5, 0x2f, 0xfd, ..] | [b'P', b'K', ..]) => {
+                bail!("it is compressed: unpack it first")
+            }
+            (_, [b'R', b'E', b'D', b'I', b'S', ..]) => {
+                bail!("it is a file of Redis: use `flotilla import`")
+            }
+            _ => bail!("it is no file of `flotilla backup`"),
+        };
+        let (&[cluster, entry @ (1..), time], Some(mut left)) =
+            (&numbers[..], len.checked_sub(HEAD_BYTES as u64 + 4))
+        else {
+            bail!("it is cut short")
+        };
+        let (mut reader, mut checksum, mut piece) = (
+            SnapshotReader::new(config.clone()),
+            crc32c::crc32c(&head),
+            vec![0; PIECE_BYTES],
+        );
+        while left > 0 {
+            let piece = &mut piece[..left.min(PIECE_BYTES as u64) as usize];
+            file.read_exact(piece)?;
+            (left, checksum) = (
+                left - piece.len() as u64,
+                crc32c::crc32c_append(checksum, piece),
+            );
+            reader.push(piece).context("it is damaged")?;
+            progress(len - left);
+        }
+        let mut end = [0; 4];
+        file.read_exact(&mut end)?;
+        ensure!(
+            end == checksum.to_le_bytes(),
+            "it is damaged or cut short: its checksum is wrong"
+        );
+        Ok(Saved {
+            cluster: ClusterId(cluster),
+            entry: Index(entry),
+            time: CalendarTime(time),
+            cache: reader.finish().context("it is damaged")?,
+        })
+    };
+    read().with_context(|| path.display().to_string())
+}

@@ -1,0 +1,241 @@
+//! Metrics in the text format of Prometheus: the core's table, and what the host measures.
+//! <https://prometheus.io/docs/instrumenting/exposition_formats/>
+
+use super::stats::{Histogram, Stats};
+use super::{alerts, process};
+use crate::clients::registry::Registry;
+use crate::cluster::note::Report;
+use flotilla_redis::COMMANDS;
+use flotilla_replica::metric::{GROUPS, Metric, OF_FOLLOWER, Value};
+use flotilla_replica::{AlertKind, Replica};
+use flotilla_types::Instant;
+use std::fmt::{Display, Write as _};
+
+#[derive(Default)]
+struct Text(String);
+
+impl Text {
+    /// A name that ends in `_total` is that of a counter. Labels have no quotes or line ends.
+    fn family<T: Display>(
+        &mut self,
+        name: &str,
+        help: &str,
+        samples: impl IntoIterator<Item = (String, T)>,
+    ) {
+        self.describe(
+            name,
+            help,
+            if name.ends_with("_total") {
+                "counter"
+            } else {
+                "gauge"
+            },
+        );
+        for (labels, value) in samples {
+            self.sample(name, &labels, value);
+        }
+    }
+
+    fn one(&mut self, name: &str, help: &str, value: impl Display) {
+        self.family(name, help, [(String::new(), value)]);
+    }
+
+    fn describe(&mut self, name: &str, help: &str, kind: &str) {
+        let _ = writeln!(
+            self.0,
+            "# HELP flotilla_{name} {help}\n# TYPE flotilla_{name} {kind}"
+        );
+    }
+
+    fn sample(&mut self, name: &str, labels: &str, value: impl Display) {
+        let labels = if labels.is_empty() {
+            String::new()
+        } else {
+            format!("{{{labels}}}")
+        };
+        let _ = writeln!(self.0, "flotilla_{name}{labels} {value}");
+    }
+
+    fn histogram(&mut self, name: &str, help: &str, histogram: &Histogram) {
+        self.describe(name, help, "histogram");
+        let mut count = 0;
+        for (bound, more) in histogram.buckets() {
+            count += more;
+            self.sample(
+                &format!("{name}_bucket"),
+                &format!(
+                    "le=\"{}\"",
+                    bound.map_or("+Inf".into(), |bound| bound.to_string())
+                ),
+                count,
+            );
+        }
+        self.sample(&format!("{name}_sum"), "", histogram.seconds());
+        self.sample(&format!("{name}_count"), "", count);
+    }
+
+    /// A row of the core's table gets its name and its unit, in Prometheus's style. A word becomes a label.
+    fn of_table<T>(&mut self, prefix: &str, metric: &Metric<T>, subjects: &[(String, &T)]) {
+        let word = metric.name.to_lowercase().replace([' ', '-'], "_");
+        let unit = match metric.unit {
+            "ms" | "ms ago" => "_seconds",
+            "bytes" if !word.contains("bytes") => "_bytes",
+            "entries" if !word.contains("entries") => "_entries",
+            "" if metric.help.ends_with("since it started") => "_total",
+            _ => "",
+        };
+        let samples =
+            subjects
+                .iter()
+                .filter_map(|(labels, subject)| match (metric.value)(subject) {
+                    Value::Number(number) => Some((labels.clone(), number as f64)),
+                    Value::Span(time) => Some((labels.clone(), time.0 as f64 / 1e6)),
+                    Value::Word(text) => Some((format!("{word}=\"{text}\""), 1.0)),
+                    Value::Text(text) if metric.unit.is_empty() => {
+                        Some((format!("{word}=\"{text}\""), 1.0))
+                    }
+                    // The first number of a text like "5 of 9".
+                    Value::Text(text) => {
+                        Some((labels.clone(), text.split(' ').next()?.parse().ok()?))
+                    }
+                    Value::None => None,
+                });
+        let help = [metric.name, metric.help].join(": ");
+        self.family(
+            &format!("{prefix}{word}{unit}"),
+            help.trim_end_matches([':', ' ']),
+            samples,
+        );
+    }
+}
+
+pub fn text(
+    now: Instant,
+    replica: &Replica,
+    report: &Report,
+    stats: &Stats,
+    clients: &Registry,
+) -> String {
+    let (mut text, core, keys) = (Text::default(), replica.metrics(now), replica.key_stats());
+    for metric in GROUPS.iter().flat_map(|(_, metrics)| *metrics) {
+        text.of_table("", metric, &[(String::new(), &core)]);
+    }
+    let followers = Vec::from_iter(
+        core.followers
+            .iter()
+            .map(|follower| (format!("follower=\"{}\"", follower.node), follower)),
+    );
+    for metric in OF_FOLLOWER {
+        text.of_table("follower_", metric, &followers);
+    }
+    let alert = |kind: &AlertKind| {
+        let is_raised = report.alerts.iter().any(|alert| alert.name == kind.name());
+        (
+            format!(
+                "alert=\"{}\",severity=\"{}\"",
+                kind.name(),
+                alerts::severity(*kind)
+            ),
+            u8::from(is_raised),
+        )
+    };
+    text.family(
+        "alert",
+        "1 while the alert is raised",
+        AlertKind::ALL.iter().map(alert),
+    );
+    text.family(
+        "info",
+        "The server and its release",
+        [(
+            format!(
+                "node=\"n{}\",version=\"{}\",level=\"{}\"",
+                report.node, report.version, report.level
+            ),
+            1,
+        )],
+    );
+    text.one(
+        "ready",
+        "1 if /readyz says so",
+        u8::from(report.not_ready.is_none()),
+    );
+    text.one("voters", "The members that vote", report.voters.len());
+    let counts = &clients.counts;
+    let calls = COMMANDS
+        .iter()
+        .zip(&counts.commands)
+        .map(|(row, counts)| (format!("command=\"{}\"", row.name), counts.calls.get()));
+    text.family(
+        "commands_total",
+        "Commands of this server's clients",
+        calls.filter(|(_, calls)| *calls > 0),
+    );
+    text.histogram(
+        "command_duration_seconds",
+        "From a command's arrival to its reply",
+        &counts.durations,
+    );
+    text.histogram(
+        "log_sync_duration_seconds",
+        "A write to the log with its sync",
+        &stats.log_syncs,
+    );
+    for (name, help, value) in [
+        (
+            "error_replies_total",
+            "Replies that were errors",
+            counts.errors.get(),
+        ),
+        (
+            "keyspace_hits_total",
+            "Reads that found their key",
+            keys.hits,
+        ),
+        ("keyspace_misses_total", "Reads that did not", keys.misses),
+        (
+            "evicted_keys_total",
+            "Keys that made room for others",
+            keys.evicted,
+        ),
+        ("expired_keys_total", "Keys that have expired", keys.expired),
+        (
+            "clients",
+            "Connections of clients",
+            clients.connections() as u64,
+        ),
+        (
+            "rejected_clients_total",
+            "Connections beyond maxclients",
+            counts.rejected_connections.get(),
+        ),
+        (
+            "memory_bytes",
+            "What counts towards maxmemory",
+            replica.cache().memory(),
+        ),
+        (
+            "maxmemory_bytes",
+            "0 means no limit",
+            replica.cache().config().maxmemory,
+        ),
+        (
+            "resident_memory_bytes",
+            "Of the process; 0 except on Linux",
+            process::resident_bytes().map_or(0, |(now, _)| now),
+        ),
+        (
+            "disk_used_bytes",
+            "Of the file system with the server's folder",
+            report.disk_used_bytes,
+        ),
+        (
+            "disk_capacity_bytes",
+            "What the server can use of that file system",
+            report.disk_capacity_bytes,
+        ),
+    ] {
+        text.one(name, help, value);
+    }
+    text.0
+}
