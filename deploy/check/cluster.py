@@ -1,0 +1,233 @@
+#!/usr/bin/env python3
+"""Runs the chart's command line and environment under faults, and checks the clients' history.
+
+Needs Linux, root, helm, iproute2, util-linux and PyYAML.
+"""
+
+import argparse
+import importlib.util
+import itertools
+import json
+import os
+import random
+import shutil
+import signal
+import socket
+import ssl
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+from collections.abc import Callable
+from io import BufferedRWPair
+from pathlib import Path
+
+if not importlib.util.find_spec("yaml"):
+    print("Not checked: Python lacks PyYAML.", file=sys.stderr)
+    sys.exit(2)
+
+from pods import Pod, Release, enter_private_network, run
+
+
+def request(stream: BufferedRWPair, *words: str) -> str | None:
+    """Returns a value, or the reply's line with its type: `+OK`, `-ERR …`."""
+    stream.write((f"*{len(words)}\r\n" + "".join(f"${len(word)}\r\n{word}\r\n" for word in words)).encode())
+    stream.flush()
+    line = stream.readline()
+    if line == b"$-1\r\n":
+        return None
+    if line.startswith(b"$"):
+        line = stream.readline()
+    if not line.endswith(b"\r\n"):
+        raise ConnectionError("closed")
+    return line[:-2].decode()
+
+
+class Clients:
+    """Two clients for each pod. They ignore readiness, so that a server that is cut off is asked as well."""
+
+    def __init__(self, release: Release) -> None:
+        self.tls = ssl.create_default_context(cadata=release.secrets["flotilla-tls"]["ca.crt"].decode())
+        self.password = release.secrets["flotilla-passwords"]["password_write"].decode()
+        self.history: list[dict[str, object]] = []
+        self.errors: set[str] = set()
+        self.last_write: dict[str, float] = {}
+        self.values = itertools.count()
+        self.stopping = threading.Event()
+        self.threads: list[threading.Thread] = []
+
+    def add(self, pod: Pod) -> None:
+        for _ in range(2):
+            self.threads.append(threading.Thread(target=self.work, args=(len(self.threads), pod), daemon=True))
+            self.threads[-1].start()
+
+    def work(self, client: int, pod: Pod) -> None:
+        while not self.stopping.wait(0.1):
+            try:
+                with (
+                    socket.create_connection((pod.address, 6379), timeout=1) as plain,
+                    self.tls.wrap_socket(plain, server_hostname="flotilla.check.svc") as secure,
+                    secure.makefile("rwb") as stream,
+                ):
+                    # Longer than the server's request_timeout, so that its refusals arrive.
+                    secure.settimeout(6)
+                    if (reply := request(stream, "AUTH", self.password)) != "+OK":
+                        self.errors.add(f"{pod.name} to AUTH: {reply}")
+                        continue
+                    while not self.stopping.wait(0.005):
+                        self.operate(client, pod, stream)
+            except OSError:
+                pass
+
+    def operate(self, client: int, pod: Pod, stream: BufferedRWPair) -> None:
+        key, value, writes = f"k{random.randrange(8)}", f"v{next(self.values)}", random.random() < 0.5
+        operation: dict[str, object] = {"client": client, "key": key, "start": time.monotonic_ns()}
+        if writes:
+            # Recorded first: without an answer it has no end, and may take effect at any later time.
+            operation |= {"op": "put", "value": value}
+            self.history.append(operation)
+        reply = request(stream, "SET", key, value) if writes else request(stream, "GET", key)
+        if reply and reply.startswith("-"):
+            if reply.startswith("-CLUSTERDOWN"):
+                operation["refused"] = True
+            elif not reply.startswith("-UNCERTAIN"):
+                self.errors.add(f"{pod.name}: {reply}")
+        elif writes:
+            operation["end"] = time.monotonic_ns()
+            self.last_write[pod.name] = time.monotonic()
+        else:
+            self.history.append(operation | {"op": "get", "result": reply, "end": time.monotonic_ns()})
+
+    def finish(self, file: Path) -> None:
+        self.stopping.set()
+        for thread in self.threads:
+            thread.join()
+        file.write_text("".join(json.dumps(each) + "\n" for each in self.history if "refused" not in each))
+        assert not self.errors, f"unexpected replies: {self.errors}"
+
+
+def wait_until(claim: str, holds: Callable[[], object]) -> None:
+    start = time.monotonic()
+    while not holds():
+        assert time.monotonic() < start + 60, f"not within a minute: {claim}"
+        time.sleep(0.1)
+    print(f"{time.monotonic() - start:6.1f} s  {claim}", flush=True)
+
+
+def leader(pods: list[Pod]) -> Pod:
+    return next(pod for pod in pods if 'flotilla_role{role="leader"} 1' in (pod.get("/metrics") or ""))
+
+
+def exercise(release: Release, clients: Clients) -> None:
+    def serving(pods: list[Pod]) -> None:
+        names, since = ", ".join(pod.name for pod in pods), time.monotonic()
+        wait_until(
+            f"ready, and writing: {names}",
+            lambda: all(pod.get("/readyz") and clients.last_write.get(pod.name, 0) > since for pod in pods),
+        )
+        time.sleep(2)
+
+    def add_pods(count: int) -> None:
+        for _ in range(count):
+            pod = release.add_pod()
+            release.start(pod)
+            clients.add(pod)
+        wait_until("the new pods are alive", lambda: all(pod.get("/livez") for pod in release.pods[-count:]))
+
+    def roll(pods: list[Pod]) -> None:
+        for pod in reversed(pods):
+            release.stop(pod, signal.SIGTERM)
+            release.start(pod)
+            wait_until(f"{pod.name} is ready again", lambda: pod.get("/readyz"))  # noqa: B023
+        serving(pods)
+
+    def operate(*arguments: str) -> None:
+        print(run(*release.command(release.pods[0], *arguments)), end="")
+
+    print("== Two of three pods wait; the third completes the cluster")
+    add_pods(2)
+    time.sleep(2)
+    assert not any(pod.get("/readyz") for pod in release.pods), "a pod is ready before all have started"
+    add_pods(1)
+    three = release.pods[:]
+    serving(three)
+    operate("status")
+
+    print("== A partition cuts off the leader")
+    cut = leader(three)
+    release.isolate(cut)
+    wait_until(f"{cut.name} is not ready", lambda: not cut.get("/readyz"))
+    serving([pod for pod in three if pod is not cut])
+    time.sleep(5)
+    assert cut.get("/livez"), "the liveness probe would restart a server that is only cut off"
+    release.heal()
+    serving(three)
+
+    print("== The leader is killed, and returns at another address")
+    release.stop(killed := leader(three), signal.SIGKILL)
+    serving([pod for pod in three if pod is not killed])
+    release.start(killed)
+    serving(three)
+
+    print("== The first pod loses its volume")
+    release.stop(three[0], signal.SIGKILL)
+    shutil.rmtree(three[0].folder)
+    release.start(three[0])
+    serving(three)
+
+    print("== A rolling restart")
+    roll(three)
+
+    print("== From 3 to 5 servers, as the chart's notes say")
+    release.render("replicas=5")
+    add_pods(2)
+    operate("member", "add", "4", "5")
+    serving(release.pods)
+    roll(three)
+
+    print("== And back to 3")
+    operate("member", "remove", "4", "5")
+    release.render("replicas=3")
+    for pod in release.pods[3:]:
+        release.stop(pod, signal.SIGTERM)
+    roll(three)
+    operate("status")
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("flotilla", help="the server's binary")
+    parser.add_argument("sweep", help="the binary flotilla-sweep, for check-history")
+    arguments = parser.parse_args()
+    try:
+        for tool in "helm", "ip", "unshare", "setpriv", "hostname", arguments.flotilla, arguments.sweep:
+            if not shutil.which(tool):
+                raise OSError(f"the program {tool} is missing")
+        enter_private_network()
+    except (OSError, RuntimeError, AttributeError) as error:
+        print(f"Not checked: {error}. This needs Linux, and root for network namespaces.", file=sys.stderr)
+        return 2
+
+    # The servers' user must reach the binary, the volumes and the hosts files.
+    os.umask(0o022)
+    folder = Path(tempfile.mkdtemp(prefix="flotilla-check-"))
+    folder.chmod(0o755)
+    print(f"After a failure, the logs stay in {folder}.")
+    release = Release(Path(shutil.copy(str(shutil.which(arguments.flotilla)), folder / "flotilla")), folder)
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    try:
+        release.render()
+        clients = Clients(release)
+        exercise(release, clients)
+        clients.finish(folder / "history.json")
+    finally:
+        release.remove()
+    status = subprocess.call([arguments.sweep, "check-history", folder / "history.json"])
+    if status == 0:
+        shutil.rmtree(folder)
+    return status
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,173 @@
+"""Runs the chart's containers as processes, each with a network namespace, a host name and a user of its own.
+
+This stands in for the kubelet and the cluster's DNS. Volumes are folders, and names are lines in hosts files.
+"""
+
+import base64
+import ctypes
+import http.client
+import os
+import signal
+import subprocess
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+import yaml
+
+CHART = Path(__file__).parent.parent / "helm" / "flotilla"
+SUBNET = "10.213.0"
+CLONE_NEWNET = 0x40000000
+
+
+def run(*command: str) -> str:
+    done = subprocess.run(command, capture_output=True, text=True, check=False)
+    if done.returncode:
+        raise RuntimeError(f"{' '.join(command)}: {done.stdout}{done.stderr}")
+    return done.stdout
+
+
+def ip(arguments: str) -> None:
+    run("ip", *arguments.split())
+
+
+def enter_private_network() -> None:
+    """Moves this process into a new namespace with a bridge, so that the machine's own network never changes."""
+    if ctypes.CDLL(None, use_errno=True).unshare(CLONE_NEWNET):
+        raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()))
+    ip("link add pods type bridge")
+    # Otherwise the bridge takes the address of one of its ports, which come and go.
+    ip("link set pods address 02:00:00:00:00:01 up")
+    ip(f"address add {SUBNET}.1/24 dev pods")
+
+
+@dataclass
+class Pod:
+    name: str
+    namespace: str
+    folder: Path
+    address: str = ""
+    process: subprocess.Popen[bytes] | None = None
+
+    def get(self, path: str) -> str | None:
+        """The body of a successful HTTP request."""
+        connection = http.client.HTTPConnection(self.address, 9121, timeout=2)
+        try:
+            connection.request("GET", path)
+            response = connection.getresponse()
+            return response.read().decode() if response.status == 200 else None
+        except (OSError, http.client.HTTPException):
+            return None
+        finally:
+            connection.close()
+
+
+class Release:
+    def __init__(self, binary: Path, folder: Path) -> None:
+        self.binary, self.folder = binary, folder
+        self.pods: list[Pod] = []
+        self.secrets: dict[str, dict[str, bytes]] = {}
+        self.next_address = 2
+
+    def render(self, *values: str) -> None:
+        """Like `helm upgrade`: secrets stay, and pods get the new template at their next start."""
+        settings = ",".join(["image.repository=flotilla", *values])
+        text = run("helm", "template", "flotilla", str(CHART), "--namespace", "check", "--set", settings)
+        for item in filter(None, yaml.safe_load_all(text)):
+            if item["kind"] == "Secret":
+                data = {key: base64.b64decode(value) for key, value in item["data"].items()}
+                self.secrets.setdefault(item["metadata"]["name"], data)
+            elif item["kind"] == "StatefulSet":
+                self.domain: str = f"{item['spec']['serviceName']}.check.svc.cluster.local"
+                self.spec: dict[str, Any] = item["spec"]["template"]["spec"]
+                self.container: dict[str, Any] = self.spec["containers"][0]
+
+    def add_pod(self) -> Pod:
+        name = f"flotilla-{len(self.pods)}"
+        pod = Pod(name, f"check{os.getpid()}-{name}", self.folder / name)
+        ip(f"netns add {pod.namespace}")
+        self.pods.append(pod)
+        ip(f"-n {pod.namespace} link set lo up")
+        etc = Path("/etc/netns", pod.namespace)
+        etc.mkdir(parents=True)
+        (etc / "nsswitch.conf").write_text("hosts: files\n")
+        (etc / "hosts").touch()
+        return pod
+
+    def connect(self, pod: Pod) -> None:
+        """Gives the pod an address that nobody had before, as each new pod gets."""
+        if pod.address:
+            ip(f"link delete {pod.name}")
+        pod.address = f"{SUBNET}.{self.next_address}"
+        self.next_address += 1
+        ip(f"link add {pod.name} up master pods type veth peer name eth0 netns {pod.namespace}")
+        ip(f"-n {pod.namespace} address add {pod.address}/24 dev eth0")
+        ip(f"-n {pod.namespace} link set eth0 up")
+        hosts = "".join(f"{each.address} {each.name}.{self.domain}\n" for each in self.pods if each.address)
+        for each in self.pods:
+            # Written in place, because running servers have this very file mounted.
+            Path("/etc/netns", each.namespace, "hosts").write_text(f"127.0.0.1 localhost\n{hosts}")
+
+    def mount_volumes(self, pod: Pod) -> None:
+        """As with fsGroup: root owns the volumes, and the server's group may use them."""
+        group = self.spec["securityContext"]["fsGroup"]
+        for volume in self.spec["volumes"] + [{"name": "data"}, {"name": "data/lost+found"}]:
+            folder = pod.folder / volume["name"]
+            if folder.exists():
+                continue
+            folder.mkdir(parents=True)
+            os.chown(folder, 0, group)
+            folder.chmod(0o2775)
+            if secret := volume.get("secret"):
+                for key, value in self.secrets[secret["secretName"]].items():
+                    (folder / key).write_bytes(value)
+                    (folder / key).chmod(secret["defaultMode"])
+
+    def command(self, pod: Pod, *arguments: str) -> list[str]:
+        """Runs `flotilla` in the pod, as its container or `kubectl exec` would."""
+        folders = {mount["mountPath"]: pod.folder / mount["name"] for mount in self.container["volumeMounts"]}
+        environment = [f"HOSTNAME={pod.name}"]
+        for variable in self.container["env"]:
+            if source := variable.get("valueFrom", {}).get("secretKeyRef"):
+                value = self.secrets[source["name"]][source["key"]].decode()
+            else:
+                value = str(folders.get(variable["value"], variable["value"]))
+            environment.append(f"{variable['name']}={value}")
+        user = self.spec["securityContext"]
+        return [
+            *("ip", "netns", "exec", pod.namespace),
+            *("unshare", "--uts", "sh", "-c", 'hostname "$0" && exec "$@"', pod.name),
+            *("setpriv", f"--reuid={user['runAsUser']}", f"--regid={user['runAsGroup']}", "--clear-groups"),
+            *("env", "--ignore-environment", "--chdir=/", *environment, str(self.binary), *arguments),
+        ]
+
+    def start(self, pod: Pod) -> None:
+        self.connect(pod)
+        self.mount_volumes(pod)
+        with open(self.folder / f"{pod.name}.log", "ab") as log:
+            pod.process = subprocess.Popen(self.command(pod, *self.container["args"]), stdout=log, stderr=log)
+
+    def stop(self, pod: Pod, how: signal.Signals) -> None:
+        assert pod.process and pod.process.poll() is None, f"{pod.name} has stopped by itself"
+        pod.process.send_signal(how)
+        status = pod.process.wait(timeout=self.spec.get("terminationGracePeriodSeconds", 30))
+        assert how == signal.SIGKILL or status == 0, f"{pod.name} stopped with status {status}"
+
+    def isolate(self, pod: Pod) -> None:
+        """Silently drops all packets between this pod and the others. Clients still reach it."""
+        for other in self.pods:
+            if other is not pod:
+                for sender, receiver in (pod, other), (other, pod):
+                    ip(f"-n {sender.namespace} neighbor replace {receiver.address} lladdr 02:00:00:00:00:ff dev eth0")
+
+    def heal(self) -> None:
+        for pod in self.pods:
+            ip(f"-n {pod.namespace} neighbor flush dev eth0 nud permanent")
+
+    def remove(self) -> None:
+        for pod in self.pods:
+            if pod.process:
+                pod.process.kill()
+                pod.process.wait()
+            ip(f"netns delete {pod.namespace}")
+            run("rm", "-rf", f"/etc/netns/{pod.namespace}")

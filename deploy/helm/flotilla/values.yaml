@@ -1,0 +1,63 @@
+image:
+  # Required. Build deploy/Dockerfile, and push it to a registry that your nodes reach.
+  repository: ""
+  # Empty: the chart's appVersion.
+  tag: ""
+  pullPolicy: IfNotPresent
+  pullSecrets: []
+
+# Changing it also needs `flotilla member add` or `remove`: `helm get notes` has the steps.
+replicas: 3
+
+# 16 hex digits. Empty: derived from the namespace and the name, so that a second
+# installation fits the volumes that the first one left.
+clusterId: ""
+
+maxmemory: 1gb
+# Locks need noeviction.
+maxmemoryPolicy: s3-fifo
+
+# Any other setting that `flotilla settings` lists, such as `raft.heartbeat_interval: 50ms`.
+settings: {}
+
+# Both fit a maxmemory of 1gb; docs/server.md, "Memory and disk", has the formulas.
+# There is no CPU limit, because a throttled leader delays every client.
+resources:
+  requests:
+    cpu: 500m
+    memory: 3Gi
+  limits:
+    memory: 3Gi
+storage:
+  size: 8Gi
+  # Empty: the default class.
+  className: ""
+
+# Without an existingSecret, the chart generates one and keeps it across upgrades. Tools that
+# only render the chart (`helm template`, Argo CD) would generate a new one each time: give them both.
+passwords:
+  # Has the key `password`, and maybe `password_write` and `password_read`.
+  existingSecret: ""
+tls:
+  # Has ca.crt, tls.crt and tls.key. The certificate is for server and client use, and names
+  # *.NAME-peers.NAMESPACE.svc.CLUSTERDOMAIN, localhost, 127.0.0.1 and what clients connect to.
+  existingSecret: ""
+  # With false, passwords and data of clients cross the network in plain text.
+  clients: true
+
+# `required` leaves a pod pending rather than break the rule; `preferred` doesn't.
+spread:
+  # At most one server on each node.
+  nodes: required
+  # The same number of servers in each zone, give or take one.
+  zones: preferred
+
+# How long a server may take to read its data before it is restarted.
+startupSeconds: 900
+
+clusterDomain: cluster.local
+podAnnotations:
+  prometheus.io/scrape: "true"
+  prometheus.io/port: "9121"
+nodeSelector: {}
+tolerations: []

@@ -1,0 +1,44 @@
+rule_files: [alerts.yml]
+tests:
+  - name: a server's alert keeps its severity, and a restart's warning stays silent
+    interval: 1m
+    input_series:
+      - { series: 'flotilla_alert{instance="a", alert="no-leader", severity="critical"}', values: 0 1x9 }
+      - { series: 'flotilla_alert{instance="a", alert="quorum-at-risk", severity="warning"}', values: 0 1 1 0x7 }
+      - { series: 'flotilla_alert{instance="b", alert="disk-nearly-full", severity="warning"}', values: 1x10 }
+      - { series: 'flotilla_ready{instance="a"}', values: 0x10 }
+    promql_expr_test:
+      - expr: count by (alertname, alert, severity) (count_over_time(ALERTS{alertstate="firing"}[10m]))
+        eval_time: 10m
+        exp_samples:
+          - { labels: '{alertname="FlotillaCritical", alert="no-leader", severity="critical"}', value: 1 }
+          - { labels: '{alertname="FlotillaWarning", alert="disk-nearly-full", severity="warning"}', value: 1 }
+
+  - name: each other rule fires for the sick server alone
+    interval: 1m
+    input_series:
+      - { series: 'up{job="flotilla", instance="sick"}', values: 0x20 }
+      - { series: 'up{job="flotilla", instance="well"}', values: 1x20 }
+      - { series: 'flotilla_ready{instance="sick"}', values: 0x20 }
+      - { series: 'flotilla_ready{instance="well"}', values: 1x20 }
+      - { series: 'flotilla_term{instance="sick"}', values: 1+1x20 }
+      - { series: 'flotilla_term{instance="well"}', values: 1x15 2 3 4 4 4 }
+      - { series: 'flotilla_log_sync_duration_seconds_bucket{instance="sick", le="0.1"}', values: 0+50x20 }
+      - { series: 'flotilla_log_sync_duration_seconds_bucket{instance="sick", le="1"}', values: 0+100x20 }
+      - { series: 'flotilla_log_sync_duration_seconds_bucket{instance="sick", le="+Inf"}', values: 0+100x20 }
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - { labels: '{alertname="FlotillaServerDown", instance="sick"}', value: 1 }
+          - { labels: '{alertname="FlotillaNotReady", instance="sick"}', value: 1 }
+          - { labels: '{alertname="FlotillaFrequentElections", instance="sick"}', value: 1 }
+          - { labels: '{alertname="FlotillaSlowDisk", instance="sick"}', value: 1 }
+
+  - name: no server answers
+    alert_rule_test:
+      - alertname: FlotillaNoServer
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: { severity: critical }
+            exp_annotations: { summary: No Flotilla server answers Prometheus. }

@@ -1,0 +1,59 @@
+# docs/operations.md says what to do about each alert that a server raises.
+groups:
+  - name: flotilla
+    rules:
+      # The two rules keep the labels `alert` and `severity` of the server.
+      - alert: FlotillaCritical
+        expr: flotilla_alert{severity="critical"} == 1
+        for: 30s
+        annotations:
+          summary: "{{ $labels.instance }} reports {{ $labels.alert }}."
+
+      # Longer than a restart, during which the leader warns.
+      - alert: FlotillaWarning
+        expr: flotilla_alert{severity="warning"} == 1
+        for: 5m
+        annotations:
+          summary: "{{ $labels.instance }} reports {{ $labels.alert }}."
+
+      # A server that is down reports nothing. This needs "flotilla" in the name of the scrape job.
+      - alert: FlotillaServerDown
+        expr: up{job=~".*flotilla.*"} == 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} doesn't answer Prometheus."
+
+      - alert: FlotillaNoServer
+        expr: absent(flotilla_ready)
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: No Flotilla server answers Prometheus.
+
+      - alert: FlotillaNotReady
+        expr: flotilla_ready == 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} is not ready. Its /readyz says why."
+
+      # A rolling restart can cost one term for each server.
+      - alert: FlotillaFrequentElections
+        expr: changes(flotilla_term[15m]) > 8
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} saw {{ $value }} new terms in 15 minutes. Check the network and the disks."
+
+      # The default timeouts are made for syncs of up to 300 ms.
+      - alert: FlotillaSlowDisk
+        expr: histogram_quantile(0.99, rate(flotilla_log_sync_duration_seconds_bucket[5m])) > 0.3
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "One in 100 syncs of {{ $labels.instance }} takes {{ $value | humanizeDuration }} or more."
