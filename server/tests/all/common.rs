@@ -1,13 +1,14 @@
 //! A cluster of three, and short ways to ask it.
 
-use anyhow::{Result, ensure};
+use anyhow::{Context, Result, ensure};
 use bytes::Bytes;
 use flotilla_redis::{Value, Version, split_line};
 use flotilla_soak::client::{Client, Reply};
-use flotilla_soak::cluster::{Cluster, wait_for};
+use flotilla_soak::cluster::{Cluster, free_ports, wait_for};
 use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::path::Path;
+use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 use tempfile::TempDir;
 
@@ -132,4 +133,66 @@ impl Connection {
             self.input.extend_from_slice(&piece[..read]);
         }
     }
+}
+
+/// A real Redis, and its port.
+pub struct Redis(Child, pub u16);
+
+impl Redis {
+    pub fn start() -> Result<Redis> {
+        let (port, mut server) = (free_ports(1)[0], Command::new("redis-server"));
+        server.args([
+            "--bind",
+            "127.0.0.1",
+            "--port",
+            &port.to_string(),
+            "--save",
+            "",
+        ]);
+        let child = server.stdout(Stdio::null()).spawn();
+        let redis = Redis(
+            child.context("install redis-server: cargo xtask test --only native")?,
+            port,
+        );
+        wait_for("Redis to listen", || Connection::to(port).ok())?;
+        Ok(redis)
+    }
+}
+
+impl Drop for Redis {
+    fn drop(&mut self) {
+        let _ = self.0.kill().and_then(|()| self.0.wait());
+    }
+}
+
+pub fn program() -> Command {
+    Command::new(env!("CARGO_BIN_EXE_flotilla"))
+}
+
+/// What the program prints, on both outputs. `Err` if it fails.
+pub fn output(command: &mut Command) -> Result<String> {
+    let output = command.output()?;
+    let text = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
+    ensure!(output.status.success(), "{text}");
+    Ok(text)
+}
+
+/// Runs a command of the program against a server.
+pub fn operate(cluster: &Cluster, node: usize, line: &str) -> Result<String> {
+    output(
+        program()
+            .args(line.split(' '))
+            .args(["--address", &format!("localhost:{}", cluster.port(node))]),
+    )
+}
+
+/// Fails unless the program has failed with these words.
+#[track_caller]
+pub fn refused(result: Result<String>, words: &str) {
+    assert!(
+        result
+            .as_ref()
+            .is_err_and(|error| error.to_string().contains(words)),
+        "no \"{words}\" in {result:?}"
+    );
 }

@@ -4,6 +4,7 @@
 //! `cargo test -p flotilla --test all killed` runs one module.
 #![cfg(unix)]
 
+mod backup;
 #[cfg(target_os = "linux")]
 mod bounds;
 mod clients;
@@ -15,13 +16,17 @@ mod faults;
 mod followers;
 mod formats;
 mod identity;
+mod import;
 mod killed;
 mod limits;
+mod members;
 mod mistakes;
+mod monitoring;
 mod oracle;
 mod port;
 mod record;
 mod released;
 mod scripts;
+mod security;
 mod settings;
 mod tools;

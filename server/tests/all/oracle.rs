@@ -1,41 +1,11 @@
 //! A real Redis is the oracle: Flotilla gives its replies, but for the differences that `docs/commands.md` lists.
 
-use crate::common::{Connection, three};
+use crate::common::{Connection, Redis, three};
 use anyhow::{Context, Result, ensure};
 use bytes::Bytes;
 use flotilla_redis::{COMMANDS, Command, Flag, Value, find, random_word, split_line};
-use flotilla_soak::cluster::{free_ports, wait_for};
+
 use flotilla_types::Rng;
-use std::process::{self, Child, Stdio};
-
-struct Redis(Child, u16);
-
-impl Redis {
-    fn start() -> Result<Redis> {
-        let (port, mut server) = (free_ports(1)[0], process::Command::new("redis-server"));
-        server.args([
-            "--bind",
-            "127.0.0.1",
-            "--port",
-            &port.to_string(),
-            "--save",
-            "",
-        ]);
-        let child = server.stdout(Stdio::null()).spawn();
-        let redis = Redis(
-            child.context("install redis-server: cargo xtask test --only native")?,
-            port,
-        );
-        wait_for("Redis to listen", || Connection::to(port).ok())?;
-        Ok(redis)
-    }
-}
-
-impl Drop for Redis {
-    fn drop(&mut self) {
-        let _ = self.0.kill().and_then(|()| self.0.wait());
-    }
-}
 
 /// The code in the last column of the list of differences: commands, and words of errors.
 fn declared() -> impl Iterator<Item = &'static str> {

@@ -71,6 +71,19 @@ impl Cluster {
         Ok(cluster)
     }
 
+    /// Lists one more server for those that start from now on. It has no folder yet.
+    pub fn grow(&mut self) {
+        self.clients.extend(free_ports(1));
+        self.peers.extend(free_ports(1));
+        self.running.push(None);
+    }
+
+    /// From now on, its commands and servers use this id, and the folders in `dir`.
+    pub fn rename(&mut self, id: &str, dir: &Path) -> Result<()> {
+        (self.id, self.dir) = (id.into(), dir.into());
+        Ok(fs::create_dir_all(dir)?)
+    }
+
     /// For the servers that start from now on.
     pub fn use_program(&mut self, program: &Path) {
         self.program = program.into();

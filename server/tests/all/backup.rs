@@ -1,0 +1,112 @@
+//! Backup, restore, rescue and inspect.
+
+use crate::common::{
+    Connection, ask, operate, output, program, refused, stop_all, three, wait_for_keys, write,
+};
+use anyhow::{Result, ensure};
+use std::fs;
+
+#[test]
+fn a_backup_founds_a_new_cluster_that_the_former_servers_cannot_join() -> Result<()> {
+    let (mut cluster, place) = three(&[])?;
+    let mut client = Connection::to(cluster.port(1))?;
+    let sha1 = client.text("SCRIPT LOAD 'return 7'")?;
+    for line in [
+        "CONFIG SET maxmemory-policy noeviction",
+        "SETRANGE large 600000 x",
+        "SET lock a PXAT 4102444800123",
+        "SELECT 3",
+        "SET other 1",
+    ] {
+        client.ask(line)?;
+    }
+    let file = place.path().join("all.backup");
+    let text = operate(&cluster, 2, &format!("backup {}", file.display()))?;
+    ensure!(
+        text.contains("has 3 keys")
+            && output(program().arg("inspect").arg(&file))?.contains("Sound"),
+        "{text}"
+    );
+    client.ask("SET later 1")?;
+    let mut former = cluster.command("serve", 3);
+    stop_all(&mut cluster)?;
+    refused(
+        output(cluster.command("restore", 1).arg(&file)),
+        "the id of the former cluster",
+    );
+
+    cluster.rename("00000000000000d0", &place.path().join("new"))?;
+    let (bytes, damaged) = (fs::read(&file)?, place.path().join("damaged"));
+    let mut flipped = bytes.clone();
+    flipped[300_000] ^= 1;
+    for (bytes, words) in [
+        (&flipped[..], "checksum"),
+        (&bytes[..5_000], "damaged"),
+        (&bytes[..20], "cut short"),
+        (b"REDIS0010", "flotilla import"),
+    ] {
+        fs::write(&damaged, bytes)?;
+        refused(output(cluster.command("restore", 1).arg(&damaged)), words);
+    }
+    for node in [1, 2] {
+        output(cluster.command("restore", node).arg(&file))?;
+        cluster.start(node)?;
+    }
+    let mut former = former.stderr(std::process::Stdio::null()).spawn()?;
+    let refusal = cluster.wait_for_log(1, "compare `cluster`");
+    former
+        .kill()
+        .and(former.wait())
+        .map_err(anyhow::Error::from)
+        .and(refusal)?;
+    // An empty folder gets the data as any that was lost.
+    cluster
+        .start(3)
+        .and(cluster.wait_until_whole())
+        .and(wait_for_keys(&cluster, 3))?;
+    for (line, reply) in [
+        ("PEXPIRETIME lock", "4102444800123"),
+        (&format!("EVALSHA {sha1} 0"), "7"),
+        ("STRLEN large", "600001"),
+        ("CONFIG GET maxmemory-policy", "maxmemory-policy noeviction"),
+        ("INCR new", "1"),
+    ] {
+        assert_eq!(ask(&cluster, 3, line)?, reply);
+    }
+    Ok(())
+}
+
+#[test]
+fn rescue_saves_the_one_folder_that_is_left() -> Result<()> {
+    for level in ["level=1", "level=2"] {
+        let (mut cluster, place) = three(&["snapshot.entries=15", level])?;
+        write(&cluster, 1, "k", 20).and(wait_for_keys(&cluster, 20))?;
+        let (left, file) = (cluster.folder(2), place.path().join("rescued"));
+        cluster.nodes().try_for_each(|node| cluster.kill(node))?;
+        ensure!(output(program().arg("inspect").arg(&left))?.contains("Sound"));
+        cluster.rename("00000000000000e0", &place.path().join("new"))?;
+        let rescue = |flags: &[&str]| {
+            output(
+                cluster
+                    .command("rescue", 1)
+                    .arg(&left)
+                    .arg("--backup")
+                    .arg(&file)
+                    .args(flags),
+            )
+        };
+        refused(rescue(&[]), "What may be lost");
+        ensure!(!file.exists() && !cluster.folder(1).exists());
+        rescue(&["--yes"])?;
+        [2, 3]
+            .into_iter()
+            .try_for_each(|node| output(cluster.command("restore", node).arg(&file)).map(drop))?;
+        cluster.start_all().and(cluster.wait_until_whole())?;
+        write(&cluster, 2, "new", 20).and(wait_for_keys(&cluster, 40))?;
+
+        let segment = left.join("wal-00000001.log");
+        fs::write(&segment, b"damage".repeat(100))?;
+        refused(output(program().arg("inspect").arg(&left)), "not sound");
+    }
+    Ok(())
+}

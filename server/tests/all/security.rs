@@ -1,0 +1,192 @@
+//! Each door, with the right key and with a wrong one.
+
+use crate::common::{Connection, operate, output, program, refused};
+use anyhow::{Result, ensure};
+use flotilla_soak::cluster::{Cluster, wait_for};
+use std::fs;
+use std::os::unix::fs::PermissionsExt;
+use std::path::Path;
+use std::process::Command;
+
+fn cluster(place: &Path, servers: u16, set: &[&str]) -> Result<Cluster> {
+    Cluster::new(
+        Path::new(env!("CARGO_BIN_EXE_flotilla")),
+        place,
+        servers,
+        set,
+    )
+}
+
+#[test]
+fn a_password_gives_its_rights_and_a_stranger_gets_little() -> Result<()> {
+    let place = tempfile::tempdir()?;
+    let file = place.path().join("password");
+    fs::write(&file, "\u{feff}secret-operate\r\n")?;
+    let mut cluster = cluster(
+        place.path(),
+        1,
+        &[
+            "password_read=secret-read",
+            "password_write=secret-write",
+            &format!("password_file={}", file.display()),
+        ],
+    )?;
+    cluster.start_with(1, &["-vv"])?;
+    let connect = || wait_for("the server", || Connection::to(cluster.port(1)).ok());
+    let (mut silent, mut client) = (connect()?, connect()?);
+    let lines = [
+        "PING",
+        "EVAL_RO 'return 1' 0",
+        "SET k 1",
+        "EVAL 'return 1' 0",
+        "CLIENT LIST",
+        "CONFIG SET maxmemory 0",
+        "FLOTILLA BACKUP",
+    ];
+    for (greeting, allowed) in [
+        ("HELLO 3", 0),
+        ("AUTH secret", 0),
+        ("AUTH secret-read", 2),
+        ("HELLO 3 AUTH default secret-write", 4),
+        ("AUTH default secret-operate", 7),
+        ("RESET", 0),
+    ] {
+        client.ask(greeting)?;
+        for (place, line) in lines.iter().enumerate() {
+            let reply = client.text(line)?;
+            ensure!(
+                (reply.starts_with("NOAUTH") || reply.starts_with("NOPERM")) == (place >= allowed),
+                "after {greeting}, {line} got {reply}"
+            );
+        }
+    }
+    let replies = [
+        "AUTH secret-read",
+        "EVAL_RO \"return redis.call('del', 'k')\" 0",
+        "MULTI",
+        "DEL k",
+        "EXEC",
+        "GET k",
+    ]
+    .map(|line| client.text(line).unwrap_or_default());
+    ensure!(
+        replies[1].contains("not allowed")
+            && replies[4].starts_with("EXECABORT")
+            && replies[5] == "1",
+        "{replies:?}"
+    );
+
+    let mut guesser = connect()?;
+    assert_eq!(
+        (0..9)
+            .take_while(|guess| guesser.text(&format!("AUTH secret{guess}")).is_ok())
+            .count(),
+        5
+    );
+    ensure!(
+        connect()?
+            .ask_bytes(b"*2\r\n$4\r\nAUTH\r\n$1000000\r\n")?
+            .to_string()
+            .contains("before AUTH")
+    );
+    refused(operate(&cluster, 1, "status"), "needs a password");
+    operate(
+        &cluster,
+        1,
+        &format!("status --password-file {}", file.display()),
+    )?;
+    ensure!(
+        silent
+            .ask_bytes(b"")?
+            .to_string()
+            .contains("no password within")
+    );
+
+    ensure!(!cluster.log(1)?.contains("secret-") && !cluster.log(1)?.contains("secret0"));
+    assert_eq!(
+        cluster
+            .folder(1)
+            .join("wal-00000001.log")
+            .metadata()?
+            .permissions()
+            .mode()
+            & 0o777,
+        0o600
+    );
+    Ok(())
+}
+
+#[test]
+fn tls_admits_only_the_clusters_authority_and_is_renewed_without_a_restart() -> Result<()> {
+    let place = tempfile::tempdir()?;
+    let [own, other, forged] = ["own", "other", "forged"].map(|name| place.path().join(name));
+    let certs = |dir: &Path| {
+        output(
+            program()
+                .args(["certs", "db1.example.org", "--dir"])
+                .arg(dir),
+        )
+    };
+    certs(&own).and(certs(&other))?;
+    // It trusts both authorities, so only the others can refuse it.
+    fs::create_dir(&forged)?;
+    fs::write(
+        forged.join("ca.crt"),
+        [
+            fs::read(own.join("ca.crt"))?,
+            fs::read(other.join("ca.crt"))?,
+        ]
+        .concat(),
+    )?;
+    ["tls.crt", "tls.key"]
+        .iter()
+        .try_for_each(|name| fs::copy(other.join(name), forged.join(name)).map(drop))?;
+    let mut cluster = cluster(place.path(), 3, &[])?;
+    for (node, dir) in [(1, &own), (2, &own), (3, &forged)] {
+        cluster.start_with(node, &["--set", &format!("tls.dir={}", dir.display())])?;
+    }
+    let status = |node, dir: &Path| {
+        operate(
+            &cluster,
+            node,
+            &format!("status --tls-dir {}", dir.display()),
+        )
+    };
+    wait_for("a leader", || {
+        status(1, &own)
+            .ok()
+            .filter(|text| text.contains("leads") && text.contains("unreachable"))
+    })?;
+    cluster
+        .wait_for_log(1, "closed the connection from")
+        .and(cluster.wait_for_log(3, "refused the connection"))?;
+    refused(status(1, &other), "certificate");
+    refused(operate(&cluster, 1, "status"), "needs TLS");
+    let cli = |node, words: &[&str]| {
+        output(
+            Command::new("redis-cli")
+                .args(["--tls", "-p", &cluster.port(node).to_string(), "--cacert"])
+                .arg(own.join("ca.crt"))
+                .args(words),
+        )
+    };
+    assert_eq!(cli(1, &["SETRANGE", "large", "999999", "x"])?, "1000000\n");
+    assert_eq!(cli(2, &["GET", "large"])?.len(), 1_000_001);
+
+    // A renewal with the cluster's authority lets the third server in.
+    ["ca.crt", "ca.key"]
+        .iter()
+        .try_for_each(|name| fs::copy(own.join(name), forged.join(name)).map(drop))?;
+    ensure!(certs(&forged)?.contains("its former authority"));
+    wait_for("n3 to join", || {
+        cli(3, &["STRLEN", "large"])
+            .ok()
+            .filter(|reply| reply == "1000000\n")
+    })?;
+    cluster.wait_for_log(3, "uses the new certificates")?;
+    assert_eq!(
+        own.join("tls.key").metadata()?.permissions().mode() & 0o777,
+        0o600
+    );
+    Ok(())
+}
