@@ -77,7 +77,8 @@ helm install other "${chart[@]}" --set replicas=1,clusterId=385ca06da54b0fbe,sto
   --set passwords.existingSecret=flotilla-passwords,tls.existingSecret=flotilla-tls,tls.clients=false \
   --set 'spread.nodes=preferred,spread.zones=required,image.pullSecrets={registry},settings.maxclients=100' \
   --set 'nodeSelector.disk=ssd,tolerations[0].operator=Exists' >/dev/null
-await kubectl get pod/other-flotilla-0
+helm install idle "${chart[@]}" --set maintenance=true >/dev/null
+await kubectl get pod/{other,idle}-flotilla-0
 
 echo "== Prometheus"
 promtool check rules prometheus/alerts.yml

@@ -3,9 +3,10 @@ groups:
   - name: flotilla
     rules:
       # The two rules keep the labels `alert` and `severity` of the server.
+      # A server that returns at another address has no leader until DNS caches expire, often for 30 s.
       - alert: FlotillaCritical
         expr: flotilla_alert{severity="critical"} == 1
-        for: 30s
+        for: 1m
         annotations:
           summary: "{{ $labels.instance }} reports {{ $labels.alert }}."
 

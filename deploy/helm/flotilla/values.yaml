@@ -41,6 +41,7 @@ passwords:
 tls:
   # Has ca.crt, tls.crt and tls.key. The certificate is for server and client use, and names
   # *.NAME-peers.NAMESPACE.svc.CLUSTERDOMAIN, localhost, 127.0.0.1 and what clients connect to.
+  # Its CA must sign nothing else: whoever has one of its certificates counts as a server.
   existingSecret: ""
   # With false, passwords and data of clients cross the network in plain text.
   clients: true
@@ -54,6 +55,9 @@ spread:
 
 # How long a server may take to read its data before it is restarted.
 startupSeconds: 900
+
+# Pods start without their server, so that `kubectl exec` can run `flotilla restore` on their volumes.
+maintenance: false
 
 clusterDomain: cluster.local
 podAnnotations:

@@ -51,16 +51,6 @@ spec:
         - name: flotilla
           image: "{{ required "Set image.repository to where you pushed the image of deploy/Dockerfile." .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
           imagePullPolicy: {{ .Values.image.pullPolicy }}
-          # Further settings are flags, because the server refuses a misspelled flag and ignores a misspelled variable.
-          args:
-            - serve
-            {{- range $name, $value := .Values.settings }}
-            {{- if or (hasKey $environment $name) (regexMatch "^(node|peer_listen|tls\\.clients|password.*)$" $name) }}
-            {{- fail (printf "Remove settings.%s: the chart sets it from its other values." $name) }}
-            {{- end }}
-            {{- /* toJson, because Helm prints a million as 1e+06. */}}
-            - {{ printf "--set=%s=%s" $name (ternary $value (toJson $value) (kindIs "string" $value)) | quote }}
-            {{- end }}
           env:
             {{- range $name, $value := $environment }}
             - name: FLOTILLA_{{ $name | upper | replace "." "_" | replace "-" "_" }}
@@ -78,6 +68,19 @@ spec:
             - { name: redis, containerPort: 6379 }
             - { name: peers, containerPort: 7101 }
             - { name: http, containerPort: 9121 }
+          {{- if .Values.maintenance }}
+          command: [sleep, infinity]
+          {{- else }}
+          # Further settings are flags, because the server refuses a misspelled flag and ignores a misspelled variable.
+          args:
+            - serve
+            {{- range $name, $value := .Values.settings }}
+            {{- if or (hasKey $environment $name) (regexMatch "^(node|peer_listen|tls\\.clients|password.*)$" $name) }}
+            {{- fail (printf "Remove settings.%s: the chart sets it from its other values." $name) }}
+            {{- end }}
+            {{- /* toJson, because Helm prints a million as 1e+06. */}}
+            - {{ printf "--set=%s=%s" $name (ternary $value (toJson $value) (kindIs "string" $value)) | quote }}
+            {{- end }}
           startupProbe:
             httpGet: { path: /livez, port: http }
             periodSeconds: 2
@@ -98,6 +101,7 @@ spec:
           lifecycle:
             preStop:
               exec: { command: [sleep, "3"] }
+          {{- end }}
           resources: {{- toYaml .Values.resources | nindent 12 }}
           securityContext:
             allowPrivilegeEscalation: false
@@ -106,7 +110,7 @@ spec:
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: tls, mountPath: /tls, readOnly: true }
-            # For `flotilla backup`.
+            # For backups on their way out or in.
             - { name: tmp, mountPath: /tmp }
       volumes:
         - name: tls
