@@ -147,6 +147,17 @@ mod tests {
     use flotilla_types::Fingerprint;
 
     #[test]
+    fn keys_of_one_shard_are_spread_by_another_secret() {
+        let shard =
+            |secret, key: &u32| super::HashSecret([secret, 0]).hash(&key.to_le_bytes()) % 64;
+        let chosen = (0..64_000).filter(|key| shard(1, key) == 0);
+        assert_eq!(
+            std::collections::BTreeSet::from_iter(chosen.map(|key| shard(2, &key))).len(),
+            64
+        );
+    }
+
+    #[test]
     fn hashes_that_all_belong_to_one_shard_are_found() {
         let mut index = KeyIndex::default();
         let hash = |entry: u64| (entry * 7 % 1_000) << 20;

@@ -551,7 +551,7 @@ fn parent(path: &Path) -> &Path {
 /// shared, so this function retries if it meets a shared lock.
 fn lock(path: &Path) -> Result<File, DirectoryError> {
     let file = path.join(LOCK);
-    let mut options = OpenOptions::new();
+    let mut options = private();
     options.read(true).write(true).create(true).truncate(false);
     let lock = options.open(&file).map_err(failed(&file, "opening"))?;
     for _ in 0..LOCK_ATTEMPTS {

@@ -10,6 +10,7 @@ use super::peer::Traffic;
 use crate::cli::settings::Settings;
 use crate::host::{Event, Events};
 use crate::operators::http::Observed;
+use crate::operators::metrics;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use tokio::time::{Instant, interval_at};
@@ -62,7 +63,7 @@ pub async fn is_new_cluster(settings: &Settings, network: &Network, events: &mut
                 Event::Note(from, Note::Report(_)) => drop(missing.remove(&from)),
                 Event::Observe(answer) => drop(answer.send(Observed {
                     not_ready: own.not_ready.clone(),
-                    metrics: String::new(),
+                    metrics: metrics::before_start(),
                 })),
                 _ => {}
             }

@@ -12,6 +12,7 @@ use std::collections::BTreeMap;
 use std::io;
 use std::sync::{Arc, Mutex};
 use tokio::net::TcpListener;
+use tokio::sync::Notify;
 
 /// How many servers may connect, however few the settings list.
 const LEAST_SERVERS: usize = 9;
@@ -20,7 +21,8 @@ pub struct Network {
     cluster: ClusterId,
     pub node: NodeId,
     pub tls: Option<Arc<Tls>>,
-    addresses: Mutex<BTreeMap<NodeId, String>>,
+    /// Each with what makes an attempt to connect begin again.
+    addresses: Mutex<BTreeMap<NodeId, (String, Arc<Notify>)>>,
 }
 
 impl Network {
@@ -56,7 +58,20 @@ impl Network {
 
     /// Returns whether it had one already.
     pub fn set_address(&self, node: NodeId, address: &str) -> bool {
-        lock(&self.addresses).insert(node, address.into()).is_some()
+        let mut addresses = lock(&self.addresses);
+        let is_known = addresses.contains_key(&node);
+        let (known, moved) = addresses.entry(node).or_default();
+        if std::mem::replace(known, address.into()) != address {
+            moved.notify_waiters();
+        }
+        is_known
+    }
+
+    /// The server has connected to this one. An attempt to reach it may still wait for its former address.
+    pub fn heard_from(&self, node: NodeId) {
+        if let Some((_, moved)) = lock(&self.addresses).get(&node) {
+            moved.notify_waiters();
+        }
     }
 
     /// Connects to a new server. A connection that works stays.
@@ -75,7 +90,7 @@ impl Network {
     pub fn address(&self, node: NodeId) -> String {
         lock(&self.addresses)
             .get(&node)
-            .cloned()
+            .map(|(address, _)| address.clone())
             .unwrap_or_default()
     }
 
@@ -89,10 +104,10 @@ impl Network {
     }
 
     pub async fn dial(&self, to: NodeId) -> io::Result<(Reader, Writer)> {
-        tls::connect(
-            &self.address(to),
-            self.tls.as_ref().map(|tls| tls.to_servers()),
-        )
-        .await
+        let (address, moved) = lock(&self.addresses).get(&to).cloned().unwrap_or_default();
+        tokio::select! {
+            connected = tls::connect(&address, self.tls.as_ref().map(|tls| tls.to_servers())) => connected,
+            () = moved.notified() => Err(io::ErrorKind::Interrupted.into()),
+        }
     }
 }

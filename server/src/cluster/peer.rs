@@ -479,6 +479,9 @@ async fn receive(
             return Err(error);
         }
     };
+    if traffic == Traffic::Messages {
+        network.heard_from(from);
+    }
     reader.silence = (version > FIRST_RELEASED).then_some(SILENCE_ACCEPTED);
     let mut next = reader.next().await?;
     let echoes = next == Some(Frame::Echo);

@@ -49,11 +49,14 @@ pub fn founders(settings: &Settings, disk: &mut Directory) -> Result<u32, ServeE
     if !disk.list().iter().any(|file| file.name == FOUNDERS) {
         set_founders(disk, given as u32)?;
     }
-    read_founders(disk).map_err(|found| ServeError::OtherCount {
-        path: settings.dir.join(FOUNDERS),
-        found,
-        given,
-    })
+    match read_founders(disk) {
+        Ok(count) if count as usize <= given => Ok(count),
+        found => Err(ServeError::OtherCount {
+            path: settings.dir.clone(),
+            found: found.map_or_else(|text| format!("{text:?}"), |count| count.to_string()),
+            given,
+        }),
+    }
 }
 
 /// The error has what the file says instead.

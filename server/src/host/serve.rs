@@ -53,7 +53,7 @@ pub enum ServeError {
     Recovery(RecoveryError),
     #[error("{} has data already. `init` is only for the servers of a new cluster: start this one with `flotilla serve`", .path.display())]
     NotEmpty { path: PathBuf },
-    #[error("{} says {found:?}, but must have the number of servers that founded the cluster, perhaps {given}", .path.display())]
+    #[error("`servers` lists {given}, but {} belongs to a cluster of {found}. List all of them, n1 first, also those that were removed", .path.display())]
     OtherCount {
         path: PathBuf,
         found: String,

@@ -123,8 +123,8 @@ fn raft_event(event: &RaftEvent) {
 fn recovery(finding: &Finding, own: ClusterId) {
     match finding {
         Finding::DataMissing { .. } => warn!(
-            "the folder is empty. The server's vote counts once it has the cluster's data. If this \
-             is a new cluster, use --bootstrap, or stop the servers and run `flotilla init` for each"
+            "the folder is empty. The server's vote counts once it has the cluster's data. Without \
+             --bootstrap, a new cluster begins only after you run `flotilla init` for each server"
         ),
         Finding::OtherCluster { cluster } => warn!(
             "the folder has data of cluster {cluster}, but `cluster` is {own}, so the data is set aside. If \

@@ -40,6 +40,10 @@ impl Text {
         self.family(name, help, [(String::new(), value)]);
     }
 
+    fn ready(&mut self, is_ready: bool) {
+        self.one("ready", "1 if /readyz says so", u8::from(is_ready));
+    }
+
     fn describe(&mut self, name: &str, help: &str, kind: &str) {
         let _ = writeln!(
             self.0,
@@ -109,6 +113,13 @@ impl Text {
     }
 }
 
+/// Of a server that bootstraps.
+pub fn before_start() -> String {
+    let mut text = Text::default();
+    text.ready(false);
+    text.0
+}
+
 pub fn text(
     now: Instant,
     replica: &Replica,
@@ -155,11 +166,7 @@ pub fn text(
             1,
         )],
     );
-    text.one(
-        "ready",
-        "1 if /readyz says so",
-        u8::from(report.not_ready.is_none()),
-    );
+    text.ready(report.not_ready.is_none());
     text.one("voters", "The members that vote", report.voters.len());
     let counts = &clients.counts;
     let calls = COMMANDS

@@ -86,7 +86,7 @@ fn a_server_that_lost_its_data_gets_a_new_incarnation_and_catches_up() -> Result
 
 /// With another number of servers, a minority of the old ones could elect a leader.
 #[test]
-fn the_number_of_servers_stays() -> Result<()> {
+fn a_list_without_all_founders_is_refused() -> Result<()> {
     let place = tempfile::tempdir()?;
     let cluster = cluster(place.path(), 3, &[])?;
     let mut serve = cluster.command("serve", 1);

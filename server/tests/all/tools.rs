@@ -24,6 +24,11 @@ fn redis_cli_finds_the_largest_key_and_counts_all() -> Result<()> {
     let cli = |flag: &str| {
         let mut cli = Command::new("redis-cli");
         cli.args(["-p", &cluster.port(1).to_string(), flag])
+            .args(if flag == "--stat" {
+                &["-i", "0.01"][..]
+            } else {
+                &[]
+            })
             .stdout(Stdio::piped())
             .spawn()
     };
