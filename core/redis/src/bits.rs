@@ -35,6 +35,10 @@ fn zero_or_one(word: &[u8]) -> Result<bool, Error> {
     }
 }
 
+pub(crate) fn getbit(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
+    Ok(bit(bytes(keyspace, &args[0]), offset(number(&args[1]))?).into())
+}
+
 pub(crate) fn setbit(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let (offset, is_set) = (offset(number(&args[1]))?, zero_or_one(&args[2])?);
     let before = bytes(keyspace, &args[0]);
@@ -157,6 +161,8 @@ mod tests {
             SETBIT k 9 1 => 0
             SETBIT k 9 1 => 1
             SETBIT k 15 1 => 0
+            GETBIT k 9 => 1
+            GETBIT k 1000 => 0
             BITCOUNT k => 2
             BITCOUNT k 10 -1 BIT => 1
             BITPOS k 1 => 9

@@ -102,6 +102,8 @@ pub static COMMANDS: &[Command] = table! {
             "<AND|OR|XOR|NOT> destination key ...", "Combines values bit by bit";
         "bitpos"      -3 ONE         []            2 => Read(bits::bitpos),
             "key bit [start [end [BYTE|BIT]]]", "Finds the first bit that is set, or clear";
+        "getbit"       3 ONE         [Fast]        2 => Read(bits::getbit),
+            "key offset", "Returns one bit";
         "setbit"       4 ONE         []            2 => Write(bits::setbit),
             "key offset bit", "Sets one bit, and returns the former one";
     }
@@ -231,7 +233,7 @@ pub static COMMANDS: &[Command] = table! {
 pub(crate) const LACKING: &str = "\
     acl asking bgrewriteaof bgsave blmove blmpop blpop brpop brpoplpush bzmpop bzpopmax bzpopmin cluster debug dump \
     failover fcall fcall_ro function geoadd geodist geohash geopos georadius georadius_ro georadiusbymember \
-    georadiusbymember_ro geosearch geosearchstore getbit hdel hexists hget hgetall hincrby hincrbyfloat hkeys hlen \
+    georadiusbymember_ro geosearch geosearchstore hdel hexists hget hgetall hincrby hincrbyfloat hkeys hlen \
     hmget hmset hrandfield hscan hset hsetnx hstrlen hvals lastsave latency lindex linsert llen lmove lmpop lolwut \
     lpop lpos lpush lpushx lrange lrem lset ltrim migrate module object pfadd pfcount pfdebug pfmerge pfselftest \
     psubscribe psync publish pubsub punsubscribe replconf replicaof restore restore-asking rpop rpoplpush rpush \
