@@ -141,6 +141,7 @@ fn of_version_3() -> Vec<Frame> {
     frames
         .chain(messages.map(enveloped))
         .chain(of_redis_commands())
+        .chain([Frame::Note("text".into())])
         .collect()
 }
 

@@ -4,7 +4,12 @@ import type { Action, Field, Operation, Verb } from '../core/core';
 /** By the name of the field: fields with the same name in other requests keep the value. */
 export type FormValues = Record<string, string>;
 
-export const INITIAL_VALUES: FormValues = { key: 'color', value: 'blue', of: 'color size' };
+export const INITIAL_VALUES: FormValues = {
+  key: 'color',
+  value: 'blue',
+  of: 'color size',
+  command: 'INCR visits',
+};
 
 /** For fields whose names are not clear enough. */
 const LABELS: Record<string, string> = {
@@ -32,6 +37,7 @@ const NAMES: Record<string, string> = {
   count: 'Count keys',
   scan: 'Scan keys',
   set_setting: 'Change setting',
+  redis: 'Redis command',
 };
 export const requestName = (verb: string): string =>
   NAMES[verb] ?? `${verb.charAt(0).toUpperCase()}${verb.slice(1).replaceAll('_', ' ')}`;

@@ -215,6 +215,15 @@ impl Operation {
         }
     }
 
+    /// The row of the table, if it is a Redis command.
+    #[must_use]
+    pub fn redis_command(&self) -> Option<&'static Command> {
+        match self {
+            Operation::Redis { command, .. } => row(command).ok(),
+            _ => None,
+        }
+    }
+
     /// Whether it may change the cache.
     #[must_use]
     pub fn writes(&self) -> bool {

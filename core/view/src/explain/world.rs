@@ -434,7 +434,9 @@ fn client(place: Place, event: &ClientEvent) -> Explanation {
         ClientEvent::Invoked(operation) => {
             let (short, whole) = quote(operation.to_string(), 12);
             let reason = whole.map(|whole| format!("The request: {whole}."));
-            detail("asks", format!("{place} asks: {short}"), reason)
+            let meaning = operation.redis_command().map(|row| format!("{}: {}.", row.name.to_uppercase(), row.summary));
+let reason = reason.into_iter().chain(meaning).reduce(|request, meaning| format!("{request} {meaning}"));
+detail("asks", format!("{place} asks: {short}"), reason)
         }
         ClientEvent::Retried { attempt, to, why } => detail(
             "retries",
@@ -607,8 +609,24 @@ fn some(all: impl ExactSizeIterator<Item = String>) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::cut;
+    use super::{client, cut};
+    use flotilla_sim::{ClientEvent, Operation, Place, ReadPath};
     use flotilla_types::NodeId;
+
+    #[test]
+    fn a_redis_command_is_explained_by_its_row_of_the_table() {
+        let operation = Operation::Redis {
+            command: "incr visits".into(),
+            database: 0,
+            node: None,
+            path: ReadPath::default(),
+        };
+        let told = client(
+            Place::Node(NodeId(1)),
+            &ClientEvent::Invoked(operation.into()),
+        );
+        assert_eq!(told.reason.as_deref(), Some("INCR: Adds 1 to a number."));
+    }
 
     #[test]
     fn cut_links_are_told_by_the_sides_between_which_they_lie() {
