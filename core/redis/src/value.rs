@@ -145,7 +145,8 @@ impl Value {
         }
         let mut out = Vec::with_capacity(self.size());
         self.encode(version, &mut out);
-        out.into()
+        // With spare capacity, `Bytes` would need a second allocation.
+        out.into_boxed_slice().into()
     }
 
     /// The same bytes, with a piece of its own for each long string, which is not copied.

@@ -244,6 +244,10 @@ mod tests {
             assert_eq!(pieces, whole);
             let (read, start) = snapshot_head(&pieces).expect("it was just written");
             assert_eq!(read, head);
+            let config = crate::Config {
+                cache: config.clone(),
+                ..crate::Config::default()
+            };
             let mut decoder = CacheDecoder::new(&config, start);
             decoder.read(&pieces, 7).expect("it was just written");
             assert_eq!(decoder.finish(&pieces).as_ref(), Ok(&cache));

@@ -249,7 +249,8 @@ impl Registry {
             self.slowlog.add(
                 without_secrets(row, words),
                 took,
-                [client.address.to_string(), client.details().name.clone()],
+                client.address,
+                &client.details().name,
             );
         }
     }

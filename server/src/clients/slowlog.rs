@@ -5,6 +5,7 @@ use crate::host::timed::calendar;
 use bytes::Bytes;
 use flotilla_redis::{Error, Outcome, Value, integer};
 use std::collections::VecDeque;
+use std::net::SocketAddr;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicI64, Ordering::Relaxed};
 use std::time::Duration;
@@ -25,7 +26,51 @@ pub struct Slowlog {
     settings: [AtomicI64; 2],
     count: AtomicI64,
     /// The newest first.
-    entries: Mutex<VecDeque<Value>>,
+    entries: Mutex<VecDeque<Entry>>,
+}
+
+#[derive(Debug)]
+struct Entry {
+    id: i64,
+    seconds: i64,
+    took: Duration,
+    address: SocketAddr,
+    /// The beginnings of the words, and then the client's name.
+    text: Vec<u8>,
+    /// Of the whole words.
+    lengths: Vec<usize>,
+    /// How many more words the command had.
+    left_out: usize,
+}
+
+impl Entry {
+    fn reply(&self) -> Value {
+        let mut rest = &self.text[..];
+        let mut words = Vec::new();
+        for &length in &self.lengths {
+            let (start, later) = rest.split_at(length.min(MAX_WORD_BYTES));
+            let mut word = start.to_vec();
+            if length > start.len() {
+                word.extend(format!("... ({} more bytes)", length - start.len()).bytes());
+            }
+            words.push(Value::Bulk(word.into()));
+            rest = later;
+        }
+        if self.left_out > 0 {
+            words.push(Value::text(format!(
+                "... ({} more arguments)",
+                self.left_out
+            )));
+        }
+        Value::Array(vec![
+            self.id.into(),
+            self.seconds.into(),
+            (self.took.as_micros() as i64).into(),
+            Value::Array(words),
+            Value::text(self.address.to_string()),
+            Value::Bulk(Bytes::copy_from_slice(rest)),
+        ])
+    }
 }
 
 impl Slowlog {
@@ -65,38 +110,38 @@ impl Slowlog {
         (0..=took.as_micros() as i64).contains(&self.settings[0].load(Relaxed))
     }
 
-    /// `client` is its address and its name.
-    pub fn add(&self, words: &[Bytes], took: Duration, client: [String; 2]) {
+    /// Under load every command is slow. So an entry takes over the memory of the oldest one.
+    pub fn add(&self, words: &[Bytes], took: Duration, address: SocketAddr, name: &str) {
+        let most = self.settings[1].load(Relaxed).clamp(0, MAX_ENTRIES) as usize;
+        let mut entries = lock(&self.entries);
+        let oldest = (entries.len() >= most)
+            .then(|| entries.pop_back())
+            .flatten();
+        let (mut text, mut lengths) = oldest
+            .map(|old| (old.text, old.lengths))
+            .unwrap_or_default();
+        text.clear();
+        lengths.clear();
         let shown = if words.len() > MAX_WORDS {
             MAX_WORDS - 1
         } else {
             words.len()
         };
-        let more = (shown < words.len())
-            .then(|| Value::text(format!("... ({} more arguments)", words.len() - shown)));
-        let words = words[..shown].iter().map(|word| {
-            Value::Bulk(match word.split_at_checked(MAX_WORD_BYTES) {
-                Some((start, rest @ [_, ..])) => {
-                    [start, format!("... ({} more bytes)", rest.len()).as_bytes()]
-                        .concat()
-                        .into()
-                }
-                _ => Bytes::copy_from_slice(word),
-            })
+        for word in &words[..shown] {
+            text.extend_from_slice(&word[..word.len().min(MAX_WORD_BYTES)]);
+            lengths.push(word.len());
+        }
+        text.extend_from_slice(name.as_bytes());
+        entries.push_front(Entry {
+            id: self.count.fetch_add(1, Relaxed),
+            seconds: (calendar().0 / 1_000_000) as i64,
+            took,
+            address,
+            text,
+            lengths,
+            left_out: words.len() - shown,
         });
-        let numbers = [
-            self.count.fetch_add(1, Relaxed),
-            (calendar().0 / 1_000_000) as i64,
-            took.as_micros() as i64,
-        ];
-        let entry = numbers
-            .map(Value::from)
-            .into_iter()
-            .chain([words.chain(more).collect()])
-            .chain(client.map(Value::text));
-        let mut entries = lock(&self.entries);
-        entries.push_front(entry.collect());
-        entries.truncate(self.settings[1].load(Relaxed).clamp(0, MAX_ENTRIES) as usize);
+        entries.truncate(most);
     }
 
     pub fn command(&self, args: &[Bytes]) -> Outcome {
@@ -111,6 +156,31 @@ impl Slowlog {
             (b"GET", [count]) => usize::try_from(integer(count)?).unwrap_or(usize::MAX),
             _ => return Err(Error::subcommand("slowlog", &args[0])),
         };
-        Ok(entries.iter().take(count).cloned().collect())
+        Ok(entries.iter().take(count).map(Entry::reply).collect())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_entry_shows_nothing_of_the_one_that_it_replaces() {
+        let log = Slowlog::new();
+        log.set(b"slowlog-max-len", 1);
+        let address = "127.0.0.1:9".parse().expect("an address");
+        let newest = |words: &[Bytes], name| {
+            log.add(words, Duration::from_micros(7), address, name);
+            assert_eq!(log.command(&["LEN".into()]), Ok(Value::Integer(1)));
+            lock(&log.entries)[0].reply().to_string()
+        };
+        let many = newest(&vec![Bytes::from("x".repeat(130)); 40], "first");
+        assert_eq!(many.matches("x... (2 more bytes)").count(), 31);
+        assert!(many.contains("... (9 more arguments)"), "{many}");
+        let few = newest(&["GET".into(), "k".into()], "second");
+        assert!(
+            few.ends_with(r#" 7 ["GET" "k"] "127.0.0.1:9" "second"]"#),
+            "{few}"
+        );
     }
 }
