@@ -172,14 +172,17 @@ mod tests {
         let newest = |words: &[Bytes], name| {
             log.add(words, Duration::from_micros(7), address, name);
             assert_eq!(log.command(&["LEN".into()]), Ok(Value::Integer(1)));
-            lock(&log.entries)[0].reply().to_string()
+            let reply = lock(&log.entries)[0]
+                .reply()
+                .encoded(flotilla_redis::Version::Resp2);
+            String::from_utf8_lossy(&reply).replace("\r\n", " ")
         };
         let many = newest(&vec![Bytes::from("x".repeat(130)); 40], "first");
         assert_eq!(many.matches("x... (2 more bytes)").count(), 31);
         assert!(many.contains("... (9 more arguments)"), "{many}");
         let few = newest(&["GET".into(), "k".into()], "second");
         assert!(
-            few.ends_with(r#" 7 ["GET" "k"] "127.0.0.1:9" "second"]"#),
+            few.ends_with(" :7 *2 $3 GET $1 k $11 127.0.0.1:9 $6 second "),
             "{few}"
         );
     }
