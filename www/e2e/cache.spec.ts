@@ -76,6 +76,19 @@ test('the leader stops asking a model that lies, and tries again later', async (
   await playUntil(page, () => expect(leads).toHaveText(/^(has asked \d+ times|waits .*)$/, SLOW));
 });
 
+test('a client sends a Redis command, and shows the reply', async ({ page }) => {
+  await open(page);
+  await drop(page, 'small.toml', SMALL.replace('flotilla = 1', 'flotilla = 2'));
+  await goTo(page, 500_000);
+  await fasten(page, 16);
+  await page.keyboard.press('Shift+1');
+  await panel(page).getByRole('combobox', { name: 'Operation' }).selectOption('Redis command');
+  await panel(page).getByRole('textbox', { name: 'Command' }).fill('INCRBY visits 4711');
+  await panel(page).getByRole('button', { name: 'Send', exact: true }).click();
+  const answer = panel(page).locator('dt:text("Last answer") + dd');
+  await playUntil(page, () => expect(answer).toContainText(/: 4711/));
+});
+
 test('a batch is done whole, and every operation has its form', async ({ page }) => {
   await open(page);
   await drop(page, 'small.toml', SMALL);
