@@ -107,6 +107,11 @@ impl Pair {
             ("scan", Value::Array(_), Value::Array(_)) => {
                 scan(&mut self.ours, words)? == scan(&mut self.theirs, words)?
             }
+            // Redis counts a key that has expired until something looks at it.
+            ("dbsize", Value::Integer(_), Value::Integer(_)) => {
+                scan(&mut self.theirs, &["SCAN".into(), "0".into()])?;
+                ours == self.theirs.ask("DBSIZE")?
+            }
             _ if ours != theirs && row.is_some_and(|row| is_near(row, &ours, &theirs)) => {
                 self.settle(true).is_ok()
             }
