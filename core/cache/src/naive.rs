@@ -260,6 +260,10 @@ impl NaiveCache {
                     && keys.iter().all(|key| self.keys.contains_key(key))
                     && (!is_whole || keys.len() == self.keys.len())
             }
+            // What these find is not known here.
+            (Query::Redis(_), Found::Replies(_))
+            | (Query::Copies(_), Found::Copies(_))
+            | (Query::Watch { .. }, Found::Watched(_)) => true,
             _ => self
                 .find(query, now)
                 .is_ok_and(|expected| expected == *found),
