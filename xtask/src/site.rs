@@ -32,7 +32,7 @@ const WASM_FEATURES: [&str; 9] = [
 
 /// For `wasm-opt`. The aim is the size after gzip, which finds what functions share only if they stay whole
 /// and alike.
-const WASM_PASSES: [&str; 11] = [
+const WASM_PASSES: [&str; 12] = [
     "--one-caller-inline-max-function-size=0",
     "--skip-pass=merge-similar-functions",
     "--skip-pass=local-cse",
@@ -45,6 +45,8 @@ const WASM_PASSES: [&str; 11] = [
     "-Oz",
     "-Oz",
     "--dealign",
+    // The instances of a generic function then follow each other.
+    "--reorder-functions-by-name",
 ];
 
 /// Builds the site into `dist/`, with the core in a profile of Cargo: `page` for publishing.
