@@ -43,7 +43,7 @@ pub(crate) fn run(
             function(keyspace, &words[1..])
         }
         Run::Script(function) => {
-            let engine = engine.ok_or_else(|| Error::new("scripts need the real server"))?;
+            let engine = engine.ok_or_else(crate::scripts::no_engine)?;
             function(keyspace, &words[1..], engine)
         }
         Run::Alone(_) | Run::Read(_) | Run::Server(_) => run_read(keyspace, row, words),

@@ -11,6 +11,7 @@ mod arguments;
 mod bitfield;
 mod bits;
 mod command;
+mod decimal;
 mod describe;
 mod engine;
 mod expiry;

@@ -1,6 +1,7 @@
 //! Values as numbers.
 
 use crate::arguments::{Error, Outcome, integer};
+use crate::decimal::Decimal;
 use crate::value::Value;
 use bytes::Bytes;
 use flotilla_cache::{Keyspace, Refusal};
@@ -29,94 +30,27 @@ pub(crate) fn decrby(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     )
 }
 
-/// Redis adds with 64 binary digits, and prints 17 decimal places. With the 53 of an `f64`, 0.1 and 0.2 would
-/// not give 0.3. So all but huge numbers are added in decimal, exactly.
-const PLACES: usize = 17;
-const HUGE: f64 = 1e20;
-
 /// As in Redis.
 const MAX_FLOAT_BYTES: usize = 5 << 10;
 
 pub(crate) fn incrbyfloat(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
-    let before = keyspace
-        .get(&args[0])
-        .map_or(&b"0"[..], |entry| entry.value());
-    let invalid = || Error::new("value is not a valid float");
-    let (before, by) = (
-        Float::read(before).ok_or_else(invalid)?,
-        Float::read(&args[1]).ok_or_else(invalid)?,
-    );
-    let sum = match (before.fixed, by.fixed, before.near + by.near) {
-        (Some(before), Some(by), _) => fixed_text(before + by),
-        (_, _, sum) if sum.is_finite() => sum.to_string(),
-        _ => {
-            return Err(Error::new(
-                "increment would produce NaN or Infinity: only floats up to 1.8e308 are accepted",
-            ));
-        }
-    };
-    keyspace.set_value(&args[0], sum.as_bytes())?;
-    Ok(Value::text(sum))
-}
-
-struct Float {
-    near: f64,
-    /// In units of the last of the [`PLACES`]. `None` if it is huge.
-    fixed: Option<i128>,
-}
-
-impl Float {
-    fn read(word: &[u8]) -> Option<Float> {
+    let read = |word: &[u8]| {
         let text = core::str::from_utf8(word)
             .ok()
-            .filter(|text| text.len() < MAX_FLOAT_BYTES)?;
-        let text = text.to_ascii_lowercase();
-        let text = hexadecimal(&text).map_or(text, |number| number.to_string());
-        let near = text.parse::<f64>().ok().filter(|near| !near.is_nan())?;
-        let fixed = (near.abs() < HUGE).then(|| fixed(&text)).flatten();
-        Some(Float { near, fixed })
-    }
-}
-
-/// `text` is a valid decimal number.
-fn fixed(text: &str) -> Option<i128> {
-    let (mantissa, exponent) = text.split_once('e').unwrap_or((text, "0"));
-    let unsigned = mantissa.trim_start_matches(['+', '-']);
-    let (whole, fraction) = unsigned.split_once('.').unwrap_or((unsigned, ""));
-    // One more digit, for rounding.
-    let kept = (whole.len() + PLACES + 1) as i32 + i32::from(exponent.parse::<i16>().ok()?);
-    let digits = whole
-        .bytes()
-        .chain(fraction.bytes())
-        .chain(core::iter::repeat(b'0'));
-    let tenths = digits
-        .take(kept.max(0) as usize)
-        .fold(0, |sum, digit| sum * 10 + i128::from(digit - b'0'));
-    Some((tenths + 5) / 10 * if mantissa.starts_with('-') { -1 } else { 1 })
-}
-
-fn fixed_text(fixed: i128) -> String {
-    let digits = format!("{:0width$}", fixed.abs(), width = PLACES + 1);
-    let (whole, fraction) = digits.split_at(digits.len() - PLACES);
-    let text = format!("{}{whole}.{fraction}", if fixed < 0 { "-" } else { "" });
-    text.trim_end_matches('0').trim_end_matches('.').into()
-}
-
-/// C reads numbers like `0x1.8p3`, so Redis does.
-fn hexadecimal(text: &str) -> Option<f64> {
-    let (sign, rest) = text
-        .split_once("0x")
-        .filter(|(sign, _)| matches!(*sign, "" | "+" | "-"))?;
-    let (mantissa, exponent) = rest.split_once('p').unwrap_or((rest, "0"));
-    let (whole, fraction) = mantissa.split_once('.').unwrap_or((mantissa, ""));
-    let digits = Some([whole, fraction].concat()).filter(|digits| !digits.starts_with('+'))?;
-    let exponent = i32::from(exponent.parse::<i16>().ok()?) - 4 * fraction.len() as i32;
-    let factor = if exponent < 0 { 0.5 } else { 2.0 };
-    let number = (0..exponent.abs()).fold(
-        u128::from_str_radix(&digits, 16).ok()? as f64,
-        |number, _| number * factor,
-    );
-    Some(if sign == "-" { -number } else { number })
+            .filter(|text| text.len() < MAX_FLOAT_BYTES);
+        text.and_then(Decimal::read)
+            .ok_or_else(|| Error::new("value is not a valid float"))
+    };
+    let before = read(
+        keyspace
+            .get(&args[0])
+            .map_or(&b"0"[..], |entry| entry.value()),
+    )?;
+    let sum = before.sum_text(read(&args[1])?).ok_or_else(|| {
+        Error::new("increment would produce NaN or Infinity: only floats below 1e308 are accepted")
+    })?;
+    keyspace.set_value(&args[0], sum.as_bytes())?;
+    Ok(Value::text(sum))
 }
 
 #[cfg(test)]
@@ -150,6 +84,12 @@ mod tests {
             INCRBYFLOAT k inf => ERR increment would produce NaN or Infinity…
             INCRBYFLOAT k nan => ERR value is not a valid float
             INCRBYFLOAT huge 1e21 => "1000000000000000000000"
+            INCRBYFLOAT huge 0.5 => "1000000000000000000000.5"
+            INCRBYFLOAT huge -1e40 => "-9999999999999999999000000000000000000000"
+            INCRBYFLOAT huge 1e308 => ERR increment would produce NaN or Infinity…
+            INCRBYFLOAT small -0x1p-3 => "-0.125"
+            INCRBYFLOAT small 1e => ERR value is not a valid float
+            INCRBYFLOAT small . => ERR value is not a valid float
         "#,
         );
     }

@@ -67,12 +67,26 @@ fn body(source: &[u8]) -> Result<(&[u8], Access), Error> {
     Ok((&source[end..], access))
 }
 
+/// No engine runs in WebAssembly. With this, the page's core leaves out the code of these commands.
+fn check_target() -> Result<(), Error> {
+    if cfg!(target_family = "wasm") {
+        Err(no_engine())
+    } else {
+        Ok(())
+    }
+}
+
+pub(crate) fn no_engine() -> Error {
+    Error::new("scripts need the real server")
+}
+
 pub(crate) fn eval(
     keyspace: &mut Keyspace<'_>,
     args: &[Bytes],
     engine: &dyn ScriptEngine,
     access: Access,
 ) -> Outcome {
+    check_target()?;
     let name = sha1(keyspace, &args[0]);
     let reply = call(keyspace, engine, (&name, &args[0]), split(args)?, access)?;
     keyspace.keep_script(name.as_bytes(), &args[0], false);
@@ -85,6 +99,7 @@ pub(crate) fn evalsha(
     engine: &dyn ScriptEngine,
     access: Access,
 ) -> Outcome {
+    check_target()?;
     let missing = || Error("NOSCRIPT No matching script. Please use EVAL.".into());
     if args[0].len() != 40 {
         return Err(missing());
@@ -152,6 +167,7 @@ pub(crate) fn script(
     args: &[Bytes],
     engine: &dyn ScriptEngine,
 ) -> Outcome {
+    check_target()?;
     match (&args[0].to_ascii_uppercase()[..], &args[1..]) {
         (b"LOAD", [source]) => {
             let (lua, access) = body(source)?;

@@ -28,7 +28,8 @@ pub enum Value {
     Array(Vec<Value>),
     Map(Vec<(Value, Value)>),
     Set(Vec<Value>),
-    Double(f64),
+    /// As RESP3 writes it: see [`Value::double`].
+    Double(String),
     Boolean(bool),
     /// In decimal digits.
     BigNumber(Bytes),
@@ -99,6 +100,11 @@ impl Value {
     #[must_use]
     pub fn text(text: impl Into<String>) -> Value {
         Value::Bulk(text.into().into())
+    }
+
+    #[must_use]
+    pub fn double(number: f64) -> Value {
+        Value::Double(double(number))
     }
 
     /// A map whose keys are names.
@@ -202,10 +208,8 @@ impl Value {
             (Value::Verbatim(format, text), Version::Resp3) => {
                 string(out, b'=', &[format, &b":"[..], text].concat())
             }
-            (Value::Double(number), Version::Resp2) => {
-                string(out, b'$', double(*number).as_bytes())
-            }
-            (Value::Double(number), Version::Resp3) => line(out, b',', double(*number).as_bytes()),
+            (Value::Double(number), Version::Resp2) => string(out, b'$', number.as_bytes()),
+            (Value::Double(number), Version::Resp3) => line(out, b',', number.as_bytes()),
             (Value::Boolean(yes), Version::Resp2) => header(out, b':', (*yes).into()),
             (Value::Boolean(yes), Version::Resp3) => {
                 line(out, b'#', if *yes { b"t" } else { b"f" })
@@ -288,7 +292,7 @@ fn decode(input: &mut &[u8], depth: usize) -> Option<Value> {
         (b'_', _) | (b'$', Some(-1)) => Value::Nil,
         (b'*', Some(-1)) => Value::NilArray,
         (b'#', _) => Value::Boolean(line == b"t"),
-        (b',', _) => Value::Double(core::str::from_utf8(line).ok()?.parse().ok()?),
+        (b',', _) => Value::Double(core::str::from_utf8(line).ok()?.into()),
         (b'(', _) => Value::BigNumber(Bytes::copy_from_slice(line)),
         (b'*', _) => Value::Array((0..count?).map(|_| next()).collect::<Option<_>>()?),
         (b'~', _) => Value::Set((0..count?).map(|_| next()).collect::<Option<_>>()?),
@@ -330,7 +334,7 @@ impl Display for Value {
             Value::Error(text) => f.write_str(text),
             Value::Integer(number) => number.fmt(f),
             Value::Nil | Value::NilArray => f.write_str("nil"),
-            Value::Double(number) => f.write_str(&double(*number)),
+            Value::Double(number) => f.write_str(number),
             Value::Boolean(yes) => yes.fmt(f),
         }
     }
@@ -346,8 +350,8 @@ mod tests {
             Value::fields([("a", Value::Set(vec![Value::OK]))]),
             Value::Error("ERR no".into()),
             Value::Nil,
-            Value::Double(1e21),
-            Value::Double(-0.25),
+            Value::double(1e21),
+            Value::double(-0.25),
             Value::Boolean(true),
             Value::BigNumber("123".into()),
             Value::Verbatim(*b"txt", "a\r\nb".into()),
