@@ -28,6 +28,7 @@ pub fn to_lua(lua: &State, reply: &Reply, version: Version) -> Result<Value> {
         lua.meter.charge_bytes(bytes.len())?;
         Ok(lua.string(bytes)?.into())
     };
+    let float = |text: &str| text.parse().unwrap_or(f64::NAN);
     let tagged = |name, value: Value| lua.table_with(name, value).map(Value::Table);
     match (reply, version) {
         (Reply::Status(status), _) => tagged("ok", string(status)?),
@@ -63,9 +64,9 @@ pub fn to_lua(lua: &State, reply: &Reply, version: Version) -> Result<Value> {
             tagged("set", set.into())
         }
         (Reply::Double(double), Version::Resp2) => {
-            string(lua.print(*double, EXACT_DIGITS)?.as_bytes())
+            string(lua.print(float(double), EXACT_DIGITS)?.as_bytes())
         }
-        (Reply::Double(double), Version::Resp3) => tagged("double", (*double).into()),
+        (Reply::Double(double), Version::Resp3) => tagged("double", float(double).into()),
         (Reply::Boolean(boolean), Version::Resp2) => Ok(i32::from(*boolean).into()),
         (Reply::Boolean(boolean), Version::Resp3) => Ok((*boolean).into()),
         (Reply::BigNumber(digits), Version::Resp3) => tagged("big_number", string(digits)?),
@@ -143,7 +144,7 @@ fn scalar(lua: &State, table: Table) -> Result<Option<Reply>> {
     }
     if let Value::Number(double) = lua.field(table, "double")? {
         let double = f64::from_bits(number::double_bits(double));
-        return Ok(Some(Reply::Double(double)));
+        return Ok(Some(Reply::double(double)));
     }
     if let Value::String(digits) = lua.field(table, "big_number")? {
         return Ok(Some(Reply::BigNumber(counted_line(lua, &digits)?.into())));

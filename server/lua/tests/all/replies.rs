@@ -16,7 +16,7 @@ fn a_reply_passes_through_a_script_in_the_shape_of_its_version() {
         (Value::Error("NO way".into()), Value::Error("NO way".into())),
         (Value::Nil, Value::Nil),
         (Value::Boolean(false), Value::Integer(0)),
-        (Value::Double(1.5), bulk("1.5")),
+        (Value::double(1.5), bulk("1.5")),
         (Value::BigNumber("12".into()), bulk("12")),
         (Value::Verbatim(*b"txt", "a".into()), bulk("a")),
         (Value::Set(vec![bulk("a")]), array(vec![bulk("a")])),
