@@ -85,7 +85,8 @@ mod tests {
             INCRBYFLOAT k nan => ERR value is not a valid float
             INCRBYFLOAT huge 1e21 => "1000000000000000000000"
             INCRBYFLOAT huge 0.5 => "1000000000000000000000.5"
-            INCRBYFLOAT huge -1e40 => "-9999999999999999999000000000000000000000"
+            INCRBYFLOAT huge -1e40 => "-9999999999999999999000…
+            INCRBYFLOAT huge 1e40 => "1000000000000000000000"
             INCRBYFLOAT huge 1e308 => ERR increment would produce NaN or Infinity…
             INCRBYFLOAT small -0x1p-3 => "-0.125"
             INCRBYFLOAT small 1e => ERR value is not a valid float
