@@ -108,9 +108,8 @@ impl Contents {
                         .filter(|_| self.is_comparable && *index == self.applied)?;
                     let now = replica.log_time(world.node(node).clock().at(step.time));
                     let is_right = self.naive.may_find(&query, now, found);
-                    (!is_right).then(|| {
-                        format!("{node} answers \"{query}\" after entry {index} with {found:?}")
-                    })
+                    (!is_right)
+                        .then(|| format!("{node} answers \"{query}\" wrongly after entry {index}"))
                 }
                 _ => None,
             }
@@ -193,9 +192,7 @@ impl Contents {
                 .answers
                 .get(index)
                 .filter(|expected| *expected != answer)?;
-            Some(format!(
-                "{client} is told {answer:?} for entry {index}, not {expected:?}"
-            ))
+            Some(format!("{client} is told a wrong answer for entry {index}"))
         })
     }
 }
