@@ -32,7 +32,7 @@ const WASM_FEATURES: [&str; 9] = [
 
 /// For `wasm-opt`. The aim is the size after gzip, which finds what functions share only if they stay whole
 /// and alike.
-const WASM_PASSES: [&str; 12] = [
+const WASM_PASSES: [&str; 16] = [
     "--one-caller-inline-max-function-size=0",
     "--skip-pass=merge-similar-functions",
     "--skip-pass=local-cse",
@@ -44,7 +44,11 @@ const WASM_PASSES: [&str; 12] = [
     "--rereloop",
     "-Oz",
     "-Oz",
+    "--gufa",
+    "-Oz",
     "--dealign",
+    "--strip-producers",
+    "--strip-target-features",
     // The instances of a generic function then follow each other.
     "--reorder-functions-by-name",
 ];

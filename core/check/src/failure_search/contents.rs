@@ -188,11 +188,8 @@ impl Contents {
             let Outcome::Applied { index, answer } = &response.outcome else {
                 return None;
             };
-            let expected = self
-                .answers
-                .get(index)
-                .filter(|expected| *expected != answer)?;
-            Some(format!("{client} is told a wrong answer for entry {index}"))
+            (self.answers.get(index)? != answer)
+                .then(|| format!("{client} is told a wrong answer for entry {index}"))
         })
     }
 }
