@@ -122,7 +122,7 @@ impl Commands {
             (logged, _) => answers.is_empty() || answers.contains(&(logged, answer.clone())),
         };
         (!is_right).then(|| {
-            format!("\"{operation}\" gets another answer at entry {index} than on a single cache")
+            format!("\"{operation}\" is answered at entry {index} unlike on a single cache")
         })
     }
 }
