@@ -95,7 +95,7 @@ class Release:
         return pod
 
     def connect(self, pod: Pod) -> None:
-        """Gives the pod an address that nobody had before, as each new pod gets."""
+        """Gives the pod an address that no pod had before, as each new pod gets."""
         if pod.address:
             ip(f"link delete {pod.name}")
         pod.address = f"{SUBNET}.{self.next_address}"

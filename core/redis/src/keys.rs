@@ -232,7 +232,8 @@ pub(crate) fn scan(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
     }
     let (mut found, mut next, mut room, mut bytes) = (Vec::new(), 0, count * PASSED, 0);
     for (id, entry) in keyspace.entries(EntryId(from.unwrap_or(u64::MAX))) {
-        bytes += entry.map_or(0, |entry| name(entry).size());
+        let name = entry.map(name);
+        bytes += name.as_ref().map_or(0, Value::size);
         // With half of the limit, the cursor fits as well.
         if room == 0 || (!found.is_empty() && check_found(keyspace, 2 * bytes).is_err()) {
             next = CURSORS + id.0;
@@ -243,7 +244,7 @@ pub(crate) fn scan(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
             && has_type
             && is_match(keyspace, pattern, entry)?
         {
-            found.push(name(entry));
+            found.extend(name);
         }
     }
     Ok(Value::Array(vec![

@@ -1,7 +1,6 @@
 //! Commands against one cache, for the tests of each family.
 
-use crate::{Value, execute};
-use bytes::Bytes;
+use crate::{Value, execute, split_line};
 use flotilla_cache::{
     Answer, Apply, Cache, Command, Config, Founding, Operation, RedisCommand, Sequence, SessionId,
     StampedCommand,
@@ -56,12 +55,9 @@ impl Tester {
         applied.answer
     }
 
-    /// `''` is an empty word.
     pub(crate) fn command(&self, line: &str) -> Operation {
-        let words = line
-            .split(' ')
-            .map(|word| Bytes::from(word.replace("''", "")));
-        let mut command = RedisCommand::new(words.collect());
+        let words = split_line(line.as_bytes()).expect("its quotes are closed");
+        let mut command = RedisCommand::new(words);
         command.database = self.database;
         Operation::Redis(command)
     }

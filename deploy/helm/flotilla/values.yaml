@@ -41,7 +41,7 @@ passwords:
 tls:
   # Has ca.crt, tls.crt and tls.key. The certificate is for server and client use, and names
   # *.NAME-peers.NAMESPACE.svc.CLUSTERDOMAIN, localhost, 127.0.0.1 and what clients connect to.
-  # Its CA must sign nothing else: whoever has one of its certificates counts as a server.
+  # Its CA must sign nothing else: any program with one of its certificates counts as a server.
   existingSecret: ""
   # With false, passwords and data of clients cross the network in plain text.
   clients: true

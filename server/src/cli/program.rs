@@ -320,9 +320,7 @@ fn run(command: Command, verbose: u8) -> Result<()> {
                 set,
             };
             let stop = stop_on_signal(false)?;
-            let runtime = tokio::runtime::Builder::new_current_thread()
-                .enable_all()
-                .build()?;
+            let runtime = crate::runtime()?;
             runtime.block_on(dev::run(&options, stop))?;
         }
         Command::Serve {
@@ -448,9 +446,7 @@ fn check(settings: &Settings) -> Result<()> {
 }
 
 fn model(address: SocketAddr) -> Result<()> {
-    let runtime = tokio::runtime::Builder::new_current_thread()
-        .enable_all()
-        .build()?;
+    let runtime = crate::runtime()?;
     runtime.block_on(async {
         let listener = tokio::net::TcpListener::bind(address).await;
         let listener = listener.map_err(|error| serve::ServeError::Listen {

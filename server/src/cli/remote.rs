@@ -97,9 +97,7 @@ impl Remote {
             .map(tls::of_client)
             .transpose()
             .map_err(|error| anyhow!(error))?;
-        let runtime = tokio::runtime::Builder::new_current_thread()
-            .enable_all()
-            .build()?;
+        let runtime = crate::runtime()?;
         let socket =
             runtime.block_on(async { timeout(PATIENCE, tls::connect(&address, config)).await? });
         let how = if tls_dir.is_some() { " with TLS" } else { "" };

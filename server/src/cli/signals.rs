@@ -8,9 +8,7 @@ use tokio::sync::watch;
 /// server may use more than one runtime.
 pub fn stop_on_signal(or_input_closes: bool) -> io::Result<watch::Receiver<bool>> {
     let (stop, stopped) = watch::channel(false);
-    let runtime = tokio::runtime::Builder::new_current_thread()
-        .enable_all()
-        .build()?;
+    let runtime = crate::runtime()?;
     if or_input_closes {
         let stop = stop.clone();
         thread::spawn(move || {

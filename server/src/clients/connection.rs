@@ -34,7 +34,7 @@ use tracing::warn;
 /// may exceed the bytes.
 const MAX_COMMANDS: usize = 1_024;
 const MAX_COMMAND_BYTES: usize = 32 << 20;
-/// No more commands begin while replies of this size wait. Many clients send a whole pipeline
+/// No command begins while replies of this size wait. Many clients send a whole pipeline
 /// before they read, and would never read if it were longer. So they are cut off after a while.
 const MAX_REPLY_BYTES: usize = 256 << 20;
 const UNREAD_TIMEOUT: Duration = Duration::from_secs(30);
@@ -105,7 +105,7 @@ pub struct Connection {
     share: Share,
     /// The entry of its latest write.
     written: Index,
-    /// No more commands follow.
+    /// The latest command was the last one.
     closing: bool,
     /// By CLIENT KILL. It gets the replies that its socket takes at once.
     is_killed: bool,

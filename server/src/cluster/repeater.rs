@@ -51,9 +51,7 @@ impl Repeater {
             sockets: BTreeMap::new(),
         };
         let shared = Arc::downgrade(&latest);
-        let runtime = tokio::runtime::Builder::new_current_thread()
-            .enable_all()
-            .build()?;
+        let runtime = crate::runtime()?;
         thread::Builder::new()
             .name("repeater".into())
             .spawn(move || runtime.block_on(sender.run(&shared)))?;

@@ -48,9 +48,7 @@ pub(crate) struct ModelThread(mpsc::Sender<ModelRequest>);
 impl ModelThread {
     pub(crate) fn start(url: Option<ModelUrl>, inbox: Inbox) -> io::Result<ModelThread> {
         let (sender, requests) = mpsc::channel(1);
-        let runtime = tokio::runtime::Builder::new_current_thread()
-            .enable_all()
-            .build()?;
+        let runtime = crate::runtime()?;
         let work = move || runtime.block_on(work(url, requests, inbox));
         thread::Builder::new().name("model".into()).spawn(work)?;
         Ok(ModelThread(sender))

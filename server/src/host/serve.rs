@@ -127,9 +127,7 @@ pub fn serve(
 
 /// With the runtime, all its tasks and connections end. A lookup of a name may go on for long.
 fn in_runtime<T>(task: impl Future<Output = Result<T, ServeError>>) -> Result<T, ServeError> {
-    let runtime = tokio::runtime::Builder::new_current_thread()
-        .enable_all()
-        .build()?;
+    let runtime = crate::runtime()?;
     let result = runtime.block_on(task);
     runtime.shutdown_background();
     result

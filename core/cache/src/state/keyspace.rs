@@ -107,7 +107,7 @@ impl<'a> Keyspace<'a> {
         self.seed.get()
     }
 
-    /// Counts work before it is done. After a refusal, no more is accepted.
+    /// Counts work before it is done. After a refusal, it refuses all work.
     pub fn charge(&self, work: u64) -> Result<(), Refusal> {
         self.count(work);
         match self.work_left.get() {

@@ -1,14 +1,14 @@
 //! How a connection asks the cluster: one question at a time, for as many commands as can go together.
 
 use super::{Connection, Waiting};
-use crate::clients::request::{Purpose, error_of};
+use crate::clients::request::{Purpose, Request, error_of};
 use crate::host::{Answer, Event};
 use flotilla_cache::{Answer as CacheAnswer, Found, Operation, Query, Refusal};
 use flotilla_client::{Asked, CallError, ReadKind};
 use flotilla_redis::Value;
 use std::time::Duration;
 
-/// The cluster answers no more commands at once.
+/// The most commands that the cluster answers at once.
 const MAX_ASKED: usize = 100;
 /// How often WAIT asks for the number of copies.
 const WAIT_PAUSE: Duration = Duration::from_millis(10);
@@ -28,7 +28,8 @@ impl Connection {
             *entry = self.written;
         }
         let next = self.waiting.iter().take(MAX_ASKED).map(|one| &one.request);
-        let asked = match self.waiting[0].request.query().as_ref().map(ReadKind::of) {
+        let mut queries = next.clone().map_while(Request::query).peekable();
+        let asked = match queries.peek().map(ReadKind::of) {
             None => {
                 // Reads between writes go through the log with them.
                 let count = next
@@ -42,9 +43,7 @@ impl Connection {
                 )
             }
             Some(kind) => {
-                let alike = next.map_while(|request| {
-                    request.query().filter(|query| ReadKind::of(query) == kind)
-                });
+                let alike = queries.take_while(|query| ReadKind::of(query) == kind);
                 Asked::Read(
                     alike
                         .take(if kind == ReadKind::Other {
