@@ -3,7 +3,7 @@
 //! Sockets and the disk have tasks and threads of their own. They send [`Event`]s; only this loop
 //! touches the core. Everything that waits becomes one step of the replica.
 
-mod disk;
+pub(crate) mod disk;
 pub(crate) mod folder;
 mod inbox;
 pub mod model;
@@ -30,7 +30,9 @@ use flotilla_replica::{
     StopError,
 };
 
-use flotilla_types::{ClusterId, Duration, Incarnation, Index, Instant, Level, NodeId};
+use flotilla_types::{
+    CalendarTime, ClusterId, Duration, Incarnation, Index, Instant, Level, NodeId,
+};
 use std::collections::BTreeMap;
 use std::pin::pin;
 use std::sync::Arc;
@@ -134,7 +136,10 @@ impl Host {
             }
             tokio::select! {
                 biased;
-                events = events.next() => events.into_iter().for_each(|event| self.on_event(event)),
+                events = events.next() => {
+                    let now = (self.core.now(), calendar());
+                    events.into_iter().for_each(|event| self.on_event(now, event));
+                }
                 () = &mut timer => {}
             }
             self.on_time();
@@ -195,7 +200,7 @@ impl Host {
         (self.calls.are_idle() || now >= ends_by).then_some(End::ShutDown)
     }
 
-    fn on_event(&mut self, event: Event) {
+    fn on_event(&mut self, now: (Instant, CalendarTime), event: Event) {
         match event {
             Event::Asked {
                 asked,
@@ -204,8 +209,7 @@ impl Host {
             } => {
                 // After the replica has shut down, the connection is about to close.
                 if self.ends_by.is_none() {
-                    self.calls
-                        .ask_after(after, (self.core.now(), calendar()), asked, answers);
+                    self.calls.ask_after(after, now, asked, answers);
                 }
             }
             Event::Inquiry(inquiry, asker) => self.on_inquiry(inquiry, asker),
@@ -342,6 +346,7 @@ impl Host {
         self.peers.values_mut().chain(askers).for_each(Link::flush);
         self.note_turn();
         self.core.flush_recording();
+        self.core.continue_recording(&self.disk);
     }
 
     fn follow_replica(&mut self) {

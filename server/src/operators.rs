@@ -8,5 +8,6 @@ pub(crate) mod log;
 pub(crate) mod metrics;
 mod process;
 pub mod record;
+pub(crate) mod recorder;
 pub(crate) mod stats;
 pub(crate) mod status;

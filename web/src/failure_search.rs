@@ -1,5 +1,7 @@
-//! The failure search, for workers of their own, and the lists that it and the page need.
+//! The failure search, for workers of their own.
 
+#[cfg(feature = "playground")]
+pub use crate::playground::{checks, coverage, modes, mutants};
 use crate::{memory, to_js};
 use flotilla_core::view::{
     self, FailureSearch as CoreSearch, FailureView, ScenarioRun as CoreRun, Shard,
@@ -70,28 +72,4 @@ pub fn shrink(
         }
     };
     to_js(&view::shrink(&failure, u64::from(max_runs), report)?)
-}
-
-/// The checks, in the order of `Frame.checks`.
-#[wasm_bindgen(unchecked_return_type = "CheckInfo[]")]
-pub fn checks() -> Result<JsValue, JsError> {
-    to_js(&view::checks())
-}
-
-/// The known bugs.
-#[wasm_bindgen(unchecked_return_type = "MutantInfo[]")]
-pub fn mutants() -> Result<JsValue, JsError> {
-    to_js(&view::mutants())
-}
-
-/// Which kinds of faults the search can inject.
-#[wasm_bindgen(unchecked_return_type = "ModeInfo[]")]
-pub fn modes() -> Result<JsValue, JsError> {
-    to_js(&view::modes())
-}
-
-/// The situations that `SearchReport.coverage` counts, in its order.
-#[wasm_bindgen(unchecked_return_type = "string[]")]
-pub fn coverage() -> Result<JsValue, JsError> {
-    to_js(&view::coverage())
 }

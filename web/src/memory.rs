@@ -14,6 +14,7 @@ static ALLOCATOR: Cap<System> = Cap::new(System, usize::MAX);
 const PLENTY: usize = 200 << 20;
 
 /// Whether memory must be saved.
+#[cfg(feature = "playground")]
 pub(crate) fn is_plenty() -> bool {
     ALLOCATOR.allocated() > PLENTY
 }

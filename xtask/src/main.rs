@@ -20,6 +20,8 @@ Usage: cargo xtask COMMAND
 
   play            Build the page, serve it on this machine and open it in the browser
     --port N        Serve on port N (without it: 7878, or the next free port)
+    --real          Start three real servers, and print the address of a page that shows them.
+                    --port N is then the first server's
     --no-open       Print the address, open no browser
     --fast          Compile without optimizing: ready sooner, runs slower, checks assertions
   test            Run every test
@@ -116,7 +118,10 @@ fn run() -> Result<()> {
             } else {
                 "play"
             };
-            Box::new(move |sh| site::play(sh, profile, port, open))
+            match args.contains("--real") {
+                true => Box::new(move |sh| site::play_real(sh, profile, port)),
+                false => Box::new(move |sh| site::play(sh, profile, port, open)),
+            }
         }
         "test" => {
             let only: Vec<String> = args.values_from_str("--only")?;

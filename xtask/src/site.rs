@@ -4,18 +4,35 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use std::net::TcpListener;
 #[cfg(unix)]
 use std::os::unix::process::CommandExt;
+use std::path::Path;
 use std::process::{Child, Command};
-use std::{env, fs};
+use std::{env, fs, thread};
 
 use anyhow::{Context, Result, ensure};
 use xshell::{Cmd, Shell, cmd};
 
 use crate::install;
 
+const BINDINGS: &str = "www/src/wasm";
 const TARGET: &str = "wasm32-unknown-unknown";
 
-/// The compiled core, among the bindings that the page imports.
-pub(crate) const WASM: &str = "www/src/wasm/flotilla_web_bg.wasm";
+/// A compiled core, among the bindings that the page imports.
+pub(crate) struct Core {
+    package: &'static str,
+    feature: &'static str,
+}
+
+/// The page loads the second only when a failure search begins.
+pub(crate) const CORES: [Core; 2] = [
+    Core {
+        package: "flotilla-web",
+        feature: "playground",
+    },
+    Core {
+        package: "flotilla-search",
+        feature: "search",
+    },
+];
 
 /// What rustc's wasm target uses by default, and what `.cargo/config.toml` adds.
 const WASM_FEATURES: [&str; 9] = [
@@ -81,6 +98,20 @@ pub(crate) fn play(sh: &Shell, profile: &str, port: Option<u16>, open: bool) -> 
     Ok(preview.run()?)
 }
 
+/// Builds the site and the server, and runs three real servers that the page shows, until Ctrl-C.
+pub(crate) fn play_real(sh: &Shell, profile: &str, port: Option<u16>) -> Result<()> {
+    build(sh, profile)?;
+    let port = port.map(|port| format!("--port={port}"));
+    let dev = cmd!(
+        sh,
+        "cargo run --locked -p flotilla -- dev --page dist --dir target/play {port...}"
+    );
+    #[cfg(unix)]
+    return Err(Command::from(dev).exec().into());
+    #[cfg(not(unix))]
+    Ok(dev.run()?)
+}
+
 /// Compiles the core and writes its bindings to where the page imports them.
 pub(crate) fn bindings(sh: &Shell, profile: &str) -> Result<()> {
     install::toolchain(sh)?;
@@ -92,36 +123,83 @@ pub(crate) fn bindings(sh: &Shell, profile: &str) -> Result<()> {
     let install = start(install.env("PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD", "1"))
         .context("install Node.js 20.19 or later, with npm, from nodejs.org")?;
     let bindgen = start(cmd!(sh, "cargo build --locked -p flotilla-bindgen"))?;
-    let core = compile_core(sh, profile).run();
+    let compiled = CORES
+        .iter()
+        .try_for_each(|core| core.compile(sh, profile).run());
     for (command, mut child) in [install, bindgen] {
         ensure!(child.wait()?.success(), "`{command}` failed");
     }
-    core?;
+    compiled?;
+    let root = &sh.current_dir();
+    thread::scope(|scope| {
+        let binding = CORES
+            .each_ref()
+            .map(|core| scope.spawn(move || core.bind(root, profile)));
+        binding
+            .into_iter()
+            .try_for_each(|thread| thread.join().expect("binding does not panic"))
+    })
+}
 
-    // This program is target/debug/xtask, wherever `target` is.
-    let program = env::current_exe()?;
-    let debug = program.parent().context("a program is in a folder")?;
-    let folder = if profile == "dev" { "debug" } else { profile };
-    let compiled = debug.join(format!("../{TARGET}/{folder}/flotilla_web.wasm"));
-    let mut hash = DefaultHasher::new();
-    (fs::read(&compiled)?, profile, WASM_PASSES).hash(&mut hash);
-    let hash = hash.finish().to_string();
-    let bindings = sh.current_dir().join("www/src/wasm");
-    let made_from = bindings.join(".made-from");
-    if fs::read_to_string(&made_from).is_ok_and(|made_from| made_from == hash) {
-        return Ok(());
+impl Core {
+    fn name(&self) -> String {
+        self.package.replace('-', "_")
     }
-    let bindgen = debug.join("flotilla-bindgen");
-    cmd!(sh, "{bindgen} {compiled} {bindings}").run()?;
-    if profile == "page" {
-        let optimize = "www/node_modules/binaryen/bin/wasm-opt";
+
+    pub(crate) fn wasm(&self) -> String {
+        format!("{BINDINGS}/{}_bg.wasm", self.name())
+    }
+
+    pub(crate) fn compile<'a>(&self, sh: &'a Shell, profile: &str) -> Cmd<'a> {
+        let Core { package, feature } = self;
+        let options = [
+            "--no-default-features",
+            "--features",
+            feature,
+            "--target",
+            TARGET,
+            "--profile",
+            profile,
+        ];
+        // Cargo skips link-time optimization if it also builds the `rlib`, which only the tests need.
         cmd!(
             sh,
-            "node {optimize} {WASM_PASSES...} {WASM_FEATURES...} {WASM} -o {WASM}"
+            "cargo rustc --locked --crate-type=cdylib -p {package} {options...}"
         )
-        .run()?;
     }
-    Ok(fs::write(made_from, hash)?)
+
+    fn bind(&self, root: &Path, profile: &str) -> Result<()> {
+        let sh = Shell::new()?;
+        sh.change_dir(root);
+        // This program is target/debug/xtask, wherever `target` is.
+        let program = env::current_exe()?;
+        let debug = program.parent().context("a program is in a folder")?;
+        let folder = if profile == "dev" { "debug" } else { profile };
+        let compiled = debug.join(format!("../{TARGET}/{folder}/{}.wasm", self.name()));
+        let mut hash = DefaultHasher::new();
+        (fs::read(&compiled)?, profile, WASM_PASSES).hash(&mut hash);
+        let (hash, made_from) = (
+            hash.finish().to_string(),
+            format!("{BINDINGS}/.{}-made-from", self.feature),
+        );
+        if sh
+            .read_file(&made_from)
+            .is_ok_and(|made_from| made_from == hash)
+        {
+            return Ok(());
+        }
+        let (bindgen, wasm) = (debug.join("flotilla-bindgen"), self.wasm());
+        cmd!(sh, "{bindgen} {compiled} {BINDINGS}").run()?;
+        if profile == "page" {
+            let optimize = "www/node_modules/binaryen/bin/wasm-opt";
+            cmd!(
+                sh,
+                "node {optimize} {WASM_PASSES...} {WASM_FEATURES...} {wasm} -o {wasm}"
+            )
+            .run()?;
+        }
+        Ok(sh.write_file(made_from, hash)?)
+    }
 }
 
 /// Starts a command and returns it with its text.
@@ -140,17 +218,4 @@ pub(crate) fn in_browser<'a>(sh: &'a Shell, script: &str) -> Result<Cmd<'a>> {
     let port = TcpListener::bind("127.0.0.1:0")?.local_addr()?.port();
     let script = cmd!(sh, "npm --prefix www run {script}").env("CHROMIUM_PATH", chromium);
     Ok(script.env("FLOTILLA_PORT", port.to_string()))
-}
-
-pub(crate) fn compile_core<'a>(sh: &'a Shell, profile: &str) -> Cmd<'a> {
-    let core = [
-        "-p",
-        "flotilla-web",
-        "--target",
-        TARGET,
-        "--profile",
-        profile,
-    ];
-    // Cargo skips link-time optimization if it also builds the `rlib`, which only the tests need.
-    cmd!(sh, "cargo rustc --locked --crate-type=cdylib {core...}")
 }

@@ -100,8 +100,9 @@ pub(crate) fn run(sh: &Shell, plan: &Plan) -> Result<()> {
     }
     if plan.has("wasm-size") && plan.has("native") {
         // For minutes it keeps only one processor busy. The stage waits for it, and reports its errors.
-        let mut compile = Command::from(site::compile_core(sh, "page").arg("--quiet"));
-        thread::spawn(move || compile.output());
+        let compiles =
+            site::CORES.map(|core| Command::from(core.compile(sh, "page").arg("--quiet")));
+        thread::spawn(move || compiles.map(|mut compile| compile.output()));
     }
     let mut times = String::new();
     for (name, stage) in STAGES.into_iter().filter(|(name, _)| plan.has(name)) {
@@ -162,13 +163,14 @@ fn sweep(sh: &Shell) -> Result<()> {
 
 fn wasm_size(sh: &Shell) -> Result<()> {
     let gzip = "zlib.gzipSync(fs.readFileSync(process.argv[1]), { level: 9 }).length.toString()";
-    let wasm = site::WASM;
-    let size: u64 = cmd!(sh, "node --print {gzip} {wasm}").read()?.parse()?;
-    eprintln!("The WebAssembly has {size} bytes with gzip; the limit is {MAX_WASM_SIZE}.");
-    ensure!(
-        size <= MAX_WASM_SIZE,
-        "the WebAssembly is too large; docs/performance.md says how to find what takes the space"
-    );
+    for wasm in site::CORES.map(|core| core.wasm()) {
+        let size: u64 = cmd!(sh, "node --print {gzip} {wasm}").read()?.parse()?;
+        eprintln!("{wasm} has {size} bytes with gzip; the limit is {MAX_WASM_SIZE}.");
+        ensure!(
+            size <= MAX_WASM_SIZE,
+            "the WebAssembly is too large; docs/performance.md says how to find what takes the space"
+        );
+    }
     Ok(())
 }
 

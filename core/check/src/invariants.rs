@@ -15,7 +15,7 @@ use flotilla_replica::{
 };
 use flotilla_sim::{
     Address, Answered, ClientEvent, MessageId, Node, Observer, OperationResult, Payload, Place,
-    SimEventKind, Step, World,
+    ReadPath, SimEventKind, Step, World,
 };
 use flotilla_storage::DiskError;
 use flotilla_types::{
@@ -188,7 +188,7 @@ impl Observer for Checker {
                 }
                 (Place::Client(client), SimEventKind::Client(ClientEvent::Answered(answered))) => {
                     let known = self.end_operation((*client, answered.invoked_at));
-                    self.on_answered((*client, known), &answered.result, &mut failures);
+                    self.on_answered((*client, known), answered, &mut failures);
                     let answer = answer(step);
                     let sent = Sent {
                         step: answer.map(|(_, sent_step)| sent_step),
@@ -707,10 +707,23 @@ impl Checker {
     fn on_answered(
         &mut self,
         (client, known): (ClientId, Index),
-        result: &OperationResult,
+        Answered {
+            operation, result, ..
+        }: &Answered,
         failures: &mut Failures,
     ) {
-        if let Some(index) = read_at(result) {
+        // The reply to a Redis command names no version.
+        let replied = match result {
+            OperationResult::Applied {
+                index,
+                answer: Answer::Reply(_),
+            } => Some(Index(*index)),
+            _ => None,
+        };
+        let path = replied.and_then(|_| operation.read()).map(|(_, path)| path);
+        if let Some(index) =
+            read_at(result).or(replied.filter(|_| path.is_some_and(|path| path != ReadPath::Stale)))
+        {
             if known > Index::ZERO {
                 self.count(Check::FreshReads);
             }
@@ -724,7 +737,9 @@ impl Checker {
         }
         // The answer to a repeated batch names a later index, which is committed too.
         if let OperationResult::Applied { index, answer } = result
-            && (answer.version().is_some() || matches!(answer, Answer::Batch(_)))
+            && (answer.version().is_some()
+                || matches!(answer, Answer::Batch(_))
+                || (replied.is_some() && path.is_none()))
         {
             self.on_acknowledged(Index(*index), failures);
             self.acknowledged = self.acknowledged.max(Index(*index));

@@ -7,12 +7,12 @@
 
 use crate::{ClockJump, Event, LeaderStickiness, Output, Raft, Role, StickinessReason};
 use flotilla_types::{Duration, Instant};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 /// How much faster a follower's clock runs than the leader's, in parts per million; negative if it
 /// is slower. The true speed is between the two bounds, because the follower read its clock at some
 /// moment between the leader's request and the answer.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ClockRate {
     pub low_ppm: i64,
     pub high_ppm: i64,
@@ -29,14 +29,14 @@ impl ClockRate {
     }
 }
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ClockReadings {
     anchor: Option<Reading>,
     rate: Option<ClockRate>,
 }
 
 /// The follower read `theirs` between `sent` and `received` of the leader's clock.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(super) struct Reading {
     pub(super) sent: Instant,
     pub(super) received: Instant,

@@ -7,9 +7,10 @@
 
 use crate::Message;
 use flotilla_types::{Index, NodeId};
+use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Durability {
     /// Numbers count records from 1.
     issued: u64,

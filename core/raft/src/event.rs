@@ -2,7 +2,7 @@
 
 use crate::{BugEffect, Membership, StickinessReason};
 use flotilla_types::{Address, Duration, Incarnation, Index, Mutant, NodeId, Position, Term};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
 /// What one server reports. Names in the past tense say what happened; `why` names the rule.
@@ -369,7 +369,7 @@ pub enum TransferRefusal {
     InProgress { to: NodeId },
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum ClockJump {
     Back {
         by: Duration,

@@ -7,10 +7,11 @@
 
 use crate::{BugEffect, Event, LeaseRefusal, Output, Raft, Role};
 use flotilla_types::{Index, Instant, Mutant, NodeId};
+use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 
 /// A leader's latest rounds, and the lease that follows from their answers.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Lease {
     pub(super) round: u64,
     /// Oldest first.

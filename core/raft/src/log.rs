@@ -2,13 +2,14 @@
 
 use crate::{Entry, Payload};
 use flotilla_types::{Index, List, Position, Term};
+use serde::{Deserialize, Serialize};
 
 /// Contiguous entries after a base. Clones share their entries, so a checkpoint of a whole cluster
 /// is cheap. The oldest may be on the disk only.
 ///
 /// Invariants: terms never decrease; everything up to the base is committed and covered by a
 /// snapshot; everything up to `disk_only` is committed and durable.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Log {
     /// The base, and then the first entry of each further term.
     terms: Vec<Position>,

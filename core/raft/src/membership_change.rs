@@ -6,11 +6,12 @@ use crate::{
     Output, Payload, Progress, ProgressState, Raft, Role, TimeoutNow,
 };
 use flotilla_types::{Index, Instant, Mutant, NodeId, sort_by_key};
+use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
 /// The memberships in the log, each with the index of its entry. The first is that of the log's
 /// base. The last one counts, committed or not.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(super) struct Memberships(Vec<(Index, Arc<Membership>)>);
 
 impl Memberships {

@@ -109,6 +109,11 @@ impl Raft {
         self
     }
 
+    /// For a server that was decoded, or that a simulation takes over. Timers that run keep their ends.
+    pub fn configure(&mut self, config: std::sync::Arc<crate::Config>, mutants: Mutants) {
+        (self.config, self.mutants) = (config, mutants);
+    }
+
     /// The known bug that makes this server vote despite `why`.
     pub(super) fn bug_ignoring(&self, why: &VoteRefusal) -> Option<Mutant> {
         let restarted = StickinessReason::Restarted;

@@ -90,7 +90,7 @@ pub struct ReceivedSnapshot {
 }
 
 /// Chosen by the host.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct ReadId(pub u64);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]

@@ -2,6 +2,7 @@
 
 use crate::ClockReadings;
 use flotilla_types::{Index, Instant, NodeId, Position};
+use serde::{Deserialize, Serialize};
 use std::cmp::Ordering;
 use std::collections::VecDeque;
 
@@ -9,7 +10,7 @@ use std::collections::VecDeque;
 ///
 /// Invariants: `matched < next`. In state `Replicate`, the entries in `[matched + 1, next)` are in
 /// flight.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Progress {
     pub node: NodeId,
     /// The log of the follower matches up to here, durably.
@@ -30,7 +31,7 @@ pub struct Progress {
     pub removed_at: Option<Instant>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum ProgressState {
     /// The leader does not know yet where the logs match, so it sends one append at a time.
     Probe {
@@ -44,7 +45,7 @@ pub enum ProgressState {
 }
 
 /// The appends in flight to one follower, oldest first.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Inflight {
     /// The last index of each append, and its payload bytes.
     appends: VecDeque<(Index, u64)>,
@@ -85,7 +86,7 @@ impl Inflight {
 }
 
 /// A snapshot in flight to one follower, in pieces.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct SnapshotTransfer {
     pub covers: Position,
     pub acknowledged: u64,

@@ -18,6 +18,7 @@ use flotilla_types::{
     Address, Duration, Fingerprint, Incarnation, Index, Instant, Level, Mutant, Mutants, NodeId,
     Position, Rng, Term, earlier,
 };
+use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
 /// What a server knows when it starts.
@@ -45,13 +46,15 @@ pub struct Restored {
 /// 1. `log.base.index <= commit <= log.last.index`.
 /// 2. If the log has a base, there is a snapshot that covers at least the base.
 /// 3. For each follower, `matched < next`, and `next` is at most one past the leader's log.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Raft {
     pub(super) id: NodeId,
     pub(super) incarnation: Incarnation,
     /// The newest incarnation of each server that this run has heard from, if it is not the first.
     pub(super) heard_incarnations: Vec<Address>,
     pub(super) memberships: Memberships,
+    /// Like `mutants`, it is not encoded: see [`Raft::configure`].
+    #[serde(skip)]
     pub(super) config: Arc<Config>,
     pub(super) rng: Rng,
     /// Tells the runs of this server apart.
@@ -72,6 +75,7 @@ pub struct Raft {
     pub(super) incoming: Option<IncomingSnapshot>,
     /// The time of the latest input.
     pub(super) latest: Instant,
+    #[serde(skip)]
     pub(super) mutants: Mutants,
     /// See [`Raft::set_founding_command`].
     pub(super) founding_command: Option<Bytes>,

@@ -11,15 +11,16 @@ use crate::{
     ReadOutcome, ReadTag, ReadVia, Role,
 };
 use flotilla_types::{Duration, Index, Instant, Level, Mutant, NodeId};
+use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Reader {
     Own(ReadId),
     Follower { node: NodeId, read: ReadTag },
 }
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct LeaderReads {
     /// Reads that the current round will confirm.
     confirming: Option<Confirming>,
@@ -27,7 +28,7 @@ pub struct LeaderReads {
     queued: Vec<Reader>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 struct Confirming {
     /// A later round, of a heartbeat, confirms these reads as well.
     round: u64,
@@ -37,7 +38,7 @@ struct Confirming {
 }
 
 /// Reads of a follower that wait for the leader's answer, with the time of the request.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ForwardedReads {
     asked: Vec<(ReadId, Instant)>,
 }

@@ -4,9 +4,10 @@ use crate::lease::Lease;
 use crate::reads::{ForwardedReads, LeaderReads};
 use crate::{HandOver, Progress};
 use flotilla_types::{Index, Instant, NodeId};
+use serde::{Deserialize, Serialize};
 
 /// The role of a server in its term (Raft paper, figure 4).
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Role {
     Follower(Follower),
     /// Asks for pre-votes.
@@ -16,7 +17,7 @@ pub enum Role {
     Leader(Leader),
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Follower {
     /// `None` until the server hears from the leader of its term.
     pub leader: Option<NodeId>,
@@ -25,14 +26,14 @@ pub struct Follower {
     pub reads: ForwardedReads,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct PreCandidate {
     /// What each voter answered, this server first.
     pub votes: Vec<(NodeId, bool)>,
     pub timer: Timer,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Candidate {
     /// What each voter answered. The candidate's own vote counts once it is durable.
     pub votes: Vec<(NodeId, bool)>,
@@ -41,7 +42,7 @@ pub struct Candidate {
     pub timer: Timer,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Leader {
     /// Sorted by id: all other members, and for a while the removed ones.
     pub progress: Vec<Progress>,
@@ -62,7 +63,7 @@ pub struct Leader {
     pub withheld: Index,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Timer {
     pub set_at: Instant,
     pub fires_at: Instant,

@@ -10,12 +10,13 @@ use super::output::Output;
 use super::raft::Raft;
 use super::role::Role;
 use flotilla_types::{Duration, Instant, Level, NodeId, Term};
+use serde::{Deserialize, Serialize};
 
 /// A vote that takes more election timeouts than this is taken for a pause of the server.
 const MAX_TIMEOUTS: u64 = 10;
 
 /// How long votes take.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(super) struct VoteTimes {
     /// Since when its own vote waits for the disk.
     storing_since: Option<Instant>,

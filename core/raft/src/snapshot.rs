@@ -12,10 +12,11 @@ use crate::{
     SnapshotRequest, SnapshotResponse, SnapshotTransfer,
 };
 use flotilla_types::{Duration, Index, Instant, Mutant, NodeId, Position, Rope};
+use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
 /// A complete snapshot. Raft does not look inside.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Snapshot {
     /// The last entry that it covers.
     pub covers: Position,
@@ -37,7 +38,7 @@ impl Snapshot {
 }
 
 /// A snapshot that arrives in pieces.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct IncomingSnapshot {
     pub covers: Position,
     pub total: u64,

@@ -9,13 +9,13 @@ use flotilla_types::{Duration, Instant, NodeId};
 use serde::{Deserialize, Serialize};
 
 /// Until when a server refuses to vote, and why.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct LeaderStickiness {
     pub until: Instant,
     pub why: StickinessReason,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum StickinessReason {
     HeardFrom {
         leader: NodeId,

@@ -8,9 +8,10 @@
 
 use crate::{BugEffect, Event, Message, Output, Raft, Role, TimeoutNow, TransferRefusal};
 use flotilla_types::{Index, Instant, Mutant, NodeId};
+use serde::{Deserialize, Serialize};
 
 /// A transfer of leadership in progress.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct HandOver {
     pub to: NodeId,
     /// When the leader gives up.

@@ -4,6 +4,7 @@ use crate::value::{Value, Version};
 use bytes::Bytes;
 use core::fmt::Debug;
 use core::panic::RefUnwindSafe;
+use serde::{Deserialize, Serialize};
 
 /// Runs scripts when their entries are applied. All servers of a cluster need the same engine, and its
 /// results, its calls and its charges must depend on nothing but the script and the replies.
@@ -59,7 +60,7 @@ pub trait ScriptContext {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Stopped;
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum ScriptError {
     /// With the compiler's message. The script is not kept.

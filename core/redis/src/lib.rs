@@ -35,7 +35,7 @@ pub use command::{Command, Family, Flag, Run, ServerCommand, find};
 pub use engine::{Script, ScriptContext, ScriptEngine, ScriptError, Stopped};
 pub use flotilla_cache::MAX_WORK;
 pub use interpreter::{execute, expires_by, keys_of, read};
-pub use line::split_line;
+pub use line::{join_line, split_line};
 pub use pattern::matches;
 pub use syntax::random_word;
 pub use table::COMMANDS;

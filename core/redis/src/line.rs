@@ -24,6 +24,19 @@ pub fn split_line(mut line: &[u8]) -> Option<Vec<Bytes>> {
     }
 }
 
+/// The line that [`split_line`] splits into these words.
+pub fn join_line<'a>(words: impl Iterator<Item = &'a [u8]>) -> String {
+    let written = |word: &[u8]| match !word.is_empty()
+        && word
+            .iter()
+            .all(|byte| byte.is_ascii_graphic() && !b"\"'".contains(byte))
+    {
+        true => String::from_utf8_lossy(word).into_owned(),
+        false => format!("\"{}\"", word.escape_ascii()),
+    };
+    Vec::from_iter(words.map(written)).join(" ")
+}
+
 /// Adds the text up to the closing quote to `word`, and returns the rest.
 fn unquote<'a>(mut text: &'a [u8], quote: u8, word: &mut Vec<u8>) -> Option<&'a [u8]> {
     let hex = |digit: &u8| char::from(*digit).to_digit(16).map(|digit| digit as u8);

@@ -67,15 +67,6 @@ fn body(source: &[u8]) -> Result<(&[u8], Access), Error> {
     Ok((&source[end..], access))
 }
 
-/// No engine runs in WebAssembly. With this, the page's core leaves out the code of these commands.
-fn check_target() -> Result<(), Error> {
-    if cfg!(target_family = "wasm") {
-        Err(no_engine())
-    } else {
-        Ok(())
-    }
-}
-
 pub(crate) fn no_engine() -> Error {
     Error::new("scripts need the real server")
 }
@@ -86,7 +77,6 @@ pub(crate) fn eval(
     engine: &dyn ScriptEngine,
     access: Access,
 ) -> Outcome {
-    check_target()?;
     let name = sha1(keyspace, &args[0]);
     let reply = call(keyspace, engine, (&name, &args[0]), split(args)?, access)?;
     keyspace.keep_script(name.as_bytes(), &args[0], false);
@@ -99,7 +89,6 @@ pub(crate) fn evalsha(
     engine: &dyn ScriptEngine,
     access: Access,
 ) -> Outcome {
-    check_target()?;
     let missing = || Error("NOSCRIPT No matching script. Please use EVAL.".into());
     if args[0].len() != 40 {
         return Err(missing());
@@ -167,7 +156,6 @@ pub(crate) fn script(
     args: &[Bytes],
     engine: &dyn ScriptEngine,
 ) -> Outcome {
-    check_target()?;
     match (&args[0].to_ascii_uppercase()[..], &args[1..]) {
         (b"LOAD", [source]) => {
             let (lua, access) = body(source)?;

@@ -9,12 +9,13 @@ use super::io::Effects;
 use super::server::Replica;
 use flotilla_cache::Command;
 use flotilla_types::{CalendarTime, Duration, Index, Instant, LogTime, NodeId};
+use serde::{Deserialize, Serialize};
 
 /// Smaller differences between clocks are not reported, and not written to the log.
 const NOTABLE: Duration = Duration::secs(1);
 
 /// A calendar clock showed `time` at some moment between two readings of this server's monotonic clock.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub(super) struct Reading {
     pub(super) time: CalendarTime,
     pub(super) after: Instant,

@@ -7,9 +7,10 @@ use flotilla_cache::{
 };
 use flotilla_redis::keys_of;
 use flotilla_types::{Index, Instant, LogTime};
+use serde::{Deserialize, Serialize};
 
 /// What has happened to keys since this server started. It never changes what the server does.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct KeyStats {
     /// Of the Redis commands that this server has answered outside the log.

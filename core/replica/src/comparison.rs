@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 const UNDECIDED_ROUNDS: u32 = 10;
 
 /// What one server knows of the comparisons.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Comparison {
     /// The index at which the leader wants this server's digest.
     wanted: Option<Index>,
@@ -32,7 +32,7 @@ pub(super) struct Comparison {
 }
 
 /// What the leader has collected.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Digests {
     pub(super) index: Index,
     of: SmallMap<NodeId, AppliedDigest>,

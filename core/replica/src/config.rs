@@ -47,6 +47,31 @@ settings! {
 }
 
 impl Config {
+    /// By their names in files.
+    pub fn tables(&mut self) -> [(&'static str, &mut dyn Settings); 8] {
+        [
+            ("raft", &mut self.raft),
+            ("storage", &mut self.storage),
+            ("cache", &mut self.cache),
+            ("snapshot", &mut self.snapshot),
+            ("log_time", &mut self.log_time),
+            ("digest", &mut self.digest),
+            ("alerts", &mut self.alerts),
+            ("model", &mut self.model),
+        ]
+    }
+
+    /// All settings as texts, with paths like `raft.pre_vote`.
+    #[must_use]
+    pub fn named(&self) -> Vec<(String, String)> {
+        let mut named = Vec::new();
+        for (table, settings) in self.clone().tables() {
+            let all = settings.settings().into_iter();
+            named.extend(all.map(|one| (format!("{table}.{}", one.name), one.given)));
+        }
+        named
+    }
+
     /// Returns the first setting that is out of its range, with its path.
     pub fn validate(&self) -> Result<(), ConfigError> {
         self.raft.validate().map_err(|e| e.within("raft"))?;

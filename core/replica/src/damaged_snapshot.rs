@@ -7,12 +7,13 @@ use super::server::Replica;
 use flotilla_cache::Command;
 use flotilla_raft::{Message, ProgressState, Role, SnapshotOutcome};
 use flotilla_types::{Instant, Position};
+use serde::{Deserialize, Serialize};
 
 /// A follower also begins again after a restart, or if the first piece was lost.
 const MAX_REFUSALS: u32 = 3;
 
 /// How often a follower had nothing of a snapshot although all of it was sent.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Refusals {
     covers: Position,
     count: u32,

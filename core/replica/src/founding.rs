@@ -84,7 +84,7 @@ impl Founded {
 }
 
 /// What a server knows about foundings, committed or not.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub(super) struct Foundings {
     /// The random part, should this server be the founder.
     drawn: u64,

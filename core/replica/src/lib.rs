@@ -6,7 +6,7 @@
 //! Level 2 adds `founding.rs`, and `status.rs` with what follows from it: `calendar.rs`,
 //! `replicated_settings.rs` and `comparison.rs`.
 //! `observations.rs`, `metrics.rs` and `alerts.rs` only report; they never change what the server
-//! does.
+//! does. [`recording`] has the format in which a host keeps all that a replica got.
 
 mod alerts;
 mod alerts_config;
@@ -34,6 +34,7 @@ mod mutants;
 mod observations;
 mod pacing;
 mod read_digest;
+pub mod recording;
 mod replicated_settings;
 mod requests;
 mod restore;

@@ -10,9 +10,10 @@
 //! clocks are set back. It then runs as slowly as a correct clock may, so that it never gets ahead.
 
 use flotilla_types::{Duration, Instant, LogTime};
+use serde::{Deserialize, Serialize};
 
 /// Log time and local time at the same moment.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct LogClock {
     time: LogTime,
     at: Instant,

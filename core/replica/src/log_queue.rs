@@ -9,8 +9,9 @@ use super::server::Replica;
 use flotilla_raft::Standing;
 use flotilla_storage::{DiskOp, Record, Wal};
 use flotilla_types::{Index, Instant, Position};
+use serde::{Deserialize, Serialize};
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct LogQueue {
     wal: Wal,
     /// Records that wait for the write in progress.
@@ -45,6 +46,10 @@ impl LogQueue {
             snapshot_record: None,
             sealed: false,
         }
+    }
+
+    pub(super) fn in_progress(&self) -> Option<u64> {
+        self.inflight.map(|(number, _)| number)
     }
 
     pub(super) fn wal(&self) -> &Wal {

@@ -13,6 +13,7 @@ use super::server::Replica;
 use flotilla_cache::{Command, Query, StampedCommand};
 use flotilla_raft::Role;
 use flotilla_types::{Duration, Index, Instant, LogTime, Mutant, Term, earlier, settings};
+use serde::{Deserialize, Serialize};
 
 settings! {
     /// How log time advances.
@@ -28,7 +29,7 @@ settings! {
 }
 
 /// Entries that advance time, and reads that wait for them.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct TimeAdvance {
     /// The newest entry that advances time, until it is applied.
     in_flight: Option<(Term, Index)>,

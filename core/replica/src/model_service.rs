@@ -16,7 +16,7 @@ use flotilla_cache::eviction::{Feedback, Sample};
 use flotilla_cache::{Candidate, Command, EntryId, PolicyKind, Victim, key_hash};
 use flotilla_raft::Role;
 use flotilla_types::{Duration, Index, Instant, List, SmallMap, Term, settings, sort_by_key};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 settings! {
     /// How the leader asks the model service which keys to evict.
@@ -78,7 +78,7 @@ pub enum AnswerFlaw {
 }
 
 /// What a leader knows of the model service.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct ModelClient {
     /// Distinguishes this run's questions from those of other runs and servers.
     run: u64,
@@ -96,7 +96,7 @@ pub(super) struct ModelClient {
 }
 
 /// A question that waits for its answer.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 struct Question {
     id: u64,
     at: Instant,

@@ -4,9 +4,10 @@
 use super::alerts_config::AlertsConfig;
 use flotilla_raft::{ClockJump, Progress, Raft, Role};
 use flotilla_types::{Index, Instant, NodeId, Term};
+use serde::{Deserialize, Serialize};
 
 /// Updated at the end of every step.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Observations {
     /// In this run, like the counts below.
     pub(super) elections_started: u64,
@@ -91,7 +92,7 @@ impl Observations {
 }
 
 /// Since when the server has applied nothing although it had committed entries.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Stall {
     applied: Index,
     commit: Index,

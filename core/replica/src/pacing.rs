@@ -10,6 +10,7 @@ use super::server::Replica;
 use flotilla_cache::{Cache, Command};
 use flotilla_raft::Message;
 use flotilla_types::{Instant, Level, List};
+use serde::{Deserialize, Serialize};
 
 /// What an entry needs in a segment besides its payload, at most.
 pub(super) const RECORD_BYTES: u64 = 48;
@@ -24,7 +25,7 @@ const MEMORY_ALLOWED: u64 = 32 << 20;
 const MAX_HELD: usize = 10_000;
 const MAX_HELD_BYTES: u64 = 48 << 20;
 
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Pacing {
     /// The expected size of the newest snapshot.
     snapshot_bytes: u64,

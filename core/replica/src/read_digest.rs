@@ -7,6 +7,7 @@
 
 use flotilla_cache::{EntryId, ReadCount};
 use flotilla_types::{Duration, Index, Instant, NumberMap, settings, sort_by_key};
+use serde::{Deserialize, Serialize};
 
 settings! {
     /// How the leader reports reads to all servers, so that they know which keys are in use.
@@ -22,7 +23,7 @@ settings! {
 }
 
 /// Reads that this server has recorded and not reported yet.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct ReadDigest {
     reads: u64,
     recorded: u64,

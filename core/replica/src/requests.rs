@@ -4,9 +4,10 @@ use super::io::{ClientId, Outcome, Request, Response};
 use flotilla_cache::{Query, StampedCommand};
 use flotilla_raft::ReadId;
 use flotilla_types::{Index, Map, NumberMap, Term};
+use serde::{Deserialize, Serialize};
 
 /// The client and the request to answer.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct RequestOrigin {
     client: ClientId,
     id: u64,
@@ -34,7 +35,7 @@ impl RequestOrigin {
 }
 
 /// Commands that this server has proposed as the leader of `term`, by their index in the log.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Proposals {
     term: Term,
     /// With the commands, so that it need not decode what it has encoded.
@@ -90,7 +91,7 @@ impl Proposals {
 
 /// Linearizable reads. They first wait for an index from consensus, then until the cache has
 /// applied it.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Reads {
     last: u64,
     confirming: NumberMap<(RequestOrigin, Query)>,

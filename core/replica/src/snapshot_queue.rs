@@ -13,14 +13,18 @@ use bytes::Bytes;
 use flotilla_raft::{Membership, Snapshot};
 use flotilla_storage::{DiskOp, Identity, SnapshotFileWriter, SnapshotMark};
 use flotilla_types::{Position, Rope};
+use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
 /// Writes one file at a time. A newer snapshot replaces a waiting one.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct SnapshotQueue {
+    #[serde(skip)]
     inflight: Option<(u64, Writing)>,
+    #[serde(skip)]
     waiting: Option<SnapshotJob>,
     /// A leader's snapshot whose next piece has not arrived.
+    #[serde(skip)]
     paused: Option<SnapshotJob>,
     written: u64,
     /// Set until the repairs of recovery are durable: they may rename a file that this queue would
@@ -237,6 +241,11 @@ impl SnapshotQueue {
 
     pub(super) fn is_busy(&self) -> bool {
         self.pending() > 0
+    }
+
+    /// Only then can it be encoded.
+    pub(super) fn has_no_snapshot(&self) -> bool {
+        self.inflight.is_none() && self.waiting.is_none() && self.paused.is_none()
     }
 
     /// How many bytes of this server's own snapshot are encoded, until it is durable. `u64::MAX` for all.

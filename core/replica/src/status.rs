@@ -63,7 +63,7 @@ struct Asked {
 }
 
 /// The latest answer of a member.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 struct Heard {
     at: Instant,
     highest_level: Level,
@@ -71,7 +71,7 @@ struct Heard {
     settings: Arc<NamedSettings>,
 }
 
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Statuses {
     /// Made when they are first needed.
     own_settings: Option<Arc<NamedSettings>>,

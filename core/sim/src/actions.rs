@@ -141,6 +141,8 @@ pub(super) fn act(world: &mut World, action: &Action) {
         Action::SlowServer { node, factor } => world.slow_server(*node, *factor),
         Action::AlignTimers {} => world.align_timers(),
         Action::SpreadTimers {} => world.spread_timers(),
+        // Every action ends a replay.
+        Action::Simulate {} => {}
         Action::Deliver { message } => world.deliver_now(*message),
     }
 }

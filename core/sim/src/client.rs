@@ -387,7 +387,29 @@ impl Client {
         }
     }
 
-    fn on_answer(
+    /// An operation of a recording, which this client does not send. [`Client::on_answer`] ends it.
+    pub(super) fn show_invoked(
+        &mut self,
+        now: Instant,
+        operation: Operation,
+        out: &mut ClientOutput,
+    ) -> CallId {
+        let call = CallId(self.in_flight.last().map_or(1, |(last, _)| last.0 + 1));
+        let operation = Arc::new(operation);
+        out.events
+            .push(ClientEvent::Invoked(Arc::clone(&operation)));
+        self.in_flight.insert(
+            call,
+            SentOperation {
+                operation,
+                on_miss: None,
+                invoked_at: now,
+            },
+        );
+        call
+    }
+
+    pub(super) fn on_answer(
         &mut self,
         now: Instant,
         (call, result): (CallId, CallResult),

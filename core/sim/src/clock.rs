@@ -18,6 +18,8 @@ pub struct Clock {
     changed_at: Instant,
     /// The reading at `since`, in millionths of a microsecond. Never negative.
     shown: i128,
+    /// The clock of a real server counts from its start.
+    origin: i64,
 }
 
 impl Clock {
@@ -79,6 +81,19 @@ impl Clock {
     pub fn jump_back(&mut self, now: Instant, by: Duration) {
         self.start_line(now);
         self.shown = (self.shown - i128::from(by.0) * MILLION).max(0);
+    }
+
+    /// Lets it show what the clock of a recorded server showed.
+    pub(super) fn align(&mut self, now: Instant, reading: Instant) {
+        self.origin = (reading.0 as i64).wrapping_sub(now.0 as i64);
+        self.shown = i128::from(self.origin) * MILLION;
+    }
+
+    /// How many microseconds its faults had put it ahead at the last change; negative if behind.
+    #[must_use]
+    pub fn ahead(&self) -> i64 {
+        let ahead = self.shown / MILLION - i128::from(self.changed_at.0) - i128::from(self.origin);
+        i64::try_from(ahead).unwrap_or(i64::MAX)
     }
 
     /// Whether it never changed. This is the fast path: nearly all clocks of nearly all runs.

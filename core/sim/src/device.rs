@@ -149,6 +149,21 @@ impl Device {
         self.disk_mut().execute(op).err().map(|error| (id, error))
     }
 
+    /// Executes the writes of a lane up to this one at once.
+    pub(super) fn complete(&mut self, last: WriteId) {
+        while self
+            .lane(last.queue)
+            .writes
+            .first()
+            .is_some_and(|write| write.id <= last)
+        {
+            for op in self.lane(last.queue).writes.remove(0).ops {
+                // The recording says whether it failed.
+                let _ = self.disk_mut().execute(op);
+            }
+        }
+    }
+
     /// The power fails. Queued writes are lost, and `keep` decides what survives of the page cache.
     pub fn crash(&mut self, keep: &Keep) -> CrashReport {
         self.drop_writes();

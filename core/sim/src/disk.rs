@@ -141,6 +141,17 @@ impl SimDisk {
         Ok(())
     }
 
+    /// Replaces all files by durable ones.
+    pub(super) fn load(&mut self, files: &[flotilla_replica::recording::File]) {
+        *self = SimDisk::default();
+        for file in files {
+            let _ = self
+                .append_shared(&file.name, file.content())
+                .and_then(|()| self.sync(&file.name));
+        }
+        let _ = self.sync_dir();
+    }
+
     pub(super) fn execute(&mut self, op: DiskOp) -> Result<(), DiskError> {
         match op {
             DiskOp::Append { file, bytes } => self.append_shared(&file, bytes),
@@ -215,6 +226,13 @@ impl Disk for SimDisk {
         let missing = || DiskError::NotFound { file: file.into() };
         let id = self.names.get(file).ok_or_else(missing)?;
         self.files.get(id).map(File::read).ok_or_else(missing)
+    }
+
+    fn read_part(&self, file: &str, offset: u64, len: u64) -> Result<Bytes, DiskError> {
+        let found = self.names.get(file).and_then(|id| self.files.get(id));
+        found
+            .map(|found| found.read_part(offset, len))
+            .ok_or_else(|| DiskError::NotFound { file: file.into() })
     }
 
     fn list(&self) -> Vec<FileInfo> {

@@ -8,7 +8,7 @@ use super::step::{Cause, LossReason, Place, SimEventKind};
 use super::world::{Due, World};
 use bytes::Bytes;
 use flotilla_raft::{Message, SnapshotRequest};
-use flotilla_replica::{Effects, Input};
+use flotilla_replica::{Effects, Envelope, Input};
 use flotilla_storage::{Disk, read_snapshot_piece};
 use flotilla_types::{Incarnation, NodeId};
 use std::sync::Arc;
@@ -141,6 +141,16 @@ impl World {
         }
     }
 
+    /// Adds the bytes that a piece of a snapshot lacks.
+    pub(super) fn with_piece(&self, id: NodeId, mut envelope: Envelope) -> Option<Envelope> {
+        if let Message::SnapshotRequest(piece) = &mut envelope.message
+            && piece.to_read > 0
+        {
+            (piece.data, piece.to_read) = (read_piece(self.node(id).device.disk(), piece)?, 0);
+        }
+        Some(envelope)
+    }
+
     pub(super) fn carry_out_effects(&mut self, id: NodeId, effects: Effects) {
         for event in effects.events {
             self.count_event(id, &event);
@@ -150,15 +160,10 @@ impl World {
         for write in effects.writes {
             self.submit(id, write);
         }
-        for mut envelope in effects.messages {
-            if let Message::SnapshotRequest(piece) = &mut envelope.message
-                && piece.to_read > 0
-            {
-                let Some(data) = read_piece(self.node(id).device.disk(), piece) else {
-                    continue;
-                };
-                (piece.data, piece.to_read) = (data, 0);
-            }
+        for envelope in effects.messages {
+            let Some(envelope) = self.with_piece(id, envelope) else {
+                continue;
+            };
             let to = Address::Node(envelope.to);
             self.send(Address::Node(id), to, Payload::Peer(envelope));
         }

@@ -7,7 +7,7 @@
 //! are `host.rs`, `network.rs`, `disk.rs` and `device.rs`, `clock.rs`, `input_queue.rs`, `client.rs` and
 //! `service.rs`. `actions.rs`, `faults.rs`, `operators.rs` and `timers.rs` carry out actions, and `step.rs`
 //! declares the events. `timeline.rs` goes back in time, `expect.rs` compares a run with its
-//! expectations, and `nemesis/` draws faults from a seed.
+//! expectations, and `nemesis/` draws faults from a seed. In `recorded/`, a world repeats what a real cluster did.
 
 mod actions;
 mod alerts;
@@ -31,6 +31,7 @@ mod network;
 mod node;
 mod observed;
 mod operators;
+mod recorded;
 mod scenario;
 mod service;
 mod start;
@@ -63,6 +64,7 @@ pub use nemesis::{Endurance, FaultKind, FaultyRun, IDLE_WITHIN, Mode, all_faults
 pub use network::{Address, InFlight, MessageId, Network, NetworkConfig, Payload};
 pub use node::{Failure, LastCrash, Node, Status};
 pub use observed::observed_expectations;
+pub use recorded::{OpenError, Recording};
 pub use scenario::{
     Action, DiskConfig, Distribution, Expect, Field, FieldKind, Gaps, Keep, Operation, ReadPath,
     Scenario, ScenarioError, SyntaxError, TimedAction, VERSION, Verb, Workload, bounds,

@@ -180,6 +180,21 @@ impl Network {
         self.in_flight.get_or_insert_with(id.0, || message)
     }
 
+    /// Sends a message whose arrival is known, and whether it will be lost then.
+    pub(super) fn send_until(
+        &mut self,
+        link: (Address, Address),
+        payload: Payload,
+        sent: (Instant, u64),
+        end: (Instant, bool),
+    ) -> MessageId {
+        let id = self.send(link, payload, sent).id;
+        if let Some(message) = self.in_flight.get_mut(id.0) {
+            (message.arrives_at, message.will_be_lost) = end;
+        }
+        id
+    }
+
     /// Draws whether the network duplicates the message that was just sent.
     pub fn draw_duplicate(&mut self, from: Address, to: Address) -> bool {
         let ppm = self.config.duplication_ppm;

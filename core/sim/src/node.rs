@@ -38,6 +38,7 @@ pub struct Node {
     pub(super) powered: bool,
     pub(super) last_crash: Option<Arc<LastCrash>>,
     pub(super) last_start: Option<Arc<LastStart>>,
+    pub(super) is_unrecorded: bool,
 }
 
 /// What the latest crash did to the disk.
@@ -108,6 +109,7 @@ impl Node {
             powered: false,
             last_crash: None,
             last_start: None,
+            is_unrecorded: false,
         }
     }
 
@@ -197,6 +199,12 @@ impl Node {
     #[must_use]
     pub fn device(&self) -> &Device {
         &self.device
+    }
+
+    /// A recording does not say what the server does now. It then counts as down.
+    #[must_use]
+    pub fn is_unrecorded(&self) -> bool {
+        self.is_unrecorded
     }
 
     /// Also true if only the server's process was killed.

@@ -49,6 +49,7 @@ impl World {
         };
         let config = Arc::clone(self.node(id).setup.config.as_ref().unwrap_or(&self.config));
         let seed = self.scenario().seed;
+        let scripts = self.scripts();
         let node = self.node_mut(id);
         node.powered = true;
         node.runs += 1;
@@ -57,7 +58,21 @@ impl World {
         let seed = Fingerprint::of(&(seed, "replica", id, run));
         let mut effects = Effects::default();
         let disk = node.device.disk();
-        let started = Replica::start(config, member, seed, disk, (now, &mut effects));
+        let started =
+            Replica::start_with_scripts(scripts, config, member, seed, disk, (now, &mut effects));
+        if self.finish_start(identity, started, &effects) {
+            self.carry_out_effects(id, effects);
+        }
+    }
+
+    /// Returns whether the server runs.
+    pub(super) fn finish_start(
+        &mut self,
+        identity: Identity,
+        started: Result<Replica, StartError>,
+        effects: &Effects,
+    ) -> bool {
+        let (id, run) = (identity.node, self.node(identity.node).runs);
         self.record(Place::Node(id), SimEventKind::Started { run });
         let findings = effects.events.iter().filter_map(|event| match event {
             Event::Recovery(finding) => Some(finding.clone()),
@@ -73,11 +88,12 @@ impl World {
             Ok(replica) => {
                 node.status = Status::Up(Arc::new(replica));
                 node.note_change();
-                self.carry_out_effects(id, effects);
+                true
             }
             Err(error) => {
                 node.status = Status::Failed(Failure::Start(error.clone()));
                 self.record(Place::Node(id), SimEventKind::StartFailed { error });
+                false
             }
         }
     }
@@ -86,8 +102,10 @@ impl World {
     #[must_use]
     pub fn member(&self, id: NodeId) -> Option<&Replica> {
         let node = self.node(id);
-        let started_as = node.last_start()?.identity.cluster;
-        node.replica().filter(|_| started_as == self.cluster())
+        let is_member = node
+            .last_start()
+            .is_none_or(|start| start.identity.cluster == self.cluster());
+        node.replica().filter(|_| is_member)
     }
 
     /// Must be called before the repairs of the start are written.

@@ -40,6 +40,8 @@ pub enum Cause {
         /// The step in which the input arrived.
         since: u64,
     },
+    /// A recording has it, and not what led to it.
+    Recorded(Place),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
@@ -277,6 +279,24 @@ pub enum SimEventKind {
     },
     /// The server was told that it never ran.
     Initialized,
+    /// The server runs, and what it does is recorded from here on.
+    RecordingBegins,
+    /// What the server does is not recorded from here on.
+    NotRecorded,
+    RecordingEnds,
+    /// The server has done something else than the real one, so the replay stops.
+    ReplayDiffers {
+        /// In words.
+        input: String,
+        /// Of the real server.
+        release: String,
+    },
+    /// A real server's write to its log.
+    SyncWasSlow {
+        took: Duration,
+    },
+    /// It takes over from a recording.
+    SimulationBegins,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
@@ -295,6 +315,8 @@ pub enum LossReason {
     ClusterGone,
     /// Too many inputs wait at the receiver.
     ReceiverFull,
+    /// The recording lacks its receiver, which may have got it.
+    NotRecorded,
 }
 
 /// Each text says why the action was not done, and what to do instead.

@@ -11,11 +11,12 @@ mod checkpoints;
 mod times;
 
 use super::branch::{Branch, branch_point};
+use super::recorded::Recording;
 use super::scenario::{Action, Scenario, TimedAction, bounds, check_totals};
 use super::step::{SimEventKind, Step};
 use super::world::World;
 pub use checkpoints::Checkpoints;
-use flotilla_types::{ConfigError, Instant};
+use flotilla_types::{ConfigError, Duration, Instant};
 use std::sync::Arc;
 pub use times::StepTimes;
 
@@ -123,9 +124,15 @@ const NEARBY: u64 = 48;
 impl<O: Observer> Timeline<O> {
     #[must_use]
     pub fn new(scenario: Scenario, observer: O) -> Timeline<O> {
-        let opened = scenario.actions.len() as u32;
+        Timeline::of(World::new(Arc::new(scenario)), observer)
+    }
+
+    /// `world` has had no step.
+    #[must_use]
+    pub fn of(world: World, observer: O) -> Timeline<O> {
+        let opened = world.scenario().actions.len() as u32;
         let present = Moment {
-            world: World::new(Arc::new(scenario)),
+            world,
             observer,
             replay_cost: 0,
         };
@@ -198,7 +205,7 @@ impl<O: Observer> Timeline<O> {
         max_steps: u64,
         observe_step: &mut impl FnMut(&World, &Step),
     ) -> bool {
-        let time = time.min(Instant::ZERO + bounds::END);
+        let time = time.min(self.last_possible());
         for _ in 0..max_steps {
             if self.world().next_time().is_none_or(|next| next > time) {
                 self.cursor = self.cursor.max(time);
@@ -210,6 +217,26 @@ impl<O: Observer> Timeline<O> {
             }
         }
         false
+    }
+
+    /// Time does not pass the end of a recording, unless an action will end the replay.
+    fn last_possible(&self) -> Instant {
+        let world = self.world();
+        match world
+            .recording()
+            .filter(|_| world.scenario().actions.is_empty())
+        {
+            // Steps of the same microsecond follow each other, so the last ones may be later than their records.
+            Some(recording) => recording
+                .end()
+                .max(world.now() + Duration(u64::from(world.next_time().is_some()))),
+            None => Instant::ZERO + bounds::END,
+        }
+    }
+
+    /// The recording of this run has grown.
+    pub fn set_recording(&mut self, recording: &Arc<Recording>) {
+        self.present.world.set_recording(Some(recording));
     }
 
     /// Goes to just after the step before the shown one. Returns false at the beginning.
@@ -306,6 +333,7 @@ impl<O: Observer> Timeline<O> {
         moment
             .world
             .set_scenario(Arc::clone(self.world().scenario()));
+        moment.world.set_recording(self.world().recording());
         moment
     }
 

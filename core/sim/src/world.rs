@@ -19,6 +19,7 @@ use super::hit_history::{HitCount, HitHistory};
 use super::input_queue::WaitingInput;
 use super::network::{Address, InFlight, MessageId, Network, Payload};
 use super::node::{Node, Status};
+use super::recorded::Playback;
 use super::scenario::{Scenario, TimedAction};
 use super::service::{ModelService, ServiceMode};
 use super::step::{Cause, DuplicationReason, LossReason, Place, SimEvent, SimEventKind, Step};
@@ -37,7 +38,7 @@ pub struct World {
     pub(super) config: Arc<flotilla_replica::Config>,
     now: Instant,
     steps: u64,
-    queue: SmallMap<(Instant, u64), Due>,
+    pub(super) queue: SmallMap<(Instant, u64), Due>,
     scheduled: u64,
     next_action: usize,
     pub(super) nodes: Vec<Node>,
@@ -56,6 +57,7 @@ pub struct World {
     repeated_requests: DistinctCounter,
     fingerprint: Fingerprint,
     pub(super) events: Vec<SimEvent>,
+    pub(super) playback: Option<Box<Playback>>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -81,6 +83,7 @@ enum Next {
     Queue((Instant, u64)),
     Node(NodeId),
     Client(ClientId),
+    Record,
 }
 
 impl World {
@@ -122,6 +125,7 @@ impl World {
             repeated_requests: DistinctCounter::default(),
             fingerprint: Fingerprint::default(),
             events: Vec::new(),
+            playback: None,
             scenario,
         };
         for id in 1..=world.scenario.nodes {
@@ -179,11 +183,17 @@ impl World {
                 rest = Some((earliest, next));
             }
         };
-        for node in &self.nodes {
-            consider(node.wakes_at(), Next::Node(node.id));
-        }
-        for client in &self.clients {
-            consider(client.deadline(), Next::Client(client.id()));
+        if !self.is_replay() {
+            for node in &self.nodes {
+                consider(node.wakes_at(), Next::Node(node.id));
+            }
+            for client in &self.clients {
+                consider(client.deadline(), Next::Client(client.id()));
+            }
+        } else if let Some(at) = self.next_record() {
+            consider(Some(at), Next::Record);
+        } else {
+            rest = None;
         }
         let action = self.scenario.actions.get(self.next_action);
         match (action, rest) {
@@ -200,6 +210,9 @@ impl World {
             Next::Action => {
                 let action = self.scenario.actions.get(self.next_action)?.action.clone();
                 self.next_action += 1;
+                if self.is_replay() {
+                    self.take_over();
+                }
                 super::actions::act(self, &action);
                 Some(Cause::Action(Box::new(action)))
             }
@@ -211,7 +224,10 @@ impl World {
                     Cause::Boot(node)
                 }
                 Due::Arrival(message) => {
-                    self.arrive(message);
+                    match self.is_replay() {
+                        true => self.end_recorded(message),
+                        false => self.arrive(message),
+                    }
                     Cause::Arrival(message)
                 }
                 Due::Disk { node, run, lane } => {
@@ -224,6 +240,7 @@ impl World {
                 }
             }),
             Next::Node(node) => Some(self.wake(node)),
+            Next::Record => self.repeat_record(),
             Next::Client(client) => {
                 self.with_client(client, |client, now, out| client.on_deadline(now, out));
                 Some(Cause::ClientDeadline(client))
@@ -369,17 +386,20 @@ impl World {
         self.record(Place::World, lost);
     }
 
-    /// A server handles it with [`World::handle_inputs`].
-    pub(super) fn deliver(&mut self, message: InFlight) {
-        let (from, to) = (message.from, message.to);
+    pub(super) fn record_delivery(&mut self, message: &InFlight) {
         let delivered = SimEventKind::Delivered {
             message: message.id,
             kind: message.payload.kind(),
-            from,
+            from: message.from,
             sent_step: message.sent_step,
         };
-        self.record(to.into(), delivered);
-        match (from, to, message.payload) {
+        self.record(message.to.into(), delivered);
+    }
+
+    /// A server handles it with [`World::handle_inputs`].
+    pub(super) fn deliver(&mut self, message: InFlight) {
+        self.record_delivery(&message);
+        match (message.from, message.to, message.payload) {
             (_, Address::Node(node), Payload::Peer(envelope)) => {
                 self.node_mut(node).inputs.push(Input::Message(envelope));
             }
@@ -425,6 +445,14 @@ impl World {
     }
 
     pub(super) fn submit(&mut self, id: NodeId, write: Write) {
+        let lane = write.id.queue;
+        if self.issue(id, write) {
+            self.drive(id, lane);
+        }
+    }
+
+    /// Returns true if the lane was idle.
+    pub(super) fn issue(&mut self, id: NodeId, write: Write) -> bool {
         let appended = write.ops.iter().map(|op| match op {
             DiskOp::Append { bytes, .. } => bytes.len() as u64,
             _ => 0,
@@ -434,13 +462,11 @@ impl World {
             Place::Node(id),
             SimEventKind::WriteIssued { write: name, bytes },
         );
-        if self.node_mut(id).device.submit(write) {
-            self.drive(id, name.queue);
-        }
+        self.node_mut(id).device.submit(write)
     }
 
     /// Runs a lane of a disk until it waits for the device.
-    fn drive(&mut self, id: NodeId, lane: DiskQueue) {
+    pub(super) fn drive(&mut self, id: NodeId, lane: DiskQueue) {
         loop {
             let node = self.node_mut(id);
             let run = node.runs;
@@ -487,7 +513,7 @@ impl World {
 
     /// Tells the clients that go through a server what has become of it.
     fn follow_servers(&mut self) {
-        if self.scenario.clients.connections == 0 {
+        if self.scenario.clients.connections == 0 || self.is_replay() {
             return;
         }
         for place in 0..self.clients.len() {
@@ -592,6 +618,9 @@ impl World {
     /// The cluster to which servers that start now belong.
     #[must_use]
     pub fn cluster(&self) -> ClusterId {
+        if let Some(recording) = self.recording().filter(|_| self.recreations == 0) {
+            return recording.header().cluster;
+        }
         let seed = self.scenario.seed;
         ClusterId(match self.recreations {
             0 => Fingerprint::of(&(seed, "cluster")),

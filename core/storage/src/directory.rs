@@ -392,7 +392,7 @@ impl Disk for Directory {
         self.check(file)?;
         self.open.remove(file);
         let path = self.shared.path.join(file);
-        let removed = match is_segment(file) {
+        let removed = match is_segment(file) && !has_other_name(&path) {
             true => fs::rename(path, self.shared.path.join(OLD)),
             false => fs::remove_file(path),
         };
@@ -484,6 +484,14 @@ fn private() -> OpenOptions {
 
 fn is_segment(file: &str) -> bool {
     segment_sequence(file).is_some()
+}
+
+/// A recording may keep a file by a hard link. Then its blocks can't be used again.
+fn has_other_name(path: &Path) -> bool {
+    #[cfg(unix)]
+    return fs::metadata(path).is_ok_and(|file| std::os::unix::fs::MetadataExt::nlink(&file) > 1);
+    #[cfg(not(unix))]
+    path.exists()
 }
 
 /// Takes the removed segment first, so that the file that becomes [`SPARE`] is the one that got the zeros.

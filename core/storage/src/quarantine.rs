@@ -7,11 +7,11 @@
 use super::config::Config;
 use super::disk::{Disk, DiskOp, FileInfo};
 use flotilla_types::Instant;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 const MARK: &str = ".quarantine";
 
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Quarantined {
     /// For example `wal-00000003.log.quarantine`.
     pub file: String,
@@ -67,7 +67,7 @@ pub(super) fn renamed(mut files: Vec<FileInfo>, ops: &[DiskOp]) -> Vec<FileInfo>
 
 /// The files that are set aside, each with the time at which this run first saw it. No clock runs
 /// while a server is down, so their age counts from then.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Quarantine {
     /// Oldest first.
     files: Vec<(Instant, Quarantined)>,

@@ -8,13 +8,14 @@ use super::record::{
 };
 use super::replay::SNAPSHOTS_KEPT;
 use flotilla_types::{Index, Position};
+use serde::{Deserialize, Serialize};
 
 /// Turns records into operations on segment files.
 ///
 /// A server never appends to a segment of an earlier run. Recovery begins a new one, whose header
 /// says how many bytes of each older segment are valid. So no file is ever truncated, and later
 /// recoveries can still tell a torn write from damage.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Wal {
     identity: Identity,
     config: Config,
@@ -27,7 +28,7 @@ pub struct Wal {
     state: LogState,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Segment {
     /// Starts at 1.
     pub sequence: u64,
@@ -106,7 +107,7 @@ const SMALL_RECORD: usize = 64;
 const MAX_SEQUENCE: u64 = u64::MAX >> 1;
 
 /// The content of a log without its entries.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct LogState {
     pub(super) hard_state: HardState,
     pub(super) commit: Index,

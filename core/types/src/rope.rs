@@ -3,13 +3,14 @@
 use crate::{NumberMap, crc32c};
 use bytes::{Bytes, BytesMut};
 use core::hash::{Hash, Hasher};
+use serde::{Deserialize, Serialize};
 
 /// Bytes in pieces, which are never copied to join them. Clones are cheap. Equality ignores where
 /// the pieces begin and end.
 ///
 /// If a host has the bytes in a file, the rope needs to know only their length and checksum: see
 /// [`Rope::forget`].
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Rope {
     /// By the offset at which each piece begins. None is empty. All are missing after
     /// [`Rope::forget`].

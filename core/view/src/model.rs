@@ -27,8 +27,8 @@ pub use cache::{
 };
 pub use causes::{CauseView, CommitView, ExportView, ReasonKind, ReasonView, VoterView, WhyView};
 pub use checks::{
-    CheckInfo, CheckStanding, CheckState, ContradictionView, FateView, HistoryQuery, HistoryView,
-    KeyView, OperationView,
+    CheckInfo, CheckStanding, CheckState, CommandView, ContradictionView, FateView, HistoryQuery,
+    HistoryView, KeyView, OperationView,
 };
 pub use diagram::{ArrowsView, BandRole, BandView, CutSpanView, MarksView, WindowView};
 pub use disk::{
@@ -47,8 +47,8 @@ pub use logs::{
 pub use message::{Field, MessageDetail, MessageView};
 pub use recovery::{ComparedView, RecoveryPhase, RecoveryView};
 pub use scenario::{
-    ActionView, SavedTest, ScenarioInfo, ScenarioView, SettingChange, SettingRefusal, SettingView,
-    SettingsTable,
+    ActionView, RecordingView, SavedTest, ScenarioInfo, ScenarioView, SettingChange,
+    SettingRefusal, SettingView, SettingsTable,
 };
 pub use series::{CellView, ChartView, ComparisonRow, ComparisonView, SeriesView};
 pub use server::{

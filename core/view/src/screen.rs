@@ -41,6 +41,7 @@ fn down(node: &Node, failure: Option<String>) -> NodeView {
         id: node.id().0,
         status: match failure {
             Some(_) => NodeStatus::Failed,
+            None if node.is_unrecorded() => NodeStatus::Unrecorded,
             None => NodeStatus::Down,
         },
         failure,
@@ -200,12 +201,10 @@ fn stickiness(raft: &Raft) -> Option<Instant> {
 }
 
 fn clock(clock: &Clock) -> ClockView {
-    let at = clock.changed_at();
-    let (ours, theirs) = (i128::from(at.0), i128::from(clock.at(at).0));
     ClockView {
         drift_ppm: clock.drift_ppm(),
-        changed_at: at.0,
-        ahead: i64::try_from(theirs - ours).unwrap_or(i64::MAX),
+        changed_at: clock.changed_at().0,
+        ahead: clock.ahead(),
     }
 }
 

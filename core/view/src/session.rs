@@ -13,17 +13,20 @@ use super::model::{
     SeriesView, SettingChange, SettingsTable, WhyView, WindowView,
 };
 use super::{cache, export, messages, saved, series, settings};
-use flotilla_sim::{Action, MessageId, Node, Scenario, ScenarioError, Step, Timeline};
+use flotilla_sim::{Action, MessageId, Node, Scenario, ScenarioError, Step, Timeline, World};
 use flotilla_types::{ConfigError, Index, Instant};
+use std::sync::Arc;
 
 mod actions;
 mod branches;
 mod checked_run;
 pub(super) mod checks;
+mod commands;
 mod comparison;
 mod event_log;
 pub(super) mod idle;
 mod page;
+mod recording;
 mod recovery;
 mod search;
 #[cfg(test)]
@@ -55,8 +58,22 @@ pub struct Session {
 impl Session {
     #[must_use]
     pub fn new(scenario: Scenario) -> Session {
+        Session::of(World::new(Arc::new(scenario)))
+    }
+
+    /// Begins again. A recording stays.
+    fn restart(&mut self, scenario: Scenario) {
+        *self = match self.timeline.world().recording() {
+            Some(recording) => {
+                Session::of(World::recorded(Arc::new(scenario), Arc::clone(recording)))
+            }
+            None => Session::new(scenario),
+        };
+    }
+
+    fn of(world: World) -> Session {
         Session {
-            timeline: Timeline::new(scenario, RunObserver::default()),
+            timeline: Timeline::of(world, RunObserver::default()),
             log: EventLog::default(),
             page: PageState::default(),
             logs: Logs::default(),
@@ -81,7 +98,7 @@ impl Session {
         let mut scenario = Scenario::clone(self.timeline.world().scenario());
         scenario.seed = seed;
         scenario.validate()?;
-        *self = Session::new(scenario);
+        self.restart(scenario);
         Ok(())
     }
 
@@ -94,7 +111,7 @@ impl Session {
         let pairs = changes.iter();
         let pairs = pairs.map(|change| (change.path.as_str(), change.value.as_str()));
         let scenario = self.timeline.world().scenario().with_settings(pairs)?;
-        *self = Session::new(scenario);
+        self.restart(scenario);
         Ok(())
     }
 

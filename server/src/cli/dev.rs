@@ -2,8 +2,17 @@
 //!
 //! Each server is a process of its own, so it can be killed like any other.
 
+/// Prints a line. A closed terminal ends the cluster in another way.
+macro_rules! say {
+    ($($text:tt)*) => {{
+        let _ = writeln!(io::stdout(), $($text)*);
+    }};
+}
+
+mod supervisor;
+
 use super::files::replace;
-use super::settings::{names, variable};
+use super::live::{self, Happenings, Page};
 use crate::cli::settings::{Given, Settings, SettingsError};
 use crate::host::folder::has_data as is_used;
 use crate::host::serve::{self, ServeError};
@@ -13,26 +22,20 @@ use flotilla_types::{ClusterId, Level};
 use std::io::{self, Write as _};
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
-use std::process::{ExitStatus, Stdio};
+use std::process::ExitStatus;
 use std::time::Duration;
-use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncReadExt, AsyncWriteExt, BufReader};
+use supervisor::Supervisor;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
-use tokio::process::{Child, Command};
 use tokio::sync::{mpsc, watch};
-use tokio::task::JoinHandle;
 use tokio::time::{sleep, timeout};
 
 /// Between the port of a server for clients and its port for other servers.
 const PEER_PORTS: u16 = 100;
 const MAX_SERVERS: u16 = 9;
-const RESTART_PAUSE: Duration = Duration::from_secs(1);
-
-/// Prints a line. A closed terminal ends the cluster in another way.
-macro_rules! say {
-    ($($text:tt)*) => {{
-        let _ = writeln!(io::stdout(), $($text)*);
-    }};
-}
+/// Between the port of the first server and that of the page.
+const PAGE_PORT: u16 = 200;
+const RECORD_SIZE: &str = "256mb";
 
 #[derive(Clone, Debug)]
 pub struct Options {
@@ -179,8 +182,22 @@ fn count(options: &Options, known: Option<&Settings>) -> Result<u16, DevError> {
 }
 
 /// Runs the cluster until `stop` becomes true.
-pub async fn run(options: &Options, mut stop: watch::Receiver<bool>) -> Result<(), DevError> {
+pub async fn run(options: &Options, stop: watch::Receiver<bool>) -> Result<(), DevError> {
+    run_with_page(options, Page::built_in(), stop).await
+}
+
+pub(super) async fn run_with_page(
+    options: &Options,
+    page: Option<Page>,
+    mut stop: watch::Receiver<bool>,
+) -> Result<(), DevError> {
     let files = prepare(options)?;
+    // A later value replaces this one.
+    let set = Vec::from_iter(
+        [("record_size".into(), RECORD_SIZE.into())]
+            .into_iter()
+            .chain(options.set.clone()),
+    );
     let ports: Vec<u16> = (options.port..).take(files.len()).collect();
     // Otherwise the servers of another cluster would seem to be ready.
     for port in ports.iter().flat_map(|port| [*port, port + PEER_PORTS]) {
@@ -188,21 +205,40 @@ pub async fn run(options: &Options, mut stop: watch::Receiver<bool>) -> Result<(
         free.map_err(|_| DevError::PortInUse { port })?;
     }
     let (failed, mut failures) = mpsc::unbounded_channel();
-    let mut stops = Vec::new();
-    for (path, node) in files.iter().zip(1..) {
-        let server = start(path, &options.set, node)?;
-        let (stop, stopped) = watch::channel(false);
-        let (path, set, failed) = (path.clone(), options.set.clone(), failed.clone());
+    let (mut stops, mut servers, happenings) = (Vec::new(), Vec::new(), Happenings::default());
+    for (path, node) in files.into_iter().zip(1..) {
+        let ((stop, stopped), (acts, asked)) = (watch::channel(false), mpsc::unbounded_channel());
+        let supervisor = Supervisor {
+            path,
+            set: set.clone(),
+            node,
+            happenings: happenings.clone(),
+        };
+        let (server, failed) = (supervisor.start()?, failed.clone());
         let task = tokio::spawn(async move {
-            if let Err(error) = keep_running(server, &path, &set, node, stopped).await {
+            if let Err(error) = supervisor.keep_running(server, asked, stopped).await {
                 let _ = failed.send(error);
             }
         });
         stops.push((stop, task));
+        servers.push((folder_of(&options.dir, node), acts));
     }
+    let address = match page {
+        Some(page) => Some(
+            live::start(
+                page,
+                options.port.saturating_add(PAGE_PORT),
+                servers,
+                happenings,
+            )
+            .await
+            .map_err(DevError::Process)?,
+        ),
+        None => None,
+    };
     let greet = async {
         wait_until_ready(&ports, options).await;
-        say!("{}", greeting(&ports));
+        say!("{}", greeting(&ports, address.as_deref()));
         std::future::pending().await
     };
     let failure = tokio::select! {
@@ -223,93 +259,18 @@ async fn stopped(stop: &mut watch::Receiver<bool>) {
     let _ = stop.wait_for(|stop| *stop).await;
 }
 
-fn greeting(ports: &[u16]) -> String {
+fn greeting(ports: &[u16], page: Option<&str>) -> String {
+    let watch = match page {
+        Some(address) => format!("Watch them at {address}"),
+        None => "To watch what they did, drop a file of `flotilla record save` on the page.".into(),
+    };
     let (first, last) = (ports[0], ports[ports.len() - 1]);
     format!(
         "\n{} servers are ready. In another terminal, type:\n\n    \
          redis-cli -p {first} set color blue\n    redis-cli -p {last} get color\n\n\
-         Ctrl-C stops them. Their data stays.\n",
+         {watch}\nCtrl-C stops them. Their data stays.\n",
         ports.len()
     )
-}
-
-struct Server {
-    process: Child,
-    /// The last line that it logs.
-    last: JoinHandle<String>,
-}
-
-/// The server stops when its input closes, even if this process was killed.
-fn start(path: &Path, set: &[(String, String)], node: u16) -> Result<Server, DevError> {
-    let program = std::env::current_exe().map_err(DevError::Process)?;
-    let mut command = Command::new(program);
-    command.arg("serve").arg("--config").arg(path);
-    command.arg("--until-input-closes");
-    // Its settings are those of the file and the options.
-    for name in names() {
-        command.env_remove(variable(&name));
-    }
-    for (name, value) in set {
-        command.arg("--set").arg(format!("{name}={value}"));
-    }
-    // Ctrl-C must reach only this process, which stops the servers in order.
-    #[cfg(unix)]
-    command.process_group(0);
-    command
-        .stdin(Stdio::piped())
-        .stdout(Stdio::null())
-        .stderr(Stdio::piped());
-    let mut process = command.spawn().map_err(DevError::Process)?;
-    if let Some(id) = process.id() {
-        say!("n{node} | is process {id}");
-    }
-    let log = process.stderr.take().expect("it is piped");
-    let last = tokio::spawn(prefix(log, node));
-    Ok(Server { process, last })
-}
-
-/// Returns the last line.
-async fn prefix(output: impl AsyncRead + Unpin, node: u16) -> String {
-    let mut last = String::new();
-    let mut lines = BufReader::new(output).lines();
-    while let Ok(Some(line)) = lines.next_line().await {
-        say!("n{node} | {line}");
-        last = line;
-    }
-    last
-}
-
-/// Starts a server again after it was killed. Fails if it ended with an error.
-async fn keep_running(
-    mut server: Server,
-    path: &Path,
-    set: &[(String, String)],
-    node: u16,
-    mut stop: watch::Receiver<bool>,
-) -> Result<(), DevError> {
-    loop {
-        // Waiting for a process would close its input, and so stop it.
-        let input = server.process.stdin.take();
-        let how = tokio::select! {
-            ended = server.process.wait() => ended.map_err(DevError::Process)?,
-            () = stopped(&mut stop) => {
-                drop(input);
-                let _ = server.process.wait().await;
-                return Ok(());
-            }
-        };
-        if how.code().is_some_and(|code| code != 0) {
-            let last = server.last.await.unwrap_or_default();
-            let why = last.trim_start_matches("error: ").into();
-            return Err(DevError::Ended { node, how, why });
-        }
-        say!("n{node} | ended ({how}) and starts again in a second");
-        tokio::select! {
-            () = sleep(RESTART_PAUSE) => {}
-            () = stopped(&mut stop) => return Ok(()),
-        }
-        server = start(path, set, node)?;
-    }
 }
 
 /// Raises the level of a cluster that an earlier release began, unless the options name one. Then reads a

@@ -19,7 +19,7 @@ const PAUSE: Duration = Duration::from_millis(100);
 /// How long a cluster may take to show what it was told, or to have a leader.
 const PATIENCE: Duration = Duration::from_secs(10);
 
-fn fetch(remote: &mut Remote) -> Result<Status> {
+pub(super) fn fetch(remote: &mut Remote) -> Result<Status> {
     let Value::Bulk(json) = remote.ask(&["FLOTILLA", "STATUS"])? else {
         bail!("this is no server of Flotilla")
     };

@@ -1,18 +1,21 @@
 //! The commands and flags of the program.
 
 use super::dev::{self, Options};
+use super::live::Page;
 use super::remote::Target;
 use super::settings::{
     Given, OWN, Settings, SettingsError, all_tables, core_defaults, loopback, names, variable,
 };
 use super::signals::{ignore_hangup, stop_on_signal};
-use super::{import, inspect, operate, restore};
+use super::{import, inspect, operate, record, restore};
 use crate::host::{folder, model, serve};
 use crate::operators::record::Recording;
 use crate::security::certificates;
 use crate::security::tls::Tls;
-use anyhow::{Result, anyhow};
+use anyhow::{Context as _, Result, anyhow};
 use clap::{Args, Parser, Subcommand};
+use flotilla_replica::recording::{RecordingError, header};
+use flotilla_types::Duration;
 use std::error::Error;
 use std::fs;
 use std::io::{self, IsTerminal, Write as _};
@@ -48,6 +51,9 @@ enum Command {
         port: u16,
         #[arg(long, value_name = "NAME=VALUE", value_parser = name_and_value, help = SET)]
         set: Vec<(String, String)>,
+        /// The folder of the built page, which shows the cluster live. A release has it built in.
+        #[arg(long, value_name = "DIR")]
+        page: Option<PathBuf>,
     },
     /// Run one server.
     Serve {
@@ -143,6 +149,13 @@ enum Command {
     },
     /// Check a server's folder or a backup, and change nothing.
     Inspect { path: PathBuf },
+    /// What the servers have recorded, with the setting `record_size`.
+    Record {
+        #[command(subcommand)]
+        what: Recorded,
+        #[command(flatten)]
+        target: Target,
+    },
     /// Repeat a recording and compare what the core does.
     Replay { file: PathBuf },
     /// Print all settings with their defaults.
@@ -173,6 +186,26 @@ enum Change {
         #[arg(value_parser = node)]
         new: u32,
     },
+}
+
+#[derive(Subcommand)]
+enum Recorded {
+    /// Write the recent past of all servers to one file, which the page opens. It holds keys and values.
+    Save {
+        file: PathBuf,
+        /// How much of the past, like 30s or 2h.
+        #[arg(long, value_name = "DURATION", default_value = "10m", value_parser = duration)]
+        last: Duration,
+        /// The folder of a server that does not answer, or that of `flotilla dev`. It may be given several times.
+        #[arg(long, value_name = "DIR")]
+        folder: Vec<PathBuf>,
+    },
+}
+
+fn duration(text: &str) -> Result<Duration, &'static str> {
+    super::settings::units::duration(text)
+        .parse()
+        .map_err(|_| "write a duration, like 30s, 10m or 2h")
 }
 
 fn node(text: &str) -> Result<u32, &'static str> {
@@ -312,7 +345,9 @@ fn run(command: Command, verbose: u8) -> Result<()> {
             dir,
             port,
             set,
+            page,
         } => {
+            let page = page.map_or(Ok(Page::built_in()), |dir| Page::read(&dir).map(Some))?;
             let options = Options {
                 dir,
                 servers,
@@ -321,7 +356,7 @@ fn run(command: Command, verbose: u8) -> Result<()> {
             };
             let stop = stop_on_signal(false)?;
             let runtime = crate::runtime()?;
-            runtime.block_on(dev::run(&options, stop))?;
+            runtime.block_on(dev::run_with_page(&options, page, stop))?;
         }
         Command::Serve {
             from,
@@ -369,6 +404,10 @@ fn run(command: Command, verbose: u8) -> Result<()> {
         } => restore::rescue(&folder, yes.then_some(&backup), &from.settings()?)?,
         Command::Import { source, target } => import::import(&source, &target)?,
         Command::Inspect { path } => inspect::inspect(&path)?,
+        Command::Record {
+            what: Recorded::Save { file, last, folder },
+            target,
+        } => record::save(&target, &folder, last, &file)?,
         Command::Replay { file } => replay(&file)?,
         Command::Model { listen } => model(listen)?,
         Command::Settings => print(&all_settings()),
@@ -463,6 +502,13 @@ fn model(address: SocketAddr) -> Result<()> {
 fn replay(file: &Path) -> Result<()> {
     let in_file = |error: &dyn Error| anyhow!("{}: {error}", file.display());
     let bytes = fs::read(file).map_err(|error| in_file(&error))?;
+    if !matches!(
+        header(&bytes),
+        Err(RecordingError::NoRecording | RecordingError::OneServer)
+    ) {
+        print(&record::replay(&bytes).with_context(|| file.display().to_string())?);
+        return Ok(());
+    }
     let recording = Recording::read(&bytes).map_err(|error| in_file(&error))?;
     let (steps, release) = (recording.steps(), recording.release());
     let replica = recording.replay(|_| {}).map_err(|error| {

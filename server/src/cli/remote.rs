@@ -59,13 +59,18 @@ impl Target {
             .clone()
             .or(own)
             .unwrap_or("127.0.0.1:7001".into());
+        self.connect_to(&address)
+    }
+
+    /// With the same password and TLS.
+    pub fn connect_to(&self, address: &str) -> Result<Remote> {
         let in_file = self
             .password_file
             .as_ref()
             .map(|file| read_password(file).with_context(|| file.display().to_string()));
         let password = in_file.transpose()?.or(env::var("FLOTILLA_PASSWORD").ok());
         let uses_tls = env::var("FLOTILLA_TLS_CLIENTS").map_or(true, |given| given != "false");
-        let mut remote = Remote::connect(&address, self.tls_dir.as_deref().filter(|_| uses_tls))?;
+        let mut remote = Remote::connect(address, self.tls_dir.as_deref().filter(|_| uses_tls))?;
         if let Some(password) = password.filter(|password| !password.is_empty()) {
             remote.ask(&["AUTH", &password])?;
         }

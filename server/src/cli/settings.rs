@@ -5,7 +5,7 @@
 //! has other defaults for some.
 
 mod addresses;
-mod units;
+pub(super) mod units;
 
 use super::files;
 use crate::host::folder;
@@ -56,6 +56,8 @@ pub struct Settings {
     pub tls_dir: Option<PathBuf>,
     /// Whether clients need TLS too, if there is a `tls_dir`.
     pub tls_clients: bool,
+    /// In bytes. `None` without the flight recorder.
+    pub record_size: Option<u64>,
 }
 
 /// The settings outside the core, with their descriptions.
@@ -105,6 +107,10 @@ pub const OWN: &[(&str, &str)] = &[
         "The address for /metrics, /livez and /readyz, without TLS and password",
     ),
     ("log_format", "text or json"),
+    (
+        "record_size",
+        "How much of its recent past the server keeps for `flotilla record save`, like 256mb. 0 for nothing",
+    ),
     (
         "reads",
         "quorum: the leader checks with a majority before a server answers a read. lease: it need not, \
@@ -408,8 +414,14 @@ impl Given {
                 .ok_or_else(|| "at least 1mb, as bytes or with kb, mb or gb".into())
         })?;
         let model_url = self.optional("model.url", None, |text| text.parse().map(Some))?;
+        let record_size = self.optional("record_size", None, |text| match bytes(text) {
+            Some(0) => Ok(None),
+            size @ Some(crate::operators::recorder::MIN_SIZE..) => Ok(size),
+            _ => Err("0, or at least 16mb, as bytes or with kb, mb or gb".into()),
+        })?;
         Ok(Settings {
             cluster,
+            record_size,
             maxclients,
             maxmemory_clients,
             model_url,
@@ -577,16 +589,7 @@ impl Given {
 
 /// The tables of the core's settings, by their names in files.
 pub fn all_tables(config: &mut Config) -> [(&'static str, &mut dyn flotilla_types::Settings); 8] {
-    [
-        ("raft", &mut config.raft),
-        ("storage", &mut config.storage),
-        ("cache", &mut config.cache),
-        ("snapshot", &mut config.snapshot),
-        ("log_time", &mut config.log_time),
-        ("digest", &mut config.digest),
-        ("alerts", &mut config.alerts),
-        ("model", &mut config.model),
-    ]
+    config.tables()
 }
 
 /// [`all_tables`] without `model`.

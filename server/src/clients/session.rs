@@ -157,6 +157,7 @@ impl Session {
         Ok(Begun::Inquiry(
             match (&args[0].to_ascii_uppercase()[..], &args[1..]) {
                 (b"STATUS", []) => Inquiry::Status,
+                (b"RECORD", args) => Inquiry::Record(args.to_vec()),
                 (b"TRANSFER", to @ ([] | [_])) => {
                     Inquiry::Order(Order::Transfer(to.first().map(node).transpose()?))
                 }

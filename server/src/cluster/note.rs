@@ -30,6 +30,8 @@ pub struct Report {
     pub node: u32,
     /// Where the other servers reach it.
     pub address: String,
+    /// Where it listens for clients.
+    pub listen: String,
     pub version: String,
     pub level: u8,
     /// How many servers founded its cluster.

@@ -31,6 +31,7 @@ enum Task {
     /// The message needs bytes of a snapshot.
     Read(Envelope),
     ReadEntries(EntryRead),
+    Run(Box<dyn FnOnce(&Directory) + Send>),
 }
 
 struct DiskThread {
@@ -81,6 +82,19 @@ impl DiskThreads {
         let _ = self.reads.tasks.send(Task::ReadEntries(read));
     }
 
+    /// Runs `work` after the writes so far, and before all later ones. No snapshot may be in progress.
+    pub fn between_writes(&self, work: impl FnOnce(&Directory) + Send + 'static) {
+        let (running, done) = mpsc::channel::<()>();
+        let _ = self
+            .snapshots
+            .tasks
+            .send(Task::Run(Box::new(move |_| done.iter().for_each(drop))));
+        let _ = self.log.tasks.send(Task::Run(Box::new(move |directory| {
+            work(directory);
+            drop(running);
+        })));
+    }
+
     /// Only a panic ends a thread before [`DiskThreads::close`].
     #[must_use]
     pub fn have_ended(&self) -> bool {
@@ -127,6 +141,10 @@ fn work(mut directory: Directory, tasks: &mpsc::Receiver<Task>, inbox: &Inbox) -
             Task::Prepare(segment) => {
                 // The next write reports a failure.
                 let _ = directory.prepare_segment(segment);
+                continue;
+            }
+            Task::Run(work) => {
+                work(&directory);
                 continue;
             }
             Task::Read(envelope) => {

@@ -151,6 +151,8 @@ pub enum Inquiry {
     Order(Order),
     /// Of a state that has this entry.
     Backup(Index),
+    /// With the arguments of `FLOTILLA RECORD`.
+    Record(Vec<Bytes>),
 }
 
 /// The command of a connection that waits for an answer.

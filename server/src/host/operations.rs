@@ -7,6 +7,7 @@ use crate::cluster::note::{Note, Report};
 use crate::cluster::peer::Traffic;
 use crate::operators::backup::Backup;
 use crate::operators::http::Observed;
+use crate::operators::recorder::parts::Folder;
 use crate::operators::status::Status;
 use crate::operators::{alerts, info, metrics};
 use flotilla_raft::Standing;
@@ -89,6 +90,12 @@ impl Host {
             Inquiry::Status => asker.reply(Value::text(
                 serde_json::to_string(&self.status()).expect("it can be encoded"),
             )),
+            Inquiry::Record(args) => {
+                let folder = Folder::of(&self.operations.dir);
+                tokio::task::spawn_blocking(move || {
+                    asker.reply(folder.command(&args).unwrap_or_else(Value::from))
+                });
+            }
             Inquiry::Order(order) => self.on_order(order, asker),
             Inquiry::Backup(entry) => self.operations.backups.push((entry, asker)),
         }
@@ -212,6 +219,7 @@ impl Host {
         Report {
             node: self.node.0,
             address: operations.network.address(self.node),
+            listen: self.clients.address.to_string(),
             version: env!("CARGO_PKG_VERSION").into(),
             level: replica.level().to_string().parse().unwrap_or_default(),
             founders: operations.founders,

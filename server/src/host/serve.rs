@@ -16,6 +16,7 @@ use crate::host::timed::{Clock, TimedReplica};
 use crate::host::{self, End, Event, Host, Inbox, Threads};
 use crate::operators::http;
 use crate::operators::record::{Recorder, Start};
+use crate::operators::recorder::FlightRecorder;
 use crate::security::tls::Tls;
 use flotilla_cache::HashSecret;
 use flotilla_client::{Calls, Client, Config as ClientConfig};
@@ -236,7 +237,15 @@ async fn run(
             })?)
         }
     };
-    let replica = TimedReplica::start(&start, &disk, (clock, recorder));
+    let flight_recorder = settings
+        .record_size
+        .map(|size| FlightRecorder::open(&start, &disk, size, clock))
+        .transpose();
+    let flight_recorder = flight_recorder.map_err(|error| ServeError::Record {
+        path: settings.dir.clone(),
+        error,
+    })?;
+    let replica = TimedReplica::start(&start, &disk, (clock, recorder, flight_recorder));
     let replica = replica.map_err(ServeError::Start)?;
     warn_of_ignored(settings, replica.replica());
     let calls = Calls::new(

@@ -1,16 +1,24 @@
 //! The replica with its clock, its effects and maybe a recording.
 
+use crate::host::disk::DiskThreads;
 use crate::operators::record::{Recorder, Start};
+use crate::operators::recorder::FlightRecorder;
 use crate::operators::stats::Stats;
 use flotilla_replica::{Effects, Inputs, Replica, StartError};
 use flotilla_storage::Disk;
 use flotilla_types::{CalendarTime, Duration, Instant};
 use std::time;
 
+/// The longest step may seem longer by this much.
+const STEP_PRECISION: Duration = Duration::millis(1);
+
 pub struct TimedReplica {
     replica: Replica,
     clock: Clock,
     recorder: Option<Recorder>,
+    flight_recorder: Option<FlightRecorder>,
+    /// What [`processor_time`] said, and when. It needs a call of the system, which takes as long as a small step.
+    used: (time::Duration, Instant),
     /// Of the steps since the host took them.
     pub effects: Effects,
     pub stats: Stats,
@@ -75,14 +83,21 @@ impl TimedReplica {
     pub fn start(
         start: &Start,
         disk: &dyn Disk,
-        (clock, recorder): (Clock, Option<Recorder>),
+        (clock, recorder, mut flight_recorder): (Clock, Option<Recorder>, Option<FlightRecorder>),
     ) -> Result<TimedReplica, StartError> {
         let mut effects = Effects::default();
-        let replica = start.replica(disk, &mut effects)?;
+        let replica = match &mut flight_recorder {
+            None => start.replica(disk, &mut effects)?,
+            Some(recorder) => start
+                .replica_with(recorder.scripts(), disk, &mut effects)
+                .inspect(|_| recorder.started(&effects))?,
+        };
         Ok(TimedReplica {
             replica,
             clock,
             recorder,
+            flight_recorder,
+            used: (processor_time(), clock.now()),
             effects,
             stats: Stats::default(),
         })
@@ -101,19 +116,39 @@ impl TimedReplica {
     /// Handles inputs that wait at the same time.
     pub fn step(&mut self, inputs: &mut Inputs) {
         // If the thread is interrupted between the two clocks, the calendar seems late, and never early.
-        let (calendar, now, began) = (calendar(), self.now(), processor_time());
-        let inputs = inputs.take(&self.replica, now, calendar);
-        if let Some(recorder) = &mut self.recorder {
-            let mut effects = Effects::default();
-            self.replica.step_all(now, inputs.clone(), &mut effects);
-            recorder.step(now, &inputs, &effects);
-            self.effects.append(&mut effects);
-        } else {
-            self.replica.step_all(now, inputs, &mut self.effects);
+        let (calendar, now) = (calendar(), self.now());
+        if now.since(self.used.1) > STEP_PRECISION {
+            self.used = (processor_time(), now);
         }
-        let took = processor_time().saturating_sub(began);
-        let took = Duration::micros(took.as_micros() as u64);
-        self.stats.longest_step = self.stats.longest_step.max(took);
+        let inputs = inputs.take(&self.replica, now, calendar);
+        // Recorders need the effects of this step alone.
+        let mut earlier =
+            (self.effects != Effects::default()).then(|| std::mem::take(&mut self.effects));
+        let copy = self.recorder.as_ref().map(|_| inputs.clone());
+        match &mut self.flight_recorder {
+            Some(recorder) => recorder.step(&mut self.replica, (now, inputs), &mut self.effects),
+            None => self.replica.step_all(now, inputs, &mut self.effects),
+        }
+        if let (Some(recorder), Some(inputs)) = (&mut self.recorder, copy) {
+            recorder.step(now, &inputs, &self.effects);
+        }
+        if let Some(earlier) = &mut earlier {
+            earlier.append(&mut self.effects);
+            std::mem::swap(earlier, &mut self.effects);
+        }
+        let passed = self.now().since(now);
+        if passed > self.stats.longest_step {
+            let used =
+                Duration::micros(processor_time().saturating_sub(self.used.0).as_micros() as u64);
+            self.stats.longest_step = self.stats.longest_step.max(used.min(passed));
+        }
+    }
+
+    /// When all effects are carried out.
+    pub fn continue_recording(&mut self, disk: &DiskThreads) {
+        if let Some(recorder) = &mut self.flight_recorder {
+            recorder.begin_part_if_due(self.clock.now(), &self.replica, disk);
+        }
     }
 
     pub fn flush_recording(&mut self) {

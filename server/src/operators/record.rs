@@ -12,7 +12,7 @@
 //! settings by name, since those after release 0.1.0 have no position. Each other one has a [`Step`]. A
 //! server that was killed leaves the last one unfinished.
 
-use crate::cli::settings::{all_tables, set_core};
+use crate::cli::settings::set_core;
 use bytes::Bytes;
 use flotilla_raft::EventLevel;
 use flotilla_replica::{Config, Effects, Input, Member, Replica, StartError};
@@ -70,9 +70,18 @@ impl Start {
     }
 
     pub fn replica(&self, disk: &dyn Disk, out: &mut Effects) -> Result<Replica, StartError> {
+        self.replica_with(Arc::new(flotilla_lua::Lua), disk, out)
+    }
+
+    pub(crate) fn replica_with(
+        &self,
+        scripts: Arc<dyn flotilla_redis::ScriptEngine>,
+        disk: &dyn Disk,
+        out: &mut Effects,
+    ) -> Result<Replica, StartError> {
         let (config, member) = (Arc::new(self.config.clone()), self.member());
         let replica = Replica::start_with_scripts(
-            Some(Arc::new(flotilla_lua::Lua)),
+            Some(scripts),
             config,
             member,
             self.seed,
@@ -146,12 +155,7 @@ impl Recorder {
     pub fn create(path: &Path, start: &Start) -> io::Result<Recorder> {
         let mut file = BufWriter::with_capacity(1 << 20, crate::cli::files::create_private(path)?);
         file.write_all(MAGIC)?;
-        let mut config = start.config.clone();
-        let named = all_tables(&mut config).map(|(table, settings)| {
-            let named = settings.settings().into_iter();
-            named.map(move |one| (format!("{table}.{}", one.name), one.given))
-        });
-        let named: Vec<(String, String)> = named.into_iter().flatten().collect();
+        let named = start.config.named();
         write(
             &mut file,
             &(start, env!("CARGO_PKG_VERSION"), start.config.level, named),

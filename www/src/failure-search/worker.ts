@@ -1,5 +1,6 @@
 /** Does one task of the failure search in a core of its own, until it is done or terminated. */
-import { FailureSearch, guard, load, ScenarioRun, shrink } from '../core/core';
+import { guard, keepPanicMessages } from '../core/panic';
+import init, { FailureSearch, ScenarioRun, shrink } from '../wasm/flotilla_search.js';
 import type { Report, Task } from './protocol';
 
 /** Time between two reports, in milliseconds. */
@@ -46,7 +47,8 @@ function run({ toml }: Task & { do: 'run' }): void {
 
 self.onmessage = async ({ data }: MessageEvent<Task>) => {
   try {
-    await load();
+    keepPanicMessages();
+    await init();
     guard(() => {
       if (data.do === 'search') search(data);
       else if (data.do === 'shrink') shrinkFailure(data);

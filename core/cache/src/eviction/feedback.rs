@@ -41,7 +41,7 @@ pub enum Outcome {
 }
 
 /// Observations in progress. Cloning is cheap.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Feedback {
     last_number: u64,
     pending: Map<(u64, u64), Observation>,
@@ -49,7 +49,7 @@ pub struct Feedback {
     ends: Set<(u64, u64, u64)>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Observation {
     began: u64,
     ends: u64,

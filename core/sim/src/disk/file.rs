@@ -219,10 +219,21 @@ impl File {
     }
 
     pub(super) fn read(&self) -> Bytes {
-        let mut whole = BytesMut::with_capacity(self.len as usize);
-        self.pieces
-            .iter()
-            .for_each(|piece| whole.extend_from_slice(&piece.bytes));
-        whole.freeze()
+        self.read_part(0, self.len)
+    }
+
+    pub(super) fn read_part(&self, mut offset: u64, len: u64) -> Bytes {
+        let len = len.min(self.len.saturating_sub(offset)) as usize;
+        let mut part = BytesMut::with_capacity(len);
+        for piece in &self.pieces {
+            let skipped = offset.min(piece.bytes.len() as u64);
+            let rest = &piece.bytes[skipped as usize..];
+            part.extend_from_slice(&rest[..rest.len().min(len - part.len())]);
+            offset -= skipped;
+            if part.len() == len {
+                break;
+            }
+        }
+        part.freeze()
     }
 }

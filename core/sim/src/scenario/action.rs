@@ -221,6 +221,8 @@ described! {
         CorrectCluster { node: NodeId },
         /// Empties a server's disk, and tells the server that it never ran. It must be down.
         Init { node: NodeId },
+        /// In the recording of a real cluster, lets the simulation take over, as any action does. It does nothing else.
+        Simulate {},
     }
 }
 

@@ -153,6 +153,7 @@ impl Action {
             Action::Heal {}
             | Action::ModelService { mode: _ }
             | Action::AlignTimers {}
+            | Action::Simulate {}
             | Action::SpreadTimers {} => Ok(()),
             Action::Drop { message }
             | Action::Duplicate { message }

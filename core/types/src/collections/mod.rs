@@ -1,6 +1,7 @@
 //! Collections with cheap clones, because the simulation keeps a copy of the whole world for many
 //! moments of a run; and small ones.
 
+mod encoding;
 mod list;
 mod map;
 mod number_map;

@@ -227,6 +227,16 @@ impl<V: Item> DoubleEndedIterator for Iter<'_, V> {
     }
 }
 
+impl<V: Item> FromIterator<(u64, V)> for NumberMap<V> {
+    fn from_iter<I: IntoIterator<Item = (u64, V)>>(items: I) -> NumberMap<V> {
+        let mut map = NumberMap::new();
+        for (number, value) in items {
+            map.insert(number, value);
+        }
+        map
+    }
+}
+
 impl<V: Item> Index<u64> for NumberMap<V> {
     type Output = V;
 

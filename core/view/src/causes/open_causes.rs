@@ -195,7 +195,7 @@ impl OpenCauses {
     /// What started the step, according to what was known before it.
     fn trigger(&mut self, world: &World, step: &Step) {
         match &step.cause {
-            Cause::Action(_) => {}
+            Cause::Action(_) | Cause::Recorded(_) => {}
             Cause::Boot(node) => {
                 if let Some(step) = self.server(*node).superseded.take() {
                     self.link(step, None, Reason::Superseded { node: *node });
@@ -571,7 +571,9 @@ impl ServerCauses {
                 self.paused = None;
                 self.resumed = Some(step);
             }
-            SimEventKind::Started { .. } => *self = ServerCauses::default(),
+            SimEventKind::Started { .. } | SimEventKind::RecordingBegins => {
+                *self = ServerCauses::default()
+            }
             SimEventKind::Replica(flotilla_replica::Event::Raft(event)) => {
                 self.record_raft(step, event)
             }

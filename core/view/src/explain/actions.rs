@@ -18,6 +18,7 @@ pub(crate) fn label(action: &Action) -> String {
         Action::SlowServer { node, .. } => format!("{node}'s speed changed"),
         Action::AlignTimers {} => "election timers aligned".into(),
         Action::SpreadTimers {} => "election timers spread".into(),
+        Action::Simulate {} => "simulation begins".into(),
         Action::Isolate { .. } | Action::Partition { .. } | Action::Cut { .. } => {
             "network cut".into()
         }
@@ -73,6 +74,7 @@ pub(crate) fn sentence(action: &Action) -> String {
         Action::SlowServer { node, factor } => {
             caption(*node, &SimEventKind::ServerSlowed { factor: *factor })
         }
+        Action::Simulate {} => "A simulation takes over from the recording.".into(),
         Action::AlignTimers {} => "The election timers run out together.".into(),
         Action::SpreadTimers {} => "The election timers run out one after the other.".into(),
         Action::Isolate { node } => format!("{node} is isolated from all other servers."),

@@ -218,5 +218,9 @@ pub(crate) fn origin(cause: &Cause, by_hand: bool) -> String {
         Cause::Disk(node, _) => format!("{node}'s disk finishes an fsync."),
         Cause::QueuedInput { node, .. } => format!("{node} handles a message that has waited."),
         Cause::Model => "The model has its answer ready.".into(),
+        Cause::Recorded(flotilla_sim::Place::Client(client)) => {
+            format!("A program sends this to n{}.", client.0)
+        }
+        Cause::Recorded(_) => "The recording doesn't say what led to this.".into(),
     }
 }

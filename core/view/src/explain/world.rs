@@ -2,6 +2,7 @@
 
 use super::cache::{answer_text, key_count};
 use super::operators;
+use super::recording;
 use super::{
     Explanation, alerts, count, detail, dissertation, end, faults, list, moment, number, paper,
     quote, sentence, server, span, story, trace,
@@ -224,6 +225,12 @@ pub(super) fn explain(place: Place, what: &SimEventKind) -> Explanation {
             is_mistyped,
         } => operators::cluster_edited(place, *cluster, *is_mistyped),
         SimEventKind::Initialized => operators::initialized(place),
+        SimEventKind::RecordingBegins => recording::begins(place),
+        SimEventKind::NotRecorded => recording::missing(place),
+        SimEventKind::RecordingEnds => recording::ends(),
+        SimEventKind::ReplayDiffers { input, release } => recording::differs(place, input, release),
+        SimEventKind::SyncWasSlow { took } => recording::slow_sync(place, *took),
+        SimEventKind::SimulationBegins => recording::simulation_begins(),
         SimEventKind::ForeignSnapshotAdded { covers, cluster } => story(
             "image",
             format!("A snapshot of another cluster is put on {place}'s disk."),
@@ -315,6 +322,17 @@ fn lost(
             let what = a_message(kind);
             let caption = format!("The network loses {what} from {from} to {to}.");
             return detail("lost", caption, Some(format!("It is message {message}.")));
+        }
+        LossReason::NotRecorded => {
+            let caption = format!(
+                "The recording doesn't say whether {to} got {}.",
+                a_message(kind)
+            );
+            return trace(
+                "not-recorded",
+                caption,
+                Some(format!("It is message {message}.")),
+            );
         }
         LossReason::Cut => "the link is cut".into(),
         LossReason::ReceiverDown => format!("{to} is down"),

@@ -97,6 +97,15 @@ border! {
         /// The check gave up.
         Undecided,
         Contradicted,
+        /// The check looks for no order of such requests. Redis commands are compared by their entries instead.
+        Answered,
+    }
+
+    pub struct CommandView {
+        /// In which it was sent.
+        pub step: u64,
+        pub time: u64,
+        pub text: String,
     }
 
     /// Requests whose answers no order explains.

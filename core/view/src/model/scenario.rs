@@ -31,6 +31,17 @@ border! {
         pub notice: String,
     }
 
+    /// The recording of a real cluster.
+    pub struct RecordingView {
+        /// What the calendar showed at time 0, in microseconds since 1970.
+        pub began: u64,
+        pub release: String,
+        /// It still grows.
+        pub is_live: bool,
+        /// When a simulation takes over, on this branch.
+        pub simulated_from: Option<u64>,
+    }
+
     /// An action at its time: a mark on the timeline that can be moved and removed.
     pub struct ActionView {
         /// Stays the same when the action is moved. What was done later has a higher one.

@@ -69,6 +69,8 @@ border! {
         Down,
         /// It could not start, or its disk failed.
         Failed,
+        /// A recording does not say what it does.
+        Unrecorded,
     }
 
     #[derive(Default)]

@@ -1,5 +1,6 @@
 //! Checks at the moment shown, the clients' requests, and known bugs.
 
+use super::commands::redis_keys;
 use super::{CheckedRun, Session};
 use crate::explain::world::result_text;
 use crate::model::{
@@ -7,7 +8,7 @@ use crate::model::{
     KeyView, OperationView, ViolationView,
 };
 use flotilla_check::{Call, Check, Checker, Contradiction, OperationStatus, Recorded};
-use flotilla_sim::{Scenario, World};
+use flotilla_sim::{OperationResult, ReadPath, Scenario, World};
 use flotilla_types::{ConfigError, Mutants, SmallMap, SmallSet, sort_by_key};
 
 /// Of one query.
@@ -63,7 +64,7 @@ impl Session {
     pub fn set_mutants(&mut self, names: &[String]) -> Result<(), ConfigError> {
         let mut scenario = Scenario::clone(self.timeline.world().scenario());
         scenario.mutants = Mutants::named(names)?;
-        *self = Session::new(scenario);
+        self.restart(scenario);
         Ok(())
     }
 
@@ -80,7 +81,13 @@ impl Session {
         let wanted = |one: &&Recorded| {
             let is_member = contradiction.is_none_or(|it| is_part_of(it, &one.call));
             let key = query.key.as_deref();
-            is_member && key.is_none_or(|key| one.call.concerns(key))
+            is_member
+                && key.is_none_or(|key| {
+                    one.call.concerns(key)
+                        || redis_keys(&one.call.operation)
+                            .iter()
+                            .any(|named| named == key)
+                })
         };
         let fitting: Vec<&Recorded> = checker.record().iter().filter(wanted).collect();
         let until = fitting.partition_point(|one| {
@@ -122,6 +129,23 @@ impl Session {
                 OperationStatus::Explained => FateView::Explained,
                 OperationStatus::OutcomeUnknown => FateView::Unknown,
                 OperationStatus::NotApplied => FateView::NotApplied,
+                OperationStatus::MaybeStale
+                    if one
+                        .call
+                        .operation
+                        .read()
+                        .is_none_or(|(_, path)| path != ReadPath::Stale) =>
+                {
+                    match answer.map(|(_, answered)| &answered.result) {
+                        Some(OperationResult::GivenUp {
+                            may_have_been_applied: true,
+                        }) if one.call.writes() => FateView::Unknown,
+                        Some(OperationResult::GivenUp { .. } | OperationResult::Refused(_)) => {
+                            FateView::NotApplied
+                        }
+                        _ => FateView::Answered,
+                    }
+                }
                 OperationStatus::MaybeStale => FateView::MaybeStale,
                 OperationStatus::Undecided => FateView::Undecided,
                 OperationStatus::Contradicted => FateView::Contradicted,
@@ -169,11 +193,20 @@ fn number(views: &mut [OperationView], operations: &[&Recorded]) {
 }
 
 fn keys(checker: &Checker) -> Vec<KeyView> {
+    let named = Vec::from_iter(
+        checker
+            .record()
+            .iter()
+            .flat_map(|one| redis_keys(&one.call.operation)),
+    );
     let mut many: SmallMap<&str, u64> = SmallMap::new();
-    for one in checker.record().iter() {
-        for key in one.call.keys() {
-            *many.get_or_default(key) += 1;
-        }
+    for key in checker
+        .record()
+        .iter()
+        .flat_map(|one| one.call.keys())
+        .chain(named.iter().map(String::as_str))
+    {
+        *many.get_or_default(key) += 1;
     }
     let mut busiest: Vec<(&str, u64)> = many.into_iter().collect();
     sort_by_key(&mut busiest, |(key, operations)| {

@@ -2,6 +2,7 @@
 //! once after a jump. Words are found only for events that are sent to the page.
 
 use super::CheckedRun;
+use super::commands::Commands;
 use crate::causes::RunObserver;
 use crate::explain::{alerts, explain, weight};
 use crate::model::{EventView, Marker, MarkerKind, Weight};
@@ -21,6 +22,7 @@ pub(super) struct EventLog {
     pub(super) events: Vec<Recorded>,
     pub(super) markers: Vec<Marker>,
     pub(super) checks: CheckedRun,
+    pub(super) commands: Commands,
     /// The newest step whose events are here.
     recorded: u64,
 }
@@ -93,6 +95,7 @@ impl EventLog {
                 term: None,
             });
         }
+        self.commands.observe(step);
         self.checks.observe(world, step);
         let failed = self.checks.failed_in(step.number);
         self.markers.extend(failed.map(|violation| Marker {
@@ -124,6 +127,7 @@ impl EventLog {
         let past = self.events.partition_point(|event| event.step <= step);
         self.events.truncate(past);
         self.markers.retain(|marker| marker.time <= time.0);
+        self.commands.forget_after(step);
         self.recorded = self.recorded.min(step);
         self.checks.forget_after(timeline, step);
     }
@@ -188,6 +192,12 @@ pub(crate) fn marker(step: &Step, event: &SimEvent) -> Option<Marker> {
         | SimEventKind::DiskRestored { .. } => {
             (MarkerKind::Disk, format!("{place}'s disk changed"))
         }
+        SimEventKind::SyncWasSlow { .. } => (MarkerKind::Disk, format!("{place}: slow sync")),
+        SimEventKind::NotRecorded => (MarkerKind::Crash, format!("{place} not recorded")),
+        SimEventKind::ReplayDiffers { .. } => (
+            MarkerKind::Violation,
+            format!("the replay of {place} differs"),
+        ),
         SimEventKind::ClusterRecreated { .. } => (MarkerKind::Disk, "new cluster".into()),
         SimEventKind::Stopped { .. } | SimEventKind::StartFailed { .. } => {
             (MarkerKind::Crash, format!("{place} stopped by an error"))

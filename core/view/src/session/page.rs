@@ -128,13 +128,16 @@ impl Session {
         let clients = clients.collect();
         let (messages, messages_gone) =
             changed_messages(&mut self.page.messages, screen::messages(world, causes));
-        let over = self.timeline.cursor() >= world.scenario().end;
+        let end = world
+            .recording()
+            .map_or(world.scenario().end, |recording| recording.end());
+        let over = self.timeline.cursor() >= end && world.recording().is_none();
         Frame {
             time: self.timeline.cursor().0,
             step: world.steps(),
             head_time: self.timeline.head().0,
             head_step: self.timeline.head_step(),
-            end_time: world.scenario().end.0,
+            end_time: end.0,
             searched_to: self.searched_to().map(|time| time.0),
             thinned_before: self.timeline.thinned_before().map(|time| time.0),
             service: cache::service(world),

@@ -76,7 +76,7 @@ pub(super) fn bytes(text: &str) -> Option<u64> {
 }
 
 /// Minutes, hours and days become seconds.
-pub(super) fn duration(text: &str) -> String {
+pub(crate) fn duration(text: &str) -> String {
     let seconds = amount(text, |unit| match unit {
         "m" | "min" => Some(60),
         "h" => Some(3_600),

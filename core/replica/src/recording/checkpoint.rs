@@ -1,0 +1,78 @@
+//! The whole state of a running replica: role, progress, timers, random generator, and all that waits.
+//!
+//! The fields are encoded by position. A release that changes one needs a new format of recordings, and must still
+//! read this one.
+
+use super::{encode, take};
+use crate::{Config, DiskQueue, Member, Replica, WriteId};
+use flotilla_cache::Cache;
+use flotilla_raft::Output;
+use flotilla_types::Mutants;
+use std::sync::Arc;
+
+macro_rules! checkpoint {
+    ($($field:ident)+) => {
+        impl Replica {
+            /// `None` unless [`Replica::has_checkpoint`]. It takes as long as a snapshot, so encode a clone in another
+            /// thread.
+            #[must_use]
+            pub fn checkpoint(&self) -> Option<Vec<u8>> {
+                self.has_checkpoint().then(|| {
+                    let mut out = Vec::new();
+                    $(encode(&self.$field, &mut out);)+
+                    out.extend_from_slice(&self.cache.snapshot());
+                    out
+                })
+            }
+
+            pub(super) fn from_checkpoint(config: Arc<Config>, member: Member, mut bytes: &[u8]) -> Option<Replica> {
+                let mut replica = Replica {
+                    $($field: take(&mut bytes)?,)+
+                    cache: Cache::restore(config.cache.clone(), bytes).ok()?,
+                    scripts: None,
+                    received_state: None,
+                    failed: None,
+                    superseded: None,
+                    shutdown: None,
+                    output: Output::default(),
+                    config: Arc::clone(&config),
+                    member,
+                };
+                replica.configure(config, Mutants::default());
+                Some(replica)
+            }
+        }
+    };
+}
+
+checkpoint! {
+    raft key_stats applied digest founded foundings calendar status comparison has_more_to_apply applied_bytes
+    log_clock called_at log_queue snapshot_queue pacing quarantine unnamed proposals reads time_advance read_digest
+    model_client snapshot_at snapshot_refusals observations
+}
+
+impl Replica {
+    /// False while it writes or installs a snapshot, and once it stops.
+    #[must_use]
+    pub fn has_checkpoint(&self) -> bool {
+        self.snapshot_queue.has_no_snapshot()
+            && self.received_state.is_none()
+            && self.shutdown.is_none()
+            && !self.has_stopped()
+    }
+
+    /// The write to the log that it waits for.
+    #[must_use]
+    pub fn log_write(&self) -> Option<WriteId> {
+        let queue = DiskQueue::Log;
+        self.log_queue
+            .in_progress()
+            .map(|number| WriteId { queue, number })
+    }
+
+    /// For a simulation that takes over a recorded server. The cache and the log's files keep their settings.
+    pub fn configure(&mut self, config: Arc<Config>, mutants: Mutants) {
+        self.raft.configure(Arc::new(config.raft.clone()), mutants);
+        (self.config, self.member.mutants) = (config, mutants);
+    }
+}

@@ -1,0 +1,149 @@
+//! Scripts in a recording. All that a script does to the cache are its calls, its work and its reply, so a replay
+//! needs no Lua.
+
+use bytes::Bytes;
+use flotilla_redis::{Script, ScriptContext, ScriptEngine, ScriptError, Stopped, Value, Version};
+use flotilla_types::{Fingerprint, NumberMap};
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+
+/// What a script did. It is the same on all servers.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ScriptRun {
+    key: u64,
+    /// Each with the work that was charged before it, and whether it wanted RESP3.
+    calls: Vec<(u64, Vec<Bytes>, bool)>,
+    /// After the last call.
+    work: u64,
+    /// In RESP3.
+    reply: Result<Bytes, ScriptError>,
+}
+
+fn key(script: &Script<'_>) -> u64 {
+    Fingerprint::of(&(script.sha1, script.keys, script.arguments, script.seed))
+}
+
+struct Watched<'a> {
+    context: &'a mut dyn ScriptContext,
+    run: ScriptRun,
+}
+
+impl ScriptContext for Watched<'_> {
+    fn call(&mut self, words: &[Bytes], version: Version) -> Result<Value, Stopped> {
+        let work = std::mem::take(&mut self.run.work);
+        self.run
+            .calls
+            .push((work, words.into(), version == Version::Resp3));
+        self.context.call(words, version)
+    }
+
+    fn charge(&mut self, work: u64) -> Result<(), Stopped> {
+        self.run.work = self.run.work.saturating_add(work);
+        self.context.charge(work)
+    }
+}
+
+impl ScriptRun {
+    /// [`ScriptEngine::run`], with what it did.
+    pub fn of(
+        engine: &dyn ScriptEngine,
+        script: &Script<'_>,
+        context: &mut dyn ScriptContext,
+    ) -> (Result<Value, ScriptError>, ScriptRun) {
+        ScriptRun::watch(key(script), context, |context| engine.run(script, context))
+    }
+
+    /// [`ScriptEngine::compile`], with what it did.
+    pub fn of_compiling(
+        engine: &dyn ScriptEngine,
+        source: &[u8],
+        context: &mut dyn ScriptContext,
+    ) -> (Result<(), ScriptError>, ScriptRun) {
+        let compile =
+            |context: &mut dyn ScriptContext| engine.compile(source, context).map(|()| Value::Nil);
+        let (result, run) = ScriptRun::watch(Fingerprint::of(source), context, compile);
+        (result.map(drop), run)
+    }
+
+    fn watch(
+        key: u64,
+        context: &mut dyn ScriptContext,
+        work: impl FnOnce(&mut dyn ScriptContext) -> Result<Value, ScriptError>,
+    ) -> (Result<Value, ScriptError>, ScriptRun) {
+        let run = ScriptRun {
+            key,
+            calls: Vec::new(),
+            work: 0,
+            reply: Ok(Bytes::new()),
+        };
+        let mut watched = Watched { context, run };
+        let result = work(&mut watched);
+        let reply = result
+            .as_ref()
+            .map(|reply| reply.encoded(Version::Resp3))
+            .map_err(Clone::clone);
+        (
+            result,
+            ScriptRun {
+                reply,
+                ..watched.run
+            },
+        )
+    }
+}
+
+/// An engine that repeats recorded runs. Cloning is cheap.
+#[derive(Clone, Debug, Default)]
+pub struct RecordedScripts(NumberMap<Arc<ScriptRun>>);
+
+// It is never changed through a shared reference.
+impl core::panic::RefUnwindSafe for RecordedScripts {}
+
+impl RecordedScripts {
+    pub fn add(&mut self, runs: &[ScriptRun]) {
+        for run in runs {
+            self.0.insert(run.key, Arc::new(run.clone()));
+        }
+    }
+
+    #[must_use]
+    pub fn engine(&self) -> Option<Arc<dyn ScriptEngine>> {
+        Some(Arc::new(self.clone()))
+    }
+
+    fn repeat(&self, key: u64, context: &mut dyn ScriptContext) -> Result<Value, ScriptError> {
+        let Some(run) = self.0.get(key) else {
+            return Ok(Value::Error("ERR scripts need the real server".into()));
+        };
+        // If the work was used up, the recorded reply says so.
+        for (work, words, is_resp3) in run.calls.iter().filter(|(_, words, _)| !words.is_empty()) {
+            let _ = context.charge(*work);
+            let _ = context.call(
+                words,
+                if *is_resp3 {
+                    Version::Resp3
+                } else {
+                    Version::Resp2
+                },
+            );
+        }
+        let _ = context.charge(run.work);
+        run.reply
+            .clone()
+            .map(|reply| Value::decode(&mut &reply[..]).unwrap_or(Value::Nil))
+    }
+}
+
+impl ScriptEngine for RecordedScripts {
+    fn compile(&self, source: &[u8], context: &mut dyn ScriptContext) -> Result<(), ScriptError> {
+        self.repeat(Fingerprint::of(source), context).map(drop)
+    }
+
+    fn run(
+        &self,
+        script: &Script<'_>,
+        context: &mut dyn ScriptContext,
+    ) -> Result<Value, ScriptError> {
+        self.repeat(key(script), context)
+    }
+}

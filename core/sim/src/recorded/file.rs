@@ -1,0 +1,216 @@
+//! A recording that the page can replay. Records stay encoded: decoded, they would take several times the memory.
+
+use crate::latency::Latency;
+use crate::scenario::{Scenario, bounds};
+use bytes::Bytes;
+use flotilla_replica::recording::{
+    Header, MAX_PAGE_BYTES, MAX_PAGE_SERVERS, Record, RecordingError, Timed, decode, frame_at,
+    header,
+};
+use flotilla_types::{Duration, Instant, List, NodeId, SmallMap};
+use std::sync::Arc;
+
+/// Cloning is cheap.
+#[derive(Clone, Debug)]
+pub struct Recording {
+    header: Header,
+    records: List<Bytes>,
+    /// Of the file so far, and with the zeros at the ends of the servers' files.
+    bytes: u64,
+    unpacked_bytes: u64,
+    end: Instant,
+    is_complete: bool,
+    /// With the settings of the first server.
+    scenario: Option<Arc<Scenario>>,
+    releases: SmallMap<NodeId, String>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum OpenError {
+    #[error("{0}")]
+    Other(RecordingError),
+    #[error("{0}. `flotilla replay FILE` checks what it has")]
+    Unreadable(RecordingError),
+    #[error(
+        "the page opens at most {} MB. Save less with `--last`, or check this file with `flotilla replay FILE`",
+        MAX_PAGE_BYTES / 1_000_000
+    )]
+    TooLarge,
+    #[error(
+        "the page shows only servers n1 to n{}, for a week. `flotilla replay FILE` checks this file",
+        MAX_PAGE_SERVERS
+    )]
+    BeyondBounds,
+    #[error(
+        "this page can't read the settings of release {0}. `flotilla replay FILE` of that release checks the file"
+    )]
+    Settings(String),
+}
+
+impl From<RecordingError> for OpenError {
+    fn from(error: RecordingError) -> OpenError {
+        match error {
+            RecordingError::NoRecording | RecordingError::Compressed | RecordingError::Newer => {
+                OpenError::Other(error)
+            }
+            _ => OpenError::Unreadable(error),
+        }
+    }
+}
+
+impl Recording {
+    /// # Errors
+    /// The file is damaged, incomplete, or too large.
+    pub fn open(file: &Bytes) -> Result<Recording, OpenError> {
+        let recording = Recording::open_live(file)?;
+        match recording.is_complete {
+            true => Ok(recording),
+            false => Err(RecordingError::CutShort {
+                offset: file.len() as u64,
+            }
+            .into()),
+        }
+    }
+
+    /// The first whole frames of a recording that goes on.
+    ///
+    /// # Errors
+    /// They are damaged, or too large.
+    pub fn open_live(file: &Bytes) -> Result<Recording, OpenError> {
+        let (header, offset) = header(file)?;
+        if !(1..=MAX_PAGE_SERVERS).contains(&header.servers) {
+            return Err(OpenError::BeyondBounds);
+        }
+        let mut recording = Recording {
+            header,
+            records: List::new(),
+            bytes: offset as u64,
+            unpacked_bytes: 0,
+            end: Instant::ZERO,
+            is_complete: false,
+            scenario: None,
+            releases: SmallMap::new(),
+        };
+        recording.extend(&file.slice(offset..))?;
+        match recording.scenario {
+            Some(_) => Ok(recording),
+            None => Err(RecordingError::CutShort {
+                offset: file.len() as u64,
+            }
+            .into()),
+        }
+    }
+
+    /// Adds whole frames.
+    ///
+    /// # Errors
+    /// They are damaged, or too large.
+    pub fn extend(&mut self, frames: &Bytes) -> Result<(), OpenError> {
+        let (mut offset, before) = (0, self.bytes);
+        self.bytes += frames.len() as u64;
+        self.count(frames.len() as u64)?;
+        while offset < frames.len() {
+            let damaged = RecordingError::Damaged {
+                offset: before + offset as u64,
+            };
+            let (frame, next) = frame_at(frames, offset).map_err(|error| match error {
+                RecordingError::CutShort { .. } => RecordingError::CutShort { offset: self.bytes },
+                _ => damaged.clone(),
+            })?;
+            let is_possible = |timed: &Timed| {
+                (1..=self.header.servers).contains(&timed.node.0)
+                    && timed.time >= self.end
+                    && !self.is_complete
+            };
+            self.note(decode(frame).filter(is_possible).ok_or(damaged)?)?;
+            self.records.push_back(frames.slice_ref(frame));
+            offset = next;
+        }
+        Ok(())
+    }
+
+    fn count(&mut self, bytes: u64) -> Result<(), OpenError> {
+        self.unpacked_bytes = self.unpacked_bytes.saturating_add(bytes);
+        if self.unpacked_bytes > MAX_PAGE_BYTES {
+            Err(OpenError::TooLarge)
+        } else {
+            Ok(())
+        }
+    }
+
+    fn note(&mut self, timed: Timed) -> Result<(), OpenError> {
+        if timed.time >= Instant::ZERO + bounds::END {
+            return Err(OpenError::BeyondBounds);
+        }
+        (self.end, self.is_complete) = (timed.time, matches!(timed.record, Record::End));
+        let Record::Begin(begin) = timed.record else {
+            return Ok(());
+        };
+        for file in &begin.files {
+            self.count(file.len.saturating_sub(file.bytes.len() as u64))?;
+        }
+        if self.scenario.is_none() {
+            let servers = self.header.servers;
+            let mut scenario = Scenario::new("Recording", 0, servers);
+            scenario.server = begin
+                .config()
+                .ok_or_else(|| OpenError::Settings(begin.release.clone()))?;
+            scenario.voters = Some((begin.voters.len() as u32).clamp(1, servers));
+            like_real_machines(&mut scenario);
+            self.scenario = Some(Arc::new(scenario));
+        }
+        self.releases.insert(timed.node, begin.release);
+        Ok(())
+    }
+
+    /// What a simulation continues with.
+    #[must_use]
+    pub fn scenario(&self) -> Scenario {
+        let scenario = self
+            .scenario
+            .as_deref()
+            .expect("an open recording has a beginning");
+        Scenario {
+            end: self.end(),
+            ..scenario.clone()
+        }
+    }
+
+    #[must_use]
+    pub fn header(&self) -> &Header {
+        &self.header
+    }
+
+    /// The time of the last record so far.
+    #[must_use]
+    pub fn end(&self) -> Instant {
+        self.end.max(Instant::ZERO + Duration::millis(1))
+    }
+
+    #[must_use]
+    pub fn is_complete(&self) -> bool {
+        self.is_complete
+    }
+
+    pub(super) fn get(&self, place: usize) -> Option<Arc<Timed>> {
+        self.records
+            .get(place)
+            .and_then(|record| decode(record))
+            .map(Arc::new)
+    }
+
+    pub(super) fn release_of(&self, node: NodeId) -> &str {
+        self.releases.get(&node).unwrap_or(&self.header.release)
+    }
+}
+
+/// Machines in one data center. Each server passes on the commands of its connections, as one client.
+fn like_real_machines(scenario: &mut Scenario) {
+    let between = |low, high| Latency::Uniform(Duration::micros(low), Duration::micros(high));
+    let network = &mut scenario.network;
+    (network.latency, network.client_latency, network.gather) =
+        (between(100, 500), between(50, 200), Duration::micros(20));
+    (scenario.disk.sync_latency, scenario.disk.snapshots_in_files) = (between(300, 2_000), true);
+    (scenario.clients.count, scenario.clients.connections) = (scenario.nodes, 16);
+}

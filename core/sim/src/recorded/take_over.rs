@@ -1,0 +1,56 @@
+//! The simulation takes over from a recording: timers, disks and messages continue where they are.
+
+use super::State;
+use crate::network::Address;
+use crate::node::Status;
+use crate::step::{Place, SimEventKind};
+use crate::world::{Due, World};
+use flotilla_redis::ScriptEngine;
+use flotilla_replica::DiskQueue;
+use flotilla_types::NodeId;
+use std::sync::Arc;
+
+impl World {
+    /// Servers get the settings and known bugs of the scenario.
+    pub(crate) fn take_over(&mut self) {
+        let now = self.now();
+        self.record(Place::World, SimEventKind::SimulationBegins);
+        self.give_up_requests(None);
+        self.playback().state = State::SimulatedSince(now);
+        let (config, mutants) = (Arc::clone(&self.config), self.scenario().mutants);
+        let playback = self.playback();
+        let (scripts, began) = (playback.scripts.clone(), playback.recording.header().began);
+        for node in &mut self.nodes {
+            node.is_unrecorded = false;
+            node.setup.calendar_offset = began.0 as i64;
+            if let Status::Up(replica) = &mut node.status {
+                let replica = Arc::make_mut(replica);
+                replica.configure(Arc::clone(&config), mutants);
+                replica.use_scripts(&scripts);
+                if let Some(calendar) = replica.own_calendar(node.clock.at(now)) {
+                    node.setup.calendar_offset = calendar.0 as i64 - now.0 as i64;
+                }
+            }
+            node.note_change();
+        }
+        let awaited = self
+            .network
+            .in_flight()
+            .filter(|message| !message.will_be_lost && matches!(message.to, Address::Node(_)));
+        for (at, id) in Vec::from_iter(awaited.map(|message| (message.arrives_at, message.id))) {
+            self.schedule(at, Due::Arrival(id));
+        }
+        for id in (1..=self.nodes.len() as u32).map(NodeId) {
+            for lane in [DiskQueue::Log, DiskQueue::Snapshot] {
+                if self.node(id).replica().is_some() && !self.node_mut(id).device.is_idle(lane) {
+                    self.drive(id, lane);
+                }
+            }
+        }
+    }
+
+    /// A server that starts applies the recorded scripts of its log again.
+    pub(crate) fn scripts(&self) -> Option<Arc<dyn ScriptEngine>> {
+        self.playback.as_ref()?.scripts.engine()
+    }
+}

@@ -1,0 +1,43 @@
+//! The recording of a real cluster as a run.
+
+use super::Session;
+use crate::model::RecordingView;
+use bytes::Bytes;
+use flotilla_sim::{OpenError, Recording, World};
+use std::sync::Arc;
+
+impl Session {
+    #[must_use]
+    pub fn recorded(recording: Recording) -> Session {
+        Session::of(World::recorded(
+            Arc::new(recording.scenario()),
+            Arc::new(recording),
+        ))
+    }
+
+    /// Adds whole frames to a live recording.
+    ///
+    /// # Errors
+    /// They are damaged, or the recording becomes too large.
+    pub fn extend_recording(&mut self, frames: &Bytes) -> Result<(), OpenError> {
+        if let Some(known) = self.timeline.world().recording() {
+            let mut recording = Recording::clone(known);
+            recording.extend(frames)?;
+            self.timeline.set_recording(&Arc::new(recording));
+        }
+        Ok(())
+    }
+
+    /// `None` in a simulation that began as one.
+    #[must_use]
+    pub fn recording(&self) -> Option<RecordingView> {
+        let world = self.timeline.world();
+        let recording = world.recording()?;
+        Some(RecordingView {
+            began: recording.header().began.0,
+            release: recording.header().release.clone(),
+            is_live: !recording.is_complete(),
+            simulated_from: world.scenario().actions.first().map(|first| first.at.0),
+        })
+    }
+}

@@ -1,0 +1,168 @@
+//! The process of one server of `flotilla dev`.
+
+use super::{DevError, stopped};
+use crate::cli::live::{Act, Happenings};
+use crate::cli::settings::{names, variable};
+use flotilla_replica::recording::Record;
+use std::io::{self, Write as _};
+use std::path::PathBuf;
+use std::process::Stdio;
+use std::time::Duration;
+use tokio::io::{AsyncBufReadExt, AsyncRead, BufReader};
+use tokio::process::{Child, ChildStdin, Command};
+use tokio::sync::{mpsc, watch};
+use tokio::task::JoinHandle;
+use tokio::time::sleep;
+
+const RESTART_PAUSE: Duration = Duration::from_secs(1);
+
+pub(super) struct Supervisor {
+    /// Of its settings.
+    pub path: PathBuf,
+    pub set: Vec<(String, String)>,
+    pub node: u16,
+    pub happenings: Happenings,
+}
+
+pub(super) struct Server {
+    process: Child,
+    input: Option<ChildStdin>,
+    /// The last line that it logs.
+    last: JoinHandle<String>,
+}
+
+impl Supervisor {
+    /// The server stops when its input closes, even if this process was killed.
+    pub(super) fn start(&self) -> Result<Server, DevError> {
+        let Supervisor {
+            path, set, node, ..
+        } = self;
+        let program = std::env::current_exe().map_err(DevError::Process)?;
+        let mut command = Command::new(program);
+        command.arg("serve").arg("--config").arg(path);
+        command.arg("--until-input-closes");
+        // Its settings are those of the file and the options.
+        for name in names() {
+            command.env_remove(variable(&name));
+        }
+        for (name, value) in set {
+            command.arg("--set").arg(format!("{name}={value}"));
+        }
+        // Ctrl-C must reach only this process, which stops the servers in order.
+        #[cfg(unix)]
+        command.process_group(0);
+        command
+            .stdin(Stdio::piped())
+            .stdout(Stdio::null())
+            .stderr(Stdio::piped());
+        let mut process = command.spawn().map_err(DevError::Process)?;
+        if let Some(id) = process.id() {
+            say!("n{node} | is process {id}");
+        }
+        let log = process.stderr.take().expect("it is piped");
+        let last = tokio::spawn(prefix(log, *node));
+        // Waiting for a process would close its input, and so stop it.
+        Ok(Server {
+            input: process.stdin.take(),
+            process,
+            last,
+        })
+    }
+
+    /// Starts a server again after it was killed, unless the page did that. Fails if it ended with an error.
+    pub(super) async fn keep_running(
+        self,
+        mut server: Server,
+        mut acts: mpsc::UnboundedReceiver<Act>,
+        mut stop: watch::Receiver<bool>,
+    ) -> Result<(), DevError> {
+        let node = self.node;
+        loop {
+            let mut stays_down = false;
+            let how = loop {
+                tokio::select! {
+                    ended = server.process.wait() => break ended.map_err(DevError::Process)?,
+                    Some(act) = acts.recv(), if !stays_down => stays_down = self.act(&mut server.process, act),
+                    () = stopped(&mut stop) => {
+                        set_paused(&server.process, false);
+                        drop(server.input);
+                        let _ = server.process.wait().await;
+                        return Ok(());
+                    }
+                }
+            };
+            self.happenings.note(node, Record::Killed);
+            if !stays_down && how.code().is_some_and(|code| code != 0) {
+                let last = server.last.await.unwrap_or_default();
+                let why = last.trim_start_matches("error: ").into();
+                return Err(DevError::Ended { node, how, why });
+            }
+            say!(
+                "n{node} | ended ({how}) and {}",
+                if stays_down {
+                    "waits for Restart"
+                } else {
+                    "starts again in a second"
+                }
+            );
+            loop {
+                tokio::select! {
+                    () = sleep(RESTART_PAUSE), if !stays_down => break,
+                    Some(act) = acts.recv() => if act == Act::Restart { break },
+                    () = stopped(&mut stop) => return Ok(()),
+                }
+            }
+            server = self.start()?;
+        }
+    }
+
+    /// Returns whether the process is killed.
+    fn act(&self, process: &mut Child, act: Act) -> bool {
+        match act {
+            Act::Crash => return process.start_kill().is_ok(),
+            Act::Pause if set_paused(process, true) => {
+                self.happenings.note(self.node, Record::Paused)
+            }
+            Act::Resume => {
+                self.happenings.note(self.node, Record::Resumed);
+                set_paused(process, false);
+            }
+            Act::Pause | Act::Restart => {}
+        }
+        false
+    }
+}
+
+/// Returns whether the signal was sent.
+#[cfg(unix)]
+fn set_paused(process: &Child, is_paused: bool) -> bool {
+    use rustix::process::{Pid, Signal, kill_process};
+    let id = process.id().and_then(|id| Pid::from_raw(id as i32));
+    id.is_some_and(|id| {
+        kill_process(
+            id,
+            if is_paused {
+                Signal::STOP
+            } else {
+                Signal::CONT
+            },
+        )
+        .is_ok()
+    })
+}
+
+#[cfg(not(unix))]
+fn set_paused(_: &Child, _: bool) -> bool {
+    false
+}
+
+/// Returns the last line.
+async fn prefix(output: impl AsyncRead + Unpin, node: u16) -> String {
+    let mut last = String::new();
+    let mut lines = BufReader::new(output).lines();
+    while let Ok(Some(line)) = lines.next_line().await {
+        say!("n{node} | {line}");
+        last = line;
+    }
+    last
+}

@@ -1,0 +1,360 @@
+//! The live view of `flotilla dev`: it serves the page, and the recording of the cluster as it grows.
+//!
+//! | request | answer |
+//! |---|---|
+//! | `GET /live/TOKEN/frames/VIEWER` | the beginning of a recording for a new viewer, and later its new frames |
+//! | `POST /live/TOKEN/crash/2`, also `pause`, `resume` and `restart` | acts on that process |
+//! | any other `GET` | a file of the page |
+//!
+//! It reads the servers' folders, so they never wait for it. It listens on loopback. No other web page can use it: that
+//! lacks the token, and has another `Host` or `Origin`.
+
+use crate::accept;
+use crate::host::timed::calendar;
+use crate::operators::recorder::merge::{Merger, beginning};
+use crate::operators::recorder::parts::Folder;
+use crate::operators::recorder::reader::Reader;
+use anyhow::{Context, Result};
+use bytes::Bytes;
+use flotilla_replica::recording::{Header, Record};
+use flotilla_types::{CalendarTime, Duration, NodeId};
+use http_body_util::Full;
+use hyper::header::{CACHE_CONTROL, CONTENT_TYPE, HOST, ORIGIN, X_CONTENT_TYPE_OPTIONS};
+use hyper::server::conn::http1;
+use hyper::service::service_fn;
+use hyper::{Method, Request, Response, StatusCode};
+use hyper_util::rt::{TokioIo, TokioTimer};
+use std::collections::{BTreeMap, VecDeque};
+use std::net::Ipv4Addr;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex};
+use std::{fs, io};
+use tokio::net::TcpListener;
+use tokio::sync::{Semaphore, mpsc};
+
+/// See `build.rs`.
+const BUILT_IN: &[(&str, &[u8])] = &include!(concat!(env!("OUT_DIR"), "/page.rs"));
+
+/// How long a server may take to write a step, and a message to arrive.
+const WRITTEN_WITHIN: Duration = Duration::millis(100);
+const ARRIVED_WITHIN: Duration = Duration::millis(200);
+
+/// How much of the past a new viewer gets.
+const PAST: Duration = Duration::secs(30);
+
+/// One that asks again after more new ones, or after this time, gets a new beginning.
+const MAX_VIEWERS: usize = 4;
+const MAX_ABSENCE: Duration = Duration::secs(120);
+const MAX_CONNECTIONS: usize = 64;
+
+/// The files of the page, by their paths.
+pub struct Page(BTreeMap<String, Bytes>);
+
+impl Page {
+    /// `None` if this build has none.
+    pub fn built_in() -> Option<Page> {
+        let files = BUILT_IN
+            .iter()
+            .map(|(path, bytes)| ((*path).into(), Bytes::from_static(bytes)));
+        Some(Page(files.collect())).filter(|page| !page.0.is_empty())
+    }
+
+    pub fn read(dir: &Path) -> Result<Page> {
+        fn add(files: &mut BTreeMap<String, Bytes>, dir: &Path, prefix: &str) -> io::Result<()> {
+            for entry in fs::read_dir(dir)? {
+                let entry = entry?;
+                let path = format!("{prefix}/{}", entry.file_name().to_string_lossy());
+                match entry.file_type()?.is_dir() {
+                    true => add(files, &entry.path(), &path)?,
+                    false => drop(files.insert(path, fs::read(entry.path())?.into())),
+                }
+            }
+            Ok(())
+        }
+        let mut files = BTreeMap::new();
+        let read = fs::metadata(dir.join("index.html")).and_then(|_| add(&mut files, dir, ""));
+        read.with_context(|| format!("{} is not the built page", dir.display()))?;
+        Ok(Page(files))
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Act {
+    Crash,
+    Pause,
+    Resume,
+    Restart,
+}
+
+/// What has happened to the processes, which they can't record themselves.
+#[derive(Clone, Default)]
+pub struct Happenings(Arc<Mutex<Vec<(NodeId, CalendarTime, Record)>>>);
+
+impl Happenings {
+    pub fn note(&self, node: u16, record: Record) {
+        self.0.lock().expect("nothing panics with the lock").push((
+            NodeId(node.into()),
+            calendar(),
+            record,
+        ));
+    }
+}
+
+pub struct Live {
+    page: Page,
+    port: u16,
+    token: String,
+    /// The folder of each server, and the way to its process.
+    servers: Vec<(PathBuf, mpsc::UnboundedSender<Act>)>,
+    happenings: Happenings,
+    /// The newest last.
+    viewers: Mutex<VecDeque<(String, Viewer)>>,
+}
+
+struct Viewer {
+    readers: Vec<Reader>,
+    merger: Merger,
+    /// Time 0 of its recording. `None` before the first answer.
+    began: Option<CalendarTime>,
+    asked: CalendarTime,
+    happenings: usize,
+}
+
+/// Returns the address of the page. It takes any free port if this one is not.
+pub async fn start(
+    page: Page,
+    port: u16,
+    servers: Vec<(PathBuf, mpsc::UnboundedSender<Act>)>,
+    happenings: Happenings,
+) -> io::Result<String> {
+    let listener = match TcpListener::bind((Ipv4Addr::LOCALHOST, port)).await {
+        Err(_) => TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?,
+        Ok(listener) => listener,
+    };
+    let secret: [u8; 16] = ring::rand::generate(&ring::rand::SystemRandom::new())
+        .map_err(|_| io::Error::other("no random numbers"))?
+        .expose();
+    let (port, token) = (
+        listener.local_addr()?.port(),
+        format!("{:032x}", u128::from_le_bytes(secret)),
+    );
+    let address = format!("http://127.0.0.1:{port}/#live={token}");
+    let live = Arc::new(Live {
+        page,
+        port,
+        token,
+        servers,
+        happenings,
+        viewers: Mutex::default(),
+    });
+    let places = Arc::new(Semaphore::new(MAX_CONNECTIONS));
+    tokio::spawn(async move {
+        loop {
+            let place = Arc::clone(&places).acquire_owned().await;
+            let ((socket, _), live) = (
+                accept::next(&listener, "a browser").await,
+                Arc::clone(&live),
+            );
+            let service = service_fn(move |request| Arc::clone(&live).respond(request));
+            let connection = http1::Builder::new()
+                .timer(TokioTimer::new())
+                .serve_connection(TokioIo::new(socket), service);
+            tokio::spawn(async move { drop((connection.await, place)) });
+        }
+    });
+    Ok(address)
+}
+
+fn content_type(path: &str) -> &'static str {
+    match path.rsplit_once('.').map(|(_, ending)| ending) {
+        Some("html") => "text/html; charset=utf-8",
+        Some("js") => "text/javascript",
+        Some("css") => "text/css",
+        Some("wasm") => "application/wasm",
+        Some("svg") => "image/svg+xml",
+        _ => "application/octet-stream",
+    }
+}
+
+impl Live {
+    fn is_own<B>(&self, request: &Request<B>) -> bool {
+        let header = |name| {
+            request
+                .headers()
+                .get(name)
+                .map(|value| value.to_str().unwrap_or_default())
+        };
+        let host = header(HOST).filter(|host| {
+            ["127.0.0.1", "localhost"]
+                .iter()
+                .any(|name| *host == format!("{name}:{}", self.port))
+        });
+        host.is_some_and(|host| {
+            header(ORIGIN).is_none_or(|origin| origin.strip_prefix("http://") == Some(host))
+        })
+    }
+
+    /// The time that it takes says nothing about the token.
+    fn is_token(&self, given: &str) -> bool {
+        let digest = |text: &str| ring::digest::digest(&ring::digest::SHA256, text.as_bytes());
+        digest(given).as_ref() == digest(&self.token).as_ref()
+    }
+
+    async fn respond<B>(
+        self: Arc<Live>,
+        request: Request<B>,
+    ) -> Result<Response<Full<Bytes>>, hyper::http::Error> {
+        let path = if request.uri().path() == "/" {
+            "/index.html"
+        } else {
+            request.uri().path()
+        };
+        let words = Vec::from_iter(path.split('/').skip(1));
+        let answer: Result<Bytes, (StatusCode, String)> = match (request.method(), &words[..]) {
+            _ if !self.is_own(&request) => Err((
+                StatusCode::FORBIDDEN,
+                "only the page of this address may ask".into(),
+            )),
+            (_, ["live", token, ..]) if !self.is_token(token) => Err((
+                StatusCode::FORBIDDEN,
+                "open the address that `flotilla dev` has printed last".into(),
+            )),
+            (&Method::GET, ["live", _, "frames", viewer]) => {
+                let (live, viewer) = (Arc::clone(&self), (*viewer).to_owned());
+                let frames = tokio::task::spawn_blocking(move || live.frames(viewer))
+                    .await
+                    .unwrap_or_else(|error| Err(error.into()));
+                frames
+                    .map(Bytes::from)
+                    .map_err(|error| (StatusCode::SERVICE_UNAVAILABLE, format!("{error:#}")))
+            }
+            (&Method::POST, ["live", _, act, node]) => {
+                self.act(act, node).map(|()| Bytes::new()).ok_or((
+                    StatusCode::NOT_FOUND,
+                    "there is no such server or action".into(),
+                ))
+            }
+            (method, _) => self
+                .page
+                .0
+                .get(path)
+                .filter(|_| method == Method::GET)
+                .cloned()
+                .ok_or((StatusCode::NOT_FOUND, "there is no such file".into())),
+        };
+        let (status, kind, body) = match answer {
+            Ok(body) => (StatusCode::OK, content_type(path), body),
+            Err((status, why)) => (status, "text/plain; charset=utf-8", why.into()),
+        };
+        let response = Response::builder()
+            .status(status)
+            .header(CONTENT_TYPE, kind);
+        response
+            .header(CACHE_CONTROL, "no-store")
+            .header(X_CONTENT_TYPE_OPTIONS, "nosniff")
+            .body(body.into())
+    }
+
+    fn act(&self, act: &str, node: &str) -> Option<()> {
+        let act = match act {
+            "crash" => Act::Crash,
+            "pause" => Act::Pause,
+            "resume" => Act::Resume,
+            "restart" => Act::Restart,
+            _ => return None,
+        };
+        let (_, process) = self
+            .servers
+            .get(node.parse::<usize>().ok()?.checked_sub(1)?)?;
+        process.send(act).ok()
+    }
+
+    fn frames(&self, name: String) -> Result<Vec<u8>> {
+        let mut viewers = self
+            .viewers
+            .lock()
+            .unwrap_or_else(std::sync::PoisonError::into_inner);
+        let now = calendar();
+        viewers.retain(|(_, viewer)| now.since(viewer.asked) < MAX_ABSENCE);
+        let known = viewers
+            .iter()
+            .position(|(known, _)| *known == name)
+            .and_then(|place| viewers.remove(place));
+        let mut viewer = known.map_or_else(|| self.new_viewer(now), |(_, viewer)| Ok(viewer))?;
+        let frames = viewer.frames(now, &self.happenings)?;
+        viewers.push_back((name, viewer));
+        if viewers.len() > MAX_VIEWERS {
+            viewers.pop_front();
+        }
+        Ok(frames)
+    }
+
+    fn new_viewer(&self, now: CalendarTime) -> Result<Viewer> {
+        let open = |(dir, _): &(PathBuf, _)| {
+            let mut reader = Reader::open(Box::new(Folder::of(dir)))
+                .context("a server records nothing: leave out `record_size=0`")?;
+            reader
+                .skip_to(before(now, PAST))
+                .context("a server's recording has no checkpoint: raise `record_size`")?;
+            Ok(reader)
+        };
+        let readers = self.servers.iter().map(open).collect::<Result<_>>()?;
+        Ok(Viewer {
+            readers,
+            merger: Merger::default(),
+            began: None,
+            asked: now,
+            happenings: 0,
+        })
+    }
+}
+
+fn before(time: CalendarTime, by: Duration) -> CalendarTime {
+    CalendarTime(time.0.saturating_sub(by.0))
+}
+
+impl Viewer {
+    fn frames(&mut self, now: CalendarTime, happenings: &Happenings) -> Result<Vec<u8>> {
+        for (node, time, record) in
+            &happenings.0.lock().expect("nothing panics with the lock")[self.happenings..]
+        {
+            self.merger.push_outside(*node, *time, record);
+            self.happenings += 1;
+        }
+        for reader in &mut self.readers {
+            reader.look()?;
+            while reader.read(&mut self.merger)? {}
+        }
+        let mut out = Vec::new();
+        if self.began.is_none() {
+            let began = self.merger.time_zero(before(now, PAST));
+            let cluster = self
+                .readers
+                .iter()
+                .find_map(Reader::newest)
+                .context("no server has started")?
+                .cluster;
+            out = beginning(&Header {
+                release: env!("CARGO_PKG_VERSION").into(),
+                cluster,
+                servers: self.readers.len() as u32,
+                began,
+            });
+            self.began = Some(began);
+        }
+        self.asked = now;
+        let (began, written) = (self.began.unwrap_or(now), before(now, WRITTEN_WITHIN));
+        // The first answer must have a beginning.
+        let least = if out.is_empty() {
+            began
+        } else {
+            began + Duration::millis(1)
+        };
+        self.merger.order(written.max(least));
+        self.merger.write(
+            (began, before(written, ARRIVED_WITHIN).max(least)),
+            &mut out,
+        );
+        Ok(out)
+    }
+}

@@ -1,0 +1,382 @@
+//! `record save`: one file with what all servers have recorded. And `replay` for such a file.
+
+use super::files::Unfinished;
+use super::operate::fetch;
+use super::program::print;
+use super::progress::Progress;
+use super::remote::{Remote, Target};
+use crate::cluster::note::Report;
+use crate::host::timed::calendar;
+use crate::operators::record::Start;
+use crate::operators::recorder::merge::{Merger, beginning};
+use crate::operators::recorder::parts::Folder;
+use crate::operators::recorder::reader::{Reader, Source};
+use anyhow::{Context, Result, anyhow, bail, ensure};
+use bytes::Bytes;
+use flotilla_raft::EventLevel;
+use flotilla_redis::Value;
+use flotilla_replica::recording::{
+    self, Begin, Header, Record, RecordedScripts, RecordingError, Timed, decode, frame_at,
+};
+use flotilla_replica::{Config, Effects, Replica};
+use flotilla_storage::DirectoryReader;
+use flotilla_types::{CalendarTime, Duration, NodeId};
+use std::collections::BTreeMap;
+use std::io::Write as _;
+use std::net::SocketAddr;
+use std::path::{Path, PathBuf};
+
+/// A server whose process runs, and that has recorded nothing for so long, is paused or hangs.
+const SILENCE: Duration = Duration::secs(2);
+
+/// Zeros make no file longer than this.
+const MAX_FILE_BYTES: u64 = 1 << 32;
+
+impl Source for Remote {
+    fn list(&mut self) -> Result<Vec<(String, u64)>> {
+        let Value::Array(all) = self.ask(&["FLOTILLA", "RECORD"])? else {
+            bail!("this is no server of Flotilla")
+        };
+        let file = |pair: &[Value]| match pair {
+            [Value::Bulk(name), Value::Integer(len)] => {
+                Some((String::from_utf8_lossy(name).into(), *len as u64))
+            }
+            _ => None,
+        };
+        Ok(all.chunks(2).filter_map(file).collect())
+    }
+
+    fn read(&mut self, name: &str, offset: u64, len: u64) -> Result<Bytes> {
+        match self.ask(&[
+            "FLOTILLA",
+            "RECORD",
+            name,
+            &offset.to_string(),
+            &len.min(u32::MAX.into()).to_string(),
+        ])? {
+            Value::Bulk(bytes) => Ok(bytes),
+            _ => bail!("this is no server of Flotilla"),
+        }
+    }
+}
+
+struct Server {
+    reader: Reader,
+    runs: bool,
+    answers: bool,
+    from: String,
+}
+
+/// By server: its recording, or why there is none.
+type Servers = BTreeMap<NodeId, Result<Server>>;
+
+/// Where clients reach it. One that listens on all addresses has the host name that the other servers use.
+fn address_of(report: &Report) -> String {
+    match (
+        report.listen.parse::<SocketAddr>(),
+        report.address.rsplit_once(':'),
+    ) {
+        (Ok(listen), Some((host, _))) if listen.ip().is_unspecified() => {
+            format!("{host}:{}", listen.port())
+        }
+        _ => report.listen.clone(),
+    }
+}
+
+fn ask_cluster(target: &Target) -> Result<Servers> {
+    let mut asked = target.connect()?;
+    let status = fetch(&mut asked)?;
+    let mut asked = Some(asked);
+    let mut open = |report: &Report| {
+        ensure!(!report.listen.is_empty(), "it does not answer");
+        let address = address_of(report);
+        let remote = asked
+            .take_if(|_| report.node == status.asked)
+            .map_or_else(|| target.connect_to(&address), Ok)?;
+        Ok(Server {
+            reader: Reader::open(Box::new(remote))?,
+            runs: true,
+            answers: true,
+            from: address,
+        })
+    };
+    Ok(status
+        .servers
+        .iter()
+        .map(|report| (NodeId(report.node), open(report)))
+        .collect())
+}
+
+/// `dir` is a server's folder, or has such folders, as that of `flotilla dev` does.
+fn read_folders(dir: &Path) -> Result<Vec<Server>> {
+    let inner = std::fs::read_dir(dir)
+        .with_context(|| dir.display().to_string())?
+        .flatten()
+        .map(|entry| entry.path());
+    let open = |dir: PathBuf| {
+        let runs = DirectoryReader::open(&dir)?.holder().is_some();
+        Ok(Server {
+            reader: Reader::open(Box::new(Folder::of(&dir)))?,
+            runs,
+            answers: false,
+            from: dir.display().to_string(),
+        })
+    };
+    let found: Vec<Server> = [dir.into()]
+        .into_iter()
+        .chain(inner)
+        .filter(|dir: &PathBuf| Folder::of(dir).exists())
+        .map(open)
+        .collect::<Result<_>>()?;
+    ensure!(
+        !found.is_empty(),
+        "{} has no recording: give the `dir` of a server that ran with `record_size`",
+        dir.display()
+    );
+    Ok(found)
+}
+
+fn find_servers(target: &Target, folders: &[PathBuf]) -> Result<Servers> {
+    let mut servers = match ask_cluster(target) {
+        Err(error) if folders.is_empty() => {
+            bail!("{error:#}. Ask another server with --address, or read folders with --folder")
+        }
+        asked => asked.unwrap_or_default(),
+    };
+    for folder in folders {
+        for server in read_folders(folder)? {
+            if let Some(node) = server
+                .reader
+                .node()
+                .filter(|node| !matches!(servers.get(node), Some(Ok(_))))
+            {
+                servers.insert(node, Ok(server));
+            }
+        }
+    }
+    Ok(servers)
+}
+
+pub fn save(target: &Target, folders: &[PathBuf], last: Duration, path: &Path) -> Result<()> {
+    let (mut servers, mut new) = (find_servers(target, folders)?, Unfinished::create(path)?);
+    let found = || servers.values().flatten();
+    let mut heads = found().filter_map(|server| Some((server.reader.newest()?, &server.from)));
+    let Some((first, from)) = heads.next() else {
+        let why = servers
+            .iter()
+            .filter_map(|(node, server)| Some(format!("\n{node}: {:#}", server.as_ref().err()?)));
+        bail!("no server has a recording{}", String::from_iter(why));
+    };
+    if let Some((other, elsewhere)) = heads.find(|(head, _)| head.cluster != first.cluster) {
+        bail!(
+            "{from} is of cluster {}, and {elsewhere} of cluster {}",
+            first.cluster,
+            other.cluster
+        );
+    }
+    let newest = found()
+        .filter_map(|server| server.reader.newest())
+        .map(|head| head.calendar)
+        .max();
+    let now = newest
+        .filter(|_| !found().any(|server| server.runs))
+        .unwrap_or_else(calendar);
+    let wanted = CalendarTime(now.0.saturating_sub(last.0));
+    let mut merger = Merger::default();
+    let (said, has_older) = collect(&mut servers, wanted, &mut merger)?;
+    merger.align();
+    let began = merger.time_zero(wanted);
+    let highest = servers
+        .keys()
+        .last()
+        .map_or(1, |node| node.0)
+        .max(merger.highest_server);
+    let mut file = beginning(&Header {
+        release: env!("CARGO_PKG_VERSION").into(),
+        cluster: first.cluster,
+        servers: highest,
+        began,
+    });
+    merger.order_to_end();
+    let end = merger.write((began, CalendarTime(u64::MAX)), &mut file);
+    new.file
+        .write_all(&file)
+        .with_context(|| format!("can't write {}", path.display()))?;
+    new.finish()?;
+    let older = if has_older {
+        " The servers have more: see --last."
+    } else {
+        ""
+    };
+    let opens = match file.len() as u64 + merger.zeros <= recording::MAX_PAGE_BYTES
+        && highest <= recording::MAX_PAGE_SERVERS
+    {
+        true => "Drop it on the page to watch it.",
+        false => {
+            "The page can't open it: it takes at most 300 MB, and servers n1 to n9. Use `flotilla replay`, or save less with --last."
+        }
+    };
+    print(&format!(
+        "{said}{} has {:.1} s of cluster {} in {} bytes.{older}\nIt holds keys and values: guard it like a backup.\n{opens}\n",
+        path.display(),
+        end.0 as f64 / 1e6,
+        first.cluster,
+        file.len()
+    ));
+    Ok(())
+}
+
+/// Returns a line for each server, and whether something older was left out.
+fn collect(
+    servers: &mut Servers,
+    wanted: CalendarTime,
+    merger: &mut Merger,
+) -> Result<(String, bool)> {
+    let (mut said, mut has_older, mut progress, mut any) =
+        (String::new(), false, Progress::new(), false);
+    let looked = calendar();
+    for (node, server) in servers {
+        let first = server
+            .as_mut()
+            .ok()
+            .and_then(|server| server.reader.skip_to(wanted));
+        let (
+            Server {
+                reader,
+                runs,
+                answers,
+                from,
+            },
+            first,
+        ) = match (server, first) {
+            (Ok(server), Some(first)) => (server, first),
+            (Ok(_), None) => {
+                said += &format!(
+                    "{node} is missing: its recording has no checkpoint. Its log says why.\n"
+                );
+                continue;
+            }
+            (Err(error), _) => {
+                said += &format!(
+                    "{node} is missing: {error:#}. Its folder can be read with --folder.\n"
+                );
+                continue;
+            }
+        };
+        has_older |= first.calendar < wanted;
+        while reader.read(merger).with_context(|| {
+            format!("can't read {node}'s recording; if it moved on meanwhile, try again")
+        })? {
+            progress.show(|| format!("{node}: {} MB", reader.bytes / 1_000_000));
+        }
+        said += &format!("{node}: {} bytes from {from}.\n", reader.bytes);
+        any = true;
+        match *runs {
+            true if *answers || reader.latest + SILENCE > looked => {
+                reader.end_run(merger, &Record::End)
+            }
+            true => {}
+            false => reader.end_run(merger, &Record::Killed),
+        }
+    }
+    ensure!(
+        any,
+        "no server has a recording that can be replayed\n{said}"
+    );
+    Ok((said, has_older))
+}
+
+/// Repeats all steps, up to the first difference or damage.
+pub fn replay(file: &[u8]) -> Result<String> {
+    let (header, mut offset) = recording::header(file)?;
+    let (mut replicas, mut scripts, mut steps) = (
+        BTreeMap::<NodeId, (Replica, String)>::new(),
+        RecordedScripts::default(),
+        0,
+    );
+    let mut progress = Progress::new();
+    loop {
+        let so_far = || format!("{steps} steps had the same effects as in the recording, then");
+        let damaged = RecordingError::Damaged {
+            offset: offset as u64,
+        };
+        let read = frame_at(file, offset)
+            .and_then(|(frame, next)| Ok((decode(frame).ok_or(damaged)?, next)));
+        let (
+            Timed {
+                time, node, record, ..
+            },
+            next,
+        ) = read.with_context(so_far)?;
+        let differs = |input: String, release: &str| {
+            let own = env!("CARGO_PKG_VERSION");
+            anyhow!(
+                "{} {node} differs at {time}, with {input}. Release {release} recorded it, and this is {own}",
+                so_far()
+            )
+        };
+        let mut effects = Effects::default();
+        match (record, replicas.get_mut(&node)) {
+            (Record::Step(step), Some((replica, release))) => {
+                scripts.add(&step.scripts);
+                ensure!(
+                    replica.repeat(&step, &scripts, &mut effects),
+                    differs(step.inputs_in_words(), release)
+                );
+                steps += 1;
+            }
+            (Record::Begin(begin), _) => {
+                scripts.add(&begin.step.scripts);
+                let replica = begin_again(&begin, &scripts)
+                    .ok_or_else(|| differs("its beginning".into(), &begin.release))?;
+                replicas.insert(node, (replica, begin.release));
+            }
+            (Record::End, _) => break,
+            _ => {}
+        }
+        offset = next;
+        progress.show_bytes("replaying", offset as u64, file.len() as u64);
+    }
+    let states = replicas.iter().map(|(node, (replica, _))| {
+        format!(
+            "{node} has applied entry {}, and has {} keys.\n",
+            replica.applied(),
+            replica.cache().len()
+        )
+    });
+    Ok(format!(
+        "{steps} steps of cluster {} had the same effects as in the recording.\n{}",
+        header.cluster,
+        String::from_iter(states)
+    ))
+}
+
+fn begin_again(begin: &Begin, scripts: &RecordedScripts) -> Option<Replica> {
+    let files = begin.files.iter().map(|file| {
+        (file.len <= MAX_FILE_BYTES.max(file.bytes.len() as u64))
+            .then(|| (file.name.clone(), file.content()))
+    });
+    let Begin {
+        cluster,
+        node,
+        incarnation,
+        seed,
+        ..
+    } = *begin;
+    let (files, events) = (files.collect::<Option<_>>()?, EventLevel::Rare);
+    let disk = Start {
+        config: Config::default(),
+        cluster,
+        node,
+        incarnation,
+        voters: Vec::new(),
+        seed,
+        at: begin.step.at,
+        events,
+        files,
+    };
+    let mut effects = Effects::default();
+    let replica = begin.replica(&disk, scripts, &mut effects).ok()?;
+    (begin.checkpoint.is_some() || recording::digest(&effects) == begin.step.digest)
+        .then_some(replica)
+}

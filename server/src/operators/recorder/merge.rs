@@ -1,0 +1,349 @@
+//! Brings the records of all servers into one order, on one clock.
+//!
+//! Each server's records begin with the times of its own calendar. If a message would then arrive before it was sent,
+//! its receiver's clock is put forward by as much as that needs, for good. So the common clock follows the one that is
+//! most ahead.
+
+use bytes::Bytes;
+use flotilla_replica::Input;
+use flotilla_replica::recording::{Header, MAGIC, Record, encode, frame, message_key};
+use flotilla_types::{CalendarTime, Instant, NodeId};
+use std::collections::{BTreeMap, HashMap, VecDeque};
+
+/// Sender, receiver and [`message_key`].
+type Key = (NodeId, NodeId, u32);
+
+/// In microseconds. A message that a server sends so soon after a checkpoint may repeat one from before it.
+const EARLY: u64 = 200_000;
+
+#[derive(Clone, Default)]
+pub struct Merger {
+    servers: BTreeMap<NodeId, Server>,
+    /// What happened to servers, as a process beside them saw it.
+    outside: VecDeque<Item>,
+    messages: HashMap<Key, Message>,
+    ordered: VecDeque<Item>,
+    /// How many have left `ordered`.
+    written: usize,
+    latest: u64,
+    /// Bytes at the ends of files that the records leave out.
+    pub zeros: u64,
+    pub highest_server: u32,
+}
+
+#[derive(Clone, Default)]
+struct Server {
+    items: VecDeque<Item>,
+    /// How far its clock is put forward.
+    forward: u64,
+    checkpoint: Option<u64>,
+}
+
+#[derive(Clone)]
+struct Item {
+    node: NodeId,
+    time: u64,
+    record: Bytes,
+    is_start: bool,
+    is_end: bool,
+    received: Vec<Key>,
+    sent: Vec<Key>,
+    delays: Vec<Option<u64>>,
+}
+
+#[derive(Clone, Default)]
+struct Message {
+    /// A record that is not in order yet sends it for the first time.
+    is_awaited: bool,
+    /// Copies in flight: the number of the record, the place among its messages, and its time.
+    copies: Vec<(usize, usize, u64)>,
+}
+
+impl Item {
+    fn new(node: NodeId, time: CalendarTime, record: &Record) -> Item {
+        let step = match record {
+            Record::Step(step) => Some(step),
+            Record::Begin(begin) => Some(&begin.step),
+            _ => None,
+        };
+        let received = step
+            .iter()
+            .flat_map(|step| &step.inputs)
+            .filter_map(|input| match input {
+                Input::Message(envelope) => Some((envelope.from, node, message_key(envelope))),
+                _ => None,
+            });
+        let sent = Vec::from_iter(
+            step.iter()
+                .flat_map(|step| &step.sent)
+                .map(|(to, key)| (node, *to, *key)),
+        );
+        let mut bytes = Vec::new();
+        encode(record, &mut bytes);
+        Item {
+            node,
+            time: time.0,
+            record: bytes.into_boxed_slice().into(),
+            is_start: matches!(record, Record::Begin(begin) if begin.checkpoint.is_none()),
+            is_end: *record == Record::End,
+            received: received.collect(),
+            delays: vec![None; sent.len()],
+            sent,
+        }
+    }
+}
+
+impl Merger {
+    /// In the order of that server. The first [`Record::End`] ends the whole recording.
+    pub fn push(&mut self, node: NodeId, time: CalendarTime, record: &Record) {
+        let (server, item) = (
+            self.servers.entry(node).or_default(),
+            Item::new(node, time, record),
+        );
+        if let Record::Begin(begin) = record {
+            self.zeros += begin
+                .files
+                .iter()
+                .map(|file| file.len - file.bytes.len() as u64)
+                .sum::<u64>();
+            self.highest_server = begin
+                .voters
+                .iter()
+                .chain([&node])
+                .map(|node| node.0)
+                .fold(self.highest_server, u32::max);
+            server.checkpoint = begin.checkpoint.as_ref().map(|_| time.0);
+        }
+        let is_awaited = server.checkpoint.is_none_or(|began| time.0 > began + EARLY);
+        for key in &item.sent {
+            self.messages.entry(*key).or_insert(Message {
+                is_awaited,
+                copies: Vec::new(),
+            });
+        }
+        server.items.push_back(item);
+    }
+
+    /// In the order of time.
+    pub fn push_outside(&mut self, node: NodeId, time: CalendarTime, record: &Record) {
+        self.outside.push_back(Item::new(node, time, record));
+    }
+
+    /// Puts each clock forward from the beginning by what it will need in the end.
+    pub fn align(&mut self) {
+        let mut trial = self.clone();
+        trial.order(CalendarTime(u64::MAX));
+        for (server, tried) in self.servers.values_mut().zip(trial.servers.values()) {
+            server.forward = tried.forward;
+        }
+    }
+
+    /// Time 0 of a recording that should begin at `wanted`, or later: before the first record if that is a start, or
+    /// else when most servers are recorded. Before any record is ordered.
+    pub fn time_zero(&self, wanted: CalendarTime) -> CalendarTime {
+        let firsts = self.servers.values().filter_map(|server| {
+            server
+                .items
+                .front()
+                .map(|first| (first.time + server.forward, first.is_start))
+        });
+        let mut firsts = Vec::from_iter(firsts);
+        firsts.sort_unstable();
+        let zero = match firsts.first() {
+            Some((first, true)) => first.saturating_sub(1_000),
+            _ => firsts.get(firsts.len() / 2).map_or(0, |(time, _)| *time),
+        };
+        wanted.max(CalendarTime(zero))
+    }
+
+    pub fn order_to_end(&mut self) {
+        self.order(CalendarTime(u64::MAX));
+        self.add(Item::new(
+            NodeId(1),
+            CalendarTime(self.latest),
+            &Record::End,
+        ));
+    }
+
+    /// Orders the records up to this time. No earlier ones should be pushed afterwards.
+    pub fn order(&mut self, until: CalendarTime) {
+        loop {
+            let heads = self.servers.iter().filter_map(|(node, server)| {
+                let item = server.items.front()?;
+                let waits = item.received.iter().any(|key| {
+                    self.messages
+                        .get(key)
+                        .is_some_and(|message| message.is_awaited)
+                });
+                Some((waits, item.time + server.forward, *node))
+            });
+            // If all wait, two messages look alike, and the earliest goes on.
+            let next = heads.filter(|(_, time, _)| *time <= until.0).min();
+            let limit = next.map_or(until.0, |(_, time, _)| time);
+            while self.outside.front().is_some_and(|item| item.time < limit) {
+                let item = self.outside.pop_front();
+                item.into_iter().for_each(|item| self.add(item));
+            }
+            let Some((_, time, node)) = next else { return };
+            let server = self.servers.entry(node).or_default();
+            let Some(mut item) = server.items.pop_front() else {
+                return;
+            };
+            // Of equal messages, the earlier ones were probably lost.
+            let copies = Vec::from_iter(
+                item.received
+                    .iter()
+                    .filter_map(|key| self.messages.get_mut(key)?.copies.pop()),
+            );
+            let arrived = copies
+                .iter()
+                .map(|(_, _, sent)| sent + 1)
+                .fold(time, u64::max);
+            server.forward += arrived - time;
+            item.time = arrived.max(self.latest);
+            for (number, place, sent) in copies {
+                if let Some(sender) = number
+                    .checked_sub(self.written)
+                    .and_then(|at| self.ordered.get_mut(at))
+                {
+                    sender.delays[place] = Some(item.time - sent);
+                }
+            }
+            self.add(item);
+        }
+    }
+
+    fn add(&mut self, mut item: Item) {
+        item.time = item.time.max(self.latest);
+        self.latest = item.time;
+        for (place, key) in std::mem::take(&mut item.sent).into_iter().enumerate() {
+            let message = self.messages.entry(key).or_default();
+            message.is_awaited = false;
+            message
+                .copies
+                .push((self.written + self.ordered.len(), place, item.time));
+        }
+        item.received = Vec::new();
+        self.ordered.push_back(item);
+    }
+
+    /// Appends the frames of the ordered records up to `until`, or up to the end. Returns the time of the last one.
+    pub fn write(
+        &mut self,
+        (began, until): (CalendarTime, CalendarTime),
+        out: &mut Vec<u8>,
+    ) -> Instant {
+        let mut time = Instant::ZERO;
+        while self
+            .ordered
+            .front()
+            .is_some_and(|item| item.time <= until.0)
+            && let Some(item) = self.ordered.pop_front()
+        {
+            self.written += 1;
+            // The end leaves time for the last answers.
+            time = Instant(item.time.saturating_sub(began.0) + if item.is_end { 1_000 } else { 0 });
+            // The fields of a `Timed`.
+            frame(out, |out| {
+                encode(&(time, item.node, &item.delays), out);
+                out.extend_from_slice(&item.record);
+            });
+            if item.is_end {
+                self.ordered.clear();
+            }
+        }
+        time
+    }
+}
+
+/// What a file has before its records.
+pub fn beginning(header: &Header) -> Vec<u8> {
+    let mut out = MAGIC.to_vec();
+    frame(&mut out, |out| encode(header, out));
+    out
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use flotilla_raft::{Message, TimeoutNow};
+    use flotilla_replica::Envelope;
+    use flotilla_replica::recording::{Step, Timed, decode, frame_at};
+    use flotilla_types::{ClusterId, Incarnation, Term};
+
+    fn envelope(from: u32, to: u32, term: u64) -> Envelope {
+        Envelope {
+            cluster: ClusterId(1),
+            from: NodeId(from),
+            from_incarnation: Incarnation::FIRST,
+            to: NodeId(to),
+            to_incarnation: Incarnation::FIRST,
+            message: Message::TimeoutNow(TimeoutNow { term: Term(term) }),
+        }
+    }
+
+    /// n1 and n2 send a message to and fro, which takes 100 µs. n2's clock is wrong by `skew(time)`.
+    fn merged(skew: impl Fn(u64) -> i64) -> Vec<Timed> {
+        let mut merger = Merger::default();
+        for turn in 0..1_000 {
+            let (node, other, time) = (
+                turn as u32 % 2 + 1,
+                2 - turn as u32 % 2,
+                10_000_000 + 100 * turn,
+            );
+            let inputs =
+                Vec::from_iter((turn > 0).then(|| Input::Message(envelope(other, node, turn - 1))));
+            let sent = vec![(NodeId(other), message_key(&envelope(node, other, turn)))];
+            let time = time.saturating_add_signed(if node == 2 { skew(turn) } else { 0 });
+            merger.push(
+                NodeId(node),
+                CalendarTime(time),
+                &Record::Step(Step {
+                    inputs,
+                    sent,
+                    ..Step::default()
+                }),
+            );
+        }
+        merger.align();
+        merger.order(CalendarTime(u64::MAX));
+        let (mut file, mut offset, mut all) = (Vec::new(), 0, Vec::new());
+        merger.write((CalendarTime(0), CalendarTime(u64::MAX)), &mut file);
+        while let Ok((frame, next)) = frame_at(&file, offset) {
+            all.extend(decode::<Timed>(frame));
+            offset = next;
+        }
+        all
+    }
+
+    #[test]
+    fn no_message_arrives_before_it_was_sent_whatever_the_clocks_show() {
+        let skews: [&dyn Fn(u64) -> i64; 5] = [
+            &|_| 0,
+            &|_| 5_000_000,
+            &|_| -5_000_000,
+            &|turn| turn as i64,
+            &|turn| -(turn as i64),
+        ];
+        for skew in skews {
+            let all = merged(skew);
+            assert_eq!(all.len(), 1_000);
+            for pair in all.windows(2) {
+                let delay = pair[1].time.0 - pair[0].time.0;
+                assert_ne!(pair[0].node, pair[1].node);
+                assert_eq!(pair[0].delays, [Some(delay)]);
+                assert!((1..2_000).contains(&delay), "{delay}");
+            }
+        }
+    }
+
+    #[test]
+    fn clocks_that_agree_stay_as_they_are() {
+        assert!(
+            merged(|_| 0)
+                .iter()
+                .zip(0..)
+                .all(|(timed, turn)| timed.time.0 == 10_000_000 + 100 * turn)
+        );
+    }
+}

@@ -1,0 +1,170 @@
+//! The folder of the flight recorder. Part 17 is these files:
+//!
+//! | name | content |
+//! |---|---|
+//! | `00000017.steps` | frames: a [`Head`], and each `Step`. A kill may leave the last one unfinished |
+//! | `00000017.begin` | one frame: a [`Begin`], whose files have only names and lengths. It may be missing |
+//! | `00000017.file.NAME` | each of those files |
+
+use crate::cli::files::replace;
+use bytes::Bytes;
+use flotilla_redis::{Error, Outcome, Value, integer};
+use flotilla_replica::recording::{Begin, encode, frame};
+use flotilla_types::{CalendarTime, ClusterId, Instant, NodeId};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+use std::fmt::{self, Display};
+use std::fs::{self, DirBuilder, File};
+use std::io::{self, Read as _, Seek as _, SeekFrom};
+use std::path::{Path, PathBuf};
+
+pub const FORMAT: u8 = 1;
+
+/// The most that a server sends in one reply.
+pub const PIECE_BYTES: u64 = 1 << 20;
+
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub struct Head {
+    pub format: u8,
+    pub cluster: ClusterId,
+    pub node: NodeId,
+    /// Differs for each start.
+    pub run: u64,
+    pub is_start: bool,
+    /// The server's two clocks at the same moment.
+    pub at: Instant,
+    pub calendar: CalendarTime,
+}
+
+#[derive(Clone, Debug)]
+pub struct Folder(PathBuf);
+
+impl Display for Folder {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.display().fmt(f)
+    }
+}
+
+pub fn name(number: u64, ending: &str) -> String {
+    format!("{number:08}.{ending}")
+}
+
+/// The number of the part, and the ending.
+pub fn split(name: &str) -> Option<(u64, &str)> {
+    let (number, ending) = name.split_once('.')?;
+    let is_plain = ending
+        .bytes()
+        .all(|byte| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte));
+    Some((number.parse().ok().filter(|_| is_plain)?, ending))
+}
+
+impl Folder {
+    /// `dir` is a server's folder.
+    pub fn of(dir: &Path) -> Folder {
+        Folder(dir.join("recording"))
+    }
+
+    pub fn exists(&self) -> bool {
+        self.0.is_dir()
+    }
+
+    /// Returns the number of the last part.
+    pub(super) fn create(&self) -> io::Result<u64> {
+        let mut builder = DirBuilder::new();
+        #[cfg(unix)]
+        std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700);
+        builder.recursive(true).create(&self.0)?;
+        Ok(self
+            .list()?
+            .iter()
+            .filter_map(|(name, _)| Some(split(name)?.0))
+            .max()
+            .unwrap_or(0))
+    }
+
+    pub(super) fn steps(&self, number: u64) -> PathBuf {
+        self.0.join(name(number, "steps"))
+    }
+
+    /// Not every file system has hard links.
+    pub(super) fn keep(&self, number: u64, path: &Path, file: &str) -> io::Result<()> {
+        let kept = self.0.join(name(number, &format!("file.{file}")));
+        fs::hard_link(path, &kept).or_else(|_| fs::copy(path, &kept).map(drop))
+    }
+
+    pub(super) fn write_begin(&self, number: u64, begin: &Begin) -> io::Result<()> {
+        let mut bytes = Vec::new();
+        frame(&mut bytes, |out| encode(begin, out));
+        replace(&self.0.join(name(number, "begin")), &bytes)
+            .map_err(|error| io::Error::other(error.root_cause().to_string()))
+    }
+
+    /// Removes the oldest parts, but never the newest. A file that several keep counts once.
+    pub(super) fn shrink_to(&self, max: u64) {
+        let mut files = self.list().unwrap_or_default();
+        files.sort_by_key(|(name, _)| split(name).map(|(number, _)| std::cmp::Reverse(number)));
+        let (mut kept, mut bytes, mut newest, mut too_old) = (BTreeSet::new(), 0, None, None);
+        for (name, len) in &files {
+            let Some((number, ending)) = split(name) else {
+                continue;
+            };
+            if !ending.starts_with("file.") || kept.insert(ending) {
+                bytes += len;
+            }
+            if *newest.get_or_insert(number) != number && bytes > max {
+                too_old = Some(number);
+                break;
+            }
+        }
+        for (name, _) in files
+            .iter()
+            .filter(|(name, _)| split(name).map(|(number, _)| number) <= too_old)
+        {
+            let _ = fs::remove_file(self.0.join(name));
+        }
+    }
+
+    /// Names and lengths.
+    pub fn list(&self) -> io::Result<Vec<(String, u64)>> {
+        let entries = fs::read_dir(&self.0)?.flatten();
+        let files = entries.filter_map(|entry| {
+            Some((
+                entry.file_name().into_string().ok()?,
+                entry.metadata().ok()?.len(),
+            ))
+        });
+        Ok(files.filter(|(name, _)| split(name).is_some()).collect())
+    }
+
+    /// At most [`PIECE_BYTES`].
+    pub fn read(&self, name: &str, offset: u64, len: u64) -> io::Result<Bytes> {
+        split(name).ok_or(io::ErrorKind::NotFound)?;
+        let (mut file, mut bytes) = (File::open(self.0.join(name))?, Vec::new());
+        file.seek(SeekFrom::Start(offset))?;
+        file.take(len.min(PIECE_BYTES)).read_to_end(&mut bytes)?;
+        Ok(bytes.into())
+    }
+
+    /// `FLOTILLA RECORD` lists the files, and `FLOTILLA RECORD name offset length` reads one.
+    pub fn command(&self, args: &[Bytes]) -> Outcome {
+        let failed = |error| Error::new(format_args!("can't read {self}: {error}"));
+        match args {
+            [] if !self.exists() => Err(Error::new("it records nothing: set `record_size`")),
+            [] => Ok(self
+                .list()
+                .map_err(failed)?
+                .into_iter()
+                .flat_map(|(name, len)| [Value::text(name), (len as i64).into()])
+                .collect()),
+            [name, offset, len] => {
+                let read = self.read(
+                    &String::from_utf8_lossy(name),
+                    integer(offset)? as u64,
+                    integer(len)? as u64,
+                );
+                read.map(Value::Bulk).map_err(failed)
+            }
+            _ => Err(Error::syntax()),
+        }
+    }
+}

@@ -1,0 +1,419 @@
+//! The run on the screen, and the lists that the page needs.
+
+use crate::{memory, to_js};
+use flotilla_core::sim::{Action, Operation, Recording, Scenario};
+use flotilla_core::types::Instant;
+use flotilla_core::view::{
+    EventFilter, HistoryQuery, Look, ScenarioInfo, Session, SettingChange, SettingRefusal, Stops,
+    WindowQuery,
+};
+use js_sys::Error;
+use wasm_bindgen::JsCast;
+use wasm_bindgen::prelude::{JsError, JsValue, wasm_bindgen};
+
+/// TypeScript's view of `sim::Action`: the types of actions and operations are generated, and a
+/// request names its client beside them.
+#[wasm_bindgen(typescript_custom_section)]
+const ACTION: &str = "export type Action = WorldAction | ({ client: ClientId } & Operation);";
+
+#[wasm_bindgen]
+pub struct Playground(Session);
+
+/// The scenarios of the menu.
+#[wasm_bindgen(unchecked_return_type = "ScenarioInfo[]")]
+pub fn scenarios() -> Result<JsValue, JsError> {
+    let all: Vec<ScenarioInfo> = crate::scenarios::infos()?;
+    to_js(&all)
+}
+
+/// What a client can be asked to do, with the fields, for forms.
+#[wasm_bindgen(unchecked_return_type = "Verb[]")]
+pub fn requests() -> Result<JsValue, JsError> {
+    to_js(&Operation::verbs())
+}
+
+/// The file of a scenario from the menu.
+#[wasm_bindgen(js_name = scenarioText)]
+pub fn scenario_text(id: &str) -> Result<String, JsError> {
+    let found = crate::scenarios::ALL.iter().find(|file| file.id == id);
+    found.map(|file| file.text.to_string()).ok_or_else(|| {
+        let names: Vec<&str> = crate::scenarios::ALL.iter().map(|file| file.id).collect();
+        let names = names.join(", ");
+        JsError::new(&format!(
+            "there is no scenario {id:?}. Choose one of {names}"
+        ))
+    })
+}
+
+/// Adds an action to a scenario file without running it. The page uses this to save what made the
+/// core panic.
+#[wasm_bindgen(js_name = withAction)]
+pub fn with_action(
+    scenario: &str,
+    time: f64,
+    #[wasm_bindgen(unchecked_param_type = "Action")] action: JsValue,
+) -> Result<String, JsError> {
+    let action: Action = serde_wasm_bindgen::from_value(action)?;
+    let scenario = Scenario::parse(scenario)?;
+    Ok(scenario.with_action(instant(time), action)?.to_toml())
+}
+
+/// A random seed, below 2^53.
+#[wasm_bindgen(js_name = freshSeed)]
+pub fn fresh_seed() -> Result<f64, JsValue> {
+    let global = js_sys::global();
+    let crypto = js_sys::Reflect::get(&global, &JsValue::from_str("crypto"))?;
+    let crypto: web_sys::Crypto = crypto
+        .dyn_into()
+        .map_err(|_| Error::new("this browser has no crypto.getRandomValues"))?;
+    let bytes = js_sys::Uint8Array::new_with_length(8);
+    crypto.get_random_values_with_array_buffer_view(&bytes)?;
+    let mut seed = [0; 8];
+    bytes.copy_to(&mut seed);
+    Ok((u64::from_le_bytes(seed) >> 11) as f64)
+}
+
+#[wasm_bindgen]
+impl Playground {
+    #[wasm_bindgen(constructor)]
+    pub fn new(scenario: &str) -> Result<Playground, JsError> {
+        Ok(Playground(Session::parse(scenario)?))
+    }
+
+    /// Opens a file of `flotilla record save`, or the first frames of a live cluster.
+    #[wasm_bindgen(js_name = fromRecording)]
+    pub fn from_recording(file: Vec<u8>, is_live: bool) -> Result<Playground, JsError> {
+        let open = if is_live {
+            Recording::open_live
+        } else {
+            Recording::open
+        };
+        Ok(Playground(Session::recorded(open(&file.into())?)))
+    }
+
+    #[wasm_bindgen(js_name = extendRecording)]
+    pub fn extend_recording(&mut self, frames: Vec<u8>) -> Result<(), JsError> {
+        Ok(self.0.extend_recording(&frames.into())?)
+    }
+
+    #[wasm_bindgen(unchecked_return_type = "RecordingView | null")]
+    pub fn recording(&self) -> Result<JsValue, JsError> {
+        to_js(&self.0.recording())
+    }
+
+    #[wasm_bindgen(js_name = commandsOn, unchecked_return_type = "CommandView[]")]
+    pub fn commands_on(&self, key: &str, max: u32) -> Result<JsValue, JsError> {
+        to_js(&self.0.commands_on(key, max as usize))
+    }
+
+    #[wasm_bindgen(unchecked_return_type = "ScenarioView")]
+    pub fn scenario(&self) -> Result<JsValue, JsError> {
+        to_js(&self.0.scenario())
+    }
+
+    /// A `PageUpdate` as JSON text: a text crosses from a worker to the page faster than thousands
+    /// of objects. `Look` of the core describes what it is given.
+    pub fn update(
+        &mut self,
+        max_details: u32,
+        message: Option<f64>,
+        server: Option<u32>,
+        glance: Option<bool>,
+    ) -> Result<String, JsError> {
+        let update = self.0.update(&Look {
+            servers: max_details as usize,
+            server,
+            message: message.map(|id| id as u64),
+            glance: glance.unwrap_or(false),
+        });
+        Ok(serde_json::to_string(&update)?)
+    }
+
+    /// A `LogsView` as JSON text.
+    pub fn logs(&mut self) -> Result<String, JsError> {
+        Ok(serde_json::to_string(&self.0.logs())?)
+    }
+
+    /// Like every method with `max_steps`, returns whether it is done. If not, call it again.
+    #[wasm_bindgen(js_name = runUntil)]
+    pub fn run_until(&mut self, time: f64, max_steps: u32) -> bool {
+        self.make_room();
+        self.0.run_until(instant(time), u64::from(max_steps))
+    }
+
+    #[wasm_bindgen(js_name = runUntilMessage)]
+    pub fn run_until_message(&mut self, time: f64, max_steps: u32) -> bool {
+        self.make_room();
+        self.0
+            .run_until_message(instant(time), u64::from(max_steps))
+    }
+
+    #[wasm_bindgen(js_name = runUntilStop)]
+    pub fn run_until_stop(
+        &mut self,
+        time: f64,
+        #[wasm_bindgen(unchecked_param_type = "Stops")] stops: JsValue,
+        max_steps: u32,
+    ) -> Result<bool, JsError> {
+        let stops: Stops = serde_wasm_bindgen::from_value(stops)?;
+        self.make_room();
+        Ok(self
+            .0
+            .run_until_stop(instant(time), stops, u64::from(max_steps)))
+    }
+
+    #[wasm_bindgen(js_name = stepForward)]
+    pub fn step_forward(&mut self) -> bool {
+        self.0.step_forward()
+    }
+
+    #[wasm_bindgen(js_name = stepBack)]
+    pub fn step_back(&mut self) -> bool {
+        self.0.step_back()
+    }
+
+    pub fn seek(&mut self, time: f64, max_steps: u32) {
+        self.make_room();
+        self.0.seek(instant(time), u64::from(max_steps));
+    }
+
+    /// Goes to any moment in parts; until it is done, the moment shown is one on the way.
+    #[wasm_bindgen(js_name = goTowards)]
+    pub fn go_towards(&mut self, time: f64, max_steps: u32) -> bool {
+        self.make_room();
+        self.0.go_towards(instant(time), u64::from(max_steps))
+    }
+
+    #[wasm_bindgen(js_name = goToStep)]
+    pub fn go_to_step(&mut self, number: f64) {
+        self.0.go_to_step(number as u64);
+    }
+
+    /// When it is done, `searchResult` says what was found.
+    #[wasm_bindgen(js_name = seekNext)]
+    pub fn seek_next(
+        &mut self,
+        #[wasm_bindgen(unchecked_param_type = "EventFilter")] filter: JsValue,
+        max_steps: u32,
+    ) -> Result<bool, JsError> {
+        let filter: EventFilter = serde_wasm_bindgen::from_value(filter)?;
+        self.make_room();
+        Ok(self.0.seek_next(filter, u64::from(max_steps)))
+    }
+
+    #[wasm_bindgen(js_name = seekPrevious)]
+    pub fn seek_previous(
+        &mut self,
+        #[wasm_bindgen(unchecked_param_type = "EventFilter")] filter: JsValue,
+        max_steps: u32,
+    ) -> Result<bool, JsError> {
+        let filter: EventFilter = serde_wasm_bindgen::from_value(filter)?;
+        self.make_room();
+        Ok(self.0.seek_previous(filter, u64::from(max_steps)))
+    }
+
+    #[wasm_bindgen(js_name = runUntilIdle)]
+    pub fn run_until_idle(&mut self, max_steps: u32) -> bool {
+        self.make_room();
+        self.0.run_until_idle(u64::from(max_steps))
+    }
+
+    #[wasm_bindgen(js_name = searchResult, unchecked_return_type = "SearchResult | undefined")]
+    pub fn search_result(&self) -> Result<JsValue, JsError> {
+        to_js(&self.0.search_result())
+    }
+
+    #[wasm_bindgen(unchecked_return_type = "BranchView[]")]
+    pub fn branches(&self) -> Result<JsValue, JsError> {
+        to_js(&self.0.branches())
+    }
+
+    #[wasm_bindgen(js_name = switchBranch, unchecked_return_type = "BranchView")]
+    pub fn switch_branch(&mut self, id: u32) -> Result<JsValue, JsError> {
+        to_js(&self.0.switch_branch(id)?)
+    }
+
+    #[wasm_bindgen(js_name = renameBranch)]
+    pub fn rename_branch(&mut self, id: u32, name: &str) -> Result<(), JsError> {
+        Ok(self.0.rename_branch(id, name)?)
+    }
+
+    #[wasm_bindgen(js_name = deleteBranch)]
+    pub fn delete_branch(&mut self, id: u32) -> Result<(), JsError> {
+        Ok(self.0.delete_branch(id)?)
+    }
+
+    pub fn compare(&mut self, id: u32, max_steps: u32) -> Result<bool, JsError> {
+        Ok(self.0.compare(id, u64::from(max_steps))?)
+    }
+
+    #[wasm_bindgen(js_name = branchComparison, unchecked_return_type = "BranchComparison | undefined")]
+    pub fn branch_comparison(&self) -> Result<JsValue, JsError> {
+        to_js(&self.0.branch_comparison())
+    }
+
+    pub fn act(
+        &mut self,
+        #[wasm_bindgen(unchecked_param_type = "Action")] action: JsValue,
+    ) -> Result<Option<String>, JsError> {
+        let action: Action = serde_wasm_bindgen::from_value(action)?;
+        Ok(self.0.act(action)?)
+    }
+
+    #[wasm_bindgen(js_name = removeAction)]
+    pub fn remove_action(&mut self, id: u32) -> Result<String, JsError> {
+        Ok(self.0.remove_action(id)?)
+    }
+
+    #[wasm_bindgen(js_name = moveAction)]
+    pub fn move_action(&mut self, id: u32, time: f64) -> Result<Option<String>, JsError> {
+        Ok(self.0.move_action(id, instant(time))?)
+    }
+
+    #[wasm_bindgen(unchecked_return_type = "SeriesView")]
+    pub fn series(&self) -> Result<JsValue, JsError> {
+        to_js(&self.0.series())
+    }
+
+    #[wasm_bindgen(unchecked_return_type = "ComparisonView")]
+    pub fn comparison(&self) -> Result<JsValue, JsError> {
+        to_js(&self.0.comparison())
+    }
+
+    #[wasm_bindgen(js_name = cacheEntries, unchecked_return_type = "CacheEntryView[]")]
+    pub fn cache_entries(&self, server: u32) -> Result<JsValue, JsError> {
+        to_js(&self.0.cache_entries(server))
+    }
+
+    #[wasm_bindgen(unchecked_return_type = "MessageDetail | undefined")]
+    pub fn message(&self, id: f64) -> Result<JsValue, JsError> {
+        to_js(&self.0.message(id as u64))
+    }
+
+    #[wasm_bindgen(unchecked_return_type = "WhyView | undefined")]
+    pub fn why(&self, event: f64, max_causes: u32) -> Result<JsValue, JsError> {
+        to_js(&self.0.why(event as u64, max_causes as usize))
+    }
+
+    #[must_use]
+    #[wasm_bindgen(js_name = commitOf)]
+    pub fn commit_of(&self, entry: f64) -> Option<f64> {
+        self.0.commit_of(entry as u64).map(|event| event as f64)
+    }
+
+    #[wasm_bindgen(unchecked_return_type = "WindowView")]
+    pub fn window(
+        &mut self,
+        #[wasm_bindgen(unchecked_param_type = "WindowQuery")] query: JsValue,
+    ) -> Result<JsValue, JsError> {
+        let query: WindowQuery = serde_wasm_bindgen::from_value(query)?;
+        to_js(&self.0.window(&query))
+    }
+
+    #[wasm_bindgen(js_name = traceJsonLines, unchecked_return_type = "ExportView")]
+    pub fn trace_json_lines(&self, after: f64, upto: f64) -> Result<JsValue, JsError> {
+        to_js(&self.0.trace_json_lines(after as u64, upto as u64))
+    }
+
+    #[wasm_bindgen(js_name = stepEvents, unchecked_return_type = "EventView[]")]
+    pub fn step_events(&self, step: f64) -> Result<JsValue, JsError> {
+        to_js(&self.0.step_events(step as u64))
+    }
+
+    #[must_use]
+    pub fn toml(&self) -> String {
+        self.0.toml()
+    }
+
+    #[wasm_bindgen(js_name = asTest, unchecked_return_type = "SavedTest")]
+    pub fn as_test(&self) -> Result<JsValue, JsError> {
+        to_js(&self.0.as_test()?)
+    }
+
+    pub fn reseed(&mut self, seed: f64) -> Result<(), JsError> {
+        if seed.fract() != 0.0 || seed < 0.0 {
+            let wrong = format!("seed is {seed}, but must be a whole number from 0");
+            return Err(JsError::new(&wrong));
+        }
+        Ok(self.0.reseed(seed as u64)?)
+    }
+
+    #[wasm_bindgen(unchecked_return_type = "SettingsTable[]")]
+    pub fn settings(&self) -> Result<JsValue, JsError> {
+        to_js(&self.0.settings())
+    }
+
+    /// Returns a refusal instead of throwing it; the run then stays as it is.
+    #[wasm_bindgen(unchecked_return_type = "SettingRefusal | undefined")]
+    pub fn configure(
+        &mut self,
+        #[wasm_bindgen(unchecked_param_type = "SettingChange[]")] changes: JsValue,
+    ) -> Result<JsValue, JsError> {
+        let changes: Vec<SettingChange> = serde_wasm_bindgen::from_value(changes)?;
+        let refused = self.0.configure(&changes).err();
+        to_js(&refused.map(SettingRefusal::from))
+    }
+
+    #[wasm_bindgen(js_name = setMutants)]
+    pub fn set_mutants(&mut self, names: Vec<String>) -> Result<(), JsError> {
+        Ok(self.0.set_mutants(&names)?)
+    }
+
+    #[wasm_bindgen(js_name = trustSnapshots)]
+    pub fn trust_snapshots(&mut self, trust: bool) -> Result<String, JsError> {
+        Ok(self.0.trust_snapshots(trust)?)
+    }
+
+    #[wasm_bindgen(unchecked_return_type = "HistoryView")]
+    pub fn history(
+        &mut self,
+        #[wasm_bindgen(unchecked_param_type = "HistoryQuery")] query: JsValue,
+    ) -> Result<JsValue, JsError> {
+        let query: HistoryQuery = serde_wasm_bindgen::from_value(query)?;
+        to_js(&self.0.history(&query))
+    }
+
+    /// In hexadecimal.
+    #[must_use]
+    pub fn fingerprint(&self) -> String {
+        format!("{:016x}", self.0.fingerprint())
+    }
+}
+
+impl Playground {
+    /// Before work that takes memory.
+    fn make_room(&mut self) {
+        memory::make_room();
+        if memory::is_plenty() {
+            self.0.save_memory();
+        }
+    }
+}
+
+fn instant(us: f64) -> Instant {
+    Instant(us as u64)
+}
+
+/// The checks, in the order of `Frame.checks`.
+#[wasm_bindgen(unchecked_return_type = "CheckInfo[]")]
+pub fn checks() -> Result<JsValue, JsError> {
+    to_js(&flotilla_core::view::checks())
+}
+
+/// The known bugs.
+#[wasm_bindgen(unchecked_return_type = "MutantInfo[]")]
+pub fn mutants() -> Result<JsValue, JsError> {
+    to_js(&flotilla_core::view::mutants())
+}
+
+/// Which kinds of faults the search can inject.
+#[wasm_bindgen(unchecked_return_type = "ModeInfo[]")]
+pub fn modes() -> Result<JsValue, JsError> {
+    to_js(&flotilla_core::view::modes())
+}
+
+/// The situations that `SearchReport.coverage` counts, in its order.
+#[wasm_bindgen(unchecked_return_type = "string[]")]
+pub fn coverage() -> Result<JsValue, JsError> {
+    to_js(&flotilla_core::view::coverage())
+}
