@@ -22,6 +22,12 @@ jobs:
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --target wasm32-unknown-unknown --component rustfmt,clippy
       - run: sudo apt-get update && sudo apt-get install --yes python3-venv redis-tools
       - run: cargo xtask test
+      # The tests have built the page.
+      - uses: actions/upload-artifact@v4
+        with:
+          name: page
+          path: dist
+          if-no-files-found: error
 
   build:
     needs: test
@@ -37,11 +43,16 @@ jobs:
     timeout-minutes: 60
     env:
       TARGET: ${{ matrix.target }}
+      FLOTILLA_PAGE: ${{ github.workspace }}/dist
       CARGO_PROFILE_RELEASE_DEBUG: "false"
       CARGO_PROFILE_RELEASE_STRIP: symbols
     steps:
       - uses: actions/checkout@v5
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --target "$TARGET"
+      - uses: actions/download-artifact@v5
+        with:
+          name: page
+          path: dist
       - run: cargo build --release --locked --package flotilla --bin flotilla --target "$TARGET"
       - name: Start and pack the binary
         run: |
@@ -65,6 +76,7 @@ jobs:
     steps:
       - uses: actions/download-artifact@v5
         with:
+          pattern: "*-*"
           merge-multiple: true
       - run: sha256sum flotilla-*.tar.gz > SHA256SUMS
       - run: gh release create "$GITHUB_REF_NAME" --verify-tag --notes "CHANGELOG.md lists the changes." flotilla-*.tar.gz SHA256SUMS

@@ -2,12 +2,13 @@
  * Measures the built page in headless Chromium, beside what it aims at: `cargo xtask bench page`.
  * BENCH_MINUTES says for how long memory is watched.
  */
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { type Browser, type CDPSession, expect, type Page, test } from '@playwright/test';
 import { ADDRESS } from './browser';
 import { CROWD, scenario as choose, open as visit } from './cluster';
+import { RealCluster } from './real';
 
 const MINUTES = Number(process.env.BENCH_MINUTES ?? '1');
 const SITE = join(import.meta.dirname, '../../dist');
@@ -76,7 +77,8 @@ test.describe.configure({ mode: 'serial' });
 test.setTimeout((MINUTES + 8) * 60_000);
 
 test('size of the core', () => {
-  const name = readdirSync(join(SITE, 'assets')).find((name) => /^flotilla_web.*\.wasm$/.test(name)) ?? '';
+  const name =
+    readdirSync(join(SITE, 'assets')).find((name) => /^flotilla_web.*\.wasm$/.test(name)) ?? '';
   const file = readFileSync(join(SITE, 'assets', name));
   const size = gzipSync(file, { level: 9 }).length;
   row('wasm, gzip', `${kb(size)} (${kb(file.length)} raw)`, '500 kB', size <= 500_000);
@@ -287,6 +289,36 @@ test('the sequence of a hundred thousand events', async ({ browser }) => {
   const found = `${ms(median(times))} (longest of ${times.length}: ${ms(most(times))})`;
   row(`sequence of ${await events()} events, drawn in`, found, '32 ms', median(times) <= 32);
   await page.close();
+});
+
+test('recording', async ({ page }) => {
+  test.setTimeout(600_000);
+  const [seconds, rate] = [60, 1_000];
+  const cluster = new RealCluster(2);
+  const file = join(cluster.dir, 'minute.flotilla');
+  try {
+    await cluster.ready();
+    await cluster.write(seconds * rate, rate);
+    cluster.run(1, 'record', 'save', file, '--last', `${seconds}s`);
+    console.log(
+      `bytes of a recording per 1,000 writes: ${Math.round((statSync(file).size / seconds / rate) * 1_000)}`,
+    );
+    await open(page);
+    const chooser = page.waitForEvent('filechooser');
+    await page.keyboard.press('Control+o');
+    const began = performance.now();
+    await (await chooser).setFiles(file);
+    await page.getByRole('button', { name: 'Run: Recording' }).waitFor();
+    const first = (performance.now() - began) / 1000;
+    row('first picture of a recorded minute', `${first.toFixed(1)} s`, '5 s', first <= 5);
+    await page.locator('[data-present="recording-ends"]').waitFor({ timeout: 500_000 });
+    const { all } = await memory(page, await page.context().newCDPSession(page));
+    console.log(
+      `replayed whole after ${((performance.now() - began) / 1000).toFixed(0)} s, with ${all.toFixed(0)} MB: ${await page.locator('[data-status]').getAttribute('aria-label')}`,
+    );
+  } finally {
+    await cluster.stop();
+  }
 });
 
 test('memory', async ({ browser }) => {

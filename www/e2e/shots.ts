@@ -5,7 +5,17 @@
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Browser, type Page, test } from '@playwright/test';
-import { card, command, goTo, leader, open, scenario, settled, stepUntil } from './cluster';
+import {
+  card,
+  command,
+  goTo,
+  leader,
+  open,
+  openHome,
+  scenario,
+  settled,
+  stepUntil,
+} from './cluster';
 
 const SIZES = [
   { width: 390, height: 844 },
@@ -79,6 +89,14 @@ const GUIDE: Record<string, (page: Page) => Promise<unknown>> = {
   recovery: async (page) => {
     await command(page, 'Snapshot reconciliation');
     await page.getByRole('button', { name: 'Next' }).click();
+  },
+  recording: async (page) => {
+    await openHome(page);
+    await page.getByRole('button', { name: 'A real incident' }).click();
+    await page.locator('[data-mark$="restarted"]').waitFor({ state: 'attached' });
+    await settled(page);
+    await command(page, 'Next election');
+    await page.keyboard.press('w');
   },
   partition: async (page) => {
     await scenario(page, 'minority-leader');

@@ -99,8 +99,13 @@ fn run() -> Result<()> {
                 let grep = only.map(|name| format!("--grep={name}"));
                 Box::new(move |sh| {
                     site::build(sh, "page")?;
+                    build_server()?;
                     let bench = site::in_browser(sh, "bench")?;
                     Ok(bench
+                        .env(
+                            "FLOTILLA_PROGRAM",
+                            std::env::current_exe()?.with_file_name("../release/flotilla"),
+                        )
                         .env("BENCH_MINUTES", minutes.to_string())
                         .arg("--")
                         .args(grep)

@@ -20,6 +20,7 @@ const TARGET: &str = "wasm32-unknown-unknown";
 pub(crate) struct Core {
     package: &'static str,
     feature: &'static str,
+    passes: &'static [&'static str],
 }
 
 /// The page loads the second only when a failure search begins.
@@ -27,10 +28,12 @@ pub(crate) const CORES: [Core; 2] = [
     Core {
         package: "flotilla-web",
         feature: "playground",
+        passes: &WASM_PASSES,
     },
     Core {
         package: "flotilla-search",
         feature: "search",
+        passes: &["-O1"],
     },
 ];
 
@@ -150,8 +153,10 @@ impl Core {
         format!("{BINDINGS}/{}_bg.wasm", self.name())
     }
 
-    pub(crate) fn compile<'a>(&self, sh: &'a Shell, profile: &str) -> Cmd<'a> {
-        let Core { package, feature } = self;
+    fn compile<'a>(&self, sh: &'a Shell, profile: &str) -> Cmd<'a> {
+        let Core {
+            package, feature, ..
+        } = self;
         let options = [
             "--no-default-features",
             "--features",
@@ -177,7 +182,7 @@ impl Core {
         let folder = if profile == "dev" { "debug" } else { profile };
         let compiled = debug.join(format!("../{TARGET}/{folder}/{}.wasm", self.name()));
         let mut hash = DefaultHasher::new();
-        (fs::read(&compiled)?, profile, WASM_PASSES).hash(&mut hash);
+        (fs::read(&compiled)?, profile, self.passes).hash(&mut hash);
         let (hash, made_from) = (
             hash.finish().to_string(),
             format!("{BINDINGS}/.{}-made-from", self.feature),
@@ -191,10 +196,10 @@ impl Core {
         let (bindgen, wasm) = (debug.join("flotilla-bindgen"), self.wasm());
         cmd!(sh, "{bindgen} {compiled} {BINDINGS}").run()?;
         if profile == "page" {
-            let optimize = "www/node_modules/binaryen/bin/wasm-opt";
+            let (optimize, passes) = ("www/node_modules/binaryen/bin/wasm-opt", self.passes);
             cmd!(
                 sh,
-                "node {optimize} {WASM_PASSES...} {WASM_FEATURES...} {wasm} -o {wasm}"
+                "node {optimize} {passes...} {WASM_FEATURES...} {wasm} -o {wasm}"
             )
             .run()?;
         }

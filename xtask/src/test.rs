@@ -2,8 +2,7 @@
 
 use std::env;
 use std::hash::{BuildHasher, RandomState};
-use std::process::Command;
-use std::thread;
+use std::process::{Child, Command, Stdio};
 use std::time::Instant;
 
 use anyhow::{Context, Result, ensure};
@@ -30,7 +29,7 @@ const STAGES: [Stage; 10] = [
     ),
     ("clippy", |sh, _| clippy(sh)),
     ("doc", |sh, _| {
-        let doc = cmd!(sh, "cargo doc --locked --workspace --no-deps");
+        let doc = cmd!(sh, "cargo doc {BUILD...} --no-deps");
         Ok(doc.env("RUSTDOCFLAGS", "-D warnings").run()?)
     }),
     ("native", |sh, _| {
@@ -54,6 +53,8 @@ const STAGES: [Stage; 10] = [
     }),
     ("page-e2e", |sh, _| {
         site::build(sh, "page")?;
+        // Some tests record real servers.
+        cmd!(sh, "cargo build {BUILD...} --test all").run()?;
         let firefox = install::firefox(sh)?;
         let test = site::in_browser(sh, "test:e2e")?;
         Ok(test.env("FIREFOX_PATH", firefox).run()?)
@@ -98,16 +99,23 @@ pub(crate) fn run(sh: &Shell, plan: &Plan) -> Result<()> {
     if plan.has("native") {
         install::redis_clients(sh)?;
     }
-    if plan.has("wasm-size") && plan.has("native") {
-        // For minutes it keeps only one processor busy. The stage waits for it, and reports its errors.
-        let compiles =
-            site::CORES.map(|core| Command::from(core.compile(sh, "page").arg("--quiet")));
-        thread::spawn(move || compiles.map(|mut compile| compile.output()));
+    // Much of the first stages leaves a processor idle. The later ones repeat these commands, and report their errors.
+    let mut prepared = Vec::new();
+    if plan.has("native") && plan.has("wasm-size") {
+        prepared.push(in_background(&["test", "--only", "wasm-size"])?);
+    }
+    if plan.has("native") && plan.has("wasm-node") {
+        prepared.push(in_background(&["test", "--only", "wasm-node"])?);
     }
     let mut times = String::new();
     for (name, stage) in STAGES.into_iter().filter(|(name, _)| plan.has(name)) {
         eprintln!("\n== {name}");
         let start = Instant::now();
+        if name.starts_with("wasm") {
+            prepared
+                .drain(..)
+                .try_for_each(|mut child| child.wait().map(drop))?;
+        }
         stage(sh, plan).with_context(|| {
             format!("stage {name} failed; run it alone: cargo xtask test --only {name}")
         })?;
@@ -115,6 +123,20 @@ pub(crate) fn run(sh: &Shell, plan: &Plan) -> Result<()> {
     }
     eprintln!("\n== Every stage passed\n{times}");
     Ok(())
+}
+
+/// Runs this program without output, and gives way to the tests if the system can.
+fn in_background(args: &[&str]) -> Result<Child> {
+    let program = env::current_exe()?;
+    let mut command = Command::new(install::on_path(&["nice"]).unwrap_or(program.clone()));
+    if command.get_program() != program {
+        command.arg(program);
+    }
+    Ok(command
+        .args(args)
+        .stdout(Stdio::null())
+        .stderr(Stdio::null())
+        .spawn()?)
 }
 
 fn clippy(sh: &Shell) -> Result<()> {

@@ -16,7 +16,7 @@ use super::scenario::{Action, Scenario, TimedAction, bounds, check_totals};
 use super::step::{SimEventKind, Step};
 use super::world::World;
 pub use checkpoints::Checkpoints;
-use flotilla_types::{ConfigError, Duration, Instant};
+use flotilla_types::{ConfigError, Instant};
 use std::sync::Arc;
 pub use times::StepTimes;
 
@@ -222,16 +222,10 @@ impl<O: Observer> Timeline<O> {
     /// Time does not pass the end of a recording, unless an action will end the replay.
     fn last_possible(&self) -> Instant {
         let world = self.world();
-        match world
+        let recording = world
             .recording()
-            .filter(|_| world.scenario().actions.is_empty())
-        {
-            // Steps of the same microsecond follow each other, so the last ones may be later than their records.
-            Some(recording) => recording
-                .end()
-                .max(world.now() + Duration(u64::from(world.next_time().is_some()))),
-            None => Instant::ZERO + bounds::END,
-        }
+            .filter(|_| world.scenario().actions.is_empty());
+        recording.map_or(Instant::ZERO + bounds::END, |recording| recording.end())
     }
 
     /// The recording of this run has grown.

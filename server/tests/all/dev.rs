@@ -29,7 +29,11 @@ impl Drop for Dev {
 
 /// Starts a cluster and waits until it says what to type.
 fn start(dir: &Path, port: u16) -> Result<(Dev, Vec<String>)> {
-    let mut dev = dev(dir, &["--port", &port.to_string()]);
+    start_with(dir, &["--port", &port.to_string()])
+}
+
+fn start_with(dir: &Path, flags: &[&str]) -> Result<(Dev, Vec<String>)> {
+    let mut dev = dev(dir, flags);
     let mut child = Dev(dev.stdout(Stdio::piped()).spawn()?);
     let mut output = BufReader::new(child.0.stdout.take().context("it is piped")?).lines();
     let mut lines = Vec::new();
@@ -155,5 +159,66 @@ fn wrong_options_get_an_error_that_says_what_is_right() -> Result<()> {
         let error = refused(more)?;
         ensure!(error.contains(expected), "{more:?}: {error}");
     }
+    Ok(())
+}
+
+#[test]
+fn only_its_own_page_reads_and_steers_the_live_view() -> Result<()> {
+    use std::io::Write;
+    let place = tempfile::tempdir()?;
+    let page = place.path().join("page");
+    fs::create_dir(&page)?;
+    fs::write(page.join("index.html"), "the page")?;
+    let flags = [
+        "--port",
+        &first_port().to_string(),
+        "--page",
+        page.to_str().context("it is text")?,
+    ];
+    let (mut child, lines) = start_with(&place.path().join("data"), &flags)?;
+    let address = lines
+        .iter()
+        .find_map(|line| line.strip_prefix("Watch them at http://"));
+    let (host, token) = address
+        .and_then(|address| address.split_once("/#live="))
+        .context("it prints the address")?;
+    assert!(host.starts_with("127.0.0.1:"));
+    let ask = |request: &str, headers: &str| {
+        let (mut socket, mut answer) = (std::net::TcpStream::connect(host)?, Vec::new());
+        write!(
+            socket,
+            "{request} HTTP/1.1\r\n{headers}\r\nConnection: close\r\n\r\n"
+        )?;
+        socket.read_to_end(&mut answer)?;
+        anyhow::Ok(String::from_utf8_lossy(&answer).into_owned())
+    };
+    let own = format!("Host: {host}\r\nOrigin: http://{host}");
+    assert!(ask("GET /", &own)?.ends_with("the page"));
+    assert!(ask(&format!("GET /live/{token}/frames/1"), &own)?.contains("FLOTCLU"));
+    assert!(ask("GET /../data/n1.toml", &own)?.starts_with("HTTP/1.1 404"));
+    assert!(ask(&format!("GET /live/{token}/crash/1"), &own)?.starts_with("HTTP/1.1 404"));
+    let strangers = [
+        ("0".repeat(32), own.clone()),
+        (token.into(), "Host: other.example".into()),
+        (
+            token.into(),
+            format!("Host: {host}\r\nOrigin: http://other.example"),
+        ),
+    ];
+    for (token, headers) in strangers {
+        for request in [
+            format!("GET /live/{token}/frames/2"),
+            format!("POST /live/{token}/crash/1"),
+        ] {
+            assert!(
+                ask(&request, &headers)?.starts_with("HTTP/1.1 403"),
+                "{request} {headers}"
+            );
+        }
+    }
+    // A paused server must not keep the cluster from stopping.
+    assert!(ask(&format!("POST /live/{token}/pause/3"), &own)?.starts_with("HTTP/1.1 200"));
+    signal(child.0.id(), "INT")?;
+    ensure!(child.0.wait()?.success());
     Ok(())
 }

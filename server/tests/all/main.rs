@@ -13,6 +13,7 @@ mod dev;
 mod eviction;
 mod expiry;
 mod faults;
+mod flight_recorder;
 mod followers;
 mod formats;
 mod identity;

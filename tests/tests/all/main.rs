@@ -12,5 +12,6 @@ mod explore;
 mod frames;
 mod golden;
 mod lessons;
+mod recorded;
 mod released;
 mod saved;

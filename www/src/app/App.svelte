@@ -6,6 +6,7 @@ import FirstCard from '../learn/FirstCard.svelte';
 import Highlights from '../learn/Highlights.svelte';
 import Lesson from '../learn/Lesson.svelte';
 import { PANELS } from '../panels/panels';
+import { liveToken } from '../share/recordings';
 import Caption from '../stage/Caption.svelte';
 import Changes from '../stage/Changes.svelte';
 import Stage from '../stage/Stage.svelte';
@@ -107,7 +108,8 @@ onMount(() => {
   Promise.all([session.library('scenarios'), scenarios.find()]).then(
     async ([builtIn, found]) => {
       // A visitor who has done nothing yet sees the first visit again.
-      const first = lessons.isFirstVisit ? () => lessons.openFirst() : undefined;
+      const first =
+        lessons.isFirstVisit && !liveToken(location.hash) ? () => lessons.openFirst() : undefined;
       const savedRun = first ? undefined : found;
       await scenarios.begin(builtIn, savedRun, first);
       if (scenarios.continued) views.restore(savedRun?.view);

@@ -41,7 +41,7 @@ function paste(event: ClipboardEvent): void {
 />
 
 {#if dragging}
-  <div class="drop" aria-hidden="true">Drop a scenario file to open it</div>
+  <div class="drop" aria-hidden="true">Drop a scenario or a recording to open it</div>
 {/if}
 
 <style>

@@ -78,7 +78,9 @@ export class Page {
   speedMenuAt: HTMLElement | undefined = $state.raw();
 
   /** Of the lesson or the run. */
-  readonly title = $derived(this.lessons.title ?? this.session.scenario?.name ?? '');
+  readonly title = $derived(
+    this.lessons.title ?? this.#recordingTitle() ?? this.session.scenario?.name ?? '',
+  );
 
   /** The scenario or the lesson is about recovery. By its name, so that a link to it counts, too. */
   readonly isAboutRecovery = $derived(
@@ -118,6 +120,13 @@ export class Page {
       void [session.scenario?.actions, session.run];
       untrack(() => focus.refresh());
     });
+  }
+
+  #recordingTitle(): string | undefined {
+    const { recording, isReplay } = this.session;
+    if (recording === undefined) return undefined;
+    if (!isReplay) return 'Simulation after a recording';
+    return recording.isLive ? 'Live recording' : 'Recording';
   }
 
   toggleMenu(at: HTMLElement, label: string, entries: readonly MenuEntry[]): void {

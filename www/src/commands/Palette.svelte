@@ -3,9 +3,9 @@ import Search from '@lucide/svelte/icons/search';
 import { Dialog } from 'bits-ui';
 import { untrack } from 'svelte';
 import { getPage } from '../app/page.svelte';
-import { type SearchResult, search } from './search';
+import { commandsOn, type SearchResult, search } from './search';
 
-/** Find anything: a field and at most eight results. */
+/** Find anything: a field, at most eight results, and the commands on a key. */
 const page = getPage();
 const base = $props.id();
 // Enter may have been pressed before the field was there, too.
@@ -13,7 +13,18 @@ const [early = '', ...entered] = page.typed.split('\n');
 page.typed = '';
 let text = $state(early);
 let at = $state(0);
-const found = $derived(search(page, text));
+let commands: { key: string; found: SearchResult[] } | undefined = $state.raw();
+const found = $derived([
+  ...search(page, text),
+  ...(commands?.key === text.trim() ? commands.found : []),
+]);
+
+$effect(() => {
+  const key = text.trim();
+  void untrack(() => commandsOn(page, key)).then((found) => (commands = { key, found }));
+});
+
+$effect(() => document.getElementById(`${base}-${at}`)?.scrollIntoView({ block: 'nearest' }));
 
 function choose(one: SearchResult | undefined): void {
   if (one === undefined) return;
@@ -123,6 +134,8 @@ input {
   outline: none;
 }
 .results {
+  max-height: min(60vh, 400px);
+  overflow-y: auto;
   padding-top: 8px;
 }
 button {

@@ -378,6 +378,15 @@ export const COMMANDS: readonly Command[] = [
     }),
   ),
   {
+    id: 'simulate',
+    name: 'Continue as a simulation',
+    icon: GitBranch,
+    tip: 'From this moment on, anything can be tried',
+    keywords: 'recording what if',
+    run: ({ session }) => session.act({ do: 'simulate' }),
+    isDisabled: ({ session }) => !session.isReplay,
+  },
+  {
     id: 'heal',
     name: 'Heal network',
     icon: Plug,

@@ -3,7 +3,7 @@ import Play from '@lucide/svelte/icons/play';
 import Plus from '@lucide/svelte/icons/plus';
 import type { Page } from '../app/page.svelte';
 import { VIEWS } from '../app/views.svelte';
-import type { Action, ClientView, MessageView, NodeView } from '../core/core';
+import type { Action, ClientView, MessageView, NodeView, RecordingView } from '../core/core';
 import { KIND_GROUPS } from '../drawing/kinds';
 import type { Icon } from '../ui/icon';
 import { flat, phone } from '../ui/phone';
@@ -40,9 +40,24 @@ function item(page: Page, id: string): Item {
 }
 const items = (page: Page, ...ids: readonly string[]): Item[] => ids.map((id) => item(page, id));
 
+const aboutRecording = ({ began, release }: RecordingView): string =>
+  `Real servers of release ${release} did this on ${new Date(began / 1000).toLocaleDateString('en', { dateStyle: 'long' })}. The page runs the same code on their inputs, and compares what it does.`;
+
+/** What can be done to the real servers of a live recording. */
+export const liveMenu = (page: Page): MenuEntry[] => [
+  { heading: 'Real servers' },
+  ...items(page, 'crash', 'pause'),
+  'line',
+  item(page, 'simulate'),
+];
+
 export const runMenu = (page: Page): MenuEntry[] => [
-  { text: page.session.scenario?.about ?? '' },
-  { ...item(page, 'reseed'), before: `Seed ${page.session.scenario?.seed ?? ''}` },
+  ...(page.session.recording
+    ? [{ text: aboutRecording(page.session.recording) }]
+    : [
+        { text: page.session.scenario?.about ?? '' },
+        { ...item(page, 'reseed'), before: `Seed ${page.session.scenario?.seed ?? ''}` },
+      ]),
   'line',
   ...items(page, 'settings', 'branches', 'open', 'save'),
   'line',

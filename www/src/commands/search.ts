@@ -30,6 +30,7 @@ export interface SearchResult {
 
 const MAX_RESULTS = 8;
 const MAX_RECENT = 5;
+const MAX_COMMANDS = 100;
 const recentCommands: string[] = [];
 
 /** Sections of a server's card. */
@@ -111,7 +112,9 @@ function serverResults(page: Page, node: NodeView): SearchResult[] {
 
 function allResults(page: Page): SearchResult[] {
   const { session, panel, scenarios, lessons } = page;
-  const commands = COMMANDS.filter(({ id }) => id !== 'find').map(
+  const commands = COMMANDS.filter(
+    ({ id }) => id !== 'find' && (id !== 'simulate' || session.isReplay),
+  ).map(
     ({ id, name, nameNow, icon, key, keywords, run }): SearchResult => ({
       name: nameNow?.(page) ?? name,
       icon,
@@ -256,4 +259,15 @@ export function search(page: Page, text: string): SearchResult[] {
     .sort((a, b) => a.rank - b.rank)
     .slice(0, MAX_RESULTS)
     .map(({ found }) => found);
+}
+
+/** The newest Redis commands on this key, in all that was played. */
+export async function commandsOn({ session }: Page, key: string): Promise<SearchResult[]> {
+  const found = key === '' ? [] : await session.ask('commandsOn', key, MAX_COMMANDS);
+  return found.map(({ text, time, step }) => ({
+    name: text,
+    icon: Send,
+    about: formatTime(time),
+    run: () => session.goTo(time, step),
+  }));
 }

@@ -286,6 +286,7 @@ const OUTCOMES: Record<OperationView['fate'], string> = {
   unknown: 'No answer came, so it may still take effect, or never',
   notApplied: 'It did not take effect',
   maybeStale: 'A stale read may find an old value, so this answer is not checked',
+  answered: 'The check looks for no order of such requests',
   undecided: 'The check gave up before it reached this answer',
   contradicted: 'No order of the requests explains this answer',
 };

@@ -172,6 +172,7 @@ function drawRows(ctx: Context, layout: DiagramLayout, scene: Scene, palette: Pa
 const ROLE_NAMES: Record<BandRole, string> = {
   down: 'crashed',
   failed: 'stopped',
+  unrecorded: 'not recorded',
   follower: 'follower',
   preCandidate: 'pre-candidate',
   candidate: 'candidate',

@@ -1,5 +1,7 @@
 /** The time axis of the views with a row for each server or client. On phones, time runs down. */
 
+import { pastMinute, timeOfDay } from './time-of-day';
+
 /** A part of the run, in microseconds. */
 export interface Span {
   from: number;
@@ -29,14 +31,18 @@ export interface Tick {
 /** Round times, with enough room for their names. */
 export function ticks(axis: TimeAxis): Tick[] {
   const { span, vertical } = axis;
-  const room = vertical ? 48 : 90;
+  const room = vertical ? 48 : timeOfDay(0, 0) ? 120 : 90;
   const least = Math.max(1, timeAt(axis, room) - timeAt(axis, 0));
   const power = 10 ** Math.floor(Math.log10(least));
   const every = ([1, 2, 5].find((by) => by * power >= least) ?? 10) * power;
   const digits = Math.max(0, 6 - Math.floor(Math.log10(every)));
-  const first = Math.ceil(span.from / every);
-  return Array.from({ length: Math.floor(span.to / every) - first + 1 }, (_, place) => {
-    const time = (first + place) * every;
+  const shift = pastMinute();
+  const first = Math.ceil((span.from + shift) / every);
+  return Array.from({ length: Math.floor((span.to + shift) / every) - first + 1 }, (_, place) => {
+    const time = (first + place) * every - shift;
+    // On phones there is no room for all of it.
+ const ofDay = timeOfDay(time, digits)?.slice(vertical ? (digits === 0 ? 3 : 6) : 0);
+    if (ofDay !== undefined) return { at: pixelAt(axis, time), text: ofDay };
     const seconds = (time / 1_000_000).toFixed(digits);
     return { at: pixelAt(axis, time), text: vertical ? seconds : `${seconds} s` };
   });

@@ -1,4 +1,5 @@
 /** Times, amounts and states as texts. */
+
 import type {
   CutView,
   MessageKind,
@@ -9,9 +10,10 @@ import type {
   SettingView,
   Weight,
 } from '../core/core';
+import { timeOfDay } from './time-of-day';
 
-/** A moment of the run: `1.187 s`. */
-export const formatTime = (us: number): string => `${(us / 1e6).toFixed(3)} s`;
+/** `1.250 s`, or in a recording `14:02:31.250`. */
+export const formatTime = (us: number): string => timeOfDay(us, 3) ?? `${(us / 1e6).toFixed(3)} s`;
 
 /** `0.4 ms`, `29 ms`, `2.1 s` */
 export function formatDuration(us: number): string {
@@ -163,6 +165,7 @@ const ROLES: Record<NodeView['role'], string> = {
 /** `leader`, `down`, `vote on hold` and so on. */
 export function roleText(node: NodeView, time: number): string {
   if (node.status === 'failed') return 'stopped';
+  if (node.status === 'unrecorded') return 'not recorded';
   if (node.status !== 'up') return time > 0 ? 'crashed' : 'not started';
   if (node.shuttingDown) return 'shutting down';
   if (node.standing === 'voter' || node.role === 'leader') return ROLES[node.role];

@@ -15,6 +15,7 @@ import type {
   RawUpdate,
   Result,
   RunControl,
+  RunSource,
   SteppedArgs,
   SteppedMethod,
   Update,
@@ -44,6 +45,8 @@ export interface RunObserver {
 
 /** If a worker owes an answer and sends nothing for this long, it is lost, in seconds. */
 const MAX_SILENCE = 10;
+/** So much longer may it take to check the largest recording. */
+const MAX_OPENING = 120;
 
 interface PendingRequest {
   resolve: (result: unknown) => void;
@@ -86,7 +89,8 @@ export class Engine {
     return this.#send({ do: 'library', name, args });
   }
 
-  open(scenario: string, options: UpdateOptions): Promise<Update> {
+  open(scenario: RunSource, options: UpdateOptions): Promise<Update> {
+    if (typeof scenario !== 'string') this.#silence = -MAX_OPENING;
     return this.#sendForUpdate({ do: 'open', scenario, options });
   }
 

@@ -7,6 +7,7 @@ import type {
   LogsView,
   PageUpdate,
   Playground,
+  RecordingView,
   ScenarioView,
   SettingsTable,
 } from '../core/core';
@@ -50,10 +51,13 @@ export interface UpdateOptions {
   newestOnly?: boolean;
 }
 
+/** The text of a scenario, or a recording of a real cluster. Of a live one, these are the first frames. */
+export type RunSource = string | { recording: Uint8Array; isLive: boolean };
+
 export type CoreRequest =
   | { do: 'library'; name: LibraryFunction; args: readonly unknown[] }
   /** Opens another run. If `scenario` is invalid, the current one stays. */
-  | { do: 'open'; scenario: string; options: UpdateOptions }
+  | { do: 'open'; scenario: RunSource; options: UpdateOptions }
   | { do: 'ask'; method: Method; args: readonly unknown[] }
   /** Calls the method, if there is one, and answers with an update. */
   | { do: 'go'; method?: Method; args: readonly unknown[]; options: UpdateOptions }
@@ -84,7 +88,12 @@ export interface RawUpdate<T = unknown> {
   /** `LogsView` as JSON. Absent if it is the same as in the last update. */
   logs?: string;
   /** Absent if it is the same as in the last update. */
-  scenarioFile?: { toml: string; scenario: ScenarioView; settings: SettingsTable[] };
+  scenarioFile?: {
+    toml: string;
+    scenario: ScenarioView;
+    settings: SettingsTable[];
+    recording: RecordingView | undefined;
+  };
 }
 
 /** What the page shows after a method was called. */

@@ -39,7 +39,11 @@ function answer(request: Exclude<CoreRequest, { do: 'run' }>): unknown {
     case 'library':
       return (LIBRARY[request.name] as AnyFunction)(...request.args);
     case 'open': {
-      const next = new Playground(request.scenario);
+      const { scenario } = request;
+      const next =
+        typeof scenario === 'string'
+          ? new Playground(scenario)
+          : Playground.fromRecording(scenario.recording, scenario.isLive);
       playground?.free();
       playground = next;
       sentToml = '';
@@ -131,7 +135,11 @@ function updateWithFile(on: Playground, result: unknown, options: UpdateOptions)
   const toml = on.toml();
   if (toml === sentToml) return next;
   sentToml = toml;
-  return { ...next, scenarioFile: { toml, scenario: on.scenario(), settings: on.settings() } };
+  const recording = on.recording() ?? undefined;
+  return {
+    ...next,
+    scenarioFile: { toml, scenario: on.scenario(), settings: on.settings(), recording },
+  };
 }
 
 const loaded = load();

@@ -6,6 +6,7 @@ import { onMount } from 'svelte';
 import { getPage } from '../app/page.svelte';
 import { CLUSTER_SIZES } from '../commands/commands';
 import { GROUPS } from '../lessons/catalogue';
+import { openExample } from '../share/recordings';
 import Words from '../ui/Words.svelte';
 import Picture from './Picture.svelte';
 
@@ -154,6 +155,12 @@ const openedForScenarios = page.allScenarios;
           id,
         )}
       {/each}
+      {@render card(
+        'leader-crash',
+        'A real incident',
+        'The recording of three real servers whose leader is killed.',
+        () => openExample(session),
+      )}
       {@render card('failure', 'Find a failure', 'Search thousands of random runs.', () =>
         panel.open('failure'),
       )}

@@ -32,7 +32,7 @@ const shown = $derived(
 
 // The open scenario is run to its end with the bugs that are on, whenever either changes.
 $effect(() => {
-  if (session.scenario && on.length > 0) trial.start(session.toml());
+  if (session.scenario && !session.recording && on.length > 0) trial.start(session.toml());
   else trial.stop();
 });
 

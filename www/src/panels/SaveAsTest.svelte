@@ -22,6 +22,7 @@ async function make(): Promise<void> {
   problem = '';
   made = undefined;
   try {
+    session.checkIsScenario();
     const test = await session.ask('asTest');
     checkSavable(test.toml);
     made = test;

@@ -97,6 +97,7 @@ async function open(): Promise<void> {
     `Text that you can read and change, with ${formatCount(session.scenario?.actions.length ?? 0, 'action')}.`,
     'Save file',
     async () => {
+      session.checkIsScenario();
       saveToml(scenarios.stem, session.toml());
       return 'Saved';
     },

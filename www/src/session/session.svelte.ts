@@ -19,6 +19,7 @@ import type {
   MessageView,
   NodeDetail,
   NodeView,
+  RecordingView,
   ScenarioView,
   ServiceView,
   SettingChange,
@@ -27,6 +28,7 @@ import type {
   Stops,
   ViolationView,
 } from '../core/core';
+import { setCalendar } from '../drawing/time-of-day';
 import { formatTime } from '../drawing/words';
 import { CoreStopped, Engine } from '../engine/engine';
 import type {
@@ -36,6 +38,7 @@ import type {
   LibraryResult,
   Method,
   Result,
+  RunSource,
   SteppedArgs,
   SteppedMethod,
   Update,
@@ -95,11 +98,17 @@ export const ACTION_WAITS = 10;
 /** The notice after another run has replaced one that was changed by hand. */
 export const RUN_CLOSED = 'Your last run is closed.';
 
+/** A live recording grows in steps. So far behind its end, time passes evenly, in microseconds. */
+const LIVE_DELAY = 400_000;
 const DEFAULT_SPEED = 1 / 50;
 
 export class Session {
   scenario: ScenarioView | undefined = $state.raw();
   settings: readonly SettingsTable[] = $state.raw([]);
+  /** Undefined unless the run began as the recording of a real cluster. */
+  recording: RecordingView | undefined = $state.raw();
+  /** Of a live recording: carries out an action on the real cluster, or says why it can't. */
+  actOnCluster: ((action: Action) => Promise<boolean>) | undefined = $state.raw();
   /** Counts the scenarios opened. */
   opened = $state(0);
   /** What was opened, before anything was done by hand: a built-in scenario by its name, or a text. */
@@ -167,6 +176,11 @@ export class Session {
   }
   /** Its file has what was done by hand before it was opened again. */
   #openedChanged = $state(false);
+  /** The moment shown is what a real cluster did. */
+  readonly isReplay = $derived(
+    this.recording !== undefined &&
+      this.time < (this.recording.simulatedFrom ?? Number.POSITIVE_INFINITY),
+  );
   readonly moving = $derived(this.playing || this.underway);
   /** The last command led to a single step, not through time. */
   #atStep = $state(false);
@@ -190,6 +204,8 @@ export class Session {
   run = $state(0);
   /** `opened` of the run on the screen, which is the one that a command is meant for. */
   #onScreen = 0;
+  /** The recording that was opened. */
+  #source: RunSource | undefined;
   /** The scenario file of the moment shown. */
   #savedToml = '';
   readonly catalogue = new Catalogue(this);
@@ -385,7 +401,7 @@ export class Session {
     const { time, step, origin } = this;
     this.panic = undefined;
     if (this.#engine.stopped) this.#engine = new Engine((next) => this.#onCoreStopped(next));
-    if (await this.open(this.#savedToml, { time, step }, origin)) {
+    if (await this.open(this.#source ?? this.#savedToml, { time, step }, origin)) {
       this.notice = `This is ${formatTime(time)}, the last moment that was shown.`;
     }
   }
@@ -394,22 +410,25 @@ export class Session {
 
   /** Opens a scenario. Returns false if it is invalid; then the current run stays open. */
   async open(
-    text: string | Promise<string>,
+    text: RunSource | Promise<RunSource>,
     at?: { time: number | undefined; step: number | undefined; changed?: boolean },
     origin?: string,
     title = "Can't open this scenario",
   ): Promise<boolean> {
     const { time, step } = this;
-    const former = this.changedByHand
-      ? { toml: this.toml(), time, step, changed: true as const, origin: this.origin }
-      : undefined;
+    const former =
+      this.changedByHand && !this.recording
+        ? { toml: this.toml(), time, step, changed: true as const, origin: this.origin }
+        : undefined;
     const loading = Promise.resolve(text);
     // If it fails, the command below handles that: until then, the error must not count as unhandled.
     loading.catch(() => undefined);
     const opened = await this.#runInTurn(title, async () => {
       const content = await loading;
       const first = await this.#engine.open(content, { servers: 0 });
-      this.origin = origin ?? content;
+      this.origin = origin ?? (typeof content === 'string' ? content : undefined);
+      this.#source = typeof content === 'string' ? undefined : content;
+      this.actOnCluster = undefined;
       this.opened += 1;
       this.#openedChanged = at?.changed ?? false;
       this.#crashedToml = undefined;
@@ -424,6 +443,16 @@ export class Session {
     // `goTo` has cleared it.
     if (opened === this.opened) this.notice = this.scenario?.notice || (former ? RUN_CLOSED : '');
     return true;
+  }
+
+  /** Adds frames to a live recording. It halts nothing. */
+  extendRecording(frames: Uint8Array): Promise<void> {
+    return this.#engine.ask('extendRecording', frames);
+  }
+
+  /** @throws Error if no scenario file or link can describe this run. */
+  checkIsScenario(): void {
+    if (this.recording) throw new Error('This run needs its recording. Pass on that file instead.');
   }
 
   /** Opens the run again that this one has replaced. */
@@ -621,12 +650,15 @@ export class Session {
       if (!this.playing || (unlimited && this.speed !== speed)) this.#engine.halt();
     };
     // Skipping idle time ends at the next message, however slow the machine is.
-    const idle = this.hurry && !unlimited && this.messages.length === 0;
+    const isRecorded = this.recording !== undefined && this.recording.simulatedFrom == null;
+    const follows = isRecorded && this.recording?.isLive === true;
+    const idle = this.hurry && !(follows && speed >= 1) && !unlimited && this.messages.length === 0;
     const speedup = idle ? IDLE_SPEEDUP : 1;
     const elapsed = Math.min(MAX_TICK, Math.max(0, now - this.#tickedAt));
     this.#tickedAt = now;
     let until = unlimited ? speed : this.time + elapsed * 1000 * speed * speedup + this.#remainder;
-    const ends = this.time < this.endTime && until >= this.endTime;
+    if (follows && speed >= 1) until = Math.max(until, this.endTime - LIVE_DELAY);
+    const ends = !follows && (isRecorded || this.time < this.endTime) && until >= this.endTime;
     if (ends) until = this.endTime;
     const whole = Math.floor(until);
     this.#remainder = Number.isFinite(until) ? until - whole : 0;
@@ -638,7 +670,8 @@ export class Session {
       whole,
       { ...this.stops, message: idle },
     );
-    if (done && (unlimited || (ends && this.time >= this.endTime))) this.playing = false;
+    if (done && !follows && (unlimited || (ends && this.time >= this.endTime)))
+      this.playing = false;
     if (!this.playing && this.#queued === 0)
       this.#show(await this.#engine.update(this.#updateOptions()));
   }
@@ -654,6 +687,11 @@ export class Session {
   }
 
   async #actOnce(action: Action): Promise<boolean> {
+    if (this.isReplay && action.do !== 'simulate') {
+      if (this.actOnCluster) return this.actOnCluster(action);
+      this.notice = 'This is a recording. Continue as a simulation to change something.';
+      return false;
+    }
     const copy = withoutProxies(action);
     this.pending = [...this.pending, copy];
     this.#atStep = !this.playing;
@@ -759,6 +797,8 @@ export class Session {
 
   #show({ frame, logs, details, message, scenarioFile }: Update): void {
     if (scenarioFile !== undefined) {
+      setCalendar(scenarioFile.recording?.began);
+      this.recording = scenarioFile.recording;
       this.#savedToml = scenarioFile.toml;
       this.scenario = scenarioFile.scenario;
       this.settings = scenarioFile.settings;

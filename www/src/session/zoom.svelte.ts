@@ -30,14 +30,19 @@ export class Zoom {
   /** The timeline keeps this length while the pointer is on it, so that marks don't move away. */
   #heldLength = $state(0);
 
+  /** Nothing happens after the end of a recorded file. */
+  readonly #recordedLength = $derived.by(() => {
+    const { recording, endTime } = this.session;
+    return recording && !recording.isLive && recording.simulatedFrom == null ? endTime : undefined;
+  });
   readonly whole: Span = $derived.by(() => ({
     from: 0,
-    to: Math.max(this.session.endTime, lengthFor(this.session.headTime)),
+    to: this.#recordedLength ?? Math.max(this.session.endTime, lengthFor(this.session.headTime)),
   }));
   /** A number of its own: the span, on which much depends, changes only with it. */
   readonly #playedLength = $derived.by(() => {
     const { headTime } = this.session;
-    return headTime < this.#heldLength ? this.#heldLength : lengthFor(headTime);
+    return this.#recordedLength ?? (headTime < this.#heldLength ? this.#heldLength : lengthFor(headTime));
   });
   readonly #played: Span = $derived({ from: 0, to: this.#playedLength });
   readonly span: Span = $derived(this.#part ? clampSpan(this.#part, this.whole) : this.#played);

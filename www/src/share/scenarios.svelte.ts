@@ -5,6 +5,7 @@ import type { Lessons } from '../lessons/lessons.svelte';
 import type { Session } from '../session/session.svelte';
 import { copy, readFile, saveToml, stem } from './files';
 import { fromFragment, isInLesson, toFragment } from './link';
+import { isRecording, liveToken, openLive, openRecording } from './recordings';
 import { RunStorage, type SavedRun } from './saved-run';
 import { checkFileSize, tooLargeToSave } from './size';
 
@@ -53,7 +54,9 @@ export class Scenarios {
 
   /** The run of the last visit, if there is one. It lacks the lesson, so a link into one goes first. */
   async find(): Promise<SavedRun | undefined> {
-    return isInLesson(location.hash) ? undefined : this.#storage.find(location.hash);
+    return isInLesson(location.hash) || liveToken(location.hash)
+      ? undefined
+      : this.#storage.find(location.hash);
   }
 
   /** Opens the saved run, else what `first` opens, what the address asks for, or the first scenario. */
@@ -83,6 +86,7 @@ export class Scenarios {
   async startOver(): Promise<void> {
     this.dismiss();
     if (await this.openLink()) return;
+    if (this.#session.recording) return this.#session.goTo(0);
     const { origin = '' } = this.#session;
     if (this.builtIn.some(({ id }) => id === origin)) await this.openBuiltIn(origin);
     else await this.#session.open(origin);
@@ -129,6 +133,8 @@ count = 2
 
   /** Returns whether the address contains a run and it could be opened. */
   async openLink(fragment = location.hash): Promise<boolean> {
+    const token = liveToken(fragment);
+    if (token !== undefined) return openLive(this.#session, token);
     let opened = false;
     await this.#showErrors("Can't open this link", async () => {
       const found = fromFragment(fragment);
@@ -148,7 +154,7 @@ count = 2
     this.#picker ??= document.createElement('input');
     const picker = this.#picker;
     picker.type = 'file';
-    picker.accept = '.toml';
+    picker.accept = '.toml,.flotilla';
     picker.value = '';
     picker.onchange = () => {
       const file = picker.files?.[0];
@@ -159,7 +165,10 @@ count = 2
 
   async openFile(file: File): Promise<void> {
     const title = `Can't open ${file.name}`;
-    if (await this.#session.open(readFile(file), undefined, undefined, title)) this.#clearAddress();
+    const opened = (await isRecording(file))
+      ? openRecording(this.#session, file, title)
+      : this.#session.open(readFile(file), undefined, undefined, title);
+    if (await opened) this.#clearAddress();
   }
 
   /** Opens a link, or the text of a scenario. */
@@ -181,6 +190,7 @@ count = 2
 
   /** A link to this moment in the current view and lesson; with `embed`, to the small form of the page. */
   link(embed = false): string {
+    this.#session.checkIsScenario();
     const { time, step } = this.#session;
     const lesson = embed ? undefined : this.#lessons.place;
     const fragment = toFragment({ toml: this.#session.toml(), time, step, lesson });
@@ -200,9 +210,10 @@ count = 2
   }
 
   save(): Promise<void> {
-    return this.#showErrors("Can't save this run", async () =>
-      saveToml(this.stem, await this.#session.finalToml()),
-    );
+    return this.#showErrors("Can't save this run", async () => {
+      this.#session.checkIsScenario();
+      saveToml(this.stem, await this.#session.finalToml());
+    });
   }
 
   /** A file name without its extension. */
@@ -213,7 +224,12 @@ count = 2
   /** What to save; undefined while a run to a chosen moment is in progress, or if it would not open again. */
   #currentRun(): Omit<SavedRun, 'at'> | undefined {
     const session = this.#session;
-    if (session.scenario === undefined || session.panic || session.target !== undefined) {
+    if (
+      session.scenario === undefined ||
+      session.panic ||
+      session.recording ||
+      session.target !== undefined
+    ) {
       return undefined;
     }
     if (this.#tooLarge !== undefined) return undefined;

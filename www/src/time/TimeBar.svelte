@@ -2,11 +2,13 @@
 import ChevronDown from '@lucide/svelte/icons/chevron-down';
 import ChevronLeft from '@lucide/svelte/icons/chevron-left';
 import ChevronRight from '@lucide/svelte/icons/chevron-right';
+import GitBranch from '@lucide/svelte/icons/git-branch';
 import Zap from '@lucide/svelte/icons/zap';
 import { getPage } from '../app/page.svelte';
-import { nameWithKey } from '../commands/commands';
-import { breakMenu, goMenu } from '../commands/menus';
+import { command, nameWithKey } from '../commands/commands';
+import { breakMenu, goMenu, liveMenu } from '../commands/menus';
 import { formatTime, speedText } from '../drawing/words';
+import { phone } from '../ui/phone';
 import PlayButton from './PlayButton.svelte';
 import Timeline from './Timeline.svelte';
 
@@ -19,7 +21,7 @@ function go(event: MouseEvent & { currentTarget: HTMLElement }, forward: boolean
 }
 </script>
 
-<section class="bar" aria-label="Time">
+<section class="bar" class:recorded={session.recording} aria-label="Time">
   <div class="keys">
     <button
       class="bare"
@@ -66,15 +68,32 @@ function go(event: MouseEvent & { currentTarget: HTMLElement }, forward: boolean
       </span>
       <ChevronDown />
     </button>
-    <button
-      class="quiet"
-      aria-haspopup="menu"
-      data-break
-      onclick={(event) => page.toggleMenu(event.currentTarget, 'Break something', breakMenu(page))}
-    >
-      <Zap />
-      Break something
-    </button>
+    {#if session.isReplay && !session.actOnCluster}
+      <button
+        class="quiet"
+        data-break
+        data-tip={command('simulate').tip}
+        onclick={() => command('simulate').run(page)}
+      >
+        <GitBranch />
+        {phone.current ? 'Simulate' : 'Continue as a simulation'}
+      </button>
+    {:else}
+      <button
+        class="quiet"
+        aria-haspopup="menu"
+        data-break
+        onclick={(event) =>
+          page.toggleMenu(
+            event.currentTarget,
+            'Break something',
+            (session.isReplay ? liveMenu : breakMenu)(page),
+          )}
+      >
+        <Zap />
+        Break something
+      </button>
+    {/if}
   </div>
 </section>
 
@@ -84,6 +103,12 @@ function go(event: MouseEvent & { currentTarget: HTMLElement }, forward: boolean
   grid-template-columns: 140px minmax(0, 1fr) 394px;
   align-items: center;
 }
+@media (min-width: 700px) {
+  .bar.recorded {
+    grid-template-columns: 140px minmax(0, 1fr) auto;
+  }
+}
+
 .keys,
 .right {
   display: flex;

@@ -54,14 +54,15 @@ const within = (time: number): boolean => time >= zoom.span.from && time <= zoom
 const marks = $derived.by((): Mark[] => {
   const actions = session.scenario?.actions ?? [];
   const events = session.markers.flatMap((marker): Omit<Mark, 'more'>[] => {
-    if (marker.kind === 'request' || marker.kind === 'alert') return [];
+    if (marker.kind === 'request' || (marker.kind === 'alert' && !session.recording)) return [];
     const own = actions.filter(
       ({ time, label }) =>
         time <= marker.time && time + ACTION_WAITS >= marker.time && label === marker.label,
     );
     const failed = marker.kind === 'violation';
     const name = failed ? 'check failed' : marker.label;
-    const weight = isRecovery(marker) ? RECOVERY_WEIGHT : failed ? 3 : own.length > 0 ? 2 : 1;
+    const isRealCrash = marker.kind === 'crash' && session.recording !== undefined;
+    const weight = isRecovery(marker) ? RECOVERY_WEIGHT : failed ? 3 : own.length > 0 || isRealCrash ? 2 : 1;
     return [{ time: marker.time, name, failed, weight, actions: own }];
   });
   const known = new Set(events.flatMap(({ actions }) => actions));

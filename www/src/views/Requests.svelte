@@ -237,9 +237,7 @@ function menu(): MenuEntry[] {
   <ViewHeader
     explains={asList || requests.operations.length === 0
       ? ''
-      : `Bars last from request to answer; writes are filled.\n${
-          thin ? 'Dots are' : 'The line joins'
-        } the moments at which they took effect.`}
+      : `Bars last from request to answer; writes are filled.${requests.operations.every(({ fate }) => fate === 'answered') ? '' : `\n${thin ? 'Dots are' : 'The line joins'} the moments at which they took effect.`}`}
   >
     <button
       class="lifted"

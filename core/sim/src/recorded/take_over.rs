@@ -11,7 +11,7 @@ use flotilla_types::NodeId;
 use std::sync::Arc;
 
 impl World {
-    /// Servers get the settings and known bugs of the scenario.
+    /// Servers get the settings and known bugs of the scenario. Another election timeout counts at once.
     pub(crate) fn take_over(&mut self) {
         let now = self.now();
         self.record(Place::World, SimEventKind::SimulationBegins);
@@ -25,6 +25,17 @@ impl World {
             node.setup.calendar_offset = began.0 as i64;
             if let Status::Up(replica) = &mut node.status {
                 let replica = Arc::make_mut(replica);
+                let (former, shortest) = (
+                    replica.config().raft.election_timeout_min,
+                    config.raft.election_timeout_min,
+                );
+                if let Some(timer) = replica
+                    .raft()
+                    .election_timer()
+                    .filter(|_| former != shortest)
+                {
+                    replica.set_election_timer(timer.fires_at + shortest - former);
+                }
                 replica.configure(Arc::clone(&config), mutants);
                 replica.use_scripts(&scripts);
                 if let Some(calendar) = replica.own_calendar(node.clock.at(now)) {

@@ -124,6 +124,7 @@ pub(super) struct LaneState {
 impl LaneState {
     fn of(node: &Node) -> LaneState {
         let (role, term) = match node.status() {
+            Status::Down if node.is_unrecorded() => (BandRole::Unrecorded, 0),
             Status::Down => (BandRole::Down, 0),
             Status::Failed(_) => (BandRole::Failed, 0),
             Status::Up(replica) => {

@@ -87,6 +87,7 @@ border! {
         PreCandidate,
         Candidate,
         Leader,
+        Unrecorded,
     }
 
     pub struct CutSpanView {

@@ -241,8 +241,8 @@ impl Merger {
             && let Some(item) = self.ordered.pop_front()
         {
             self.written += 1;
-            // The end leaves time for the last answers.
-            time = Instant(item.time.saturating_sub(began.0) + if item.is_end { 1_000 } else { 0 });
+            // The end leaves time for the last messages.
+            time = Instant(item.time.saturating_sub(began.0) + if item.is_end { 5_000 } else { 0 });
             // The fields of a `Timed`.
             frame(out, |out| {
                 encode(&(time, item.node, &item.delays), out);

@@ -1,0 +1,24 @@
+/** In the recording of a real cluster, moments have a time of day. */
+
+/** What the calendar showed at time 0 of the open run, in microseconds since 1970. */
+let began: number | undefined;
+
+export function setCalendar(timeZero: number | undefined): void {
+  began = timeZero;
+}
+
+/** How far time 0 lies after a whole minute, in microseconds. */
+export const pastMinute = (): number => (began ?? 0) % 60_000_000;
+
+/** In this browser's time zone, with so many digits of a second. Undefined in a simulation. */
+export function timeOfDay(time: number, digits: number): string | undefined {
+  if (began === undefined) return undefined;
+  const us = Math.round(began + time);
+  const date = new Date(us / 1000);
+  const parts = [date.getHours(), date.getMinutes(), date.getSeconds()];
+  const whole = parts.map((part) => String(part).padStart(2, '0')).join(':');
+  const fraction = String(us % 1_000_000)
+    .padStart(6, '0')
+    .slice(0, digits);
+  return digits > 0 ? `${whole}.${fraction}` : whole;
+}

@@ -1,0 +1,153 @@
+/** Opens recordings of real clusters: a file, the example, or the live view of `flotilla dev`. */
+
+import type { Action } from '../core/core';
+import example from '../recordings/leader-killed.flotilla?url';
+import type { Session } from '../session/session.svelte';
+
+/** As in the core, which would refuse a larger file only after it was read. */
+const MAX_BYTES = 300_000_000;
+/** A recording begins with this, and no other frames do. */
+const MAGIC = 'FLOTCLU';
+/** In milliseconds. */
+const ASK_EVERY = 200;
+/** The example opens so long before its leader is killed, in microseconds. */
+const BEFORE_KILL = 10_000;
+/** What `flotilla dev` does to a process for an action. */
+const REAL_ACTIONS: Record<string, string> = {
+  crash: 'crash',
+  kill: 'crash',
+  pause: 'pause',
+  resume: 'resume',
+  restart: 'restart',
+};
+
+const startsWith = (bytes: Uint8Array, text: string): boolean =>
+  new TextDecoder().decode(bytes.subarray(0, text.length)) === text;
+
+/** Also one that the page can't open, so that the core says why. */
+export async function isRecording(file: File): Promise<boolean> {
+  const start = new Uint8Array(
+    await file
+      .slice(0, MAGIC.length)
+      .arrayBuffer()
+      .catch(() => new ArrayBuffer(0)),
+  );
+  return (
+    /\.flotilla(\.\w+)?$/i.test(file.name.replace(/\.toml$/i, ' ')) ||
+    startsWith(start, MAGIC) ||
+    startsWith(start, 'FLOTREC')
+  );
+}
+
+async function read(file: Blob): Promise<{ recording: Uint8Array; isLive: false }> {
+  if (file.size > MAX_BYTES) {
+    throw new Error(
+      `the page opens at most ${MAX_BYTES / 1e6} MB. Save less with \`--last\`, or check this file with \`flotilla replay FILE\``,
+    );
+  }
+  return { recording: new Uint8Array(await file.arrayBuffer()), isLive: false };
+}
+
+/** Replays it to its end, so that the timeline has all marks. Returns whether it could be opened. */
+export async function openRecording(
+  session: Session,
+  file: Blob | Promise<Blob>,
+  title: string,
+): Promise<boolean> {
+  if (!(await session.open(Promise.resolve(file).then(read), undefined, undefined, title)))
+    return false;
+  await session.goTo(session.endTime);
+  return true;
+}
+
+export async function openExample(session: Session): Promise<boolean> {
+  const file = fetch(example).then((response) => response.blob());
+  if (!(await openRecording(session, file, "Can't open the recording"))) return false;
+  const killed = session.markers.find(({ kind }) => kind === 'crash');
+  if (killed && session.recording && session.time >= session.endTime)
+    await session.goTo(killed.time - BEFORE_KILL);
+  return true;
+}
+
+/** The token, if this is the address that `flotilla dev` has printed. */
+export const liveToken = (fragment: string): string | undefined =>
+  /^#live=([0-9a-f]+)$/.exec(fragment)?.[1];
+
+async function ask(path: string, method: string): Promise<Uint8Array> {
+  const response = await fetch(path, { method }).catch(() => {
+    throw new Error(
+      '`flotilla dev` does not answer. Start it, and open the address that it prints',
+    );
+  });
+  if (!response.ok)
+    throw new Error(
+      response.headers.get('Content-Type')?.startsWith('text/plain')
+        ? await response.text()
+        : 'only the page of `flotilla dev` is live',
+    );
+  return new Uint8Array(await response.arrayBuffer());
+}
+
+/** Follows the cluster until another run is opened. Returns whether it could be opened. */
+export async function openLive(session: Session, token: string): Promise<boolean> {
+  const frames = `live/${token}/frames/${crypto.randomUUID()}`;
+  const first = ask(frames, 'GET').then((recording) => ({ recording, isLive: true }));
+  if (!(await session.open(first, undefined, undefined, "Can't show the cluster"))) return false;
+  session.actOnCluster = (action) => act(session, token, action);
+  session.speed = 1;
+  session.togglePlay();
+  void follow(session, token, frames);
+  return true;
+}
+
+async function follow(session: Session, token: string, frames: string): Promise<void> {
+  const { opened } = session;
+  try {
+    for (;;) {
+      await new Promise((resolve) => setTimeout(resolve, ASK_EVERY));
+      const next = await ask(frames, 'GET');
+      if (session.opened !== opened) return;
+      const fits =
+        !startsWith(next, MAGIC) &&
+        (await session.extendRecording(next).then(
+          () => true,
+          () => false,
+        ));
+      if (fits) continue;
+      // It has become too large, or this tab has slept. What someone looks at stays.
+      if (!session.playing || !session.isReplay)
+        throw new Error('It has no room for more. Reload the page to follow the cluster again.');
+      await openLive(session, token);
+      return;
+    }
+  } catch (error) {
+    if (session.opened !== opened) return;
+    session.actOnCluster = undefined;
+    session.problem = {
+      title: 'The live view has ended',
+      text: error instanceof Error ? error.message : String(error),
+    };
+  }
+}
+
+async function act(session: Session, token: string, action: Action): Promise<boolean> {
+  const verb = REAL_ACTIONS[action.do];
+  if (verb === undefined || !('node' in action)) {
+    session.notice =
+      'Real servers can be crashed, paused and restarted. For more, continue as a simulation.';
+    return false;
+  }
+  try {
+    await ask(`live/${token}/${verb}/${action.node}`, 'POST');
+  } catch (error) {
+    session.problem = {
+      title: "That isn't possible",
+      text: error instanceof Error ? error.message : String(error),
+    };
+    return false;
+  }
+  // It happens now, not at the moment shown.
+  session.speed = Math.max(1, session.speed);
+  if (!session.playing) session.togglePlay();
+  return true;
+}
