@@ -90,6 +90,8 @@ impl Host {
             Inquiry::Status => asker.reply(Value::text(
                 serde_json::to_string(&self.status()).expect("it can be encoded"),
             )),
+            Inquiry::Record(_) if !self.core.is_recorded() => asker
+                .reply(flotilla_redis::Error::new("it records nothing: set `record_size`").into()),
             Inquiry::Record(args) => {
                 let folder = Folder::of(&self.operations.dir);
                 tokio::task::spawn_blocking(move || {

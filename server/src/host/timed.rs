@@ -144,6 +144,10 @@ impl TimedReplica {
         }
     }
 
+    pub fn is_recorded(&self) -> bool {
+        self.flight_recorder.is_some()
+    }
+
     /// When all effects are carried out.
     pub fn continue_recording(&mut self, disk: &DiskThreads) {
         if let Some(recorder) = &mut self.flight_recorder {

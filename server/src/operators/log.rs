@@ -77,7 +77,7 @@ pub fn event(event: &Event, cluster: ClusterId) {
 fn raft_event(event: &RaftEvent) {
     match event {
         RaftEvent::BecameLeader { term, votes, .. } => {
-            info!("leads in term {term}, with {} votes", votes.len());
+            info!("leads in term {term}, elected by {}", list(votes));
         }
         RaftEvent::BecameFollower {
             term,

@@ -151,6 +151,24 @@ fn rare() -> Vec<SimEvent> {
         SimEventKind::Replica(Replica::Diverged { index: Index(13) }),
         SimEventKind::CalendarSet { offset: 5_000_000 },
         SimEventKind::Initialized,
+        SimEventKind::RecordingBegins,
+        SimEventKind::NotRecorded,
+        SimEventKind::RecordingEnds,
+        SimEventKind::SimulationBegins,
+        SimEventKind::ReplayDiffers {
+            input: "a message from n2".into(),
+            release: "0.2.0".into(),
+        },
+        SimEventKind::SyncWasSlow {
+            took: flotilla_core::types::Duration::millis(150),
+        },
+        SimEventKind::MessageLost {
+            message: MessageId(7),
+            kind: MessageKind::Heartbeat,
+            from: Address::Node(NodeId(1)),
+            to: Address::Node(NodeId(2)),
+            why: LossReason::NotRecorded,
+        },
         SimEventKind::SettingEdited {
             name: "policy".into(),
             value: "lru".into(),

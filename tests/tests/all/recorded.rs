@@ -108,6 +108,30 @@ fn the_first_difference_stops_the_replay_and_names_server_input_and_release() {
 }
 
 #[test]
+fn a_slow_sync_gets_a_mark() {
+    let is_slow = |frame: Frame| {
+        frame
+            .markers
+            .iter()
+            .any(|mark| mark.label.ends_with("slow sync"))
+    };
+    let file = changed(|all| {
+        let is_sync = |timed: &Timed| matches!(&timed.record, Record::Step(step) if step.inputs_in_words() == "a report of its disk");
+        let first = all
+            .iter()
+            .position(|timed| timed.time > Instant::ZERO && is_sync(timed))
+            .unwrap();
+        all[first..]
+            .iter_mut()
+            .for_each(|timed| timed.time.0 += 200_000);
+    });
+    assert_eq!(
+        [FILE, &file].map(|file| is_slow(to_the_end(&mut open(file).unwrap()))),
+        [false, true]
+    );
+}
+
+#[test]
 fn a_file_that_is_damaged_or_beyond_the_limits_is_refused_with_the_cause() {
     let huge = changed(|all| {
         let Record::Begin(begin) = &mut all[0].record else {

@@ -149,7 +149,6 @@ impl Folder {
     pub fn command(&self, args: &[Bytes]) -> Outcome {
         let failed = |error| Error::new(format_args!("can't read {self}: {error}"));
         match args {
-            [] if !self.exists() => Err(Error::new("it records nothing: set `record_size`")),
             [] => Ok(self
                 .list()
                 .map_err(failed)?
