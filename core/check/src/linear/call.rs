@@ -351,6 +351,8 @@ impl<'a> Footprint<'a> {
             | Operation::Scan { .. }
             | Operation::SetSetting { .. }
             | Operation::Redis { .. }
+            | Operation::Watch { .. }
+            | Operation::Unchanged { .. }
             | Operation::RaiseLevel {} => {}
             Operation::GetMany { of, .. } | Operation::Describe { of } => {
                 self.keys.extend(of.iter().map(String::as_str))

@@ -1,5 +1,6 @@
 //! Follows requests and answers, and finds the first answer without a linearization.
 
+mod command_keys;
 mod given_up;
 
 use super::call::{self, AnswerKind, Call, EventTime, Footprint, Outcome, Sent};
@@ -7,6 +8,7 @@ use super::contradiction::{self, Contradiction};
 use super::model::{Environment, State};
 use super::record::{OperationStatus, Record, WitnessOrder};
 use super::search::{Budget, BudgetSpent, Calls, Linearization, Search, SearchResult};
+use command_keys::CommandKeys;
 use flotilla_replica::ClientId;
 use flotilla_sim::{Answered, Operation, ReadPath};
 use flotilla_types::{Instant, Map, NumberMap, SmallMap, SmallSet};
@@ -36,6 +38,7 @@ pub struct History {
     record: Record,
     /// `None` unless it is told what servers apply.
     writes: Option<Writes>,
+    command_keys: CommandKeys,
 }
 
 /// Keys that are checked together.
@@ -99,6 +102,7 @@ impl History {
 
     pub fn begin(&mut self, time: Instant, client: ClientId, operation: Arc<Operation>) {
         let began = self.next_event(time);
+        self.command_keys.add(&operation);
         let call = Arc::new(Call {
             client,
             operation,
@@ -220,6 +224,9 @@ impl History {
             return None;
         };
         let group = Arc::make_mut(self.groups.get_mut(id)?);
+        if self.command_keys.meet(&answered.operation) {
+            group.restart(State::unknown(), self.writes.as_ref());
+        }
         let outcome = match kind {
             AnswerKind::Conclusive => Outcome::Answered {
                 ended,

@@ -350,6 +350,8 @@ impl State {
             | Operation::Scan { .. }
             | Operation::SetSetting { .. }
             | Operation::Redis { .. }
+            | Operation::Watch { .. }
+            | Operation::Unchanged { .. }
             | Operation::RaiseLevel {} => vec![self.clone()],
             Operation::Increment { key, add } => self.add(context, (key, *add), response),
             Operation::Append { key, value } => self.append(context, (key, value), response),

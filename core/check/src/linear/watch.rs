@@ -16,6 +16,8 @@ pub struct Watch {
     /// The largest size that each key may have had.
     sizes: Map<Arc<str>, u64>,
     bytes: u64,
+    /// A client has sent a Redis command. What that writes is not in `sizes`.
+    has_commands: bool,
     /// The lowest capacity of any cache so far.
     capacity: Option<u64>,
     /// The latest leader, and since when it knows log time without a break.
@@ -75,7 +77,9 @@ impl Watch {
                 self.on_capacity(value.parse().ok())
             }
             // What clients write does not show how much memory it takes.
-            SimEventKind::Replica(Event::KeysRemoved { removed, .. }) if has_maxmemory(world) => {
+            SimEventKind::Replica(Event::KeysRemoved { removed, .. })
+                if self.has_commands || has_maxmemory(world) =>
+            {
                 self.environment.may_evict |=
                     removed.iter().any(|one| one.why != RemovalReason::Expired);
             }
@@ -130,6 +134,10 @@ impl Watch {
                 }
                 return;
             }
+            Operation::Redis { .. } => {
+                self.has_commands = true;
+                return;
+            }
             Operation::Delete { .. }
             | Operation::Get { .. }
             | Operation::Touch { .. }
@@ -141,7 +149,8 @@ impl Watch {
             | Operation::Count {}
             | Operation::Scan { .. }
             | Operation::SetSetting { .. }
-            | Operation::Redis { .. }
+            | Operation::Watch { .. }
+            | Operation::Unchanged { .. }
             | Operation::RaiseLevel {}
             | Operation::List { .. } => return,
         };

@@ -7,7 +7,9 @@ use super::model::bounds;
 use super::validate::check_text;
 use super::value::Value;
 use bytes::Bytes;
-use flotilla_cache::{Condition, DATABASES, EntryId, Expiry, Query, RedisCommand, TimeToLive};
+use flotilla_cache::{
+    Condition, DATABASES, EntryId, Expiry, Query, RedisCommand, Seen, TimeToLive,
+};
 use flotilla_redis::{Command, Run, find, split_line};
 use flotilla_replica::ClientId;
 use flotilla_types::{CalendarTime, ConfigError, Duration, NodeId, check_range};
@@ -139,6 +141,21 @@ described! {
             node: Option<NodeId> = None,
             path: ReadPath = ReadPath::default(),
         },
+        /// Reads what `unchanged` needs to know of keys, as WATCH does. Needs level 2.
+        Watch {
+            /// The keys.
+            of: Vec<String>,
+            database: u32 = 0,
+        },
+        /// In a batch, lets it fail if a key has changed since `watch` read it, as EXEC does. Needs level 2.
+        Unchanged {
+            key: String,
+            database: u32 = 0,
+            /// The key was absent if left out.
+            version: Option<u64> = None,
+            /// For an absent key, how many keys the cache had created by then.
+            created: u64 = 0,
+        },
     }
 }
 
@@ -199,8 +216,10 @@ impl Operation {
             Operation::GetExpiry { .. }
             | Operation::Describe { .. }
             | Operation::Count {}
+            | Operation::Watch { .. }
             | Operation::Scan { .. } => Some((None, ReadPath::Quorum)),
             Operation::PutWhen { .. }
+            | Operation::Unchanged { .. }
             | Operation::Expect { .. }
             | Operation::ExpireAt { .. }
             | Operation::SetSetting { .. }
@@ -279,10 +298,21 @@ impl Operation {
             Operation::Delete { key: name }
             | Operation::Get { key: name, .. }
             | Operation::Increment { key: name, .. } => key(name),
-            Operation::GetMany { of, .. } | Operation::Describe { of } => {
-                check_range("the number of keys", of.len(), 1, bounds::AT_ONCE)?;
-                of.iter()
-                    .try_for_each(|name| check_text("of", name, 1, bounds::NAME))
+            Operation::GetMany { of, .. } | Operation::Describe { of } => check_keys(of),
+            Operation::Watch { of, database } => {
+                check_keys(of)?;
+                check_database(*database)
+            }
+            Operation::Unchanged {
+                key: name,
+                database,
+                version,
+                created,
+            } => {
+                key(name)?;
+                check_database(*database)?;
+                check_range("version", version.unwrap_or(1), 1, bounds::MESSAGE - 1)?;
+                check_range("created", *created, 0, bounds::MESSAGE - 1)
             }
             Operation::List {
                 prefix,
@@ -330,7 +360,7 @@ impl Operation {
                 command, database, ..
             } => {
                 check_text("command", command, 1, bounds::VALUE)?;
-                check_range("database", *database, 0, u32::from(DATABASES) - 1)?;
+                check_database(*database)?;
                 row(command)
                     .map(drop)
                     .map_err(|accepted| ConfigError::new("command", command, accepted))
@@ -353,6 +383,16 @@ fn row(line: &str) -> Result<&'static Command, String> {
     }
 }
 
+fn check_keys(of: &[String]) -> Result<(), ConfigError> {
+    check_range("the number of keys", of.len(), 1, bounds::AT_ONCE)?;
+    of.iter()
+        .try_for_each(|name| check_text("of", name, 1, bounds::NAME))
+}
+
+fn check_database(database: u32) -> Result<(), ConfigError> {
+    check_range("database", database, 0, u32::from(DATABASES) - 1)
+}
+
 fn check_ttl(ttl: Option<Duration>) -> Result<(), ConfigError> {
     ttl.map_or(Ok(()), |ttl| {
         check_range("ttl", ttl, Duration::micros(1), bounds::TTL)
@@ -366,6 +406,9 @@ fn check_batch(operations: &[Operation], nodes: u32) -> Result<(), ConfigError> 
         operation.validate(nodes)?;
         let wrong = match (operation, operation.read()) {
             (Operation::Batch { .. }, _) => "requests other than a batch",
+            (Operation::Watch { .. }, _) => {
+                "requests other than `watch`, which comes before the batch"
+            }
             (Operation::SetSetting { .. } | Operation::RaiseLevel {}, _) => "requests about keys",
             (_, Some(read)) if read != (None, ReadPath::default()) => {
                 "reads without `node` and `path`, because the whole batch goes through the log"
@@ -481,6 +524,20 @@ impl From<&Operation> for flotilla_cache::Operation {
                 command.database = *database as u8;
                 flotilla_cache::Operation::Redis(command)
             }
+            Operation::Watch { of, database } => flotilla_cache::Operation::Read(Query::Watch {
+                database: *database as u8,
+                keys: of.iter().map(bytes).collect(),
+            }),
+            Operation::Unchanged {
+                key,
+                database,
+                version,
+                created,
+            } => flotilla_cache::Operation::Unchanged {
+                database: *database as u8,
+                key: bytes(key),
+                seen: version.map_or(Seen::Absent(EntryId(*created)), Seen::Version),
+            },
         }
     }
 }

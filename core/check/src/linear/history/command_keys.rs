@@ -1,0 +1,65 @@
+//! The keys of database 0 that Redis commands may have changed.
+//!
+//! The model doesn't know what a command does. So it can't judge the answers to other requests on these keys.
+
+use crate::linear::call::Footprint;
+use flotilla_redis::{Run, find, split_line};
+use flotilla_sim::Operation;
+use std::sync::Arc;
+
+/// With more, every key counts as changed.
+const MAX_KEYS: usize = 256;
+
+/// Cloning is cheap.
+#[derive(Clone, Debug, Default)]
+pub(super) struct CommandKeys {
+    keys: Arc<Vec<String>>,
+    is_all: bool,
+}
+
+impl CommandKeys {
+    pub(super) fn add(&mut self, operation: &Operation) {
+        match operation {
+            _ if self.is_all => {}
+            Operation::Batch { operations } => operations.iter().for_each(|one| self.add(one)),
+            Operation::Redis {
+                command, database, ..
+            } => self.add_command(command, *database),
+            _ => {}
+        }
+    }
+
+    fn add_command(&mut self, line: &str, database: u32) {
+        let words = split_line(line.as_bytes()).unwrap_or_default();
+        let Some(row) = words.first().and_then(|_| find(&words).ok()) else {
+            return;
+        };
+        let reaches_first = match row.name {
+            "flushall" => true,
+            "copy" | "move" => database == 0 || words[2..].iter().any(|word| word == "0"),
+            _ => database == 0,
+        };
+        if !reaches_first || !matches!(row.run, Run::Write(_)) {
+            return;
+        }
+        let named = row.keys(&words);
+        self.is_all = named.len() == 0 || self.keys.len() + named.len() > MAX_KEYS;
+        if self.is_all {
+            return;
+        }
+        for key in named {
+            let key = String::from_utf8_lossy(key).into_owned();
+            if !self.keys.contains(&key) {
+                Arc::make_mut(&mut self.keys).push(key);
+            }
+        }
+    }
+
+    pub(super) fn meet(&self, operation: &Operation) -> bool {
+        if self.keys.is_empty() {
+            return self.is_all;
+        }
+        let footprint = Footprint::of(operation);
+        self.is_all || self.keys.iter().any(|key| footprint.names(key))
+    }
+}
