@@ -32,6 +32,16 @@ pub fn requests() -> Result<JsValue, JsError> {
     to_js(&Operation::verbs())
 }
 
+#[wasm_bindgen(js_name = redisCommands, unchecked_return_type = "RedisCommandInfo[]")]
+pub fn redis_commands() -> Result<JsValue, JsError> {
+    to_js(&flotilla_core::view::redis_commands())
+}
+
+#[wasm_bindgen(js_name = commandWords)]
+pub fn command_words(line: &str) -> Result<Vec<String>, JsError> {
+    flotilla_core::view::command_words(line).map_err(|text| JsError::new(&text))
+}
+
 /// The file of a scenario from the menu.
 #[wasm_bindgen(js_name = scenarioText)]
 pub fn scenario_text(id: &str) -> Result<String, JsError> {
@@ -273,6 +283,16 @@ impl Playground {
     #[wasm_bindgen(unchecked_return_type = "SeriesView")]
     pub fn series(&self) -> Result<JsValue, JsError> {
         to_js(&self.0.series())
+    }
+
+    #[wasm_bindgen(unchecked_return_type = "EventView[]")]
+    pub fn faults(&self, max: u32) -> Result<JsValue, JsError> {
+        to_js(&self.0.faults(max as usize))
+    }
+
+    #[wasm_bindgen(unchecked_return_type = "PromptView")]
+    pub fn prompt(&self, client: u32) -> Result<JsValue, JsError> {
+        to_js(&self.0.prompt(client))
     }
 
     #[wasm_bindgen(unchecked_return_type = "ComparisonView")]

@@ -2,6 +2,7 @@
 
 use super::model::Facts;
 use flotilla_cache::{Answer, text};
+use flotilla_redis::Value;
 use flotilla_sim::{ClientEvent, OperationResult, SimEventKind};
 
 pub(super) fn of(what: &SimEventKind) -> Option<Facts> {
@@ -14,6 +15,13 @@ pub(super) fn of(what: &SimEventKind) -> Option<Facts> {
             OperationResult::Applied { answer, .. } => match *answer {
                 Answer::Written { version } => Some(Facts::Written { version }),
                 Answer::Counted { value, .. } => Some(Facts::Counted { value }),
+                Answer::Reply(ref reply) if answered.operation.redis_command()?.name == "get" => {
+                    let value = match Value::decode(&mut &reply[..])? {
+                        Value::Bulk(value) => Some(text(&value)),
+                        _ => None,
+                    };
+                    Some(Facts::Found { value })
+                }
                 _ => None,
             },
             OperationResult::Found { value, .. } => {

@@ -42,4 +42,5 @@ pub use inspection::{
 };
 pub use model::*;
 pub use session::checks::checks;
+pub use session::prompt::{command_words, redis_commands};
 pub use session::{EventFilter, Look, Session, Stops};

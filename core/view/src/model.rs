@@ -16,6 +16,7 @@ mod event;
 mod failure_search;
 mod logs;
 mod message;
+mod prompt;
 mod recovery;
 mod scenario;
 mod series;
@@ -45,6 +46,7 @@ pub use logs::{
     BarLook, BarView, EntriesLook, EntriesView, LogRow, LogRowKind, LogsView, ServerLog, Tone,
 };
 pub use message::{Field, MessageDetail, MessageView};
+pub use prompt::{ExchangeView, PromptView, RedisCommandInfo};
 pub use recovery::{ComparedView, RecoveryPhase, RecoveryView};
 pub use scenario::{
     ActionView, RecordingView, SavedTest, ScenarioInfo, ScenarioView, SettingChange,

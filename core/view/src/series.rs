@@ -11,7 +11,7 @@ mod tests;
 pub(super) use compare::compare;
 
 use super::model::SeriesView;
-use flotilla_replica::Replica;
+use flotilla_replica::{Replica, WriteId};
 use flotilla_sim::{Address, ClientEvent, Node, Place, SimEventKind, Step, World};
 use flotilla_types::{Duration, Instant, List, NodeId};
 use std::iter::Sum;
@@ -31,6 +31,8 @@ pub(super) struct Series {
     rows: List<Arc<[Span]>>,
     /// Of the current span.
     counts: Vec<Counts>,
+    /// Disk writes that are not stored yet, and when they began.
+    writing: Vec<(NodeId, WriteId, Instant)>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -53,11 +55,16 @@ struct Counts {
     hits: u64,
     misses: u64,
     disk_writes: u64,
+    /// Writes that the disk has stored.
+    stored: u64,
+    /// How long they took, in microseconds.
+    disk_time: u64,
 }
 
 /// The state of a server at the end of a span.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct State {
+    term: u64,
     commit: u64,
     applied: u64,
     cache_bytes: u64,
@@ -104,8 +111,22 @@ impl Series {
                     counts.hits += hits;
                     counts.misses += misses;
                 }
-                (Place::Node(node), SimEventKind::WriteIssued { .. }) => {
+                (Place::Node(node), SimEventKind::WriteIssued { write, .. }) => {
                     self.of(node).disk_writes += 1;
+                    self.writing.push((node, *write, step.time));
+                }
+                (Place::Node(node), SimEventKind::WriteDurable { write }) => {
+                    let mut open = self.writing.iter();
+                    if let Some(place) = open.position(|one| (one.0, one.1) == (node, *write)) {
+                        let (.., began) = self.writing.swap_remove(place);
+                        let counts = self.of(node);
+                        counts.stored += 1;
+                        counts.disk_time += step.time.since(began).0;
+                    }
+                }
+                // Each run of a server numbers its writes anew.
+                (Place::Node(node), SimEventKind::Started { .. }) => {
+                    self.writing.retain(|one| one.0 != node)
                 }
                 _ => {}
             }
@@ -178,6 +199,8 @@ impl Sum for Counts {
             hits: sum.hits + one.hits,
             misses: sum.misses + one.misses,
             disk_writes: sum.disk_writes + one.disk_writes,
+            stored: sum.stored + one.stored,
+            disk_time: sum.disk_time + one.disk_time,
         })
     }
 }
@@ -185,6 +208,7 @@ impl Sum for Counts {
 impl State {
     fn of(replica: &Replica) -> State {
         State {
+            term: replica.raft().term().0,
             commit: replica.raft().commit().0,
             applied: replica.applied().index.0,
             cache_bytes: replica.cache().bytes(),

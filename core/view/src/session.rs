@@ -26,6 +26,7 @@ mod comparison;
 mod event_log;
 pub(super) mod idle;
 mod page;
+pub(super) mod prompt;
 mod recording;
 mod recovery;
 mod search;
@@ -35,7 +36,7 @@ mod tests;
 use branches::{Branches, name_for};
 use checked_run::CheckedRun;
 use comparison::Comparison;
-use event_log::EventLog;
+use event_log::{EventLog, Recorded};
 pub(super) use event_log::{event_id, marker, views};
 pub use page::Look;
 use page::PageState;
@@ -212,6 +213,16 @@ impl Session {
     pub fn series(&self) -> SeriesView {
         let (world, now) = (self.timeline.world(), self.timeline.cursor());
         self.timeline.observer().series.view(world, now)
+    }
+
+    /// The newest faults of servers, disks, clocks and links in all that was played, at most `max`, oldest first.
+    #[must_use]
+    pub fn faults(&self, max: usize) -> Vec<EventView> {
+        let all = &self.log.faults;
+        all[all.len().saturating_sub(max)..]
+            .iter()
+            .map(Recorded::view)
+            .collect()
     }
 
     /// All servers side by side.

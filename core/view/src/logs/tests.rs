@@ -59,11 +59,13 @@ const FOREIGN: &str = r#"
 "#;
 const END: Instant = Instant(9_000_000);
 const AT_RECOVERY: Stops = Stops {
+    reply: None,
     message: false,
     recovery: true,
     caught_up: None,
 };
 const CAUGHT_UP: Stops = Stops {
+    reply: None,
     message: false,
     recovery: false,
     caught_up: Some(3),

@@ -1,4 +1,4 @@
-//! The eight charts.
+//! The ten charts.
 
 use super::{Counts, Span, State};
 use crate::model::ChartView;
@@ -23,7 +23,14 @@ struct Chart {
     value: fn(&Moment) -> Option<f64>,
 }
 
-const CHARTS: [Chart; 8] = [
+const CHARTS: [Chart; 10] = [
+    Chart {
+        id: "term",
+        name: "Term",
+        unit: "",
+        help: "It rises with every election",
+        value: |at| Some(at.state.term as f64),
+    },
     Chart {
         id: "committed",
         name: "Committed entries",
@@ -82,6 +89,13 @@ const CHARTS: [Chart; 8] = [
         unit: "",
         help: "Of the log, snapshots and the server's identity",
         value: |at| ratio(at.recent.disk_writes, at.seconds),
+    },
+    Chart {
+        id: "disk",
+        name: "Disk time",
+        unit: "ms",
+        help: "From the start of a write until the disk has stored it, on average",
+        value: |at| ratio(at.recent.disk_time, 1_000.0 * at.recent.stored as f64),
     },
 ];
 

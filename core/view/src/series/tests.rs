@@ -120,3 +120,36 @@ fn servers_are_compared_with_their_leader() {
     assert_eq!(row(&table, "Status", behind).0, "down");
     assert_eq!(row(&table, "Term", behind), ("–".into(), None));
 }
+
+#[test]
+fn a_slow_disk_and_an_election_show_in_their_charts_and_as_faults() {
+    let mut session = session(1_000_000);
+    let leader = session.comparison().leader.expect("it was elected");
+    let follower = leader % 3 + 1;
+    let newest = |session: &Session, id: &str| {
+        let series = session.series();
+        let row = &chart(&series, id)[follower as usize - 1];
+        row.last().copied().flatten().expect("it is measured")
+    };
+    let (term, disk) = (newest(&session, "term"), newest(&session, "disk"));
+    assert!((0.1..20.0).contains(&disk), "{disk} ms");
+    session
+        .act(Action::SlowDisk {
+            node: NodeId(follower),
+            factor: 20,
+        })
+        .expect("possible");
+    session.run_until(Instant(1_500_000), u64::MAX);
+    assert!(newest(&session, "disk") > 5.0 * disk);
+    session
+        .act(Action::crash(NodeId(leader)))
+        .expect("possible");
+    session.run_until(Instant(1_990_000), u64::MAX);
+    assert!(newest(&session, "term") > term);
+    let times =
+        |session: &Session| Vec::from_iter(session.faults(9).iter().map(|fault| fault.time));
+    assert_eq!(times(&session), [1_000_000, 1_500_000]);
+    session.seek(Instant(1_200_000), 0);
+    session.act(Action::Heal {}).expect("possible");
+    assert_eq!(times(&session), [1_000_000]);
+}

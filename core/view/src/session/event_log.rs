@@ -3,6 +3,8 @@
 
 use super::CheckedRun;
 use super::commands::Commands;
+use super::prompt::Exchanges;
+use super::search::is_fault;
 use crate::causes::RunObserver;
 use crate::explain::{alerts, explain, weight};
 use crate::model::{EventView, Marker, MarkerKind, Weight};
@@ -23,6 +25,9 @@ pub(super) struct EventLog {
     pub(super) markers: Vec<Marker>,
     pub(super) checks: CheckedRun,
     pub(super) commands: Commands,
+    pub(super) exchanges: Exchanges,
+    /// Without those of single messages.
+    pub(super) faults: Vec<Recorded>,
     /// The newest step whose events are here.
     recorded: u64,
 }
@@ -96,6 +101,16 @@ impl EventLog {
             });
         }
         self.commands.observe(step);
+        self.exchanges.observe(step);
+        let is_marked = |event: &SimEvent| is_fault(&event.kind) && !is_about_message(&event.kind);
+        if let Some(place) = step.events.iter().position(is_marked) {
+            self.faults.push(Recorded {
+                step: step.number,
+                time: step.time,
+                place,
+                event: step.events[place].clone(),
+            });
+        }
         self.checks.observe(world, step);
         let failed = self.checks.failed_in(step.number);
         self.markers.extend(failed.map(|violation| Marker {
@@ -128,9 +143,20 @@ impl EventLog {
         self.events.truncate(past);
         self.markers.retain(|marker| marker.time <= time.0);
         self.commands.forget_after(step);
+        self.exchanges.forget_after(step);
+        self.faults.retain(|fault| fault.step <= step);
         self.recorded = self.recorded.min(step);
         self.checks.forget_after(timeline, step);
     }
+}
+
+fn is_about_message(kind: &SimEventKind) -> bool {
+    matches!(
+        kind,
+        SimEventKind::MessageLost { .. }
+            | SimEventKind::MessageDelayed { .. }
+            | SimEventKind::MessageDuplicated { .. }
+    )
 }
 
 pub(crate) fn event_id(step: u64, place: usize) -> u64 {

@@ -1,6 +1,6 @@
 //! What the page needs to show disks and recoveries.
 
-use super::Session;
+use super::{Session, prompt};
 use crate::model::LogsView;
 use crate::recovery;
 use flotilla_types::{ConfigError, Instant, Mutant, Mutants};
@@ -19,6 +19,9 @@ pub struct Stops {
     /// The recovery of this server is over.
     #[cfg_attr(feature = "typescript", tsify(optional))]
     pub caught_up: Option<u32>,
+    /// This client gets the reply to a Redis command.
+    #[cfg_attr(feature = "typescript", tsify(optional))]
+    pub reply: Option<u32>,
 }
 
 impl Session {
@@ -40,6 +43,10 @@ impl Session {
             let Some(step) = self.next_step() else {
                 return true;
             };
+            let mut replies = step.events.iter().filter_map(prompt::reply_in);
+            if replies.any(|(client, _)| stops.reply == Some(client.0)) {
+                return true;
+            }
             let recovers = || recovery::key_server(self.timeline.world(), &step).is_some();
             if stops.recovery && recovers() || stops.caught_up.is_some_and(|id| self.is_over(id)) {
                 return true;

@@ -105,7 +105,7 @@ fn is_commit(event: &RaftEvent) -> bool {
     matches!(why, flotilla_raft::CommitReason::Quorum { .. })
 }
 
-fn is_fault(what: &SimEventKind) -> bool {
+pub(super) fn is_fault(what: &SimEventKind) -> bool {
     match what {
         SimEventKind::MessageLost { why, .. } => {
             matches!(why, LossReason::Network | LossReason::ByHand)

@@ -1,0 +1,41 @@
+//! The Redis commands that a client was told to send, and their replies.
+
+use super::border;
+use flotilla_sim::Operation;
+use serde::Serialize;
+
+border! {
+    #[non_exhaustive]
+    pub struct PromptView {
+        /// The highest level that a running server knows of; 0 if none runs.
+        pub level: u8,
+        /// The newest ones until the moment shown, oldest first.
+        pub exchanges: Vec<ExchangeView>,
+    }
+
+    #[non_exhaustive]
+    pub struct ExchangeView {
+        /// The step of the action.
+        pub step: u64,
+        pub operation: Operation,
+        /// In RESP2, with one character for each byte. Empty while the client waits.
+        pub reply: String,
+        /// The event by which the client got the reply; 0 while it waits.
+        pub event: u64,
+        /// From the first attempt to the reply.
+        pub took: u64,
+        /// After WATCH, what the batch of its transaction begins with.
+        pub conditions: Vec<Operation>,
+    }
+
+    /// A row of the table of Redis commands.
+    #[non_exhaustive]
+    pub struct RedisCommandInfo {
+        pub name: &'static str,
+        pub syntax: &'static str,
+        pub summary: &'static str,
+        /// Where it runs.
+        #[cfg_attr(feature = "typescript", tsify(type = "'cache' | 'script' | 'connection'"))]
+        pub runs: &'static str,
+    }
+}

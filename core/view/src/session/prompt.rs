@@ -1,0 +1,263 @@
+//! What a client's prompt shows: the Redis commands among the actions, with their replies.
+//!
+//! The state of the connection (database, open transaction) is the page's, as it is the server's for a real client.
+
+use super::{Session, event_id};
+use crate::model::{ExchangeView, PromptView, RedisCommandInfo};
+use flotilla_cache::{Answer, Found, Seen};
+use flotilla_redis::{COMMANDS, Error, Run, Value, Version, find, split_line};
+use flotilla_replica::ClientId;
+use flotilla_sim::{
+    Action, Answered, Cause, ClientEvent, Node, Operation, OperationResult, Place, SimEvent,
+    SimEventKind, Step,
+};
+use std::sync::Arc;
+
+/// Of one client, so many exchanges are shown.
+const SHOWN: usize = 100;
+
+/// In order. The limit on a scenario's actions bounds it.
+#[derive(Debug, Default)]
+pub(super) struct Exchanges(Vec<Exchange>);
+
+#[derive(Debug)]
+struct Exchange {
+    step: u64,
+    client: ClientId,
+    operation: Operation,
+    /// With its step and its place in the step.
+    answered: Option<(u64, usize, Arc<Answered>)>,
+}
+
+impl Exchanges {
+    pub(super) fn observe(&mut self, step: &Step) {
+        if let Cause::Action(action) = &step.cause
+            && let Action::Ask { client, operation } = &**action
+            && is_command(operation)
+        {
+            self.0.push(Exchange {
+                step: step.number,
+                client: *client,
+                operation: operation.clone(),
+                answered: None,
+            });
+        }
+        // A recording has many commands, and no action for them.
+        if self.0.is_empty() {
+            return;
+        }
+        for (place, event) in step.events.iter().enumerate() {
+            let Some((client, answered)) = reply_in(event) else {
+                continue;
+            };
+            let waits = |one: &&mut Exchange| {
+                one.answered.is_none()
+                    && one.client == client
+                    && one.operation == *answered.operation
+            };
+            if let Some(exchange) = self.0.iter_mut().find(waits) {
+                exchange.answered = Some((step.number, place, Arc::clone(answered)));
+            }
+        }
+    }
+
+    pub(super) fn forget_after(&mut self, step: u64) {
+        self.0.retain_mut(|exchange| {
+            exchange.answered.take_if(|(at, ..)| *at > step);
+            exchange.step <= step
+        });
+    }
+}
+
+fn is_command(operation: &Operation) -> bool {
+    let is_queued =
+        |one: &Operation| matches!(one, Operation::Redis { .. } | Operation::Unchanged { .. });
+    match operation {
+        Operation::Batch { operations } => operations.iter().all(is_queued),
+        one => matches!(
+            one,
+            Operation::Redis { .. } | Operation::Watch { .. } | Operation::RaiseLevel {}
+        ),
+    }
+}
+
+/// If a client gets the reply to a command by this event.
+pub(super) fn reply_in(event: &SimEvent) -> Option<(ClientId, &Arc<Answered>)> {
+    match (event.place, &event.kind) {
+        (Place::Client(client), SimEventKind::Client(ClientEvent::Answered(answered))) => {
+            is_command(&answered.operation).then_some((client, answered))
+        }
+        _ => None,
+    }
+}
+
+impl Session {
+    /// The commands of a client, and the replies that it has at the moment shown.
+    #[must_use]
+    pub fn prompt(&self, client: u32) -> PromptView {
+        let world = self.timeline.world();
+        let mut exchanges = Vec::new();
+        for exchange in self.log.exchanges.0.iter().rev() {
+            if exchange.client.0 == client
+                && exchange.step <= world.steps()
+                && exchanges.len() < SHOWN
+            {
+                exchanges.insert(0, exchange.view(world.steps()));
+            }
+        }
+        let replicas = world.nodes().iter().filter_map(Node::replica);
+        let level = replicas.map(|replica| replica.level().number()).max();
+        PromptView {
+            level: level.unwrap_or(0),
+            exchanges,
+        }
+    }
+}
+
+impl Exchange {
+    fn view(&self, shown: u64) -> ExchangeView {
+        let mut view = ExchangeView {
+            step: self.step,
+            operation: self.operation.clone(),
+            reply: String::new(),
+            event: 0,
+            took: 0,
+            conditions: Vec::new(),
+        };
+        if let Some((step, place, answered)) =
+            self.answered.as_ref().filter(|(at, ..)| *at <= shown)
+        {
+            let mut reply = Vec::new();
+            write_result(answered, &mut reply);
+            reply
+                .into_iter()
+                .for_each(|byte| view.reply.push(byte.into()));
+            view.event = event_id(*step, *place);
+            view.took = answered.answered_at.since(answered.invoked_at).0;
+            view.conditions = conditions(answered);
+        }
+        view
+    }
+}
+
+fn conditions(answered: &Answered) -> Vec<Operation> {
+    let mut conditions = Vec::new();
+    if let Operation::Watch { of, database } = &*answered.operation
+        && let OperationResult::Applied {
+            answer: Answer::Found(Found::Watched(all)),
+            ..
+        } = &answered.result
+    {
+        for (key, seen) in of.iter().zip(all) {
+            let (version, created) = match *seen {
+                Seen::Version(version) => (Some(version), 0),
+                Seen::Absent(youngest) => (None, youngest.0),
+                _ => (None, 0),
+            };
+            let (key, database) = (key.clone(), *database);
+            conditions.push(Operation::Unchanged {
+                key,
+                database,
+                version,
+                created,
+            });
+        }
+    }
+    conditions
+}
+
+/// What the server sends for the same result.
+fn write_result(answered: &Answered, out: &mut Vec<u8>) {
+    let text: &[u8] = match &answered.result {
+        OperationResult::Applied { answer, .. } => {
+            return write_answer(&answered.operation, answer, out);
+        }
+        OperationResult::Refused(refusal) => return write_error(Error::from(refusal.clone()), out),
+        OperationResult::GivenUp {
+            may_have_been_applied: true,
+        } if answered.operation.writes() => {
+            b"-UNCERTAIN no answer came in time, and the write may have been applied\r\n"
+        }
+        // No command finds keys in the form of the other reads.
+        OperationResult::GivenUp { .. }
+        | OperationResult::Found { .. }
+        | OperationResult::FoundMany { .. }
+        | OperationResult::Listed { .. } => {
+            b"-CLUSTERDOWN no answer came in time, and nothing was written\r\n"
+        }
+    };
+    out.extend_from_slice(text);
+}
+
+fn write_answer(operation: &Operation, answer: &Answer, out: &mut Vec<u8>) {
+    let watched = match operation {
+        Operation::Batch { operations } => operations
+            .iter()
+            .filter(|one| matches!(one, Operation::Unchanged { .. }))
+            .count(),
+        _ => 0,
+    };
+    match answer {
+        Answer::Reply(reply) => out.extend_from_slice(reply),
+        Answer::Refused(refusal) => write_error(Error::from(refusal.clone()), out),
+        Answer::Batch(answers) => {
+            out.extend_from_slice(format!("*{}\r\n", answers.len() - watched).as_bytes());
+            answers
+                .iter()
+                .for_each(|one| write_answer(operation, one, out));
+        }
+        Answer::BatchNotDone { answer, .. } if matches!(**answer, Answer::NotSwapped { .. }) => {
+            out.extend_from_slice(b"*-1\r\n");
+        }
+        Answer::BatchNotDone { at, answer } => {
+            let mut why = Vec::new();
+            write_answer(operation, answer, &mut why);
+            let number = (*at as usize + 1).saturating_sub(watched);
+            let undone = format!(
+                "-EXECABORT command {number} failed, so Flotilla has undone the whole transaction: "
+            );
+            out.extend_from_slice(undone.as_bytes());
+            out.extend_from_slice(why.get(1..).unwrap_or_default());
+        }
+        Answer::AsExpected => {}
+        // Of WATCH, and of raising the level.
+        _ => out.extend_from_slice(b"+OK\r\n"),
+    }
+}
+
+fn write_error(error: Error, out: &mut Vec<u8>) {
+    out.extend_from_slice(&Value::from(error).encoded(Version::Resp2));
+}
+
+/// The table of commands, for completion and help.
+#[must_use]
+pub fn redis_commands() -> Vec<RedisCommandInfo> {
+    let info = |row: &flotilla_redis::Command| RedisCommandInfo {
+        name: row.name,
+        syntax: row.syntax,
+        summary: row.summary,
+        runs: match row.run {
+            Run::Script(_) => "script",
+            Run::Server(_) => "connection",
+            _ => "cache",
+        },
+    };
+    COMMANDS.iter().map(info).collect()
+}
+
+/// The words of a typed line, as `redis-cli` splits it. Bytes that are no UTF-8 become U+FFFD.
+///
+/// # Errors
+/// What `redis-cli` prints for an open quote, an unknown command or a wrong number of arguments.
+pub fn command_words(line: &str) -> Result<Vec<String>, String> {
+    let words = split_line(line.as_bytes()).filter(|words| !words.is_empty());
+    let words = words.ok_or("Invalid argument(s)")?;
+    find(&words).map_err(|error| format!("(error) {}", error.0.trim_end()))?;
+    Ok(words
+        .iter()
+        .map(|word| String::from_utf8_lossy(word).into())
+        .collect())
+}
+
+#[cfg(test)]
+mod tests;
