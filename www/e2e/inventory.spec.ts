@@ -18,6 +18,8 @@ const FUNCTIONS: Record<string, string> = {
   'other scenarios': 'Lessons and scenarios',
   'lost log': 'Scenario: A lost log',
   'new seed': 'Run with another seed',
+  'redis-cli': 'Type a Redis command',
+  projector: 'Present',
   'paste a link': 'Open file',
   'save toml': 'Save file',
   embed: 'Share',

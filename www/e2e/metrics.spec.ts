@@ -26,10 +26,10 @@ async function busy(page: Page): Promise<void> {
   await expect.poll(() => time(page)).toBe(4_000_000);
 }
 
-test('eight charts fit the stage, and show the numbers of the moment shown', async ({ page }) => {
+test('ten charts fit the stage, and show the numbers of the moment shown', async ({ page }) => {
   await busy(page);
   await page.keyboard.press('g');
-  await expect(page.locator('[data-chart]')).toHaveCount(8);
+  await expect(page.locator('[data-chart]')).toHaveCount(10);
   const stage = await page.locator('main').boundingBox();
   const caption = await page.locator('[data-present]').boundingBox();
   for (const one of await page.locator('[data-chart]').all()) {
@@ -38,11 +38,16 @@ test('eight charts fit the stage, and show the numbers of the moment shown', asy
     expect((box?.y ?? 0) + (box?.height ?? 0)).toBeLessThanOrEqual(caption?.y ?? 0);
     expect((box?.x ?? 0) + (box?.width ?? 0)).toBeLessThan((stage?.x ?? 0) + (stage?.width ?? 0));
   }
+  await expect(chart(page, 'term').locator('[data-tick]')).toHaveText(['0 s', '2 s', '4 s']);
+  await expect(chart(page, 'disk').locator('[data-fault]')).toHaveCount(2);
+  await expect(page.getByRole('list', { name: 'Faults' })).toContainText('2.000 s n3 crashes');
   const newest = await number(page, 'committed').textContent();
   expect(Number(newest)).toBeGreaterThan(20);
   await goTo(page, 1_000_000);
   await expect(number(page, 'committed')).not.toHaveText(newest ?? '');
   await expect(number(page, 'hits')).toHaveText(/^\d+%$/);
+  await goTo(page, 300_000);
+  await expect(number(page, 'hits')).toHaveText('–');
 });
 
 test('the line in the charts is the position of the timeline, and can be dragged', async ({
@@ -81,7 +86,7 @@ test('the selected server is in black, else the leader', async ({ page }) => {
   await expect(chosen).toHaveText(`n${id}`);
   await page.keyboard.press('3');
   await expect(chosen).toHaveText('n3');
-  await expect(number(page, 'committed')).toHaveText('no value');
+  await expect(number(page, 'committed')).toHaveText('n3 is down');
 });
 
 test('the same numbers stand in a table', async ({ page }) => {
@@ -95,7 +100,7 @@ test('the same numbers stand in a table', async ({ page }) => {
   await page.getByRole('combobox', { name: 'Measure' }).selectOption('Hit rate');
   await expect(page.getByRole('table', { name: 'Hit rate' })).toContainText('%');
   await page.getByRole('button', { name: 'Show the charts' }).click();
-  await expect(page.locator('[data-chart]')).toHaveCount(8);
+  await expect(page.locator('[data-chart]')).toHaveCount(10);
 });
 
 test('servers are compared with their leader', async ({ page }) => {

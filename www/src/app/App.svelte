@@ -18,11 +18,12 @@ import View from '../views/View.svelte';
 import DropAndPaste from './DropAndPaste.svelte';
 import Header from './Header.svelte';
 import Panel from './Panel.svelte';
+import PresentBar from './PresentBar.svelte';
 import { Page, setPage } from './page.svelte';
 import Summary from './Summary.svelte';
 
 const page = setPage(new Page());
-const { session, scenarios, panel, views, lessons, tool, recovery } = page;
+const { session, scenarios, panel, views, lessons, tool, recovery, presenting } = page;
 recovery.follow(() => page.isAboutRecovery);
 const medium = new MediaQuery('max-width: 1099px');
 /** Lessons and panels lie at the bottom, below the cluster, instead of beside it. */
@@ -37,7 +38,7 @@ let Floating: Component | undefined = $state.raw();
 const atHome = $derived(panel.shown === 'home');
 const open = $derived(panel.shown !== undefined);
 const inLesson = $derived(lessons.lesson !== undefined);
-const offersLesson = $derived(!inLesson && lessons.offered && !open);
+const offersLesson = $derived(!inLesson && lessons.offered && !open && !presenting.isOn);
 /** On the first visit, two marks explain themselves, one after the other. */
 const MARKS = ['timer', 'entry'] as const;
 const MARK_TIME = 7000;
@@ -101,7 +102,7 @@ const covered = $derived.by(() => {
 onMount(() => {
   let frame = 0;
   const draw = (now: number): void => {
-    if (!recovery.holdsTime(now)) session.tick(now);
+    if (!recovery.holdsTime(now) && !page.prompt.holdsTime) session.tick(now);
     frame = requestAnimationFrame(draw);
   };
   Promise.all([session.library('scenarios'), scenarios.find()]).then(
@@ -160,7 +161,11 @@ function release(event: MouseEvent): void {
 {:else if session.scenario === undefined}
   <main class="alone"><p role="status" class="soft">Starting the cluster…</p></main>
 {:else}
-  <Header />
+  {#if presenting.isOn}
+    <PresentBar />
+  {:else}
+    <Header />
+  {/if}
   <main
     aria-label="Cluster"
     aria-busy={session.busy > 0}
@@ -190,10 +195,11 @@ function release(event: MouseEvent): void {
       {#if (covered.bottom === 0 && !(flat.current && brief)) || aboveLesson || asks}
         <div class="caption"><Caption /></div>
       {/if}
-      {#if covered.bottom === 0 && !inLesson && !tool.fault}
+      {#if covered.bottom === 0 && !inLesson && !tool.fault && !presenting.isOn}
         <WriteOffer />
       {/if}
       {#if !offersLesson &&
+        !presenting.isOn &&
         !phone.current &&
         covered.bottom === 0 &&
         !brief &&
@@ -215,7 +221,9 @@ function release(event: MouseEvent): void {
       {#if showsLogs}
         <LogStrip explains={explained === 'entry'} />
       {/if}
-      <TimeBar />
+      {#if !presenting.isOn}
+        <TimeBar />
+      {/if}
     {/if}
   </footer>
   <Summary />

@@ -6,6 +6,7 @@ import type { NodeView } from '../core/core';
 import type { Point } from '../drawing/geometry';
 import { Lessons } from '../lessons/lessons.svelte';
 import { Offline } from '../offline/offline.svelte';
+import { Prompt } from '../prompt/prompt.svelte';
 import { Focus } from '../session/focus.svelte';
 import { RecoverySteps } from '../session/recovery.svelte';
 import { SequenceDiagram } from '../session/sequence.svelte';
@@ -14,6 +15,7 @@ import { ThemeChoice } from '../session/theme.svelte';
 import { Zoom } from '../session/zoom.svelte';
 import { Scenarios } from '../share/scenarios.svelte';
 import { Panel } from './panel.svelte';
+import { Presenting } from './presenting.svelte';
 import { Views } from './views.svelte';
 
 /** At a button, or where the pointer was. */
@@ -55,6 +57,8 @@ export class Page {
   readonly zoom = new Zoom(this.session);
   readonly focus = new Focus(this.session);
   readonly diagram = new SequenceDiagram(this.session);
+  readonly prompt = new Prompt(this.session);
+  readonly presenting = new Presenting(this.session, this.panel, this.recovery);
   readonly theme = new ThemeChoice();
   readonly offline = new Offline();
 
@@ -182,6 +186,7 @@ export class Page {
     else if (tool.fault) tool.cancel();
     else if (session.target !== undefined || session.underway) session.cancel();
     else if (panel.shown === undefined && lessons.offered) lessons.decline();
+    else if (panel.shown === undefined && this.presenting.isOn) this.presenting.toggle();
     else panel.close();
   }
 }

@@ -44,8 +44,8 @@ export class Panel {
   section: Section | undefined = $state();
   /** The entry that was clicked in the logs; the section Log shows it. */
   entry: number | undefined = $state();
-  /** A client's card shows its workload instead of a request. */
-  workload = $state(false);
+  /** What a client's card shows. */
+  clientTab: 'request' | 'command' | 'workload' = $state('request');
   readonly shown = $derived(this.#open.at(-1));
   readonly hasEarlier = $derived(this.#open.length > 1 || this.section !== undefined);
   /** The last input was a key: then an opened panel gets the focus. */

@@ -5,11 +5,18 @@ import type { ClientView, Operation } from '../core/core';
 import Facts from '../ui/Facts.svelte';
 import PanelBody from '../ui/PanelBody.svelte';
 import PanelHeader from '../ui/PanelHeader.svelte';
+import Prompt from './Prompt.svelte';
 import RequestForm from './RequestForm.svelte';
 import Workload from './Workload.svelte';
 
 let { client }: { client: ClientView } = $props();
 const { session, panel, lessons } = getPage();
+
+const TABS = [
+  ['request', 'Request'],
+  ['command', 'Command'],
+  ['workload', 'Workload'],
+] as const;
 
 const lastWritten = $derived(
   session.details
@@ -45,17 +52,8 @@ $effect(() => {
 });
 </script>
 
-<PanelHeader title="c{client.id}" about={client.paused ? 'client, paused' : 'client'} />
-<PanelBody label="c{client.id}">
-  <div class="top">
-    <div class="choice" role="group" aria-label="What the client does">
-      <button aria-pressed={!panel.workload} onclick={() => (panel.workload = false)}>
-        Request
-      </button>
-      <button aria-pressed={panel.workload} onclick={() => (panel.workload = true)}>
-        Workload
-      </button>
-    </div>
+<PanelHeader title="c{client.id}" about={client.paused ? 'client, paused' : 'client'}>
+  {#snippet beside()}
     {#if client.session !== undefined && !client.paused}
       <button
         class="quiet"
@@ -65,58 +63,67 @@ $effect(() => {
         Pause c{client.id}
       </button>
     {/if}
-  </div>
-  {#if panel.workload}
-    <Workload />
-  {:else}
-    {#await session.library('requests') then verbs}
-      <RequestForm
-        owner="{session.run} {client.id}"
-        {verbs}
-        wanted={lessons.requestTo(client.id)}
-        {lastWritten}
-        servers={session.nodes.map(({ id }) => [
-          id,
-          id === session.leader?.id ? `n${id}, the leader` : `n${id}`,
-        ])}
-        waits={waits || lessons.stepDone}
-        {send}
-      />
-    {/await}
-    <div class="answers" bind:this={answers} bind:clientHeight={height}>
-      <Facts
-        rows={[
-          ['Waiting for', client.current ?? 'nothing'],
-          ['Attempts', client.current && client.attempts > 1 ? client.attempts : undefined],
-          ['Reason', client.current ? reason : undefined],
-          ['Queued', client.queued > 0 ? client.queued : undefined],
-          ['Last answer', client.lastAnswer ?? 'none'],
-        ]}
-      />
-      <!-- The only button here: the rows above it come and go while time runs. -->
-      {#if waits}
-        <p>
-          <button
-            class={lessons.stepDone ? 'quiet' : 'solid'}
-            data-paused
-            onclick={() => session.togglePlay()}
-          >
-            <Play /> {reason && client.attempts > 1 ? 'Play on' : 'Play to get the answer'}
-          </button>
-        </p>
-      {/if}
-    </div>
-  {/if}
-</PanelBody>
+  {/snippet}
+</PanelHeader>
+<div class="choice" role="group" aria-label="What the client does">
+  {#each TABS as [tab, name] (tab)}
+    <button aria-pressed={panel.clientTab === tab} onclick={() => (panel.clientTab = tab)}>
+      {name}
+    </button>
+  {/each}
+</div>
+{#if panel.clientTab === 'command'}
+  <Prompt {client} {reason} />
+{:else}
+  <PanelBody label="c{client.id}">
+    {#if panel.clientTab === 'workload'}
+      <Workload />
+    {:else}
+      {#await session.library('requests') then verbs}
+        <RequestForm
+          owner="{session.run} {client.id}"
+          {verbs}
+          wanted={lessons.requestTo(client.id)}
+          {lastWritten}
+          servers={session.nodes.map(({ id }) => [
+            id,
+            id === session.leader?.id ? `n${id}, the leader` : `n${id}`,
+          ])}
+          waits={waits || lessons.stepDone}
+          {send}
+        />
+      {/await}
+      <div class="answers" bind:this={answers} bind:clientHeight={height}>
+        <Facts
+          rows={[
+            ['Waiting for', client.current ?? 'nothing'],
+            ['Attempts', client.current && client.attempts > 1 ? client.attempts : undefined],
+            ['Reason', client.current ? reason : undefined],
+            ['Queued', client.queued > 0 ? client.queued : undefined],
+            ['Last answer', client.lastAnswer ?? 'none'],
+          ]}
+        />
+        <!-- The only button here: the rows above it come and go while time runs. -->
+        {#if waits}
+          <p>
+            <button
+              class={lessons.stepDone ? 'quiet' : 'solid'}
+              data-paused
+              onclick={() => session.togglePlay()}
+            >
+              <Play /> {reason && client.attempts > 1 ? 'Play on' : 'Play to get the answer'}
+            </button>
+          </p>
+        {/if}
+      </div>
+    {/if}
+  </PanelBody>
+{/if}
 
 <style>
-.top {
-  display: flex;
-  align-items: center;
-  gap: 8px;
-}
 .choice {
-  flex: 1;
+  flex: none;
+  margin: 10px 20px 6px;
 }
 .answers {
   scroll-margin-bottom: 20px;

@@ -60,8 +60,10 @@ $effect(() => {
 let batch = $state<Operation[]>([]);
 let form = $state<HTMLFormElement>();
 
-/** A batch is made of the others. */
-const single = $derived(verbs.filter((verb) => verb.name !== 'batch'));
+/** A batch is made of the others. WATCH and its conditions belong to the prompt. */
+const single = $derived(
+  verbs.filter(({ name }) => !['batch', 'watch', 'unchanged'].includes(name)),
+);
 const chosen = $derived(single.find((verb) => verb.name === name));
 /** Which server answers is often what a reader wants to try. */
 const isMain = (field: Field): boolean => !field.optional || field.kind === 'server';

@@ -22,6 +22,7 @@ import Mail from '@lucide/svelte/icons/mail';
 import Play from '@lucide/svelte/icons/play';
 import Plug from '@lucide/svelte/icons/plug';
 import Plus from '@lucide/svelte/icons/plus';
+import Presentation from '@lucide/svelte/icons/presentation';
 import Radar from '@lucide/svelte/icons/radar';
 import Rows from '@lucide/svelte/icons/rows-3';
 import Search from '@lucide/svelte/icons/search';
@@ -30,6 +31,7 @@ import Shuffle from '@lucide/svelte/icons/shuffle';
 import SkipBack from '@lucide/svelte/icons/skip-back';
 import SkipForward from '@lucide/svelte/icons/skip-forward';
 import Sliders from '@lucide/svelte/icons/sliders-horizontal';
+import SquareTerminal from '@lucide/svelte/icons/square-terminal';
 import SunMoon from '@lucide/svelte/icons/sun-moon';
 import Undo from '@lucide/svelte/icons/undo-2';
 import Zap from '@lucide/svelte/icons/zap';
@@ -39,6 +41,7 @@ import type { Page } from '../app/page.svelte';
 import type { PanelId } from '../app/panel.svelte';
 import { VIEWS } from '../app/views.svelte';
 import type { ActionView, EventFilter } from '../core/core';
+import { openPrompt } from '../prompt/search';
 import { runUntilIdle, seekNext, seekPrevious } from '../session/seek';
 import type { Icon } from '../ui/icon';
 import { FAULTS } from './faults';
@@ -206,6 +209,14 @@ export const COMMANDS: readonly Command[] = [
     icon: GraduationCap,
     key: 'Enter',
     run: ({ lessons }) => lessons.nextStep(),
+  },
+  {
+    id: 'prompt',
+    name: 'Type a Redis command',
+    icon: SquareTerminal,
+    key: ':',
+    keywords: 'prompt redis-cli terminal console multi watch transaction',
+    run: (page) => openPrompt(page),
   },
   // Time.
   {
@@ -452,6 +463,15 @@ export const COMMANDS: readonly Command[] = [
     key: 'F',
     keywords: 'search random seeds shrink hunt',
   }),
+  {
+    id: 'present',
+    name: 'Present',
+    icon: Presentation,
+    key: 'Shift P',
+    keywords: 'projector lecture full screen large',
+    nameNow: ({ presenting }) => (presenting.isOn ? 'Stop presenting' : undefined),
+    run: ({ presenting }) => presenting.toggle(),
+  },
   {
     id: 'theme',
     name: 'Theme',

@@ -31,6 +31,11 @@ export function onKey(event: KeyboardEvent, page: Page): void {
   }
   const control = event.ctrlKey || event.metaKey;
   if (target?.closest('[role="dialog"], [role="menu"]')) return;
+  if (page.presenting.isOn && !control && (event.key === 'PageDown' || event.key === 'PageUp')) {
+    event.preventDefault();
+    page.presenting.turn(event.key === 'PageDown');
+    return;
+  }
   if (!control) {
     // It may still be loading: what is typed is meant for it.
     if (page.finding) {

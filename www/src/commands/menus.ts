@@ -79,6 +79,7 @@ export function moreMenu(page: Page): MenuEntry[] {
       })),
     },
     'line',
+    ...(small ? [] : items(page, 'present')),
     { ...item(page, 'theme'), name: `Theme: ${page.theme.theme}` },
     item(page, 'help'),
     ...(small && page.views.shown === 'sequence'
@@ -214,13 +215,14 @@ export function linkMenu({ session }: Page, a: number, b: number): MenuEntry[] {
 }
 
 export function clientMenu({ session, panel }: Page, { id }: ClientView): MenuEntry[] {
-  const open = (workload: boolean) => () => {
-    panel.workload = workload;
+  const open = (tab: typeof panel.clientTab) => () => {
+    panel.clientTab = tab;
     session.select({ client: id });
   };
   return [
-    { name: 'Send a request', run: open(false) },
-    { name: 'Start a workload', run: open(true) },
+    { name: 'Send a request', run: open('request') },
+    { name: 'Type a command', run: open('command') },
+    { name: 'Start a workload', run: open('workload') },
   ];
 }
 

@@ -13,6 +13,7 @@ import type { Section } from '../app/panel.svelte';
 import type { NodeView } from '../core/core';
 import { formatTime, settingName } from '../drawing/words';
 import { GROUPS } from '../lessons/catalogue';
+import { withRedisCommand } from '../prompt/search';
 import type { Icon } from '../ui/icon';
 import { COMMANDS, command, takeBackName } from './commands';
 import { faultName, SERVER_FAULTS } from './faults';
@@ -137,7 +138,7 @@ function allResults(page: Page): SearchResult[] {
         ? 'client load hit rate eviction policy capacity'
         : 'client get set increment append delete batch expiry version list read',
       run: () => {
-        panel.workload = workload;
+        panel.clientTab = workload ? 'workload' : 'request';
         session.select({ client: id });
       },
     })),
@@ -248,7 +249,7 @@ export function search(page: Page, text: string): SearchResult[] {
       .filter(({ name }) => !seen.has(name) && seen.add(name))
       .slice(0, MAX_RESULTS);
   }
-  return allResults(page)
+  const results = allResults(page)
     .flatMap((found) => {
       const rank = rankOf(found, words);
       return rank === undefined ? [] : [{ found, rank }];
@@ -256,4 +257,5 @@ export function search(page: Page, text: string): SearchResult[] {
     .sort((a, b) => a.rank - b.rank)
     .slice(0, MAX_RESULTS)
     .map(({ found }) => found);
+  return withRedisCommand(page, text, results, MAX_RESULTS);
 }

@@ -4,11 +4,13 @@
  */
 import init, {
   checks,
+  commandWords,
   coverage,
   freshSeed,
   modes,
   mutants,
   Playground,
+  redisCommands,
   requests,
   scenarios,
   scenarioText,
@@ -27,6 +29,8 @@ export const LIBRARY = {
   freshSeed,
   withAction,
   requests,
+  redisCommands,
+  commandWords,
   checks,
   mutants,
   modes,

@@ -19,6 +19,8 @@ export interface StageArea {
   narrow: boolean;
   /** A lesson has notes below the servers. */
   notes?: boolean;
+  /** For a projector, servers keep their size on a lower stage. */
+  large?: boolean;
 }
 
 export interface StageLayout {
@@ -81,7 +83,7 @@ export function layoutStage(area: StageArea, servers: number, clients: number): 
     height < FLAT
       ? height / 400
       : height < 530
-        ? height / 530
+        ? Math.min(1, height / (area.large ? 440 : 530))
         : clamp(Math.min(height / 580, free / 850), 1, 1.6);
   const room = (area.height - area.top - area.bottom) / (area.bottom > 0 ? 300 : 400);
   const small = clamp(Math.min(room, free / 400), 0.6, 1.3);

@@ -27,9 +27,8 @@ export interface Tick {
 }
 
 /** Round times, with enough room for their names. */
-export function ticks(axis: TimeAxis): Tick[] {
+export function ticks(axis: TimeAxis, room = axis.vertical ? 48 : 90): Tick[] {
   const { span, vertical } = axis;
-  const room = vertical ? 48 : 90;
   const least = Math.max(1, timeAt(axis, room) - timeAt(axis, 0));
   const power = 10 ** Math.floor(Math.log10(least));
   const every = ([1, 2, 5].find((by) => by * power >= least) ?? 10) * power;

@@ -1,6 +1,7 @@
 <script lang="ts">
 import { onMount } from 'svelte';
 import { getPage } from '../app/page.svelte';
+import { boxOf } from '../ui/scale.svelte';
 
 /** Draws rings around the elements that a lesson highlights. */
 const { lessons } = getPage();
@@ -35,9 +36,9 @@ function measure(): Box[] {
     }
     // The glow of a leader is much larger than the leader.
     const drawn = element?.querySelector('.focus');
-    const box = (drawn ?? element)?.getBoundingClientRect();
+    const box = boxOf(drawn ?? element);
     const margin = drawn ? 0 : element?.matches('[data-log]') ? ROW_MARGIN : MARGIN;
-    const room = body?.getBoundingClientRect() ?? { top: 0, bottom: innerHeight };
+    const room = boxOf(body) ?? { top: 0, bottom: innerHeight };
     if (box === undefined || box.width === 0 || box.bottom < room.top || box.top > room.bottom)
       return [];
     const side = element?.closest('[aria-label="Logs"]') ? LOGS_SIDE_MARGIN : margin;
@@ -45,7 +46,7 @@ function measure(): Box[] {
     const top = Math.max(box.top, room.top);
     const height = Math.min(box.bottom, room.bottom) - top;
     const server = element?.getAttribute('data-node');
-    const note = document.querySelector(`[data-note="${server}"]`)?.getBoundingClientRect();
+    const note = boxOf(document.querySelector(`[data-note="${server}"]`));
     return [
       {
         left: left - side,

@@ -1,5 +1,6 @@
 <script lang="ts">
 import { onMount } from 'svelte';
+import { boxOf } from '../ui/scale.svelte';
 
 /** Frames what the text of a lesson talks about. One frame holds all that a selector matches: an entry in every log. */
 let { selectors }: { selectors: readonly string[] } = $props();
@@ -10,7 +11,7 @@ const MARGIN = 4;
 const frames: (HTMLElement | null)[] = $state([]);
 
 function place(frame: HTMLElement, selector: string): void {
-  const all = [...document.querySelectorAll(selector)].map((one) => one.getBoundingClientRect());
+  const all = [...document.querySelectorAll(selector)].flatMap((one) => boxOf(one) ?? []);
   frame.hidden = all.length === 0;
   if (frame.hidden) return;
   const left = Math.min(...all.map((box) => box.left)) - MARGIN;

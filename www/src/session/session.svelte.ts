@@ -136,6 +136,8 @@ export class Session {
   hurry = $state(true);
   /** While time runs, the moments that are shown exactly, so that the page can pause there. */
   stops: Omit<Stops, 'message'> = { recovery: false };
+  /** The same for the replies to this client's commands. */
+  awaitedClient: number | undefined;
   /** The moment that a run in progress leads to. */
   target: number | undefined = $state();
   notice = $state('');
@@ -636,7 +638,7 @@ export class Session {
       FIRST_UPDATE_PLAYING,
       'runUntilStop',
       whole,
-      { ...this.stops, message: idle },
+      { ...this.stops, message: idle, ...(this.awaitedClient && { reply: this.awaitedClient }) },
     );
     if (done && (unlimited || (ends && this.time >= this.endTime))) this.playing = false;
     if (!this.playing && this.#queued === 0)

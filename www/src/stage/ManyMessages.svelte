@@ -7,6 +7,7 @@ import { MessagePainter } from '../drawing/messages-canvas';
 import { readPalette } from '../drawing/sequence-canvas';
 import { shorten } from '../drawing/words';
 import { canvasPainters } from '../share/picture';
+import { canvasRatio } from '../ui/scale.svelte';
 
 /** Many messages, each only a shape. */
 interface Props {
@@ -21,7 +22,7 @@ const { theme } = getPage();
 
 let canvas: HTMLCanvasElement | undefined = $state();
 const dark = new MediaQuery('prefers-color-scheme: dark');
-const ratio = devicePixelRatio || 1;
+const ratio = $derived(canvasRatio());
 
 const palette = $derived.by(() => {
   void [dark.current, theme.theme];

@@ -31,6 +31,7 @@ import { noteBoxes, placeMajorities } from '../drawing/notes';
 import { cutOnRoute, dividingLine, partitionGroups, placeGroupLabels } from '../drawing/partition';
 import Marks from '../learn/Marks.svelte';
 import { Gesture } from '../session/gesture.svelte';
+import { pointIn } from '../ui/scale.svelte';
 import Client from './Client.svelte';
 import GesturePreview from './GesturePreview.svelte';
 import Links from './Links.svelte';
@@ -80,7 +81,7 @@ const clientCount = $derived(clients.length);
 const serverCount = $derived(session.nodes.length);
 const hasNotes = $derived(lessons.picture.hasNotes);
 const layout = $derived.by(() => {
-  const area = { width, height, narrow, ...inset };
+  const area = { width, height, narrow, large: page.presenting.isOn, ...inset };
   const withNotes = layoutStage({ ...area, notes: hasNotes }, serverCount, clientCount);
   return noteBoxes(withNotes).length > 0 ? withNotes : layoutStage(area, serverCount, clientCount);
 });
@@ -214,10 +215,7 @@ $effect(() => {
   return on(drawing, 'touchmove', stay, { passive: false });
 });
 
-function pointOf(event: MouseEvent): Point {
-  const box = drawing?.getBoundingClientRect();
-  return { x: event.clientX - (box?.x ?? 0), y: event.clientY - (box?.y ?? 0) };
-}
+const pointOf = (event: MouseEvent): Point => pointIn(drawing, event);
 /** What the pointer is on. */
 function targetOf(event: MouseEvent): {
   message?: MessageView | undefined;
@@ -454,7 +452,11 @@ function onkeydown(event: KeyboardEvent): void {
             selected={selected !== undefined &&
               'client' in selected &&
               selected.client === client.id}
-            asks={clients.length === 1 && inset.right === 0 && inset.left === 0 && !narrow}
+            asks={clients.length === 1 &&
+              inset.right === 0 &&
+              inset.left === 0 &&
+              !narrow &&
+              !page.presenting.isOn}
             requestAt={!narrow
               ? 'above'
               : inset.bottom > 0

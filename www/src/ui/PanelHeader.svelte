@@ -9,9 +9,11 @@ interface Props {
   title: string;
   /** Beside the title, in a softer color. */
   about?: string;
+  /** A button before Close. */
+  beside?: Snippet;
   children?: Snippet;
 }
-let { title, about = '', children }: Props = $props();
+let { title, about = '', beside, children }: Props = $props();
 const { panel } = getPage();
 </script>
 
@@ -22,6 +24,9 @@ const { panel } = getPage();
   <h2 class="title"><Words text={title} /></h2>
   {#if about}
     <span class="soft">{about}</span>
+  {/if}
+  {#if beside}
+    <div class="beside">{@render beside()}</div>
   {/if}
   <button class="bare close" aria-label="Close" data-tip="Close (Esc)" onclick={panel.close}>
     <X />
@@ -41,7 +46,12 @@ header {
   min-width: 0;
   overflow-wrap: anywhere;
 }
+.beside {
+  flex: 1;
+  text-align: right;
+}
 .back,
+.beside,
 .close {
   align-self: start;
   /* The middle of a button is in line with the title, however high it is. */

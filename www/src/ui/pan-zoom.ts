@@ -2,9 +2,11 @@
  * Moves through time in a view with a time axis. Drag: earlier or later; with Shift or on the axis: show this
  * part. Wheel and pinch: zoom. Keys do the same while the view has the focus.
  */
+
 import { on } from 'svelte/events';
 import { type TimeAxis, timeAt } from '../drawing/time-axis';
 import type { VisiblePart } from '../session/visible-part.svelte';
+import { pointIn } from './scale.svelte';
 
 /** A shorter movement is a click, in pixels. */
 const CLICK_DISTANCE = 5;
@@ -26,10 +28,8 @@ export const panAndZoom =
     /** Where the selection of a part began. */
     let selected: number | undefined;
 
-    const along = (event: MouseEvent): number => {
-      const box = drawing.getBoundingClientRect();
-      return axis().vertical ? event.clientY - box.top : event.clientX - box.left;
-    };
+    const along = (event: MouseEvent): number =>
+      pointIn(drawing, event)[axis().vertical ? 'y' : 'x'];
 
     function onpointerdown(event: PointerEvent): void {
       if (event.button !== 0) return;

@@ -1,7 +1,9 @@
 <script lang="ts">
-import type { ChartView } from '../core/core';
+import type { ChartView, EventView } from '../core/core';
 import { layoutChart, measureText, spanAt } from '../drawing/charts';
-import type { Span } from '../drawing/time-axis';
+import { pixelAt, type Span, ticks } from '../drawing/time-axis';
+import { formatTime } from '../drawing/words';
+import { pointIn } from '../ui/scale.svelte';
 
 interface Props {
   chart: ChartView;
@@ -13,19 +15,32 @@ interface Props {
   span: Span;
   /** The moment shown. */
   time: number;
+  /** Those within `span`. */
+  faults: readonly EventView[];
+  /** The chosen server is down at the moment shown. */
+  isDown: boolean;
   ontime: (time: number) => void;
   ontable: () => void;
 }
-let { chart, until, servers, chosen, span, time, ontime, ontable }: Props = $props();
+let { chart, until, servers, chosen, span, time, faults, isDown, ontime, ontable }: Props =
+  $props();
 
 /** Room for the names at the ends of the lines, in pixels. */
 const NAMES = 24;
+/** From one time on the axis to the next, at least. */
+const TICK_ROOM = 44;
 let boxWidth = $state(0);
 let height = $state(0);
 const width = $derived(Math.max(1, boxWidth - NAMES));
 const drawn = $derived(layoutChart(chart, until, servers, span, { width, height }));
 const value = $derived(chart.servers[servers.indexOf(chosen)]?.[spanAt(until, time)]);
-const now = $derived(((time - span.from) / (span.to - span.from)) * width);
+const axis = $derived({ span, begin: 0, end: width, vertical: false });
+const now = $derived(pixelAt(axis, time));
+/** Times with many digits need more room. */
+const times = $derived(
+  ticks(axis, Math.max(TICK_ROOM, 8 * (ticks(axis, TICK_ROOM).at(-1)?.text.length ?? 0))),
+);
+const isEmpty = $derived(drawn.lines.every(({ path }) => path === ''));
 /** The chosen server's line lies on top. */
 const lines = $derived(
   drawn.lines.toSorted((a, b) => Number(a.server === chosen) - Number(b.server === chosen)),
@@ -34,7 +49,7 @@ const lines = $derived(
 function ondrag(event: PointerEvent & { currentTarget: HTMLElement }): void {
   if (event.type === 'pointerdown') event.currentTarget.setPointerCapture(event.pointerId);
   else if (!event.currentTarget.hasPointerCapture(event.pointerId)) return;
-  const at = event.clientX - event.currentTarget.getBoundingClientRect().left;
+  const at = pointIn(event.currentTarget, event).x;
   ontime(span.from + (at / width) * (span.to - span.from));
 }
 </script>
@@ -42,8 +57,8 @@ function ondrag(event: PointerEvent & { currentTarget: HTMLElement }): void {
 <figure data-chart={chart.id}>
   <button class="link" data-tip="{chart.help}. Click for a table." onclick={ontable}>
     <span class="soft" data-picture>{chart.name}</span>
-    <b class="num" data-number={chart.id} data-picture>
-      {value == null ? 'no value' : measureText(value, chart.unit)}
+    <b class="num" class:none={value == null} data-number={chart.id} data-picture>
+      {isDown && value == null ? `n${chosen} is down` : measureText(value, chart.unit)}
     </b>
   </button>
   <div
@@ -56,13 +71,31 @@ function ondrag(event: PointerEvent & { currentTarget: HTMLElement }): void {
   >
     <svg aria-hidden="true" data-picture>
       <path class="base" d="M0 {height}H{width}" />
+      {#each times as { at, text } (text)}
+        <path class="tick" d="M{at} {height}v4" />
+        <text x={at} y={height + 16} text-anchor={at < 8 ? 'start' : 'middle'} data-tick>
+          {text}
+        </text>
+      {/each}
+      {#each faults as fault (fault.id)}
+        <g
+          class="fault"
+          transform="translate({pixelAt(axis, fault.time)})"
+          data-fault
+          data-tip="{formatTime(fault.time)}: {fault.caption}"
+        >
+          <rect x="-6" width="12" {height} />
+          <path d="M0 0V{height}" />
+          <polygon points="-4,{height + 5} 4,{height + 5} 0,{height - 2}" />
+        </g>
+      {/each}
       {#if drawn.most > 0}
         <path class="base" d="M0 {drawn.heightOf(drawn.most)}H{width}" />
       {/if}
       {#each lines as line (line.server)}
         <path class="line" class:chosen={line.server === chosen} d={line.path} />
       {/each}
-      {#if now >= 0 && now <= width + 1}
+      {#if !isEmpty && now >= 0 && now <= width + 1}
         <rect
           class="future"
           x={now}
@@ -77,6 +110,9 @@ function ondrag(event: PointerEvent & { currentTarget: HTMLElement }): void {
       {/if}
       {#if drawn.most > 0}
         <text y={drawn.heightOf(drawn.most) - 4}>{measureText(drawn.most, chart.unit)}</text>
+      {/if}
+      {#if isEmpty}
+        <text x={width / 2} y={height / 2} text-anchor="middle" data-empty>Nothing to measure</text>
       {/if}
       {#each lines as line (line.server)}
         {#if line.name}
@@ -117,7 +153,13 @@ b {
   font-weight: 600;
   line-height: 28px;
 }
+b.none {
+  font-size: 13px;
+  font-weight: 400;
+  color: var(--soft);
+}
 .plot {
+  margin-bottom: 18px;
   cursor: ew-resize;
   touch-action: pan-y;
 }
@@ -133,6 +175,19 @@ path {
 }
 .base {
   stroke: var(--line);
+}
+.tick {
+  stroke: var(--wire);
+}
+.fault path {
+  stroke: var(--bad);
+  stroke-dasharray: 2 3;
+}
+.fault polygon {
+  fill: var(--bad);
+}
+.fault rect {
+  fill: transparent;
 }
 .line {
   stroke: var(--faint);

@@ -1,12 +1,13 @@
 <script lang="ts">
 import { untrack } from 'svelte';
 import { getPage } from '../app/page.svelte';
-import type { SeriesView } from '../core/core';
+import type { EventView, SeriesView } from '../core/core';
+import { formatTime } from '../drawing/words';
 import { Measures } from '../session/measures.svelte';
 import Chart from './Chart.svelte';
 import ChartTable from './ChartTable.svelte';
 
-/** Eight charts. The line in all of them is the position of the timeline, and can be dragged, too. */
+/** Ten charts. The line in all of them is the position of the timeline, and can be dragged, too. */
 let { chosen }: { chosen: number } = $props();
 const { session, zoom } = getPage();
 const measures = untrack(() => new Measures(session, 'series'));
@@ -18,6 +19,22 @@ let outdated = false;
 /** The chart that is shown as a table. */
 let table: string | undefined = $state();
 
+const MAX_FAULTS = 100;
+/** So many have their sentence below the charts: the last ones until the moment shown, or the first ones. */
+const NAMED_FAULTS = 3;
+let allFaults: readonly EventView[] = $state.raw([]);
+const faults = $derived(
+  allFaults.filter(({ time }) => time >= zoom.span.from && time <= zoom.span.to),
+);
+const named = $derived.by(() => {
+  const first = Math.max(
+    0,
+    faults.filter(({ time }) => time <= session.time).length - NAMED_FAULTS,
+  );
+  return faults.slice(first, first + NAMED_FAULTS);
+});
+const isDown = $derived(session.nodes.find(({ id }) => id === chosen)?.status !== 'up');
+
 $effect(() => {
   void [session.run, session.scenario?.actions];
   outdated = true;
@@ -28,6 +45,9 @@ $effect(() => {
   const known = untrack(() => series?.until.at(-1)) ?? 0;
   if (outdated || (result.until.at(-1) ?? 0) >= known) series = result;
   outdated = false;
+  void untrack(() => session.ask('faults', MAX_FAULTS)).then((found) => {
+    allFaults = found;
+  });
 });
 </script>
 
@@ -43,32 +63,62 @@ $effect(() => {
         {chosen}
         span={zoom.span}
         time={session.time}
+        {faults}
+        {isDown}
         ontime={(time) => void session.goTo(Math.min(time, session.headTime))}
         ontable={() => (table = chart.id)}
       />
     {/each}
+    <ul class="soft small" aria-label="Faults">
+      {#each named as fault (fault.id)}
+        <li>
+          <svg width="8" height="8" aria-hidden="true"><polygon points="0,8 8,8 4,1" /></svg>
+          <span class="num">{formatTime(fault.time)}</span> {fault.caption}
+        </li>
+      {/each}
+    </ul>
   </div>
 {/if}
 
 <style>
 .grid {
   display: grid;
-  grid-template: repeat(2, minmax(120px, 1fr)) / repeat(4, minmax(0, 1fr));
-  gap: 30px;
+  grid-template: repeat(2, minmax(120px, 1fr)) auto / repeat(5, minmax(0, 1fr));
+  gap: 16px 20px;
   height: 100%;
   overflow: auto;
-  padding: 12px 40px 36px;
+  padding: 4px 32px 0;
+}
+ul {
+  display: flex;
+  flex-wrap: wrap;
+  grid-column: 1 / -1;
+  gap: 0 24px;
+  min-height: 20px;
+}
+polygon {
+  fill: var(--bad);
+}
+.num {
+  color: var(--ink);
+}
+@container (max-width: 900px) {
+  .grid {
+    grid-template: repeat(3, minmax(120px, 1fr)) auto / repeat(4, minmax(0, 1fr));
+    gap: 10px 14px;
+    padding-inline: 20px;
+  }
 }
 @container (max-aspect-ratio: 1) or (max-width: 600px) {
   .grid {
-    grid-template: repeat(4, minmax(64px, 1fr)) / repeat(2, minmax(0, 1fr));
+    grid-template: repeat(5, minmax(116px, 1fr)) auto / repeat(2, minmax(0, 1fr));
     gap: 16px 14px;
     padding: 8px 20px 12px;
   }
 }
 @media (max-height: 499px) {
   .grid {
-    grid-template: repeat(2, minmax(76px, 1fr)) / repeat(4, minmax(0, 1fr));
+    grid-template: repeat(2, minmax(90px, 1fr)) auto / repeat(5, minmax(0, 1fr));
     gap: 10px 14px;
     padding: 4px 20px;
   }

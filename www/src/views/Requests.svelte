@@ -15,6 +15,7 @@ import { formatCount, formatTime, numberWord } from '../drawing/words';
 import { RequestHistory } from '../session/requests.svelte';
 import { PAN_ZOOM_KEYS, panAndZoom, panZoomKeys } from '../ui/pan-zoom';
 import { runsDown } from '../ui/phone';
+import { pointIn } from '../ui/scale.svelte';
 import RequestList from './RequestList.svelte';
 import ViewHeader from './ViewHeader.svelte';
 
@@ -165,8 +166,7 @@ function onclick(event: MouseEvent & { currentTarget: HTMLElement }): void {
   const target = event.target instanceof Element ? event.target : undefined;
   const id = Number(target?.getAttribute('data-operation') ?? 0);
   const one = requests.operations.find((known) => known.id === id);
-  const { left, top } = event.currentTarget.getBoundingClientRect();
-  const along = vertical ? event.clientY - top : event.clientX - left;
+  const along = pointIn(event.currentTarget, event)[vertical ? 'y' : 'x'];
   if (one) show(one);
   else void session.goTo(timeAt(axis, along));
 }

@@ -13,6 +13,7 @@ import { firstEventOf } from '../session/focus.svelte';
 import { canvasPainters } from '../share/picture';
 import { PAN_ZOOM_KEYS, panAndZoom, panZoomKeys } from '../ui/pan-zoom';
 import { runsDown } from '../ui/phone';
+import { canvasRatio, pointIn } from '../ui/scale.svelte';
 import SequenceTable from './SequenceTable.svelte';
 import SequenceTip from './SequenceTip.svelte';
 
@@ -78,7 +79,7 @@ $effect(() => {
     const colors = currentColors();
     if (!canvas || !ctx || !colors || !scene || width === 0) return;
     const began = performance.now();
-    const ratio = devicePixelRatio || 1;
+    const ratio = canvasRatio();
     const size = [Math.round(width * ratio), Math.round(height * ratio)] as const;
     if (canvas.width !== size[0] || canvas.height !== size[1]) [canvas.width, canvas.height] = size;
     ctx.setTransform(ratio, 0, 0, ratio, 0, 0);
@@ -89,10 +90,7 @@ $effect(() => {
 });
 // The pointer.
 
-const at = (event: MouseEvent): Point => {
-  const box = canvas?.getBoundingClientRect();
-  return { x: event.clientX - (box?.left ?? 0), y: event.clientY - (box?.top ?? 0) };
-};
+const at = (event: MouseEvent): Point => pointIn(canvas, event);
 const alongTime = (point: Point): number => (vertical ? point.y : point.x);
 const onAxis = ({ x, y }: Point): boolean => (vertical ? x < 50 : y > layout.last);
 

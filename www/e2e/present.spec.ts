@@ -1,0 +1,69 @@
+/** Present: the page for a projector. */
+import {
+  accessible,
+  command,
+  cuts,
+  drop,
+  expect,
+  open,
+  present,
+  SMALL,
+  server,
+  test,
+  time,
+} from './cluster';
+
+test.use({ viewport: { width: 1920, height: 1080 } });
+
+test('Present enlarges the run, hides the controls, and turns from key event to key event', async ({
+  page,
+}) => {
+  await open(page);
+  await drop(page, 'crash.toml', `${SMALL}actions = [{ at = "1s", do = "crash", node = 1 }]\n`);
+  await page.keyboard.press('Shift+ArrowRight');
+  const height = async (selector: string): Promise<number> =>
+    (await page.locator(selector).first().boundingBox())?.height ?? 0;
+  const parts = ['[data-log]', '[data-present]', '[data-client] text'];
+  const before = await Promise.all(parts.map(height));
+
+  await command(page, 'Present');
+  await expect(page.getByRole('button', { name: 'Break something' })).toHaveCount(0);
+  await expect(page.getByRole('group', { name: 'View' })).toHaveCount(0);
+  for (const [place, part] of parts.entries())
+    await expect.poll(() => height(part), part).toBeGreaterThan(1.2 * (before[place] ?? 0));
+  await expect(page.locator('[data-log]').last()).toBeInViewport({ ratio: 0.99 });
+
+  await page.keyboard.press('PageDown');
+  await expect(present(page)).toContainText('starts an election');
+  const election = await time(page);
+  // A quick second press is not lost.
+  await page.keyboard.press('PageDown');
+  await page.keyboard.press('PageDown');
+  await expect(present(page)).toContainText('commits entr');
+  await page.keyboard.press('PageUp');
+  await page.keyboard.press('PageUp');
+  await expect.poll(() => time(page)).toBe(election);
+  await accessible(page, 'presenting');
+
+  // A line that is drawn around the first server still finds its links.
+  const {
+    x,
+    y,
+    width,
+    height: tall,
+  } = (await server(page, 1).locator('.focus').boundingBox()) ?? {
+    x: 0,
+    y: 0,
+    width: 0,
+    height: 0,
+  };
+  await page.mouse.move(x - 2 * width, y + 1.25 * tall);
+  await page.mouse.down();
+  await page.mouse.move(x + 3 * width, y + 1.25 * tall, { steps: 8 });
+  await page.mouse.up();
+  await expect(cuts(page).first()).toBeAttached();
+
+  await page.keyboard.press('Escape');
+  await expect(page.getByRole('button', { name: 'Break something' })).toBeVisible();
+  await expect.poll(() => height('[data-log]')).toBe(before[0]);
+});

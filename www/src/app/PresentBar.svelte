@@ -1,0 +1,116 @@
+<script lang="ts">
+import ChevronLeft from '@lucide/svelte/icons/chevron-left';
+import ChevronRight from '@lucide/svelte/icons/chevron-right';
+import TriangleAlert from '@lucide/svelte/icons/triangle-alert';
+import { onMount } from 'svelte';
+import { formatTime } from '../drawing/words';
+import { getPage } from './page.svelte';
+
+/** While presenting: the title and the time. Its buttons show for a while after the pointer has moved. */
+const page = getPage();
+const { session, presenting } = page;
+
+/** In milliseconds. */
+const HIDE_AFTER = 4_000;
+let isAwake = $state(false);
+let timer = 0;
+function wake(): void {
+  isAwake = true;
+  clearTimeout(timer);
+  timer = window.setTimeout(() => (isAwake = false), HIDE_AFTER);
+}
+onMount(() => {
+  wake();
+  return () => clearTimeout(timer);
+});
+</script>
+
+<svelte:window onpointermove={wake} onpointerdown={wake} />
+
+<header>
+  <h1 data-title>{page.title}</h1>
+  <div class="controls soft push" class:awake={isAwake}>
+    <button onclick={() => presenting.turn(false)} aria-label="Previous key event (Page Up)">
+      <ChevronLeft /> Page Up
+    </button>
+    <button onclick={() => presenting.turn(true)} aria-label="Next key event (Page Down)">
+      Page Down <ChevronRight />
+    </button>
+    <button onclick={() => session.togglePlay()}>
+      {session.playing ? 'Pause' : 'Play'} <kbd>Space</kbd>
+    </button>
+    <button onclick={() => presenting.toggle()}>Stop presenting <kbd>Esc</kbd></button>
+  </div>
+  {#if session.violations.length > 0}
+    <button class="bad" data-status="bad" onclick={() => page.panel.toggle('checks')}>
+      <TriangleAlert /> Check failed
+    </button>
+  {/if}
+  <output
+    class="num"
+    aria-label="Time"
+    aria-live="off"
+    data-time={session.time}
+    data-step={session.step}
+  >
+    {formatTime(session.time)}
+  </output>
+</header>
+
+<style>
+/* Everything grows together, so the parts of the page need no second layout. */
+:global([data-presenting] #page) {
+  grid-template-rows: 40px minmax(0, 1fr) auto;
+  width: calc(100% / var(--scale));
+  height: calc(100% / var(--scale));
+  transform: scale(var(--scale));
+  transform-origin: 0 0;
+}
+:global([data-presenting] body) {
+  overflow: hidden;
+}
+:global([data-presenting] #page .caption > p) {
+  font-size: 21px;
+}
+header {
+  display: flex;
+  align-items: center;
+  gap: 12px;
+  min-width: 0;
+  padding: 0 16px;
+}
+h1,
+output {
+  font-size: 17px;
+  font-weight: 600;
+  letter-spacing: normal;
+  white-space: nowrap;
+}
+h1 {
+  overflow: hidden;
+  text-overflow: ellipsis;
+}
+button {
+  gap: 6px;
+  height: 32px;
+}
+.bad {
+  font-weight: 600;
+}
+.controls {
+  display: flex;
+  font-size: 13px;
+  opacity: 0;
+  transition: opacity 180ms;
+}
+.controls:is(.awake, :hover, :focus-within) {
+  opacity: 1;
+}
+@media (max-width: 699px) {
+  h1,
+  kbd,
+  .controls > :nth-child(-n + 2) {
+    display: none;
+  }
+}
+</style>

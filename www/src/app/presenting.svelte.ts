@@ -1,0 +1,60 @@
+/** Present: the page for a projector. */
+import { untrack } from 'svelte';
+import { innerHeight, innerWidth } from 'svelte/reactivity/window';
+import type { RecoverySteps } from '../session/recovery.svelte';
+import { seekNext, seekPrevious } from '../session/seek';
+import type { Session } from '../session/session.svelte';
+import { scale } from '../ui/scale.svelte';
+import type { Panel } from './panel.svelte';
+
+/** The smallest layout in which the logs have their notes, and a panel fits beside the cluster. */
+const LAYOUT = { width: 1080, height: 600 };
+
+export class Presenting {
+  isOn = $state(false);
+  /** A key that comes during a search would end it, and so be lost. */
+  #turns: Promise<void> = Promise.resolve();
+
+  constructor(
+    private readonly session: Session,
+    private readonly panel: Panel,
+    private readonly recovery: RecoverySteps,
+  ) {
+    $effect(() => {
+      const fits = Math.min(
+        (innerWidth.current ?? 0) / LAYOUT.width,
+        (innerHeight.current ?? 0) / LAYOUT.height,
+      );
+      scale.by = this.isOn ? Math.max(1, fits) : 1;
+      document.documentElement.style.setProperty('--scale', String(scale.by));
+      document.documentElement.toggleAttribute('data-presenting', this.isOn);
+    });
+    // Pictures are taken of the page at its usual size.
+    $effect(() => {
+      if (panel.shown === 'share') untrack(() => this.isOn && this.toggle());
+    });
+    // A search in the former run never ends.
+    $effect(() => {
+      void session.run;
+      this.#turns = Promise.resolve();
+    });
+  }
+
+  /** A browser may refuse the full screen. Then the page fills its window. */
+  toggle(): void {
+    this.isOn = !this.isOn;
+    if (this.isOn) {
+      if (this.panel.shown === 'share') this.panel.close();
+      document.documentElement.requestFullscreen?.().catch(() => undefined);
+    } else if (document.fullscreenElement) void document.exitFullscreen();
+  }
+
+  /** Goes to the next or previous key event. While the steps of a recovery are open, through those. */
+  turn(forward: boolean): void {
+    const { session, recovery } = this;
+    this.#turns = this.#turns.then(async () => {
+      if (this.panel.shown === 'recovery') await (forward ? recovery.forward() : recovery.back());
+      else await (forward ? seekNext : seekPrevious)(session, 'keyEvent');
+    });
+  }
+}

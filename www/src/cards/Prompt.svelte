@@ -1,0 +1,291 @@
+<script lang="ts">
+import CornerDownLeft from '@lucide/svelte/icons/corner-down-left';
+import { untrack } from 'svelte';
+import { getPage } from '../app/page.svelte';
+import type { ClientView } from '../core/core';
+import { formatCount } from '../drawing/words';
+import { commandOf, completions, needsServer, runsHere, usage } from '../prompt/help';
+import { touch } from '../ui/phone';
+
+/** A line that takes commands as `redis-cli` does, below the replies to earlier ones. */
+let { client, reason }: { client: ClientView; reason: string | undefined } = $props();
+const page = getPage();
+const { session, prompt } = page;
+const id = $props.id();
+
+const EXAMPLES = ['SET color blue', 'GET color', 'INCR visits', 'HELP'];
+const MAX_COMPLETIONS = 12;
+
+let text = $state('');
+let field: HTMLInputElement | undefined = $state();
+let list: HTMLElement | undefined = $state();
+/** How far the arrow keys have gone back in the history, and what was typed before. */
+let back = 0;
+let draft = '';
+
+const terminal = $derived(prompt.of(client.id));
+const lines = $derived(terminal?.lines ?? []);
+const ahead = $derived(terminal?.ahead ?? []);
+const row = $derived(commandOf(prompt.commands, text));
+const names = $derived(completions(prompt.commands, text).slice(0, MAX_COMPLETIONS));
+const waitsFor = $derived.by(() => {
+  if (client.paused) return `c${client.id} is paused.`;
+  if (reason) return `Attempt ${client.attempts}: ${reason}.`;
+  if (client.queued > 0)
+    return `c${client.id} has ${formatCount(client.queued, 'request')} to send.`;
+  return client.attempts > 1
+    ? `Attempt ${client.attempts}: no reply yet.`
+    : 'Waiting for the reply.';
+});
+
+/** While time runs, only an answer changes the lines. */
+const moment = $derived(session.playing ? `answer ${client.answered}` : session.step);
+const number = $derived(client.id);
+$effect(() => {
+  void [moment, session.run, session.scenario?.actions, terminal];
+  untrack(() => void prompt.open(number).read());
+});
+/** The newest line stays in view. */
+const end = $derived([lines.length, lines.at(-1)?.output, ahead.length].join());
+let listHeight = $state(0);
+$effect(() => {
+  void [end, listHeight];
+  list?.scrollTo({ top: list.scrollHeight });
+});
+
+function send(line: string): void {
+  void prompt.send(client.id, line);
+  [text, back] = ['', 0];
+}
+function complete(name: string): void {
+  text = text.replace(/\S+$/, `${name} `);
+  field?.focus();
+}
+function onkeydown(event: KeyboardEvent): void {
+  if (event.isComposing) return;
+  const by = { ArrowUp: 1, ArrowDown: -1 }[event.key];
+  const [first] = names;
+  if (by !== undefined) {
+    if (back === 0) draft = text;
+    back = Math.max(0, Math.min(prompt.history.length, back + by));
+    text = back === 0 ? draft : (prompt.history.at(-back) ?? '');
+  } else if (event.key === 'Tab' && !event.shiftKey && first !== undefined) complete(first);
+  else return;
+  event.preventDefault();
+}
+/** A field would join several lines into one. */
+function onpaste(event: ClipboardEvent): void {
+  const pasted = event.clipboardData?.getData('text') ?? '';
+  if (!/[\r\n]/.test(pasted.trim())) return;
+  event.preventDefault();
+  event.stopPropagation();
+  send(text.slice(0, field?.selectionStart ?? 0) + pasted + text.slice(field?.selectionEnd ?? 0));
+}
+/** On a phone, the keyboard would cover the cluster and the examples. */
+function ready(input: HTMLInputElement): () => void {
+  // After a dialog that opened this card has given its focus back.
+  const timer = setTimeout(() => touch.current || input.focus({ preventScroll: true }));
+  return () => clearTimeout(timer);
+}
+</script>
+
+<div class="prompt">
+  <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
+  <div
+    class="lines"
+    role="log"
+    aria-label="Commands and replies"
+    tabindex="0"
+    bind:this={list}
+    bind:clientHeight={listHeight}
+  >
+    {#each lines as { label, input, output, exchange }, place (place)}
+      <div class="line">
+        <pre data-input><span class="soft">{label}</span> <b>{input}</b></pre>
+        {#if output === undefined}
+          <p class="soft small" data-waiting>{waitsFor}</p>
+          <button
+            class="quiet"
+            data-tip="Goes to the reply at once"
+            onclick={() => prompt.skip(client.id)}
+          >
+            Skip
+          </button>
+        {:else}
+          <pre class:bad={output.startsWith('(error)')} data-reply>{output}</pre>
+        {/if}
+        {#if exchange}
+          <button
+            class="quiet"
+            data-tip="The reply took {Math.round(
+              exchange.took / 1000,
+            )} ms. See the servers that it passed"
+            onclick={() => page.why(exchange.event)}
+          >
+            Why?
+          </button>
+        {/if}
+      </div>
+    {:else}
+      <p class="soft small">Type a Redis command, or try one:</p>
+      <div class="examples">
+        {#each EXAMPLES as example (example)}
+          <button class="quiet mono" onclick={() => send(example)}>{example}</button>
+        {/each}
+      </div>
+    {/each}
+    {#each ahead as line, place (place)}
+      <pre class="soft" data-ahead>{line}</pre>
+    {/each}
+  </div>
+  <div class="help soft small" {id} data-help>
+    {#if row}
+      <p><b>{runsHere(row) ? `${row.summary}.` : needsServer(row)}</b></p>
+      <code>{usage(row)}</code>
+    {:else if names.length > 0}
+      <div class="names">
+        {#each names as name (name)}
+          <button class="quiet mono" tabindex="-1" onclick={() => complete(name)}>{name}</button>
+        {/each}
+      </div>
+    {:else if !touch.current && lines.length === 0}
+      <p>Tab completes. Arrow up repeats.</p>
+    {/if}
+  </div>
+  <form
+    onsubmit={(event) => {
+      event.preventDefault();
+      send(text);
+    }}
+  >
+    <span class="soft mono" aria-hidden="true" data-label>{terminal?.label}</span>
+    <input
+      aria-label="Command"
+      aria-describedby={id}
+      maxlength="65536"
+      autocomplete="off"
+      autocapitalize="off"
+      spellcheck="false"
+      enterkeyhint="send"
+      bind:this={field}
+      bind:value={text}
+      {onkeydown}
+      {onpaste}
+      {@attach ready}
+    >
+    <button class="bare" type="submit" aria-label="Send"><CornerDownLeft /></button>
+  </form>
+</div>
+
+<style>
+.prompt {
+  display: grid;
+  flex: 1;
+  grid-template: minmax(0, 1fr) auto auto / minmax(0, 1fr);
+  gap: 8px;
+  min-height: 0;
+  padding: 4px 20px 20px;
+}
+.lines {
+  display: flex;
+  flex-direction: column;
+  gap: 8px;
+  overflow: hidden auto;
+  overscroll-behavior: contain;
+  outline-offset: -2px;
+}
+/* As in a terminal, the newest line is next to the field. */
+.lines > :global(:first-child) {
+  margin-top: auto;
+}
+.line {
+  display: grid;
+  grid-template-columns: minmax(0, 1fr) auto;
+  column-gap: 8px;
+}
+.line:not(:has(button)) [data-reply] {
+  grid-column: 1 / 3;
+}
+.line button {
+  grid-area: 1 / 2 / 3;
+  align-self: end;
+  height: var(--small);
+  padding: 0 8px;
+  font-size: 13px;
+}
+.line > :not(button) {
+  grid-column: 1;
+}
+b {
+  font-weight: 600;
+}
+.examples,
+.names {
+  display: flex;
+  gap: 6px;
+}
+.examples {
+  flex-wrap: wrap;
+}
+.names {
+  overflow-x: auto;
+}
+.mono {
+  font-family: var(--mono);
+  font-size: 13px;
+}
+button.mono {
+  height: var(--small);
+  padding: 0 8px;
+}
+form {
+  display: flex;
+  align-items: center;
+  gap: 8px;
+  padding-left: 10px;
+  border-radius: 10px;
+  background: var(--stage);
+  box-shadow: inset 0 0 0 1px var(--wire);
+}
+form:has(input:focus) {
+  box-shadow: inset 0 0 0 2px var(--ink);
+}
+input {
+  flex: 1;
+  padding: 0;
+  background: none;
+  box-shadow: none;
+  font-family: var(--mono);
+  outline: none;
+}
+@media (pointer: fine) and (min-width: 700px) {
+  input {
+    font-size: 13px;
+  }
+}
+/* Above the field, which then doesn't move while it is typed in. */
+.help {
+  line-height: 18px;
+}
+.help:has(code) {
+  padding: 6px 10px;
+  border-radius: 10px;
+  background: var(--ground);
+}
+.help b {
+  font-weight: 400;
+  color: var(--ink);
+}
+code {
+  font-size: 12px;
+}
+:global(.sheets) .prompt {
+  gap: 4px;
+  padding-bottom: 8px;
+}
+@media (max-height: 499px) {
+  .help {
+    display: none;
+  }
+}
+</style>

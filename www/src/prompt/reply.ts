@@ -1,0 +1,48 @@
+/** Replies as `redis-cli` prints them. */
+
+const ESCAPES: Readonly<Record<string, string>> = {
+  '\\': '\\\\',
+  '"': '\\"',
+  '\n': '\\n',
+  '\r': '\\r',
+  '\t': '\\t',
+  '\x07': '\\a',
+  '\b': '\\b',
+};
+
+const hex = (byte: string): string => `\\x${byte.charCodeAt(0).toString(16).padStart(2, '0')}`;
+const quoted = (bytes: string): string =>
+  `"${bytes.replace(/[^ -~]|["\\]/g, (byte) => ESCAPES[byte] ?? hex(byte))}"`;
+const utf8 = (bytes: string): string =>
+  new TextDecoder().decode(Uint8Array.from(bytes, (byte) => byte.charCodeAt(0)));
+
+/** `reply` is one value of RESP2, with a character for each byte. */
+export function replyText(reply: string): string {
+  let at = 0;
+  function lines(): string[] {
+    const end = reply.indexOf('\r\n', at);
+    const [kind, text] = [reply[at], reply.slice(at + 1, end)];
+    at = end + 2;
+    if (kind === '+') return [utf8(text)];
+    if (kind === '-') return [`(error) ${utf8(text)}`];
+    if (kind === ':') return [`(integer) ${text}`];
+    const length = Number(text);
+    if (length < 0) return ['(nil)'];
+    if (kind === '$') {
+      at += length + 2;
+      return [quoted(reply.slice(end + 2, at - 2))];
+    }
+    if (length === 0) return ['(empty array)'];
+    return Array.from({ length }, lines).flatMap((item, place) => {
+      const number = `${String(place + 1).padStart(text.length)}) `;
+      return item.map((line, row) => (row === 0 ? number : ' '.repeat(number.length)) + line);
+    });
+  }
+  return lines().join('\n');
+}
+
+/** A word as it must be typed. */
+export const typedWord = (word: string): string =>
+  /^[^\s"']+$/.test(word)
+    ? word
+    : `"${word.replace(/["\\\n\r\t]/g, (sign) => ESCAPES[sign] ?? sign)}"`;

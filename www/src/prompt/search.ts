@@ -1,0 +1,42 @@
+/** A Redis command that is typed into Find anything can be sent from there. */
+import SquareTerminal from '@lucide/svelte/icons/square-terminal';
+import type { Page } from '../app/page.svelte';
+import type { SearchResult } from '../commands/search';
+import { commandOf } from './help';
+
+/** Opens the prompt of the selected client, or else of one that would send a command at once. */
+export function openPrompt({ session, panel }: Page, client = promptClient(session)): void {
+  if (client === undefined) return;
+  panel.clientTab = 'command';
+  session.select({ client });
+}
+
+function promptClient({ selected, clients }: Page['session']): number | undefined {
+  if (selected && 'client' in selected) return selected.client;
+  const idle = clients.find((one) => one.current == null && !one.hasWorkload && !one.paused);
+  return (idle ?? clients[0])?.id;
+}
+
+/** Words like "select" and "copy" also find other things. Those come first, unless the name is in capitals. */
+export function withRedisCommand(
+  page: Page,
+  text: string,
+  found: SearchResult[],
+  max: number,
+): SearchResult[] {
+  const line = text.trim();
+  const row = commandOf(page.prompt.commands, line);
+  const client = promptClient(page.session);
+  if (row === undefined || client === undefined) return found;
+  const offer: SearchResult = {
+    name: `Send from c${client}: ${line}`,
+    icon: SquareTerminal,
+    about: row.summary,
+    run: () => {
+      openPrompt(page, client);
+      return page.prompt.send(client, line);
+    },
+  };
+  const others = found.slice(0, max - 1);
+  return line.startsWith(row.name.toUpperCase()) ? [offer, ...others] : [...others, offer];
+}
