@@ -181,7 +181,7 @@ function ready(input: HTMLInputElement): () => void {
 .prompt {
   display: grid;
   flex: 1;
-  grid-template: minmax(0, 1fr) auto auto / minmax(0, 1fr);
+  grid-template: minmax(0, 1fr) minmax(0, auto) auto / minmax(0, 1fr);
   gap: 8px;
   min-height: 0;
   padding: 4px 20px 20px;
@@ -265,6 +265,7 @@ input {
 }
 /* Above the field, which then doesn't move while it is typed in. */
 .help {
+  overflow: hidden;
   line-height: 18px;
 }
 .help:has(code) {
