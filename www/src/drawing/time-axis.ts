@@ -29,10 +29,11 @@ export interface Tick {
 }
 
 /** Round times, with enough room for their names. */
-export function ticks(axis: TimeAxis): Tick[] {
+export function ticks(axis: TimeAxis, room = axis.vertical ? 48 : 90): Tick[] {
   const { span, vertical } = axis;
-  const room = vertical ? 48 : timeOfDay(0, 0) ? 120 : 90;
-  const least = Math.max(1, timeAt(axis, room) - timeAt(axis, 0));
+  // A time of day is longer.
+  const more = !vertical && timeOfDay(0, 0) ? 30 : 0;
+  const least = Math.max(1, timeAt(axis, room + more) - timeAt(axis, 0));
   const power = 10 ** Math.floor(Math.log10(least));
   const every = ([1, 2, 5].find((by) => by * power >= least) ?? 10) * power;
   const digits = Math.max(0, 6 - Math.floor(Math.log10(every)));
