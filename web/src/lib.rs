@@ -9,6 +9,8 @@ use serde::Serialize;
 use wasm_bindgen::UnwrapThrowExt;
 use wasm_bindgen::prelude::{JsError, JsValue, wasm_bindgen};
 
+#[cfg(feature = "playground")]
+mod exercise;
 #[cfg(feature = "search")]
 pub mod failure_search;
 mod memory;

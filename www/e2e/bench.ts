@@ -76,7 +76,8 @@ test.describe.configure({ mode: 'serial' });
 test.setTimeout((MINUTES + 8) * 60_000);
 
 test('size of the core', () => {
-  const name = readdirSync(join(SITE, 'assets')).find((name) => /^flotilla_web.*\.wasm$/.test(name)) ?? '';
+  const name =
+    readdirSync(join(SITE, 'assets')).find((name) => /^flotilla_web.*\.wasm$/.test(name)) ?? '';
   const file = readFileSync(join(SITE, 'assets', name));
   const size = gzipSync(file, { level: 9 }).length;
   row('wasm, gzip', `${kb(size)} (${kb(file.length)} raw)`, '500 kB', size <= 500_000);

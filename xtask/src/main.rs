@@ -40,6 +40,8 @@ Usage: cargo xtask COMMAND
   inspect DIR     Print what a server's data directory contains, without changing it
   check-history FILE
                   Say whether a history of any key-value store is linearizable
+  grade EXERCISE FOLDER
+                  Replay the students' answers to an exercise, and print their points
   bench           Print the figures at the top of docs/performance.md
   bench consensus Measure consensus beside raft-rs
   bench reads     Measure each kind of read
@@ -61,7 +63,7 @@ Usage: cargo xtask COMMAND
   bless           Record the expected results and the generated tables again
   shots           Take the pictures in docs/ again
 
-`run`, `sweep`, `mutants`, `long`, `soak`, `inspect`, `check-history` and `bench hit-ratio` explain their options with --help.
+`run`, `sweep`, `mutants`, `long`, `soak`, `inspect`, `check-history`, `grade` and `bench hit-ratio` explain their options with --help.
 ";
 
 type Task = Box<dyn FnOnce(&Shell) -> Result<()>>;
@@ -80,7 +82,7 @@ fn run() -> Result<()> {
     let mut args = Arguments::from_env();
     let command = args.subcommand()?.unwrap_or_default();
     let task: Task = match command.as_str() {
-        "run" | "sweep" | "mutants" | "long" | "inspect" | "check-history" => {
+        "run" | "sweep" | "mutants" | "long" | "inspect" | "check-history" | "grade" => {
             return delegate("flotilla-sweep", Some(command), args);
         }
         "soak" => {

@@ -25,7 +25,8 @@ pub fn expectations(world: &World) -> Vec<Expectation> {
 }
 
 /// Checks other expectations against the same world.
-pub(super) fn check_expect(expect: &Expect, world: &World) -> Vec<Expectation> {
+#[must_use]
+pub fn check_expect(expect: &Expect, world: &World) -> Vec<Expectation> {
     let mut results = Results(Vec::new());
     results.check_members(expect, world);
     results.check_reads(expect, world);

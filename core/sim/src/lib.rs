@@ -54,7 +54,7 @@ pub use disk::{
     CrashReport, DamageError, DiskImage, FileState, FileSurvival, LostData, NameChange, PieceState,
     SimDisk, Survivors, Unsynced, UnsyncedAppend,
 };
-pub use expect::{Expectation, expectations};
+pub use expect::{Expectation, check_expect, expectations};
 pub use faults::SavedDisk;
 pub use hit_history::{HitCount, HitHistory};
 pub use input_queue::InputQueue;
@@ -69,6 +69,7 @@ pub use scenario::{
     Action, DiskConfig, Distribution, Expect, Field, FieldKind, Gaps, Keep, Operation, ReadPath,
     Scenario, ScenarioError, SyntaxError, TimedAction, VERSION, Verb, Workload, bounds,
 };
+pub use scenario::{Answer, Exercise, Question, Task, own_actions};
 pub use service::{ModelService, ServiceConfig, ServiceMode};
 pub use start::LastStart;
 pub use step::{

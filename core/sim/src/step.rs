@@ -50,6 +50,20 @@ pub struct SimEvent {
     pub kind: SimEventKind,
 }
 
+impl SimEvent {
+    pub(super) fn names_a_bug(&self) -> bool {
+        use flotilla_replica::Event::{ForeignSnapshotTrusted, KnownBug, Raft};
+        matches!(
+            self.kind,
+            SimEventKind::Replica(
+                KnownBug { .. }
+                    | ForeignSnapshotTrusted { .. }
+                    | Raft(flotilla_raft::Event::KnownBug { .. })
+            )
+        )
+    }
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 pub enum Place {
     Node(NodeId),

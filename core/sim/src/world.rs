@@ -56,6 +56,7 @@ pub struct World {
     /// Entries that repeat an applied request, with the number of the cluster.
     repeated_requests: DistinctCounter,
     fingerprint: Fingerprint,
+    hides_bugs: bool,
     pub(super) events: Vec<SimEvent>,
     pub(super) playback: Option<Box<Playback>>,
 }
@@ -124,6 +125,7 @@ impl World {
             lease_reads: 0,
             repeated_requests: DistinctCounter::default(),
             fingerprint: Fingerprint::default(),
+            hides_bugs: false,
             events: Vec::new(),
             playback: None,
             scenario,
@@ -152,14 +154,22 @@ impl World {
         self.follow_servers();
         self.update_alerts(time);
         let events = std::mem::take(&mut self.events);
-        let step = Step {
+        let mut step = Step {
             number: self.steps,
             time,
             cause,
             events,
         };
         step.hash(&mut self.fingerprint);
+        if self.hides_bugs {
+            step.events.retain(|event| !event.names_a_bug());
+        }
         Some(step)
+    }
+
+    /// Leaves out the events that name a known bug from now on. The run and its fingerprint stay the same.
+    pub fn hide_bugs(&mut self) {
+        self.hides_bugs = true;
     }
 
     /// The time of the next step. `None` if nothing is left to happen.

@@ -42,4 +42,5 @@ pub use inspection::{
 };
 pub use model::*;
 pub use session::checks::checks;
+pub use session::exercise::goals;
 pub use session::{EventFilter, Look, Session, Stops};

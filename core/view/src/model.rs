@@ -13,6 +13,7 @@ mod checks;
 mod diagram;
 mod disk;
 mod event;
+mod exercise;
 mod failure_search;
 mod logs;
 mod message;
@@ -36,6 +37,7 @@ pub use disk::{
     SavedDiskView, StretchState, StretchView, UnsyncedAppendView,
 };
 pub use event::{EventView, Facts, Marker, MarkerKind, Rule, ViolationView, Weight};
+pub use exercise::{ExerciseChoices, ExerciseFiles, ExerciseView, GoalChoice};
 pub use failure_search::{
     FailureView, ModeInfo, MutantInfo, ScenarioRunReport, SearchReport, ShrinkView, ShrunkView,
     SizeView,

@@ -42,7 +42,7 @@ pub(super) fn as_test(scenario: &Scenario, shown: Instant) -> Result<SavedTest, 
     })
 }
 
-fn run(scenario: &Scenario) -> Result<(World, Checker), ConfigError> {
+pub(super) fn run(scenario: &Scenario) -> Result<(World, Checker), ConfigError> {
     let mut world = World::new(Arc::new(scenario.clone()));
     let mut checker = Checker::default();
     while world.next_time().is_some_and(|next| next <= scenario.end) {

@@ -3,7 +3,8 @@
 //! [`Session`] owns the timeline. Each subject has a file of its own: `page.rs` sends what changed on
 //! the screen, `event_log.rs` keeps events and marks, `search.rs` goes to the next event of a kind,
 //! `actions.rs` takes actions back, `branches.rs` keeps other histories of the run, `comparison.rs`
-//! compares two of them, `recovery.rs` has logs and recoveries, and `checks.rs` has checks, clients' requests and known bugs.
+//! compares two of them, `recovery.rs` has logs and recoveries, `exercise.rs` a student's task,
+//! and `checks.rs` has checks, clients' requests and known bugs.
 
 use super::causes::{self, RunObserver};
 use super::diagram::{Diagram, WindowQuery};
@@ -13,7 +14,9 @@ use super::model::{
     SeriesView, SettingChange, SettingsTable, WhyView, WindowView,
 };
 use super::{cache, export, messages, saved, series, settings};
-use flotilla_sim::{Action, MessageId, Node, Scenario, ScenarioError, Step, Timeline, World};
+use flotilla_sim::{
+    Action, Exercise, MessageId, Node, Scenario, ScenarioError, Step, Timeline, World,
+};
 use flotilla_types::{ConfigError, Index, Instant};
 use std::sync::Arc;
 
@@ -24,6 +27,7 @@ pub(super) mod checks;
 mod commands;
 mod comparison;
 mod event_log;
+pub(super) mod exercise;
 pub(super) mod idle;
 mod page;
 mod recording;
@@ -37,6 +41,7 @@ use checked_run::CheckedRun;
 use comparison::Comparison;
 use event_log::EventLog;
 pub(super) use event_log::{event_id, marker, views};
+use exercise::OpenExercise;
 pub use page::Look;
 use page::PageState;
 pub use recovery::Stops;
@@ -53,6 +58,7 @@ pub struct Session {
     search: Option<Search>,
     branches: Branches,
     comparison: Option<Comparison>,
+    exercise: Option<OpenExercise>,
 }
 
 impl Session {
@@ -61,13 +67,13 @@ impl Session {
         Session::of(World::new(Arc::new(scenario)))
     }
 
-    /// Begins again. A recording stays.
+    /// Begins again. A recording or an exercise stays.
     fn restart(&mut self, scenario: Scenario) {
         *self = match self.timeline.world().recording() {
             Some(recording) => {
                 Session::of(World::recorded(Arc::new(scenario), Arc::clone(recording)))
             }
-            None => Session::new(scenario),
+            None => Session::with_exercise(scenario, self.exercise.take()),
         };
     }
 
@@ -81,13 +87,17 @@ impl Session {
             search: None,
             branches: Branches::default(),
             comparison: None,
+            exercise: None,
         }
     }
 
     /// # Errors
     /// What is wrong in the text, where, and what would be right.
     pub fn parse(text: &str) -> Result<Session, ScenarioError> {
-        Scenario::parse(text).map(Session::new)
+        let scenario = Scenario::parse(text)?;
+        let exercise = Exercise::parse(text, &scenario)?;
+        let exercise = exercise.map(|file| OpenExercise::new(file, &scenario));
+        Ok(Session::with_exercise(scenario, exercise))
     }
 
     /// Starts the scenario again with another seed.
@@ -95,6 +105,7 @@ impl Session {
     /// # Errors
     /// The seed is not below 2^53.
     pub fn reseed(&mut self, seed: u64) -> Result<(), ConfigError> {
+        self.check_not_fixed("the seed")?;
         let mut scenario = Scenario::clone(self.timeline.world().scenario());
         scenario.seed = seed;
         scenario.validate()?;
@@ -108,6 +119,7 @@ impl Session {
     /// # Errors
     /// The first setting that is unknown or out of range. The run then stays as it is.
     pub fn configure(&mut self, changes: &[SettingChange]) -> Result<(), ConfigError> {
+        self.check_not_fixed("the setting")?;
         let pairs = changes.iter();
         let pairs = pairs.map(|change| (change.path.as_str(), change.value.as_str()));
         let scenario = self.timeline.world().scenario().with_settings(pairs)?;
@@ -183,6 +195,7 @@ impl Session {
     /// # Errors
     /// The action names something that does not exist.
     pub fn act(&mut self, action: Action) -> Result<Option<String>, ConfigError> {
+        self.check_allowed(self.timeline.cursor(), &action)?;
         let shown = self.timeline.world().steps();
         let former = self.timeline.has_future().then(|| self.current_branch());
         let step = self.timeline.act(action)?;
@@ -279,7 +292,8 @@ impl Session {
     /// The run as a scenario file, with everything that was done by hand.
     #[must_use]
     pub fn toml(&self) -> String {
-        self.timeline.world().scenario().to_toml()
+        let exercise = self.exercise_file().map(|file| file.to_toml());
+        self.timeline.world().scenario().to_toml() + &exercise.unwrap_or_default()
     }
 
     /// The run as a scenario that expects what is true at its end.
@@ -302,6 +316,7 @@ impl Session {
             mutants: scenario
                 .mutants
                 .iter()
+                .filter(|_| !self.exercise.as_ref().is_some_and(OpenExercise::hides_bug))
                 .map(|mutant| mutant.name().into())
                 .collect(),
             notice: scenario.notice.clone(),

@@ -44,6 +44,25 @@ pub enum Command {
     /// Exit code 0: it is. 1: some answers contradict each other. 2: the file can't be read, or the search
     /// takes too long.
     CheckHistory(CheckHistoryArgs),
+    /// Replay the students' answers against your copy of an exercise, and print their points
+    ///
+    /// Exit code 0: every answer was graded, right or wrong. 1: some could not be graded. 2: the exercise
+    /// or the folder can't be read.
+    Grade(GradeArgs),
+}
+
+#[derive(Debug, Args)]
+pub struct GradeArgs {
+    /// Your own copy of the exercise, with the right answers
+    pub exercise: PathBuf,
+    /// The students' .toml files, also in folders within it
+    pub folder: PathBuf,
+    /// Also write the table to this file, for a spreadsheet
+    #[arg(long, value_name = "FILE")]
+    pub csv: Option<PathBuf>,
+    /// A run that takes more steps misses the goals
+    #[arg(long, value_name = "N", default_value_t = 200_000)]
+    pub max_steps: u64,
 }
 
 #[derive(Debug, Args)]

@@ -111,6 +111,7 @@ onMount(() => {
       const savedRun = first ? undefined : found;
       await scenarios.begin(builtIn, savedRun, first);
       if (scenarios.continued) views.restore(savedRun?.view);
+      await page.exercises.openAddress();
       void lessons.startPage(savedRun !== undefined);
       frame = requestAnimationFrame(draw);
       await new Promise((shown) => requestAnimationFrame(() => setTimeout(shown)));

@@ -1,6 +1,7 @@
 <script lang="ts">
 import Check from '@lucide/svelte/icons/check';
 import ChevronDown from '@lucide/svelte/icons/chevron-down';
+import ClipboardList from '@lucide/svelte/icons/clipboard-list';
 import Ellipsis from '@lucide/svelte/icons/ellipsis';
 import Search from '@lucide/svelte/icons/search';
 import Share from '@lucide/svelte/icons/share';
@@ -58,6 +59,12 @@ const status = $derived.by(() => {
       <ChevronDown />
     </button>
   </h1>
+  {#if session.exercise}
+    <button class="quiet" aria-label="Task" onclick={() => panel.toggle('task')}>
+      <ClipboardList />
+      <span class="label">Task</span>
+    </button>
+  {/if}
   <button
     class="status {status.look} push"
     aria-label={status.says}

@@ -4,6 +4,7 @@ import type { MenuEntry } from '../commands/menus';
 import { FaultTool } from '../commands/tool.svelte';
 import type { NodeView } from '../core/core';
 import type { Point } from '../drawing/geometry';
+import { Exercises } from '../exercises/exercises.svelte';
 import { Lessons } from '../lessons/lessons.svelte';
 import { Offline } from '../offline/offline.svelte';
 import { Focus } from '../session/focus.svelte';
@@ -49,6 +50,7 @@ export class Page {
   readonly lessons = new Lessons(this.session);
   readonly scenarios = new Scenarios(this.session, this.lessons);
   readonly panel = new Panel(this.session);
+  readonly exercises = new Exercises(this);
   readonly recovery = new RecoverySteps(this.session, this.panel);
   readonly views = new Views();
   readonly tool = new FaultTool(this.session, this.recovery);
@@ -118,6 +120,7 @@ export class Page {
       void [session.scenario?.actions, session.run];
       untrack(() => focus.refresh());
     });
+    this.exercises.follow();
   }
 
   toggleMenu(at: HTMLElement, label: string, entries: readonly MenuEntry[]): void {

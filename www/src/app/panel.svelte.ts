@@ -6,6 +6,9 @@ export type PanelId =
   | 'card'
   /** The story of a scenario that was just opened. */
   | 'about'
+  /** What a student has to do in an exercise. */
+  | 'task'
+  | 'make-exercise'
   | 'why'
   /** The steps of a recovery. */
   | 'recovery'
@@ -77,6 +80,11 @@ export class Panel {
     this.section = undefined;
     this.#session.select(undefined);
   };
+
+  /** Closes one panel, also below another. */
+  drop(id: PanelId): void {
+    this.#drop(id);
+  }
 
   /** With their run, also below another panel. */
   closeOfRun(): void {

@@ -10,6 +10,7 @@ import Check from '@lucide/svelte/icons/check';
 import ChevronLeft from '@lucide/svelte/icons/chevron-left';
 import ChevronRight from '@lucide/svelte/icons/chevron-right';
 import CircleQuestionMark from '@lucide/svelte/icons/circle-question-mark';
+import ClipboardList from '@lucide/svelte/icons/clipboard-list';
 import Dices from '@lucide/svelte/icons/dices';
 import Download from '@lucide/svelte/icons/download';
 import FolderOpen from '@lucide/svelte/icons/folder-open';
@@ -444,6 +445,9 @@ export const COMMANDS: readonly Command[] = [
     },
   },
   // More.
+  panelCommand('make-exercise', 'Make an exercise', ClipboardList, {
+    keywords: 'teacher homework assignment task questions grade',
+  }),
   panelCommand('bugs', 'Known bugs', Bug, {
     key: 'B',
     keywords: 'mutants break raft mistakes turn off',

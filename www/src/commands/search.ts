@@ -12,6 +12,7 @@ import type { Page } from '../app/page.svelte';
 import type { Section } from '../app/panel.svelte';
 import type { NodeView } from '../core/core';
 import { formatTime, settingName } from '../drawing/words';
+import { EXERCISES } from '../exercises/catalogue';
 import { GROUPS } from '../lessons/catalogue';
 import type { Icon } from '../ui/icon';
 import { COMMANDS, command, takeBackName } from './commands';
@@ -172,6 +173,12 @@ function allResults(page: Page): SearchResult[] {
     keywords: entry.about,
     run: () => lessons.begin(entry.id),
   }));
+  const exercises = EXERCISES.map(({ id, title, about }) => ({
+    name: `Exercise: ${title}`,
+    icon: command('make-exercise').icon,
+    about,
+    run: () => page.exercises.open(id),
+  }));
   const builtIn = scenarios.builtIn.map((one) => ({
     name: `Scenario: ${one.name}`,
     icon: Play,
@@ -209,6 +216,7 @@ function allResults(page: Page): SearchResult[] {
     model,
     ...lessonResults,
     ...builtIn,
+    ...exercises,
     ...events,
     ...takeBack,
     ...settings,

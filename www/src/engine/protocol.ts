@@ -3,6 +3,7 @@
  * its answer. The methods are those of the core's `Playground`, by name: a new one needs nothing here.
  */
 import type {
+  ExerciseView,
   Library,
   LogsView,
   PageUpdate,
@@ -84,7 +85,12 @@ export interface RawUpdate<T = unknown> {
   /** `LogsView` as JSON. Absent if it is the same as in the last update. */
   logs?: string;
   /** Absent if it is the same as in the last update. */
-  scenarioFile?: { toml: string; scenario: ScenarioView; settings: SettingsTable[] };
+  scenarioFile?: {
+    toml: string;
+    scenario: ScenarioView;
+    settings: SettingsTable[];
+    exercise: ExerciseView | undefined;
+  };
 }
 
 /** What the page shows after a method was called. */

@@ -131,7 +131,8 @@ function updateWithFile(on: Playground, result: unknown, options: UpdateOptions)
   const toml = on.toml();
   if (toml === sentToml) return next;
   sentToml = toml;
-  return { ...next, scenarioFile: { toml, scenario: on.scenario(), settings: on.settings() } };
+  const [scenario, settings, exercise] = [on.scenario(), on.settings(), on.exercise() ?? undefined];
+  return { ...next, scenarioFile: { toml, scenario, settings, exercise } };
 }
 
 const loaded = load();

@@ -5,6 +5,7 @@ import Play from '@lucide/svelte/icons/play';
 import { onMount } from 'svelte';
 import { getPage } from '../app/page.svelte';
 import { CLUSTER_SIZES } from '../commands/commands';
+import ExerciseCards from '../exercises/ExerciseCards.svelte';
 import { GROUPS } from '../lessons/catalogue';
 import Words from '../ui/Words.svelte';
 import Picture from './Picture.svelte';
@@ -174,6 +175,7 @@ const openedForScenarios = page.allScenarios;
       {/each}
     {/if}
   </section>
+  <ExerciseCards />
 </div>
 
 <style>

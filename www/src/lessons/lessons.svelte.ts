@@ -118,7 +118,9 @@ export class Lessons {
 
   get isFirstVisit(): boolean {
     const address = new URLSearchParams(location.search);
-    const asks = location.hash !== '' || address.has('lesson') || address.has('embed');
+    const asks =
+      location.hash !== '' ||
+      ['lesson', 'embed', 'exercise', 'scenario'].some((name) => address.has(name));
     return !asks && !this.memory.greeted && this.memory.done.length === 0;
   }
 

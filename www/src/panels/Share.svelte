@@ -8,7 +8,7 @@ import PanelBody from '../ui/PanelBody.svelte';
 import PanelHeader from '../ui/PanelHeader.svelte';
 import SaveAsTest from './SaveAsTest.svelte';
 
-const { session, scenarios } = getPage();
+const { session, scenarios, panel } = getPage();
 /** The result of each button. */
 let results: Record<string, string> = $state({});
 let pasted = $state('');
@@ -102,6 +102,16 @@ async function open(): Promise<void> {
     },
   )}
   <SaveAsTest />
+  {@render row(
+    'exercise',
+    'Exercise',
+    'This run with a task, questions and goals, for students.',
+    'Make one',
+    async () => {
+      panel.open('make-exercise');
+      return '';
+    },
+  )}
   {@render row(
     'picture',
     'Picture',

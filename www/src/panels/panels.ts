@@ -5,6 +5,8 @@ import type { PanelId } from '../app/panel.svelte';
 export const PANELS: Record<PanelId, () => Promise<{ default: Component }>> = {
   card: () => import('../cards/Card.svelte'),
   about: () => import('./About.svelte'),
+  task: () => import('../exercises/Task.svelte'),
+  'make-exercise': () => import('../exercises/MakeExercise.svelte'),
   why: () => import('./Why.svelte'),
   recovery: () => import('./RecoverySteps.svelte'),
   events: () => import('./Events.svelte'),

@@ -10,6 +10,7 @@ import type {
   CheckState,
   ClientView,
   CutView,
+  ExerciseView,
   Expectation,
   Frame,
   HitsView,
@@ -100,6 +101,15 @@ const DEFAULT_SPEED = 1 / 50;
 export class Session {
   scenario: ScenarioView | undefined = $state.raw();
   settings: readonly SettingsTable[] = $state.raw([]);
+  exercise: ExerciseView | undefined = $state.raw();
+  /** The run goes no further than this until the questions of its exercise are answered. */
+  readonly heldAt = $derived.by(() => {
+    const { file, start = 0 } = this.exercise ?? {};
+    const isOpen = file && (file.answer.predictions?.length ?? 0) < file.questions.length;
+    return isOpen ? Math.max(start, STARTED_AT) : undefined;
+  });
+  /** Counts the commands that were refused for that. */
+  timesHeld = $state(0);
   /** Counts the scenarios opened. */
   opened = $state(0);
   /** What was opened, before anything was done by hand: a built-in scenario by its name, or a text. */
@@ -163,6 +173,7 @@ export class Session {
 
   /** The run is no longer the one that its scenario describes. */
   get changedByHand(): boolean {
+    if (this.exercise !== undefined) return true;
     return this.#openedChanged || this.lastByHand !== undefined || this.branches.list.length > 1;
   }
   /** Its file has what was done by hand before it was opened again. */
@@ -261,6 +272,7 @@ export class Session {
    * Returns whether it was done.
    */
   async way<M extends SteppedMethod>(method: M, ...args: SteppedArgs<M>): Promise<boolean> {
+    if (method !== 'seekPrevious' && this.#isHeld()) return false;
     const copy = withoutProxies(args);
     this.#halt();
     const title = "Can't show this moment";
@@ -420,7 +432,8 @@ export class Session {
     });
     if (opened === undefined) return false;
     this.former = former;
-    if (at?.time !== undefined) await this.goTo(at.time, at.step);
+    if (at?.time !== undefined) await this.goTo(Math.min(at.time, this.heldAt ?? at.time), at.step);
+    else if (this.exercise && this.exercise.start > this.time) await this.goTo(this.exercise.start);
     // `goTo` has cleared it.
     if (opened === this.opened) this.notice = this.scenario?.notice || (former ? RUN_CLOSED : '');
     return true;
@@ -516,7 +529,16 @@ export class Session {
 
   // Time.
 
+  /** Whether open questions keep the run from going to `time`. If so, the page says it. */
+  #isHeld(time = Number.POSITIVE_INFINITY): boolean {
+    if (this.heldAt === undefined || time <= this.heldAt) return false;
+    this.notice = 'Answer the questions first.';
+    this.timesHeld += 1;
+    return true;
+  }
+
   togglePlay(): void {
+    if (!this.playing && this.#isHeld()) return;
     this.#engine.halt();
     this.underway = false;
     this.playing = !this.playing;
@@ -533,6 +555,7 @@ export class Session {
   }
 
   async #step(method: 'stepForward' | 'stepBack', atEnd: string): Promise<void> {
+    if (method === 'stepForward' && this.#isHeld(this.time + 1)) return;
     this.#halt();
     this.#atStep = true;
     if ((await this.go(method)) === false) this.notice = atEnd;
@@ -546,6 +569,7 @@ export class Session {
   /** Shows any moment of the run. Of several calls in a row, only the last one counts. */
   goTo(time: number, step?: number): Promise<void> {
     const wanted = Math.max(0, Math.floor(time));
+    if (this.#isHeld(wanted)) return Promise.resolve();
     this.#halt();
     this.#atStep = step !== undefined;
     if (wanted > this.headTime) this.target = wanted;
@@ -647,6 +671,7 @@ export class Session {
 
   /** Several actions are one change by hand. Stops at the first one that fails. */
   async act(...actions: Action[]): Promise<boolean> {
+    if (this.#isHeld()) return false;
     this.notice = '';
     this.left = undefined;
     for (const action of actions) if (!(await this.#actOnce(action))) return false;
@@ -762,6 +787,7 @@ export class Session {
       this.#savedToml = scenarioFile.toml;
       this.scenario = scenarioFile.scenario;
       this.settings = scenarioFile.settings;
+      this.exercise = scenarioFile.exercise;
     }
     this.rules = frame.checks;
     this.time = frame.time;

@@ -158,8 +158,12 @@ count = 2
   }
 
   async openFile(file: File): Promise<void> {
-    const title = `Can't open ${file.name}`;
-    if (await this.#session.open(readFile(file), undefined, undefined, title)) this.#clearAddress();
+    await this.openLoading(readFile(file), `Can't open ${file.name}`);
+  }
+
+  /** `title` is that of the problem if it fails. */
+  async openLoading(text: Promise<string>, title: string): Promise<void> {
+    if (await this.#session.open(text, undefined, undefined, title)) this.#clearAddress();
   }
 
   /** Opens a link, or the text of a scenario. */

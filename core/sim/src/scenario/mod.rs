@@ -6,10 +6,11 @@
 //! Start with `model.rs` (what a scenario is). `action.rs`, `operation.rs` and `workload.rs`
 //! declare what can happen in it, and `validate.rs` checks that it is possible. `described.rs`
 //! reads these declarations for errors, forms and documents. `parse.rs` reads a file, `write.rs`
-//! writes it, and `tables.rs` finds settings by their paths.
+//! writes it, and `tables.rs` finds settings by their paths. `exercise.rs` has what a teacher adds.
 
 mod action;
 mod described;
+mod exercise;
 mod model;
 mod operation;
 mod parse;
@@ -35,6 +36,7 @@ mod typescript {
 
 pub use action::{Action, Keep, ReadPath, TimedAction};
 pub use described::{Field, FieldKind, Verb};
+pub use exercise::{Answer, Exercise, Question, Task, own_actions};
 pub use model::{DiskConfig, Expect, Scenario, bounds};
 pub use operation::Operation;
 pub use parse::{ScenarioError, VERSION};

@@ -2,6 +2,7 @@
 
 use super::action::{Action, TimedAction};
 use super::described::{FieldError, Row};
+use super::exercise;
 use super::model::{Expect, Scenario, bounds};
 use super::syntax::SyntaxError;
 use super::validate::check_totals;
@@ -82,7 +83,7 @@ impl Scenario {
 
     fn read_outside(file: Row<'_>) -> Result<Scenario, FieldError> {
         let tables = Scenario::new("", 0, 1).tables().map(|(name, _)| name);
-        file.check_names(OUTSIDE.into_iter().chain(tables))?;
+        file.check_names(OUTSIDE.into_iter().chain(tables).chain(exercise::TABLES))?;
         let is_table = |name: &&str| {
             file.fields
                 .get(*name)

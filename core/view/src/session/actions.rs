@@ -31,6 +31,7 @@ impl Session {
     /// # Errors
     /// The current branch has no action with this id.
     pub fn remove_action(&mut self, id: u32) -> Result<String, ConfigError> {
+        self.check_own(id)?;
         let mut branch = self.timeline.branch();
         let removed = branch.remove(id)?;
         let name = format!("Removed: {}", actions::label(&removed.action));
@@ -43,11 +44,13 @@ impl Session {
     /// # Errors
     /// The current branch has no action with this id, or the time is beyond the longest run.
     pub fn move_action(&mut self, id: u32, time: Instant) -> Result<Option<String>, ConfigError> {
+        self.check_own(id)?;
         let mut branch = self.timeline.branch();
         let TimedAction { at, action } = branch.remove(id)?;
         if at == time {
             return Ok(None);
         }
+        self.check_allowed(time, &action)?;
         let name = format!("Moved: {}", actions::label(&action));
         branch.put_back(id, TimedAction { at: time, action })?;
         Ok(Some(self.change_to(&branch, at.min(time), &name)))

@@ -62,6 +62,7 @@ impl Session {
     /// # Errors
     /// A name is unknown. The run then stays as it is.
     pub fn set_mutants(&mut self, names: &[String]) -> Result<(), ConfigError> {
+        self.check_not_fixed("the choice of known bugs")?;
         let mut scenario = Scenario::clone(self.timeline.world().scenario());
         scenario.mutants = Mutants::named(names)?;
         self.restart(scenario);

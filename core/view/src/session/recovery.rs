@@ -60,6 +60,7 @@ impl Session {
     /// # Errors
     /// This build has no known bugs.
     pub fn trust_snapshots(&mut self, trust: bool) -> Result<String, ConfigError> {
+        self.check_not_fixed("the choice of known bugs")?;
         let bug = Mutant::RecoveryIgnoresIdentity;
         let mut branch = self.timeline.branch();
         let others = branch.scenario().mutants.iter().filter(|one| *one != bug);

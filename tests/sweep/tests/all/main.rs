@@ -1,4 +1,5 @@
 //! Runs the program as its users do.
 
+mod grade;
 mod inspect;
 mod sweep;

@@ -1,0 +1,384 @@
+//! An exercise: a task, questions and a student's answer, in the same file as their scenario.
+//!
+//! The goals are the scenario's `[expect]`. Nothing here changes a run, so [`Scenario`] skips these tables.
+
+use super::TimeSpan;
+use super::action::{Action, TimedAction};
+use super::described::{FieldError, Row, Written, described, shorten, table};
+use super::model::{Expect, Scenario, bounds};
+use super::parse::ScenarioError;
+use super::syntax::SyntaxError;
+use super::validate::{check_text, check_totals};
+use super::value::{self, Table, Value};
+use core::fmt::Write;
+use flotilla_types::{ConfigError, Duration, Instant, Mutant, check_range, nearest};
+use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
+
+/// The tables of a file that belong to its exercise.
+pub(super) const TABLES: [&str; 3] = ["exercise", "questions", "answer"];
+/// The most questions of an exercise, and choices of a question.
+const MAX_QUESTIONS: usize = 20;
+/// The keys of `[rules]`.
+const RULES: [&str; 3] = ["vote", "append", "commit"];
+
+described! {
+    /// What a student has to do.
+    #[derive(Clone, Debug, Default, PartialEq, Eq)]
+    #[cfg_attr(feature = "typescript", derive(tsify::Tsify))]
+    #[cfg_attr(feature = "typescript", tsify(rename = "ExerciseTask"))]
+    #[non_exhaustive]
+    pub struct Task {
+        pub task: String,
+        /// The moment at which the run opens. A student's actions come at or after it.
+        pub start: TimeSpan = Duration::ZERO,
+        /// The actions that a student may add, by their `do`.
+        pub allow: Vec<String> = Vec::new(),
+        pub actions_at_most: Option<u64> = None,
+        /// Known bugs to choose from. One of them is on, and the page doesn't say which.
+        pub bugs: Vec<String> = Vec::new(),
+        /// The rule that a student has to write.
+        pub rule: Option<String> = None,
+        /// For practice: the page keeps the right answers, and shows them at the end.
+        pub show_answers: bool = false,
+    }
+}
+
+described! {
+    /// A question to answer before the run plays.
+    #[derive(Clone, Debug, PartialEq, Eq)]
+    #[cfg_attr(feature = "typescript", derive(tsify::Tsify))]
+    #[non_exhaustive]
+    pub struct Question {
+        pub ask: String,
+        /// Without choices, the answer is free text.
+        pub choices: Vec<String> = Vec::new(),
+        /// Without it, the question is not graded.
+        pub right: Option<String> = None,
+    }
+}
+
+described! {
+    /// What a student has answered.
+    #[derive(Clone, Debug, Default, PartialEq, Eq)]
+    #[cfg_attr(feature = "typescript", derive(tsify::Tsify))]
+    #[cfg_attr(feature = "typescript", tsify(rename = "StudentAnswer"))]
+    #[non_exhaustive]
+    pub struct Answer {
+        pub student: String = String::new(),
+        /// One for each question.
+        pub predictions: Vec<String> = Vec::new(),
+        /// One of the task's `bugs`.
+        pub bug: String = String::new(),
+        /// Which of the file's actions are the student's, counted from 1. Grading doesn't rely on it.
+        pub own_actions: Vec<u64> = Vec::new(),
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "typescript", derive(tsify::Tsify))]
+#[non_exhaustive]
+pub struct Exercise {
+    pub exercise: Task,
+    pub questions: Vec<Question>,
+    pub answer: Answer,
+}
+
+impl Exercise {
+    /// Reads the exercise from the text that `scenario` was read from. `None` if it has none.
+    ///
+    /// # Errors
+    /// What is wrong, where, and what is accepted.
+    pub fn parse(text: &str, scenario: &Scenario) -> Result<Option<Exercise>, ScenarioError> {
+        let file = value::parse(text);
+        let file = file.map_err(|e| ScenarioError::Syntax(SyntaxError::new(text, &e)))?;
+        if TABLES.iter().all(|name| file.get(*name).is_none()) {
+            return Ok(None);
+        }
+        let exercise = Exercise::read(&file).map_err(|(table, error)| {
+            ScenarioError::Syntax(SyntaxError::in_table(text, table, &error))
+        })?;
+        let valid = exercise.validate(scenario);
+        valid.map_err(ScenarioError::Impossible)?;
+        Ok(Some(exercise))
+    }
+
+    /// An error comes with the name of its table.
+    fn read(file: &Table) -> Result<Exercise, (&'static str, FieldError)> {
+        let empty = Table::new();
+        let row = |name: &'static str| match file.get(name) {
+            None => Ok(Row::table(&empty)),
+            Some(Value::Table(fields)) => Ok(Row::table(fields)),
+            Some(_) => {
+                let message = format!("`{name}` must be a table, `[{name}]`");
+                Err(("", FieldError::new(name, message)))
+            }
+        };
+        let exercise = Task::read_fields(row("exercise")?).map_err(|mut error| {
+            error.message = format!("in `[exercise]`, {}", error.message);
+            ("exercise", error)
+        })?;
+        let answer = Answer::read_fields(row("answer")?).map_err(|error| ("answer", error))?;
+        let not_tables = || {
+            let message = "each question must be a table that begins with `[[questions]]`";
+            ("", FieldError::new("questions", message.into()))
+        };
+        let mut questions = Vec::new();
+        if let Some(rows) = file.get("questions") {
+            for fields in rows.as_array().ok_or_else(not_tables)? {
+                let fields = fields.as_table().ok_or_else(not_tables)?;
+                let question = Question::read_fields(Row::table(fields)).map_err(|mut error| {
+                    error.message = format!("question {}: {}", questions.len() + 1, error.message);
+                    ("questions", error)
+                })?;
+                questions.push(question);
+            }
+        }
+        Ok(Exercise {
+            exercise,
+            questions,
+            answer,
+        })
+    }
+
+    /// # Errors
+    /// The first field that is wrong, or doesn't fit the scenario.
+    pub fn validate(&self, scenario: &Scenario) -> Result<(), ConfigError> {
+        let task = self.exercise.validate(scenario);
+        task.map_err(|error| error.within("exercise"))?;
+        let (questions, answer) = (&self.questions, &self.answer);
+        check_range("the number of questions", questions.len(), 0, MAX_QUESTIONS)?;
+        for (place, question) in questions.iter().enumerate() {
+            question.validate().map_err(|mut error| {
+                error.field = format!("`{}` of question {}", error.field, place + 1);
+                error
+            })?;
+        }
+        check_text("answer.student", &answer.student, 0, bounds::NAME)?;
+        for prediction in &answer.predictions {
+            check_text("a prediction", prediction, 0, bounds::ABOUT)?;
+        }
+        Ok(())
+    }
+
+    /// The text that follows [`Scenario::to_toml`].
+    #[must_use]
+    pub fn to_toml(&self) -> String {
+        let mut text = String::new();
+        let (task, questions, answer) = self.written();
+        add_table(&mut text, "[exercise]", &task);
+        for question in &questions {
+            add_table(&mut text, "[[questions]]", question);
+        }
+        add_table(&mut text, "[answer]", &answer);
+        text
+    }
+
+    fn written(&self) -> (Written, Vec<Written>, Written) {
+        let (mut task, mut questions, mut answer) = (Vec::new(), Vec::new(), Vec::new());
+        self.exercise.write_fields(&mut task);
+        for question in &self.questions {
+            let mut fields = Vec::new();
+            question.write_fields(&mut fields);
+            questions.push(fields);
+        }
+        self.answer.write_fields(&mut answer);
+        (task, questions, answer)
+    }
+
+    /// Removes the right answers, unless the exercise is for practice.
+    pub fn hand_out(&mut self) {
+        if !self.exercise.show_answers {
+            for question in &mut self.questions {
+                question.right = None;
+            }
+        }
+    }
+}
+
+fn add_table(text: &mut String, header: &str, fields: &Written) {
+    if !fields.is_empty() {
+        let _ = writeln!(text, "\n{header}");
+    }
+    for (name, value) in fields {
+        let _ = writeln!(text, "{name} = {value}");
+    }
+}
+
+impl Serialize for Exercise {
+    /// As its file has it, without the fields that have their defaults.
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let (task, written, answer) = self.written();
+        let mut questions = Vec::new();
+        for fields in written {
+            questions.push(Value::Table(table(fields)));
+        }
+        let file = vec![
+            ("exercise", Value::Table(table(task))),
+            ("questions", Value::Array(questions)),
+            ("answer", Value::Table(table(answer))),
+        ];
+        Value::Table(table(file)).serialize(serializer)
+    }
+}
+
+impl<'de> Deserialize<'de> for Exercise {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Exercise, D::Error> {
+        let file = Table::deserialize(deserializer)?;
+        Exercise::read(&file).map_err(|(_, wrong)| de::Error::custom(wrong.message))
+    }
+}
+
+impl Task {
+    fn validate(&self, scenario: &Scenario) -> Result<(), ConfigError> {
+        check_text("task", self.task.trim(), 1, bounds::ABOUT)?;
+        let end = Duration::micros(scenario.end.0);
+        check_range("start", self.start, Duration::ZERO, end)?;
+        let verbs: Vec<&str> = Action::all_verbs().iter().map(|verb| verb.name).collect();
+        for verb in &self.allow {
+            check_name("allow", verb, "an action", &verbs)?;
+        }
+        let bugs: Vec<&str> = Mutant::ALL.iter().map(|bug| bug.name()).collect();
+        for bug in &self.bugs {
+            check_name("bugs", bug, "a known bug", &bugs)?;
+        }
+        if !self.bugs.is_empty() && self.hidden_bug(scenario).is_none() {
+            let accepted = "a list with the one bug that `mutants` switches on";
+            return Err(ConfigError::unread("bugs", &self.bugs.join(", "), accepted));
+        }
+        match &self.rule {
+            Some(rule) if !RULES.contains(&rule.as_str()) => {
+                Err(ConfigError::unread("rule", rule, "vote, append or commit"))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// The bug that a student has to name.
+    #[must_use]
+    pub fn hidden_bug(&self, scenario: &Scenario) -> Option<&'static str> {
+        let mut on = scenario.mutants.iter();
+        let bug = on.next()?.name();
+        (on.next().is_none() && self.bugs.iter().any(|one| one == bug)).then_some(bug)
+    }
+
+    /// # Errors
+    /// A student may not do this, or not at this time.
+    pub fn check_action(&self, at: Instant, action: &Action) -> Result<(), ConfigError> {
+        if !self.allow.iter().any(|verb| verb == action.verb()) {
+            let accepted = match self.allow.is_empty() {
+                true => "left out: this exercise allows no actions".into(),
+                false => format!("one that this exercise allows: {}", self.allow.join(", ")),
+            };
+            return Err(ConfigError::new("the action", action.verb(), accepted));
+        }
+        let at = Duration::micros(at.0);
+        if at < self.start {
+            let accepted = format!("{} or later, where this exercise starts", self.start);
+            return Err(ConfigError::new("the time of the action", at, accepted));
+        }
+        Ok(())
+    }
+
+    /// The teacher's scenario with the student's own actions from `handed_in`. The teacher's actions all
+    /// stay, in their order; at the same time, the student's keep their places between them.
+    ///
+    /// # Errors
+    /// An action is not allowed, or not possible in this scenario.
+    pub fn replay(
+        &self,
+        teachers: &Scenario,
+        handed_in: &[TimedAction],
+    ) -> Result<Scenario, ConfigError> {
+        let own = own_actions(&teachers.actions, handed_in);
+        let mut given = teachers.actions.iter().peekable();
+        let mut actions = Vec::new();
+        for (timed, number) in handed_in.iter().zip(1..) {
+            if own.binary_search(&number).is_ok() {
+                self.check_action(timed.at, &timed.action)?;
+                timed.validate(teachers.nodes, teachers.clients.count)?;
+                while let Some(earlier) = given.next_if(|one| one.at < timed.at) {
+                    actions.push(earlier.clone());
+                }
+            } else {
+                actions.extend(given.by_ref().take_while(|one| *one != timed).cloned());
+            }
+            actions.push(timed.clone());
+        }
+        actions.extend(given.cloned());
+        check_totals(&actions)?;
+        Ok(Scenario {
+            actions,
+            ..teachers.clone()
+        })
+    }
+}
+
+/// The numbers, from 1, of the actions in `all` that are not among `given`. Both are in the order of time.
+#[must_use]
+pub fn own_actions(mut given: &[TimedAction], all: &[TimedAction]) -> Vec<u64> {
+    let mut own = Vec::new();
+    for (timed, number) in all.iter().zip(1..) {
+        given = &given[given.partition_point(|one| one.at < timed.at)..];
+        let mut same_time = given.iter().take_while(|one| one.at == timed.at);
+        match same_time.position(|one| one == timed) {
+            Some(place) => given = &given[place + 1..],
+            None => own.push(number),
+        }
+    }
+    own
+}
+
+impl Question {
+    fn validate(&self) -> Result<(), ConfigError> {
+        check_text("ask", self.ask.trim(), 1, bounds::ABOUT)?;
+        if self.choices.len() == 1 || self.choices.len() > MAX_QUESTIONS {
+            let accepted = format!("a list of 2 to {MAX_QUESTIONS}, or left out");
+            let given = format!("a list of {}", self.choices.len());
+            return Err(ConfigError::new("choices", given, accepted));
+        }
+        for choice in &self.choices {
+            check_text("choices", choice.trim(), 1, bounds::NAME)?;
+        }
+        match &self.right {
+            Some(right) if !self.choices.contains(right) => Err(ConfigError::unread(
+                "right",
+                right,
+                "one of its `choices`, or left out",
+            )),
+            _ => Ok(()),
+        }
+    }
+}
+
+fn check_name(field: &str, name: &str, what: &str, known: &[&str]) -> Result<(), ConfigError> {
+    if known.contains(&name) {
+        return Ok(());
+    }
+    let accepted = format!("{what}, perhaps {}", nearest(name, known.iter().copied()));
+    Err(ConfigError::new(field, shorten(name), accepted))
+}
+
+impl Expect {
+    /// The names of the fields that expect something, as in a file.
+    #[must_use]
+    pub fn names(&self) -> Vec<&'static str> {
+        let mut fields = Vec::new();
+        self.write_fields(&mut fields);
+        fields.iter().map(|(name, _)| *name).collect()
+    }
+
+    /// Expects only what the fields with these names expect.
+    #[must_use]
+    pub fn only(&self, names: &[String]) -> Expect {
+        let mut fields = Vec::new();
+        self.write_fields(&mut fields);
+        let all = table(fields);
+        let mut wanted = Table::new();
+        for name in names {
+            if let Some(value) = all.get(name.as_str()) {
+                wanted.insert(name.clone(), value.clone());
+            }
+        }
+        Expect::read_fields(Row::table(&wanted)).unwrap_or_default()
+    }
+}

@@ -1,0 +1,43 @@
+//! Exercises.
+
+use super::border;
+use flotilla_sim::Exercise;
+use serde::Serialize;
+
+border! {
+    /// The exercise of the open scenario.
+    #[non_exhaustive]
+    pub struct ExerciseView {
+        pub file: Exercise,
+        /// The moment at which it opens.
+        pub start: u64,
+        /// The hidden bug, once the student has named one in an exercise that shows its answers.
+        pub right_bug: Option<String>,
+    }
+
+    /// Something that is true at the end of a run, and that an exercise can ask for.
+    #[non_exhaustive]
+    pub struct GoalChoice {
+        /// Its field of `[expect]`.
+        pub name: String,
+        pub what: String,
+        /// It is also true without the actions of the solution.
+        pub is_met_anyway: bool,
+    }
+
+    /// What a teacher can choose from.
+    #[non_exhaustive]
+    pub struct ExerciseChoices {
+        pub goals: Vec<GoalChoice>,
+        /// The `do` of each action of the solution.
+        pub verbs: Vec<String>,
+    }
+
+    /// The files of a new exercise.
+    #[non_exhaustive]
+    pub struct ExerciseFiles {
+        /// With the right answers, for grading.
+        pub teachers: String,
+        pub students: String,
+    }
+}

@@ -1,0 +1,222 @@
+//! The exercise of a run: what a student may change, the goals, and how a teacher makes one.
+//!
+//! The limits here only guide a student, who can edit the file. Grading applies them again.
+
+use super::Session;
+use crate::model::{ExerciseChoices, ExerciseFiles, ExerciseView, GoalChoice};
+use crate::saved;
+use flotilla_check::Checker;
+use flotilla_sim::{
+    Action, Exercise, Expect, Expectation, Scenario, Task, TimedAction, World, check_expect,
+    observed_expectations, own_actions,
+};
+use flotilla_types::{ConfigError, Instant};
+use std::sync::Arc;
+
+#[derive(Debug)]
+pub(super) struct OpenExercise {
+    file: Exercise,
+    /// The teacher's actions.
+    given: Vec<TimedAction>,
+}
+
+impl OpenExercise {
+    pub(super) fn new(mut file: Exercise, scenario: &Scenario) -> OpenExercise {
+        // Links and saved files come from here, so they can't carry the right answers by accident.
+        file.hand_out();
+        let mut given = Vec::new();
+        for (timed, number) in scenario.actions.iter().zip(1..) {
+            if !file.answer.own_actions.contains(&number) {
+                given.push(timed.clone());
+            }
+        }
+        OpenExercise { file, given }
+    }
+
+    pub(super) fn hides_bug(&self) -> bool {
+        !self.file.exercise.bugs.is_empty()
+    }
+}
+
+/// The goals of an exercise at this moment of its run, to which a student has added `own` actions. The
+/// checker may have seen later steps.
+#[must_use]
+pub fn goals(task: &Task, own: usize, world: &World, checker: &Checker) -> Vec<Expectation> {
+    let mut goals = flotilla_check::expectations(world, checker);
+    if !task.bugs.is_empty() {
+        let first = checker.violations().iter().next();
+        let failed = first.filter(|seen| seen.step <= world.steps());
+        goals.push(Expectation {
+            what: "a check fails".into(),
+            met: failed.is_some(),
+            found: failed.map_or("all pass", |seen| seen.check.name()).into(),
+        });
+    }
+    if let Some(max) = task.actions_at_most {
+        let plural = if max == 1 { "" } else { "s" };
+        goals.push(Expectation {
+            what: format!("at most {max} action{plural} added"),
+            met: own as u64 <= max,
+            found: own.to_string(),
+        });
+    }
+    goals
+}
+
+impl Session {
+    pub(super) fn with_exercise(scenario: Scenario, exercise: Option<OpenExercise>) -> Session {
+        let mut world = World::new(Arc::new(scenario));
+        if exercise.as_ref().is_some_and(OpenExercise::hides_bug) {
+            world.hide_bugs();
+        }
+        let mut session = Session::of(world);
+        session.exercise = exercise;
+        session
+    }
+
+    /// With the student's actions as they are on this branch.
+    pub(super) fn exercise_file(&self) -> Option<Exercise> {
+        let open = self.exercise.as_ref()?;
+        let mut file = open.file.clone();
+        let actions = &self.timeline.world().scenario().actions;
+        file.answer.own_actions = own_actions(&open.given, actions);
+        Some(file)
+    }
+
+    #[must_use]
+    pub fn exercise(&self) -> Option<ExerciseView> {
+        let file = self.exercise_file()?;
+        let task = &file.exercise;
+        let shows_bug = task.show_answers && !file.answer.bug.is_empty();
+        let bug = task.hidden_bug(self.timeline.world().scenario());
+        Some(ExerciseView {
+            start: (Instant::ZERO + task.start).0,
+            right_bug: bug.filter(|_| shows_bug).map(Into::into),
+            file,
+        })
+    }
+
+    /// The goals of the exercise at the moment shown. Those at the scenario's end count.
+    #[must_use]
+    pub fn goals(&self) -> Vec<Expectation> {
+        self.exercise_file().map_or(Vec::new(), |file| {
+            let (own, checker) = (file.answer.own_actions.len(), self.log.checks.latest());
+            goals(&file.exercise, own, self.timeline.world(), checker)
+        })
+    }
+
+    /// Takes the answer from `answered`, and nothing else. Predictions that were made stay.
+    ///
+    /// # Errors
+    /// A text is too long.
+    pub fn answer_exercise(&mut self, answered: Exercise) -> Result<(), ConfigError> {
+        let Some(open) = &mut self.exercise else {
+            return Ok(());
+        };
+        let mut file = open.file.clone();
+        file.answer = answered.answer;
+        let made = &open.file.answer.predictions;
+        if made.len() >= file.questions.len() {
+            file.answer.predictions.clone_from(made);
+        }
+        file.validate(self.timeline.world().scenario())?;
+        open.file = file;
+        Ok(())
+    }
+
+    /// Refuses to change `what` in an exercise.
+    pub(super) fn check_not_fixed(&self, what: &str) -> Result<(), ConfigError> {
+        let accepted = "changed in another scenario, such as a new cluster";
+        match self.exercise {
+            Some(_) => Err(ConfigError::new(what, "fixed by this exercise", accepted)),
+            None => Ok(()),
+        }
+    }
+
+    pub(super) fn check_allowed(&self, at: Instant, action: &Action) -> Result<(), ConfigError> {
+        let open = self.exercise.as_ref();
+        open.map_or(Ok(()), |open| open.file.exercise.check_action(at, action))
+    }
+
+    /// Refuses to move or remove an action of the teacher.
+    pub(super) fn check_own(&self, id: u32) -> Result<(), ConfigError> {
+        let Some(file) = self.exercise_file() else {
+            return Ok(());
+        };
+        let place = self.timeline.branch().actions().position(|one| one.0 == id);
+        match place {
+            Some(place) if !file.answer.own_actions.contains(&(place as u64 + 1)) => Err(
+                ConfigError::new("the action", "part of this exercise", "one that you added"),
+            ),
+            _ => Ok(()),
+        }
+    }
+
+    /// What is true at the end of this run, and whether it needs the actions with the ids in `solution`.
+    ///
+    /// # Errors
+    /// The end is too far away, or an id is unknown.
+    pub fn exercise_choices(&self, solution: &[u32]) -> Result<ExerciseChoices, ConfigError> {
+        let (solved, _) = saved::run(self.timeline.world().scenario())?;
+        let (unsolved, _) = saved::run(&self.without(solution)?)?;
+        let observed = observed_expectations(&solved);
+        let mut goals = Vec::new();
+        for name in observed.names() {
+            let name = String::from(name);
+            let goal = observed.only(core::slice::from_ref(&name));
+            let results = check_expect(&goal, &unsolved);
+            let sentences: Vec<&str> = results.iter().map(|one| one.what.as_str()).collect();
+            goals.push(GoalChoice {
+                name,
+                what: sentences.join("; "),
+                is_met_anyway: results.iter().all(|one| one.met),
+            });
+        }
+        let mut verbs = Vec::new();
+        for (id, timed) in self.timeline.branch().actions() {
+            if solution.contains(&id) {
+                verbs.push(timed.action.verb().into());
+            }
+        }
+        Ok(ExerciseChoices { goals, verbs })
+    }
+
+    /// This run as an exercise: without the actions in `solution`, and with the named [`GoalChoice`]s.
+    ///
+    /// # Errors
+    /// A field of the exercise is wrong, the end is too far away, or an id is unknown.
+    pub fn as_exercise(
+        &self,
+        name: &str,
+        mut exercise: Exercise,
+        solution: &[u32],
+        goals: &[String],
+    ) -> Result<ExerciseFiles, ConfigError> {
+        let mut scenario = self.without(solution)?;
+        scenario.name = name.into();
+        // The story of a scenario tells how it ends.
+        scenario.about.clear();
+        scenario.expect = Expect::default();
+        if !goals.is_empty() {
+            let (solved, _) = saved::run(self.timeline.world().scenario())?;
+            scenario.expect = observed_expectations(&solved).only(goals);
+        }
+        scenario.validate()?;
+        exercise.validate(&scenario)?;
+        let teachers = scenario.to_toml() + &exercise.to_toml();
+        exercise.hand_out();
+        let students = scenario.to_toml() + &exercise.to_toml();
+        Ok(ExerciseFiles { teachers, students })
+    }
+
+    fn without(&self, ids: &[u32]) -> Result<Scenario, ConfigError> {
+        let mut branch = self.timeline.branch();
+        for id in ids {
+            branch.remove(*id)?;
+        }
+        Ok(Scenario::clone(branch.scenario()))
+    }
+}
+
+#[cfg(test)]
+mod tests;

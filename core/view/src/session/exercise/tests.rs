@@ -1,0 +1,155 @@
+use crate::{Session, SettingChange};
+use flotilla_sim::{Action, Exercise, Scenario};
+use flotilla_types::{Instant, NodeId};
+
+const SCENARIO: &str = r#"flotilla = 1
+name = "Two terms"
+seed = 11
+end = "3s"
+nodes = 3
+actions = [{ at = "1500ms", do = "put", client = 1, key = "a", value = "1" }]
+"#;
+const TABLES: &str = r#"
+[expect]
+elections = 2
+
+[exercise]
+task = "Get a second leader."
+start = "1s"
+allow = ["crash"]
+actions_at_most = 1
+
+[[questions]]
+ask = "Who leads?"
+choices = ["n1", "n2"]
+right = "n1"
+"#;
+
+fn open(text: &str, at_ms: u64) -> Session {
+    let mut session = Session::parse(text).expect("valid");
+    session.run_until(Instant(at_ms * 1_000), u64::MAX);
+    session
+}
+
+fn file(session: &Session) -> Exercise {
+    session.exercise().expect("an exercise").file
+}
+
+fn met(session: &Session) -> Vec<bool> {
+    session.goals().iter().map(|goal| goal.met).collect()
+}
+
+#[test]
+fn a_saved_answer_opens_with_the_students_actions_and_without_the_right_answers() {
+    let mut session = open(&format!("{SCENARIO}{TABLES}"), 1_000);
+    let mut answered = file(&session);
+    answered.answer.student = "Zoë \"Z\"\n[expect]".into();
+    answered.answer.predictions = vec!["n2".into()];
+    session.answer_exercise(answered.clone()).expect("short");
+    answered.answer.predictions = vec!["n1".into()];
+    session.answer_exercise(answered).expect("short");
+    session.act(Action::crash(NodeId(1))).expect("allowed");
+    assert!(!session.toml().contains("right"), "{}", session.toml());
+
+    let mut again = open(&session.toml(), 3_000);
+    let answer = file(&again).answer;
+    assert_eq!(answer.student, "Zoë \"Z\"\n[expect]");
+    assert_eq!(answer.predictions, ["n2"], "the first ones stay");
+    assert_eq!((answer.own_actions, met(&again)), (vec![1], vec![true; 2]));
+    again.act(Action::crash(NodeId(2))).expect("allowed");
+    assert_eq!(met(&again), [true, false]);
+    again.remove_action(1).expect("the student's");
+    assert_eq!(file(&again).answer.own_actions, [2]);
+}
+
+#[test]
+fn a_student_changes_only_what_the_exercise_allows() {
+    let mut session = open(&format!("{SCENARIO}{TABLES}"), 500);
+    let before = session.toml();
+    let change = SettingChange {
+        path: "raft.heartbeat_interval".into(),
+        value: "20ms".into(),
+    };
+    let errors = [
+        session.act(Action::Heal {}).err(),
+        session.act(Action::crash(NodeId(1))).err(),
+        session.remove_action(1).err(),
+        session.move_action(1, Instant(2_000_000)).err(),
+        session.reseed(1).err(),
+        session.configure(&[change]).err(),
+        session.set_mutants(&[]).err(),
+        session.trust_snapshots(true).err(),
+    ];
+    let errors = errors.map(|error| error.expect("refused").to_string() + "\n");
+    expect_test::expect![[r#""#]].assert_eq(&errors.concat());
+    assert_eq!(session.toml(), before);
+
+    session.run_until(Instant(1_000_000), u64::MAX);
+    session.act(Action::crash(NodeId(1))).expect("allowed");
+    assert!(session.move_action(2, Instant(999_000)).is_err());
+    assert!(session.move_action(2, Instant(1_001_000)).is_ok());
+}
+
+#[test]
+fn a_hidden_bug_acts_but_no_event_names_it() {
+    let scenario = format!("{SCENARIO}mutants = [\"answers-before-commit\"]\n");
+    let task = "[exercise]\ntask = \"Which?\"\nbugs = [\"votes-twice\", \"answers-before-commit\"]";
+    let [shown, hidden] = [scenario.clone(), scenario + task].map(|text| open(&text, 2_000));
+    let names_it = |session: &Session| {
+        let steps = 1..=session.timeline.world().steps();
+        let mut events = steps.flat_map(|step| session.step_events(step));
+        events.any(|event| format!("{event:?}").contains("answers-before-commit"))
+    };
+    assert_eq!((names_it(&shown), names_it(&hidden)), (true, false));
+    assert_eq!(shown.fingerprint(), hidden.fingerprint());
+    assert!(hidden.scenario().mutants.is_empty());
+    assert_eq!(hidden.exercise().expect("an exercise").right_bug, None);
+    assert_eq!(met(&hidden), [true]);
+}
+
+#[test]
+fn a_teacher_makes_an_exercise_without_the_solution() {
+    let mut session = open(SCENARIO, 1_000);
+    session.act(Action::crash(NodeId(1))).expect("possible");
+    let choices = session.exercise_choices(&[2]).expect("short");
+    assert_eq!(choices.verbs, ["crash"]);
+    let needed = choices.goals.iter().filter(|choice| !choice.is_met_anyway);
+    let needed: Vec<String> = needed.map(|choice| choice.name.clone()).collect();
+    assert_eq!(needed, ["elections"]);
+
+    let text = format!("{SCENARIO}{TABLES}");
+    let scenario = Scenario::parse(&text).expect("valid");
+    let exercise = Exercise::parse(&text, &scenario).expect("valid");
+    let exercise = exercise.expect("an exercise");
+    let made = session.as_exercise("Two terms", exercise.clone(), &[2], &needed);
+    let made = made.expect("valid");
+    assert_eq!(Scenario::parse(&made.teachers), Ok(scenario.clone()));
+    assert_eq!(
+        Exercise::parse(&made.teachers, &scenario),
+        Ok(Some(exercise))
+    );
+    assert_eq!(made.students, made.teachers.replace("right = \"n1\"\n", ""));
+}
+
+#[test]
+fn mistakes_in_an_exercise_are_named() {
+    let mistakes = [
+        ("task =", "tasks ="),
+        ("\"Get a second leader.\"", "\" \""),
+        ("\"1s\"", "\"4s\""),
+        ("[\"crash\"]", "[\"crush\"]"),
+        ("actions_at_most = 1", "bugs = [\"vote-twice\"]"),
+        ("actions_at_most = 1", "bugs = [\"votes-twice\"]"),
+        ("actions_at_most = 1", "rule = \"votes\""),
+        ("[[questions]]", "[questions]"),
+        ("right = \"n1\"", "right = 1"),
+        ("right = \"n1\"", "right = \"n3\""),
+        ("[\"n1\", \"n2\"]", "[\"n1\"]"),
+    ];
+    let errors = mistakes.map(|(right, wrong)| {
+        let text = format!("{SCENARIO}{}", TABLES.replace(right, wrong));
+        let error = Session::parse(&text).expect_err("a mistake").to_string();
+        format!("{}\n", error.lines().next().expect("a line"))
+    });
+    expect_test::expect![[r#""#]].assert_eq(&errors.concat());
+}

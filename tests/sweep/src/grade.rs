@@ -1,0 +1,38 @@
+//! `grade`: replays the students' files against the teacher's copy of an exercise.
+//!
+//! `folder.rs` finds the files, `marks.rs` grades one, and `table.rs` prints the results.
+
+mod folder;
+mod marks;
+mod table;
+
+use crate::cli::GradeArgs;
+use crate::pool;
+use anyhow::{Context, Result, ensure};
+use marks::Teacher;
+use std::fs;
+use std::io::{self, Write};
+
+/// Returns false if a file could not be graded.
+pub fn run(args: &GradeArgs) -> Result<bool> {
+    let name = args.exercise.display();
+    let teacher = Teacher::read(args).with_context(|| name.to_string())?;
+    let found = folder::find(&args.folder, &args.exercise)?;
+    ensure!(
+        !found.answers.is_empty(),
+        "{} has no .toml files of students; unpack archives first",
+        args.folder.display()
+    );
+    pool::capture_panics();
+    let grade = |file: &folder::File| teacher.grade(file);
+    let mut rows: Vec<marks::Row> = found.answers.iter().map(grade).collect();
+    marks::note_same_names(&mut rows);
+    // `head` closes the pipe early, which is not an error.
+    let text = table::text(&teacher, &rows, &found.others);
+    io::stdout().write_all(text.as_bytes()).ok();
+    if let Some(path) = &args.csv {
+        let written = fs::write(path, table::csv(&teacher, &rows));
+        written.with_context(|| format!("can't write {}", path.display()))?;
+    }
+    Ok(rows.iter().all(|row| row.marks.is_some()))
+}

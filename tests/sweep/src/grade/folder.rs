@@ -1,0 +1,54 @@
+//! Finds the students' files in a folder, as learning platforms and mail programs leave them.
+
+use anyhow::{Context, Result};
+use std::fs;
+use std::path::{Path, PathBuf};
+
+pub struct File {
+    pub path: PathBuf,
+    /// Its path within the folder.
+    pub name: String,
+}
+
+#[derive(Default)]
+pub struct Found {
+    pub answers: Vec<File>,
+    /// The names of files that are no scenarios. A teacher should know of them: they may be answers.
+    pub others: Vec<String>,
+}
+
+/// Looks into folders within it too, in the order of their names. Leaves out the teacher's `exercise`.
+pub fn find(folder: &Path, exercise: &Path) -> Result<Found> {
+    let mut found = Found::default();
+    let exercise = fs::canonicalize(exercise).ok();
+    walk(folder, "", exercise.as_deref(), &mut found)?;
+    Ok(found)
+}
+
+fn walk(folder: &Path, prefix: &str, exercise: Option<&Path>, found: &mut Found) -> Result<()> {
+    let entries = fs::read_dir(folder).and_then(Iterator::collect::<Result<Vec<_>, _>>);
+    let mut entries =
+        entries.with_context(|| format!("can't read the folder {}", folder.display()))?;
+    entries.sort_by_key(fs::DirEntry::file_name);
+    for entry in entries {
+        let (path, own_name) = (entry.path(), entry.file_name());
+        let name = format!("{prefix}{}", own_name.to_string_lossy());
+        let lower = own_name.to_string_lossy().to_lowercase();
+        let is_of_system = lower.starts_with('.')
+            || ["__macosx", "thumbs.db", "desktop.ini"].contains(&lower.as_str());
+        // A link could lead to the teacher's files or in a circle, and a pipe might never end.
+        let kind = entry.file_type().ok();
+        // Notepad adds `.txt`.
+        let is_scenario = lower.trim_end_matches(".txt").ends_with(".toml");
+        if is_of_system {
+            continue;
+        } else if kind.is_some_and(|kind| kind.is_dir()) {
+            walk(&path, &format!("{name}/"), exercise, found)?;
+        } else if !is_scenario || !kind.is_some_and(|kind| kind.is_file()) {
+            found.others.push(name);
+        } else if exercise.is_none() || fs::canonicalize(&path).ok().as_deref() != exercise {
+            found.answers.push(File { path, name });
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,206 @@
+//! Grades one file. Only the student's answer, rule and added actions are taken from it.
+
+use super::folder::File;
+use crate::cli::GradeArgs;
+use crate::file;
+use anyhow::{Context, Result, anyhow, bail, ensure};
+use flotilla_core::check::Checker;
+use flotilla_core::sim::{Exercise, Observer, Scenario, World, bounds, own_actions};
+use flotilla_core::view::goals;
+use std::fs;
+use std::panic::{self, AssertUnwindSafe};
+use std::path::Path;
+use std::sync::Arc;
+
+/// In bytes: UTF-16 and Windows' line ends make a file up to four times as large as its text.
+const MAX_FILE: u64 = 4 * bounds::TEXT as u64;
+
+/// What gives one point.
+#[derive(Clone, Copy)]
+pub enum Part {
+    /// By its place. It has a right answer.
+    Question(usize),
+    /// All goals together, because some are met without doing anything.
+    Goals,
+    Bug,
+}
+
+pub struct Teacher {
+    pub scenario: Scenario,
+    pub exercise: Exercise,
+    pub parts: Vec<Part>,
+    max_steps: u64,
+}
+
+#[derive(Default)]
+pub struct Row {
+    pub file: String,
+    pub student: String,
+    pub predictions: Vec<String>,
+    /// For each part, whether it is right. `None` if the file could not be graded.
+    pub marks: Option<Vec<bool>>,
+    pub notes: Vec<String>,
+}
+
+impl Teacher {
+    pub fn read(args: &GradeArgs) -> Result<Teacher> {
+        let (scenario, exercise) = parse(&file::read(&args.exercise)?)?;
+        ensure!(
+            exercise.answer == Default::default(),
+            "it has a student's `[answer]`: name your own copy of the exercise first, then the folder"
+        );
+        let task = &exercise.exercise;
+        let questions = exercise.questions.iter().enumerate();
+        let graded = questions.filter(|(_, question)| question.right.is_some());
+        let mut parts: Vec<Part> = graded.map(|(place, _)| Part::Question(place)).collect();
+        if scenario.expect != Default::default() || !task.bugs.is_empty() {
+            parts.push(Part::Goals);
+        }
+        parts.extend((!task.bugs.is_empty()).then_some(Part::Bug));
+        let teacher = Teacher {
+            scenario,
+            exercise,
+            parts,
+            max_steps: args.max_steps,
+        };
+        // Otherwise every student would fail for the teacher's reason.
+        teacher.run(teacher.scenario.clone())?;
+        Ok(teacher)
+    }
+
+    pub fn grade(&self, file: &File) -> Row {
+        let mut row = Row {
+            file: file.name.clone(),
+            ..Row::default()
+        };
+        let marks = panic::catch_unwind(AssertUnwindSafe(|| self.marks(&file.path, &mut row)));
+        let panicked = |_| Err(anyhow!("Flotilla panicked: open the file in the page"));
+        match marks.unwrap_or_else(panicked) {
+            Ok(marks) => row.marks = Some(marks),
+            Err(error) => {
+                let cause = error.root_cause().to_string();
+                let first_line = cause.lines().next().unwrap_or_default();
+                row.notes.push(format!("not graded: {first_line}"));
+            }
+        }
+        row
+    }
+
+    fn marks(&self, path: &Path, row: &mut Row) -> Result<Vec<bool>> {
+        let (size, max) = (fs::metadata(path)?.len(), bounds::TEXT);
+        ensure!(
+            size <= MAX_FILE,
+            "it has {size} bytes, but a scenario has at most {max}"
+        );
+        let (theirs, Exercise { answer, .. }) = parse(&file::read(path)?)?;
+        row.student = answer.student.trim().into();
+        ensure!(
+            theirs.name == self.scenario.name,
+            "it answers another exercise, \"{}\"",
+            theirs.name
+        );
+        row.predictions = answer.predictions;
+        row.notes.extend(self.differences(&theirs));
+        let task = &self.exercise.exercise;
+        let judge = |part: &Part| match *part {
+            Part::Question(place) => {
+                let given = row.predictions.get(place);
+                if given.is_none() {
+                    let number = place + 1;
+                    row.notes.push(format!("no answer to question {number}"));
+                }
+                given == self.exercise.questions[place].right.as_ref()
+            }
+            Part::Goals => passes(self.check_goals(&theirs), &mut row.notes),
+            Part::Bug => {
+                let named = match answer.bug.as_str() {
+                    "" => Err(anyhow!("names no bug")),
+                    bug if Some(bug) == task.hidden_bug(&self.scenario) => Ok(()),
+                    bug => Err(anyhow!("names the bug {bug}")),
+                };
+                passes(named, &mut row.notes)
+            }
+        };
+        Ok(self.parts.iter().map(judge).collect())
+    }
+
+    /// They don't count, but explain why a student has seen another run.
+    fn differences(&self, theirs: &Scenario) -> Option<String> {
+        let ours = &self.scenario;
+        let own = own_actions(&ours.actions, &theirs.actions).len();
+        let kept = theirs.actions.len() - own;
+        let settings = |one: &Scenario| {
+            let mut settings = Scenario::new("", 0, one.nodes);
+            settings.server = one.server.clone();
+            let simulated = (one.network.clone(), one.disk.clone(), one.clients.clone());
+            (
+                settings,
+                simulated,
+                one.service.clone(),
+                one.voters,
+                one.end,
+            )
+        };
+        let changed = [
+            ("seed", theirs.seed != ours.seed),
+            ("settings", settings(theirs) != settings(ours)),
+            ("known bugs", theirs.mutants != ours.mutants),
+            ("goals", theirs.expect != ours.expect),
+            ("given actions", kept < ours.actions.len()),
+        ];
+        let changed = changed.iter().filter(|(_, is_changed)| *is_changed);
+        let changed: Vec<&str> = changed.map(|(what, _)| *what).collect();
+        (!changed.is_empty()).then(|| format!("changes ignored: {}", changed.join(", ")))
+    }
+
+    fn check_goals(&self, theirs: &Scenario) -> Result<()> {
+        let task = &self.exercise.exercise;
+        let replay = task.replay(&self.scenario, &theirs.actions)?;
+        let own = replay.actions.len() - self.scenario.actions.len();
+        let (world, checker) = self.run(replay)?;
+        let goals = goals(task, own, &world, &checker);
+        let missed = goals.iter().filter(|goal| !goal.met);
+        let missed = missed.map(|goal| format!("{} (found: {})", goal.what, goal.found));
+        let missed: Vec<String> = missed.collect();
+        ensure!(missed.is_empty(), "not met: {}", missed.join(", "));
+        Ok(())
+    }
+
+    fn run(&self, scenario: Scenario) -> Result<(World, Checker)> {
+        let (end, max) = (scenario.end, self.max_steps);
+        let (mut world, mut checker) = (World::new(Arc::new(scenario)), Checker::default());
+        while world.next_time().is_some_and(|next| next <= end) {
+            if world.steps() >= max {
+                bail!("the run takes more than {max} steps (--max-steps)");
+            }
+            if let Some(step) = world.step() {
+                checker.observe(&world, &step);
+            }
+        }
+        Ok((world, checker))
+    }
+}
+
+fn parse(text: &str) -> Result<(Scenario, Exercise)> {
+    ensure!(!text.trim().is_empty(), "it is empty");
+    // Without its causes, which repeat its text.
+    let plain = |error| anyhow!("{error}");
+    let scenario = Scenario::parse(text).map_err(plain)?;
+    let exercise = Exercise::parse(text, &scenario).map_err(plain)?;
+    let exercise = exercise.context("it is a scenario without `[exercise]`")?;
+    Ok((scenario, exercise))
+}
+
+fn passes(result: Result<()>, notes: &mut Vec<String>) -> bool {
+    result.map_err(|why| notes.push(why.to_string())).is_ok()
+}
+
+pub fn note_same_names(rows: &mut [Row]) {
+    let names: Vec<String> = rows.iter().map(|row| row.student.to_lowercase()).collect();
+    for (row, name) in rows.iter_mut().zip(&names) {
+        let files = names.iter().filter(|other| *other == name).count();
+        if !name.is_empty() && files > 1 {
+            row.notes.push(format!("{files} files have this name"));
+        }
+    }
+}

@@ -1,0 +1,138 @@
+//! The results as a table for the terminal, and as CSV. Students wrote much of the text in both.
+
+use super::marks::{Part, Row, Teacher};
+use console::{Alignment, measure_text_width, pad_str, truncate_str};
+
+/// Of a file's or a student's name in the terminal, in columns.
+const NAME_WIDTH: usize = 48;
+const NOTE_WIDTH: usize = 300;
+
+fn title(part: &Part) -> String {
+    match part {
+        Part::Question(place) => format!("question {}", place + 1),
+        Part::Goals => "goals".into(),
+        Part::Bug => "bug".into(),
+    }
+}
+
+fn points(marks: &[bool]) -> usize {
+    marks.iter().filter(|is_right| **is_right).count()
+}
+
+pub fn text(teacher: &Teacher, rows: &[Row], others: &[String]) -> String {
+    let most = teacher.parts.len();
+    let mut header = vec!["file".to_string(), "student".into()];
+    header.extend(teacher.parts.iter().map(title));
+    header.extend(["points".into(), "notes".into()]);
+    let mut table = vec![header];
+    for row in rows {
+        let mut cells = vec![
+            printable(&row.file, NAME_WIDTH),
+            printable(&row.student, NAME_WIDTH),
+        ];
+        match &row.marks {
+            Some(marks) => {
+                let word = |is_right: &bool| if *is_right { "pass" } else { "fail" }.to_string();
+                cells.extend(marks.iter().map(word));
+                cells.push(format!("{} of {most}", points(marks)));
+            }
+            None => cells.extend(vec!["-".to_string(); most + 1]),
+        }
+        let notes = row.notes.iter().map(|note| printable(note, NOTE_WIDTH));
+        cells.push(notes.collect::<Vec<_>>().join("; "));
+        table.push(cells);
+    }
+    let mut lines = vec![printable(&teacher.scenario.name, NOTE_WIDTH), String::new()];
+    lines.extend(aligned(&table));
+    let graded = || rows.iter().filter_map(|row| row.marks.as_ref());
+    let full = graded().filter(|marks| points(marks) == most).count();
+    let (graded, all) = (graded().count(), rows.len());
+    lines.push(format!(
+        "\nGraded: {graded} of {all}. With all points: {full}."
+    ));
+    for (question, number) in teacher.exercise.questions.iter().zip(1..) {
+        if question.right.is_none() {
+            let why = match question.choices.is_empty() {
+                true => "--csv has the answers",
+                false => "is this the students' copy?",
+            };
+            lines.push(format!(
+                "Question {number} has no `right` answer, so it gives no point: {why}"
+            ));
+        }
+    }
+    for name in others {
+        let name = printable(name, NOTE_WIDTH);
+        lines.push(format!("Skipped, not a .toml file: {name}"));
+    }
+    lines.join("\n") + "\n"
+}
+
+fn aligned(table: &[Vec<String>]) -> Vec<String> {
+    let width = |column: usize| {
+        let widths = table.iter().map(|cells| measure_text_width(&cells[column]));
+        widths.max().unwrap_or(0)
+    };
+    let widths: Vec<usize> = (0..table[0].len()).map(width).collect();
+    let line = |cells: &Vec<String>| {
+        let cells = cells.iter().zip(&widths);
+        let cells = cells.map(|(cell, width)| pad_str(cell, *width, Alignment::Left, None));
+        cells.collect::<Vec<_>>().join("  ").trim_end().to_string()
+    };
+    table.iter().map(line).collect()
+}
+
+/// Without the characters that move a terminal's cursor, begin a line or turn the direction of the text.
+fn one_line(text: &str) -> String {
+    let is_command = |letter: char| {
+        letter.is_control() || matches!(letter, '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
+    };
+    text.replace(is_command, " ")
+}
+
+fn printable(text: &str, width: usize) -> String {
+    truncate_str(&one_line(text), width, "…").into()
+}
+
+/// RFC 4180, with the byte order mark by which Excel recognizes UTF-8.
+pub fn csv(teacher: &Teacher, rows: &[Row]) -> String {
+    let (most, questions) = (teacher.parts.len(), teacher.exercise.questions.len());
+    let mut header = ["file", "student", "points", "of"]
+        .map(String::from)
+        .to_vec();
+    header.extend(teacher.parts.iter().map(title));
+    header.extend((1..=questions).map(|number| format!("answer {number}")));
+    header.push("notes".into());
+    let mut text = format!("\u{feff}{}\r\n", header.join(","));
+    for row in rows {
+        let marks = row.marks.as_deref();
+        let number = |number: Option<usize>| number.map_or(String::new(), |it| it.to_string());
+        let mut cells = vec![
+            cell(&row.file),
+            cell(&row.student),
+            number(marks.map(points)),
+            most.to_string(),
+        ];
+        cells.extend((0..most).map(|part| number(marks.map(|marks| marks[part].into()))));
+        let prediction = |place| row.predictions.get(place).map_or("", String::as_str);
+        cells.extend((0..questions).map(prediction).map(cell));
+        cells.push(cell(&row.notes.join("; ")));
+        text += &format!("{}\r\n", cells.join(","));
+    }
+    text
+}
+
+/// A spreadsheet takes `=1+1` for a formula, and `007` or `1/2` for a number or a date. An apostrophe
+/// before them keeps them text. Where semicolons separate cells, a formula can also begin after one.
+fn cell(text: &str) -> String {
+    let text = one_line(text);
+    let mut parts: Vec<String> = text.split(';').map(String::from).collect();
+    for (place, part) in parts.iter_mut().enumerate() {
+        let start = part.trim_start_matches([' ', '"']);
+        let is_formula = start.starts_with(['=', '+', '-', '@']);
+        if is_formula || (place == 0 && part.starts_with(|first: char| !first.is_alphabetic())) {
+            part.insert(0, '\'');
+        }
+    }
+    format!("\"{}\"", parts.join(";").replace('"', "\"\""))
+}

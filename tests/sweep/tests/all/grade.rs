@@ -1,0 +1,182 @@
+//! `cargo xtask grade` on the exercises of the page, and on files as students hand them in.
+
+use expect_test::expect;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+fn exercises() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../../www/src/exercises/files")
+}
+
+fn exercise(id: &str) -> PathBuf {
+    exercises().join(format!("{id}.toml"))
+}
+
+fn answers(id: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("../exercises/{id}"))
+}
+
+fn answer(id: &str, name: &str) -> String {
+    fs::read_to_string(answers(id).join(name)).expect("it is in the repository")
+}
+
+/// The exit code and the output.
+fn grade(exercise: &Path, folder: &Path, options: &[&str]) -> (Option<i32>, String) {
+    let output = Command::new(env!("CARGO_BIN_EXE_flotilla-sweep"))
+        .arg("grade")
+        .args([exercise, folder])
+        .args(options)
+        .output()
+        .expect("the program is built");
+    let text = String::from_utf8([output.stdout, output.stderr].concat());
+    (output.status.code(), text.expect("UTF-8"))
+}
+
+fn folder_of<T: AsRef<[u8]>>(files: &[(&str, T)]) -> tempfile::TempDir {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    for (name, content) in files {
+        let path = folder.path().join(name);
+        fs::create_dir_all(path.parent().expect("within the folder")).expect("writable");
+        fs::write(path, content).expect("writable");
+    }
+    folder
+}
+
+#[test]
+fn each_exercise_has_a_solution_that_passes_and_an_answer_that_fails() {
+    let files = fs::read_dir(exercises()).expect("the page has exercises");
+    let mut files: Vec<PathBuf> = files.map(|file| file.expect("readable").path()).collect();
+    files.sort();
+    let mut tables = String::new();
+    for file in &files {
+        let id = file.file_stem().expect("a name").to_string_lossy();
+        let (code, text) = grade(file, &answers(&id), &[]);
+        let fails = |name: &str| {
+            let row = text.lines().find(|line| line.starts_with(name));
+            row.unwrap_or_else(|| panic!("{text}")).contains("  fail  ")
+        };
+        let results = (code, fails("right.toml"), fails("wrong.toml"));
+        assert_eq!(results, (Some(0), false, true), "{text}");
+        tables += &format!("{text}\n");
+    }
+    expect![[r#""#]].assert_eq(&tables);
+}
+
+#[test]
+fn a_student_changes_nothing_but_the_answer() {
+    let right = answer("stale-read", "right.toml");
+    let wrong = answer("stale-read", "wrong.toml");
+    let add =
+        |text: &str, row: &str| text.replace("actions = [\n", &format!("actions = [\n{row},\n"));
+    let crash = add(&right, r#"{ at = "4s", do = "crash", node = 2 }"#);
+    let many = add(&right, &[r#"{ at = "4s", do = "heal" }"#; 3].join(","));
+    let on_n5 = add(&right, r#"{ at = "4s", do = "isolate", node = 5 }"#);
+    let put = r#"{ at = "1s", do = "put", client = 1, key = "color", value = "blue" },"#;
+    let files = [
+        ("allow", crash.replace("allow = [", "allow = [\"crash\", ")),
+        ("early", add(&right, r#"{ at = "0s", do = "heal" }"#)),
+        ("end", right.replace("end = \"5s\"", "end = \"10000min\"")),
+        ("goals", wrong.replace("equal = true\n", "")),
+        ("limit", many.replace("actions_at_most = 4", "")),
+        ("nodes", on_n5.replace("nodes = 3", "nodes = 5")),
+        (
+            "removed",
+            wrong
+                .replace(put, "")
+                .replace("isolate\", node = 3", "heal\""),
+        ),
+        (
+            "seed",
+            right.replace("seed = 11", "seed = 12\nmutants = [\"votes-twice\"]"),
+        ),
+    ];
+    let names = files.each_ref().map(|(name, _)| format!("{name}.toml"));
+    let named = |((name, text), file): (&(&str, String), _)| {
+        let student = format!("student = \"{name}\" #");
+        (String::as_str(file), text.replace("student =", &student))
+    };
+    let folder = folder_of(&files.iter().zip(&names).map(named).collect::<Vec<_>>());
+    let (code, text) = grade(&exercise("stale-read"), folder.path(), &[]);
+    assert_eq!(code, Some(0), "{text}");
+    expect![[r#""#]].assert_eq(&text);
+}
+
+#[test]
+fn a_run_that_takes_too_long_is_ended() {
+    let allow = |text: String| text.replace("allow = [", "allow = [\"workload\", ");
+    let teachers = allow(fs::read_to_string(exercise("stale-read")).expect("it exists"));
+    let busy = "actions = [{ at = \"1s\", do = \"workload\", rate = 10000, keys = 10 },\n";
+    let busy = answer("stale-read", "right.toml").replace("actions = [\n", busy);
+    let folder = folder_of(&[("exercise.toml", teachers), ("busy.toml", busy)]);
+    let teachers = folder.path().join("exercise.toml");
+    let (code, text) = grade(&teachers, folder.path(), &["--max-steps=5000"]);
+    assert_eq!(code, Some(0), "{text}");
+    assert!(text.contains("takes more than 5000 steps"), "{text}");
+    assert!(text.contains("Graded: 1 of 1."), "{text}");
+    let (code, text) = grade(&teachers, folder.path(), &["--max-steps=10"]);
+    assert_eq!(code, Some(2), "the teacher's own run is too long: {text}");
+}
+
+#[test]
+fn files_are_read_as_people_save_them() {
+    let right = answer("stale-read", "right.toml");
+    let windows = format!("\u{feff}{}", right.replace('\n', "\r\n"));
+    let utf16 = windows.encode_utf16().flat_map(u16::to_le_bytes).collect();
+    let handout = fs::read(exercise("stale-read")).expect("it exists");
+    let folder = folder_of::<Vec<u8>>(&[
+        ("Ada_17_assignsubmission/answer.TOML", windows.into()),
+        ("notepad.toml.txt", utf16),
+        ("cut-off.toml", right[..right.len() - 4].into()),
+        ("empty.toml", Vec::new()),
+        ("huge.toml", vec![b'\n'; 2 << 20]),
+        ("latin-1.toml", b"# \xe9".into()),
+        ("other.toml", answer("name-the-bug", "right.toml").into()),
+        ("unanswered.toml", handout),
+        ("report.pdf", b"%PDF".into()),
+        (".DS_Store", Vec::new()),
+        ("__MACOSX/._answer.toml", Vec::new()),
+    ]);
+    let (code, text) = grade(&exercise("stale-read"), folder.path(), &[]);
+    assert_eq!(code, Some(1), "{text}");
+    expect![[r#""#]].assert_eq(&text);
+}
+
+#[test]
+fn a_students_text_stays_text() {
+    let right = answer("predict-a-partition", "right.toml");
+    let named = |name: &str| right.replace("student =", &format!("student = \"{name}\" #"));
+    let folder = folder_of(&[
+        ("=a.toml", named(r#"=HYPERLINK(\"x\", \"y\")"#)),
+        ("b.toml", named("007")),
+        ("c.toml", named(r"Zoë\u001b[2J\r\nb.toml,\u202e; @SUM(1)")),
+    ]);
+    let csv = folder.path().join("grades.csv");
+    let option = format!("--csv={}", csv.display());
+    let (code, text) = grade(&exercise("predict-a-partition"), folder.path(), &[&option]);
+    assert_eq!(code, Some(0), "{text}");
+    assert!(!text.contains(['\u{1b}', '\r', '\u{202e}']), "{text:?}");
+    let csv = fs::read_to_string(csv).expect("it is written");
+    let csv = csv.strip_prefix('\u{feff}').expect("a mark for Excel");
+    expect![[r#""#]].assert_eq(&csv.replace("\r\n", "\n"));
+}
+
+#[test]
+fn a_teachers_mistakes_are_named() {
+    let (teachers, folder) = (exercise("stale-read"), answers("stale-read"));
+    let handout = fs::read_to_string(&teachers).expect("it exists");
+    let other = folder_of(&[("answers.zip", handout.replace("right =", "# "))]);
+    let scenario = folder.join("../../scenarios/leader-crash.toml");
+    let mistakes = [
+        (&*folder.join("right.toml"), &*folder, "name your own copy"),
+        (&scenario, &folder, "without `[exercise]`"),
+        (&teachers, other.path(), "unpack archives first"),
+        (&teachers, &teachers, "can't read the folder"),
+    ];
+    for (exercise, folder, hint) in mistakes {
+        let (code, text) = grade(exercise, folder, &[]);
+        assert!(code == Some(2) && text.contains(hint), "{hint}: {text}");
+    }
+    let (_, text) = grade(&other.path().join("answers.zip"), &folder, &[]);
+    assert!(text.contains("is this the students' copy?"), "{text}");
+}

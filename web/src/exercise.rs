@@ -1,0 +1,44 @@
+//! The exercise of the run on the screen.
+
+use crate::playground::Playground;
+use crate::to_js;
+use wasm_bindgen::prelude::{JsError, JsValue, wasm_bindgen};
+
+#[wasm_bindgen]
+impl Playground {
+    #[wasm_bindgen(unchecked_return_type = "ExerciseView | null")]
+    pub fn exercise(&self) -> Result<JsValue, JsError> {
+        to_js(&self.0.exercise())
+    }
+
+    #[wasm_bindgen(unchecked_return_type = "Expectation[]")]
+    pub fn goals(&self) -> Result<JsValue, JsError> {
+        to_js(&self.0.goals())
+    }
+
+    #[wasm_bindgen(js_name = answerExercise)]
+    pub fn answer_exercise(
+        &mut self,
+        #[wasm_bindgen(unchecked_param_type = "Exercise")] answered: JsValue,
+    ) -> Result<(), JsError> {
+        let answered = serde_wasm_bindgen::from_value(answered)?;
+        Ok(self.0.answer_exercise(answered)?)
+    }
+
+    #[wasm_bindgen(js_name = exerciseChoices, unchecked_return_type = "ExerciseChoices")]
+    pub fn exercise_choices(&self, solution: &[u32]) -> Result<JsValue, JsError> {
+        to_js(&self.0.exercise_choices(solution)?)
+    }
+
+    #[wasm_bindgen(js_name = asExercise, unchecked_return_type = "ExerciseFiles")]
+    pub fn as_exercise(
+        &self,
+        name: &str,
+        #[wasm_bindgen(unchecked_param_type = "Exercise")] exercise: JsValue,
+        solution: &[u32],
+        goals: Vec<String>,
+    ) -> Result<JsValue, JsError> {
+        let exercise = serde_wasm_bindgen::from_value(exercise)?;
+        to_js(&self.0.as_exercise(name, exercise, solution, &goals)?)
+    }
+}

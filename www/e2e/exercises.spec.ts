@@ -1,0 +1,134 @@
+/** Exercises, as a student solves them and a teacher makes them. */
+import { readFile } from 'node:fs/promises';
+import type { Page } from '@playwright/test';
+import { EXERCISES } from '../src/exercises/catalogue';
+import {
+  accessible,
+  alertOf,
+  command,
+  drop,
+  expect,
+  fits,
+  notice,
+  open,
+  openHome,
+  panel,
+  server,
+  settled,
+  test,
+  time,
+  title,
+} from './cluster';
+
+declare const flotilla: { goTo: (time: number) => Promise<void> };
+
+const task = (page: Page) => page.getByRole('region', { name: 'Task', exact: true });
+const button = (page: Page, name: string) => page.getByRole('button', { name, exact: true });
+const goTo = (page: Page, moment: number) => page.evaluate((to) => flotilla.goTo(to), moment);
+
+async function saved(page: Page, name: string): Promise<string> {
+  const download = page.waitForEvent('download');
+  await button(page, name).click();
+  return readFile(await (await download).path(), 'utf8');
+}
+
+test('a student predicts, acts, checks, and hands in the file that the grader is tested with', async ({
+  page,
+}) => {
+  await open(page, '?exercise=stale-read');
+  await expect(task(page)).toContainText('Make that read find nothing');
+  for (const key of ['Space', 'End', 'ArrowRight', 'n']) await page.keyboard.press(key);
+  await command(page, 'Isolate n3');
+  await expect(notice(page)).toContainText('Answer the questions first');
+  expect(await time(page)).toBe(900_000);
+  await accessible(page);
+  await page.getByLabel('No, it would wait').check();
+  await button(page, 'Confirm answers').click();
+  await expect(task(page)).toContainText('Your predictions');
+  await expect(task(page).locator('[data-met]')).toHaveCount(0);
+
+  await command(page, 'Crash n3');
+  await expect(alertOf(page)).toContainText('one that this exercise allows: isolate');
+  await command(page, 'Isolate n3');
+  await button(page, 'Check at the end').click();
+  await expect(task(page)).toContainText('4 of 5 met');
+  await goTo(page, 2_000_000);
+  await command(page, 'Heal network');
+  await button(page, 'Check at the end').click();
+  await expect(task(page)).toContainText('All goals met');
+
+  await page.reload();
+  await expect(task(page).getByRole('button', { name: /^Take back/ })).toHaveCount(2);
+  await page.getByLabel('Your name').fill('Ada');
+  const graded = await readFile('../tests/exercises/stale-read/right.toml', 'utf8');
+  const answer = (text: string) => [
+    text.match(/\{ at = .*?"\w+".*?"\w+"/g),
+    text.split('[answer]')[1],
+  ];
+  expect(answer(await saved(page, 'Save answer'))).toEqual(answer(graded));
+});
+
+test('a teacher makes an exercise of a run, and its link has neither solution nor answers', async ({
+  page,
+}) => {
+  await open(page, '?scenario=return-with-pre-vote');
+  await expect(panel(page).getByRole('region', { name: 'About this scenario' })).toBeVisible();
+  await goTo(page, 800_000);
+  await command(page, 'Crash the leader');
+  await command(page, 'Make an exercise');
+  await page.getByLabel('Title').fill('A second leader');
+  await page.getByLabel('Task', { exact: true }).fill('Get <b>another</b> "leader".');
+  await button(page, 'Add a question').click();
+  await page.getByRole('textbox', { name: 'Question 1' }).fill('Who wins?');
+  await page.getByLabel('Choices').fill('n2\nn3\n');
+  await page.getByRole('combobox', { name: 'Right answer' }).selectOption('n3');
+  await expect(page.getByLabel('At least 2 terms with a leader')).toBeChecked();
+  await accessible(page);
+  const teachers = await saved(page, 'Save your copy');
+  for (const line of ['right = "n3"', 'elections = 2', 'start = "800ms"', 'allow = ["crash"']) {
+    expect(teachers).toContain(line);
+  }
+  expect(teachers).not.toContain('do = "crash"');
+  expect(await saved(page, 'Save file')).toBe(teachers.replace('right = "n3"\n', ''));
+
+  await button(page, 'Copy link').click();
+  await expect(page.getByText('Link copied')).toBeVisible();
+  await page.setViewportSize({ width: 360, height: 740 });
+  await page.goto(await page.evaluate(() => navigator.clipboard.readText()));
+  await expect(task(page)).toContainText('Get <b>another</b> "leader".');
+  await expect.poll(() => time(page)).toBe(800_000);
+  await fits(page);
+  await button(page, 'Close').click();
+  await button(page, 'Task').click();
+  await expect(task(page)).toContainText('Who wins?');
+
+  await drop(page, 'wrong.toml', teachers.replace('"crash"', '"crush"'));
+  await expect(alertOf(page)).toContainText('exercise.allow is crush');
+});
+
+test('Home opens each exercise, and a hidden bug is not named', async ({ page }) => {
+  await open(page);
+  for (const entry of EXERCISES) {
+    await openHome(page);
+    await page.locator(`[data-exercise="${entry.id}"]`).click();
+    await expect(title(page)).toHaveText(entry.title);
+    await expect(task(page)).toBeVisible();
+  }
+  await command(page, 'Exercise: Name the bug');
+  await expect.poll(() => time(page)).toBe(900_000);
+  await expect(button(page, 'All checks pass')).toBeVisible();
+  await command(page, 'Isolate n3');
+  await goTo(page, 2_000_000);
+  await command(page, 'Crash n1');
+  await command(page, 'Heal network');
+  await settled(page);
+  await expect(server(page, 1)).toHaveAttribute('data-state', 'down');
+  await button(page, 'Check at the end').click();
+  await expect(task(page)).toContainText('All goals met');
+  await page.getByLabel('votes more than once').check();
+  await expect(task(page)).toContainText('That bug is off');
+  await page.getByLabel('whose log lacks entries').check();
+  await expect(task(page)).toContainText('That is the bug');
+  await button(page, 'Check failed').click();
+  await expect(panel(page)).not.toContainText('Known bug');
+});

@@ -1,0 +1,64 @@
+<script lang="ts">
+import Plus from '@lucide/svelte/icons/plus';
+import { choicesOf, draft } from './draft.svelte';
+</script>
+
+<section aria-label="Questions">
+  <h3>Questions before playing</h3>
+  {#each draft.questions as question, at (question)}
+    {@const choices = choicesOf(question)}
+    <fieldset aria-label="Question {at + 1}">
+      <label class="labeled">Question {at + 1} <input required bind:value={question.ask}></label>
+      <label class="labeled">
+        Choices, one in each line. None for free text.
+        <textarea rows="3" bind:value={question.choices}></textarea>
+      </label>
+      <div class="row">
+        {#if choices.length > 0}
+          <label class="labeled grow">
+            Right answer
+            <select bind:value={question.right}>
+              <option value="">None: not graded</option>
+              {#each choices as choice (choice)}
+                <option>{choice}</option>
+              {/each}
+            </select>
+          </label>
+        {/if}
+        <button type="button" class="soft push" onclick={() => draft.questions.splice(at, 1)}>
+          Remove
+        </button>
+      </div>
+    </fieldset>
+  {/each}
+  <button
+    type="button"
+    class="quiet"
+    onclick={() => draft.questions.push({ ask: '', choices: '', right: '' })}
+  >
+    <Plus /> Add a question
+  </button>
+</section>
+
+<style>
+section,
+fieldset {
+  display: grid;
+  gap: 8px;
+  min-width: 0;
+}
+fieldset {
+  padding-bottom: 12px;
+  border-bottom: 1px solid var(--line);
+}
+.row {
+  align-items: end;
+}
+section > button {
+  justify-self: start;
+}
+textarea {
+  font-size: 16px;
+  color: var(--ink);
+}
+</style>

@@ -1,0 +1,89 @@
+<script lang="ts">
+import { getPage } from '../app/page.svelte';
+import type { Exercise } from '../core/core';
+import Option from './Option.svelte';
+import Outcome from './Outcome.svelte';
+
+/** The questions of an exercise, and then the student's predictions. */
+let { file }: { file: Exercise } = $props();
+const { session, exercises } = getPage();
+
+const { chosen } = exercises;
+const isComplete = $derived(file.questions.every((_, at) => chosen.get(at)?.trim()));
+const hasEnded = $derived(session.headTime >= session.endTime);
+
+function submit(event: SubmitEvent): void {
+  event.preventDefault();
+  session.notice = '';
+  void exercises.answer({ predictions: file.questions.map((_, at) => chosen.get(at) ?? '') });
+}
+</script>
+
+{#if session.heldAt !== undefined}
+  <form aria-label="Questions" onsubmit={submit}>
+    {#each file.questions as { ask, choices }, at (at)}
+      <fieldset>
+        <legend>{ask}</legend>
+        {#each choices ?? [] as choice, place (place)}
+          <Option
+            group="question-{at}"
+            checked={chosen.get(at) === choice}
+            onchange={() => chosen.set(at, choice)}
+            text={choice}
+          />
+        {:else}
+          <textarea
+            rows="3"
+            maxlength="4000"
+            aria-label={ask}
+            value={chosen.get(at) ?? ''}
+            oninput={(event) => chosen.set(at, event.currentTarget.value)}
+          ></textarea>
+        {/each}
+      </fieldset>
+    {/each}
+    <div>
+      <button class="solid" disabled={!isComplete}>Confirm answers</button>
+      <p class="soft small">Then you can play the run, and your answers stay as they are.</p>
+    </div>
+  </form>
+{:else if file.questions.length > 0}
+  <section aria-label="Your predictions">
+    <h3>Your predictions</h3>
+    {#each file.questions as { ask, right }, at (at)}
+      {@const given = file.answer.predictions?.[at]}
+      {@const met = hasEnded && right !== undefined ? given === right : undefined}
+      <Outcome {met}>
+        <p class="soft small">{ask}</p>
+        <p>{given}</p>
+        {#if met === false}
+          <p class="small"><b>Right answer:</b> {right}</p>
+        {/if}
+      </Outcome>
+    {/each}
+  </section>
+{/if}
+
+<style>
+form {
+  display: grid;
+  gap: 16px;
+}
+section {
+  display: grid;
+  gap: 8px;
+}
+fieldset {
+  min-width: 0;
+}
+legend {
+  padding: 0 0 4px;
+  font-weight: 600;
+}
+textarea {
+  width: 100%;
+}
+button + p {
+  margin-top: 6px;
+}
+</style>

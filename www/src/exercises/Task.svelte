@@ -1,0 +1,185 @@
+<script lang="ts">
+import X from '@lucide/svelte/icons/x';
+import { getPage } from '../app/page.svelte';
+import type { Expectation } from '../core/core';
+import { capitalize, formatTime } from '../drawing/words';
+import { saveToml, stem } from '../share/files';
+import PanelBody from '../ui/PanelBody.svelte';
+import PanelHeader from '../ui/PanelHeader.svelte';
+import Prose from '../ui/Prose.svelte';
+import Option from './Option.svelte';
+import Outcome from './Outcome.svelte';
+import Questions from './Questions.svelte';
+import { verbList } from './verbs';
+
+/** An exercise as a student sees it: the task, the questions, the goals, and the file to hand in. */
+const { session, scenarios, exercises } = getPage();
+const exercise = $derived(session.exercise);
+const answer = $derived(exercise?.file.answer ?? {});
+const own = $derived(
+  session.scenario?.actions.filter((_, at) => answer.own_actions?.includes(at + 1)) ?? [],
+);
+const atEnd = $derived(session.time === session.endTime && !session.moving);
+
+let goals: readonly Expectation[] = $state.raw([]);
+/** The goals are those at the end of the run, where they count. */
+let areFinal = $state(false);
+$effect(() => {
+  void [session.step, session.scenario];
+  const wasAtEnd = atEnd;
+  areFinal = false;
+  if (session.moving && goals.length > 0) return;
+  void session.ask('goals').then((now) => {
+    goals = now;
+    areFinal = wasAtEnd && atEnd;
+  });
+});
+const met = $derived(goals.filter((goal) => goal.met).length);
+
+const bugText = (bug: string): string =>
+  session.catalogue.mutants.find(({ name }) => name === bug)?.description ?? bug;
+
+let student = $derived(answer.student ?? '');
+let saved = $state('');
+async function handIn(event: SubmitEvent): Promise<void> {
+  event.preventDefault();
+  const name = stem(`${scenarios.stem} ${student.normalize('NFD').replace(/\p{M}/gu, '')}`);
+  await exercises.answer({ student: student.trim() });
+  try {
+    saveToml(name, await session.finalToml());
+    saved = `Saved ${name}.toml. Send this file to your teacher.`;
+  } catch (error) {
+    saved = error instanceof Error ? error.message : String(error);
+  }
+}
+</script>
+
+<PanelHeader title={session.scenario?.name ?? ''} />
+<PanelBody label="Task">
+  {#if exercise}
+    {@const { task, allow = [], bugs = [] } = exercise.file.exercise}
+    <div class="task">
+      {#each task.split(/\n\s*\n/) as paragraph, at (at)}
+        <Prose text={paragraph} />
+      {/each}
+      <Questions file={exercise.file} />
+      {#if session.heldAt === undefined}
+        {#if allow.length > 0}
+          <section aria-label="Your actions">
+            <h3>Your actions</h3>
+            <p class="soft small">
+              Allowed from {formatTime(exercise.start)} on: {verbList(allow)}.
+            </p>
+            {#each own as { id, label, time } (id)}
+              <div class="row action">
+                <span class="grow">{label}</span>
+                <span class="soft small num">{formatTime(time)}</span>
+                <button
+                  class="bare"
+                  aria-label="Take back: {label}"
+                  onclick={() => session.removeAction(id)}
+                >
+                  <X />
+                </button>
+              </div>
+            {/each}
+          </section>
+        {/if}
+        {#if goals.length > 0}
+          <section aria-label="Goals">
+            <h3>Goals at {formatTime(session.endTime)}</h3>
+            {#each goals as goal, at (at)}
+              <Outcome met={areFinal ? goal.met : undefined}>
+                <p>{capitalize(goal.what)}</p>
+                {#if areFinal && !goal.met}
+                  <p class="soft small">Found: {goal.found}</p>
+                {/if}
+              </Outcome>
+            {/each}
+          </section>
+        {/if}
+        {#if goals.length > 0 || exercise.file.questions.length > 0}
+          <div class="row">
+            {#if atEnd}
+              <button class="quiet" onclick={() => session.goTo(exercise.start)}>
+                Back to the start
+              </button>
+            {:else}
+              <button class="solid" onclick={() => session.goTo(session.endTime)}>
+                {goals.length > 0 ? 'Check at the end' : 'Go to the end'}
+              </button>
+            {/if}
+            <b role="status">
+              {#if areFinal && goals.length > 0}
+                {met === goals.length ? 'All goals met' : `${met} of ${goals.length} met`}
+              {/if}
+            </b>
+          </div>
+        {/if}
+        {#if bugs.length > 0}
+          <fieldset>
+            <legend>Which bug is on?</legend>
+            {#each bugs as bug, at (at)}
+              <Option
+                group="bug"
+                checked={answer.bug === bug}
+                onchange={() => exercises.answer({ bug })}
+                text={bugText(bug)}
+              />
+            {/each}
+            {#if exercise.rightBug}
+              {@const isRight = exercise.rightBug === answer.bug}
+              <Outcome met={isRight}>
+                <b>{isRight ? 'That is the bug.' : 'That bug is off. Look again.'}</b>
+              </Outcome>
+            {/if}
+          </fieldset>
+        {/if}
+        <form aria-label="Hand in" onsubmit={handIn}>
+          <label class="labeled grow">
+            Your name
+            <input required maxlength="200" autocomplete="name" bind:value={student}>
+          </label>
+          <button class="quiet">Save answer</button>
+          <p class="small" role="status">{saved}</p>
+        </form>
+      {/if}
+    </div>
+  {/if}
+</PanelBody>
+
+<style>
+.task {
+  display: grid;
+  grid-template-columns: minmax(0, 1fr);
+  gap: 16px;
+  overflow-wrap: anywhere;
+}
+section {
+  display: grid;
+  gap: 6px;
+}
+.action {
+  margin: -4px -10px -4px 0;
+}
+fieldset {
+  display: grid;
+  gap: 2px;
+  min-width: 0;
+}
+legend {
+  padding: 0 0 4px;
+  font-weight: 600;
+}
+form {
+  display: flex;
+  flex-wrap: wrap;
+  align-items: end;
+  gap: 8px;
+  padding-top: 14px;
+  border-top: 1px solid var(--line);
+}
+form p {
+  width: 100%;
+}
+</style>

@@ -1,0 +1,35 @@
+/** The exercises that come with the page, the easiest first. Each file is loaded when it is opened. */
+export interface ExerciseEntry {
+  /** The name of its file, and its name in links. */
+  id: string;
+  title: string;
+  about: string;
+}
+
+export const EXERCISES: readonly ExerciseEntry[] = [
+  {
+    id: 'predict-a-partition',
+    title: 'Predict a partition',
+    about: 'Answer three questions, then watch.',
+  },
+  {
+    id: 'stale-read',
+    title: 'Cause a stale read',
+    about: 'Make a read miss a committed write.',
+  },
+  {
+    id: 'reorder-writes',
+    title: 'Reorder two writes',
+    about: 'Make the earlier write the one that stays.',
+  },
+  {
+    id: 'name-the-bug',
+    title: 'Name the bug',
+    about: 'Make a check fail, and say why it did.',
+  },
+  {
+    id: 'repair-the-vote',
+    title: 'Repair the vote rule',
+    about: 'Write the rule that keeps committed entries.',
+  },
+];

@@ -1,0 +1,50 @@
+/** The exercise that a teacher is writing. It outlasts its panel, so that the run can change meanwhile. */
+import type { Question } from '../core/core';
+
+export interface DraftQuestion {
+  ask: string;
+  /** One in each line. */
+  choices: string;
+  right: string;
+}
+
+/** What the teacher has switched on or off; the rest has its default. */
+type Switched = Record<string, boolean>;
+
+class Draft {
+  name = $state('');
+  task = $state('');
+  questions: DraftQuestion[] = $state([]);
+  /** Actions by their ids, which belong to one run. */
+  solution: Switched = $state({});
+  goals: Switched = $state({});
+  groups: Switched = $state({});
+  maxActions: number | null = $state(null);
+  hidesBug = $state(false);
+  rule = $state('');
+  showsAnswers = $state(false);
+  #run: number | undefined;
+
+  /** Keeps the texts, and forgets what was chosen of another run. */
+  useRun(run: number): void {
+    if (this.#run !== run) [this.solution, this.goals] = [{}, {}];
+    this.#run = run;
+  }
+}
+
+export const draft = new Draft();
+
+export const choicesOf = ({ choices }: DraftQuestion): string[] => [
+  ...new Set(
+    choices
+      .split('\n')
+      .map((line) => line.trim())
+      .filter(Boolean),
+  ),
+];
+
+export function toQuestion(question: DraftQuestion): Question {
+  const { ask, right } = question;
+  const choices = choicesOf(question);
+  return { ask: ask.trim(), choices, ...(choices.includes(right) ? { right } : {}) };
+}

@@ -1,0 +1,33 @@
+/** The actions that an exercise can allow, in the page's words. */
+
+/** Where the page has another word than a file. */
+const WORDS: Readonly<Record<string, string>> = {
+  put: 'set',
+  mend: 'heal a link',
+  cut: 'cut a link',
+  heal: 'heal the network',
+  drop: 'drop a message',
+  delay: 'delay a message',
+  duplicate: 'duplicate a message',
+  deliver: 'deliver a message now',
+  redis: 'send a Redis command',
+  slow_server: 'slow down a server',
+  slow_disk: 'slow down a disk',
+  transfer_leadership: 'hand over leadership',
+  change_membership: 'change the members',
+  compare_and_swap: 'compare and set',
+  touch: 'set an expiry',
+};
+
+export const verbList = (verbs: readonly string[]): string =>
+  [...new Set(verbs)].map((verb) => WORDS[verb] ?? verb.replaceAll('_', ' ')).join(', ');
+
+/** A teacher allows an action together with those that undo it. */
+export const VERB_GROUPS: readonly { name: string; verbs: readonly string[] }[] = [
+  { name: 'Crash and restart servers', verbs: ['crash', 'kill', 'shut_down', 'restart'] },
+  { name: 'Pause and slow down servers', verbs: ['pause', 'resume', 'slow_server', 'slow_disk'] },
+  { name: 'Cut and heal links', verbs: ['isolate', 'partition', 'cut', 'mend', 'heal'] },
+  { name: 'Drop, delay and duplicate messages', verbs: ['drop', 'delay', 'duplicate', 'deliver'] },
+  { name: 'Send requests', verbs: ['put', 'get', 'delete', 'increment', 'redis'] },
+  { name: 'Change the leader and members', verbs: ['transfer_leadership', 'change_membership'] },
+];
