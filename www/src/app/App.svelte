@@ -111,8 +111,8 @@ onMount(() => {
       const savedRun = first ? undefined : found;
       await scenarios.begin(builtIn, savedRun, first);
       if (scenarios.continued) views.restore(savedRun?.view);
-      await page.exercises.openAddress();
       void lessons.startPage(savedRun !== undefined);
+      await page.exercises.openAddress();
       frame = requestAnimationFrame(draw);
       await new Promise((shown) => requestAnimationFrame(() => setTimeout(shown)));
       Floating = (await import('../commands/Floating.svelte')).default;

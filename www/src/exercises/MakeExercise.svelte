@@ -44,7 +44,9 @@ $effect(() => {
     );
   }
 });
-const isGoal = (goal: GoalChoice): boolean => draft.goals[goal.name] ?? !goal.isMetAnyway;
+/** Alerts depend on how a task is solved, so they would rule out other solutions. */
+const isGoal = ({ name, isMetAnyway }: GoalChoice): boolean =>
+  draft.goals[name] ?? (!isMetAnyway && name !== 'alerts');
 const goals = $derived(choices.goals.filter(isGoal));
 const isAllowed = ({ name, verbs }: (typeof VERB_GROUPS)[number]): boolean =>
   draft.groups[name] ?? verbs.some((verb) => choices.verbs.includes(verb));

@@ -15,6 +15,7 @@ let { group, checked, onchange, text, note = '' }: Props = $props();
   <input
     type={group === undefined ? 'checkbox' : 'radio'}
     name={group}
+    required={group !== undefined}
     {checked}
     onchange={(event) => onchange(event.currentTarget.checked)}
   >

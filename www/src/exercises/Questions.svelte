@@ -9,7 +9,6 @@ let { file }: { file: Exercise } = $props();
 const { session, exercises } = getPage();
 
 const { chosen } = exercises;
-const isComplete = $derived(file.questions.every((_, at) => chosen.get(at)?.trim()));
 const hasEnded = $derived(session.headTime >= session.endTime);
 
 function submit(event: SubmitEvent): void {
@@ -20,7 +19,7 @@ function submit(event: SubmitEvent): void {
 </script>
 
 {#if session.heldAt !== undefined}
-  <form aria-label="Questions" onsubmit={submit}>
+  <form id="questions" aria-label="Questions" onsubmit={submit}>
     {#each file.questions as { ask, choices }, at (at)}
       <fieldset>
         <legend>{ask}</legend>
@@ -33,6 +32,7 @@ function submit(event: SubmitEvent): void {
           />
         {:else}
           <textarea
+            required
             rows="3"
             maxlength="4000"
             aria-label={ask}
@@ -42,10 +42,7 @@ function submit(event: SubmitEvent): void {
         {/each}
       </fieldset>
     {/each}
-    <div>
-      <button class="solid" disabled={!isComplete}>Confirm answers</button>
-      <p class="soft small">Then you can play the run, and your answers stay as they are.</p>
-    </div>
+    <p class="soft small">After you confirm, you can play the run. Your answers then stay.</p>
   </form>
 {:else if file.questions.length > 0}
   <section aria-label="Your predictions">
@@ -82,8 +79,5 @@ legend {
 }
 textarea {
   width: 100%;
-}
-button + p {
-  margin-top: 6px;
 }
 </style>

@@ -1,5 +1,6 @@
 <script lang="ts">
 import X from '@lucide/svelte/icons/x';
+import { tick } from 'svelte';
 import { getPage } from '../app/page.svelte';
 import type { Expectation } from '../core/core';
 import { capitalize, formatTime } from '../drawing/words';
@@ -36,11 +37,18 @@ $effect(() => {
 });
 const met = $derived(goals.filter((goal) => goal.met).length);
 
+let results: HTMLElement | undefined = $state();
+async function check(): Promise<void> {
+  await session.goTo(session.endTime);
+  results?.scrollIntoView({ block: 'start' });
+}
+
 const bugText = (bug: string): string =>
   session.catalogue.mutants.find(({ name }) => name === bug)?.description ?? bug;
 
 let student = $derived(answer.student ?? '');
 let saved = $state('');
+let form: HTMLElement | undefined = $state();
 async function handIn(event: SubmitEvent): Promise<void> {
   event.preventDefault();
   const name = stem(`${scenarios.stem} ${student.normalize('NFD').replace(/\p{M}/gu, '')}`);
@@ -51,19 +59,66 @@ async function handIn(event: SubmitEvent): Promise<void> {
   } catch (error) {
     saved = error instanceof Error ? error.message : String(error);
   }
+  await tick();
+  form?.scrollIntoView({ block: 'end' });
 }
 </script>
 
 <PanelHeader title={session.scenario?.name ?? ''} />
-<PanelBody label="Task">
-  {#if exercise}
-    {@const { task, allow = [], bugs = [] } = exercise.file.exercise}
-    <div class="task">
+{#if exercise}
+  {@const { task, allow = [], bugs = [] } = exercise.file.exercise}
+  <PanelBody label="Task">
+    <div class="parts">
       {#each task.split(/\n\s*\n/) as paragraph, at (at)}
         <Prose text={paragraph} />
       {/each}
-      <Questions file={exercise.file} />
-      {#if session.heldAt === undefined}
+    </div>
+    {#if session.heldAt !== undefined}
+      <div class="parts"><Questions file={exercise.file} /></div>
+    {:else}
+      <div class="parts" bind:this={results}>
+        {#if goals.length > 0}
+          <section aria-label="Goals">
+            <div class="row">
+              <h3 class="grow">Goals at {formatTime(session.endTime)}</h3>
+              <b role="status">
+                {#if areFinal}
+                  {met === goals.length ? 'All goals met' : `${met} of ${goals.length} met`}
+                {/if}
+              </b>
+            </div>
+            {#each goals as goal, at (at)}
+              <Outcome met={areFinal ? goal.met : undefined}>
+                <p>{capitalize(goal.what)}</p>
+                {#if areFinal && !goal.met}
+                  <p class="soft small">Found: {goal.found}</p>
+                {/if}
+              </Outcome>
+            {/each}
+            {#if areFinal && met < goals.length}
+              <p class="soft small">To try again, go to an earlier moment and act there.</p>
+            {/if}
+          </section>
+        {/if}
+        {#if bugs.length > 0}
+          <fieldset>
+            <legend>Which bug is on?</legend>
+            {#each bugs as bug, at (at)}
+              <Option
+                group="bug"
+                checked={answer.bug === bug}
+                onchange={() => exercises.answer({ bug })}
+                text={bugText(bug)}
+              />
+              {#if exercise.rightBug && answer.bug === bug}
+                {@const isRight = exercise.rightBug === bug}
+                <Outcome met={isRight}>
+                  <b>{isRight ? 'That is the bug.' : 'That bug is off. Look again.'}</b>
+                </Outcome>
+              {/if}
+            {/each}
+          </fieldset>
+        {/if}
         {#if allow.length > 0}
           <section aria-label="Your actions">
             <h3>Your actions</h3>
@@ -85,77 +140,44 @@ async function handIn(event: SubmitEvent): Promise<void> {
             {/each}
           </section>
         {/if}
-        {#if goals.length > 0}
-          <section aria-label="Goals">
-            <h3>Goals at {formatTime(session.endTime)}</h3>
-            {#each goals as goal, at (at)}
-              <Outcome met={areFinal ? goal.met : undefined}>
-                <p>{capitalize(goal.what)}</p>
-                {#if areFinal && !goal.met}
-                  <p class="soft small">Found: {goal.found}</p>
-                {/if}
-              </Outcome>
-            {/each}
-          </section>
-        {/if}
-        {#if goals.length > 0 || exercise.file.questions.length > 0}
-          <div class="row">
-            {#if atEnd}
-              <button class="quiet" onclick={() => session.goTo(exercise.start)}>
-                Back to the start
-              </button>
-            {:else}
-              <button class="solid" onclick={() => session.goTo(session.endTime)}>
-                {goals.length > 0 ? 'Check at the end' : 'Go to the end'}
-              </button>
-            {/if}
-            <b role="status">
-              {#if areFinal && goals.length > 0}
-                {met === goals.length ? 'All goals met' : `${met} of ${goals.length} met`}
-              {/if}
-            </b>
-          </div>
-        {/if}
-        {#if bugs.length > 0}
-          <fieldset>
-            <legend>Which bug is on?</legend>
-            {#each bugs as bug, at (at)}
-              <Option
-                group="bug"
-                checked={answer.bug === bug}
-                onchange={() => exercises.answer({ bug })}
-                text={bugText(bug)}
-              />
-            {/each}
-            {#if exercise.rightBug}
-              {@const isRight = exercise.rightBug === answer.bug}
-              <Outcome met={isRight}>
-                <b>{isRight ? 'That is the bug.' : 'That bug is off. Look again.'}</b>
-              </Outcome>
-            {/if}
-          </fieldset>
-        {/if}
-        <form aria-label="Hand in" onsubmit={handIn}>
-          <label class="labeled grow">
-            Your name
+        <Questions file={exercise.file} />
+        <form id="hand-in" aria-label="Hand in" onsubmit={handIn} bind:this={form}>
+          <label class="labeled">
+            Your name, for the answer
             <input required maxlength="200" autocomplete="name" bind:value={student}>
           </label>
-          <button class="quiet">Save answer</button>
           <p class="small" role="status">{saved}</p>
         </form>
+      </div>
+    {/if}
+  </PanelBody>
+  <div class="row next">
+    {#if session.heldAt !== undefined}
+      <button class="solid" form="questions">Confirm answers</button>
+    {:else}
+      {#if atEnd}
+        <button class="quiet" onclick={() => session.goTo(exercise.start)}>
+          Back to the start
+        </button>
+      {:else}
+        <button class="solid" onclick={check}>
+          {goals.length > 0 ? 'Check at the end' : 'Go to the end'}
+        </button>
       {/if}
-    </div>
-  {/if}
-</PanelBody>
+      <button class="quiet" form="hand-in">Save answer</button>
+    {/if}
+  </div>
+{/if}
 
 <style>
-.task {
+.parts {
   display: grid;
   grid-template-columns: minmax(0, 1fr);
   gap: 16px;
   overflow-wrap: anywhere;
 }
-section {
+section,
+form {
   display: grid;
   gap: 6px;
 }
@@ -172,14 +194,11 @@ legend {
   font-weight: 600;
 }
 form {
-  display: flex;
-  flex-wrap: wrap;
-  align-items: end;
-  gap: 8px;
-  padding-top: 14px;
-  border-top: 1px solid var(--line);
+  scroll-margin-bottom: 16px;
 }
-form p {
-  width: 100%;
+.next {
+  flex: none;
+  padding: 10px 20px;
+  border-top: 1px solid var(--line);
 }
 </style>

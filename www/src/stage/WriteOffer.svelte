@@ -15,6 +15,7 @@ const last = (kind: 'network' | 'request'): number =>
 const cutAt = $derived(last('network'));
 const client = $derived(
   session.cuts.length > 0 &&
+    session.exercise === undefined &&
     closed !== cutAt &&
     last('request') < cutAt &&
     session.clients.every((one) => !one.hasWorkload && one.current == null && one.queued === 0)
