@@ -19,6 +19,7 @@ mod leases;
 mod linear;
 mod members;
 mod restarts;
+mod rule_test;
 #[cfg(test)]
 mod tests;
 
@@ -29,3 +30,4 @@ pub use linear::{
     Call, Contradiction, Environment, EventTime, History, LinearizationPoint, OperationStatus,
     Outcome, Record, Recorded, Sent,
 };
+pub use rule_test::{Counterexample, Decided, RuleFailure, RuleTest, RuleVerdict, test_rules};

@@ -21,7 +21,7 @@ impl Raft {
     ///
     /// A vote request is judged twice, before and after this server adopts its term, with the same
     /// result.
-    fn vote_refusals(
+    pub(super) fn vote_refusals(
         &self,
         now: Instant,
         candidate: NodeId,
@@ -152,6 +152,28 @@ impl Raft {
         out: &mut Output,
     ) {
         let log = (request.term, request.last);
+        let granted = match self.vote_decision(now, candidate, log, None) {
+            Some(decision) => out.report_decision(decision),
+            None => self.judge_pre_vote(now, candidate, log, out),
+        };
+        let response = PreVoteResponse {
+            term: self.term,
+            asked: request.term,
+            granted,
+        };
+        // The answer names this server's term, so the term must be durable.
+        let response = Message::PreVoteResponse(response);
+        self.send_after(After::HardState, candidate, response, out);
+    }
+
+    /// Returns whether it is granted.
+    fn judge_pre_vote(
+        &self,
+        now: Instant,
+        candidate: NodeId,
+        log: (Term, Position),
+        out: &mut Output,
+    ) -> bool {
         let (refusal, ignored) = self.judge_vote(now, candidate, log, None);
         let granted = refusal.is_none();
         out.events.push(match (refusal, ignored) {
@@ -162,17 +184,10 @@ impl Raft {
             },
             (None, None) => Event::PreVoteGranted {
                 candidate,
-                term: request.term.next(),
+                term: log.0.next(),
             },
         });
-        let response = PreVoteResponse {
-            term: self.term,
-            asked: request.term,
-            granted,
-        };
-        // The answer names this server's term, so the term must be durable.
-        let response = Message::PreVoteResponse(response);
-        self.send_after(After::HardState, candidate, response, out);
+        granted
     }
 
     pub(super) fn on_pre_vote_response(
@@ -308,8 +323,17 @@ impl Raft {
     ) {
         let log = (request.term, request.last);
         let (refusal, ignored) = self.judge_vote(now, candidate, log, Some(request.campaign));
-        if let Some(why) = refusal {
-            out.events.push(Event::VoteRefused { candidate, why });
+        let decision = self.vote_decision(now, candidate, log, Some(request.campaign));
+        let by_raft = decision.is_none();
+        let grants = match (decision, refusal) {
+            (Some(decision), _) => out.report_decision(decision),
+            (None, Some(why)) => {
+                out.events.push(Event::VoteRefused { candidate, why });
+                false
+            }
+            (None, None) => true,
+        };
+        if !grants {
             let refusal = Message::VoteResponse(VoteResponse {
                 term: self.term,
                 granted: false,
@@ -325,7 +349,7 @@ impl Raft {
         }
         if let Some((mutant, despite)) = ignored {
             out.report_bug(mutant, BugEffect::Voted { candidate, despite });
-        } else if is_new {
+        } else if is_new && by_raft {
             out.events.push(Event::VoteGranted {
                 term: self.term,
                 candidate,

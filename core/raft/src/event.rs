@@ -1,6 +1,6 @@
 //! What happened, and by which rule: facts and numbers, never sentences.
 
-use crate::{BugEffect, Membership, StickinessReason};
+use crate::{BugEffect, Membership, RuleDecision, StickinessReason};
 use flotilla_types::{Address, Duration, Incarnation, Index, Mutant, NodeId, Position, Term};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -237,6 +237,8 @@ pub enum Event {
         mutant: Mutant,
         effect: BugEffect,
     },
+    /// A reader's rule decided otherwise than Raft.
+    RuleDiffers(RuleDecision),
 }
 
 /// Why a server starts an election.

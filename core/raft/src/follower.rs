@@ -66,7 +66,11 @@ impl Raft {
         if !self.follow(now, leader, out) {
             return;
         }
-        if let Some(conflict) = self.committed_conflict(leader, &request) {
+        let decision = self.append_decision(leader, &request);
+        let by_rule = decision.map(|decision| out.report_decision(decision));
+        if by_rule.is_none()
+            && let Some(conflict) = self.committed_conflict(leader, &request)
+        {
             out.conflict = Some(conflict);
             return;
         }
@@ -82,12 +86,13 @@ impl Raft {
         {
             out.report_bug(mutant, BugEffect::Appended { leader, despite });
         }
-        let outcome = match refusal {
-            Some(why) => {
+        let outcome = match (by_rule, refusal) {
+            (None, Some(why)) => {
                 out.events.push(Event::AppendRejected { leader, why });
                 AppendOutcome::Rejected(self.conflict(request.previous))
             }
-            None => AppendOutcome::Accepted {
+            (Some(false), _) => AppendOutcome::Rejected(self.conflict(request.previous)),
+            (None, None) | (Some(true), _) => AppendOutcome::Accepted {
                 matched: self.append_entries(leader, request, out),
             },
         };
@@ -122,7 +127,7 @@ impl Raft {
 
     /// The first entry of the leader that contradicts a committed one. There is none unless a
     /// majority lost entries that it had stored (Leader Completeness; Raft paper, section 5.4).
-    fn committed_conflict(
+    pub(super) fn committed_conflict(
         &self,
         leader: NodeId,
         request: &AppendRequest,
@@ -139,7 +144,7 @@ impl Raft {
             }),
             Fit::Matches | Fit::BelowBase | Fit::Missing => None,
         });
-        conflict.filter(|_| self.has_no_mutants())
+        conflict.filter(|_| !self.mutants.has_bugs())
     }
 
     fn append_refusal(&self, previous: Position) -> Option<AppendRefusal> {

@@ -416,6 +416,9 @@ impl Raft {
         if self.commit == self.log.last().index {
             return;
         }
+        if let Some(decision) = self.commit_decision() {
+            return self.commit_by_rule(now, decision, out);
+        }
         let (id, own_stored) = (self.id, self.durability.durable_last());
         let own_counted = if self.has_mutant(Mutant::LeaderCountsUnsynced) {
             self.log.last().index
@@ -474,19 +477,39 @@ impl Raft {
             };
             out.report_bug(mutant, BugEffect::CommittedUnstored { index: held });
         }
+        self.commit_as_leader(now, held, out);
+    }
+
+    /// How far a server has stored this leader's log for certain.
+    pub(super) fn stored_by(&self, node: NodeId) -> Index {
+        match &self.role {
+            _ if node == self.id => self.durability.durable_last(),
+            Role::Leader(leader) => {
+                let follower = leader.progress.iter().find(|one| one.node == node);
+                follower.map_or(Index::ZERO, |progress| progress.matched)
+            }
+            Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(_) => Index::ZERO,
+        }
+    }
+
+    pub(super) fn commit_as_leader(&mut self, now: Instant, held: Index, out: &mut Output) {
+        let membership = self.membership();
         let matched = match out.level {
             EventLevel::All => {
-                let voters = membership.all_voters().into_iter();
+                let (voters, on_hold) = (membership.all_voters().into_iter(), self.votes_on_hold());
                 let voters = voters.filter(|node| !on_hold.contains(node));
-                voters.map(|node| (node, is_stored(node))).collect()
+                voters.map(|node| (node, self.stored_by(node))).collect()
             }
             EventLevel::Rare => Vec::new(),
         };
-        let why = || CommitReason::Quorum {
+        let why = CommitReason::Quorum {
             matched,
             needed: majority(membership.voters.len()) as u64,
             needed_of_old: (membership.is_joint())
                 .then(|| majority(membership.outgoing.len()) as u64),
+        };
+        let Role::Leader(leader) = &mut self.role else {
+            return;
         };
         leader.uncommitted_bytes = if held == self.log.last().index {
             0
@@ -495,7 +518,7 @@ impl Raft {
             let bytes = committed.map(|entry| entry.payload.len()).sum();
             leader.uncommitted_bytes.saturating_sub(bytes)
         };
-        self.raise_commit(held, why, out);
+        self.raise_commit(held, || why, out);
         self.begin_read_round(now, out);
     }
 }

@@ -147,8 +147,10 @@ impl Raft {
         !self.mutants.any()
     }
 
-    pub(super) fn accepts_older_leader(&self, message: &Message) -> bool {
-        self.has_mutant(Mutant::AcceptsLowerTerm) && matches!(message, Message::AppendRequest(_))
+    /// Raft refuses the message, so a reader's rule that differs accepts it.
+    pub(super) fn accepts_older_leader(&self, from: NodeId, message: &Message) -> bool {
+        matches!(message, Message::AppendRequest(request)
+            if self.has_mutant(Mutant::AcceptsLowerTerm) || self.append_decision(from, request).is_some())
     }
 
     /// Changes a message that waited for the disk, as it leaves.

@@ -188,7 +188,7 @@ impl Raft {
             };
             self.become_follower(now, message.term(), why, out);
         } else if message.term() < self.term
-            && !self.accepts_older_leader(&message)
+            && !self.accepts_older_leader(from, &message)
             && self.reject_stale(from, &message, out)
         {
             return;

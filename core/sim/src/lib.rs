@@ -60,7 +60,7 @@ pub use hit_history::{HitCount, HitHistory};
 pub use input_queue::InputQueue;
 pub use latency::Latency;
 pub use message_kind::MessageKind;
-pub use nemesis::{Endurance, FaultKind, FaultyRun, IDLE_WITHIN, Mode, all_faults_undone};
+pub use nemesis::{Endurance, FaultKind, FaultyRun, IDLE_WITHIN, Mode, RuleRun, all_faults_undone};
 pub use network::{Address, InFlight, MessageId, Network, NetworkConfig, Payload};
 pub use node::{Failure, LastCrash, Node, Status};
 pub use observed::observed_expectations;

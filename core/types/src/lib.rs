@@ -10,6 +10,7 @@ mod level;
 mod mutants;
 mod rng;
 mod rope;
+mod rules;
 mod settings;
 mod time;
 
@@ -21,6 +22,7 @@ pub use level::Level;
 pub use mutants::{Mutant, Mutants, Subject};
 pub use rng::Rng;
 pub use rope::Rope;
+pub use rules::{Expression, ExpressionError, RuleKind, Rules};
 pub use settings::prose;
 pub use settings::{Setting, SettingKind, SettingValue, Settings};
 pub use time::{CalendarTime, Duration, DurationError, Instant, LogTime, earlier};

@@ -5,6 +5,7 @@
 //! compiler removes the code for them.
 
 use super::error::ConfigError;
+use super::rules::Rules;
 use serde::Serialize;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
@@ -183,12 +184,17 @@ mutants! {
         "etcd/raft, documentation of ReadIndex: the context of each read must be unique";
 }
 
-/// The known bugs that are switched on.
+/// The known bugs that are switched on, and the rules that a reader has replaced.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Mutants {
     #[cfg(feature = "mutants")]
     switched_on: u64,
+    #[cfg(feature = "mutants")]
+    rules: Rules,
 }
+
+#[cfg(not(feature = "mutants"))]
+const NOT_BUILT_IN: &str = "none in this build: it was made without the feature `mutants`";
 
 impl Mutants {
     /// Fails for an unknown name, and for any name in a build without the feature `mutants`.
@@ -214,17 +220,52 @@ impl Mutants {
 
     #[cfg(not(feature = "mutants"))]
     fn switch_on(&mut self, mutant: Mutant) -> Result<(), ConfigError> {
-        let accepted = "none in this build: it was made without the feature `mutants`";
-        Err(ConfigError::new("mutants", mutant.name(), accepted))
+        Err(ConfigError::new("mutants", mutant.name(), NOT_BUILT_IN))
+    }
+
+    /// The same known bugs with these rules.
+    ///
+    /// # Errors
+    /// There are rules, and the build lacks the feature `mutants`.
+    pub fn with_rules(self, rules: Rules) -> Result<Mutants, ConfigError> {
+        #[cfg(feature = "mutants")]
+        return Ok(Mutants { rules, ..self });
+        #[cfg(not(feature = "mutants"))]
+        match rules.iter().next() {
+            None => Ok(self),
+            Some(rule) => Err(ConfigError::new("rules", rule.kind().name(), NOT_BUILT_IN)),
+        }
     }
 
     #[must_use]
+    #[inline]
+    pub fn rules(&self) -> &Rules {
+        #[cfg(feature = "mutants")]
+        return &self.rules;
+        #[cfg(not(feature = "mutants"))]
+        &Rules::NONE
+    }
+
+    /// Whether a known bug is on.
+    #[must_use]
+    #[inline]
+    pub fn has_bugs(&self) -> bool {
+        #[cfg(feature = "mutants")]
+        return self.switched_on != 0;
+        #[cfg(not(feature = "mutants"))]
+        false
+    }
+
+    /// Whether a known bug is on, or a rule is replaced.
+    #[must_use]
+    #[inline]
     pub fn any(self) -> bool {
-        self != Mutants::default()
+        self.has_bugs() || !self.rules().is_empty()
     }
 
     #[cfg(feature = "mutants")]
     #[must_use]
+    #[inline]
     pub fn has(self, mutant: Mutant) -> bool {
         self.switched_on & (1 << mutant as u64) != 0
     }

@@ -8,7 +8,7 @@
 //! - `logs/` draws what each server has, `recovery/` what it does with its disk when it starts.
 //! - `explain/` has the texts for events, `causes/` finds out why they happened.
 //! - `diagram/` draws the run as a sequence diagram.
-//! - `failure_search.rs` searches random runs for failed checks.
+//! - `failure_search.rs` searches random runs for failed checks, `rules.rs` tests a reader's own rule.
 //! - `saved.rs` makes a test of a run, `export.rs` and `record.rs` write its events.
 //! - `inspection.rs` says what a disk holds, also for a real server.
 
@@ -28,6 +28,7 @@ mod messages;
 mod metrics;
 mod model;
 mod recovery;
+mod rules;
 mod saved;
 mod screen;
 mod series;
@@ -41,5 +42,6 @@ pub use inspection::{
     FileCheck, Found, Inspection, Owner, Part, Recovery, SegmentPart, SnapshotPart, inspect,
 };
 pub use model::*;
+pub use rules::{RuleSearch, rule_error, rule_infos};
 pub use session::checks::checks;
 pub use session::{EventFilter, Look, Session, Stops};

@@ -17,6 +17,7 @@ mod failure_search;
 mod logs;
 mod message;
 mod recovery;
+mod rules;
 mod scenario;
 mod series;
 mod server;
@@ -46,6 +47,7 @@ pub use logs::{
 };
 pub use message::{Field, MessageDetail, MessageView};
 pub use recovery::{ComparedView, RecoveryPhase, RecoveryView};
+pub use rules::{RuleDecisionView, RuleError, RuleFailureView, RuleInfo, RuleReport};
 pub use scenario::{
     ActionView, RecordingView, SavedTest, ScenarioInfo, ScenarioView, SettingChange,
     SettingRefusal, SettingView, SettingsTable,

@@ -20,9 +20,11 @@ mod mode;
 mod operators;
 mod opportunity;
 mod requests;
+mod rule_run;
 
 pub use endurance::Endurance;
 pub use mode::{FaultKind, Mode};
+pub use rule_run::RuleRun;
 
 use super::network::{InFlight, Payload};
 use super::scenario::{Action, ReadPath, TimedAction};

@@ -13,6 +13,7 @@ mod described;
 mod model;
 mod operation;
 mod parse;
+mod rules;
 mod syntax;
 mod tables;
 #[cfg(test)]

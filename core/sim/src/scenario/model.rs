@@ -25,7 +25,7 @@ pub struct Scenario {
     /// How many servers, from the first on, start as voters; all if `None`. The others learn of the
     /// cluster from its leader.
     pub voters: Option<u32>,
-    /// The known bugs of all servers.
+    /// The known bugs of all servers, and the rules that a reader has replaced.
     pub mutants: Mutants,
     /// The settings that all servers share.
     pub server: flotilla_replica::Config,

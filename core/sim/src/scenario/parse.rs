@@ -68,6 +68,8 @@ impl Scenario {
             };
             let read = if name == "expect" {
                 Expect::read_fields(Row::table(table)).map(|expect| scenario.expect = expect)
+            } else if name == "rules" {
+                scenario.read_rules(Row::table(table))
             } else {
                 let settings = scenario.table_mut(name);
                 settings.map_or(Ok(()), |settings| read_settings(settings, table))
@@ -82,7 +84,7 @@ impl Scenario {
 
     fn read_outside(file: Row<'_>) -> Result<Scenario, FieldError> {
         let tables = Scenario::new("", 0, 1).tables().map(|(name, _)| name);
-        file.check_names(OUTSIDE.into_iter().chain(tables))?;
+        file.check_names(OUTSIDE.into_iter().chain(tables).chain(["rules"]))?;
         let is_table = |name: &&str| {
             file.fields
                 .get(*name)
@@ -90,7 +92,7 @@ impl Scenario {
         };
         if let Some(name) = tables
             .iter()
-            .chain(&["expect"])
+            .chain(&["expect", "rules"])
             .find(|name| !is_table(name))
         {
             return Err(FieldError::new(

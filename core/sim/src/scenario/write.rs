@@ -42,6 +42,7 @@ impl Scenario {
             let line = |setting: Setting| format!("{} = {}", setting.name, written(&setting.given));
             add_table(&mut text, name, changed.map(line));
         }
+        add_table(&mut text, "rules", self.written_rules());
         let mut expect = Vec::new();
         self.expect.write_fields(&mut expect);
         let expect = table(expect).into_iter();

@@ -359,6 +359,7 @@ pub(super) fn explain(node: NodeId, event: &Event) -> Explanation {
             last,
         } => rejoin::restored(*address, (*matched, *last)),
         Event::KnownBug { mutant, effect } => known_bugs::consensus(node, *mutant, effect),
+        Event::RuleDiffers(decision) => super::rules::decision(node, decision),
     }
 }
 

@@ -15,6 +15,7 @@ mod operators;
 mod recording;
 pub(crate) mod recovery;
 mod rejoin;
+pub(crate) mod rules;
 pub(crate) mod search;
 pub(crate) mod server;
 pub(crate) mod world;

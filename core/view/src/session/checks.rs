@@ -9,7 +9,7 @@ use crate::model::{
 };
 use flotilla_check::{Call, Check, Checker, Contradiction, OperationStatus, Recorded};
 use flotilla_sim::{OperationResult, ReadPath, Scenario, World};
-use flotilla_types::{ConfigError, Mutants, SmallMap, SmallSet, sort_by_key};
+use flotilla_types::{ConfigError, Mutants, RuleKind, SmallMap, SmallSet, sort_by_key};
 
 /// Of one query.
 const MAX_OPERATIONS: usize = 500;
@@ -63,9 +63,33 @@ impl Session {
     /// A name is unknown. The run then stays as it is.
     pub fn set_mutants(&mut self, names: &[String]) -> Result<(), ConfigError> {
         let mut scenario = Scenario::clone(self.timeline.world().scenario());
-        scenario.mutants = Mutants::named(names)?;
+        scenario.mutants = Mutants::named(names)?.with_rules(*scenario.mutants.rules())?;
         self.restart(scenario);
         Ok(())
+    }
+
+    /// Starts the scenario again with an expression for one rule; an empty text restores Raft's.
+    ///
+    /// # Errors
+    /// The name is unknown, or the text is no expression. The run then stays as it is.
+    pub fn set_rule(&mut self, name: &str, text: &str) -> Result<(), ConfigError> {
+        let mut scenario = Scenario::clone(self.timeline.world().scenario());
+        scenario.mutants = crate::rules::with_rule(scenario.mutants, name, text)?;
+        self.restart(scenario);
+        Ok(())
+    }
+
+    /// The expression of each rule, in the order of [`rule_infos`](crate::rule_infos); empty where Raft decides.
+    #[must_use]
+    pub fn rules(&self) -> Vec<String> {
+        let rules = self.timeline.world().scenario().mutants.rules();
+        let text = |kind: &RuleKind| {
+            rules
+                .get(*kind)
+                .map(ToString::to_string)
+                .unwrap_or_default()
+        };
+        RuleKind::ALL.iter().map(text).collect()
     }
 
     /// The clients' requests until the moment shown.

@@ -66,7 +66,8 @@ impl Session {
         let names = others
             .chain(trust.then_some(bug))
             .map(|one| one.name().into());
-        branch.set_mutants(Mutants::named(&names.collect::<Vec<_>>())?);
+        let bugs = Mutants::named(&names.collect::<Vec<_>>())?;
+        branch.set_mutants(bugs.with_rules(*branch.scenario().mutants.rules())?);
         let name = if trust {
             "Trusts the snapshot"
         } else {

@@ -1,0 +1,236 @@
+//! Where a reader's expression decides in place of Raft (see [`Rules`](flotilla_types::Rules)).
+//!
+//! Each function here asks both, and returns a [`RuleDecision`] only if they differ. So a right rule
+//! gives the run of Raft itself, event for event.
+
+use crate::{AppendRequest, CampaignType, Event, Fit, Output, Raft, Role, VoteRefusal};
+use flotilla_types::{Index, Instant, NodeId, Position, RuleKind, Term};
+use serde::Serialize;
+
+/// A reader's rule decided otherwise than Raft.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+#[non_exhaustive]
+pub struct RuleDecision {
+    pub question: RuleQuestion,
+    pub answer: RuleAnswer,
+    /// What the rule saw, in the order of [`RuleKind::values`].
+    pub values: Vec<u64>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
+pub enum RuleQuestion {
+    PreVote { candidate: NodeId },
+    Vote { candidate: NodeId },
+    Append { leader: NodeId },
+    Commit { index: Index },
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
+pub enum RuleAnswer {
+    Yes,
+    No,
+    /// Yes to entries that would follow one that the log lacks. The server rejects them.
+    LeavesGap {
+        previous: Index,
+    },
+    /// Yes to entries that contradict a committed one. The server rejects them.
+    ReplacesCommitted {
+        index: Index,
+    },
+}
+
+impl RuleQuestion {
+    #[must_use]
+    pub fn kind(self) -> RuleKind {
+        match self {
+            RuleQuestion::PreVote { .. } | RuleQuestion::Vote { .. } => RuleKind::Vote,
+            RuleQuestion::Append { .. } => RuleKind::Append,
+            RuleQuestion::Commit { .. } => RuleKind::Commit,
+        }
+    }
+}
+
+impl RuleAnswer {
+    /// Whether no server can do what the rule says.
+    #[must_use]
+    pub fn is_impossible(self) -> bool {
+        !matches!(self, RuleAnswer::Yes | RuleAnswer::No)
+    }
+}
+
+impl RuleDecision {
+    fn new(question: RuleQuestion, says_yes: bool, values: &[u64]) -> RuleDecision {
+        RuleDecision {
+            question,
+            answer: if says_yes {
+                RuleAnswer::Yes
+            } else {
+                RuleAnswer::No
+            },
+            values: values.to_vec(),
+        }
+    }
+}
+
+impl Output {
+    /// Returns whether the server does what it was asked.
+    pub(super) fn report_decision(&mut self, decision: RuleDecision) -> bool {
+        let agrees = decision.answer == RuleAnswer::Yes;
+        self.events.push(Event::RuleDiffers(decision));
+        agrees
+    }
+}
+
+impl Raft {
+    /// The rule replaces the reasons of the Raft paper's figure 2. Sticking to a leader and a vote on
+    /// hold still come first. A pre-vote is judged as the vote that the candidate would ask for next.
+    pub(super) fn vote_decision(
+        &self,
+        now: Instant,
+        candidate: NodeId,
+        (term, last): (Term, Position),
+        campaign: Option<CampaignType>,
+    ) -> Option<RuleDecision> {
+        let rule = self.mutants.rules().get(RuleKind::Vote)?;
+        let mut raft_grants = true;
+        for why in self.vote_refusals(now, candidate, (term, last), campaign) {
+            match why {
+                VoteRefusal::StaleTerm { .. } if campaign.is_none() => return None,
+                VoteRefusal::StaleTerm { .. }
+                | VoteRefusal::AlreadyVoted { .. }
+                | VoteRefusal::LogBehind { .. } => raft_grants = false,
+                VoteRefusal::Leads { .. }
+                | VoteRefusal::SticksToLeader { .. }
+                | VoteRefusal::VoteOnHold { .. } => return None,
+            }
+        }
+        let (question, term, own_term, vote) = match campaign {
+            Some(_) => (RuleQuestion::Vote { candidate }, term, self.term, self.vote),
+            None => (
+                RuleQuestion::PreVote { candidate },
+                term.next(),
+                term.next(),
+                None,
+            ),
+        };
+        let own_last = self.log.last();
+        let values = [
+            candidate.0.into(),
+            term.0,
+            last.term.0,
+            last.index.0,
+            vote.map_or(0, |node| node.0.into()),
+            own_term.0,
+            own_last.term.0,
+            own_last.index.0,
+        ];
+        let grants = rule.holds(&values);
+        (grants != raft_grants).then(|| RuleDecision::new(question, grants, &values))
+    }
+
+    pub(super) fn append_decision(
+        &self,
+        leader: NodeId,
+        request: &AppendRequest,
+    ) -> Option<RuleDecision> {
+        let rule = self.mutants.rules().get(RuleKind::Append)?;
+        let (previous, last) = (request.previous, self.log.last());
+        let fit = self.log.fit(previous);
+        let (held, matches) = match fit {
+            // What a snapshot covers is committed, so every leader has the same.
+            Fit::Matches | Fit::BelowBase => (previous.term, true),
+            Fit::Conflict(held) => (held, false),
+            Fit::Missing => (Term::ZERO, false),
+        };
+        let values = [
+            request.term.0,
+            previous.index.0,
+            previous.term.0,
+            self.term.0,
+            held.0,
+            last.index.0,
+            last.term.0,
+        ];
+        let accepts = rule.holds(&values);
+        if accepts == (matches && request.term >= self.term) {
+            return None;
+        }
+        let mut decision = RuleDecision::new(RuleQuestion::Append { leader }, accepts, &values);
+        if accepts && let Some(conflict) = self.committed_conflict(leader, request) {
+            let index = conflict.held.index;
+            decision.answer = RuleAnswer::ReplacesCommitted { index };
+        } else if accepts && fit == Fit::Missing {
+            let previous = previous.index;
+            decision.answer = RuleAnswer::LeavesGap { previous };
+        }
+        Some(decision)
+    }
+
+    /// The decision about the last entry on which the two differ, and the index that the rule
+    /// commits. During joint consensus, the rule must hold for the old and for the new voters.
+    pub(super) fn commit_decision(&self) -> Option<(RuleDecision, Index)> {
+        let rule = self.mutants.rules().get(RuleKind::Commit)?;
+        let Role::Leader(_) = &self.role else {
+            return None;
+        };
+        let (quorum, on_hold) = (self.membership().quorum(), self.votes_on_hold());
+        let stored = |node: NodeId| match node == self.id || !on_hold.contains(&node) {
+            true => self.stored_by(node),
+            false => Index::ZERO,
+        };
+        let (held, last) = (quorum.committed(stored), self.log.last().index);
+        let mut first_difference = None;
+        let mut committed = self.commit;
+        for index in (self.commit.0 + 1..=last.0).rev().map(Index) {
+            let term = self.log.term_at(index)?;
+            let values = |voters: &[NodeId]| {
+                let copies = voters.iter().filter(|node| stored(**node) >= index).count();
+                let (copies, servers) = (copies as u64, voters.len() as u64);
+                [
+                    index.0,
+                    term.0,
+                    copies,
+                    servers,
+                    self.term.0,
+                    self.commit.0,
+                    last.0,
+                ]
+            };
+            let mut seen = values(quorum.incoming);
+            if rule.holds(&seen) && !quorum.outgoing.is_empty() {
+                seen = values(quorum.outgoing);
+            }
+            let commits = rule.holds(&seen);
+            if first_difference.is_none() && commits != (index <= held && term == self.term) {
+                let question = RuleQuestion::Commit { index };
+                first_difference = Some(RuleDecision::new(question, commits, &seen));
+            }
+            if commits {
+                committed = index;
+                break;
+            }
+        }
+        Some((first_difference?, committed))
+    }
+
+    /// Commits as the rule says. A refusal is reported once for each entry.
+    pub(super) fn commit_by_rule(
+        &mut self,
+        now: Instant,
+        (decision, committed): (RuleDecision, Index),
+        out: &mut Output,
+    ) {
+        let (Role::Leader(leader), RuleQuestion::Commit { index }) =
+            (&mut self.role, decision.question)
+        else {
+            return;
+        };
+        if committed > self.commit || index > leader.withheld {
+            leader.withheld = leader.withheld.max(index);
+            out.report_decision(decision);
+        }
+        if committed > self.commit {
+            self.commit_as_leader(now, committed, out);
+        }
+    }
+}

@@ -1,0 +1,27 @@
+//! The table `[rules]`: a reader's expressions in place of Raft's rules.
+
+use super::described::{FieldError, Row};
+use super::model::Scenario;
+use flotilla_types::{RuleKind, Rules};
+
+impl Scenario {
+    pub(super) fn read_rules(&mut self, table: Row<'_>) -> Result<(), FieldError> {
+        table.check_names(RuleKind::ALL.iter().map(|kind| kind.name()))?;
+        let mut rules = Rules::NONE;
+        for kind in RuleKind::ALL {
+            let name = kind.name();
+            let text: String = table.field(name, Some(String::new()))?;
+            let wrong = |error| FieldError::new(name, format!("in the {name} rule, {error}"));
+            rules = rules.with(*kind, &text).map_err(wrong)?;
+        }
+        let mutants = self.mutants.with_rules(rules);
+        self.mutants = mutants.map_err(|error| FieldError::new("rules", error.to_string()))?;
+        Ok(())
+    }
+
+    /// The lines of the table. An expression has no character that TOML would escape.
+    pub(super) fn written_rules(&self) -> impl Iterator<Item = String> {
+        let rules = self.mutants.rules().iter();
+        rules.map(|rule| format!("{} = \"{rule}\"", rule.kind().name()))
+    }
+}

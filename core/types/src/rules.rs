@@ -1,0 +1,131 @@
+//! Rules of Raft that a reader has replaced by expressions.
+//!
+//! Like known bugs, they travel in [`Mutants`](crate::Mutants), and only in builds with the feature
+//! `mutants`. This file names the values that each rule sees; `expression.rs` reads and evaluates.
+
+mod expression;
+#[cfg(test)]
+mod tests;
+
+pub use expression::{Expression, ExpressionError};
+use serde::Serialize;
+
+/// A rule that can be replaced.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum RuleKind {
+    /// Whether a server grants a vote or a pre-vote.
+    Vote,
+    /// Whether a follower accepts an append or a heartbeat.
+    Append,
+    /// Whether a leader commits an entry. It commits the last one for which the rule is true.
+    Commit,
+}
+
+impl RuleKind {
+    pub const ALL: &[RuleKind] = &[RuleKind::Vote, RuleKind::Append, RuleKind::Commit];
+
+    /// Its key in the table `[rules]` of a scenario file.
+    #[must_use]
+    pub fn name(self) -> &'static str {
+        match self {
+            RuleKind::Vote => "vote",
+            RuleKind::Append => "append",
+            RuleKind::Commit => "commit",
+        }
+    }
+
+    #[must_use]
+    pub fn named(name: &str) -> Option<RuleKind> {
+        RuleKind::ALL
+            .iter()
+            .copied()
+            .find(|kind| kind.name() == name)
+    }
+
+    /// The name and the meaning of each value, in the order in which [`Expression::holds`] takes them.
+    #[must_use]
+    pub fn values(self) -> &'static [(&'static str, &'static str)] {
+        match self {
+            RuleKind::Vote => &[
+                ("candidate", "The server that asks"),
+                ("candidate_term", "The term of its election"),
+                ("candidate_last_term", "The term of its last entry"),
+                ("candidate_last_index", "The index of its last entry"),
+                ("voted_for", "My vote in this term, or none"),
+                ("my_term", "My term, already raised to a higher one"),
+                ("my_last_term", "The term of my last entry"),
+                ("my_last_index", "The index of my last entry"),
+            ],
+            RuleKind::Append => &[
+                ("leader_term", "The term of the sender"),
+                ("prev_index", "The index before the new entries"),
+                ("prev_term", "The sender's term at that index"),
+                ("my_term", "My term, already raised to a higher one"),
+                ("my_prev_term", "My term at that index, or none"),
+                ("my_last_index", "The index of my last entry"),
+                ("my_last_term", "The term of my last entry"),
+            ],
+            RuleKind::Commit => &[
+                ("index", "The index of the entry"),
+                ("entry_term", "Its term"),
+                ("copies", "How many voters have stored it, me included"),
+                ("servers", "How many voters there are"),
+                ("my_term", "The term that I lead"),
+                ("my_commit", "My commit index so far"),
+                ("my_last_index", "The index of my last entry"),
+            ],
+        }
+    }
+
+    /// Raft's own rule as an expression (Raft paper, figure 2).
+    #[must_use]
+    pub fn of_raft(self) -> &'static str {
+        match self {
+            RuleKind::Vote => {
+                "candidate_term >= my_term and (voted_for == none or voted_for == candidate) and \
+                 (candidate_last_term > my_last_term or (candidate_last_term == my_last_term and \
+                 candidate_last_index >= my_last_index))"
+            }
+            RuleKind::Append => "leader_term >= my_term and my_prev_term == prev_term",
+            RuleKind::Commit => "copies > servers / 2 and entry_term == my_term",
+        }
+    }
+}
+
+/// At most one expression for each rule. Raft decides where there is none.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub struct Rules([Option<Expression>; 3]);
+
+impl Rules {
+    pub const NONE: Rules = Rules([None; 3]);
+
+    /// Replaces one rule. A text without words gives it back to Raft.
+    ///
+    /// # Errors
+    /// What is wrong in the text, and at which column.
+    pub fn with(mut self, kind: RuleKind, text: &str) -> Result<Rules, ExpressionError> {
+        self.0[kind as usize] = match text.trim() {
+            "" => None,
+            _ => Some(Expression::parse(kind, text)?),
+        };
+        Ok(self)
+    }
+
+    #[must_use]
+    #[inline]
+    pub fn get(&self, kind: RuleKind) -> Option<&Expression> {
+        self.0[kind as usize].as_ref()
+    }
+
+    pub fn iter(&self) -> impl Iterator<Item = &Expression> {
+        self.0.iter().flatten()
+    }
+
+    #[must_use]
+    #[inline]
+    pub fn is_empty(&self) -> bool {
+        matches!(self.0, [None, None, None])
+    }
+}

@@ -1,0 +1,56 @@
+//! Rules that a reader writes, and what a test says about them.
+
+use super::border;
+use serde::Serialize;
+
+border! {
+    /// A rule that can be replaced.
+    pub struct RuleInfo {
+        /// Its key in `[rules]`: `vote`.
+        pub name: String,
+        /// Raft's own rule as an expression.
+        pub raft: String,
+        /// The name and the meaning of each value that it sees.
+        pub values: Vec<(String, String)>,
+        /// The most names, numbers and signs that it can have.
+        pub words: u32,
+    }
+
+    /// Why a text is no rule.
+    pub struct RuleError {
+        /// From 1, in characters.
+        pub column: u32,
+        pub message: String,
+    }
+
+    pub struct RuleReport {
+        /// If a run failed, up to that one.
+        pub runs: u64,
+        /// In how many the rule decided otherwise than Raft.
+        pub runs_that_differ: u64,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub failure: Option<RuleFailureView>,
+    }
+
+    /// The shortest run in which the rule fails.
+    pub struct RuleFailureView {
+        /// No check failed, but the cluster stopped committing.
+        pub blocks_progress: bool,
+        /// What went wrong, in sentences.
+        pub text: String,
+        pub toml: String,
+        pub step: u64,
+        pub time: u64,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub decision: Option<RuleDecisionView>,
+    }
+
+    /// Where the rule decided otherwise than Raft.
+    pub struct RuleDecisionView {
+        pub step: u64,
+        pub time: u64,
+        pub caption: String,
+        /// The name of each value that the rule saw, and the value.
+        pub values: Vec<(String, String)>,
+    }
+}
