@@ -57,6 +57,33 @@ impl ScenarioRun {
     }
 }
 
+/// Tests a reader's rule on random runs.
+#[wasm_bindgen]
+pub struct RuleSearch(view::RuleSearch);
+
+#[wasm_bindgen]
+impl RuleSearch {
+    #[wasm_bindgen(constructor)]
+    pub fn new(name: &str, text: &str, max_runs: u32) -> Result<RuleSearch, JsError> {
+        Ok(RuleSearch(view::RuleSearch::new(
+            name,
+            text,
+            max_runs.into(),
+        )?))
+    }
+
+    #[wasm_bindgen(js_name = runNext)]
+    pub fn run_next(&mut self) -> bool {
+        memory::make_room();
+        self.0.run_next()
+    }
+
+    #[wasm_bindgen(unchecked_return_type = "RuleReport")]
+    pub fn report(&self) -> Result<JsValue, JsError> {
+        to_js(&self.0.report())
+    }
+}
+
 /// Shrinks a failed run with at most `max_runs` attempts, and calls `report` after each.
 #[wasm_bindgen(unchecked_return_type = "ShrunkView")]
 pub fn shrink(

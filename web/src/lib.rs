@@ -15,6 +15,8 @@ mod memory;
 #[cfg(feature = "playground")]
 mod playground;
 #[cfg(feature = "playground")]
+mod rules;
+#[cfg(feature = "playground")]
 mod scenarios;
 
 #[cfg(feature = "playground")]

@@ -17,7 +17,7 @@ use wasm_bindgen::prelude::{JsError, JsValue, wasm_bindgen};
 const ACTION: &str = "export type Action = WorldAction | ({ client: ClientId } & Operation);";
 
 #[wasm_bindgen]
-pub struct Playground(Session);
+pub struct Playground(pub(crate) Session);
 
 /// The scenarios of the menu.
 #[wasm_bindgen(unchecked_return_type = "ScenarioInfo[]")]

@@ -55,6 +55,7 @@ const FUNCTIONS: Record<string, string> = {
   expectations: 'Checks and alerts',
   alerts: 'Checks and alerts',
   'turn off bug': 'Known bugs',
+  'test my rule': 'Write a rule',
   // Servers.
   n2: 'Select n2',
   'vote n2': 'Select n2',

@@ -87,7 +87,8 @@ const covered = $derived.by(() => {
     const top = brief ? lessonHeight : aboveLesson || (phone.current && asks) ? captionHeight : 0;
     return { left: 0, right: 0, top, bottom };
   }
-  const wide = panel.section !== undefined || ['branches', 'failure'].includes(panel.shown ?? '');
+  const wide =
+    panel.section !== undefined || ['branches', 'failure', 'rule'].includes(panel.shown ?? '');
   const left = (inLesson && !brief) || offersLesson;
   if (flat.current) return { left: left ? 308 : 0, right: open ? 308 : 0, top: 0, bottom: 0 };
   return {

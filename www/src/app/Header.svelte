@@ -25,6 +25,7 @@ const status = $derived.by(() => {
   if ((session.scenario?.mutants.length ?? 0) > 0 && !lessons.hidesBug) {
     return { says: 'Known bug is on', look: 'bad' };
   }
+  if (page.rules.anyInRun) return { says: 'Your rule is on', look: 'warn' };
   if (alerts > 0) return { says: formatCount(alerts, 'alert'), look: 'warn' };
   if (search.busy)
     return { says: `Searching (${formatCount(search.tally.runs, 'run')})`, look: 'soft' };

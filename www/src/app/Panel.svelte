@@ -35,7 +35,10 @@ $effect(() => {
   class:home={shown === 'home'}
   class:tall
   class:card={shown === 'card' && panel.section === undefined}
-  class:wide={panel.section !== undefined || shown === 'branches' || shown === 'failure'}
+  class:wide={panel.section !== undefined ||
+    shown === 'branches' ||
+    shown === 'failure' ||
+    shown === 'rule'}
   aria-label={shown === 'home' ? 'Home' : 'Panel'}
   tabindex="-1"
   data-panel={shown}

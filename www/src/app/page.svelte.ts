@@ -6,6 +6,7 @@ import type { NodeView } from '../core/core';
 import type { Point } from '../drawing/geometry';
 import { Lessons } from '../lessons/lessons.svelte';
 import { Offline } from '../offline/offline.svelte';
+import { OwnRules } from '../rules/rules.svelte';
 import { Focus } from '../session/focus.svelte';
 import { RecoverySteps } from '../session/recovery.svelte';
 import { SequenceDiagram } from '../session/sequence.svelte';
@@ -50,6 +51,7 @@ export class Page {
   readonly scenarios = new Scenarios(this.session, this.lessons);
   readonly panel = new Panel(this.session);
   readonly recovery = new RecoverySteps(this.session, this.panel);
+  readonly rules = new OwnRules(this.session);
   readonly views = new Views();
   readonly tool = new FaultTool(this.session, this.recovery);
   readonly zoom = new Zoom(this.session);

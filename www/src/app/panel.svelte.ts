@@ -17,6 +17,8 @@ export type PanelId =
   | 'share'
   | 'bugs'
   | 'failure'
+  /** The reader's own version of one of Raft's rules. */
+  | 'rule'
   /** For phones, which have no space for them below the cluster. */
   | 'logs'
   /** Lessons and scenarios. It takes the whole stage. */

@@ -19,6 +19,7 @@ import HardDrive from '@lucide/svelte/icons/hard-drive';
 import Keyboard from '@lucide/svelte/icons/keyboard';
 import ListIcon from '@lucide/svelte/icons/list';
 import Mail from '@lucide/svelte/icons/mail';
+import PencilLine from '@lucide/svelte/icons/pencil-line';
 import Play from '@lucide/svelte/icons/play';
 import Plug from '@lucide/svelte/icons/plug';
 import Plus from '@lucide/svelte/icons/plus';
@@ -447,6 +448,9 @@ export const COMMANDS: readonly Command[] = [
   panelCommand('bugs', 'Known bugs', Bug, {
     key: 'B',
     keywords: 'mutants break raft mistakes turn off',
+  }),
+  panelCommand('rule', 'Write a rule', PencilLine, {
+    keywords: 'test my own vote append commit expression',
   }),
   panelCommand('failure', 'Find a failure', Radar, {
     key: 'F',

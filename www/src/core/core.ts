@@ -10,6 +10,8 @@ import init, {
   mutants,
   Playground,
   requests,
+  ruleError,
+  ruleInfos,
   scenarios,
   scenarioText,
   withAction,
@@ -31,6 +33,8 @@ export const LIBRARY = {
   mutants,
   modes,
   coverage,
+  ruleInfos,
+  ruleError,
 };
 export type Library = typeof LIBRARY;
 

@@ -1,6 +1,7 @@
 /** Messages between the page and a worker of the failure search. A worker does a single task. */
 import type {
   FailureView,
+  RuleReport,
   ScenarioRunReport,
   SearchReport,
   ShrinkView,
@@ -18,12 +19,16 @@ export type Task =
   /** Takes the part of worker `index` out of `count`. */
   | ({ do: 'search'; index: number; count: number } & SearchOptions)
   | { do: 'shrink'; found: FailureView; maxRuns: number }
-  | { do: 'run'; toml: string };
+  | { do: 'run'; toml: string }
+  | { do: 'rule'; name: string; text: string; maxRuns: number };
 
 export type Report =
   | { searched: SearchReport }
   | { shrinking: ShrinkView }
   | { shrunk: ShrunkView }
   | { ran: ScenarioRunReport }
+  /** With `ran`, a run has failed, and only its shrinking is left. */
+  | { ruleRuns: number; ran: boolean }
+  | { ruleTested: RuleReport }
   /** The core panicked or refused the task. */
   | { error: string };

@@ -1,6 +1,6 @@
 /** Does one task of the failure search in a core of its own, until it is done or terminated. */
 import { guard, keepPanicMessages } from '../core/panic';
-import init, { FailureSearch, ScenarioRun, shrink } from '../wasm/flotilla_search.js';
+import init, { FailureSearch, RuleSearch, ScenarioRun, shrink } from '../wasm/flotilla_search.js';
 import type { Report, Task } from './protocol';
 
 /** Time between two reports, in milliseconds. */
@@ -45,6 +45,19 @@ function run({ toml }: Task & { do: 'run' }): void {
   }
 }
 
+function testRule({ name, text, maxRuns }: Task & { do: 'rule' }): void {
+  const ruleSearch = new RuleSearch(name, text, maxRuns);
+  let [ruleRuns, reportedAt] = [0, 0];
+  while (ruleSearch.runNext()) {
+    ruleRuns += 1;
+    if (performance.now() - reportedAt < REPORT_EVERY) continue;
+    reportedAt = performance.now();
+    send({ ruleRuns, ran: false });
+  }
+  send({ ruleRuns, ran: ruleRuns < maxRuns });
+  send({ ruleTested: ruleSearch.report() });
+}
+
 self.onmessage = async ({ data }: MessageEvent<Task>) => {
   try {
     keepPanicMessages();
@@ -52,6 +65,7 @@ self.onmessage = async ({ data }: MessageEvent<Task>) => {
     guard(() => {
       if (data.do === 'search') search(data);
       else if (data.do === 'shrink') shrinkFailure(data);
+      else if (data.do === 'rule') testRule(data);
       else run(data);
     });
   } catch (error) {

@@ -6,6 +6,7 @@ import { onMount } from 'svelte';
 import { getPage } from '../app/page.svelte';
 import { CLUSTER_SIZES } from '../commands/commands';
 import { GROUPS } from '../lessons/catalogue';
+import { RULES } from '../rules/texts';
 import Words from '../ui/Words.svelte';
 import Picture from './Picture.svelte';
 
@@ -173,6 +174,28 @@ const openedForScenarios = page.allScenarios;
         </div>
       {/each}
     {/if}
+  </section>
+
+  <section aria-label="Write a rule">
+    <header>
+      <h2>Write a rule</h2>
+      <span class="soft">and see where it fails</span>
+    </header>
+    <div class="cards rows">
+      {#each RULES as { name, title, about } (name)}
+        <button
+          class="card"
+          onclick={() => {
+            page.rules.shown = name;
+            panel.close();
+            panel.open('rule');
+          }}
+        >
+          <b>{title}</b>
+          <span class="about">{about}</span>
+        </button>
+      {/each}
+    </div>
   </section>
 </div>
 

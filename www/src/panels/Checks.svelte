@@ -16,7 +16,7 @@ import { formatCount, formatTime, sourceText } from '../drawing/words';
 import PanelBody from '../ui/PanelBody.svelte';
 import PanelHeader from '../ui/PanelHeader.svelte';
 
-const { session, lessons } = getPage();
+const { session, lessons, panel, rules } = getPage();
 
 const all = $derived(checkResults(session.catalogue.checks, session.rules, session.violations));
 const failed = $derived(all.filter((one) => isFailed(one.standing)));
@@ -55,6 +55,12 @@ let opened = $state<string>();
 {/snippet}
 
 {#snippet knownBugs()}
+  {#if rules.anyInRun}
+    <section class="note row" aria-label="Your rule">
+      <b class="grow">Your rule is on</b>
+      <button class="quiet" onclick={() => panel.open('rule')}>Show the rule</button>
+    </section>
+  {/if}
   {#if bugs.length > 0}
     <section class="note" aria-label="Known bug">
       <div class="row">

@@ -15,6 +15,7 @@ export const PANELS: Record<PanelId, () => Promise<{ default: Component }>> = {
   share: () => import('./Share.svelte'),
   bugs: () => import('./KnownBugs.svelte'),
   failure: () => import('./FindFailure.svelte'),
+  rule: () => import('../rules/WriteRule.svelte'),
   logs: () => import('./Logs.svelte'),
   home: () => import('../learn/Home.svelte'),
 };

@@ -474,6 +474,16 @@ export class Session {
     });
   }
 
+  /** The same with the reader's expression for a rule; an empty one restores Raft's. */
+  async setRule(name: string, text: string): Promise<void> {
+    const wanted = this.target ?? this.time;
+    await this.#runCommand("Can't use this rule", async () => {
+      await this.#showNewRun(await this.#engine.go({ servers: 0 }, 'setRule', name, text));
+      void this.goTo(wanted);
+      this.notice = `The scenario ran again with ${text === '' ? "Raft's" : 'your'} rule.`;
+    });
+  }
+
   /** `first` is the update at time 0. The run is shown once its servers have started. */
   async #showNewRun(first: Update, selected?: Selected): Promise<void> {
     this.run += 1;

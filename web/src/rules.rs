@@ -1,0 +1,29 @@
+//! Rules that a reader writes. Their test is in `failure_search.rs`.
+
+use crate::{Playground, to_js};
+use flotilla_core::view;
+use wasm_bindgen::prelude::{JsError, JsValue, wasm_bindgen};
+
+#[wasm_bindgen]
+impl Playground {
+    #[wasm_bindgen(js_name = setRule)]
+    pub fn set_rule(&mut self, name: &str, text: &str) -> Result<(), JsError> {
+        Ok(self.0.set_rule(name, text)?)
+    }
+
+    #[wasm_bindgen(unchecked_return_type = "string[]")]
+    pub fn rules(&self) -> Result<JsValue, JsError> {
+        to_js(&self.0.rules())
+    }
+}
+
+/// The rules that can be replaced.
+#[wasm_bindgen(js_name = ruleInfos, unchecked_return_type = "RuleInfo[]")]
+pub fn rule_infos() -> Result<JsValue, JsError> {
+    to_js(&view::rule_infos())
+}
+
+#[wasm_bindgen(js_name = ruleError, unchecked_return_type = "RuleError | null")]
+pub fn rule_error(name: &str, text: &str) -> Result<JsValue, JsError> {
+    to_js(&view::rule_error(name, text)?)
+}

@@ -1,0 +1,123 @@
+/** The rules that the reader writes, those of the open run, and the test of one. */
+import { untrack } from 'svelte';
+import type { RuleFailureView, RuleReport } from '../core/core';
+import type { Report } from '../failure-search/protocol';
+import { Workers } from '../failure-search/workers';
+import type { Session } from '../session/session.svelte';
+import { RULES, type RuleName } from './texts';
+
+export const TEST_RUNS = 1_000;
+
+type Texts = Record<RuleName, string>;
+const NONE: Texts = { vote: '', append: '', commit: '' };
+
+interface Test {
+  name: RuleName;
+  text: string;
+  /** So far. */
+  runs: number;
+  /** All runs are done, and the core shrinks a failure, if there is one. */
+  ran?: boolean;
+  report?: RuleReport;
+  error?: string;
+}
+
+/** The core writes a rule with its own spacing. */
+export const isSameRule = (one: string, other: string): boolean =>
+  one.replace(/\s/g, '') === other.replace(/\s/g, '');
+
+export class OwnRules {
+  shown: RuleName = $state('vote');
+  /** What the fields hold. */
+  drafts: Texts = $state({ ...NONE });
+  /** Empty where Raft decides. */
+  inRun: Texts = $state.raw(NONE);
+  readonly anyInRun = $derived(Object.values(this.inRun).some((text) => text !== ''));
+  /** The latest one. It goes on while the panel is closed. */
+  test: Test | undefined = $state.raw();
+  readonly busy = $derived(
+    this.test !== undefined && this.test.report === undefined && this.test.error === undefined,
+  );
+  /** The run that was open before a failure, and the number under which the failure was opened. */
+  #before: { name: string; toml: string; opened: number } | undefined = $state.raw();
+
+  readonly #session: Session;
+  readonly #workers = new Workers((report) => this.#onReport(report));
+
+  constructor(session: Session) {
+    this.#session = session;
+    $effect(() => {
+      void session.scenario;
+      untrack(() => {
+        // Most runs have no rules, and need not wait for an answer of the core.
+        if (!session.toml().includes('[rules]')) this.inRun = NONE;
+        else void session.ask('rules').then((texts) => this.#adopt(texts));
+      });
+    });
+  }
+
+  /** The name of the run that an opened failure has replaced. */
+  get replaced(): string | undefined {
+    return this.#before?.opened === this.#session.opened ? this.#before.name : undefined;
+  }
+
+  /** A rule that comes with a run fills its field. */
+  #adopt(texts: readonly string[]): void {
+    const inRun = { ...NONE };
+    RULES.forEach(({ name }, place) => {
+      const text = texts[place] ?? '';
+      inRun[name] = text;
+      if (text === '' || text === this.inRun[name] || isSameRule(text, this.drafts[name])) return;
+      // A failure opens with the rule that was tested, which the reader may have edited since.
+      if (this.test?.name === name && isSameRule(text, this.test.text)) return;
+      this.drafts[name] = text;
+      this.shown = name;
+    });
+    this.inRun = inRun;
+  }
+
+  start(): void {
+    this.stop();
+    const [name, text] = [this.shown, this.drafts[this.shown]];
+    this.test = { name, text, runs: 0 };
+    this.#workers.start({ do: 'rule', name, text, maxRuns: TEST_RUNS });
+  }
+
+  stop(): void {
+    this.#workers.stop();
+    this.test = undefined;
+  }
+
+  #onReport(report: Report): void {
+    const { test } = this;
+    if (test === undefined) return;
+    if ('ruleRuns' in report) {
+      this.test = { ...test, runs: report.ruleRuns, ran: report.ran };
+      return;
+    }
+    this.#workers.stop();
+    if ('error' in report) this.test = { ...test, error: report.error };
+    if (!('ruleTested' in report)) return;
+    this.test = { ...test, report: report.ruleTested };
+    const { failure } = report.ruleTested;
+    if (failure) void this.show(failure, failure.decision ?? failure);
+  }
+
+  /** Opens the run of a failure at one of its steps. */
+  async show(failure: RuleFailureView, at: { time: number; step: number }): Promise<void> {
+    const session = this.#session;
+    const open = { name: session.scenario?.name ?? '', toml: session.toml() };
+    const before = this.replaced === undefined ? open : this.#before;
+    const opened = session.opened + 1;
+    const done = await session.open(failure.toml, { time: at.time, step: at.step });
+    if (done) this.#before = before && { ...before, opened };
+  }
+
+  /** Runs the reader's own scenario with the rule in the field, even if a failure has replaced it. */
+  async use(): Promise<void> {
+    const [name, text] = [this.shown, this.drafts[this.shown]];
+    const before = this.replaced === undefined ? undefined : this.#before;
+    if (before && !(await this.#session.open(before.toml))) return;
+    await this.#session.setRule(name, text);
+  }
+}
