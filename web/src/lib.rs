@@ -17,6 +17,8 @@ mod memory;
 #[cfg(feature = "playground")]
 mod playground;
 #[cfg(feature = "playground")]
+mod rules;
+#[cfg(feature = "playground")]
 mod scenarios;
 
 #[cfg(feature = "playground")]

@@ -7,6 +7,7 @@ import type { Point } from '../drawing/geometry';
 import { Exercises } from '../exercises/exercises.svelte';
 import { Lessons } from '../lessons/lessons.svelte';
 import { Offline } from '../offline/offline.svelte';
+import { OwnRules } from '../rules/rules.svelte';
 import { Focus } from '../session/focus.svelte';
 import { RecoverySteps } from '../session/recovery.svelte';
 import { SequenceDiagram } from '../session/sequence.svelte';
@@ -52,6 +53,7 @@ export class Page {
   readonly panel = new Panel(this.session);
   readonly exercises = new Exercises(this);
   readonly recovery = new RecoverySteps(this.session, this.panel);
+  readonly rules = new OwnRules(this.session);
   readonly views = new Views();
   readonly tool = new FaultTool(this.session, this.recovery);
   readonly zoom = new Zoom(this.session);

@@ -14,6 +14,7 @@ mod exercise;
 mod model;
 mod operation;
 mod parse;
+mod rules;
 mod syntax;
 mod tables;
 #[cfg(test)]

@@ -69,6 +69,8 @@ impl Scenario {
             };
             let read = if name == "expect" {
                 Expect::read_fields(Row::table(table)).map(|expect| scenario.expect = expect)
+            } else if name == "rules" {
+                scenario.read_rules(Row::table(table))
             } else {
                 let settings = scenario.table_mut(name);
                 settings.map_or(Ok(()), |settings| read_settings(settings, table))
@@ -83,7 +85,8 @@ impl Scenario {
 
     fn read_outside(file: Row<'_>) -> Result<Scenario, FieldError> {
         let tables = Scenario::new("", 0, 1).tables().map(|(name, _)| name);
-        file.check_names(OUTSIDE.into_iter().chain(tables).chain(exercise::TABLES))?;
+        let known = OUTSIDE.into_iter().chain(tables).chain(["rules"]);
+        file.check_names(known.chain(exercise::TABLES))?;
         let is_table = |name: &&str| {
             file.fields
                 .get(*name)
@@ -91,7 +94,7 @@ impl Scenario {
         };
         if let Some(name) = tables
             .iter()
-            .chain(&["expect"])
+            .chain(&["expect", "rules"])
             .find(|name| !is_table(name))
         {
             return Err(FieldError::new(
