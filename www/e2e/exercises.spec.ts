@@ -132,3 +132,23 @@ test('Home opens each exercise, and a hidden bug is not named', async ({ page })
   await button(page, 'Check failed').click();
   await expect(panel(page)).not.toContainText('Known bug');
 });
+
+test('a student tests the given rule, sees it fail, and hands in another', async ({ page }) => {
+  await open(page, '?exercise=repair-the-vote');
+  await button(page, 'Write the rule').click();
+  await expect(button(page, 'Test my rule')).toBeVisible();
+  await expect(page.getByText("Show Raft's rule")).toBeHidden();
+  await button(page, 'Test my rule').click();
+  await expect(title(page)).toHaveText('Your rule fails', { timeout: 60_000 });
+  await panel(page).getByRole('textbox').fill('candidate_term > 0');
+  await button(page, 'Task').click();
+  await expect(title(page)).toHaveText('Repair the vote rule');
+  await expect(task(page)).toContainText('candidate_term > 0');
+  await button(page, 'Write the rule').click();
+  await panel(page).getByRole('textbox').fill('candidate_term > 1');
+  await button(page, 'Task').click();
+  await page.getByLabel('Your name').fill('Ben');
+  const answer = await saved(page, 'Save answer');
+  expect(answer).toContain('vote = "candidate_term > 1"');
+  expect(answer).toContain('student = "Ben"');
+});

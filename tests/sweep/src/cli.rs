@@ -63,6 +63,9 @@ pub struct GradeArgs {
     /// A run that takes more steps misses the goals
     #[arg(long, value_name = "N", default_value_t = 200_000)]
     pub max_steps: u64,
+    /// How many random runs a student's rule has to survive
+    #[arg(long, value_name = "N", default_value_t = 1_000, value_parser = clap::value_parser!(u64).range(1..))]
+    pub rule_runs: u64,
 }
 
 #[derive(Debug, Args)]

@@ -60,8 +60,8 @@ const status = $derived.by(() => {
       <ChevronDown />
     </button>
   </h1>
-  {#if session.exercise}
-    <button class="quiet" aria-label="Task" onclick={() => panel.toggle('task')}>
+  {#if page.exercises.hasTask}
+    <button class="quiet" aria-label="Task" onclick={() => page.exercises.toggleTask()}>
       <ClipboardList />
       <span class="label">Task</span>
     </button>

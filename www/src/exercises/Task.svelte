@@ -11,6 +11,7 @@ import Prose from '../ui/Prose.svelte';
 import Option from './Option.svelte';
 import Outcome from './Outcome.svelte';
 import Questions from './Questions.svelte';
+import RuleTask from './RuleTask.svelte';
 import { verbList } from './verbs';
 
 /** An exercise as a student sees it: the task, the questions, the goals, and the file to hand in. */
@@ -53,6 +54,7 @@ async function handIn(event: SubmitEvent): Promise<void> {
   event.preventDefault();
   const name = stem(`${scenarios.stem} ${student.normalize('NFD').replace(/\p{M}/gu, '')}`);
   await exercises.answer({ student: student.trim() });
+  if (!(await exercises.useRule())) return;
   try {
     saveToml(name, await session.finalToml());
     saved = `Saved ${name}.toml. Send this file to your teacher.`;
@@ -99,6 +101,9 @@ async function handIn(event: SubmitEvent): Promise<void> {
               <p class="soft small">To try again, go to an earlier moment and act there.</p>
             {/if}
           </section>
+        {/if}
+        {#if exercises.rule}
+          <RuleTask name={exercises.rule} />
         {/if}
         {#if bugs.length > 0}
           <fieldset>
@@ -155,7 +160,9 @@ async function handIn(event: SubmitEvent): Promise<void> {
     {#if session.heldAt !== undefined}
       <button class="solid" form="questions">Confirm answers</button>
     {:else}
-      {#if atEnd}
+      {#if exercises.rule && goals.length === 0}
+        <button class="solid" onclick={() => exercises.writeRule()}>Write the rule</button>
+      {:else if atEnd}
         <button class="quiet" onclick={() => session.goTo(exercise.start)}>
           Back to the start
         </button>

@@ -3,6 +3,8 @@ import { untrack } from 'svelte';
 import { SvelteMap } from 'svelte/reactivity';
 import type { Page } from '../app/page.svelte';
 import type { StudentAnswer } from '../core/core';
+import { isSameRule } from '../rules/rules.svelte';
+import { RULES, type RuleName } from '../rules/texts';
 import { EXERCISES } from './catalogue';
 
 const FILES = import.meta.glob<string>('./files/*.toml', { query: '?raw', import: 'default' });
@@ -18,6 +20,8 @@ export class Exercises {
   /** Answers that are not confirmed yet, by the place of their question. They outlast the panel. */
   readonly chosen = new SvelteMap<number, string>();
   readonly #page: Page;
+  /** Of the last exercise: its name, and the rule that it asks for. */
+  #last: { name: string; rule: RuleName | undefined } | undefined = $state.raw();
 
   constructor(page: Page) {
     this.#page = page;
@@ -28,14 +32,60 @@ export class Exercises {
     const { session, panel } = this.#page;
     const openedWith = $derived(session.exercise && session.opened);
     $effect(() => {
-      void openedWith;
-      untrack(() => this.chosen.clear());
+      if (openedWith !== undefined) untrack(() => this.#begin());
     });
     $effect(() => {
       void session.timesHeld;
       if (openedWith !== undefined) untrack(() => this.#showTask());
       else untrack(() => panel.drop('task'));
     });
+  }
+
+  #begin(): void {
+    const { exercise, scenario } = this.#page.session;
+    const rule = RULES.find(({ name }) => name === exercise?.file.exercise.rule)?.name;
+    this.#last = { name: scenario?.name ?? '', rule };
+    this.chosen.clear();
+  }
+
+  /** An exercise is open, or the run in which its rule failed has replaced it for a while. */
+  get hasTask(): boolean {
+    const { session, rules } = this.#page;
+    return (
+      session.exercise !== undefined ||
+      (this.#last !== undefined && rules.replaced === this.#last.name)
+    );
+  }
+
+  /** The rule that the exercise asks for. */
+  get rule(): RuleName | undefined {
+    return this.hasTask ? this.#last?.rule : undefined;
+  }
+
+  async toggleTask(): Promise<void> {
+    const { session, panel, rules } = this.#page;
+    if (session.exercise !== undefined) return panel.toggle('task');
+    rules.shown = this.rule ?? rules.shown;
+    const [name, text] = [rules.shown, rules.drafts[rules.shown]];
+    await rules.use();
+    // The exercise has opened with the rule that it had before the test, which filled the field.
+    rules.drafts[name] = text;
+  }
+
+  writeRule(): void {
+    const { rules, panel } = this.#page;
+    rules.shown = this.rule ?? rules.shown;
+    panel.open('rule');
+  }
+
+  /** Puts the rule of the field into the run. Returns false if it is no rule; the page then says why. */
+  async useRule(): Promise<boolean> {
+    const { session, rules } = this.#page;
+    const { rule } = this;
+    if (rule === undefined || isSameRule(rules.drafts[rule], rules.inRun[rule])) return true;
+    session.problem = undefined;
+    await session.setRule(rule, rules.drafts[rule]);
+    return session.problem === undefined;
   }
 
   #showTask(): void {

@@ -9,7 +9,7 @@ import { isSameRule } from './rules.svelte';
 import { RULES } from './texts';
 
 /** The reader replaces one of Raft's rules by an expression, and tests it. */
-const { session, rules } = getPage();
+const { session, rules, exercises } = getPage();
 /** An unfinished rule is no mistake, so its error waits for a pause in typing. In milliseconds. */
 const ERROR_AFTER = 900;
 /** Far more than the longest rule needs. */
@@ -153,7 +153,7 @@ function onkeydown(event: KeyboardEvent): void {
       Division drops the remainder, and <code>none</code> is 0.
     </p>
     {#key info.name}
-      <details>
+      <details hidden={exercises.rule === info.name}>
         <summary class="small soft">Show Raft's rule</summary>
         <pre>{info.raft}</pre>
       </details>

@@ -11,15 +11,13 @@ use super::syntax::SyntaxError;
 use super::validate::{check_text, check_totals};
 use super::value::{self, Table, Value};
 use core::fmt::Write;
-use flotilla_types::{ConfigError, Duration, Instant, Mutant, check_range, nearest};
+use flotilla_types::{ConfigError, Duration, Instant, Mutant, RuleKind, check_range, nearest};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
 /// The tables of a file that belong to its exercise.
 pub(super) const TABLES: [&str; 3] = ["exercise", "questions", "answer"];
 /// The most questions of an exercise, and choices of a question.
 const MAX_QUESTIONS: usize = 20;
-/// The keys of `[rules]`.
-const RULES: [&str; 3] = ["vote", "append", "commit"];
 
 described! {
     /// What a student has to do.
@@ -246,11 +244,17 @@ impl Task {
             return Err(ConfigError::unread("bugs", &self.bugs.join(", "), accepted));
         }
         match &self.rule {
-            Some(rule) if !RULES.contains(&rule.as_str()) => {
+            Some(rule) if RuleKind::named(rule).is_none() => {
                 Err(ConfigError::unread("rule", rule, "vote, append or commit"))
             }
             _ => Ok(()),
         }
+    }
+
+    /// The rule that a student has to write.
+    #[must_use]
+    pub fn rule_kind(&self) -> Option<RuleKind> {
+        RuleKind::named(self.rule.as_ref()?)
     }
 
     /// The bug that a student has to name.

@@ -74,6 +74,7 @@ impl Session {
     /// # Errors
     /// The name is unknown, or the text is no expression. The run then stays as it is.
     pub fn set_rule(&mut self, name: &str, text: &str) -> Result<(), ConfigError> {
+        self.check_own_rule(name)?;
         let mut scenario = Scenario::clone(self.timeline.world().scenario());
         scenario.mutants = crate::rules::with_rule(scenario.mutants, name, text)?;
         self.restart(scenario);

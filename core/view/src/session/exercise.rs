@@ -133,6 +133,14 @@ impl Session {
         }
     }
 
+    /// Refuses to change another rule than the one that the exercise asks for.
+    pub(super) fn check_own_rule(&self, name: &str) -> Result<(), ConfigError> {
+        match &self.exercise {
+            Some(open) if open.file.exercise.rule.as_deref() == Some(name) => Ok(()),
+            _ => self.check_not_fixed("the rule"),
+        }
+    }
+
     pub(super) fn check_allowed(&self, at: Instant, action: &Action) -> Result<(), ConfigError> {
         let open = self.exercise.as_ref();
         open.map_or(Ok(()), |open| open.file.exercise.check_action(at, action))

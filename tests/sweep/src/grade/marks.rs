@@ -4,8 +4,9 @@ use super::folder::File;
 use crate::cli::GradeArgs;
 use crate::file;
 use anyhow::{Context, Result, anyhow, bail, ensure};
-use flotilla_core::check::Checker;
+use flotilla_core::check::{Checker, RuleFailure, RuleVerdict, test_rules};
 use flotilla_core::sim::{Exercise, Observer, Scenario, World, bounds, own_actions};
+use flotilla_core::types::{Mutants, RuleKind, Rules};
 use flotilla_core::view::goals;
 use std::fs;
 use std::panic::{self, AssertUnwindSafe};
@@ -23,6 +24,7 @@ pub enum Part {
     /// All goals together, because some are met without doing anything.
     Goals,
     Bug,
+    Rule(RuleKind),
 }
 
 pub struct Teacher {
@@ -30,6 +32,7 @@ pub struct Teacher {
     pub exercise: Exercise,
     pub parts: Vec<Part>,
     max_steps: u64,
+    rule_runs: u64,
 }
 
 #[derive(Default)]
@@ -57,11 +60,13 @@ impl Teacher {
             parts.push(Part::Goals);
         }
         parts.extend((!task.bugs.is_empty()).then_some(Part::Bug));
+        parts.extend(task.rule_kind().map(Part::Rule));
         let teacher = Teacher {
             scenario,
             exercise,
             parts,
             max_steps: args.max_steps,
+            rule_runs: args.rule_runs,
         };
         // Otherwise every student would fail for the teacher's reason.
         teacher.run(teacher.scenario.clone())?;
@@ -112,6 +117,7 @@ impl Teacher {
                 given == self.exercise.questions[place].right.as_ref()
             }
             Part::Goals => passes(self.check_goals(&theirs), &mut row.notes),
+            Part::Rule(kind) => passes(self.check_rule(kind, &theirs), &mut row.notes),
             Part::Bug => {
                 let named = match answer.bug.as_str() {
                     "" => Err(anyhow!("names no bug")),
@@ -144,7 +150,12 @@ impl Teacher {
         let changed = [
             ("seed", theirs.seed != ours.seed),
             ("settings", settings(theirs) != settings(ours)),
-            ("known bugs", theirs.mutants != ours.mutants),
+            ("known bugs", !theirs.mutants.iter().eq(ours.mutants.iter())),
+            (
+                "rules",
+                self.with_their_rule(theirs)
+                    .is_ok_and(|used| used.rules() != theirs.mutants.rules()),
+            ),
             ("goals", theirs.expect != ours.expect),
             ("given actions", kept < ours.actions.len()),
         ];
@@ -155,7 +166,8 @@ impl Teacher {
 
     fn check_goals(&self, theirs: &Scenario) -> Result<()> {
         let task = &self.exercise.exercise;
-        let replay = task.replay(&self.scenario, &theirs.actions)?;
+        let mut replay = task.replay(&self.scenario, &theirs.actions)?;
+        replay.mutants = self.with_their_rule(theirs)?;
         let own = replay.actions.len() - self.scenario.actions.len();
         let (world, checker) = self.run(replay)?;
         let goals = goals(task, own, &world, &checker);
@@ -164,6 +176,34 @@ impl Teacher {
         let missed: Vec<String> = missed.collect();
         ensure!(missed.is_empty(), "not met: {}", missed.join(", "));
         Ok(())
+    }
+
+    /// The teacher's known bugs and rules, but for the rule that the student has to write.
+    fn with_their_rule(&self, theirs: &Scenario) -> Result<Mutants> {
+        let ours = self.scenario.mutants;
+        let Some(kind) = self.exercise.exercise.rule_kind() else {
+            return Ok(ours);
+        };
+        Ok(ours.with_rules(ours.rules().with(kind, &rule_text(theirs, kind))?)?)
+    }
+
+    /// As in the page, Raft decides the other rules.
+    fn check_rule(&self, kind: RuleKind, theirs: &Scenario) -> Result<()> {
+        let text = rule_text(theirs, kind);
+        // Raft's own would decide, and pass.
+        ensure!(!text.is_empty(), "has no {} rule", kind.name());
+        let mut scenario = self.scenario.clone();
+        scenario.mutants = Mutants::default().with_rules(Rules::NONE.with(kind, &text)?)?;
+        match test_rules(&scenario, self.rule_runs) {
+            RuleVerdict::Survived { .. } => Ok(()),
+            RuleVerdict::BlocksProgress { .. } => bail!("the rule blocks progress"),
+            RuleVerdict::Refuted { runs, example } => match example.failure {
+                RuleFailure::CheckFailed(seen) => {
+                    bail!("{} fails in run {runs}", seen.check.name())
+                }
+                _ => bail!("the rule demands what no server can do in run {runs}"),
+            },
+        }
     }
 
     fn run(&self, scenario: Scenario) -> Result<(World, Checker)> {
@@ -189,6 +229,12 @@ fn parse(text: &str) -> Result<(Scenario, Exercise)> {
     let exercise = Exercise::parse(text, &scenario).map_err(plain)?;
     let exercise = exercise.context("it is a scenario without `[exercise]`")?;
     Ok((scenario, exercise))
+}
+
+/// Empty where Raft decides.
+fn rule_text(scenario: &Scenario, kind: RuleKind) -> String {
+    let rule = scenario.mutants.rules().get(kind);
+    rule.map(ToString::to_string).unwrap_or_default()
 }
 
 fn passes(result: Result<()>, notes: &mut Vec<String>) -> bool {

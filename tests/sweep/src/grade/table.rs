@@ -12,6 +12,7 @@ fn title(part: &Part) -> String {
         Part::Question(place) => format!("question {}", place + 1),
         Part::Goals => "goals".into(),
         Part::Bug => "bug".into(),
+        Part::Rule(kind) => format!("{} rule", kind.name()),
     }
 }
 

@@ -51,7 +51,7 @@ fn each_exercise_has_a_solution_that_passes_and_an_answer_that_fails() {
     let mut tables = String::new();
     for file in &files {
         let id = file.file_stem().expect("a name").to_string_lossy();
-        let (code, text) = grade(file, &answers(&id), &[]);
+        let (code, text) = grade(file, &answers(&id), &["--rule-runs=40"]);
         let fails = |name: &str| {
             let row = text.lines().find(|line| line.starts_with(name));
             row.unwrap_or_else(|| panic!("{text}")).contains("  fail  ")
@@ -99,6 +99,23 @@ fn a_student_changes_nothing_but_the_answer() {
     let folder = folder_of(&files.iter().zip(&names).map(named).collect::<Vec<_>>());
     let (code, text) = grade(&exercise("stale-read"), folder.path(), &[]);
     assert_eq!(code, Some(0), "{text}");
+    expect![[r#""#]].assert_eq(&text);
+}
+
+#[test]
+fn the_given_rule_a_missing_one_and_one_that_never_votes_fail() {
+    let given = fs::read_to_string(exercise("repair-the-vote")).expect("it exists");
+    let with = |rules: &str| given.replace("vote = ", &format!("{rules} # "));
+    let folder = folder_of(&[
+        ("given.toml", given.clone()),
+        ("missing.toml", with("commit = \"true\"")),
+        ("never.toml", with("vote = \"false\"")),
+    ]);
+    let (_, text) = grade(
+        &exercise("repair-the-vote"),
+        folder.path(),
+        &["--rule-runs=40"],
+    );
     expect![[r#""#]].assert_eq(&text);
 }
 

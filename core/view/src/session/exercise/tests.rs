@@ -79,6 +79,7 @@ fn a_student_changes_only_what_the_exercise_allows() {
         session.configure(&[change]).err(),
         session.set_mutants(&[]).err(),
         session.trust_snapshots(true).err(),
+        session.set_rule("vote", "true").err(),
     ];
     let errors = errors.map(|error| error.expect("refused").to_string() + "\n");
     expect_test::expect![[r#""#]].assert_eq(&errors.concat());
