@@ -30,7 +30,8 @@ export class Exercises {
   /** Shows the task when an exercise opens, and when its questions hold the run. Call it once. */
   follow(): void {
     const { session, panel } = this.#page;
-    const openedWith = $derived(session.exercise && session.opened);
+    // `opened` counts a run before it is shown, while the exercise is still that of the run before.
+    const openedWith = $derived(session.exercise && untrack(() => session.opened));
     $effect(() => {
       if (openedWith !== undefined) untrack(() => this.#begin());
     });

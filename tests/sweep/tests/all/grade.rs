@@ -60,7 +60,48 @@ fn each_exercise_has_a_solution_that_passes_and_an_answer_that_fails() {
         assert_eq!(results, (Some(0), false, true), "{text}");
         tables += &format!("{text}\n");
     }
-    expect![[r#""#]].assert_eq(&tables);
+    expect![[r#"
+        Name the bug
+
+        file        student  goals  bug   points  notes
+        right.toml  Ada      pass   pass  2 of 2
+        wrong.toml  Ben      fail   fail  0 of 2  not met: a check fails (found: all pass); names the bug votes-twice
+
+        Graded: 2 of 2. With all points: 1.
+
+        Predict a partition
+
+        file        student  question 1  question 2  question 3  points  notes
+        right.toml  Ada      pass        pass        pass        3 of 3
+        wrong.toml  Ben      fail        fail        pass        1 of 3
+
+        Graded: 2 of 2. With all points: 1.
+
+        Reorder two writes
+
+        file        student  question 1  goals  points  notes
+        right.toml  Ada      pass        pass   2 of 2
+        wrong.toml  Ben      fail        fail   0 of 2  not met: color = red on every running member (found: n1: blue, n2: blue, n3: blue)
+
+        Graded: 2 of 2. With all points: 1.
+
+        Repair the vote rule
+
+        file        student  vote rule  points  notes
+        right.toml  Ada      pass       1 of 1
+        wrong.toml  Ben      fail       0 of 1  Leader Completeness fails in run 28
+
+        Graded: 2 of 2. With all points: 1.
+
+        Cause a stale read
+
+        file        student  question 1  goals  points  notes
+        right.toml  Ada      pass        pass   2 of 2
+        wrong.toml  Ben      fail        fail   0 of 2  not met: the same cache on every member (found: different, or not all members run)
+
+        Graded: 2 of 2. With all points: 1.
+
+    "#]].assert_eq(&tables);
 }
 
 #[test]
@@ -99,7 +140,21 @@ fn a_student_changes_nothing_but_the_answer() {
     let folder = folder_of(&files.iter().zip(&names).map(named).collect::<Vec<_>>());
     let (code, text) = grade(&exercise("stale-read"), folder.path(), &[]);
     assert_eq!(code, Some(0), "{text}");
-    expect![[r#""#]].assert_eq(&text);
+    expect![[r#"
+        Cause a stale read
+
+        file          student  question 1  goals  points  notes
+        allow.toml    allow    pass        fail   1 of 2  the action is crash, but must be one that this exercise allows: isolate, partition, cut, mend, heal
+        early.toml    early    pass        fail   1 of 2  the time of the action is 0ms, but must be 900ms or later, where this exercise starts
+        end.toml      end      pass        pass   2 of 2  changes ignored: settings
+        goals.toml    goals    fail        fail   0 of 2  changes ignored: goals; not met: the same cache on every member (found: different, or not all members run)
+        limit.toml    limit    pass        fail   1 of 2  not met: at most 4 actions added (found: 5)
+        nodes.toml    nodes    pass        fail   1 of 2  changes ignored: settings; node is 5, but must be a server, 1 to 3
+        removed.toml  removed  fail        fail   0 of 2  changes ignored: given actions; not met: 1 reads that found nothing (found: 0)
+        seed.toml     seed     pass        pass   2 of 2  changes ignored: seed, known bugs
+
+        Graded: 8 of 8. With all points: 2.
+    "#]].assert_eq(&text);
 }
 
 #[test]
@@ -116,7 +171,17 @@ fn the_given_rule_a_missing_one_and_one_that_never_votes_fail() {
         folder.path(),
         &["--rule-runs=40"],
     );
-    expect![[r#""#]].assert_eq(&text);
+    expect![[r#"
+        Repair the vote rule
+
+        file          student  vote rule  points  notes
+        given.toml             fail       0 of 1  Leader Completeness fails in run 1
+        missing.toml           fail       0 of 1  changes ignored: rules; has no vote rule
+        never.toml             fail       0 of 1  the rule blocks progress
+
+        Graded: 3 of 3. With all points: 0.
+    "#]]
+    .assert_eq(&text);
 }
 
 #[test]
@@ -156,7 +221,22 @@ fn files_are_read_as_people_save_them() {
     ]);
     let (code, text) = grade(&exercise("stale-read"), folder.path(), &[]);
     assert_eq!(code, Some(1), "{text}");
-    expect![[r#""#]].assert_eq(&text);
+    expect![[r#"
+        Cause a stale read
+
+        file                                 student  question 1  goals  points  notes
+        Ada_17_assignsubmission/answer.TOML  Ada      pass        pass   2 of 2  3 files have this name
+        cut-off.toml                                  -           -      -       not graded: can't read the scenario: line 40, column 18: unclosed array, expected `]`
+        empty.toml                                    -           -      -       not graded: it is empty
+        huge.toml                                     -           -      -       not graded: it has 2097152 bytes, but a scenario has at most 262144
+        latin-1.toml                                  -           -      -       not graded: line 1 is not in UTF-8: unpack the file, or save it in this encoding
+        notepad.toml.txt                     Ada      pass        pass   2 of 2  3 files have this name
+        other.toml                           Ada      -           -      -       not graded: it answers another exercise, "Name the bug"; 3 files have this name
+        unanswered.toml                               fail        fail   0 of 2  no answer to question 1; not met: 1 reads that found nothing (found: 0)
+
+        Graded: 3 of 8. With all points: 2.
+        Skipped, not a .toml file: report.pdf
+    "#]].assert_eq(&text);
 }
 
 #[test]
@@ -175,7 +255,12 @@ fn a_students_text_stays_text() {
     assert!(!text.contains(['\u{1b}', '\r', '\u{202e}']), "{text:?}");
     let csv = fs::read_to_string(csv).expect("it is written");
     let csv = csv.strip_prefix('\u{feff}').expect("a mark for Excel");
-    expect![[r#""#]].assert_eq(&csv.replace("\r\n", "\n"));
+    expect![[r#"
+        file,student,points,of,question 1,question 2,question 3,answer 1,answer 2,answer 3,notes
+        "'=a.toml","'=HYPERLINK(""x"", ""y"")",3,3,1,1,1,"It stores it, but never commits it","Only one of n3, n4 and n5","Blue: c1 sends the write again",""
+        "b.toml","'007",3,3,1,1,1,"It stores it, but never commits it","Only one of n3, n4 and n5","Blue: c1 sends the write again",""
+        "c.toml","Zoë [2J  b.toml, ;' @SUM(1)",3,3,1,1,1,"It stores it, but never commits it","Only one of n3, n4 and n5","Blue: c1 sends the write again",""
+    "#]].assert_eq(&csv.replace("\r\n", "\n"));
 }
 
 #[test]

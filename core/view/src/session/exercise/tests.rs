@@ -82,7 +82,17 @@ fn a_student_changes_only_what_the_exercise_allows() {
         session.set_rule("vote", "true").err(),
     ];
     let errors = errors.map(|error| error.expect("refused").to_string() + "\n");
-    expect_test::expect![[r#""#]].assert_eq(&errors.concat());
+    expect_test::expect![[r#"
+        the action is heal, but must be one that this exercise allows: crash
+        the time of the action is 500ms, but must be 1s or later, where this exercise starts
+        the action is part of this exercise, but must be one that you added
+        the action is part of this exercise, but must be one that you added
+        the seed is fixed by this exercise, but must be changed in another scenario, such as a new cluster
+        the setting is fixed by this exercise, but must be changed in another scenario, such as a new cluster
+        the choice of known bugs is fixed by this exercise, but must be changed in another scenario, such as a new cluster
+        the choice of known bugs is fixed by this exercise, but must be changed in another scenario, such as a new cluster
+        the rule is fixed by this exercise, but must be changed in another scenario, such as a new cluster
+    "#]].assert_eq(&errors.concat());
     assert_eq!(session.toml(), before);
 
     session.run_until(Instant(1_000_000), u64::MAX);
@@ -116,13 +126,13 @@ fn a_teacher_makes_an_exercise_without_the_solution() {
     assert_eq!(choices.verbs, ["crash"]);
     let needed = choices.goals.iter().filter(|choice| !choice.is_met_anyway);
     let needed: Vec<String> = needed.map(|choice| choice.name.clone()).collect();
-    assert_eq!(needed, ["elections"]);
+    assert_eq!(needed, ["elections", "alerts"]);
 
     let text = format!("{SCENARIO}{TABLES}");
     let scenario = Scenario::parse(&text).expect("valid");
     let exercise = Exercise::parse(&text, &scenario).expect("valid");
     let exercise = exercise.expect("an exercise");
-    let made = session.as_exercise("Two terms", exercise.clone(), &[2], &needed);
+    let made = session.as_exercise("Two terms", exercise.clone(), &[2], &needed[..1]);
     let made = made.expect("valid");
     assert_eq!(Scenario::parse(&made.teachers), Ok(scenario.clone()));
     assert_eq!(
@@ -152,5 +162,17 @@ fn mistakes_in_an_exercise_are_named() {
         let error = Session::parse(&text).expect_err("a mistake").to_string();
         format!("{}\n", error.lines().next().expect("a line"))
     });
-    expect_test::expect![[r#""#]].assert_eq(&errors.concat());
+    expect_test::expect![[r#"
+        can't read the scenario: line 12, column 1: in `[exercise]`, there is no field `tasks`. Did you mean `task`?
+        exercise.task is 0 bytes long, but must be 1 to 16384 bytes long
+        exercise.start is 4s, but must be between 0ms and 3s
+        exercise.allow is crush, but must be an action, perhaps crash
+        exercise.bugs is vote-twice, but must be a known bug, perhaps votes-twice
+        exercise.bugs is "votes-twice", but must be a list with the one bug that `mutants` switches on
+        exercise.rule is "votes", but must be vote, append or commit
+        can't read the scenario: line 17, column 2: each question must be a table that begins with `[[questions]]`
+        can't read the scenario: line 17, column 3: question 1: `right` is 1, but must be a text, such as "blue"
+        `right` of question 1 is "n3", but must be one of its `choices`, or left out
+        `choices` of question 1 is a list of 1, but must be a list of 2 to 20, or left out
+    "#]].assert_eq(&errors.concat());
 }
