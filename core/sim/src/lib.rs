@@ -54,13 +54,13 @@ pub use disk::{
     CrashReport, DamageError, DiskImage, FileState, FileSurvival, LostData, NameChange, PieceState,
     SimDisk, Survivors, Unsynced, UnsyncedAppend,
 };
-pub use expect::{Expectation, expectations};
+pub use expect::{Expectation, check_expect, expectations};
 pub use faults::SavedDisk;
 pub use hit_history::{HitCount, HitHistory};
 pub use input_queue::InputQueue;
 pub use latency::Latency;
 pub use message_kind::MessageKind;
-pub use nemesis::{Endurance, FaultKind, FaultyRun, IDLE_WITHIN, Mode, all_faults_undone};
+pub use nemesis::{Endurance, FaultKind, FaultyRun, IDLE_WITHIN, Mode, RuleRun, all_faults_undone};
 pub use network::{Address, InFlight, MessageId, Network, NetworkConfig, Payload};
 pub use node::{Failure, LastCrash, Node, Status};
 pub use observed::observed_expectations;
@@ -69,6 +69,7 @@ pub use scenario::{
     Action, DiskConfig, Distribution, Expect, Field, FieldKind, Gaps, Keep, Operation, ReadPath,
     Scenario, ScenarioError, SyntaxError, TimedAction, VERSION, Verb, Workload, bounds,
 };
+pub use scenario::{Answer, Exercise, Question, Task, own_actions};
 pub use service::{ModelService, ServiceConfig, ServiceMode};
 pub use start::LastStart;
 pub use step::{

@@ -13,11 +13,13 @@ mod checks;
 mod diagram;
 mod disk;
 mod event;
+mod exercise;
 mod failure_search;
 mod logs;
 mod message;
 mod prompt;
 mod recovery;
+mod rules;
 mod scenario;
 mod series;
 mod server;
@@ -37,6 +39,7 @@ pub use disk::{
     SavedDiskView, StretchState, StretchView, UnsyncedAppendView,
 };
 pub use event::{EventView, Facts, Marker, MarkerKind, Rule, ViolationView, Weight};
+pub use exercise::{ExerciseChoices, ExerciseFiles, ExerciseView, GoalChoice};
 pub use failure_search::{
     FailureView, ModeInfo, MutantInfo, ScenarioRunReport, SearchReport, ShrinkView, ShrunkView,
     SizeView,
@@ -48,6 +51,7 @@ pub use logs::{
 pub use message::{Field, MessageDetail, MessageView};
 pub use prompt::{ExchangeView, PromptView, RedisCommandInfo};
 pub use recovery::{ComparedView, RecoveryPhase, RecoveryView};
+pub use rules::{RuleDecisionView, RuleError, RuleFailureView, RuleInfo, RuleReport};
 pub use scenario::{
     ActionView, RecordingView, SavedTest, ScenarioInfo, ScenarioView, SettingChange,
     SettingRefusal, SettingView, SettingsTable,

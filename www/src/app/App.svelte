@@ -89,7 +89,8 @@ const covered = $derived.by(() => {
     const top = brief ? lessonHeight : aboveLesson || (phone.current && asks) ? captionHeight : 0;
     return { left: 0, right: 0, top, bottom };
   }
-  const wide = panel.section !== undefined || ['branches', 'failure'].includes(panel.shown ?? '');
+  const wide =
+    panel.section !== undefined || ['branches', 'failure', 'rule'].includes(panel.shown ?? '');
   const left = (inLesson && !brief) || offersLesson;
   if (flat.current) return { left: left ? 308 : 0, right: open ? 308 : 0, top: 0, bottom: 0 };
   return {
@@ -115,6 +116,7 @@ onMount(() => {
       await scenarios.begin(builtIn, savedRun, first);
       if (scenarios.continued) views.restore(savedRun?.view);
       void lessons.startPage(savedRun !== undefined);
+      await page.exercises.openAddress();
       frame = requestAnimationFrame(draw);
       await new Promise((shown) => requestAnimationFrame(() => setTimeout(shown)));
       Floating = (await import('../commands/Floating.svelte')).default;

@@ -1,6 +1,7 @@
 <script lang="ts">
 import Check from '@lucide/svelte/icons/check';
 import ChevronDown from '@lucide/svelte/icons/chevron-down';
+import ClipboardList from '@lucide/svelte/icons/clipboard-list';
 import Ellipsis from '@lucide/svelte/icons/ellipsis';
 import Search from '@lucide/svelte/icons/search';
 import Share from '@lucide/svelte/icons/share';
@@ -25,6 +26,7 @@ const status = $derived.by(() => {
   if ((session.scenario?.mutants.length ?? 0) > 0 && !lessons.hidesBug) {
     return { says: 'Known bug is on', look: 'bad' };
   }
+  if (page.rules.anyInRun) return { says: 'Your rule is on', look: 'warn' };
   if (alerts > 0) return { says: formatCount(alerts, 'alert'), look: 'warn' };
   if (search.busy)
     return { says: `Searching (${formatCount(search.tally.runs, 'run')})`, look: 'soft' };
@@ -58,6 +60,12 @@ const status = $derived.by(() => {
       <ChevronDown />
     </button>
   </h1>
+  {#if page.exercises.hasTask}
+    <button class="quiet" aria-label="Task" onclick={() => page.exercises.toggleTask()}>
+      <ClipboardList />
+      <span class="label">Task</span>
+    </button>
+  {/if}
   <button
     class="status {status.look} push"
     aria-label={status.says}

@@ -4,9 +4,11 @@ import type { MenuEntry } from '../commands/menus';
 import { FaultTool } from '../commands/tool.svelte';
 import type { NodeView } from '../core/core';
 import type { Point } from '../drawing/geometry';
+import { Exercises } from '../exercises/exercises.svelte';
 import { Lessons } from '../lessons/lessons.svelte';
 import { Offline } from '../offline/offline.svelte';
 import { Prompt } from '../prompt/prompt.svelte';
+import { OwnRules } from '../rules/rules.svelte';
 import { Focus } from '../session/focus.svelte';
 import { RecoverySteps } from '../session/recovery.svelte';
 import { SequenceDiagram } from '../session/sequence.svelte';
@@ -51,7 +53,9 @@ export class Page {
   readonly lessons = new Lessons(this.session);
   readonly scenarios = new Scenarios(this.session, this.lessons);
   readonly panel = new Panel(this.session);
+  readonly exercises = new Exercises(this);
   readonly recovery = new RecoverySteps(this.session, this.panel);
+  readonly rules = new OwnRules(this.session);
   readonly views = new Views();
   readonly tool = new FaultTool(this.session, this.recovery);
   readonly zoom = new Zoom(this.session);
@@ -124,6 +128,7 @@ export class Page {
       void [session.scenario?.actions, session.run];
       untrack(() => focus.refresh());
     });
+    this.exercises.follow();
   }
 
   #recordingTitle(): string | undefined {

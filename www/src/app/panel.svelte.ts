@@ -6,6 +6,9 @@ export type PanelId =
   | 'card'
   /** The story of a scenario that was just opened. */
   | 'about'
+  /** What a student has to do in an exercise. */
+  | 'task'
+  | 'make-exercise'
   | 'why'
   /** The steps of a recovery. */
   | 'recovery'
@@ -17,6 +20,8 @@ export type PanelId =
   | 'share'
   | 'bugs'
   | 'failure'
+  /** The reader's own version of one of Raft's rules. */
+  | 'rule'
   /** For phones, which have no space for them below the cluster. */
   | 'logs'
   /** Lessons and scenarios. It takes the whole stage. */
@@ -77,6 +82,11 @@ export class Panel {
     this.section = undefined;
     this.#session.select(undefined);
   };
+
+  /** Closes one panel, also below another. */
+  drop(id: PanelId): void {
+    this.#drop(id);
+  }
 
   /** With their run, also below another panel. */
   closeOfRun(): void {

@@ -10,6 +10,7 @@ import Check from '@lucide/svelte/icons/check';
 import ChevronLeft from '@lucide/svelte/icons/chevron-left';
 import ChevronRight from '@lucide/svelte/icons/chevron-right';
 import CircleQuestionMark from '@lucide/svelte/icons/circle-question-mark';
+import ClipboardList from '@lucide/svelte/icons/clipboard-list';
 import Dices from '@lucide/svelte/icons/dices';
 import Download from '@lucide/svelte/icons/download';
 import FolderOpen from '@lucide/svelte/icons/folder-open';
@@ -19,6 +20,7 @@ import HardDrive from '@lucide/svelte/icons/hard-drive';
 import Keyboard from '@lucide/svelte/icons/keyboard';
 import ListIcon from '@lucide/svelte/icons/list';
 import Mail from '@lucide/svelte/icons/mail';
+import PencilLine from '@lucide/svelte/icons/pencil-line';
 import Play from '@lucide/svelte/icons/play';
 import Plug from '@lucide/svelte/icons/plug';
 import Plus from '@lucide/svelte/icons/plus';
@@ -464,9 +466,15 @@ export const COMMANDS: readonly Command[] = [
     },
   },
   // More.
+  panelCommand('make-exercise', 'Make an exercise', ClipboardList, {
+    keywords: 'teacher homework assignment task questions grade',
+  }),
   panelCommand('bugs', 'Known bugs', Bug, {
     key: 'B',
     keywords: 'mutants break raft mistakes turn off',
+  }),
+  panelCommand('rule', 'Write a rule', PencilLine, {
+    keywords: 'test my own vote append commit expression',
   }),
   panelCommand('failure', 'Find a failure', Radar, {
     key: 'F',

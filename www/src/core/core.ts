@@ -12,6 +12,8 @@ import init, {
   Playground,
   redisCommands,
   requests,
+  ruleError,
+  ruleInfos,
   scenarios,
   scenarioText,
   withAction,
@@ -35,6 +37,8 @@ export const LIBRARY = {
   mutants,
   modes,
   coverage,
+  ruleInfos,
+  ruleError,
 };
 export type Library = typeof LIBRARY;
 

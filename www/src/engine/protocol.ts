@@ -3,6 +3,7 @@
  * its answer. The methods are those of the core's `Playground`, by name: a new one needs nothing here.
  */
 import type {
+  ExerciseView,
   Library,
   LogsView,
   PageUpdate,
@@ -93,6 +94,7 @@ export interface RawUpdate<T = unknown> {
     scenario: ScenarioView;
     settings: SettingsTable[];
     recording: RecordingView | undefined;
+    exercise: ExerciseView | undefined;
   };
 }
 

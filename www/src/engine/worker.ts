@@ -136,10 +136,9 @@ function updateWithFile(on: Playground, result: unknown, options: UpdateOptions)
   if (toml === sentToml) return next;
   sentToml = toml;
   const recording = on.recording() ?? undefined;
-  return {
-    ...next,
-    scenarioFile: { toml, scenario: on.scenario(), settings: on.settings(), recording },
-  };
+  
+  const [scenario, settings, exercise] = [on.scenario(), on.settings(), on.exercise() ?? undefined];
+  return { ...next, scenarioFile: { toml, scenario, settings, exercise, recording } };
 }
 
 const loaded = load();

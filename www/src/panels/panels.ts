@@ -5,6 +5,8 @@ import type { PanelId } from '../app/panel.svelte';
 export const PANELS: Record<PanelId, () => Promise<{ default: Component }>> = {
   card: () => import('../cards/Card.svelte'),
   about: () => import('./About.svelte'),
+  task: () => import('../exercises/Task.svelte'),
+  'make-exercise': () => import('../exercises/MakeExercise.svelte'),
   why: () => import('./Why.svelte'),
   recovery: () => import('./RecoverySteps.svelte'),
   events: () => import('./Events.svelte'),
@@ -15,6 +17,7 @@ export const PANELS: Record<PanelId, () => Promise<{ default: Component }>> = {
   share: () => import('./Share.svelte'),
   bugs: () => import('./KnownBugs.svelte'),
   failure: () => import('./FindFailure.svelte'),
+  rule: () => import('../rules/WriteRule.svelte'),
   logs: () => import('./Logs.svelte'),
   home: () => import('../learn/Home.svelte'),
 };

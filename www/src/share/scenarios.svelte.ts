@@ -165,10 +165,13 @@ count = 2
 
   async openFile(file: File): Promise<void> {
     const title = `Can't open ${file.name}`;
-    const opened = (await isRecording(file))
-      ? openRecording(this.#session, file, title)
-      : this.#session.open(readFile(file), undefined, undefined, title);
-    if (await opened) this.#clearAddress();
+    if (!(await isRecording(file))) await this.openLoading(readFile(file), title);
+    else if (await openRecording(this.#session, file, title)) this.#clearAddress();
+  }
+
+  /** `title` is that of the problem if it fails. */
+  async openLoading(text: Promise<string>, title: string): Promise<void> {
+    if (await this.#session.open(text, undefined, undefined, title)) this.#clearAddress();
   }
 
   /** Opens a link, or the text of a scenario. */

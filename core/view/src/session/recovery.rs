@@ -67,13 +67,15 @@ impl Session {
     /// # Errors
     /// This build has no known bugs.
     pub fn trust_snapshots(&mut self, trust: bool) -> Result<String, ConfigError> {
+        self.check_not_fixed("the choice of known bugs")?;
         let bug = Mutant::RecoveryIgnoresIdentity;
         let mut branch = self.timeline.branch();
         let others = branch.scenario().mutants.iter().filter(|one| *one != bug);
         let names = others
             .chain(trust.then_some(bug))
             .map(|one| one.name().into());
-        branch.set_mutants(Mutants::named(&names.collect::<Vec<_>>())?);
+        let bugs = Mutants::named(&names.collect::<Vec<_>>())?;
+        branch.set_mutants(bugs.with_rules(*branch.scenario().mutants.rules())?);
         let name = if trust {
             "Trusts the snapshot"
         } else {

@@ -1,0 +1,124 @@
+/** Opens exercises, shows their task, and passes a student's answers to the core. */
+import { untrack } from 'svelte';
+import { SvelteMap } from 'svelte/reactivity';
+import type { Page } from '../app/page.svelte';
+import type { StudentAnswer } from '../core/core';
+import { isSameRule } from '../rules/rules.svelte';
+import { RULES, type RuleName } from '../rules/texts';
+import { EXERCISES } from './catalogue';
+
+const FILES = import.meta.glob<string>('./files/*.toml', { query: '?raw', import: 'default' });
+
+async function exerciseText(id: string): Promise<string> {
+  const load = FILES[`./files/${id}.toml`];
+  if (load !== undefined) return load();
+  const known = EXERCISES.map((one) => one.id).join(', ');
+  throw new Error(`there is no exercise "${id}". Choose one of ${known}`);
+}
+
+export class Exercises {
+  /** Answers that are not confirmed yet, by the place of their question. They outlast the panel. */
+  readonly chosen = new SvelteMap<number, string>();
+  readonly #page: Page;
+  /** Of the last exercise: its name, and the rule that it asks for. */
+  #last: { name: string; rule: RuleName | undefined } | undefined = $state.raw();
+
+  constructor(page: Page) {
+    this.#page = page;
+  }
+
+  /** Shows the task when an exercise opens, and when its questions hold the run. Call it once. */
+  follow(): void {
+    const { session, panel } = this.#page;
+    // `opened` counts a run before it is shown, while the exercise is still that of the run before.
+    const openedWith = $derived(session.exercise && untrack(() => session.opened));
+    $effect(() => {
+      if (openedWith !== undefined) untrack(() => this.#begin());
+    });
+    $effect(() => {
+      void session.timesHeld;
+      if (openedWith !== undefined) untrack(() => this.#showTask());
+      else untrack(() => panel.drop('task'));
+    });
+  }
+
+  #begin(): void {
+    const { exercise, scenario } = this.#page.session;
+    const rule = RULES.find(({ name }) => name === exercise?.file.exercise.rule)?.name;
+    this.#last = { name: scenario?.name ?? '', rule };
+    this.chosen.clear();
+  }
+
+  /** An exercise is open, or the run in which its rule failed has replaced it for a while. */
+  get hasTask(): boolean {
+    const { session, rules } = this.#page;
+    return (
+      session.exercise !== undefined ||
+      (this.#last !== undefined && rules.replaced === this.#last.name)
+    );
+  }
+
+  /** The rule that the exercise asks for. */
+  get rule(): RuleName | undefined {
+    return this.hasTask ? this.#last?.rule : undefined;
+  }
+
+  async toggleTask(): Promise<void> {
+    const { session, panel, rules } = this.#page;
+    if (session.exercise !== undefined) return panel.toggle('task');
+    rules.shown = this.rule ?? rules.shown;
+    const [name, text] = [rules.shown, rules.drafts[rules.shown]];
+    await rules.use();
+    // The exercise has opened with the rule that it had before the test, which filled the field.
+    rules.drafts[name] = text;
+  }
+
+  writeRule(): void {
+    const { rules, panel } = this.#page;
+    rules.shown = this.rule ?? rules.shown;
+    panel.open('rule');
+  }
+
+  /** Puts the rule of the field into the run. Returns false if it is no rule; the page then says why. */
+  async useRule(): Promise<boolean> {
+    const { session, rules } = this.#page;
+    const { rule } = this;
+    if (rule === undefined || isSameRule(rules.drafts[rule], rules.inRun[rule])) return true;
+    session.problem = undefined;
+    await session.setRule(rule, rules.drafts[rule]);
+    return session.problem === undefined;
+  }
+
+  #showTask(): void {
+    const { panel, views } = this.#page;
+    if (panel.shown === 'home') views.show('cluster');
+    panel.close();
+    panel.open('task');
+  }
+
+  async open(id: string): Promise<void> {
+    const title = "Can't open this exercise";
+    await this.#page.scenarios.openLoading(exerciseText(id), title);
+  }
+
+  /** Opens what `?exercise=` or `?scenario=` names, and removes it, so that a reload continues the run. */
+  async openAddress(): Promise<void> {
+    const url = new URL(location.href);
+    const [exercise, scenario] = ['exercise', 'scenario'].map((name) => {
+      const id = url.searchParams.get(name);
+      url.searchParams.delete(name);
+      return id;
+    });
+    if (exercise == null && scenario == null) return;
+    history.replaceState(history.state, '', url);
+    if (exercise != null) await this.open(exercise);
+    else if (scenario != null) await this.#page.openScenario(scenario);
+  }
+
+  async answer(changes: StudentAnswer): Promise<void> {
+    const { session } = this.#page;
+    const file = session.exercise?.file;
+    if (file === undefined) return;
+    await session.go('answerExercise', { ...file, answer: { ...file.answer, ...changes } });
+  }
+}
