@@ -67,7 +67,7 @@ test('a right rule in other words survives, which is no proof', async ({ page })
   await command(page, 'Write a rule');
   await button(page, 'Commit').click();
   await testRule(page, '2 * copies > servers && !(entry_term < my_term)', 'survived');
-  await expect(result(page)).toContainText('survived 1,000 runs');
+  await expect(result(page)).toContainText('survived 1000 runs');
   await expect(result(page)).toContainText('That is no proof');
 });
 

@@ -27,8 +27,8 @@ export type Report =
   | { shrinking: ShrinkView }
   | { shrunk: ShrunkView }
   | { ran: ScenarioRunReport }
-  /** With `ran`, a run has failed, and only its shrinking is left. */
-  | { ruleRuns: number; ran: boolean }
+  /** With `shrinks`, a run has failed, and only its shrinking is left. */
+  | { ruleRuns: number; shrinks: boolean }
   | { ruleTested: RuleReport }
   /** The core panicked or refused the task. */
   | { error: string };

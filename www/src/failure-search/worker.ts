@@ -52,9 +52,9 @@ function testRule({ name, text, maxRuns }: Task & { do: 'rule' }): void {
     ruleRuns += 1;
     if (performance.now() - reportedAt < REPORT_EVERY) continue;
     reportedAt = performance.now();
-    send({ ruleRuns, ran: false });
+    send({ ruleRuns, shrinks: false });
   }
-  send({ ruleRuns, ran: ruleRuns < maxRuns });
+  send({ ruleRuns, shrinks: ruleRuns < maxRuns });
   send({ ruleTested: ruleSearch.report() });
 }
 

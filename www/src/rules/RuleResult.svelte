@@ -34,7 +34,7 @@ $effect(() => {
 >
   <p role="status">
     {#if phase === 'testing'}
-      <b>{test?.ran ? 'Shrinking the run that failed' : 'Testing your rule'}</b>
+      <b>{test?.shrinks ? 'Shrinking the run that failed' : 'Testing your rule'}</b>
     {:else if phase === 'stopped'}
       <b class="bad">The test stopped:</b> {test?.error}
     {:else if phase === 'survived'}

@@ -16,8 +16,8 @@ interface Test {
   text: string;
   /** So far. */
   runs: number;
-  /** All runs are done, and the core shrinks a failure, if there is one. */
-  ran?: boolean;
+  /** A run has failed, and the core shrinks it. */
+  shrinks?: boolean;
   report?: RuleReport;
   error?: string;
 }
@@ -92,7 +92,7 @@ export class OwnRules {
     const { test } = this;
     if (test === undefined) return;
     if ('ruleRuns' in report) {
-      this.test = { ...test, runs: report.ruleRuns, ran: report.ran };
+      this.test = { ...test, runs: report.ruleRuns, shrinks: report.shrinks };
       return;
     }
     this.#workers.stop();
