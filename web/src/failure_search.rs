@@ -1,7 +1,6 @@
 //! The failure search, for workers of their own.
 
-#[cfg(feature = "playground")]
-pub use crate::playground::{checks, coverage, modes, mutants};
+pub use crate::lists::{checks, coverage, modes, mutants};
 use crate::{memory, to_js};
 use flotilla_core::view::{
     self, FailureSearch as CoreSearch, FailureView, ScenarioRun as CoreRun, Shard,

@@ -13,14 +13,18 @@ use wasm_bindgen::prelude::{JsError, JsValue, wasm_bindgen};
 mod exercise;
 #[cfg(feature = "search")]
 pub mod failure_search;
+#[cfg(feature = "search")]
+mod lists;
 mod memory;
 #[cfg(feature = "playground")]
 mod playground;
 #[cfg(feature = "playground")]
 mod rules;
-#[cfg(feature = "playground")]
+#[cfg(feature = "search")]
 mod scenarios;
 
+#[cfg(feature = "search")]
+pub use lists::*;
 #[cfg(feature = "playground")]
 pub use playground::*;
 

@@ -1,11 +1,10 @@
-//! The run on the screen, and the lists that the page needs.
+//! The run on the screen.
 
 use crate::{memory, to_js};
-use flotilla_core::sim::{Action, Operation, Recording, Scenario};
+use flotilla_core::sim::{Action, Recording, Scenario};
 use flotilla_core::types::Instant;
 use flotilla_core::view::{
-    EventFilter, HistoryQuery, Look, ScenarioInfo, Session, SettingChange, SettingRefusal, Stops,
-    WindowQuery,
+    EventFilter, HistoryQuery, Look, Session, SettingChange, SettingRefusal, Stops, WindowQuery,
 };
 use js_sys::Error;
 use wasm_bindgen::JsCast;
@@ -19,40 +18,9 @@ const ACTION: &str = "export type Action = WorldAction | ({ client: ClientId } &
 #[wasm_bindgen]
 pub struct Playground(pub(crate) Session);
 
-/// The scenarios of the menu.
-#[wasm_bindgen(unchecked_return_type = "ScenarioInfo[]")]
-pub fn scenarios() -> Result<JsValue, JsError> {
-    let all: Vec<ScenarioInfo> = crate::scenarios::infos()?;
-    to_js(&all)
-}
-
-/// What a client can be asked to do, with the fields, for forms.
-#[wasm_bindgen(unchecked_return_type = "Verb[]")]
-pub fn requests() -> Result<JsValue, JsError> {
-    to_js(&Operation::verbs())
-}
-
-#[wasm_bindgen(js_name = redisCommands, unchecked_return_type = "RedisCommandInfo[]")]
-pub fn redis_commands() -> Result<JsValue, JsError> {
-    to_js(&flotilla_core::view::redis_commands())
-}
-
 #[wasm_bindgen(js_name = commandWords)]
 pub fn command_words(line: &str) -> Result<Vec<String>, JsError> {
     flotilla_core::view::command_words(line).map_err(|text| JsError::new(&text))
-}
-
-/// The file of a scenario from the menu.
-#[wasm_bindgen(js_name = scenarioText)]
-pub fn scenario_text(id: &str) -> Result<String, JsError> {
-    let found = crate::scenarios::ALL.iter().find(|file| file.id == id);
-    found.map(|file| file.text.to_string()).ok_or_else(|| {
-        let names: Vec<&str> = crate::scenarios::ALL.iter().map(|file| file.id).collect();
-        let names = names.join(", ");
-        JsError::new(&format!(
-            "there is no scenario {id:?}. Choose one of {names}"
-        ))
-    })
 }
 
 /// Adds an action to a scenario file without running it. The page uses this to save what made the
@@ -412,28 +380,4 @@ impl Playground {
 
 fn instant(us: f64) -> Instant {
     Instant(us as u64)
-}
-
-/// The checks, in the order of `Frame.checks`.
-#[wasm_bindgen(unchecked_return_type = "CheckInfo[]")]
-pub fn checks() -> Result<JsValue, JsError> {
-    to_js(&flotilla_core::view::checks())
-}
-
-/// The known bugs.
-#[wasm_bindgen(unchecked_return_type = "MutantInfo[]")]
-pub fn mutants() -> Result<JsValue, JsError> {
-    to_js(&flotilla_core::view::mutants())
-}
-
-/// Which kinds of faults the search can inject.
-#[wasm_bindgen(unchecked_return_type = "ModeInfo[]")]
-pub fn modes() -> Result<JsValue, JsError> {
-    to_js(&flotilla_core::view::modes())
-}
-
-/// The situations that `SearchReport.coverage` counts, in its order.
-#[wasm_bindgen(unchecked_return_type = "string[]")]
-pub fn coverage() -> Result<JsValue, JsError> {
-    to_js(&flotilla_core::view::coverage())
 }

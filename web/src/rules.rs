@@ -17,12 +17,6 @@ impl Playground {
     }
 }
 
-/// The rules that can be replaced.
-#[wasm_bindgen(js_name = ruleInfos, unchecked_return_type = "RuleInfo[]")]
-pub fn rule_infos() -> Result<JsValue, JsError> {
-    to_js(&view::rule_infos())
-}
-
 #[wasm_bindgen(js_name = ruleError, unchecked_return_type = "RuleError | null")]
 pub fn rule_error(name: &str, text: &str) -> Result<JsValue, JsError> {
     to_js(&view::rule_error(name, text)?)

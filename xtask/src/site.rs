@@ -141,7 +141,8 @@ pub(crate) fn bindings(sh: &Shell, profile: &str) -> Result<()> {
         binding
             .into_iter()
             .try_for_each(|thread| thread.join().expect("binding does not panic"))
-    })
+    })?;
+    Ok(cmd!(sh, "node www/lists.js").run()?)
 }
 
 impl Core {

@@ -44,6 +44,6 @@ pub use inspection::{
 pub use model::*;
 pub use rules::{RuleSearch, rule_error, rule_infos};
 pub use session::checks::checks;
-pub use session::prompt::{command_words, redis_commands};
 pub use session::exercise::goals;
+pub use session::prompt::{command_words, redis_commands};
 pub use session::{EventFilter, Look, Session, Stops};
