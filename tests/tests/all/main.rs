@@ -12,6 +12,7 @@ mod explore;
 mod frames;
 mod golden;
 mod lessons;
+mod practice;
 mod recorded;
 mod released;
 mod saved;

@@ -146,7 +146,8 @@ function drawAxis(ctx: Context, layout: DiagramLayout, palette: Palette): void {
   }
 }
 
-const isDown = ({ role }: BandView): boolean => role === 'down' || role === 'failed' || role === 'unrecorded';
+const isDown = ({ role }: BandView): boolean =>
+  role === 'down' || role === 'failed' || role === 'unrecorded';
 
 /** A line for each client, and a dotted one for a server that is down. */
 function drawRows(ctx: Context, layout: DiagramLayout, scene: Scene, palette: Palette): void {

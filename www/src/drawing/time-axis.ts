@@ -42,7 +42,7 @@ export function ticks(axis: TimeAxis, room = axis.vertical ? 48 : 90): Tick[] {
   return Array.from({ length: Math.floor((span.to + shift) / every) - first + 1 }, (_, place) => {
     const time = (first + place) * every - shift;
     // On phones there is no room for all of it.
- const ofDay = timeOfDay(time, digits)?.slice(vertical ? (digits === 0 ? 3 : 6) : 0);
+    const ofDay = timeOfDay(time, digits)?.slice(vertical ? (digits === 0 ? 3 : 6) : 0);
     if (ofDay !== undefined) return { at: pixelAt(axis, time), text: ofDay };
     const seconds = (time / 1_000_000).toFixed(digits);
     return { at: pixelAt(axis, time), text: vertical ? seconds : `${seconds} s` };

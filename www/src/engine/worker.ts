@@ -136,7 +136,7 @@ function updateWithFile(on: Playground, result: unknown, options: UpdateOptions)
   if (toml === sentToml) return next;
   sentToml = toml;
   const recording = on.recording() ?? undefined;
-  
+
   const [scenario, settings, exercise] = [on.scenario(), on.settings(), on.exercise() ?? undefined];
   return { ...next, scenarioFile: { toml, scenario, settings, exercise, recording } };
 }

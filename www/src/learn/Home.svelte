@@ -7,8 +7,8 @@ import { getPage } from '../app/page.svelte';
 import { CLUSTER_SIZES } from '../commands/commands';
 import ExerciseCards from '../exercises/ExerciseCards.svelte';
 import { GROUPS } from '../lessons/catalogue';
-import { openExample } from '../share/recordings';
 import { RULES } from '../rules/texts';
+import { openExample } from '../share/recordings';
 import Words from '../ui/Words.svelte';
 import Picture from './Picture.svelte';
 
@@ -328,6 +328,11 @@ b {
   line-height: 1.45;
   text-wrap: balance;
   color: var(--soft);
+}
+@media (min-width: 960px) {
+  .cards:has(.sizes) {
+    grid-template-columns: repeat(5, minmax(0, 1fr));
+  }
 }
 @media (max-width: 959px) {
   .cards {

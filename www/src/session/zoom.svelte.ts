@@ -42,7 +42,9 @@ export class Zoom {
   /** A number of its own: the span, on which much depends, changes only with it. */
   readonly #playedLength = $derived.by(() => {
     const { headTime } = this.session;
-    return this.#recordedLength ?? (headTime < this.#heldLength ? this.#heldLength : lengthFor(headTime));
+    return (
+      this.#recordedLength ?? (headTime < this.#heldLength ? this.#heldLength : lengthFor(headTime))
+    );
   });
   readonly #played: Span = $derived({ from: 0, to: this.#playedLength });
   readonly span: Span = $derived(this.#part ? clampSpan(this.#part, this.whole) : this.#played);

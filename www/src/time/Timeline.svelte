@@ -62,7 +62,13 @@ const marks = $derived.by((): Mark[] => {
     const failed = marker.kind === 'violation';
     const name = failed ? 'check failed' : marker.label;
     const isRealCrash = marker.kind === 'crash' && session.recording !== undefined;
-    const weight = isRecovery(marker) ? RECOVERY_WEIGHT : failed ? 3 : own.length > 0 || isRealCrash ? 2 : 1;
+    const weight = isRecovery(marker)
+      ? RECOVERY_WEIGHT
+      : failed
+        ? 3
+        : own.length > 0 || isRealCrash
+          ? 2
+          : 1;
     return [{ time: marker.time, name, failed, weight, actions: own }];
   });
   const known = new Set(events.flatMap(({ actions }) => actions));
