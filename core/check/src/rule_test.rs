@@ -20,6 +20,8 @@ const FEW_STEPS: u64 = 200;
 /// After a run without progress, this many more steps may show that the rule is unsafe, too.
 const STEPS_FOR_UNSAFE: u64 = 250_000;
 const SHRINK_RUNS: u64 = 300;
+/// With fewer, a majority is every server, and the failure would look like a special case.
+const FEWEST_SERVERS: u32 = 3;
 
 /// What the runs say about a reader's rules.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -180,7 +182,10 @@ fn shrink(found: &Counterexample) -> Box<Counterexample> {
         }
         Outcome::Failed(_) | Outcome::Passed => None,
     };
-    let fails = |scenario: &Scenario| replay(scenario).map(|again| again.time);
+    let fails = |scenario: &Scenario| {
+        let again = (scenario.nodes >= FEWEST_SERVERS).then(|| replay(scenario))??;
+        Some(again.time)
+    };
     let small =
         Shrinking::new(found.scenario.clone(), SHRINK_RUNS, fails).and_then(|mut search| {
             search.finish();

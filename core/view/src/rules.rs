@@ -92,7 +92,7 @@ fn failure(example: Counterexample) -> RuleFailureView {
         RuleFailure::NoProgress { seen } => (
             "Your rule blocks progress",
             format!(
-                "A majority runs and no link is cut, but {seen}. With Raft's rule, the same run \
+                "A majority runs, but {seen}. With Raft's rule, the same run \
                  commits everything."
             ),
         ),

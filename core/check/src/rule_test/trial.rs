@@ -19,7 +19,7 @@ pub enum RuleFailure {
     CheckFailed(Violation),
     /// The rule demands what no server can do. The decision says what.
     Impossible,
-    /// A majority runs and no link is cut, but the cluster does not commit everything.
+    /// The cluster does not commit everything, although it does with the rules of Raft.
     NoProgress {
         /// What is missing, in a sentence.
         seen: String,
