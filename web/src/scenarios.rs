@@ -62,6 +62,12 @@ pub(crate) const ALL: &[File] = menu![
         "another-life",
         "another-life-believed",
     ],
+    "Failures from practice": [
+        "partial-partition",
+        "lost-lock",
+        "paused-lock-holder",
+        "slow-disk-elections",
+    ],
     "Everything at once": ["rough-weather"],
 ];
 

@@ -12,5 +12,6 @@ mod explore;
 mod frames;
 mod golden;
 mod lessons;
+mod practice;
 mod released;
 mod saved;

@@ -1,0 +1,66 @@
+//! In each failure from practice, what its text names as the remedy prevents the failure.
+
+use flotilla_core::sim::{Scenario, World};
+use flotilla_core::types::{Level, Mutants};
+use flotilla_core::view::explain;
+use flotilla_tests::FILES;
+use std::sync::Arc;
+
+fn scenario(id: &str) -> Scenario {
+    let file = FILES.iter().find(|file| file.id == id);
+    file.expect("it is listed").scenario()
+}
+
+/// How many terms had a leader, and the captions of the clients' answers.
+fn run(scenario: Scenario) -> (u64, Vec<String>) {
+    let (end, mut answers) = (scenario.end, Vec::new());
+    let mut world = World::new(Arc::new(scenario));
+    while world.now() < end
+        && let Some(step) = world.step()
+    {
+        let told = step.events.iter().map(explain);
+        answers.extend(told.filter(|it| it.kind == "answered").map(|it| it.caption));
+    }
+    (world.elections(), answers)
+}
+
+#[test]
+fn pre_vote_or_check_quorum_keeps_the_leader_in_a_partial_partition() {
+    let scenario = scenario("partial-partition");
+    for setting in ["raft.pre_vote", "raft.check_quorum"] {
+        let (elections, _) = run(scenario.with_settings([(setting, "true")]).expect("valid"));
+        // After the cuts are healed, the high term of n3 may cost one more election.
+        assert!(elections <= 2, "{setting}: {elections}");
+    }
+    assert!(run(scenario).0 >= 5);
+}
+
+#[test]
+fn only_one_client_gets_the_lock_if_answers_wait_for_the_commit() {
+    let holders = |scenario| {
+        let (_, answers) = run(scenario);
+        // The first answer is to another key.
+        answers[1..].iter().filter(|it| it.contains("OK")).count()
+    };
+    let scenario = scenario("lost-lock");
+    let mutants = Mutants::default();
+    assert_eq!(
+        holders(Scenario {
+            mutants,
+            ..scenario.clone()
+        }),
+        1
+    );
+    assert_eq!(holders(scenario), 2);
+}
+
+#[test]
+fn a_long_timeout_or_level_2_keeps_the_leader_of_slow_disks() {
+    let scenario = scenario("slow-disk-elections");
+    let longer = [("raft.election_timeout_max", "2s")];
+    assert_eq!(run(scenario.with_settings(longer).expect("valid")).0, 1);
+    let mut at_level_2 = scenario.clone();
+    at_level_2.server.level = Level::NEWEST;
+    assert_eq!(run(at_level_2).0, 1);
+    assert!(run(scenario).0 > 1);
+}
