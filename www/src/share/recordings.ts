@@ -1,8 +1,10 @@
 /** Opens recordings of real clusters: a file, the example, or the live view of `flotilla dev`. */
 
 import type { Action } from '../core/core';
+import type { RunSource } from '../engine/protocol';
 import example from '../recordings/leader-killed.flotilla?url';
 import type { Session } from '../session/session.svelte';
+import { readFile } from './files';
 
 /** As in the core, which would refuse a larger file only after it was read. */
 const MAX_BYTES = 300_000_000;
@@ -25,7 +27,7 @@ const startsWith = (bytes: Uint8Array, text: string): boolean =>
   new TextDecoder().decode(bytes.subarray(0, text.length)) === text;
 
 /** Also one that the page can't open, so that the core says why. */
-export async function isRecording(file: File): Promise<boolean> {
+async function isRecording(file: File): Promise<boolean> {
   const start = new Uint8Array(
     await file
       .slice(0, MAGIC.length)
@@ -48,21 +50,28 @@ async function read(file: Blob): Promise<{ recording: Uint8Array; isLive: false 
   return { recording: new Uint8Array(await file.arrayBuffer()), isLive: false };
 }
 
-/** Replays it to its end, so that the timeline has all marks. Returns whether it could be opened. */
-export async function openRecording(
+/**
+ * Opens a scenario or a recording, and returns whether it could. A recording is replayed to its end, so that the
+ * timeline has all marks.
+ */
+export async function openAnyFile(
   session: Session,
-  file: Blob | Promise<Blob>,
+  file: File | Promise<File>,
   title: string,
 ): Promise<boolean> {
-  if (!(await session.open(Promise.resolve(file).then(read), undefined, undefined, title)))
-    return false;
-  await session.goTo(session.endTime);
+  const source = Promise.resolve(file).then(
+    async (file): Promise<RunSource> => ((await isRecording(file)) ? read(file) : readFile(file)),
+  );
+  if (!(await session.open(source, undefined, undefined, title))) return false;
+  if (session.recording) await session.goTo(session.endTime);
   return true;
 }
 
 export async function openExample(session: Session): Promise<boolean> {
-  const file = fetch(example).then((response) => response.blob());
-  if (!(await openRecording(session, file, "Can't open the recording"))) return false;
+  const file = fetch(example).then(
+    async (response) => new File([await response.blob()], 'example.flotilla'),
+  );
+  if (!(await openAnyFile(session, file, "Can't open the recording"))) return false;
   const killed = session.markers.find(({ kind }) => kind === 'crash');
   if (killed && session.recording && session.time >= session.endTime)
     await session.goTo(killed.time - BEFORE_KILL);

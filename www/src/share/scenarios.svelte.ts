@@ -3,9 +3,9 @@ import type { ScenarioInfo } from '../core/core';
 import { lessonEntry } from '../lessons/catalogue';
 import type { Lessons } from '../lessons/lessons.svelte';
 import type { Session } from '../session/session.svelte';
-import { copy, readFile, saveToml, stem } from './files';
+import { copy, saveToml, stem } from './files';
 import { fromFragment, isInLesson, toFragment } from './link';
-import { isRecording, liveToken, openLive, openRecording } from './recordings';
+import { liveToken, openAnyFile, openLive } from './recordings';
 import { RunStorage, type SavedRun } from './saved-run';
 import { checkFileSize, tooLargeToSave } from './size';
 
@@ -164,9 +164,7 @@ count = 2
   }
 
   async openFile(file: File): Promise<void> {
-    const title = `Can't open ${file.name}`;
-    if (!(await isRecording(file))) await this.openLoading(readFile(file), title);
-    else if (await openRecording(this.#session, file, title)) this.#clearAddress();
+    if (await openAnyFile(this.#session, file, `Can't open ${file.name}`)) this.#clearAddress();
   }
 
   /** `title` is that of the problem if it fails. */
