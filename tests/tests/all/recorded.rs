@@ -20,13 +20,15 @@ fn to_the_end(session: &mut Session) -> Frame {
 
 /// The bytes before the records, and the records.
 fn records() -> (Vec<u8>, Vec<Timed>) {
-    let (_, first) = header(FILE).unwrap();
+    let (_, first) = header(FILE).expect("the example has it");
     let frames = std::iter::successors(frame_at(FILE, first).ok(), |(_, next)| {
         frame_at(FILE, *next).ok()
     });
     (
         FILE[..first].into(),
-        frames.map(|(bytes, _)| decode(bytes).unwrap()).collect(),
+        frames
+            .map(|(bytes, _)| decode(bytes).expect("the example has it"))
+            .collect(),
     )
 }
 
@@ -46,11 +48,11 @@ fn changed(change: impl FnOnce(&mut [Timed])) -> Vec<u8> {
 
 #[test]
 fn it_replays_from_its_checkpoints_also_after_going_back_and_in_live_parts() {
-    let mut session = open(FILE).unwrap();
+    let mut session = open(FILE).expect("the example has it");
     let end = to_the_end(&mut session);
     assert_eq!(
         (
-            end.events.last().unwrap().kind.as_str(),
+            end.events.last().expect("the example has it").kind.as_str(),
             end.violations.len()
         ),
         ("recording-ends", 0)
@@ -67,10 +69,12 @@ fn it_replays_from_its_checkpoints_also_after_going_back_and_in_live_parts() {
     let (beginning, all) = records();
     let (first, rest) = all.split_at(all.partition_point(|timed| timed.time == Instant::ZERO));
     let mut live = Session::recorded(
-        Recording::open_live(&[beginning, frames(first)].concat().into()).unwrap(),
+        Recording::open_live(&[beginning, frames(first)].concat().into())
+            .expect("the example has it"),
     );
     for part in rest.chunks(37) {
-        live.extend_recording(&frames(part).into()).unwrap();
+        live.extend_recording(&frames(part).into())
+            .expect("the example has it");
         to_the_end(&mut live);
         live.step_back();
     }
@@ -87,13 +91,16 @@ fn the_first_difference_stops_the_replay_and_names_server_input_and_release() {
             .iter_mut()
             .filter(is_timer)
             .find(|timed| timed.time > Instant::ZERO)
-            .unwrap();
+            .expect("the example has it");
         let Record::Step(step) = &mut timed.record else {
             unreachable!()
         };
         (step.digest, time) = (step.digest ^ 1, timed.time);
     });
-    let last = to_the_end(&mut open(&file).unwrap()).events.pop().unwrap();
+    let last = to_the_end(&mut open(&file).expect("the example has it"))
+        .events
+        .pop()
+        .expect("the example has it");
     assert!(
         last.caption
             .starts_with(&format!("The replay stops: {} does", last.place))
@@ -102,7 +109,7 @@ fn the_first_difference_stops_the_replay_and_names_server_input_and_release() {
     );
     assert!(
         last.reason
-            .unwrap()
+            .expect("the example has it")
             .contains("with its timer. Release 0.1.0 recorded it")
     );
 }
@@ -120,13 +127,13 @@ fn a_slow_sync_gets_a_mark() {
         let first = all
             .iter()
             .position(|timed| timed.time > Instant::ZERO && is_sync(timed))
-            .unwrap();
+            .expect("the example has it");
         all[first..]
             .iter_mut()
             .for_each(|timed| timed.time.0 += 200_000);
     });
     assert_eq!(
-        [FILE, &file].map(|file| is_slow(to_the_end(&mut open(file).unwrap()))),
+        [FILE, &file].map(|file| is_slow(to_the_end(&mut open(file).expect("the example has it")))),
         [false, true]
     );
 }
@@ -143,7 +150,7 @@ fn a_file_that_is_damaged_or_beyond_the_limits_is_refused_with_the_cause() {
         (huge, "at most 300 MB"),
         (changed(|all| all[9].node = NodeId(4)), "damaged at byte"),
         (
-            changed(|all| all.last_mut().unwrap().record = Record::Killed),
+            changed(|all| all.last_mut().expect("the example has it").record = Record::Killed),
             "cut short",
         ),
         (FILE[..FILE.len() - 1].into(), "cut short"),
