@@ -169,7 +169,7 @@ fn a_file_that_is_damaged_or_beyond_the_limits_is_refused_with_the_cause() {
         (b"FLOTREC\0\x05".into(), "only one server"),
     ];
     for (file, cause) in files {
-        let error = open(&file).unwrap_err();
+        let error = open(&file).expect_err("it is refused");
         assert!(
             error.contains(cause) && error.contains("flotilla replay"),
             "{error}"
@@ -177,7 +177,7 @@ fn a_file_that_is_damaged_or_beyond_the_limits_is_refused_with_the_cause() {
     }
     assert!(
         open(b"FLOTCLU\0\x02")
-            .unwrap_err()
+            .expect_err("it is refused")
             .contains("newer release")
     );
     for place in (0..FILE.len()).step_by(FILE.len() / 50).skip(1) {
