@@ -114,7 +114,7 @@ pub(crate) fn run(sh: &Shell, plan: &Plan) -> Result<()> {
         if name.starts_with("wasm") {
             prepared
                 .drain(..)
-                .try_for_each(|mut child| child.wait().map(drop))?;
+                .try_for_each(|mut child| child.0.wait().map(drop))?;
         }
         stage(sh, plan).with_context(|| {
             format!("stage {name} failed; run it alone: cargo xtask test --only {name}")
@@ -125,8 +125,17 @@ pub(crate) fn run(sh: &Shell, plan: &Plan) -> Result<()> {
     Ok(())
 }
 
+/// It ends with a stage that fails, or it would write the same files as the next attempt.
+struct Background(Child);
+
+impl Drop for Background {
+    fn drop(&mut self) {
+        let _ = self.0.kill().and_then(|()| self.0.wait());
+    }
+}
+
 /// Runs this program without output, and gives way to the tests if the system can.
-fn in_background(args: &[&str]) -> Result<Child> {
+fn in_background(args: &[&str]) -> Result<Background> {
     let program = env::current_exe()?;
     let mut command = Command::new(install::on_path(&["nice"]).unwrap_or(program.clone()));
     if command.get_program() != program {
@@ -136,7 +145,8 @@ fn in_background(args: &[&str]) -> Result<Child> {
         .args(args)
         .stdout(Stdio::null())
         .stderr(Stdio::null())
-        .spawn()?)
+        .spawn()
+        .map(Background)?)
 }
 
 fn clippy(sh: &Shell) -> Result<()> {
