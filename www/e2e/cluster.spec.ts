@@ -311,7 +311,7 @@ test('every scenario runs to its end and meets what it expects', async ({ page }
     await expect(page.locator('[data-met="true"]'), id ?? '').not.toHaveCount(0);
     await expect(page.locator('[data-met="false"]'), id ?? '').toHaveCount(0);
     // Where a known bug is on, a check fails.
-    const fails = id?.endsWith('-believed') ? /Check failed/ : /pass|alert/;
+    const fails = /-believed$|^lost-lock$/.test(id ?? '') ? /Check failed/ : /pass|alert/;
     await expect(status, id ?? '').toHaveAccessibleName(fails);
   }
 });
