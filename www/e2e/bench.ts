@@ -303,8 +303,8 @@ test('recording', async ({ page }) => {
     console.log(
       `bytes of a recording per 1,000 writes: ${Math.round((statSync(file).size / seconds / rate) * 1_000)}`,
     );
-    await visit(page);
     const chooser = page.waitForEvent('filechooser');
+    await visit(page);
     await page.keyboard.press('Control+o');
     const began = performance.now();
     await (await chooser).setFiles(file);

@@ -39,6 +39,11 @@ const state = (page: Page) =>
     return { nodes, markers, violations, endTime, compared };
   });
 
+// The browser needs a moment to hand over its file dialogs, so that begins before any key is pressed.
+test.beforeEach(({ page }) => {
+  page.on('filechooser', () => undefined);
+});
+
 async function choose(page: Page, name: string, buffer: Buffer): Promise<void> {
   const chooser = page.waitForEvent('filechooser');
   await page.keyboard.press('Control+o');
