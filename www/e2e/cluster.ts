@@ -228,6 +228,8 @@ export async function playUntil(page: Page, seen: () => Promise<void>): Promise<
   await seen();
   await page.keyboard.press('Space');
   await expect(play(page, 'Play')).toBeVisible();
+  // A frame that was asked for before the pause may still change the picture.
+  await settled(page);
 }
 
 /** A scenario of the test's own: nothing happens in it but what the test does. */
