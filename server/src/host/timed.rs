@@ -122,8 +122,9 @@ impl TimedReplica {
         }
         let inputs = inputs.take(&self.replica, now, calendar);
         // Recorders need the effects of this step alone.
-        let mut earlier =
-            (self.effects != Effects::default()).then(|| std::mem::take(&mut self.effects));
+        let records = self.recorder.is_some() || self.flight_recorder.is_some();
+        let mut earlier = (records && self.effects != Effects::default())
+            .then(|| std::mem::take(&mut self.effects));
         let copy = self.recorder.as_ref().map(|_| inputs.clone());
         match &mut self.flight_recorder {
             Some(recorder) => recorder.step(&mut self.replica, (now, inputs), &mut self.effects),

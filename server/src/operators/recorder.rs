@@ -318,9 +318,10 @@ impl Keeper {
             return self.make_room(0);
         };
         let files = files.recv().unwrap_or(Ok(None));
-        let state = replica
-            .checkpoint()
-            .filter(|_| matches!(files, Ok(Some(_))));
+        let state = match files {
+            Ok(Some(_)) => replica.checkpoint(),
+            Ok(None) | Err(_) => None,
+        };
         let len = state.as_ref().map_or(self.size, |state| state.len() as u64);
         drop(replica);
         self.write_begin(
