@@ -169,7 +169,7 @@ impl Effects {
     /// the entries of several appends.
     pub fn merge_acknowledgements(&mut self) {
         self.messages.dedup_by(|later, earlier| {
-            let includes = later.to == earlier.to && later.message.includes(&earlier.message);
+            let includes = later.includes(earlier);
             if includes {
                 std::mem::swap(later, earlier);
             }
@@ -209,6 +209,13 @@ pub struct Envelope {
     /// The receiver's newest incarnation that the sender knows.
     pub to_incarnation: Incarnation,
     pub message: Message,
+}
+
+impl Envelope {
+    /// Whether `earlier` need not be sent if this one follows it.
+    pub(super) fn includes(&self, earlier: &Envelope) -> bool {
+        self.to == earlier.to && self.message.includes(&earlier.message)
+    }
 }
 
 /// A message to a follower that lacks entries which this server has only on its disk.

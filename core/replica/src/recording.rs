@@ -242,9 +242,9 @@ pub fn message_key(envelope: &Envelope) -> u32 {
 pub fn sent(effects: &Effects) -> Vec<(NodeId, u32)> {
     let messages = &effects.messages;
     let is_merged = |at: usize| {
-        messages.get(at + 1).is_some_and(|next| {
-            next.to == messages[at].to && next.message.includes(&messages[at].message)
-        })
+        messages
+            .get(at + 1)
+            .is_some_and(|next| next.includes(&messages[at]))
     };
     let left = (0..messages.len())
         .filter(|at| !is_merged(*at))
@@ -314,7 +314,7 @@ impl Begin {
             )
             .map_err(BeginError::Start)?,
         };
-        replica.scripts = scripts.engine();
+        replica.use_scripts(scripts);
         Ok(replica)
     }
 }

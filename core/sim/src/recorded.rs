@@ -142,7 +142,7 @@ impl World {
             .expect("only a recorded world repeats records")
     }
 
-    /// `None` also if a live recording has no more yet. Then nothing else may happen either.
+    /// `None` also while a live recording waits for its next record. Then nothing else may happen either.
     pub(crate) fn next_record(&self) -> Option<Instant> {
         let playback = self.playback.as_ref()?;
         match playback.state {

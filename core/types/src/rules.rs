@@ -7,6 +7,7 @@ mod expression;
 #[cfg(test)]
 mod tests;
 
+use crate::ConfigError;
 pub use expression::{Expression, ExpressionError};
 use serde::Serialize;
 
@@ -36,12 +37,13 @@ impl RuleKind {
         }
     }
 
-    #[must_use]
-    pub fn named(name: &str) -> Option<RuleKind> {
-        RuleKind::ALL
-            .iter()
+    /// # Errors
+    /// There is no rule of this name.
+    pub fn named(name: &str) -> Result<RuleKind, ConfigError> {
+        let found = RuleKind::ALL.iter().find(|kind| kind.name() == name);
+        found
             .copied()
-            .find(|kind| kind.name() == name)
+            .ok_or_else(|| ConfigError::unread("rule", name, "vote, append or commit"))
     }
 
     /// The name and the meaning of each value, in the order in which [`Expression::holds`] takes them.

@@ -56,6 +56,14 @@ impl CalendarTime {
     }
 }
 
+/// Stops at zero.
+impl Sub<Duration> for CalendarTime {
+    type Output = CalendarTime;
+    fn sub(self, rhs: Duration) -> CalendarTime {
+        CalendarTime(self.0.saturating_sub(rhs.0))
+    }
+}
+
 impl Add<Duration> for CalendarTime {
     type Output = CalendarTime;
     fn add(self, rhs: Duration) -> CalendarTime {

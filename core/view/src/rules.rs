@@ -23,20 +23,16 @@ pub fn rule_infos() -> Vec<RuleInfo> {
 /// # Errors
 /// There is no rule of this name.
 pub fn rule_error(name: &str, text: &str) -> Result<Option<RuleError>, ConfigError> {
-    let error = Rules::NONE.with(named(name)?, text).err();
+    let error = Rules::NONE.with(RuleKind::named(name)?, text).err();
     Ok(error.map(|error| RuleError {
         column: error.column as u32,
         message: error.message,
     }))
 }
 
-fn named(name: &str) -> Result<RuleKind, ConfigError> {
-    RuleKind::named(name).ok_or_else(|| ConfigError::unread("rule", name, "vote, append or commit"))
-}
-
 /// The same known bugs and other rules, with `text` for the rule `name`.
 pub(crate) fn with_rule(mutants: Mutants, name: &str, text: &str) -> Result<Mutants, ConfigError> {
-    let rules = mutants.rules().with(named(name)?, text);
+    let rules = mutants.rules().with(RuleKind::named(name)?, text);
     let wrong = |error| ConfigError::unread(name, text, format!("an expression ({error})"));
     mutants.with_rules(rules.map_err(wrong)?)
 }

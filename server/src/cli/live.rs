@@ -294,7 +294,7 @@ impl Live {
             let mut reader = Reader::open(Box::new(Folder::of(dir)))
                 .context("a server records nothing: leave out `record_size=0`")?;
             reader
-                .skip_to(before(now, PAST))
+                .skip_to(now - PAST)
                 .context("a server's recording has no checkpoint: raise `record_size`")?;
             Ok(reader)
         };
@@ -307,10 +307,6 @@ impl Live {
             happenings: 0,
         })
     }
-}
-
-fn before(time: CalendarTime, by: Duration) -> CalendarTime {
-    CalendarTime(time.0.saturating_sub(by.0))
 }
 
 impl Viewer {
@@ -327,7 +323,7 @@ impl Viewer {
         }
         let mut out = Vec::new();
         if self.began.is_none() {
-            let began = self.merger.time_zero(before(now, PAST));
+            let began = self.merger.time_zero(now - PAST);
             let cluster = self
                 .readers
                 .iter()
@@ -343,7 +339,7 @@ impl Viewer {
             self.began = Some(began);
         }
         self.asked = now;
-        let (began, written) = (self.began.unwrap_or(now), before(now, WRITTEN_WITHIN));
+        let (began, written) = (self.began.unwrap_or(now), now - WRITTEN_WITHIN);
         // The first answer must have a beginning.
         let least = if out.is_empty() {
             began
@@ -351,10 +347,8 @@ impl Viewer {
             began + Duration::millis(1)
         };
         self.merger.order(written.max(least));
-        self.merger.write(
-            (began, before(written, ARRIVED_WITHIN).max(least)),
-            &mut out,
-        );
+        self.merger
+            .write((began, (written - ARRIVED_WITHIN).max(least)), &mut out);
         Ok(out)
     }
 }

@@ -4,7 +4,7 @@ use super::dev::{self, Options};
 use super::live::Page;
 use super::remote::Target;
 use super::settings::{
-    Given, OWN, Settings, SettingsError, all_tables, core_defaults, loopback, names, variable,
+    Given, OWN, Settings, SettingsError, core_defaults, loopback, names, variable,
 };
 use super::signals::{ignore_hangup, stop_on_signal};
 use super::{import, inspect, operate, record, restore};
@@ -531,7 +531,7 @@ fn all_settings() -> String {
         text += &format!("# {about}.\n# {name} =\n\n");
     }
     let mut config = core_defaults();
-    for (table, settings) in all_tables(&mut config) {
+    for (table, settings) in config.tables() {
         text += &format!("# {}\n[{table}]\n\n", settings.about());
         for one in settings.settings() {
             let range = format!("{} to {} {}", one.low, one.high, one.unit);

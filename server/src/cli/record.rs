@@ -181,7 +181,7 @@ pub fn save(target: &Target, folders: &[PathBuf], last: Duration, path: &Path) -
     let now = newest
         .filter(|_| !found().any(|server| server.runs))
         .unwrap_or_else(calendar);
-    let wanted = CalendarTime(now.0.saturating_sub(last.0));
+    let wanted = now - last;
     let mut merger = Merger::default();
     let (said, has_older) = collect(&mut servers, wanted, &mut merger)?;
     merger.align();

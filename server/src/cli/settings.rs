@@ -232,7 +232,7 @@ pub(crate) fn variable(name: &str) -> String {
 /// All settings, as files and flags name them.
 pub(crate) fn names() -> Vec<String> {
     let mut config = core_defaults();
-    let core = all_tables(&mut config).map(|(table, settings)| {
+    let core = config.tables().map(|(table, settings)| {
         settings
             .settings()
             .into_iter()
@@ -587,19 +587,14 @@ impl Given {
     }
 }
 
-/// The tables of the core's settings, by their names in files.
-pub fn all_tables(config: &mut Config) -> [(&'static str, &mut dyn flotilla_types::Settings); 8] {
-    config.tables()
-}
-
-/// [`all_tables`] without `model`.
+/// [`Config::tables`] without `model`.
 pub fn core_tables(config: &mut Config) -> [(&'static str, &mut dyn flotilla_types::Settings); 7] {
-    let [tables @ .., _] = all_tables(config);
+    let [tables @ .., _] = config.tables();
     tables
 }
 
 pub(crate) fn set_core(config: &mut Config, name: &str, text: &str) -> Result<(), ConfigError> {
-    let tables = all_tables(config);
+    let tables = config.tables();
     let (table, field) = name.split_once('.').unwrap_or((name, ""));
     let names: Vec<&str> = tables.iter().map(|(name, _)| *name).collect();
     for (known, settings) in tables {

@@ -76,7 +76,7 @@ impl Trial {
         self.granted.is_some() || self.refused.is_some()
     }
 
-    /// `None` while the run must go on. `has_all_actions` says that the scenario gets no more.
+    /// `None` while the run must go on. `has_all_actions` says that no further action will be added.
     pub(super) fn observe(
         &mut self,
         world: &World,

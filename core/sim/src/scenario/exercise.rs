@@ -10,7 +10,7 @@ use super::parse::ScenarioError;
 use super::syntax::SyntaxError;
 use super::validate::{check_text, check_totals};
 use super::value::{self, Table, Value};
-use core::fmt::Write;
+use super::write::add_table;
 use flotilla_types::{ConfigError, Duration, Instant, Mutant, RuleKind, check_range, nearest};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
@@ -163,11 +163,17 @@ impl Exercise {
     pub fn to_toml(&self) -> String {
         let mut text = String::new();
         let (task, questions, answer) = self.written();
-        add_table(&mut text, "[exercise]", &task);
+        let mut add = |name, fields: &Written| {
+            let lines = fields
+                .iter()
+                .map(|(name, value)| format!("{name} = {value}"));
+            add_table(&mut text, name, lines);
+        };
+        add("exercise", &task);
         for question in &questions {
-            add_table(&mut text, "[[questions]]", question);
+            add("[questions]", question);
         }
-        add_table(&mut text, "[answer]", &answer);
+        add("answer", &answer);
         text
     }
 
@@ -190,15 +196,6 @@ impl Exercise {
                 question.right = None;
             }
         }
-    }
-}
-
-fn add_table(text: &mut String, header: &str, fields: &Written) {
-    if !fields.is_empty() {
-        let _ = writeln!(text, "\n{header}");
-    }
-    for (name, value) in fields {
-        let _ = writeln!(text, "{name} = {value}");
     }
 }
 
@@ -243,18 +240,16 @@ impl Task {
             let accepted = "a list with the one bug that `mutants` switches on";
             return Err(ConfigError::unread("bugs", &self.bugs.join(", "), accepted));
         }
-        match &self.rule {
-            Some(rule) if RuleKind::named(rule).is_none() => {
-                Err(ConfigError::unread("rule", rule, "vote, append or commit"))
-            }
-            _ => Ok(()),
+        if let Some(rule) = &self.rule {
+            RuleKind::named(rule)?;
         }
+        Ok(())
     }
 
     /// The rule that a student has to write.
     #[must_use]
     pub fn rule_kind(&self) -> Option<RuleKind> {
-        RuleKind::named(self.rule.as_ref()?)
+        RuleKind::named(self.rule.as_ref()?).ok()
     }
 
     /// The bug that a student has to name.

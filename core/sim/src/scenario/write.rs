@@ -56,7 +56,7 @@ impl Scenario {
 }
 
 /// Adds nothing for a table without lines.
-fn add_table(text: &mut String, name: &str, lines: impl Iterator<Item = String>) {
+pub(super) fn add_table(text: &mut String, name: &str, lines: impl Iterator<Item = String>) {
     let mut lines = lines.peekable();
     if lines.peek().is_some() {
         let _ = write!(text, "\n[{name}]\n");

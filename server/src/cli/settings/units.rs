@@ -1,6 +1,6 @@
 //! Settings as people type them, and as Redis names them.
 
-use super::{all_tables, core_defaults};
+use super::core_defaults;
 use flotilla_cache::PolicyKind;
 use flotilla_types::SettingKind;
 use std::collections::BTreeMap;
@@ -14,7 +14,7 @@ pub(crate) const REDIS_NAMES: [(&str, &str); 2] = [
 
 static KINDS: LazyLock<BTreeMap<String, SettingKind>> = LazyLock::new(|| {
     let mut config = core_defaults();
-    let tables = all_tables(&mut config).map(|(table, all)| {
+    let tables = config.tables().map(|(table, all)| {
         all.settings()
             .into_iter()
             .map(move |one| (format!("{table}.{}", one.name), one.kind))
