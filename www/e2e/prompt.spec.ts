@@ -29,7 +29,7 @@ async function type(page: Page, line: string, reply: string | RegExp): Promise<v
   await expect(inputs(page).last()).toContainText(line);
   await expect(panel(page).locator('.line').last().locator('[data-reply]')).toHaveText(reply);
 }
-const hurry = (page: Page) =>
+const useRealSpeed = (page: Page) =>
   page.evaluate(() => {
     flotilla.speed = 1;
   });
@@ -83,7 +83,7 @@ test('commands go through the cluster, and are actions of the run', async ({ pag
   await open(page);
   await drop(page, 'two.toml', `${SMALL}[clients]\ncount = 2\n`);
   await expect(title(page)).toHaveText('Small');
-  await hurry(page);
+  await useRealSpeed(page);
 
   await page.keyboard.press('Control+k');
   await page.getByRole('combobox', { name: 'Find anything' }).fill('SET foo "<b>a b</b>"');
@@ -155,7 +155,7 @@ test.describe('on a phone, at the first visit', () => {
     await panel(page).getByRole('button', { name: 'Skip' }).tap();
     await expect(replies(page)).toHaveText(['(integer) 1']);
     await settled(page);
-    await hurry(page);
+    await useRealSpeed(page);
     await type(page, 'GET key-3', '"v3"');
     await expect(replies(page).last()).toBeInViewport({ ratio: 1 });
     await expect(field(page)).toBeInViewport({ ratio: 1 });

@@ -2,6 +2,7 @@
 import { type Component, onMount, untrack } from 'svelte';
 import { MediaQuery } from 'svelte/reactivity';
 import { onKey } from '../commands/keys';
+import { errorText } from '../core/error-text';
 import FirstCard from '../learn/FirstCard.svelte';
 import Highlights from '../learn/Highlights.svelte';
 import Lesson from '../learn/Lesson.svelte';
@@ -89,13 +90,11 @@ const covered = $derived.by(() => {
     const top = brief ? lessonHeight : aboveLesson || (phone.current && asks) ? captionHeight : 0;
     return { left: 0, right: 0, top, bottom };
   }
-  const wide =
-    panel.section !== undefined || ['branches', 'failure', 'rule'].includes(panel.shown ?? '');
   const left = (inLesson && !brief) || offersLesson;
   if (flat.current) return { left: left ? 308 : 0, right: open ? 308 : 0, top: 0, bottom: 0 };
   return {
     left: left ? 392 : 0,
-    right: open ? (wide ? 452 : panel.shown === 'card' ? 352 : 372) : 0,
+    right: open ? (panel.isWide ? 452 : panel.shown === 'card' ? 352 : 372) : 0,
     top: brief ? lessonHeight + 16 : 0,
     bottom: 0,
   };
@@ -124,7 +123,7 @@ onMount(() => {
       void page.offline.begin();
     },
     (error: unknown) => {
-      startError = error instanceof Error ? error.message : String(error);
+      startError = errorText(error);
     },
   );
   return () => cancelAnimationFrame(frame);

@@ -35,10 +35,7 @@ $effect(() => {
   class:home={shown === 'home'}
   class:tall
   class:card={shown === 'card' && panel.section === undefined}
-  class:wide={panel.section !== undefined ||
-    shown === 'branches' ||
-    shown === 'failure' ||
-    shown === 'rule'}
+  class:wide={panel.isWide}
   aria-label={shown === 'home' ? 'Home' : 'Panel'}
   tabindex="-1"
   data-panel={shown}

@@ -43,6 +43,8 @@ export type Section = (typeof SECTIONS)[number];
 /** What they tell is over once another run is open. */
 const OF_ONE_RUN: readonly PanelId[] = ['why', 'about', 'events', 'messages'];
 
+const WIDE: readonly (PanelId | undefined)[] = ['branches', 'failure', 'rule'];
+
 export class Panel {
   #open: readonly PanelId[] = $state.raw([]);
   /** Stays open when another server is selected next, so that they can be compared. */
@@ -52,6 +54,7 @@ export class Panel {
   /** What a client's card shows. */
   clientTab: 'request' | 'command' | 'workload' = $state('request');
   readonly shown = $derived(this.#open.at(-1));
+  readonly isWide = $derived(this.section !== undefined || WIDE.includes(this.shown));
   readonly hasEarlier = $derived(this.#open.length > 1 || this.section !== undefined);
   /** The last input was a key: then an opened panel gets the focus. */
   byKey = false;
@@ -74,7 +77,7 @@ export class Panel {
   /** Returns to the previous panel, or from a section to its card. */
   back = (): void => {
     if (this.shown === 'card' && this.section !== undefined) this.section = undefined;
-    else this.#drop(this.shown);
+    else this.drop(this.shown);
   };
 
   close = (): void => {
@@ -82,11 +85,6 @@ export class Panel {
     this.section = undefined;
     this.#session.select(undefined);
   };
-
-  /** Closes one panel, also below another. */
-  drop(id: PanelId): void {
-    this.#drop(id);
-  }
 
   /** With their run, also below another panel. */
   closeOfRun(): void {
@@ -98,10 +96,11 @@ export class Panel {
     const { selected } = this.#session;
     if (selected === undefined || !('node' in selected)) this.section = undefined;
     if (selected !== undefined) this.open('card');
-    else this.#drop('card');
+    else this.drop('card');
   }
 
-  #drop(id: PanelId | undefined): void {
+  /** Closes one panel, also below another. */
+  drop(id: PanelId | undefined): void {
     this.#open = this.#open.filter((known) => known !== id);
     if (id === 'card' && this.#session.selected !== undefined) this.#session.select(undefined);
   }

@@ -3,6 +3,7 @@
  * run it does not wait for the page to draw, but lets other messages in now and then.
  */
 import { CorePanic, guard, LIBRARY, load, Playground } from '../core/core';
+import { errorText } from '../core/error-text';
 import type {
   CoreAnswer,
   CoreRequest,
@@ -136,7 +137,6 @@ function updateWithFile(on: Playground, result: unknown, options: UpdateOptions)
   if (toml === sentToml) return next;
   sentToml = toml;
   const recording = on.recording() ?? undefined;
-
   const [scenario, settings, exercise] = [on.scenario(), on.settings(), on.exercise() ?? undefined];
   return { ...next, scenarioFile: { toml, scenario, settings, exercise, recording } };
 }
@@ -157,7 +157,7 @@ self.onmessage = async ({ data }: MessageEvent<NumberedRequest | RunControl>) =>
     await loaded;
     send({ id, result: data.do === 'run' ? await run(id, data) : guard(() => answer(data)) });
   } catch (error) {
-    const text = error instanceof Error ? error.message : String(error);
+    const text = errorText(error);
     send({ id, error: text, stopped: error instanceof CorePanic });
   }
 };

@@ -2,7 +2,9 @@
 import { untrack } from 'svelte';
 import { getPage } from '../app/page.svelte';
 import type { ExerciseChoices, ExerciseFiles, ExerciseTask, GoalChoice } from '../core/core';
+import { errorText } from '../core/error-text';
 import { capitalize, formatTime } from '../drawing/words';
+import { RULES } from '../rules/texts';
 import { copy, saveToml, stem } from '../share/files';
 import { toFragment } from '../share/link';
 import PanelBody from '../ui/PanelBody.svelte';
@@ -26,8 +28,6 @@ const solution = $derived(actions.filter(({ id, byHand }) => draft.solution[id] 
 const ids = $derived(solution.map(({ id }) => id));
 const start = $derived(Math.min(session.time, solution[0]?.time ?? session.time));
 
-const message = (error: unknown): string =>
-  error instanceof Error ? error.message : String(error);
 const NO_CHOICES: ExerciseChoices = { goals: [], verbs: [] };
 let choices = $state.raw(NO_CHOICES);
 let noGoals = $state('');
@@ -39,7 +39,7 @@ $effect(() => {
       (found) => (choices = found),
       (error: unknown) => {
         choices = NO_CHOICES;
-        noGoals = `This run is too long for goals: ${message(error)}.`;
+        noGoals = `This run is too long for goals: ${errorText(error)}.`;
       },
     );
   }
@@ -100,7 +100,7 @@ async function submit(event: SubmitEvent): Promise<void> {
   try {
     result = { text: (await output?.(await files(), stem(draft.name))) ?? '', isBad: false };
   } catch (error) {
-    result = { text: `${capitalize(message(error))}.`, isBad: true };
+    result = { text: `${capitalize(errorText(error))}.`, isBad: true };
   }
 }
 </script>
@@ -179,9 +179,9 @@ async function submit(event: SubmitEvent): Promise<void> {
           Rule to write
           <select bind:value={draft.rule}>
             <option value="">None</option>
-            <option value="vote">Vote</option>
-            <option value="append">Append</option>
-            <option value="commit">Commit</option>
+            {#each RULES as { name, tab } (name)}
+              <option value={name}>{tab}</option>
+            {/each}
           </select>
         </label>
       </div>

@@ -3,6 +3,7 @@ import X from '@lucide/svelte/icons/x';
 import { tick } from 'svelte';
 import { getPage } from '../app/page.svelte';
 import type { Expectation } from '../core/core';
+import { errorText } from '../core/error-text';
 import { capitalize, formatTime } from '../drawing/words';
 import { saveToml, stem } from '../share/files';
 import PanelBody from '../ui/PanelBody.svelte';
@@ -59,7 +60,7 @@ async function handIn(event: SubmitEvent): Promise<void> {
     saveToml(name, await session.finalToml());
     saved = `Saved ${name}.toml. Send this file to your teacher.`;
   } catch (error) {
-    saved = error instanceof Error ? error.message : String(error);
+    saved = errorText(error);
   }
   await tick();
   form?.scrollIntoView({ block: 'end' });

@@ -1,4 +1,5 @@
 /** Does one task of the failure search in a core of its own, until it is done or terminated. */
+import { errorText } from '../core/error-text';
 import { guard, keepPanicMessages } from '../core/panic';
 import init, { FailureSearch, RuleSearch, ScenarioRun, shrink } from '../wasm/flotilla_search.js';
 import type { Report, Task } from './protocol';
@@ -69,6 +70,6 @@ self.onmessage = async ({ data }: MessageEvent<Task>) => {
       else run(data);
     });
   } catch (error) {
-    send({ error: error instanceof Error ? error.message : String(error) });
+    send({ error: errorText(error) });
   }
 };

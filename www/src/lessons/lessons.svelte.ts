@@ -1,6 +1,7 @@
 /** The lesson that is open on the page: connects its state with the run. */
 import { untrack } from 'svelte';
 import type { Action, EventView } from '../core/core';
+import { errorText } from '../core/error-text';
 import { formatTime } from '../drawing/words';
 import { RUN_CLOSED, type Session } from '../session/session.svelte';
 import { GROUPS, lessonEntry } from './catalogue';
@@ -497,6 +498,3 @@ function setAddress(id: string | undefined, fragment: string): void {
   url.hash = fragment;
   history.replaceState(history.state, '', url);
 }
-
-const errorText = (error: unknown): string =>
-  error instanceof Error ? error.message : String(error);

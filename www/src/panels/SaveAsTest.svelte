@@ -1,6 +1,7 @@
 <script lang="ts">
 import { getPage } from '../app/page.svelte';
 import type { SavedTest } from '../core/core';
+import { errorText } from '../core/error-text';
 import { formatCount, formatTime } from '../drawing/words';
 import { saveToml, stem } from '../share/files';
 import { checkSavable } from '../share/size';
@@ -28,7 +29,7 @@ async function make(): Promise<void> {
     made = test;
     name = made.name;
   } catch (error) {
-    problem = error instanceof Error ? error.message : String(error);
+    problem = errorText(error);
   }
   busy = false;
 }

@@ -1,5 +1,6 @@
 <script lang="ts">
 import { getPage } from '../app/page.svelte';
+import { errorText } from '../core/error-text';
 import { formatCount } from '../drawing/words';
 import { copy, save, saveToml, stem } from '../share/files';
 import { findPicture, toPng } from '../share/picture';
@@ -19,14 +20,12 @@ $effect(() => {
   if (!session.moving) session.ask('fingerprint').then((one) => (fingerprint = one));
 });
 
-const message = (error: unknown): string =>
-  error instanceof Error ? error.message : String(error);
 async function showResult(row: string, action: () => Promise<string>): Promise<void> {
   results[row] = '';
   try {
     results[row] = await action();
   } catch (error) {
-    results[row] = message(error);
+    results[row] = errorText(error);
   }
 }
 

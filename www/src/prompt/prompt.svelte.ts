@@ -5,6 +5,7 @@
 import { untrack } from 'svelte';
 import { SvelteMap } from 'svelte/reactivity';
 import type { PromptView, RedisCommandInfo } from '../core/core';
+import { errorText } from '../core/error-text';
 import type { Session } from '../session/session.svelte';
 import { Connection } from './connection';
 import { commandOf, helpText } from './help';
@@ -104,7 +105,7 @@ export class Terminal {
     }
     const words = await session.library('commandWords', input).catch((error: unknown) => {
       this.#connection.refuse();
-      print(error instanceof Error ? error.message : String(error));
+      print(errorText(error));
     });
     const row = words && commandOf(table, words[0] ?? '');
     if (!words || !row) return;

@@ -1,5 +1,6 @@
 /** The branches of the run, and how two of them differ. The core keeps them. */
 import type { BranchComparison, BranchView } from '../core/core';
+import { errorText } from '../core/error-text';
 import type { Session } from './session.svelte';
 
 export class Branches {
@@ -51,7 +52,7 @@ export class Branches {
     try {
       await this.session.ask('renameBranch', id, name);
     } catch (error) {
-      return error instanceof Error ? error.message : String(error);
+      return errorText(error);
     }
     await this.refresh();
     return undefined;

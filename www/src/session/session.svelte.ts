@@ -29,6 +29,7 @@ import type {
   Stops,
   ViolationView,
 } from '../core/core';
+import { errorText } from '../core/error-text';
 import { setCalendar } from '../drawing/time-of-day';
 import { formatTime } from '../drawing/words';
 import { CoreStopped, Engine } from '../engine/engine';
@@ -380,7 +381,7 @@ export class Session {
       if (error instanceof CoreStopped) return undefined;
       this.playing = false;
       this.target = undefined;
-      this.problem = { title, text: error instanceof Error ? error.message : String(error) };
+      this.problem = { title, text: errorText(error) };
       // The run that it has halted may have gone further than was shown.
       this.#engine.update(this.#updateOptions()).then(
         (update) => this.#show(update),
@@ -670,7 +671,7 @@ export class Session {
       .catch((error: unknown) => {
         this.playing = false;
         if (error instanceof CoreStopped) return;
-        const text = error instanceof Error ? error.message : String(error);
+        const text = errorText(error);
         this.problem = { title: 'The simulation stopped', text };
       })
       .finally(() => {

@@ -1,6 +1,7 @@
 /** Opens recordings of real clusters: a file, the example, or the live view of `flotilla dev`. */
 
 import type { Action } from '../core/core';
+import { errorText } from '../core/error-text';
 import type { RunSource } from '../engine/protocol';
 import example from '../recordings/leader-killed.flotilla?url';
 import type { Session } from '../session/session.svelte';
@@ -134,7 +135,7 @@ async function follow(session: Session, token: string, frames: string): Promise<
     session.actOnCluster = undefined;
     session.problem = {
       title: 'The live view has ended',
-      text: error instanceof Error ? error.message : String(error),
+      text: errorText(error),
     };
   }
 }
@@ -151,7 +152,7 @@ async function act(session: Session, token: string, action: Action): Promise<boo
   } catch (error) {
     session.problem = {
       title: "That isn't possible",
-      text: error instanceof Error ? error.message : String(error),
+      text: errorText(error),
     };
     return false;
   }

@@ -1,5 +1,6 @@
 /** Opens, saves and shares scenarios: built-in ones, links, files, and the run of the last visit. */
 import type { ScenarioInfo } from '../core/core';
+import { errorText } from '../core/error-text';
 import { lessonEntry } from '../lessons/catalogue';
 import type { Lessons } from '../lessons/lessons.svelte';
 import type { Session } from '../session/session.svelte';
@@ -254,6 +255,3 @@ count = 2
     }
   }
 }
-
-const errorText = (error: unknown): string =>
-  error instanceof Error ? error.message : String(error);

@@ -3,6 +3,7 @@ import { onMount } from 'svelte';
 import { Page, setPage } from '../app/page.svelte';
 import Summary from '../app/Summary.svelte';
 import { onKey } from '../commands/keys';
+import { errorText } from '../core/error-text';
 import { formatTime } from '../drawing/words';
 import Problem from '../stage/Problem.svelte';
 import Stage from '../stage/Stage.svelte';
@@ -29,7 +30,7 @@ onMount(() => {
       frame = requestAnimationFrame(draw);
     },
     (error: unknown) => {
-      startError = error instanceof Error ? error.message : String(error);
+      startError = errorText(error);
     },
   );
   return () => cancelAnimationFrame(frame);
