@@ -291,6 +291,8 @@ impl Keeper {
         if files.iter().map(|file| file.len).sum::<u64>() > self.size / 2 {
             return Ok(None);
         }
+        // The log waits for this, so `make_room` usually removes enough. The last eighth is for the steps until then.
+        self.folder.shrink_to(self.size / 8 * 7, &files);
         let keep = |file: flotilla_storage::FileInfo| {
             self.folder
                 .keep(number, &disk.path().join(&file.name), &file.name)?;
@@ -339,7 +341,7 @@ impl Keeper {
     /// The last quarter is for what grows until the next part: its steps, and the segment of the log.
     fn make_room(&self, bytes: u64) {
         self.folder
-            .shrink_to((self.size / 4 * 3).saturating_sub(bytes));
+            .shrink_to((self.size / 4 * 3).saturating_sub(bytes), &[]);
     }
 
     fn write_begin(&mut self, number: u64, files: Files, step: Step, checkpoint: Option<Vec<u8>>) {
@@ -365,5 +367,48 @@ impl Keeper {
             Ok(warning) => warn!("{warning}"),
             Err(error) => warn!("can't write a checkpoint to {}: {error}", self.folder),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use flotilla_types::{ClusterId, Incarnation, Level, NodeId};
+    use std::fs;
+
+    #[test]
+    fn room_is_made_before_files_are_kept() -> anyhow::Result<()> {
+        let dir = tempfile::tempdir()?;
+        let mut disk = Directory::open(dir.path())?;
+        disk.append("wal-00000001.log", &[1; 7_000])?;
+        let keeper = Keeper {
+            folder: Folder::of(dir.path()),
+            size: 16_000,
+            begin: Begin {
+                release: String::new(),
+                settings: Vec::new(),
+                level: Level::NEWEST,
+                cluster: ClusterId(1),
+                node: NodeId(1),
+                incarnation: Incarnation::FIRST,
+                voters: Vec::new(),
+                seed: 0,
+                checkpoint: None,
+                step: Step::default(),
+                files: Vec::new(),
+            },
+            said: "",
+        };
+        keeper.folder.create()?;
+        for number in 1..=12 {
+            fs::write(keeper.folder.steps(number), [1; 1_000])?;
+        }
+        let oldest = || (1..=12).find(|number| keeper.folder.steps(*number).exists());
+        keeper.keep_files(11, &disk)?;
+        assert_eq!(oldest(), Some(6));
+        // The same file needs no further room.
+        keeper.keep_files(12, &disk)?;
+        assert_eq!(oldest(), Some(6));
+        Ok(())
     }
 }

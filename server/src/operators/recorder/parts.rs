@@ -10,6 +10,7 @@ use crate::cli::files::replace;
 use bytes::Bytes;
 use flotilla_redis::{Error, Outcome, Value, integer};
 use flotilla_replica::recording::{Begin, encode, frame};
+use flotilla_storage::FileInfo;
 use flotilla_types::{CalendarTime, ClusterId, Instant, NodeId};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -99,16 +100,22 @@ impl Folder {
             .map_err(|error| io::Error::other(error.root_cause().to_string()))
     }
 
-    /// Removes the oldest parts, but never the newest. A file that several keep counts once.
-    pub(super) fn shrink_to(&self, max: u64) {
+    /// Removes the oldest parts, but never the newest. A file that several keep counts once, as do those that
+    /// are about to be kept.
+    pub(super) fn shrink_to(&self, max: u64, to_keep: &[FileInfo]) {
         let mut files = self.list().unwrap_or_default();
         files.sort_by_key(|(name, _)| split(name).map(|(number, _)| std::cmp::Reverse(number)));
-        let (mut kept, mut bytes, mut newest, mut too_old) = (BTreeSet::new(), 0, None, None);
+        let mut kept = BTreeSet::from_iter(to_keep.iter().map(|file| &*file.name));
+        let mut bytes: u64 = to_keep.iter().map(|file| file.len).sum();
+        let (mut newest, mut too_old) = (None, None);
         for (name, len) in &files {
             let Some((number, ending)) = split(name) else {
                 continue;
             };
-            if !ending.starts_with("file.") || kept.insert(ending) {
+            if ending
+                .strip_prefix("file.")
+                .is_none_or(|file| kept.insert(file))
+            {
                 bytes += len;
             }
             if *newest.get_or_insert(number) != number && bytes > max {
