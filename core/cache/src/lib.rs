@@ -8,6 +8,7 @@
 //! commands get their meaning from an [`Interpreter`], and see a [`Keyspace`].
 
 mod candidate;
+mod collection;
 mod command;
 mod config;
 pub mod eviction;
@@ -27,6 +28,7 @@ mod store;
 mod text;
 
 pub use candidate::Candidate;
+pub use collection::{Collection, Item, Kind, StreamId};
 pub use command::{
     Answer, Apply, Command, Condition, Configure, DecodeError, EntryId, Expiry, Operation,
     ReadCount, RedisCommand, Sequence, SessionId, StampedCommand, TimeToLive, Victim,

@@ -95,4 +95,7 @@ pub enum Refusal {
     NoInterpreter,
     #[error("there is no database {given}: they are numbered from 0 to 15")]
     NoDatabase { given: u8 },
+    /// In the words of Redis.
+    #[error("Operation against a key holding the wrong kind of value")]
+    WrongType,
 }

@@ -9,8 +9,10 @@
 //! [`SnapshotWriter`] has a clone of all that it writes, which shares its structure with the cache, and
 //! encodes only what the next piece needs. [`SnapshotReader`] buffers at most one incomplete row.
 
+mod collections;
 mod former;
 
+use super::collection::{Collection, Kind, StreamId};
 use super::command::{EntryId, SessionId};
 use super::config::Config;
 use super::eviction::{Cursor, Eviction, Kept, Remnant};
@@ -22,8 +24,10 @@ use super::state::{Cache, State};
 use super::state::{Limits, Removals};
 use super::store::{DATABASES, Entries, Entry, Store, entries_after, key_hash};
 use bytes::Bytes;
+use collections::{ItemWriter, OpenKey};
 use flotilla_types::LogTime;
 use serde::{Deserialize, Serialize, Serializer};
+use std::sync::Arc;
 
 /// The format of level 2.
 const FORMAT: u16 = 6;
@@ -78,6 +82,22 @@ enum Row<'a, E = Box<Eviction>, K = Kept, N = u64> {
         #[serde(serialize_with = "as_bytes")]
         source: &'a [u8],
     },
+    /// A key without a value. Its `len` items follow.
+    Collection {
+        database: u8,
+        #[serde(borrow)]
+        key: KeyRow<'a>,
+        kept: K,
+        kind: Kind,
+        last_id: StreamId,
+        len: u64,
+    },
+    Item {
+        #[serde(serialize_with = "as_bytes")]
+        name: &'a [u8],
+        #[serde(serialize_with = "as_bytes")]
+        value: &'a [u8],
+    },
 }
 
 #[derive(Serialize, Deserialize)]
@@ -102,6 +122,8 @@ enum Place {
     Head,
     /// The keys after this entry.
     Keys(EntryId),
+    /// The items of this entry.
+    Items(EntryId),
     Sessions(Option<SessionId>),
     Remnants(Cursor),
     /// The scripts from this rank on.
@@ -115,7 +137,10 @@ enum Place {
 pub struct SnapshotWriter {
     /// Without its store. A snapshot needs no index, and each new key would copy a shard of it.
     state: State,
+    /// Without the collections whose turn has come.
     entries: Entries,
+    keys: u64,
+    items: ItemWriter,
     config: Config,
     place: Place,
     /// Rows that are being encoded.
@@ -135,6 +160,8 @@ impl SnapshotWriter {
                 ..cache.state.clone()
             },
             entries: cache.state.store.entries.clone(),
+            keys: cache.len() as u64,
+            items: ItemWriter::default(),
             place: Place::Head,
             config: cache.config.clone(),
             rest: format.to_le_bytes().into(),
@@ -205,21 +232,41 @@ impl SnapshotWriter {
                         expires: known.expires,
                     };
                     let kept = state.eviction.kept(entry, known.position);
-                    let row = match known.database() {
-                        0 => Row::Key { key, kept },
-                        database => Row::KeyIn {
+                    let row = match (known.database(), known.collection()) {
+                        (0, None) => Row::Key { key, kept },
+                        (database, None) => Row::KeyIn {
                             database,
                             key,
                             kept,
                         },
+                        (database, Some(collection)) => Row::Collection {
+                            database,
+                            key,
+                            kept,
+                            kind: collection.kind(),
+                            last_id: collection.last_id(),
+                            len: collection.len() as u64,
+                        },
                     };
                     encode(&row, &mut self.rest);
+                    if let Some(collection) = known.collection() {
+                        (self.items, next) = (ItemWriter::new(collection), Place::Items(entry));
+                        break;
+                    }
                     if self.rest.len() >= max_bytes {
                         next = Place::Keys(entry);
                         break;
                     }
                 }
+                if let Place::Items(entry) = next {
+                    self.entries.remove(entry.0);
+                }
                 self.place = next;
+            }
+            Place::Items(entry) => {
+                if !self.items.encode_item(&mut self.rest) {
+                    self.place = Place::Keys(*entry);
+                }
             }
             Place::Sessions(last) => {
                 let mut next = Place::Remnants(Cursor::START);
@@ -248,7 +295,7 @@ impl SnapshotWriter {
                 None => self.place = Place::End,
             },
             Place::End => {
-                encode(&Row::End(self.entries.len() as u64), &mut self.rest);
+                encode(&Row::End(self.keys), &mut self.rest);
                 self.place = Place::Nothing;
             }
             Place::Nothing => {}
@@ -270,6 +317,7 @@ pub struct SnapshotReader {
     cache: Cache,
     /// Keys that were read, and are not in the store yet.
     keys: Vec<(EntryId, Entry)>,
+    open: Option<OpenKey>,
     /// The beginning of an incomplete row.
     rest: Vec<u8>,
     rows: u64,
@@ -305,6 +353,7 @@ impl SnapshotReader {
             cache: Cache::with_secret(config, secret),
             rest: Vec::new(),
             keys: Vec::new(),
+            open: None,
             rows: 0,
             stage: Stage::Format,
             format: FORMAT,
@@ -393,7 +442,9 @@ impl SnapshotReader {
         };
         let stage = match &row {
             Row::Head { .. } => Stage::Head,
-            Row::Key { .. } | Row::KeyIn { .. } => Stage::Key,
+            Row::Key { .. } | Row::KeyIn { .. } | Row::Collection { .. } | Row::Item { .. } => {
+                Stage::Key
+            }
             Row::Commands { .. } => Stage::Commands,
             Row::Script { .. } => Stage::Script,
             Row::Session(id, _) => Stage::Session(*id),
@@ -404,25 +455,29 @@ impl SnapshotReader {
         let again =
             stage == self.stage && matches!(stage, Stage::Key | Stage::Remnant | Stage::Script);
         let begun = stage == Stage::Head || self.stage >= Stage::Head;
-        if !rest.is_empty() || !begun || !(stage > self.stage || again) {
+        let is_expected = self.open.is_some() == matches!(row, Row::Item { .. });
+        if !rest.is_empty() || !begun || !is_expected || !(stage > self.stage || again) {
             return None;
         }
         self.stage = stage;
         self.restore(row).then_some(())
     }
 
-    fn restore_key(&mut self, database: u8, row: &KeyRow<'_>, kept: Kept) -> bool {
+    fn restore_key(&mut self, id: EntryId, entry: Entry, kept: Kept) -> bool {
         let state = &mut self.cache.state;
-        let known = Entry::new(
-            database,
-            row.key,
-            (row.value, row.version, row.expires),
-            kept.position,
-        );
-        let for_policy = (row.entry, key_hash(row.key), known.size());
-        self.keys.push((row.entry, known));
-        (1..=state.entries_created).contains(&row.entry.0)
-            && state.eviction.restore(for_policy, kept)
+        let for_policy = (id, key_hash(entry.key()), entry.size());
+        self.keys.push((id, entry));
+        (1..=state.entries_created).contains(&id.0) && state.eviction.restore(for_policy, kept)
+    }
+
+    /// Restores the open key if it has all its items.
+    fn close_key(&mut self) -> bool {
+        let is_whole = |open: &mut OpenKey| open.collection.len() as u64 == open.len;
+        self.open.take_if(is_whole).is_none_or(|mut open| {
+            let exists = open.collection.exists();
+            open.entry.collection = Some(Arc::new(open.collection));
+            exists && self.restore_key(open.id, open.entry, open.kept)
+        })
     }
 
     /// Adds the row to the cache; false if the row is impossible.
@@ -446,12 +501,39 @@ impl SnapshotReader {
                 state.eviction = *eviction;
                 true
             }
-            Row::Key { key, kept } => self.restore_key(0, &key, kept),
+            Row::Key { key, kept } => self.restore_key(key.entry, key.entry(0, &kept), kept),
             Row::KeyIn {
                 database,
                 key,
                 kept,
-            } => (1..DATABASES).contains(&database) && self.restore_key(database, &key, kept),
+            } => {
+                (1..DATABASES).contains(&database)
+                    && self.restore_key(key.entry, key.entry(database, &kept), kept)
+            }
+            Row::Collection {
+                database,
+                key,
+                kept,
+                kind,
+                last_id,
+                len,
+            } => {
+                self.open = Collection::restored(kind, last_id).map(|collection| OpenKey {
+                    id: key.entry,
+                    entry: key.entry(database, &kept),
+                    kept,
+                    collection,
+                    len,
+                });
+                self.open.is_some()
+                    && database < DATABASES
+                    && key.value.is_empty()
+                    && self.close_key()
+            }
+            Row::Item { name, value } => {
+                let open = self.open.as_mut();
+                open.is_some_and(|open| open.collection.restore(name, value)) && self.close_key()
+            }
             Row::Commands {
                 removed,
                 forgotten,

@@ -14,7 +14,7 @@ use super::session::{Lookup, Session, Sessions};
 use super::store::{Entry, KeyCount, Store, entries_after};
 use bytes::Bytes;
 use core::cmp::Reverse;
-use core::hash::Hasher;
+use core::hash::{Hash, Hasher};
 
 use flotilla_types::Level;
 use flotilla_types::{Duration, Fingerprint, Index, LogTime};
@@ -86,6 +86,9 @@ pub enum RemovalReason {
 
 /// More reads of one key in one entry teach a policy nothing.
 const MAX_READS: u32 = 4;
+
+/// Items of collections.
+const FREED_PER_STEP: u64 = 8_192;
 
 impl Applied {
     fn none() -> Applied {
@@ -168,7 +171,16 @@ impl Cache {
             Command::Restarted(restarted) => self.change_settings(&restarted.agreed, &mut out),
             Command::Ahead(by) => self.set_ahead(*by),
         };
+        // An item takes more than a unit of work to make, so garbage can't pile up.
+        self.state.store.garbage.free(work / 8);
         (out, work)
+    }
+
+    /// Frees a part of the large collections that have left. It changes no result.
+    pub fn free_garbage(&mut self) {
+        if !self.state.store.garbage.is_empty() {
+            self.state.store.garbage.free(FREED_PER_STEP);
+        }
     }
 
     /// Removes expired keys and sessions, at most `expired_per_entry`, so that no step takes too
@@ -532,6 +544,10 @@ impl Cache {
             }
             digest.write(entry.key());
             digest.write(entry.value());
+            entry
+                .collection()
+                .iter()
+                .for_each(|it| it.hash(&mut digest));
         }
         digest.finish()
     }

@@ -1,17 +1,20 @@
 //! All keys with their values, their exact size in bytes and their expiry.
 
+use super::collection::{Collection, Kind, Leaves};
 use super::command::EntryId;
 use super::eviction::{self, Position};
 use super::key_index::{HashSecret, KeyIndex};
 use super::query::VersionedValue;
+use super::refusal::Refusal;
 use bytes::{Buf, Bytes};
 use core::hash::{Hash, Hasher};
 use core::hint::black_box;
 use ecow::EcoBytes;
 use flotilla_types::{Fingerprint, LogTime, NumberMap, Set, sort_by_key};
+use std::sync::Arc;
 
 /// A key in the cache, with its value.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Entry {
     /// The key, then the value: a request needs both, and waits for memory only once.
     bytes: EcoBytes,
@@ -23,6 +26,17 @@ pub struct Entry {
     pub expires: Option<LogTime>,
     /// Belongs to the eviction policy.
     pub(super) position: Position,
+    /// In the place of the value, which is then empty.
+    pub(super) collection: Option<Arc<Collection>>,
+}
+
+/// A string has the digest that it had before there were collections.
+impl Hash for Entry {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        (&self.bytes, self.key_len, self.database).hash(state);
+        (self.version, self.expires, self.position).hash(state);
+        self.collection.iter().for_each(|it| it.hash(state));
+    }
 }
 
 /// A value with its version and its expiry.
@@ -45,6 +59,7 @@ impl Entry {
             version,
             expires,
             position,
+            collection: None,
         }
     }
 
@@ -69,9 +84,32 @@ impl Entry {
         &self.bytes[..self.key_len as usize]
     }
 
+    /// Empty if it has a [collection](Entry::collection).
     #[must_use]
     pub fn value(&self) -> &[u8] {
         &self.bytes[self.key_len as usize..]
+    }
+
+    /// `None` for a string.
+    #[must_use]
+    pub fn collection(&self) -> Option<&Collection> {
+        self.collection.as_deref()
+    }
+
+    /// As TYPE says it.
+    #[must_use]
+    pub fn type_name(&self) -> &'static str {
+        self.collection().map_or("string", |it| it.kind().name())
+    }
+
+    pub(super) fn as_string(&self) -> Result<&Entry, Refusal> {
+        self.collection()
+            .map_or(Ok(self), |_| Err(Refusal::WrongType))
+    }
+
+    pub(super) fn as_collection(&self, kind: Kind) -> Result<&Collection, Refusal> {
+        let collection = self.collection().filter(|it| it.kind() == kind);
+        collection.ok_or(Refusal::WrongType)
     }
 
     /// Whether it has expired at `time`, removed or not.
@@ -94,7 +132,7 @@ impl Entry {
     /// Bytes that it uses of the capacity.
     #[must_use]
     pub fn size(&self) -> u64 {
-        self.bytes.len() as u64
+        self.bytes.len() as u64 + self.collection().map_or(0, Collection::size)
     }
 
     /// What an eviction policy knows of it.
@@ -146,9 +184,11 @@ pub(super) struct Store {
     counts: [KeyCount; DATABASES as usize],
     /// See [`Cache::memory_written`](super::Cache::memory_written).
     pub(super) written: u64,
+    /// What is not freed yet of large collections that have left.
+    pub(super) garbage: Leaves,
 }
 
-/// Without `hashes`, `secret` and `written`, which depend on the server and on how the keys came there.
+/// Without `hashes`, `secret`, `written` and `garbage`, which depend on the server and on how the keys came there.
 impl PartialEq for Store {
     fn eq(&self, other: &Store) -> bool {
         (&self.entries, &self.expiries, self.bytes)
@@ -185,6 +225,7 @@ impl Store {
         Store {
             written: former.written + former.bytes,
             secret: former.secret,
+            garbage: former.garbage.clone(),
             ..Store::default()
         }
     }
@@ -279,6 +320,9 @@ impl Store {
     pub(super) fn remove(&mut self, id: EntryId) -> Option<Entry> {
         let entry = self.entries.remove(id.0)?;
         self.bytes -= entry.size();
+        if let Some(collection) = entry.collection() {
+            collection.discard(&mut self.garbage);
+        }
         self.hashes.remove(self.secret.hash(entry.key()), id);
         let count = &mut self.counts[usize::from(entry.database)];
         count.keys -= 1;

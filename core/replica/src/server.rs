@@ -334,6 +334,7 @@ impl Replica {
         if self.has_mutant(Mutant::SnapshotNamedBeforeData) {
             mutants::remove_syncs(out);
         }
+        self.cache.free_garbage();
         self.called_at = now;
     }
 

@@ -30,7 +30,12 @@ pub(super) fn read(row: &[u8], keys: usize) -> Option<(Row<'_>, &[u8])> {
         Row::Session(id, session) => Row::Session(id, session),
         Row::Remnant(remnant) => Row::Remnant(remnant),
         Row::End(()) => Row::End(keys as u64),
-        Row::Settings(..) | Row::KeyIn { .. } | Row::Commands { .. } | Row::Script { .. } => {
+        Row::Settings(..)
+        | Row::KeyIn { .. }
+        | Row::Commands { .. }
+        | Row::Script { .. }
+        | Row::Collection { .. }
+        | Row::Item { .. } => {
             return None;
         }
     };

@@ -3,9 +3,13 @@
 use super::room::Size;
 use super::{Applied, RemovalReason, Removed, State};
 use crate::store::{Content, Entry, key_hash};
-use crate::{Answer, Config, EntryId, Query, Refusal, TimeToLive};
+use crate::{Answer, Collection, Config, EntryId, Query, Refusal, TimeToLive};
 use bytes::Bytes;
 use flotilla_types::{CalendarTime, Duration, LogTime};
+use std::sync::Arc;
+
+/// About what a change copies of a collection that a snapshot has.
+const COPIED_BYTES: u64 = 512;
 
 /// A key that was looked up for a write.
 pub(super) struct Place<'a> {
@@ -77,8 +81,19 @@ impl State {
         content: Content<'_>,
         out: &mut Applied,
     ) -> Result<(), Refusal> {
+        self.write_value(place, content, None, out)
+    }
+
+    pub(super) fn write_value(
+        &mut self,
+        place: Place<'_>,
+        content: Content<'_>,
+        mut collection: Option<Arc<Collection>>,
+        out: &mut Applied,
+    ) -> Result<(), Refusal> {
         let (value, ..) = content;
-        let given = (place.key.len() + value.len()) as u64;
+        let given = (place.key.len() + value.len()) as u64
+            + collection.as_deref().map_or(0, Collection::size);
         let (more, own) = match place.former {
             Former::Live { id, size } => (
                 Size {
@@ -106,19 +121,69 @@ impl State {
             Former::Absent => None,
         };
         if let Some(id) = known {
-            let (entry, before) = self.store.update(id, |entry| entry.overwrite(content));
+            let (entry, before) = self.store.update(id, |entry| {
+                let former = entry.collection.take();
+                entry.overwrite(content);
+                entry.collection = core::mem::replace(&mut collection, former);
+            });
             self.eviction.resize(id, entry.position, (before, given));
             entry.position = self.eviction.access(id, entry.known());
+            if let Some(former) = collection {
+                former.discard(&mut self.store.garbage);
+            }
         } else {
             self.make_room(Size::of_key(given), None, out);
             self.entries_created += 1;
             let id = EntryId(self.entries_created);
             let position = self.eviction.insert(id, key_hash(place.key), given);
-            let entry = Entry::new(place.database, place.key, content, position);
+            let mut entry = Entry::new(place.database, place.key, content, position);
+            entry.collection = collection;
             let is_new = self.store.insert(id, entry);
             debug_assert!(is_new, "{id} or its key was there already");
         }
         Ok(())
+    }
+
+    /// See [`Keyspace::change`](super::Keyspace::change). Returns the number of changes. Room is made afterwards,
+    /// because the policy may evict this very key.
+    pub(super) fn change(
+        &mut self,
+        id: EntryId,
+        version: u64,
+        growth: u64,
+        change: &mut dyn FnMut(&mut Collection),
+        out: &mut Applied,
+    ) -> Result<u64, Refusal> {
+        if growth > 0 {
+            let more = Size {
+                keys: 0,
+                bytes: growth,
+            };
+            self.check_room(self.store.entries[id.0].size() + growth, more, Some(id))?;
+        }
+        let (mut changes, mut exists) = (0, true);
+        let (entry, before) = self.store.update(id, |entry| {
+            let collection = Arc::make_mut(entry.collection.as_mut().expect("it has one"));
+            change(collection);
+            (changes, exists) = (
+                core::mem::take(&mut collection.changes),
+                collection.exists(),
+            );
+            if changes > 0 {
+                entry.version = version;
+            }
+        });
+        let after = entry.size();
+        debug_assert!(after <= before + growth, "{before} + {growth} < {after}");
+        self.eviction.resize(id, entry.position, (before, after));
+        entry.position = self.eviction.access(id, entry.known());
+        self.store.written += growth + COPIED_BYTES;
+        if !exists {
+            self.remove(id);
+        } else if after > before {
+            self.make_room(Size::default(), Some(id), out);
+        }
+        Ok(changes)
     }
 
     /// Returns whether the key existed.

@@ -1,5 +1,7 @@
 //! The keys as a Redis command sees them. The command knows nothing of versions, sizes and eviction.
 
+mod collections;
+
 use super::operations::{Applying, Executed};
 use super::watch::{REMEMBERED, Removals};
 use super::{Applied, Cache, State};

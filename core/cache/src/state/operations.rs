@@ -117,6 +117,7 @@ impl State {
 
     fn increment(&mut self, index: Index, (key, by): (&Bytes, i64), out: &mut Applied) -> Executed {
         let (place, cached) = self.place(0, key);
+        let cached = cached.map(Entry::as_string).transpose()?;
         let expires = cached.and_then(|cached| cached.expires);
         let Some(before) = cached.map_or(Some(0), |cached| parse_number(cached.value())) else {
             return Err(Answer::Refused(Refusal::NotANumber));
@@ -136,6 +137,7 @@ impl State {
         out: &mut Applied,
     ) -> Executed {
         let (place, cached) = self.place(0, key);
+        let cached = cached.map(Entry::as_string).transpose()?;
         let expires = cached.and_then(|cached| cached.expires);
         let before = cached.map_or(&[][..], Entry::value);
         let (given, limit) = ((before.len() + value.len()) as u64, config.value_bytes);

@@ -1,7 +1,7 @@
 //! Answers queries. They see database 0, unless they name another one.
 
 use super::State;
-use crate::store::entries_after;
+use crate::store::{Entry, entries_after};
 use crate::{Config, Description, EntryId, Found, Query, Refusal};
 use bytes::Bytes;
 use flotilla_types::{Level, LogTime};
@@ -15,10 +15,13 @@ impl State {
         (now, config): (LogTime, &Config),
     ) -> Result<Found, Refusal> {
         let max_bytes = config.found_bytes;
-        let value = |key: &Bytes| self.live(key).map(|(_, cached)| cached.versioned());
+        let value = |key: &Bytes| {
+            let string = self.live(key).map(|(_, cached)| cached.as_string());
+            string.transpose().map(|it| it.map(Entry::versioned))
+        };
         match query {
             // `value_bytes` limits a single value.
-            Query::Get { key } => Ok(Found::Value(value(key))),
+            Query::Get { key } => Ok(Found::Value(value(key)?)),
             Query::GetMany { keys } => {
                 let live = keys.iter().filter_map(|key| self.live(key));
                 let found = live.map(|(_, cached)| cached.value().len() as u64).sum();
@@ -27,7 +30,10 @@ impl State {
                         found,
                         limit: max_bytes,
                     }),
-                    false => Ok(Found::Values(keys.iter().map(value).collect())),
+                    // As for MGET, a collection is no value.
+                    false => Ok(Found::Values(
+                        keys.iter().map(|key| value(key).unwrap_or(None)).collect(),
+                    )),
                 }
             }
             Query::List {

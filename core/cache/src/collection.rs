@@ -1,0 +1,345 @@
+//! The values with many members: hashes, lists, sets, sorted sets and streams.
+//!
+//! Each is a [tree](tree) of [`Item`]s, so finding, adding or removing one by its name or its rank takes logarithmic
+//! time, also while a snapshot or a transaction has a clone. No result depends on the shape of a tree, which differs
+//! between servers. What Redis's commands mean is not known here.
+
+mod item;
+#[cfg(test)]
+mod tests;
+mod tree;
+
+pub use item::{Item, StreamId};
+pub(crate) use tree::Leaves;
+
+use bytes::Bytes;
+use core::hash::{Hash, Hasher};
+use core::ops::Range;
+use flotilla_types::Fingerprint;
+use item::score_order;
+use serde::{Deserialize, Serialize};
+use tree::Tree;
+
+/// What an item needs in a tree besides its bytes. It decides what is evicted, so it changes only with the level.
+const ITEM_BYTES: u64 = 56;
+
+/// A smaller collection is freed at once.
+const FREED_AT_ONCE: usize = 256;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum Kind {
+    Hash,
+    List,
+    Set,
+    SortedSet,
+    Stream,
+}
+
+impl Kind {
+    /// As TYPE says it.
+    #[must_use]
+    pub fn name(self) -> &'static str {
+        match self {
+            Kind::Hash => "hash",
+            Kind::List => "list",
+            Kind::Set => "set",
+            Kind::SortedSet => "zset",
+            Kind::Stream => "stream",
+        }
+    }
+
+    /// What so many items count towards the capacity, if their names and values have `bytes` together.
+    #[must_use]
+    pub fn size(self, items: usize, bytes: u64) -> u64 {
+        let trees = if self == Kind::SortedSet { 2 } else { 1 };
+        bytes + items as u64 * trees * ITEM_BYTES
+    }
+}
+
+/// Cloning is cheap.
+#[derive(Clone, Debug)]
+pub struct Collection {
+    kind: Kind,
+    /// A list in its order, a stream in that of its ids, and the others in that of the hashes of their names.
+    items: Tree,
+    /// The members of a sorted set again.
+    by_score: Tree,
+    last_id: StreamId,
+    /// Of all names and values.
+    bytes: u64,
+    /// Counts what a command does. It is 0 in the cache.
+    pub(crate) changes: u64,
+}
+
+/// Stands for a key that is absent.
+pub(crate) static EMPTY: Collection = Collection::new(Kind::Set);
+
+impl Collection {
+    #[must_use]
+    pub const fn new(kind: Kind) -> Collection {
+        Collection {
+            kind,
+            items: Tree::new(),
+            by_score: Tree::new(),
+            last_id: StreamId::MIN,
+            bytes: 0,
+            changes: 0,
+        }
+    }
+
+    #[must_use]
+    pub fn kind(&self) -> Kind {
+        self.kind
+    }
+
+    #[must_use]
+    pub fn len(&self) -> usize {
+        self.items.len()
+    }
+
+    #[must_use]
+    pub fn is_empty(&self) -> bool {
+        self.len() == 0
+    }
+
+    /// Whether a key can have it. Only a stream stays when it is empty.
+    #[must_use]
+    pub fn exists(&self) -> bool {
+        !self.is_empty() || self.last_id != StreamId::MIN
+    }
+
+    /// What it counts towards the capacity.
+    #[must_use]
+    pub fn size(&self) -> u64 {
+        self.kind.size(self.len(), self.bytes)
+    }
+
+    /// The highest id that a stream has ever had.
+    #[must_use]
+    pub fn last_id(&self) -> StreamId {
+        self.last_id
+    }
+
+    fn ranked(&self) -> &Tree {
+        match self.kind {
+            Kind::SortedSet => &self.by_score,
+            _ => &self.items,
+        }
+    }
+
+    /// Ranks count from 0. Hashes and sets have an order, too, which is the same on all servers.
+    #[must_use]
+    pub fn items(
+        &self,
+        ranks: Range<usize>,
+    ) -> impl DoubleEndedIterator<Item = &Item> + ExactSizeIterator {
+        self.ranked().items(ranks)
+    }
+
+    #[must_use]
+    pub fn iter(&self) -> impl DoubleEndedIterator<Item = &Item> + ExactSizeIterator {
+        self.items(0..self.len())
+    }
+
+    #[must_use]
+    pub fn get(&self, rank: usize) -> Option<&Item> {
+        self.ranked().get(rank)
+    }
+
+    fn order(&self, name: &[u8]) -> u64 {
+        match self.kind {
+            Kind::Stream => StreamId::named(name).milliseconds,
+            // It is the cursor of a scan, which JavaScript must be able to hold.
+            _ => Fingerprint::of(name) >> 12,
+        }
+    }
+
+    /// Not for a list.
+    #[must_use]
+    pub fn find(&self, name: &[u8]) -> Option<&Item> {
+        place(&self.items, self.order(name), name).1
+    }
+
+    /// Of a member of a sorted set.
+    #[must_use]
+    pub fn rank(&self, name: &[u8]) -> Option<usize> {
+        let order = score_order(self.find(name)?.score());
+        Some(place(&self.by_score, order, name).0)
+    }
+
+    /// How many members have a lower score, or with `or_equal` no higher one.
+    #[must_use]
+    pub fn below_score(&self, score: f64, or_equal: bool) -> usize {
+        self.by_score.search(score_order(score), &|_| or_equal).0
+    }
+
+    /// How many entries have a lower id.
+    #[must_use]
+    pub fn below_id(&self, id: StreamId) -> usize {
+        place(&self.items, id.milliseconds, &id.name()).0
+    }
+
+    /// The items from this [cursor](Item::cursor) on. An item keeps its cursor, and several may have the same one.
+    pub fn scan(&self, cursor: u64) -> impl Iterator<Item = &Item> {
+        let (first, _) = self.items.search(cursor, &|_| false);
+        self.items.items(first..self.len())
+    }
+
+    /// Sets a field of a hash, or with an empty value adds to a set. Returns whether the name is new.
+    pub fn put(&mut self, name: &[u8], value: &[u8]) -> bool {
+        let item = Item::new(self.order(name), name, value);
+        let (rank, known) = place(&self.items, item.order, name);
+        let (is_new, scored) = (
+            known.is_none(),
+            (self.kind == Kind::SortedSet).then(|| item.by_score()),
+        );
+        if !is_new && self.kind == Kind::Set {
+            return false;
+        }
+        (self.bytes, self.changes) = (self.bytes + item.len(), self.changes + 1);
+        if is_new {
+            self.items.insert(rank, item);
+        } else {
+            let former = self.items.replace(rank, item);
+            self.forget(&former);
+        }
+        if let Some(item) = scored {
+            let (rank, _) = place(&self.by_score, item.order, name);
+            self.by_score.insert(rank, item);
+        }
+        is_new
+    }
+
+    /// `score` is a number. Returns whether the member is new.
+    pub fn put_score(&mut self, member: &[u8], score: f64) -> bool {
+        self.put(member, &score.to_le_bytes())
+    }
+
+    /// `id` is above the [last one](Collection::last_id).
+    pub fn put_entry(&mut self, id: StreamId, fields: &[Bytes]) {
+        let value = postcard::to_stdvec(fields).expect("bytes can be encoded");
+        self.last_id = id;
+        self.put(&id.name(), &value);
+    }
+
+    /// Adds to a list.
+    pub fn insert(&mut self, rank: usize, element: &[u8]) {
+        self.items.insert(rank, Item::new(0, element, &[]));
+        (self.bytes, self.changes) = (self.bytes + element.len() as u64, self.changes + 1);
+    }
+
+    /// Not for a list. Returns whether the name was there.
+    pub fn remove(&mut self, name: &[u8]) -> bool {
+        let (rank, Some(_)) = place(&self.items, self.order(name), name) else {
+            return false;
+        };
+        self.remove_from_items(rank);
+        true
+    }
+
+    /// Does nothing if there is no such rank.
+    pub fn remove_at(&mut self, rank: usize) {
+        match self.kind {
+            _ if rank >= self.len() => {}
+            Kind::SortedSet => {
+                let item = self.get(rank).cloned();
+                item.map(|item| self.remove(item.name()));
+            }
+            _ => self.remove_from_items(rank),
+        }
+    }
+
+    fn remove_from_items(&mut self, rank: usize) {
+        let gone = self.items.remove(rank);
+        self.forget(&gone);
+        self.changes += 1;
+    }
+
+    /// For an item that has left `items`.
+    fn forget(&mut self, gone: &Item) {
+        self.bytes -= gone.len();
+        if self.kind == Kind::SortedSet {
+            let (rank, _) = place(&self.by_score, score_order(gone.score()), gone.name());
+            self.by_score.remove(rank);
+        }
+    }
+
+    /// Lets WATCH notice a command that has changed nothing.
+    pub fn touch(&mut self) {
+        self.changes += 1;
+    }
+
+    /// A large collection is freed in steps.
+    pub(crate) fn discard(&self, garbage: &mut Leaves) {
+        if self.len() > FREED_AT_ONCE {
+            garbage.add(&self.items);
+            garbage.add(&self.by_score);
+        }
+    }
+
+    /// For a snapshot: the items, and the rest that it must free.
+    pub(crate) fn leaves(&self) -> [Leaves; 2] {
+        [&self.items, &self.by_score].map(|tree| {
+            let mut leaves = Leaves::default();
+            leaves.add(tree);
+            leaves
+        })
+    }
+
+    /// `None` if that is impossible.
+    pub(crate) fn restored(kind: Kind, last_id: StreamId) -> Option<Collection> {
+        (kind == Kind::Stream || last_id == StreamId::MIN).then(|| Collection {
+            last_id,
+            ..Collection::new(kind)
+        })
+    }
+
+    /// Adds an item of a snapshot; false if it is impossible.
+    pub(crate) fn restore(&mut self, name: &[u8], value: &[u8]) -> bool {
+        let is_possible = match self.kind {
+            Kind::Hash => true,
+            Kind::List | Kind::Set => value.is_empty(),
+            Kind::SortedSet => value
+                .try_into()
+                .is_ok_and(|score| !f64::from_le_bytes(score).is_nan()),
+            Kind::Stream => name.len() == 16 && StreamId::named(name) <= self.last_id,
+        };
+        let before = self.len();
+        match self.kind {
+            _ if !is_possible => {}
+            Kind::List => self.insert(before, name),
+            _ => drop(self.put(name, value)),
+        }
+        self.changes = 0;
+        self.len() > before
+    }
+}
+
+/// The rank that an item has or would have in a sorted tree, and the item if it is there.
+fn place<'a>(tree: &'a Tree, order: u64, name: &[u8]) -> (usize, Option<&'a Item>) {
+    let (rank, item) = tree.search(order, &|item| item.name() < name);
+    let is_it = |item: &&Item| item.order == order && item.name() == name;
+    (rank, item.filter(is_it))
+}
+
+impl PartialEq for Collection {
+    fn eq(&self, other: &Collection) -> bool {
+        (self.kind, self.last_id) == (other.kind, other.last_id) && self.iter().eq(other.iter())
+    }
+}
+
+impl Eq for Collection {}
+
+/// The same in every release.
+impl Hash for Collection {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        state.write(self.kind.name().as_bytes());
+        state.write(&self.last_id.name());
+        for item in self.iter() {
+            state.write_u64(item.name().len() as u64);
+            state.write(item.name());
+            state.write(item.value());
+        }
+    }
+}

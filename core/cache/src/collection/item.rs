@@ -1,0 +1,139 @@
+//! A field of a hash, an element of a list, a member of a set or a sorted set, or an entry of a stream.
+
+use bytes::Bytes;
+use core::fmt;
+use ecow::EcoBytes;
+use serde::{Deserialize, Serialize};
+
+/// | in a | the name is | the value is |
+/// |---|---|---|
+/// | hash | the field | its value |
+/// | list, set | the element or member | empty |
+/// | sorted set | the member | its [score](Item::score) |
+/// | stream | the [id](Item::id) | the [fields and their values](Item::fields) |
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Item {
+    /// The name, then the value.
+    bytes: EcoBytes,
+    name_len: u32,
+    /// A sorted tree is in this order, and then in that of the names.
+    pub(super) order: u64,
+}
+
+#[derive(
+    Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
+)]
+pub struct StreamId {
+    pub milliseconds: u64,
+    pub sequence: u64,
+}
+
+impl StreamId {
+    pub const MIN: StreamId = StreamId::of(0);
+    pub const MAX: StreamId = StreamId::of(u128::MAX);
+
+    const fn of(number: u128) -> StreamId {
+        StreamId {
+            milliseconds: (number >> 64) as u64,
+            sequence: number as u64,
+        }
+    }
+
+    fn number(self) -> u128 {
+        u128::from(self.milliseconds) << 64 | u128::from(self.sequence)
+    }
+
+    #[must_use]
+    pub fn next(self) -> Option<StreamId> {
+        self.number().checked_add(1).map(StreamId::of)
+    }
+
+    #[must_use]
+    pub fn previous(self) -> Option<StreamId> {
+        self.number().checked_sub(1).map(StreamId::of)
+    }
+
+    /// As the name of an [`Item`].
+    #[must_use]
+    pub fn name(self) -> [u8; 16] {
+        self.number().to_be_bytes()
+    }
+
+    pub(super) fn named(name: &[u8]) -> StreamId {
+        StreamId::of(name.try_into().map_or(0, u128::from_be_bytes))
+    }
+}
+
+impl fmt::Display for StreamId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}-{}", self.milliseconds, self.sequence)
+    }
+}
+
+impl Item {
+    pub(super) fn new(order: u64, name: &[u8], value: &[u8]) -> Item {
+        let mut bytes = EcoBytes::with_capacity(name.len() + value.len());
+        bytes.extend_from_slice(name);
+        bytes.extend_from_slice(value);
+        Item {
+            bytes,
+            name_len: name.len() as u32,
+            order,
+        }
+    }
+
+    /// The same bytes, for the other tree of a sorted set.
+    pub(super) fn by_score(&self) -> Item {
+        Item {
+            order: score_order(self.score()),
+            ..self.clone()
+        }
+    }
+
+    #[must_use]
+    pub fn name(&self) -> &[u8] {
+        &self.bytes[..self.name_len as usize]
+    }
+
+    #[must_use]
+    pub fn value(&self) -> &[u8] {
+        &self.bytes[self.name_len as usize..]
+    }
+
+    /// The member of a set has the score 1, as in ZUNION.
+    #[must_use]
+    pub fn score(&self) -> f64 {
+        self.value().try_into().map_or(1.0, f64::from_le_bytes)
+    }
+
+    #[must_use]
+    pub fn id(&self) -> StreamId {
+        StreamId::named(self.name())
+    }
+
+    /// Each field is followed by its value.
+    #[must_use]
+    pub fn fields(&self) -> Vec<Bytes> {
+        postcard::from_bytes(self.value()).unwrap_or_default()
+    }
+
+    /// For an item of [`Collection::scan`](super::Collection::scan): where a scan begins to find it.
+    #[must_use]
+    pub fn cursor(&self) -> u64 {
+        self.order
+    }
+
+    pub(super) fn len(&self) -> u64 {
+        self.bytes.len() as u64
+    }
+}
+
+/// Whole numbers in the order of the scores. Both zeros are the same.
+pub(super) fn score_order(score: f64) -> u64 {
+    let bits = (score + 0.0).to_bits();
+    if bits >> 63 == 1 {
+        !bits
+    } else {
+        bits | 1 << 63
+    }
+}

@@ -1,0 +1,93 @@
+use super::{Collection, Kind, Leaves};
+use flotilla_types::Rng;
+use std::collections::BTreeMap;
+
+fn list(len: usize) -> Collection {
+    let mut list = Collection::new(Kind::List);
+    (0..len).for_each(|rank| list.insert(rank, &rank.to_le_bytes()));
+    list
+}
+
+#[test]
+fn a_list_agrees_with_a_vector_and_leaves_its_clones_alone() {
+    let (mut rng, mut list, mut naive) = (Rng::new(1), list(0), Vec::new());
+    let (mut clones, mut deepest) = (Vec::new(), 0);
+    for step in 0..24_000_u32 {
+        let len = naive.len();
+        let rank = [0, len, rng.below(len as u64 + 1) as usize][rng.below(3) as usize];
+        if rng.chance(if step < 10_000 { 750_000 } else { 200_000 }) {
+            list.insert(rank, &step.to_le_bytes());
+            naive.insert(rank, step.to_le_bytes());
+        } else if let Some(last) = len.checked_sub(1) {
+            list.remove_at(rank.min(last));
+            naive.remove(rank.min(last));
+        }
+        if step % 500 == 0 {
+            let (depth, leaves) = list.items.shape();
+            assert!(leaves <= 2 + len / 10, "{leaves} leaves for {len} items");
+            deepest = deepest.max(depth);
+            clones.push((list.clone(), naive.clone()));
+        }
+    }
+    assert_eq!((deepest, list.items.shape().0), (3, 1));
+    for (list, naive) in clones {
+        assert!(list.iter().map(|item| item.name()).eq(&naive));
+        let backwards = list.iter().rev().map(|item| item.name());
+        assert!(backwards.eq(naive.iter().rev()));
+        assert_eq!(list.size(), 60 * naive.len() as u64);
+    }
+}
+
+#[test]
+fn a_sorted_set_agrees_with_a_sorted_vector() {
+    let scores = [f64::NEG_INFINITY, -2.5, -0.0, 0.0, 1e-300, 7.0, f64::MAX];
+    let (mut rng, mut set) = (Rng::new(2), Collection::new(Kind::SortedSet));
+    let mut naive = BTreeMap::new();
+    for _ in 0..20_000 {
+        let (name, score) = (rng.below(3_000).to_string(), scores[rng.below(7) as usize]);
+        match rng.below(3) {
+            0 => assert_eq!(set.remove(name.as_bytes()), naive.remove(&name).is_some()),
+            _ => assert_eq!(
+                set.put_score(name.as_bytes(), score),
+                naive.insert(name, score).is_none()
+            ),
+        }
+    }
+    let mut sorted = Vec::from_iter(naive);
+    sorted.sort_by(|one, other| one.1.partial_cmp(&other.1).expect("numbers"));
+    assert_eq!((set.by_score.shape().0, set.len()), (3, sorted.len()));
+    for (rank, (name, score)) in sorted.iter().enumerate() {
+        assert_eq!(set.rank(name.as_bytes()), Some(rank));
+        let found = set.get(rank).map(|item| item.score().to_bits());
+        assert_eq!(found, Some(score.to_bits()));
+    }
+    for score in scores {
+        let below = [false, true].map(|or_equal| set.below_score(score, or_equal));
+        let lower = sorted.partition_point(|it| it.1 < score);
+        assert_eq!(below, [lower, sorted.partition_point(|it| it.1 <= score)]);
+    }
+}
+
+#[test]
+fn a_list_that_grows_at_its_ends_has_full_leaves() {
+    let mut list = list(31_000);
+    (0..31_000).for_each(|_| list.insert(0, b"x"));
+    assert_eq!(list.items.shape().1, 2_000);
+}
+
+#[test]
+fn a_large_collection_is_freed_in_steps_unless_it_is_shared() {
+    let steps = |kept: &mut Option<Collection>| {
+        let (mut garbage, list) = (Leaves::default(), list(100_000));
+        list.discard(&mut garbage);
+        *kept = kept.as_ref().map(|_| list.clone());
+        drop(list);
+        let step = |_: &u32| {
+            garbage.free(1_000);
+            !garbage.is_empty()
+        };
+        (0..).take_while(step).count()
+    };
+    assert_eq!(steps(&mut None), 104);
+    assert_eq!(steps(&mut Some(list(0))), 0);
+}

@@ -1,0 +1,286 @@
+//! A B+tree of items that knows their ranks. Clones share their nodes, and a change copies one path.
+
+use super::item::Item;
+use core::ops::Range;
+use ecow::EcoVec;
+
+/// A node is split when it has this many items or children.
+const FULL: usize = 32;
+
+/// Invariants: all leaves are equally deep, and only the root may be empty.
+#[derive(Clone, Debug)]
+pub(super) struct Tree {
+    node: Node,
+    len: usize,
+    /// The [`Item::order`] of the last item, so that a search seldom looks into a child that it passes.
+    last: u64,
+}
+
+#[derive(Clone, Debug)]
+enum Node {
+    Leaf(EcoVec<Item>),
+    Branch(EcoVec<Tree>),
+}
+
+impl Tree {
+    pub(super) const fn new() -> Tree {
+        Tree {
+            node: Node::Leaf(EcoVec::new()),
+            len: 0,
+            last: 0,
+        }
+    }
+
+    fn of(node: Node) -> Tree {
+        let len = match &node {
+            Node::Leaf(items) => items.len(),
+            Node::Branch(children) => children.iter().map(|child| child.len).sum(),
+        };
+        let last = node.last();
+        Tree { node, len, last }
+    }
+
+    pub(super) fn len(&self) -> usize {
+        self.len
+    }
+
+    /// The leaf that has this rank, and the rank of its first item.
+    fn leaf(&self, rank: usize) -> (&[Item], usize) {
+        let (mut tree, mut within) = (self, rank);
+        loop {
+            match &tree.node {
+                Node::Leaf(items) => return (items, rank - within),
+                Node::Branch(children) => tree = &children[child_at(children, &mut within)],
+            }
+        }
+    }
+
+    pub(super) fn get(&self, rank: usize) -> Option<&Item> {
+        let (items, first) = self.leaf(rank);
+        items.get(rank - first)
+    }
+
+    pub(super) fn items(
+        &self,
+        ranks: Range<usize>,
+    ) -> impl DoubleEndedIterator<Item = &Item> + ExactSizeIterator {
+        let (mut items, mut first): (&[Item], _) = (&[], 0);
+        (ranks.start..ranks.end.min(self.len)).map(move |rank| {
+            if !(first..first + items.len()).contains(&rank) {
+                (items, first) = self.leaf(rank);
+            }
+            &items[rank - first]
+        })
+    }
+
+    /// In a sorted tree, the first item that is not below `order`, and its rank. `is_below` decides for items of
+    /// that very order.
+    pub(super) fn search(
+        &self,
+        order: u64,
+        is_below: &dyn Fn(&Item) -> bool,
+    ) -> (usize, Option<&Item>) {
+        let (mut tree, mut rank) = (self, 0);
+        loop {
+            match &tree.node {
+                Node::Leaf(items) => {
+                    let at = items.partition_point(|item| {
+                        item.order < order || (item.order == order && is_below(item))
+                    });
+                    return (rank + at, items.get(at));
+                }
+                Node::Branch(children) => {
+                    let at = children[..children.len() - 1].partition_point(|child| {
+                        child.last < order
+                            || (child.last == order
+                                && child.get(child.len - 1).is_some_and(is_below))
+                    });
+                    rank += children[..at].iter().map(|child| child.len).sum::<usize>();
+                    tree = &children[at];
+                }
+            }
+        }
+    }
+
+    pub(super) fn insert(&mut self, rank: usize, item: Item) {
+        // A list or a stream grows at an end, and leaves full nodes behind.
+        let cut = match rank {
+            0 => 1,
+            _ if rank == self.len => FULL - 1,
+            _ => FULL / 2,
+        };
+        if let Some(right) = self.insert_below(rank, item, cut) {
+            let left = core::mem::replace(self, Tree::new());
+            *self = Tree::of(Node::Branch([left, right].into()));
+        }
+    }
+
+    /// Returns the new right neighbor, if this node was split.
+    fn insert_below(&mut self, mut rank: usize, item: Item, cut: usize) -> Option<Tree> {
+        let right = match &mut self.node {
+            Node::Leaf(items) => {
+                items.insert(rank, item);
+                split(items, cut).map(Node::Leaf)
+            }
+            Node::Branch(children) => {
+                let at = child_at(children, &mut rank);
+                if let Some(right) = children.make_mut()[at].insert_below(rank, item, cut) {
+                    children.insert(at + 1, right);
+                }
+                split(children, cut).map(Node::Branch)
+            }
+        };
+        let right = right.map(Tree::of);
+        self.len = self.len + 1 - right.as_ref().map_or(0, Tree::len);
+        self.last = self.node.last();
+        right
+    }
+
+    /// `item` has the order of the one that it replaces.
+    pub(super) fn replace(&mut self, mut rank: usize, item: Item) -> Item {
+        match &mut self.node {
+            Node::Leaf(items) => core::mem::replace(&mut items.make_mut()[rank], item),
+            Node::Branch(children) => {
+                let at = child_at(children, &mut rank);
+                children.make_mut()[at].replace(rank, item)
+            }
+        }
+    }
+
+    pub(super) fn remove(&mut self, rank: usize) -> Item {
+        let item = self.remove_below(rank);
+        while let Node::Branch(children) = &self.node
+            && children.len() <= 1
+        {
+            *self = children.first().cloned().unwrap_or(Tree::new());
+        }
+        item
+    }
+
+    fn remove_below(&mut self, mut rank: usize) -> Item {
+        let item = match &mut self.node {
+            Node::Leaf(items) => items.remove(rank),
+            Node::Branch(children) => {
+                let at = child_at(children, &mut rank);
+                let item = children.make_mut()[at].remove_below(rank);
+                if children[at].len == 0 {
+                    children.remove(at);
+                } else if children[at].node.width() < FULL / 2 {
+                    merge(children, at + 1);
+                    merge(children, at);
+                }
+                item
+            }
+        };
+        self.len -= 1;
+        self.last = self.node.last();
+        item
+    }
+}
+
+impl Node {
+    fn last(&self) -> u64 {
+        match self {
+            Node::Leaf(items) => items.last().map_or(0, |item| item.order),
+            Node::Branch(children) => children.last().map_or(0, |child| child.last),
+        }
+    }
+
+    fn width(&self) -> usize {
+        match self {
+            Node::Leaf(items) => items.len(),
+            Node::Branch(children) => children.len(),
+        }
+    }
+}
+
+/// The child that has the rank, or else the last one. The rank becomes that within the child.
+fn child_at(children: &[Tree], rank: &mut usize) -> usize {
+    let mut at = 0;
+    while at + 1 < children.len() && *rank >= children[at].len {
+        *rank -= children[at].len;
+        at += 1;
+    }
+    at
+}
+
+fn split<T: Clone>(left: &mut EcoVec<T>, cut: usize) -> Option<EcoVec<T>> {
+    (left.len() == FULL).then(|| {
+        let mut right = EcoVec::with_capacity(FULL);
+        right.extend_from_slice(&left[cut..]);
+        left.truncate(cut);
+        right
+    })
+}
+
+/// Joins a child to its left neighbor, if that leaves room for some more.
+fn merge(children: &mut EcoVec<Tree>, right: usize) {
+    if !(1..children.len()).contains(&right)
+        || children[right - 1].node.width() + children[right].node.width() > FULL / 4 * 3
+    {
+        return;
+    }
+    let gone = children.remove(right);
+    let left = &mut children.make_mut()[right - 1];
+    match (&mut left.node, &gone.node) {
+        (Node::Leaf(items), Node::Leaf(more)) => items.extend_from_slice(more),
+        (Node::Branch(all), Node::Branch(more)) => all.extend_from_slice(more),
+        _ => unreachable!("all leaves are equally deep"),
+    }
+    (left.len, left.last) = (left.len + gone.len, gone.last);
+}
+
+/// Takes trees apart leaf by leaf, so that no step frees a large one at once.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Leaves(EcoVec<Tree>);
+
+impl Leaves {
+    pub(super) fn add(&mut self, tree: &Tree) {
+        self.0.push(tree.clone());
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// In the order of the tree that was added last.
+    pub(crate) fn next_leaf(&mut self) -> Option<EcoVec<Item>> {
+        loop {
+            match self.0.pop()?.node {
+                Node::Leaf(items) => return Some(items),
+                Node::Branch(children) => self.0.extend(children.iter().rev().cloned()),
+            }
+        }
+    }
+
+    /// Frees about so many items. What another tree shares is left to that one.
+    pub(crate) fn free(&mut self, items: u64) {
+        for _ in 0..items.div_ceil(FULL as u64) {
+            let Some(tree) = self.0.pop() else {
+                return;
+            };
+            if let Node::Branch(mut children) = tree.node
+                && children.is_unique()
+            {
+                self.0.extend(children);
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+impl Tree {
+    /// Checks the invariants. Returns the depth and the number of leaves.
+    pub(super) fn shape(&self) -> (usize, usize) {
+        let fresh = Tree::of(self.node.clone());
+        assert_eq!((self.len, self.last), (fresh.len, fresh.last));
+        assert!(self.node.width() < FULL);
+        let Node::Branch(children) = &self.node else {
+            return (1, 1);
+        };
+        assert!(children.iter().all(|child| child.len > 0));
+        let shapes = Vec::from_iter(children.iter().map(Tree::shape));
+        assert!(shapes.iter().all(|shape| shape.0 == shapes[0].0));
+        (shapes[0].0 + 1, shapes.iter().map(|shape| shape.1).sum())
+    }
+}

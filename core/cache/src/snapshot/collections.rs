@@ -1,0 +1,58 @@
+//! A collection is a row for its key, and one for each item, so that no piece depends on its size.
+
+use super::{KeyRow, Row, encode};
+use crate::collection::Leaves;
+use crate::eviction::Kept;
+use crate::{Collection, Entry, EntryId, Item};
+use ecow::EcoVec;
+
+/// Lets go of what it has written: if the key was deleted meanwhile, it is freed in steps.
+#[derive(Clone, Debug, Default)]
+pub(super) struct ItemWriter {
+    leaves: [Leaves; 2],
+    leaf: EcoVec<Item>,
+    written: usize,
+}
+
+impl ItemWriter {
+    pub(super) fn new(collection: &Collection) -> ItemWriter {
+        ItemWriter {
+            leaves: collection.leaves(),
+            ..ItemWriter::default()
+        }
+    }
+
+    /// Returns false after the last one.
+    pub(super) fn encode_item(&mut self, out: &mut Vec<u8>) -> bool {
+        if self.written == self.leaf.len() {
+            let [items, index] = &mut self.leaves;
+            (self.leaf, self.written) = (items.next_leaf().unwrap_or_default(), 0);
+            index.free(2 * self.leaf.len() as u64);
+        }
+        let Some(item) = self.leaf.get(self.written) else {
+            return false;
+        };
+        let (name, value) = (item.name(), item.value());
+        encode(&Row::Item { name, value }, out);
+        self.written += 1;
+        true
+    }
+}
+
+/// A key whose items are being read.
+#[derive(Clone, Debug)]
+pub(super) struct OpenKey {
+    pub(super) id: EntryId,
+    pub(super) entry: Entry,
+    pub(super) kept: Kept,
+    pub(super) collection: Collection,
+    /// When all are read.
+    pub(super) len: u64,
+}
+
+impl KeyRow<'_> {
+    pub(super) fn entry(&self, database: u8, kept: &Kept) -> Entry {
+        let content = (self.value, self.version, self.expires);
+        Entry::new(database, self.key, content, kept.position)
+    }
+}

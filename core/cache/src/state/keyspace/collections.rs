@@ -1,0 +1,67 @@
+//! The types of values: a command names the one that it expects.
+
+use super::{Keyspace, WRITE_WORK};
+use crate::collection::EMPTY;
+use crate::{Collection, Entry, Kind, Refusal};
+use flotilla_types::CalendarTime;
+use std::sync::Arc;
+
+/// For an item that is added, changed or removed.
+const CHANGE_WORK: u64 = 30;
+
+impl Keyspace<'_> {
+    /// Counts as a use of the key.
+    pub fn string(&self, key: &[u8]) -> Result<Option<&Entry>, Refusal> {
+        self.get(key).map(Entry::as_string).transpose()
+    }
+
+    /// Empty if the key is absent. Counts as a use of the key.
+    pub fn collection(&self, key: &[u8], kind: Kind) -> Result<&Collection, Refusal> {
+        self.get(key)
+            .map_or(Ok(&EMPTY), |entry| entry.as_collection(kind))
+    }
+
+    /// Changes a collection in place, or a new one if the key is absent. It grows by at most `growth` of its
+    /// [size](Kind::size). The key keeps its expiry, and goes with its last item. After a refusal, nothing has changed.
+    pub fn change(
+        &mut self,
+        key: &[u8],
+        kind: Kind,
+        growth: u64,
+        change: &mut dyn FnMut(&mut Collection),
+    ) -> Result<(), Refusal> {
+        let Some((id, entry)) = self.find(key) else {
+            let mut new = Collection::new(kind);
+            change(&mut new);
+            return self.set_collection(key, new, None);
+        };
+        entry.as_collection(kind)?;
+        let (state, out, index) = self.writable();
+        let changes = state.change(id, index.0, growth, change, out)?;
+        self.count(WRITE_WORK + CHANGE_WORK * changes);
+        self.count_bytes(growth as usize);
+        Ok(())
+    }
+
+    /// Like [`Keyspace::set`]. A collection that does not [exist](Collection::exists) deletes the key.
+    pub fn set_collection(
+        &mut self,
+        key: &[u8],
+        mut collection: Collection,
+        expires: Option<CalendarTime>,
+    ) -> Result<(), Refusal> {
+        self.count(CHANGE_WORK * core::mem::take(&mut collection.changes));
+        let expires = self.log_time(expires);
+        if !collection.exists() || expires.is_some_and(|expires| expires <= self.now) {
+            self.delete(key);
+            return Ok(());
+        }
+        self.check_sizes(key, &[])?;
+        self.count(WRITE_WORK);
+        let database = self.database;
+        let (state, out, index) = self.writable();
+        let (place, _) = state.place(database, key);
+        let collection = Some(Arc::new(collection));
+        state.write_value(place, (&[], index.0, expires), collection, out)
+    }
+}
