@@ -1,5 +1,6 @@
 //! Reads arguments, and words the errors that commands share.
 
+use crate::decimal::Decimal;
 use crate::value::Value;
 use bytes::Bytes;
 use core::fmt::Display;
@@ -49,6 +50,7 @@ impl From<Refusal> for Error {
     fn from(refusal: Refusal) -> Error {
         match refusal {
             Refusal::OutOfMemory => Error(format!("OOM {refusal}")),
+            Refusal::WrongType => Error(format!("WRONGTYPE {refusal}")),
             Refusal::NotANumber => Error::new("value is not an integer or out of range"),
             Refusal::Overflow { .. } => Error::new("increment or decrement would overflow"),
             Refusal::TimeToLiveTooLong { given, limit } => {
@@ -93,6 +95,50 @@ pub fn number(text: &[u8]) -> Option<i64> {
 
 pub fn integer(word: &[u8]) -> Result<i64, Error> {
     number(word).ok_or_else(|| Refusal::NotANumber.into())
+}
+
+pub(crate) fn at_least(min: u64, word: &[u8]) -> Result<u64, Error> {
+    let given = u64::try_from(integer(word)?).ok();
+    given.filter(|given| *given >= min).ok_or_else(|| {
+        Error::new(format_args!(
+            "value is out of range, must be at least {min}"
+        ))
+    })
+}
+
+/// As C's `strtod` reads it, but never NaN. The nearest `f64` is the same on every target.
+pub(crate) fn lenient_float(word: &[u8]) -> Option<f64> {
+    match core::str::from_utf8(word.trim_ascii_start()).ok()? {
+        _ if word.is_empty() => Some(0.0),
+        text if text.contains(['x', 'X']) => Decimal::read(text)?.to_float(),
+        text => text.parse().ok().filter(|number: &f64| !number.is_nan()),
+    }
+}
+
+/// Refuses spaces, and digits that are too large or too small for an `f64`.
+pub(crate) fn float(word: &[u8]) -> Result<f64, Error> {
+    let is_lost = |number: f64| {
+        let mut digits = word.iter().take_while(|byte| !b"eEpP".contains(byte));
+        (number == 0.0 || number.is_infinite()) && digits.any(|byte| matches!(byte, b'1'..=b'9'))
+    };
+    let has_no_space = word.first().is_some_and(u8::is_ascii_graphic);
+    lenient_float(word)
+        .filter(|number| has_no_space && !is_lost(*number))
+        .ok_or_else(|| Error::new("value is not a valid float"))
+}
+
+pub(crate) fn cursor(word: &[u8]) -> Result<u64, Error> {
+    let text = core::str::from_utf8(word).ok();
+    text.and_then(|text| text.parse().ok())
+        .ok_or_else(|| Error::new("invalid cursor"))
+}
+
+/// Splits `numkeys key ...` from the words behind them.
+pub(crate) fn counted_keys(args: &[Bytes]) -> Result<(&[Bytes], &[Bytes]), Error> {
+    let count = usize::try_from(at_least(1, &args[0])?).ok();
+    count
+        .and_then(|count| args[1..].split_at_checked(count))
+        .ok_or_else(|| Error::new("Number of keys can't be greater than number of args"))
 }
 
 pub fn database(word: &[u8]) -> Result<u8, Error> {

@@ -160,7 +160,7 @@ fn read(value: &[u8], all: &[(Field, Action)]) -> Value {
 }
 
 pub(crate) fn bitfield(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
-    let (all, before) = (parse(keyspace, &args[1..])?, bytes(keyspace, &args[0]));
+    let (all, before) = (parse(keyspace, &args[1..])?, bytes(keyspace, &args[0])?);
     let Some(len) = needed(&all) else {
         return Ok(read(before, &all));
     };
@@ -181,7 +181,7 @@ pub(crate) fn bitfield_ro(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let all = parse(keyspace, &args[1..])?;
     match needed(&all) {
         Some(_) => Err(Error::new("BITFIELD_RO only supports the GET subcommand")),
-        None => Ok(read(bytes(keyspace, &args[0]), &all)),
+        None => Ok(read(bytes(keyspace, &args[0])?, &all)),
     }
 }
 

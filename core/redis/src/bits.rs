@@ -36,12 +36,13 @@ fn zero_or_one(word: &[u8]) -> Result<bool, Error> {
 }
 
 pub(crate) fn getbit(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
-    Ok(bit(bytes(keyspace, &args[0]), offset(number(&args[1]))?).into())
+    let offset = offset(number(&args[1]))?;
+    Ok(bit(bytes(keyspace, &args[0])?, offset).into())
 }
 
 pub(crate) fn setbit(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let (offset, is_set) = (offset(number(&args[1]))?, zero_or_one(&args[2])?);
-    let before = bytes(keyspace, &args[0]);
+    let before = bytes(keyspace, &args[0])?;
     let (was_set, mut value) = (
         bit(before, offset),
         padded(keyspace, before, offset / 8 + 1)?,
@@ -83,7 +84,7 @@ fn masked(value: &[u8], bits: Range<usize>) -> impl Iterator<Item = (usize, u8, 
 }
 
 pub(crate) fn bitcount(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
-    let Some(entry) = keyspace.get(&args[0]) else {
+    let Some(entry) = keyspace.string(&args[0])? else {
         return Ok(Value::Integer(0));
     };
     let bits = match &args[1..] {
@@ -103,7 +104,7 @@ pub(crate) fn bitcount(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
 
 pub(crate) fn bitpos(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let is_set = zero_or_one(&args[1])?;
-    let Some(entry) = keyspace.get(&args[0]) else {
+    let Some(entry) = keyspace.string(&args[0])? else {
         return Ok(Value::Integer(-i64::from(is_set)));
     };
     let bits = range(entry.value(), &args[2..])?;
@@ -131,7 +132,8 @@ pub(crate) fn bitop(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
         }
         _ => return Err(Error::syntax()),
     };
-    let values = Vec::from_iter(sources.iter().map(|key| bytes(keyspace, key)));
+    let values = sources.iter().map(|key| bytes(keyspace, key));
+    let values = values.collect::<Result<Vec<_>, _>>()?;
     let len = values.iter().map(|value| value.len()).max().unwrap_or(0);
     keyspace.charge(len as u64 * values.len() as u64 / 4)?;
     let mut result = vec![start; len];

@@ -30,6 +30,11 @@ pub struct Command {
 pub enum Family {
     String,
     Bitmap,
+    Hash,
+    List,
+    Set,
+    SortedSet,
+    Stream,
     Generic,
     Scripting,
     Transactions,
@@ -46,6 +51,8 @@ pub enum Flag {
     Unordered,
     /// The same data may give another reply: it depends on time or chance, or on how keys are stored.
     Varies,
+    /// Its client may [wait](crate::blocking) for an element.
+    Blocking,
 }
 
 /// Which words are keys.
@@ -58,8 +65,14 @@ pub(crate) enum Keys {
         last: i64,
         step: usize,
     },
-    /// The second argument says how many follow it.
-    Counted,
+    /// The word at this place says how many follow it.
+    Counted {
+        at: usize,
+    },
+    /// A destination, and then counted ones.
+    Stored,
+    /// The first half of the words behind STREAMS.
+    Streams,
 }
 
 /// Each function gets the words behind the name, and as many as the arity allows.
@@ -179,6 +192,11 @@ impl Command {
         &self,
         words: &'a [Bytes],
     ) -> impl ExactSizeIterator<Item = &'a Bytes> + use<'a> {
+        let counted = |at: usize| {
+            let count = words.get(at).and_then(|count| integer(count).ok());
+            let count = count.and_then(|count| usize::try_from(count).ok());
+            at + 1..count.unwrap_or(0).saturating_add(at + 1)
+        };
         let (places, step) = match self.keys {
             Keys::None => (0..0, 1),
             Keys::Range {
@@ -189,14 +207,22 @@ impl Command {
             Keys::Range { first, last, step } => {
                 (first..(words.len() as i64 + last + 1) as usize, step)
             }
-            Keys::Counted => {
-                let count = words
-                    .get(2)
-                    .and_then(|count| usize::try_from(integer(count).ok()?).ok());
-                (3..count.unwrap_or(0).saturating_add(3), 1)
+            Keys::Counted { at } => (counted(at), 1),
+            Keys::Stored => (2..counted(2).end, 1),
+            Keys::Streams => {
+                let count = crate::streams::key_count(&words[1..]);
+                (words.len() - 2 * count..words.len() - count, 1)
             }
         };
-        words.get(places).unwrap_or_default().iter().step_by(step)
+        let places = if places.end <= words.len() {
+            places
+        } else {
+            0..0
+        };
+        // The destination stands before the count.
+        let is_stored = self.keys == Keys::Stored;
+        let word = move |at| &words[if is_stored && at == 2 { 1 } else { at }];
+        places.step_by(step).map(word)
     }
 }
 
@@ -207,6 +233,11 @@ impl Family {
         match self {
             Family::String => "string",
             Family::Bitmap => "bitmap",
+            Family::Hash => "hash",
+            Family::List => "list",
+            Family::Set => "set",
+            Family::SortedSet => "sorted-set",
+            Family::Stream => "stream",
             Family::Generic => "generic",
             Family::Scripting => "scripting",
             Family::Transactions => "transactions",

@@ -44,6 +44,10 @@ impl Decimal {
         Some(number)
     }
 
+    pub(crate) fn to_float(self) -> Option<f64> {
+        format!("{}e{}", self.digits, self.exponent).parse().ok()
+    }
+
     /// Halves it if `times` is negative.
     fn doubled(mut self, times: i32) -> Decimal {
         let (factor, shift) = if times < 0 { (5, -1) } else { (2, 0) };

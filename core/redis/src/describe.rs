@@ -58,7 +58,8 @@ fn statuses(all: impl IntoIterator<Item = (bool, &'static str)>) -> Value {
 fn info(row: &Command) -> Value {
     let (first, last, step) = match row.keys {
         Keys::Range { first, last, step } => (first, last, step),
-        Keys::None | Keys::Counted => (0, 0, 0),
+        Keys::Stored => (1, 1, 1),
+        Keys::None | Keys::Counted { .. } | Keys::Streams => (0, 0, 0),
     };
     let has = |flag| row.flags.contains(&flag);
     let (writes, reads) = (
@@ -73,7 +74,11 @@ fn info(row: &Command) -> Value {
             "noscript",
         ),
         (has(Flag::Fast), "fast"),
-        (row.keys == Keys::Counted, "movablekeys"),
+        (has(Flag::Blocking), "blocking"),
+        (
+            !matches!(row.keys, Keys::None | Keys::Range { .. }),
+            "movablekeys",
+        ),
     ];
     let categories = [
         (writes, "@write"),

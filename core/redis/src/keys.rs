@@ -1,6 +1,6 @@
 //! Keys, whatever their values are.
 
-use crate::arguments::{Error, Options, Outcome, database, integer};
+use crate::arguments::{Error, Options, Outcome, cursor, database, integer};
 use crate::interpreter::check_found;
 use crate::pattern::matches_with_work;
 use crate::value::Value;
@@ -33,7 +33,7 @@ pub(crate) fn touch(keyspace: &Keyspace<'_>, keys: &[Bytes]) -> Outcome {
 
 pub(crate) fn type_of(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
     Ok(Value::status(
-        keyspace.peek(&args[0]).map_or("none", |_| "string"),
+        keyspace.peek(&args[0]).map_or("none", Entry::type_name),
     ))
 }
 
@@ -97,6 +97,7 @@ fn transfer(
         return Ok(false);
     };
     let (value, expires) = (entry.versioned().value, keyspace.expiry(entry));
+    let collection = entry.collection().cloned();
     keyspace.select(to.0);
     let is_free = existing == Existing::IsReplaced || keyspace.peek(to.1).is_none();
     // The source goes first, so that its room is free.
@@ -107,7 +108,10 @@ fn transfer(
                 keyspace.delete(key);
                 keyspace.select(to.0);
             }
-            keyspace.set(to.1, &value, expires)
+            match collection {
+                Some(collection) => keyspace.set_collection(to.1, collection, expires),
+                None => keyspace.set(to.1, &value, expires),
+            }
         })
     });
     keyspace.select(from);
@@ -171,8 +175,12 @@ pub(crate) fn flushall(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     Ok(Value::OK)
 }
 
-fn is_match(keyspace: &Keyspace<'_>, pattern: &[u8], entry: &Entry) -> Result<bool, Error> {
-    let (is_match, work) = matches_with_work(pattern, entry.key());
+pub(crate) fn is_match(
+    keyspace: &Keyspace<'_>,
+    pattern: &[u8],
+    name: &[u8],
+) -> Result<bool, Error> {
+    let (is_match, work) = matches_with_work(pattern, name);
     keyspace.charge(work)?;
     Ok(is_match)
 }
@@ -187,7 +195,7 @@ pub(crate) fn keys(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
         .entries(EntryId(u64::MAX))
         .filter_map(|(_, entry)| entry)
     {
-        if is_match(keyspace, &args[0], entry)? {
+        if is_match(keyspace, &args[0], entry.key())? {
             let name = name(entry);
             bytes += name.size() as u64;
             if bytes > limit {
@@ -212,21 +220,16 @@ const PASSED: u64 = 100;
 
 /// From the youngest key to the oldest, so it ends however many keys are created meanwhile.
 pub(crate) fn scan(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
-    let cursor = core::str::from_utf8(&args[0])
-        .ok()
-        .and_then(|cursor| cursor.parse::<u64>().ok());
-    let from = cursor
-        .ok_or_else(|| Error::new("invalid cursor"))?
-        .checked_sub(CURSORS);
-    let (mut options, mut pattern, mut count, mut has_type) =
-        (Options(&args[1..]), &b"*"[..], 10, true);
+    let from = cursor(&args[0])?.checked_sub(CURSORS);
+    let (mut options, mut pattern, mut count, mut wanted) =
+        (Options(&args[1..]), &b"*"[..], 10, None);
     while let Some(name) = options.name() {
         match (&name[..], options.value()?) {
             (b"MATCH", given) => pattern = given,
             (b"COUNT", given) if integer(given)? > 0 => {
                 count = keyspace.limits().page_keys.min(integer(given)? as u64)
             }
-            (b"TYPE", given) => has_type = given.eq_ignore_ascii_case(b"string"),
+            (b"TYPE", given) => wanted = Some(given),
             _ => return Err(Error::syntax()),
         }
     }
@@ -241,8 +244,8 @@ pub(crate) fn scan(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
         }
         room = room.saturating_sub(entry.map_or(1, |_| PASSED));
         if let Some(entry) = entry
-            && has_type
-            && is_match(keyspace, pattern, entry)?
+            && wanted.is_none_or(|name| name.eq_ignore_ascii_case(entry.type_name().as_bytes()))
+            && is_match(keyspace, pattern, entry.key())?
         {
             found.extend(name);
         }

@@ -33,7 +33,9 @@ pub(crate) fn lcs(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
             "If you want both the length and indexes, please just use IDX.",
         ));
     }
-    let (a, b) = (bytes(keyspace, &args[0]), bytes(keyspace, &args[1]));
+    let (Ok(a), Ok(b)) = (bytes(keyspace, &args[0]), bytes(keyspace, &args[1])) else {
+        return Err(Error::new("The specified keys must contain string values"));
+    };
     keyspace.charge(CELL_WORK * (a.len() as u64 + 1) * (b.len() as u64 + 1))?;
     let runs = runs(a, b);
     let common = Vec::from_iter(

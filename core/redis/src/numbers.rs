@@ -4,11 +4,11 @@ use crate::arguments::{Error, Outcome, integer};
 use crate::decimal::Decimal;
 use crate::value::Value;
 use bytes::Bytes;
-use flotilla_cache::{Keyspace, Refusal};
+use flotilla_cache::{Entry, Keyspace, Refusal};
 
 pub(crate) fn add(keyspace: &mut Keyspace<'_>, key: &[u8], by: i64) -> Outcome {
     let value = keyspace
-        .get(key)
+        .string(key)?
         .map_or(Ok(0), |entry| integer(entry.value()))?;
     let sum = value
         .checked_add(by)
@@ -33,22 +33,23 @@ pub(crate) fn decrby(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
 /// As in Redis.
 const MAX_FLOAT_BYTES: usize = 5 << 10;
 
-pub(crate) fn incrbyfloat(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
-    let read = |word: &[u8]| {
-        let text = core::str::from_utf8(word)
-            .ok()
-            .filter(|text| text.len() < MAX_FLOAT_BYTES);
-        text.and_then(Decimal::read)
-            .ok_or_else(|| Error::new("value is not a valid float"))
-    };
-    let before = read(
-        keyspace
-            .get(&args[0])
-            .map_or(&b"0"[..], |entry| entry.value()),
-    )?;
-    let sum = before.sum_text(read(&args[1])?).ok_or_else(|| {
+pub(crate) fn decimal(word: &[u8]) -> Result<Decimal, Error> {
+    let text = core::str::from_utf8(word)
+        .ok()
+        .filter(|text| text.len() < MAX_FLOAT_BYTES);
+    text.and_then(Decimal::read)
+        .ok_or_else(|| Error::new("value is not a valid float"))
+}
+
+pub(crate) fn sum(one: Decimal, other: Decimal) -> Result<String, Error> {
+    one.sum_text(other).ok_or_else(|| {
         Error::new("increment would produce NaN or Infinity: only floats below 1e308 are accepted")
-    })?;
+    })
+}
+
+pub(crate) fn incrbyfloat(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
+    let before = keyspace.string(&args[0])?.map_or(&b"0"[..], Entry::value);
+    let sum = sum(decimal(before)?, decimal(&args[1])?)?;
     keyspace.set_value(&args[0], sum.as_bytes())?;
     Ok(Value::text(sum))
 }

@@ -4,16 +4,16 @@ use crate::arguments::{Error, Options, Outcome, integer, places};
 use crate::expiry::{self, Scale};
 use crate::value::Value;
 use bytes::Bytes;
-use flotilla_cache::{Entry, Keyspace};
+use flotilla_cache::{Entry, Keyspace, Refusal};
 
 /// Shares the bytes of a long value with the entry.
-fn value(keyspace: &Keyspace<'_>, key: &[u8]) -> Option<Bytes> {
-    keyspace.get(key).map(|entry| entry.versioned().value)
+fn value(keyspace: &Keyspace<'_>, key: &[u8]) -> Result<Option<Bytes>, Refusal> {
+    Ok(keyspace.string(key)?.map(|entry| entry.versioned().value))
 }
 
 /// Empty if the key is absent.
-pub(crate) fn bytes<'a>(keyspace: &'a Keyspace<'_>, key: &[u8]) -> &'a [u8] {
-    keyspace.get(key).map_or(&[], Entry::value)
+pub(crate) fn bytes<'a>(keyspace: &'a Keyspace<'_>, key: &[u8]) -> Result<&'a [u8], Refusal> {
+    Ok(keyspace.string(key)?.map_or(&[], Entry::value))
 }
 
 /// A copy of the value with at least `len` bytes. New ones are zero.
@@ -26,20 +26,23 @@ pub(crate) fn padded(keyspace: &Keyspace<'_>, before: &[u8], len: u64) -> Result
 }
 
 pub(crate) fn get(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
-    Ok(value(keyspace, &args[0]).into())
+    Ok(value(keyspace, &args[0])?.into())
 }
 
 pub(crate) fn mget(keyspace: &Keyspace<'_>, keys: &[Bytes]) -> Outcome {
-    Ok(keys.iter().map(|key| value(keyspace, key).into()).collect())
+    Ok(keys
+        .iter()
+        .map(|key| value(keyspace, key).unwrap_or(None).into())
+        .collect())
 }
 
 pub(crate) fn strlen(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
-    Ok(bytes(keyspace, &args[0]).len().into())
+    Ok(bytes(keyspace, &args[0])?.len().into())
 }
 
 pub(crate) fn getrange(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let (start, end) = (integer(&args[1])?, integer(&args[2])?);
-    let value = value(keyspace, &args[0])
+    let value = value(keyspace, &args[0])?
         .filter(|_| start >= 0 || start <= end)
         .unwrap_or_default();
     Ok(Value::Bulk(value.slice(places(start, end, value.len()))))
@@ -90,7 +93,9 @@ pub(crate) fn set(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
         Lifetime::Time(scale, time) => Some(scale.positive_time(keyspace, time, "set")?),
         Lifetime::Unnamed | Lifetime::Keyword => None,
     };
-    let before = gets.then(|| Value::from(value(keyspace, key)));
+    let before = gets
+        .then(|| value(keyspace, key).map(Value::from))
+        .transpose()?;
     if must_exist.is_some_and(|must| must != keyspace.peek(key).is_some()) {
         return Ok(before.unwrap_or(Value::Nil));
     }
@@ -106,7 +111,7 @@ pub(crate) fn getex(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     while let Some(name) = options.name() {
         lifetime = lifetime.with(&name, b"PERSIST", &mut options)?;
     }
-    let Some(value) = value(keyspace, key) else {
+    let Some(value) = value(keyspace, key)? else {
         return Ok(Value::Nil);
     };
     match lifetime {
@@ -131,18 +136,18 @@ pub(crate) fn setex(
 }
 
 pub(crate) fn getset(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
-    let before = value(keyspace, &args[0]);
+    let before = value(keyspace, &args[0])?;
     keyspace.set(&args[0], &args[1], None)?;
     Ok(before.into())
 }
 
 pub(crate) fn getdel(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
-    let before = value(keyspace, &args[0]);
+    let before = value(keyspace, &args[0])?;
     keyspace.delete(&args[0]);
     Ok(before.into())
 }
 
-fn pairs<'a>(args: &'a [Bytes], command: &str) -> Result<&'a [[Bytes; 2]], Error> {
+pub(crate) fn pairs<'a>(args: &'a [Bytes], command: &str) -> Result<&'a [[Bytes; 2]], Error> {
     match args.as_chunks() {
         (pairs, []) => Ok(pairs),
         _ => Err(Error::arity(command)),
@@ -164,7 +169,7 @@ pub(crate) fn msetnx(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
 }
 
 pub(crate) fn append(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
-    let whole = [bytes(keyspace, &args[0]), &args[1]].concat();
+    let whole = [bytes(keyspace, &args[0])?, &args[1]].concat();
     keyspace.set_value(&args[0], &whole)?;
     Ok(whole.len().into())
 }
@@ -173,7 +178,7 @@ pub(crate) fn setrange(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let (key, part) = (&args[0], &args[2]);
     let offset =
         u64::try_from(integer(&args[1])?).map_err(|_| Error::new("offset is out of range"))?;
-    let before = bytes(keyspace, key);
+    let before = bytes(keyspace, key)?;
     if part.is_empty() {
         return Ok(before.len().into());
     }

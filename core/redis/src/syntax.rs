@@ -1,6 +1,6 @@
 //! Reads the syntax in a row of the table, and draws random commands from it.
 
-use crate::command::Command;
+use crate::command::{Command, Keys, Run};
 use bytes::Bytes;
 use flotilla_types::Rng;
 
@@ -47,8 +47,8 @@ fn sequence(rest: &mut &'static str) -> Vec<Argument> {
                 all.last_mut().expect("`...` follows an argument").repeats = true;
                 continue;
             }
-            _ if word.starts_with(char::is_uppercase) => Kind::Token(word),
-            _ => Kind::Name(word),
+            _ if word.starts_with(char::is_lowercase) => Kind::Name(word),
+            _ => Kind::Token(word),
         };
         all.push(Argument {
             kind,
@@ -70,6 +70,19 @@ impl Command {
     pub fn random(&self, rng: &mut Rng, word: Draw<'_>) -> Vec<Bytes> {
         let mut words = vec![self.name.to_ascii_uppercase().into()];
         draw(&self.arguments(), rng, word, &mut words);
+        let at = match self.keys {
+            // A script takes the other words as its arguments.
+            Keys::Counted { at } if !matches!(self.run, Run::Script(_)) => at,
+            Keys::Stored => 2,
+            _ => return words,
+        };
+        let is_key = |word: &&Bytes| !word.first().is_some_and(u8::is_ascii_uppercase);
+        words[at] = words[at + 1..]
+            .iter()
+            .take_while(is_key)
+            .count()
+            .to_string()
+            .into();
         words
     }
 }
@@ -103,6 +116,16 @@ pub fn random_word(name: &str, rng: &mut Rng) -> String {
         "pattern" => "* ? [a-c] [^a] b*",
         "database" | "bit" | "numkeys" => "0 1",
         "encoding" => "i1 u1 i5 u8 i16 u63 i64",
+        "field" | "member" | "element" | "pivot" => "a b c 7 leader",
+        "score" | "weight" => "1 1 2 0.1 -2.5 0 1e100 inf -inf",
+        "min" | "max" => "1 (1 2 0 -2.5 (0.1 +inf -inf",
+        "min-name" | "max-name" => "- + [a (a [c (leader",
+        "entry-id" => "1 1-1 2-0 3-5 9",
+        "new-id" => "* 1-* 2-0 3-* 3-5 9 11-*",
+        "min-id" | "max-id" => "- + 1 (1-1 3 (3-5 9",
+        "after-id" => "0 1-1 3 $",
+        "timeout" => "0.001",
+        "wait-milliseconds" => "1",
         "cursor" => "0",
         "type" => "string list",
         "seconds" | "unix-seconds" => "1 2 60",
@@ -135,7 +158,10 @@ mod tests {
                 assert!(find(&words).is_ok(), "{words:?}");
                 let keys = words[1..].iter().filter(|word| *word == "key");
                 assert!(
-                    row.syntax.contains("numkeys") || row.keys(&words).eq(keys),
+                    ["eval", "xread"]
+                        .iter()
+                        .any(|name| row.name.starts_with(name))
+                        || row.keys(&words).eq(keys),
                     "{words:?}"
                 );
             }

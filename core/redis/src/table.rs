@@ -1,6 +1,8 @@
 //! All commands. A row has the name, the arity, the keys, the flags, the level and the function, and in its
 //! second line the syntax and a summary.
 
+use crate::blocking::{timeout_first, timeout_last};
+use crate::combine::Combination::{Difference, Intersection, Union};
 use crate::command::Run::{Alone, Read, Script, Server, Write};
 use crate::command::ServerCommand::{
     Auth, Client, Config, Discard, Exec, Flotilla, Hello, Info, Monitor, Multi, Quit, Reset,
@@ -8,9 +10,15 @@ use crate::command::ServerCommand::{
 };
 use crate::command::{Command, Family, Flag, Keys};
 use crate::expiry::{EX, EXAT, PX, PXAT};
+use crate::lists::End::{Left, Right};
+use crate::ranges::By;
 use crate::scripts::Access::{MayWrite, OnlyReads};
 use crate::value::Value;
-use crate::{bitfield, bits, describe, expiry, keys, lcs, numbers, scripts, server, strings};
+use crate::{
+    bitfield, bits, combine, describe, expiry, hashes, keys, lcs, lists, members, numbers, ranges,
+    scripts, server, sets, sorted_sets, streams, strings,
+};
+use flotilla_cache::Kind::{Hash, List, Set, SortedSet, Stream};
 use flotilla_types::Level;
 
 const fn range(first: usize, last: i64, step: usize) -> Keys {
@@ -24,7 +32,11 @@ const ALL: Keys = range(1, -1, 1);
 const PAIRS: Keys = range(1, -1, 2);
 const SECOND: Keys = range(2, 2, 1);
 const FROM_SECOND: Keys = range(2, -1, 1);
-const COUNTED: Keys = Keys::Counted;
+const BUT_LAST: Keys = range(1, -2, 1);
+const COUNT_FIRST: Keys = Keys::Counted { at: 1 };
+const COUNTED: Keys = Keys::Counted { at: 2 };
+const STORED: Keys = Keys::Stored;
+const STREAMS: Keys = Keys::Streams;
 
 macro_rules! table {
     ($($family:ident {$(
@@ -106,6 +118,210 @@ pub static COMMANDS: &[Command] = table! {
             "key offset", "Returns one bit";
         "setbit"       4 ONE         []            2 => Write(bits::setbit),
             "key offset bit", "Sets one bit, and returns the former one";
+    }
+    Hash {
+        "hdel"        -3 ONE         [Fast]        2 => Write(|keyspace, args| members::remove(keyspace, args, Hash)),
+            "key field ...", "Deletes fields";
+        "hexists"      3 ONE         [Fast]        2 => Read(hashes::hexists),
+            "key field", "Says whether a field exists";
+        "hget"         3 ONE         [Fast]        2 => Read(hashes::hget),
+            "key field", "Returns the value of a field";
+        "hgetall"      2 ONE         [Unordered]   2 => Read(hashes::hgetall),
+            "key", "Returns all fields with their values";
+        "hincrby"      4 ONE         [Fast]        2 => Write(hashes::hincrby),
+            "key field increment", "Adds to the number in a field";
+        "hincrbyfloat" 4 ONE         [Fast]        2 => Write(hashes::hincrbyfloat),
+            "key field fraction", "Adds to a field's number, which may have a fraction";
+        "hkeys"        2 ONE         [Unordered]   2 => Read(|keyspace, args| hashes::all(keyspace, args, members::name)),
+            "key", "Returns all fields";
+        "hlen"         2 ONE         [Fast]        2 => Read(|keyspace, args| members::len(keyspace, args, Hash)),
+            "key", "Counts the fields";
+        "hmget"       -3 ONE         [Fast]        2 => Read(|keyspace, args| members::find_all(keyspace, args, Hash, |field| field.map_or(Value::Nil, members::value))),
+            "key field ...", "Returns the values of several fields";
+        "hmset"       -4 ONE         [Fast]        2 => Write(|keyspace, args| hashes::hset(keyspace, args, "hmset").and(Ok(Value::OK))),
+            "key <field value> ...", "The former name of HSET";
+        "hrandfield"  -2 ONE         [Varies]      2 => Read(|keyspace, args| members::random(keyspace, args, Hash)),
+            "key [number [WITHVALUES]]", "Returns random fields";
+        "hscan"       -3 ONE         [Varies]      2 => Read(|keyspace, args| members::scan(keyspace, args, Hash)),
+            "key cursor [MATCH pattern] [COUNT count]", "Lists fields and values page by page";
+        "hset"        -4 ONE         [Fast]        2 => Write(|keyspace, args| hashes::hset(keyspace, args, "hset")),
+            "key <field value> ...", "Sets fields, and counts the new ones";
+        "hsetnx"       4 ONE         [Fast]        2 => Write(hashes::hsetnx),
+            "key field value", "Sets a field if it does not exist";
+        "hstrlen"      3 ONE         [Fast]        2 => Read(hashes::hstrlen),
+            "key field", "Returns the length of a field's value";
+        "hvals"        2 ONE         [Unordered]   2 => Read(|keyspace, args| hashes::all(keyspace, args, members::value)),
+            "key", "Returns the values of all fields";
+    }
+    List {
+        "blmove"       6 TWO         [Blocking]    2 => Write(|keyspace, args| timeout_last(args, |args| lists::lmove(keyspace, args))),
+            "key destination <LEFT|RIGHT> <LEFT|RIGHT> timeout", "LMOVE that waits for an element";
+        "blmpop"      -5 COUNTED     [Blocking]    2 => Write(|keyspace, args| timeout_first(args, |args| lists::lmpop(keyspace, args))),
+            "timeout numkeys key ... <LEFT|RIGHT> [COUNT count]", "LMPOP that waits for an element";
+        "blpop"       -3 BUT_LAST    [Blocking]    2 => Write(|keyspace, args| timeout_last(args, |args| lists::pop_first(keyspace, args, Left))),
+            "key ... timeout", "Takes the first element, or waits for one";
+        "brpop"       -3 BUT_LAST    [Blocking]    2 => Write(|keyspace, args| timeout_last(args, |args| lists::pop_first(keyspace, args, Right))),
+            "key ... timeout", "Takes the last element, or waits for one";
+        "brpoplpush"   4 TWO         [Blocking]    2 => Write(|keyspace, args| timeout_last(args, |args| lists::lmove(keyspace, args))),
+            "key destination timeout", "RPOPLPUSH that waits for an element";
+        "lindex"       3 ONE         []            2 => Read(lists::lindex),
+            "key index", "Returns the element at an index";
+        "linsert"      5 ONE         []            2 => Write(lists::linsert),
+            "key <BEFORE|AFTER> pivot element", "Adds an element beside another one";
+        "llen"         2 ONE         [Fast]        2 => Read(|keyspace, args| members::len(keyspace, args, List)),
+            "key", "Counts the elements";
+        "lmove"        5 TWO         []            2 => Write(lists::lmove),
+            "key destination <LEFT|RIGHT> <LEFT|RIGHT>", "Moves an element from one list to another";
+        "lmpop"       -4 COUNT_FIRST []            2 => Write(lists::lmpop),
+            "numkeys key ... <LEFT|RIGHT> [COUNT count]", "Takes elements from the first list that has any";
+        "lpop"        -2 ONE         [Fast]        2 => Write(|keyspace, args| lists::pop(keyspace, args, Left)),
+            "key [count]", "Takes the first elements";
+        "lpos"        -3 ONE         []            2 => Read(lists::lpos),
+            "key element [RANK rank] [COUNT count] [MAXLEN length]", "Finds the indexes of an element";
+        "lpush"       -3 ONE         [Fast]        2 => Write(|keyspace, args| lists::push(keyspace, args, Left)),
+            "key element ...", "Adds elements at the beginning";
+        "lpushx"      -3 ONE         [Fast]        2 => Write(|keyspace, args| lists::pushx(keyspace, args, Left)),
+            "key element ...", "LPUSH if the list exists";
+        "lrange"       4 ONE         []            2 => Read(lists::lrange),
+            "key start stop", "Returns the elements between two indexes";
+        "lrem"         4 ONE         []            2 => Write(lists::lrem),
+            "key number element", "Removes equal elements";
+        "lset"         4 ONE         []            2 => Write(lists::lset),
+            "key index element", "Replaces the element at an index";
+        "ltrim"        4 ONE         []            2 => Write(lists::ltrim),
+            "key start stop", "Keeps only the elements between two indexes";
+        "rpop"        -2 ONE         [Fast]        2 => Write(|keyspace, args| lists::pop(keyspace, args, Right)),
+            "key [count]", "Takes the last elements";
+        "rpoplpush"    3 TWO         []            2 => Write(lists::lmove),
+            "key destination", "Moves the last element to the beginning of a list";
+        "rpush"       -3 ONE         [Fast]        2 => Write(|keyspace, args| lists::push(keyspace, args, Right)),
+            "key element ...", "Adds elements at the end";
+        "rpushx"      -3 ONE         [Fast]        2 => Write(|keyspace, args| lists::pushx(keyspace, args, Right)),
+            "key element ...", "RPUSH if the list exists";
+    }
+    Set {
+        "sadd"        -3 ONE         [Fast]        2 => Write(sets::sadd),
+            "key member ...", "Adds members, and counts the new ones";
+        "scard"        2 ONE         [Fast]        2 => Read(|keyspace, args| members::len(keyspace, args, Set)),
+            "key", "Counts the members";
+        "sdiff"       -2 ALL         [Unordered]   2 => Read(|keyspace, args| combine::sets(keyspace, args, Difference)),
+            "key ...", "Returns the members that only the first set has";
+        "sdiffstore"  -3 ALL         []            2 => Write(|keyspace, args| combine::store_sets(keyspace, args, Difference)),
+            "destination key ...", "Stores the result of SDIFF";
+        "sinter"      -2 ALL         [Unordered]   2 => Read(|keyspace, args| combine::sets(keyspace, args, Intersection)),
+            "key ...", "Returns the members that all sets have";
+        "sintercard"  -3 COUNT_FIRST []            2 => Read(|keyspace, args| combine::count_common(keyspace, args, Set)),
+            "numkeys key ... [LIMIT count]", "Counts the members that all sets have";
+        "sinterstore" -3 ALL         []            2 => Write(|keyspace, args| combine::store_sets(keyspace, args, Intersection)),
+            "destination key ...", "Stores the result of SINTER";
+        "sismember"    3 ONE         [Fast]        2 => Read(sets::sismember),
+            "key member", "Says whether a set has a member";
+        "smembers"     2 ONE         [Unordered]   2 => Read(|keyspace, args| sets::members(keyspace, keyspace.collection(&args[0], Set)?)),
+            "key", "Returns all members";
+        "smismember"  -3 ONE         [Fast]        2 => Read(|keyspace, args| members::find_all(keyspace, args, Set, |member| member.is_some().into())),
+            "key member ...", "SISMEMBER for several members";
+        "smove"        4 TWO         [Fast]        2 => Write(sets::smove),
+            "key destination member", "Moves a member from one set to another";
+        "spop"        -2 ONE         [Fast Varies] 2 => Write(sets::spop),
+            "key [count]", "Takes random members";
+        "srandmember" -2 ONE         [Varies]      2 => Read(|keyspace, args| members::random(keyspace, args, Set)),
+            "key [number]", "Returns random members";
+        "srem"        -3 ONE         [Fast]        2 => Write(|keyspace, args| members::remove(keyspace, args, Set)),
+            "key member ...", "Removes members";
+        "sscan"       -3 ONE         [Varies]      2 => Read(|keyspace, args| members::scan(keyspace, args, Set)),
+            "key cursor [MATCH pattern] [COUNT count]", "Lists members page by page";
+        "sunion"      -2 ALL         [Unordered]   2 => Read(|keyspace, args| combine::sets(keyspace, args, Union)),
+            "key ...", "Returns the members that any set has";
+        "sunionstore" -3 ALL         []            2 => Write(|keyspace, args| combine::store_sets(keyspace, args, Union)),
+            "destination key ...", "Stores the result of SUNION";
+    }
+    SortedSet {
+        "bzmpop"      -5 COUNTED     [Blocking]    2 => Write(|keyspace, args| timeout_first(args, |args| sorted_sets::zmpop(keyspace, args))),
+            "timeout numkeys key ... <MIN|MAX> [COUNT count]", "ZMPOP that waits for a member";
+        "bzpopmax"    -3 BUT_LAST    [Fast Blocking] 2 => Write(|keyspace, args| timeout_last(args, |args| sorted_sets::pop_first(keyspace, args, Right))),
+            "key ... timeout", "Takes the member with the highest score, or waits for one";
+        "bzpopmin"    -3 BUT_LAST    [Fast Blocking] 2 => Write(|keyspace, args| timeout_last(args, |args| sorted_sets::pop_first(keyspace, args, Left))),
+            "key ... timeout", "Takes the member with the lowest score, or waits for one";
+        "zadd"        -4 ONE         [Fast]        2 => Write(sorted_sets::zadd),
+            "key [NX|XX] [GT|LT] [CH] [INCR] <score member> ...", "Adds members, or changes their scores";
+        "zcard"        2 ONE         [Fast]        2 => Read(|keyspace, args| members::len(keyspace, args, SortedSet)),
+            "key", "Counts the members";
+        "zcount"       4 ONE         [Fast]        2 => Read(|keyspace, args| ranges::count(keyspace, args, By::Score)),
+            "key min max", "Counts the members between two scores";
+        "zdiff"       -3 COUNT_FIRST []            2 => Read(|keyspace, args| combine::sorted(keyspace, args, Difference)),
+            "numkeys key ... [WITHSCORES]", "Returns the members that only the first set has";
+        "zdiffstore"  -4 STORED      []            2 => Write(|keyspace, args| combine::store_sorted(keyspace, args, Difference)),
+            "destination numkeys key ...", "Stores the result of ZDIFF";
+        "zincrby"      4 ONE         [Fast]        2 => Write(sorted_sets::zincrby),
+            "key score member", "Adds to the score of a member";
+        "zinter"      -3 COUNT_FIRST []            2 => Read(|keyspace, args| combine::sorted(keyspace, args, Intersection)),
+            "numkeys key ... [WEIGHTS weight ...] [AGGREGATE <SUM|MIN|MAX>] [WITHSCORES]", "Returns the members that all sets have";
+        "zintercard"  -3 COUNT_FIRST []            2 => Read(|keyspace, args| combine::count_common(keyspace, args, SortedSet)),
+            "numkeys key ... [LIMIT count]", "Counts the members that all sets have";
+        "zinterstore" -4 STORED      []            2 => Write(|keyspace, args| combine::store_sorted(keyspace, args, Intersection)),
+            "destination numkeys key ... [WEIGHTS weight ...] [AGGREGATE <SUM|MIN|MAX>]", "Stores the result of ZINTER";
+        "zlexcount"    4 ONE         [Fast]        2 => Read(|keyspace, args| ranges::count(keyspace, args, By::Name)),
+            "key min-name max-name", "Counts the members between two names, if all scores are equal";
+        "zmpop"       -4 COUNT_FIRST []            2 => Write(sorted_sets::zmpop),
+            "numkeys key ... <MIN|MAX> [COUNT count]", "Takes members from the first set that has any";
+        "zmscore"     -3 ONE         [Fast]        2 => Read(|keyspace, args| members::find_all(keyspace, args, SortedSet, |member| member.map_or(Value::Nil, members::score))),
+            "key member ...", "Returns the scores of several members";
+        "zpopmax"     -2 ONE         [Fast]        2 => Write(|keyspace, args| sorted_sets::pop(keyspace, args, Right)),
+            "key [count]", "Takes the members with the highest scores";
+        "zpopmin"     -2 ONE         [Fast]        2 => Write(|keyspace, args| sorted_sets::pop(keyspace, args, Left)),
+            "key [count]", "Takes the members with the lowest scores";
+        "zrandmember" -2 ONE         [Varies]      2 => Read(|keyspace, args| members::random(keyspace, args, SortedSet)),
+            "key [number [WITHSCORES]]", "Returns random members";
+        "zrange"      -4 ONE         []            2 => Read(|keyspace, args| ranges::range(keyspace, args, None)),
+            "key <start stop|min max BYSCORE|min-name max-name BYLEX> [REV] [LIMIT offset number] [WITHSCORES]", "Returns the members between two ranks, scores or names";
+        "zrangebylex" -4 ONE         []            2 => Read(|keyspace, args| ranges::range(keyspace, args, Some((By::Name, Left)))),
+            "key min-name max-name [LIMIT offset number]", "The same as ZRANGE with BYLEX";
+        "zrangebyscore" -4 ONE         []            2 => Read(|keyspace, args| ranges::range(keyspace, args, Some((By::Score, Left)))),
+            "key min max [WITHSCORES] [LIMIT offset number]", "The same as ZRANGE with BYSCORE";
+        "zrangestore" -5 TWO         []            2 => Write(ranges::zrangestore),
+            "destination key <start stop|min max BYSCORE|min-name max-name BYLEX> [REV] [LIMIT offset number]", "Stores the result of ZRANGE";
+        "zrank"        3 ONE         [Fast]        2 => Read(|keyspace, args| sorted_sets::rank(keyspace, args, Left)),
+            "key member", "Returns the rank of a member, from the lowest score";
+        "zrem"        -3 ONE         [Fast]        2 => Write(|keyspace, args| members::remove(keyspace, args, SortedSet)),
+            "key member ...", "Removes members";
+        "zremrangebylex" 4 ONE         []            2 => Write(|keyspace, args| ranges::remove(keyspace, args, By::Name)),
+            "key min-name max-name", "Removes the members between two names, if all scores are equal";
+        "zremrangebyrank" 4 ONE         []            2 => Write(|keyspace, args| ranges::remove(keyspace, args, By::Rank)),
+            "key start stop", "Removes the members between two ranks";
+        "zremrangebyscore" 4 ONE         []            2 => Write(|keyspace, args| ranges::remove(keyspace, args, By::Score)),
+            "key min max", "Removes the members between two scores";
+        "zrevrange"   -4 ONE         []            2 => Read(|keyspace, args| ranges::range(keyspace, args, Some((By::Rank, Right)))),
+            "key start stop [WITHSCORES]", "The same as ZRANGE with REV";
+        "zrevrangebylex" -4 ONE         []            2 => Read(|keyspace, args| ranges::range(keyspace, args, Some((By::Name, Right)))),
+            "key max-name min-name [LIMIT offset number]", "The same as ZRANGE with BYLEX and REV";
+        "zrevrangebyscore" -4 ONE         []            2 => Read(|keyspace, args| ranges::range(keyspace, args, Some((By::Score, Right)))),
+            "key max min [WITHSCORES] [LIMIT offset number]", "The same as ZRANGE with BYSCORE and REV";
+        "zrevrank"     3 ONE         [Fast]        2 => Read(|keyspace, args| sorted_sets::rank(keyspace, args, Right)),
+            "key member", "Returns the rank of a member, from the highest score";
+        "zscan"       -3 ONE         [Varies]      2 => Read(|keyspace, args| members::scan(keyspace, args, SortedSet)),
+            "key cursor [MATCH pattern] [COUNT count]", "Lists members and scores page by page";
+        "zscore"       3 ONE         [Fast]        2 => Read(sorted_sets::zscore),
+            "key member", "Returns the score of a member";
+        "zunion"      -3 COUNT_FIRST []            2 => Read(|keyspace, args| combine::sorted(keyspace, args, Union)),
+            "numkeys key ... [WEIGHTS weight ...] [AGGREGATE <SUM|MIN|MAX>] [WITHSCORES]", "Returns the members that any set has";
+        "zunionstore" -4 STORED      []            2 => Write(|keyspace, args| combine::store_sorted(keyspace, args, Union)),
+            "destination numkeys key ... [WEIGHTS weight ...] [AGGREGATE <SUM|MIN|MAX>]", "Stores the result of ZUNION";
+    }
+    Stream {
+        "xadd"        -5 ONE         [Fast Varies] 2 => Write(streams::xadd),
+            "key [NOMKSTREAM] [<MAXLEN [=|~] count|MINID [=|~] entry-id> [LIMIT count]] new-id <field value> ...", "Adds an entry. With `*`, its id is the time";
+        "xdel"        -3 ONE         [Fast]        2 => Write(streams::xdel),
+            "key entry-id ...", "Removes entries";
+        "xlen"         2 ONE         [Fast]        2 => Read(|keyspace, args| members::len(keyspace, args, Stream)),
+            "key", "Counts the entries";
+        "xrange"      -4 ONE         []            2 => Read(|keyspace, args| streams::range(keyspace, args, Left)),
+            "key min-id max-id [COUNT count]", "Returns the entries between two ids";
+        "xread"       -4 STREAMS     [Blocking]    2 => Read(streams::xread),
+            "[COUNT count] [BLOCK wait-milliseconds] STREAMS key ... after-id ...", "Returns the entries after an id, or waits for one";
+        "xrevrange"   -4 ONE         []            2 => Read(|keyspace, args| streams::range(keyspace, args, Right)),
+            "key max-id min-id [COUNT count]", "XRANGE, the youngest entry first";
+        "xtrim"       -4 ONE         []            2 => Write(streams::xtrim),
+            "key <MAXLEN [=|~] count|MINID [=|~] entry-id> [LIMIT count]", "Removes the oldest entries";
     }
     Generic {
         "copy"        -3 TWO         []            2 => Write(keys::copy),
@@ -231,16 +447,8 @@ pub static COMMANDS: &[Command] = table! {
 
 /// The other commands of Redis 7.2.
 pub(crate) const LACKING: &str = "\
-    acl asking bgrewriteaof bgsave blmove blmpop blpop brpop brpoplpush bzmpop bzpopmax bzpopmin cluster debug dump \
-    failover fcall fcall_ro function geoadd geodist geohash geopos georadius georadius_ro georadiusbymember \
-    georadiusbymember_ro geosearch geosearchstore hdel hexists hget hgetall hincrby hincrbyfloat hkeys hlen \
-    hmget hmset hrandfield hscan hset hsetnx hstrlen hvals lastsave latency lindex linsert llen lmove lmpop lolwut \
-    lpop lpos lpush lpushx lrange lrem lset ltrim migrate module object pfadd pfcount pfdebug pfmerge pfselftest \
-    psubscribe psync publish pubsub punsubscribe replconf replicaof restore restore-asking rpop rpoplpush rpush \
-    rpushx sadd save scard sdiff sdiffstore shutdown sinter sintercard sinterstore sismember slaveof smembers \
-    smismember smove sort sort_ro spop spublish srandmember srem sscan ssubscribe subscribe sunion sunionstore \
-    sunsubscribe swapdb sync unsubscribe xack xadd xautoclaim xclaim xdel xgroup xinfo xlen xpending xrange xread \
-    xreadgroup xrevrange xsetid xtrim zadd zcard zcount zdiff zdiffstore zincrby zinter zintercard zinterstore \
-    zlexcount zmpop zmscore zpopmax zpopmin zrandmember zrange zrangebylex zrangebyscore zrangestore zrank zrem \
-    zremrangebylex zremrangebyrank zremrangebyscore zrevrange zrevrangebylex zrevrangebyscore zrevrank zscan zscore \
-    zunion zunionstore";
+    acl asking bgrewriteaof bgsave cluster debug dump failover fcall fcall_ro function geoadd geodist geohash geopos \
+    georadius georadius_ro georadiusbymember georadiusbymember_ro geosearch geosearchstore lastsave latency lolwut \
+    migrate module object pfadd pfcount pfdebug pfmerge pfselftest psubscribe psync publish pubsub punsubscribe \
+    replconf replicaof restore restore-asking save shutdown slaveof sort sort_ro spublish ssubscribe subscribe \
+    sunsubscribe swapdb sync unsubscribe xack xautoclaim xclaim xgroup xinfo xpending xreadgroup xsetid";

@@ -28,6 +28,10 @@ pub enum Value {
     Array(Vec<Value>),
     Map(Vec<(Value, Value)>),
     Set(Vec<Value>),
+    /// Each second value belongs to the one before it. RESP3 has an array for each pair, and RESP2 one for all.
+    Pairs(Vec<Value>),
+    /// A map, for which RESP2 has an array for each pair.
+    NestedMap(Vec<(Value, Value)>),
     /// As RESP3 writes it: see [`Value::double`].
     Double(String),
     Boolean(bool),
@@ -127,12 +131,12 @@ impl Value {
                 | Value::BigNumber(bytes)
                 | Value::Verbatim(_, bytes) => bytes.len(),
                 Value::Error(text) => text.len(),
-                Value::Array(items) | Value::Set(items) => items
+                Value::Array(items) | Value::Set(items) | Value::Pairs(items) => items
                     .iter()
                     .map(Value::size)
                     .fold(0, usize::saturating_add)
                     .min(usize::MAX / 2),
-                Value::Map(pairs) => pairs
+                Value::Map(pairs) | Value::NestedMap(pairs) => pairs
                     .iter()
                     .map(|(key, value)| key.size() + value.size())
                     .sum(),
@@ -214,7 +218,22 @@ impl Value {
             (Value::Boolean(yes), Version::Resp3) => {
                 line(out, b'#', if *yes { b"t" } else { b"f" })
             }
-            (Value::Array(items) | Value::Set(items), _) => {
+            (Value::Pairs(items), Version::Resp3) => {
+                header(out, b'*', items.len() as i64 / 2);
+                for pair in items.chunks(2) {
+                    header(out, b'*', 2);
+                    pair.iter().for_each(|item| item.encode(version, out));
+                }
+            }
+            (Value::NestedMap(pairs), Version::Resp2) => {
+                header(out, b'*', pairs.len() as i64);
+                for (key, value) in pairs {
+                    header(out, b'*', 2);
+                    key.encode(version, out);
+                    value.encode(version, out);
+                }
+            }
+            (Value::Array(items) | Value::Set(items) | Value::Pairs(items), _) => {
                 let kind = if matches!(self, Value::Set(_)) {
                     choose(b'*', b'~')
                 } else {
@@ -223,7 +242,7 @@ impl Value {
                 header(out, kind, items.len() as i64);
                 items.iter().for_each(|item| item.encode(version, out));
             }
-            (Value::Map(pairs), _) => {
+            (Value::Map(pairs) | Value::NestedMap(pairs), _) => {
                 header(
                     out,
                     choose(b'*', b'%'),
@@ -270,11 +289,14 @@ fn string(out: &mut Vec<u8>, kind: u8, bytes: &[u8]) {
 
 /// The shortest digits that give the number again, with an exponent where C's `%.17g` has one.
 fn double(number: f64) -> String {
+    if (1e-4..1e17).contains(&number.abs()) {
+        return number.to_string();
+    }
     let scientific = format!("{number:e}").to_lowercase();
     let parts = scientific.split_once('e');
     match parts.and_then(|(digits, exponent)| Some((digits, exponent.parse::<i32>().ok()?))) {
         None => scientific,
-        Some((_, -4..17)) => number.to_string(),
+        Some((_, 0)) => number.to_string(),
         Some((digits, exponent)) => format!("{digits}e{exponent:+03}"),
     }
 }
@@ -327,8 +349,12 @@ impl Display for Value {
             )
         };
         match self {
-            Value::Array(items) | Value::Set(items) => list(&mut items.iter()),
-            Value::Map(pairs) => list(&mut pairs.iter().flat_map(|(key, value)| [key, value])),
+            Value::Array(items) | Value::Set(items) | Value::Pairs(items) => {
+                list(&mut items.iter())
+            }
+            Value::Map(pairs) | Value::NestedMap(pairs) => {
+                list(&mut pairs.iter().flat_map(|(key, value)| [key, value]))
+            }
             Value::Status(bytes) | Value::BigNumber(bytes) => f.write_str(&text(bytes)),
             Value::Bulk(bytes) | Value::Verbatim(_, bytes) => write!(f, "\"{}\"", text(bytes)),
             Value::Error(text) => f.write_str(text),

@@ -1,0 +1,139 @@
+//! The commands that wait for an element. Their functions make one attempt, as Redis does in a transaction. The server
+//! of the client waits between attempts.
+
+use crate::arguments::{Error, Options, Outcome, at_least, counted_keys, float};
+use crate::command::{Family, Flag, find};
+use crate::lists::End;
+use crate::streams;
+use crate::value::Value;
+use bytes::Bytes;
+use flotilla_cache::{Keyspace, Kind, Refusal};
+use flotilla_types::Duration;
+
+#[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
+pub struct Blocking {
+    /// An attempt may succeed when one of them gets items.
+    pub keys: Vec<Bytes>,
+    pub kind: Kind,
+    /// `None` waits forever.
+    pub timeout: Option<Duration>,
+    /// Whether it takes what it finds.
+    pub pops: bool,
+    /// The reply when the time is over.
+    pub nothing: Value,
+}
+
+/// How a command waits. `None` if it never does.
+#[must_use]
+pub fn blocking(words: &[Bytes]) -> Option<Result<Blocking, Error>> {
+    let (row, args) = (find(words).ok()?, &words[1..]);
+    if !row.flags.contains(&Flag::Blocking) {
+        return None;
+    }
+    let (kind, timeout) = match row.family {
+        Family::Stream => (Kind::Stream, streams::timeout(args).transpose()?),
+        family => {
+            let is_list = family == Family::List;
+            let kind = if is_list { Kind::List } else { Kind::SortedSet };
+            let is_first = row.syntax.starts_with("timeout");
+            (
+                kind,
+                timeout(&args[if is_first { 0 } else { args.len() - 1 }]),
+            )
+        }
+    };
+    let awaited = if row.syntax.contains("destination") {
+        1
+    } else {
+        usize::MAX
+    };
+    Some(timeout.map(|timeout| Blocking {
+        keys: row.keys(words).take(awaited).cloned().collect(),
+        kind,
+        timeout: Some(timeout).filter(|timeout| *timeout > Duration::ZERO),
+        pops: kind != Kind::Stream,
+        nothing: Value::NilArray,
+    }))
+}
+
+/// A longer wait is the same as one without an end.
+const MAX_TIMEOUT: Duration = Duration::secs(100 * 366 * 86_400);
+
+pub(crate) fn milliseconds(given: i64) -> Result<Duration, Error> {
+    match given {
+        ..0 => Err(Error::new("timeout is negative")),
+        // Redis adds the present time.
+        _ if given > i64::MAX - MAX_TIMEOUT.0 as i64 / 1_000 => {
+            Err(Error::new("timeout is out of range"))
+        }
+        _ => Ok(Duration::micros((given as u64).saturating_mul(1_000)).min(MAX_TIMEOUT)),
+    }
+}
+
+fn timeout(seconds: &[u8]) -> Result<Duration, Error> {
+    let seconds =
+        float(seconds).map_err(|_| Error::new("timeout is not a float or out of range"))?;
+    milliseconds((seconds * 1_000.0).ceil() as i64)
+}
+
+/// Runs a command whose last argument is its timeout.
+pub(crate) fn timeout_last(args: &[Bytes], attempt: impl FnOnce(&[Bytes]) -> Outcome) -> Outcome {
+    let (others, last) = args.split_at(args.len() - 1);
+    timeout(&last[0]).and_then(|_| attempt(others))
+}
+
+pub(crate) fn timeout_first(args: &[Bytes], attempt: impl FnOnce(&[Bytes]) -> Outcome) -> Outcome {
+    timeout(&args[0]).and_then(|_| attempt(&args[1..]))
+}
+
+pub(crate) fn first_with_items<'a>(
+    keyspace: &Keyspace<'_>,
+    keys: &'a [Bytes],
+    kind: Kind,
+) -> Result<Option<&'a Bytes>, Refusal> {
+    for key in keys {
+        if !keyspace.collection(key, kind)?.is_empty() {
+            return Ok(Some(key));
+        }
+    }
+    Ok(None)
+}
+
+/// The keys, the end and the count of LMPOP and ZMPOP.
+pub(crate) fn multiple_pop<'a>(
+    args: &'a [Bytes],
+    ends: [&str; 2],
+) -> Result<(&'a [Bytes], End, u64), Error> {
+    let (keys, rest) = counted_keys(args)?;
+    let mut options = Options(rest);
+    let end = End::named(options.value()?, ends)?;
+    match (options.name().as_deref(), options.0) {
+        (None, _) => Ok((keys, end, 1)),
+        (Some(b"COUNT"), [count]) => Ok((keys, end, at_least(1, count)?)),
+        _ => Err(Error::syntax()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn a_command_says_what_it_waits_for_and_how_long() {
+        let waits = |line: &str| {
+            let words = crate::split_line(line.as_bytes()).expect("no quotes");
+            let found = super::blocking(&words)?.map_err(|error| error.0);
+            Some(found.map(|it| (it.keys.concat(), it.timeout.map(|time| time.0))))
+        };
+        for (line, keys, micros) in [
+            ("BLPOP a b 0.0001", "ab", Some(1_000)),
+            ("BLMOVE a b LEFT LEFT 0", "a", None),
+            ("BZMPOP 2 2 a b MIN", "ab", Some(2_000_000)),
+            ("XREAD BLOCK 5 STREAMS a b 0 $", "ab", Some(5_000)),
+        ] {
+            assert_eq!(waits(line), Some(Ok((keys.into(), micros))), "{line}");
+        }
+        assert_eq!((waits("XREAD STREAMS a 0"), waits("LPOP a")), (None, None));
+        let refused = Err("ERR timeout is out of range".into());
+        assert_eq!(waits("BRPOP a inf"), Some(refused));
+    }
+}

@@ -1,0 +1,255 @@
+//! Unions, intersections and differences of sets and sorted sets.
+
+use crate::arguments::{Error, Options, Outcome, at_least, counted_keys, float};
+use crate::members::{FIND_WORK, reply, score};
+use crate::sets;
+use bytes::Bytes;
+use flotilla_cache::{Collection, Item, Keyspace, Kind, Refusal};
+use flotilla_types::sort_by_key;
+
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Combination {
+    Union,
+    Intersection,
+    Difference,
+}
+
+type Aggregate = fn(f64, f64) -> f64;
+
+/// As in Redis, what is not a number counts as 0.
+fn or_zero(score: f64) -> f64 {
+    if score.is_nan() { 0.0 } else { score }
+}
+
+const SUM: Aggregate = |one, other| or_zero(one + other);
+// `f64::min` may return either zero, and targets differ.
+const MIN: Aggregate = |one, other| if other < one { other } else { one };
+const MAX: Aggregate = |one, other| if other > one { other } else { one };
+
+/// The sources with their weights.
+struct Sources<'a> {
+    keyspace: &'a Keyspace<'a>,
+    all: Vec<(&'a Collection, f64)>,
+    /// Of the result. A sorted set may be made of sets, too.
+    kind: Kind,
+    aggregate: Aggregate,
+}
+
+impl<'a> Sources<'a> {
+    fn new(keyspace: &'a Keyspace<'a>, keys: &[Bytes], kind: Kind) -> Result<Sources<'a>, Refusal> {
+        let source = |key: &Bytes| {
+            let sorted = keyspace.collection(key, kind);
+            Ok((
+                sorted.or_else(|_| keyspace.collection(key, Kind::Set))?,
+                1.0,
+            ))
+        };
+        Ok(Sources {
+            keyspace,
+            all: keys.iter().map(source).collect::<Result<_, Refusal>>()?,
+            kind,
+            aggregate: SUM,
+        })
+    }
+
+    /// Reads `numkeys key ... [options]`. Returns whether WITHSCORES is among them.
+    fn sorted(
+        keyspace: &'a Keyspace<'a>,
+        args: &[Bytes],
+        combination: Combination,
+    ) -> Result<(Sources<'a>, bool), Error> {
+        let (keys, rest) = counted_keys(args)?;
+        let mut sources = Sources::new(keyspace, keys, Kind::SortedSet)?;
+        let (mut options, mut with_scores) = (Options(rest), false);
+        while let Some(name) = options.name() {
+            match &name[..] {
+                b"WITHSCORES" => with_scores = true,
+                _ if combination == Combination::Difference => return Err(Error::syntax()),
+                b"WEIGHTS" => {
+                    for (_, weight) in &mut sources.all {
+                        *weight = float(options.value()?)?;
+                    }
+                }
+                b"AGGREGATE" => {
+                    sources.aggregate = match options.name().as_deref() {
+                        Some(b"SUM") => SUM,
+                        Some(b"MIN") => MIN,
+                        Some(b"MAX") => MAX,
+                        _ => return Err(Error::syntax()),
+                    }
+                }
+                _ => return Err(Error::syntax()),
+            }
+        }
+        Ok((sources, with_scores))
+    }
+
+    fn find(&self, set: &'a Collection, member: &Item) -> Result<Option<&'a Item>, Refusal> {
+        self.charge(member)?;
+        Ok(set.find(member.name()))
+    }
+
+    fn charge(&self, member: &Item) -> Result<(), Refusal> {
+        self.keyspace.count_bytes(member.name().len());
+        self.keyspace.charge(FIND_WORK)
+    }
+
+    fn put(&self, result: &mut Collection, member: &Item, score: f64) -> Result<(), Refusal> {
+        self.charge(member)?;
+        match self.kind {
+            Kind::Set => result.put(member.name(), &[]),
+            _ => result.put_score(member.name(), score),
+        };
+        Ok(())
+    }
+
+    /// The score of a member of the first source, if all others have it too.
+    fn common(&self, member: &Item) -> Result<Option<f64>, Refusal> {
+        let mut score = or_zero(member.score() * self.all[0].1);
+        for (set, weight) in &self.all[1..] {
+            let Some(found) = self.find(set, member)? else {
+                return Ok(None);
+            };
+            score = (self.aggregate)(score, found.score() * weight);
+        }
+        Ok(Some(score))
+    }
+
+    /// The smallest first. Redis adds scores in this order, too.
+    fn sort(&mut self) {
+        sort_by_key(&mut self.all, |(set, _)| set.len());
+    }
+
+    fn combine(mut self, combination: Combination) -> Result<Collection, Refusal> {
+        let mut result = Collection::new(self.kind);
+        match combination {
+            Combination::Union => {
+                self.sort();
+                for (set, weight) in &self.all {
+                    for member in set.iter() {
+                        let own = or_zero(member.score() * weight);
+                        let known = result.find(member.name()).map(Item::score);
+                        let score = known.map_or(own, |known| (self.aggregate)(known, own));
+                        self.put(&mut result, member, score)?;
+                    }
+                }
+            }
+            Combination::Intersection => {
+                self.sort();
+                for member in self.all[0].0.iter() {
+                    if let Some(score) = self.common(member)? {
+                        self.put(&mut result, member, score)?;
+                    }
+                }
+            }
+            Combination::Difference => {
+                for member in self.all[0].0.iter() {
+                    self.put(&mut result, member, member.score())?;
+                }
+                for (set, _) in &self.all[1..] {
+                    let smaller = if set.len() < result.len() {
+                        *set
+                    } else {
+                        &result
+                    };
+                    for member in smaller.clone().iter() {
+                        if self.find(set, member)?.is_some() {
+                            result.remove(member.name());
+                        }
+                    }
+                }
+            }
+        }
+        Ok(result)
+    }
+}
+
+fn store(keyspace: &mut Keyspace<'_>, key: &[u8], result: Collection) -> Outcome {
+    let len = result.len();
+    keyspace.set_collection(key, result, None)?;
+    Ok(len.into())
+}
+
+pub(crate) fn sets(keyspace: &Keyspace<'_>, keys: &[Bytes], how: Combination) -> Outcome {
+    sets::members(
+        keyspace,
+        &Sources::new(keyspace, keys, Kind::Set)?.combine(how)?,
+    )
+}
+
+pub(crate) fn store_sets(keyspace: &mut Keyspace<'_>, keys: &[Bytes], how: Combination) -> Outcome {
+    let result = Sources::new(keyspace, &keys[1..], Kind::Set)?.combine(how)?;
+    store(keyspace, &keys[0], result)
+}
+
+pub(crate) fn sorted(keyspace: &Keyspace<'_>, args: &[Bytes], how: Combination) -> Outcome {
+    let (sources, with_scores) = Sources::sorted(keyspace, args, how)?;
+    reply(
+        keyspace,
+        &mut sources.combine(how)?.iter(),
+        with_scores.then_some(score),
+    )
+}
+
+pub(crate) fn store_sorted(
+    keyspace: &mut Keyspace<'_>,
+    args: &[Bytes],
+    how: Combination,
+) -> Outcome {
+    let (sources, false) = Sources::sorted(keyspace, &args[1..], how)? else {
+        return Err(Error::syntax());
+    };
+    let result = sources.combine(how)?;
+    store(keyspace, &args[0], result)
+}
+
+/// SINTERCARD and ZINTERCARD.
+pub(crate) fn count_common(keyspace: &Keyspace<'_>, args: &[Bytes], kind: Kind) -> Outcome {
+    let (keys, rest) = counted_keys(args)?;
+    let sources = Sources::new(keyspace, keys, kind);
+    // Which error comes first differs in Redis.
+    if let (Kind::SortedSet, Err(refusal)) = (kind, &sources) {
+        return Err(refusal.clone().into());
+    }
+    let (mut options, mut limit) = (Options(rest), 0);
+    while let Some(name) = options.name() {
+        match &name[..] {
+            b"LIMIT" => limit = at_least(0, options.value()?)?,
+            _ => return Err(Error::syntax()),
+        }
+    }
+    let (mut sources, mut count) = (sources?, 0);
+    sources.sort();
+    for member in sources.all[0].0.iter() {
+        sources.charge(member)?;
+        count += usize::from(sources.common(member)?.is_some());
+        if limit > 0 && count as u64 == limit {
+            break;
+        }
+    }
+    Ok(count.into())
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn sets_and_sorted_sets_are_combined() {
+        crate::testing::check(
+            r#"
+            SADD s a b c => 3
+            SADD t b c d => 3
+            ZADD z 5 a inf b -2 e => 3
+            SDIFF s t absent => ["a"]
+            SINTERCARD 2 s t LIMIT 1 => 1
+            SUNIONSTORE u s t => 4
+            SINTERSTORE u s absent => 0
+            EXISTS u => 0
+            SUNION s z => WRONGTYPE…
+            ZUNION 2 z s WEIGHTS 0 2 WITHSCORES => ["e" "-0" "a" "2" "b" "2" "c" "2"]
+            ZINTERSTORE s 2 z s AGGREGATE MAX => 2
+            ZRANGE s 0 -1 WITHSCORES => ["a" "5" "b" "inf"]
+            ZDIFF 2 z t => ["e" "a"]
+        "#,
+        );
+    }
+}

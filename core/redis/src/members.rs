@@ -1,0 +1,319 @@
+//! What the commands of all collections share: replies with many items, scans, and random members.
+
+use crate::arguments::{Error, Options, Outcome, cursor, integer};
+use crate::interpreter::check_found;
+use crate::keys::is_match;
+use crate::value::Value;
+use bytes::Bytes;
+use core::ops::Range;
+use flotilla_cache::{Collection, Item, Keyspace, Kind, Refusal};
+use flotilla_types::NumberMap;
+
+/// For finding an item by its name or its rank.
+pub(crate) const FIND_WORK: u64 = 20;
+/// For an item that a command passes.
+pub(crate) const PASS_WORK: u64 = 2;
+
+/// As in Redis, a scan returns a collection of this size in one page.
+const SMALL: usize = 128;
+
+pub(crate) fn bulk(bytes: &[u8]) -> Value {
+    Value::Bulk(Bytes::copy_from_slice(bytes))
+}
+
+pub(crate) fn name(item: &Item) -> Value {
+    bulk(item.name())
+}
+
+pub(crate) fn value(item: &Item) -> Value {
+    bulk(item.value())
+}
+
+pub(crate) fn score(item: &Item) -> Value {
+    Value::double(item.score())
+}
+
+/// Stops as soon as the reply is too large.
+pub(crate) fn listed(
+    keyspace: &Keyspace<'_>,
+    values: &mut dyn Iterator<Item = Value>,
+) -> Result<Vec<Value>, Refusal> {
+    let (mut all, mut bytes) = (Vec::new(), 0);
+    for value in values {
+        bytes += value.size();
+        check_found(keyspace, bytes)?;
+        keyspace.charge(PASS_WORK)?;
+        all.push(value);
+    }
+    Ok(all)
+}
+
+/// The names, and with `second` a pair for each.
+pub(crate) fn reply(
+    keyspace: &Keyspace<'_>,
+    items: &mut dyn Iterator<Item = &Item>,
+    second: Option<fn(&Item) -> Value>,
+) -> Outcome {
+    let mut values = items.flat_map(|item| [Some(name(item)), second.map(|second| second(item))]);
+    let all = listed(keyspace, &mut values.by_ref().flatten())?;
+    Ok(second.map_or(Value::Array as fn(_) -> _, |_| Value::Pairs)(
+        all,
+    ))
+}
+
+/// What arguments may add to the size of a collection, if they are for so many items.
+pub(crate) fn growth(kind: Kind, items: usize, args: &[Bytes]) -> u64 {
+    kind.size(items, args.iter().map(|word| word.len() as u64).sum())
+}
+
+/// The ranks from `start` to `stop`, both included. Negative ones count from the end.
+pub(crate) fn ranks(start: i64, stop: i64, len: usize) -> Range<usize> {
+    let len = len as i64;
+    let rank = |given: i64| if given < 0 { given + len } else { given };
+    let end = rank(stop).saturating_add(1).clamp(0, len);
+    rank(start).clamp(0, end) as usize..end as usize
+}
+
+pub(crate) fn len(keyspace: &Keyspace<'_>, args: &[Bytes], kind: Kind) -> Outcome {
+    Ok(keyspace.collection(&args[0], kind)?.len().into())
+}
+
+/// A reply for each name behind the key.
+pub(crate) fn find_all(
+    keyspace: &Keyspace<'_>,
+    args: &[Bytes],
+    kind: Kind,
+    reply: fn(Option<&Item>) -> Value,
+) -> Outcome {
+    let (all, names) = (keyspace.collection(&args[0], kind)?, &args[1..]);
+    keyspace.charge(FIND_WORK * names.len() as u64)?;
+    let mut replies = names.iter().map(|name| reply(all.find(name)));
+    Ok(Value::Array(listed(keyspace, &mut replies)?))
+}
+
+/// Counts the names behind the key that were there.
+pub(crate) fn remove(keyspace: &mut Keyspace<'_>, args: &[Bytes], kind: Kind) -> Outcome {
+    let (names, mut removed) = (&args[1..], 0_usize);
+    keyspace.charge(FIND_WORK * names.len() as u64)?;
+    keyspace.change(&args[0], kind, 0, &mut |all| {
+        removed = names.iter().filter(|name| all.remove(name)).count();
+    })?;
+    Ok(removed.into())
+}
+
+/// Removes the items of these ranks, which ascend, and counts them.
+pub(crate) fn remove_ranks(
+    keyspace: &mut Keyspace<'_>,
+    key: &[u8],
+    kind: Kind,
+    ranks: &mut dyn Iterator<Item = usize>,
+) -> Outcome {
+    let (_, most) = ranks.size_hint();
+    keyspace.charge(FIND_WORK * most.unwrap_or(0) as u64)?;
+    let mut removed = 0;
+    keyspace.change(key, kind, 0, &mut |all| {
+        for rank in &mut *ranks {
+            all.remove_at(rank - removed);
+            removed += 1;
+        }
+    })?;
+    Ok(removed.into())
+}
+
+pub(crate) fn random_item<'a>(keyspace: &Keyspace<'_>, all: &'a Collection) -> Option<&'a Item> {
+    all.get(keyspace.random().checked_rem(all.len() as u64)? as usize)
+}
+
+/// At most `count` different ranks, ascending. Each choice is as likely as any other (Floyd's algorithm).
+pub(crate) fn random_ranks(
+    keyspace: &Keyspace<'_>,
+    count: u64,
+    len: usize,
+) -> Result<Vec<usize>, Refusal> {
+    let (len, mut chosen) = (len as u64, NumberMap::<u64>::default());
+    keyspace.charge(2 * FIND_WORK * count.min(len))?;
+    for highest in len.saturating_sub(count)..len {
+        if chosen
+            .insert(keyspace.random() % (highest + 1), 0)
+            .is_some()
+        {
+            chosen.insert(highest, 0);
+        }
+    }
+    Ok(chosen.iter().map(|(rank, _)| rank as usize).collect())
+}
+
+/// HRANDFIELD, SRANDMEMBER and ZRANDMEMBER. With a negative count, members may repeat.
+pub(crate) fn random(keyspace: &Keyspace<'_>, args: &[Bytes], kind: Kind) -> Outcome {
+    let Some(count) = args.get(1) else {
+        let all = keyspace.collection(&args[0], kind)?;
+        return Ok(random_item(keyspace, all).map_or(Value::Nil, name));
+    };
+    let (count, mut options) = (integer(count)?, Options(&args[2..]));
+    let second: Option<fn(&Item) -> Value> = match (options.name().as_deref(), kind, options.0) {
+        (None, ..) => None,
+        (Some(b"WITHVALUES"), Kind::Hash, []) => Some(value),
+        (Some(b"WITHSCORES"), Kind::SortedSet, []) => Some(score),
+        _ => return Err(Error::syntax()),
+    };
+    if count.unsigned_abs() > i64::MAX as u64 >> u32::from(second.is_some()) {
+        return Err(Error::new("value is out of range"));
+    }
+    let all = keyspace.collection(&args[0], kind)?;
+    if count < 0 {
+        let mut items = (count..0).map_while(|_| random_item(keyspace, all));
+        return reply(keyspace, &mut items, second);
+    }
+    let ranks = random_ranks(keyspace, count as u64, all.len())?;
+    let mut items = ranks.into_iter().filter_map(|rank| all.get(rank));
+    reply(keyspace, &mut items, second)
+}
+
+/// HSCAN, SSCAN and ZSCAN. The order of items never changes, so none is missed or repeated.
+pub(crate) fn scan(keyspace: &Keyspace<'_>, args: &[Bytes], kind: Kind) -> Outcome {
+    let (from, all) = (cursor(&args[1])?, keyspace.collection(&args[0], kind)?);
+    let (mut options, mut pattern, mut count) = (Options(&args[2..]), &b"*"[..], 10);
+    while let Some(name) = options.name().filter(|_| !all.is_empty()) {
+        match (&name[..], options.value()?) {
+            (b"MATCH", given) => pattern = given,
+            (b"COUNT", given) if integer(given)? > 0 => {
+                count = keyspace.limits().page_keys.min(integer(given)? as u64)
+            }
+            _ => return Err(Error::syntax()),
+        }
+    }
+    let (mut found, mut bytes, mut next, mut last) = (Vec::new(), 0, 0, None);
+    for (item, passed) in all.scan(from).zip(0..) {
+        // With half of the limit, the cursor fits as well.
+        bytes += 2 * (item.name().len() + item.value().len() + 64);
+        let is_full =
+            (passed >= count && all.len() > SMALL) || check_found(keyspace, bytes).is_err();
+        if is_full && last.is_some_and(|last| last != item.cursor()) {
+            next = item.cursor();
+            break;
+        }
+        last = Some(item.cursor());
+        keyspace.charge(PASS_WORK)?;
+        if is_match(keyspace, pattern, item.name())? {
+            found.push(name(item));
+            found.extend(match kind {
+                Kind::Hash => Some(value(item)),
+                Kind::SortedSet => Some(Value::text(score(item).to_string())),
+                _ => None,
+            });
+        }
+    }
+    let page = [Value::text(next.to_string()), Value::Array(found)];
+    Ok(page.into_iter().collect())
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::Value;
+    use crate::testing::{Tester, check};
+    use flotilla_cache::{Config, PolicyKind};
+    use std::collections::BTreeSet;
+
+    fn with_members(count: usize) -> Tester {
+        let mut tester = Tester::new(Config::default());
+        let members = Vec::from_iter((0..count).map(|member| member.to_string()));
+        tester.check(&format!("SADD s {} => {count}", members.join(" ")));
+        tester
+    }
+
+    #[test]
+    fn a_scan_finds_each_member_once_while_others_come_and_go() {
+        let (mut tester, mut cursor, mut found) = (with_members(1_000), "0".to_owned(), Vec::new());
+        for page in 0.. {
+            let Value::Array(reply) = tester.ask(&format!("SSCAN s {cursor} MATCH [0-9]*")) else {
+                panic!("no page");
+            };
+            let [next, Value::Array(members)] = &reply[..] else {
+                panic!("{reply:?}");
+            };
+            assert!(members.len() <= 10);
+            found.extend(members.iter().map(Value::to_string));
+            tester.ask(&format!("SADD s a{page} b{page}"));
+            tester.ask(&format!("SREM s a{}", page / 2));
+            cursor = next.to_string().replace('"', "");
+            if cursor == "0" {
+                break;
+            }
+        }
+        assert_eq!(
+            (found.len(), BTreeSet::from_iter(found).len()),
+            (1_000, 1_000)
+        );
+    }
+
+    #[test]
+    fn random_members_depend_on_the_log_alone_and_reach_all() {
+        let pop = || with_members(100).ask("SPOP s 10");
+        assert_eq!(pop(), pop());
+        let mut tester = with_members(20);
+        for line in ["SRANDMEMBER s", "SRANDMEMBER s 1", "SRANDMEMBER s -1"] {
+            let seen = BTreeSet::from_iter((0..300).map(|_| tester.ask(line).to_string()));
+            assert_eq!(seen.len(), 20, "{line}");
+        }
+        tester.check("SRANDMEMBER s -9000000000000 => ERR the result has…");
+    }
+
+    #[test]
+    fn keys_keep_their_type_and_expiry_and_go_with_their_last_item() {
+        check(
+            r#"
+            RPUSH k a b => 2
+            EXPIRE k 9 => 1
+            GET k => WRONGTYPE Operation against a key holding the wrong kind of value
+            SADD k a => WRONGTYPE…
+            MGET k => [nil]
+            COPY k copy => 1
+            LPOP k => "a"
+            TTL k => 9
+            LPOP k => "b"
+            EXISTS k => 0
+            RENAME copy k => OK
+            SCAN 0 TYPE list => ["0" ["k"]]
+            LRANGE k 0 -1 => ["a" "b"]
+            MEMORY USAGE k => 329
+            SET k string KEEPTTL => OK
+            TYPE k => string
+            HSET h a 1 => 1
+            PEXPIRE h 5 => 1
+            wait 5
+            SADD h a => 1
+            TTL h => -1
+        "#,
+        );
+    }
+
+    #[test]
+    fn a_collection_counts_towards_the_capacity() {
+        let tester = |policy| {
+            Tester::new(Config {
+                capacity_bytes: 1_024,
+                policy,
+                ..Config::default()
+            })
+        };
+        let part = "x".repeat(300);
+        tester(PolicyKind::NoEviction).check(&format!(
+            "
+            SET other {part} => OK
+            RPUSH k {part} => 1
+            RPUSH k a {part} => OOM…
+            LLEN k => 1
+            LREM k 0 {part} => 1
+        "
+        ));
+        tester(PolicyKind::Lru).check(&format!(
+            "
+            SET other {part}{part} => OK
+            RPUSH k {part} => 1
+            RPUSH k {part} => 2
+            EXISTS other => 0
+            RPUSH k {part} => ERR key and value have 1069 bytes…
+        "
+        ));
+    }
+}

@@ -1,0 +1,206 @@
+//! Parts of a sorted set: by rank, by score, or by name if all scores are equal.
+
+use crate::arguments::{Error, Options, Outcome, integer, lenient_float};
+use crate::lists::End;
+use crate::members::{FIND_WORK, ranks, remove_ranks, reply, score};
+use bytes::Bytes;
+use core::ops::Range;
+use flotilla_cache::{Collection, Keyspace, Kind::SortedSet};
+
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum By {
+    Rank,
+    Score,
+    Name,
+}
+
+/// A place between two members. With `true`, it is behind those that are equal.
+#[derive(Clone, Copy)]
+enum Bound<'a> {
+    Score(f64, bool),
+    Name(&'a [u8], bool),
+    First,
+    Last,
+}
+
+impl Bound<'_> {
+    /// `end` says which of the two it is.
+    fn read(word: &[u8], by: By, end: End) -> Result<Bound<'_>, Error> {
+        let (text, is_open) = word
+            .strip_prefix(b"(")
+            .map_or((word, false), |rest| (rest, true));
+        let is_behind = is_open == (end == End::Left);
+        match (by, word) {
+            (By::Score, _) => lenient_float(text)
+                .map(|score| Bound::Score(score, is_behind))
+                .ok_or_else(|| Error::new("min or max is not a float")),
+            (_, b"-") => Ok(Bound::First),
+            (_, b"+") => Ok(Bound::Last),
+            (_, [b'(' | b'[', name @ ..]) => Ok(Bound::Name(name, is_behind)),
+            _ => Err(Error::new("min or max not valid string range item")),
+        }
+    }
+
+    /// How many members are before it.
+    fn rank(self, set: &Collection) -> usize {
+        match self {
+            Bound::First => 0,
+            Bound::Last => set.len(),
+            Bound::Score(score, is_behind) => set.below_score(score, is_behind),
+            Bound::Name(name, is_behind) => {
+                let (mut low, mut high) = (0_usize, set.len());
+                while let Some(middle) = set.get(low.midpoint(high)).filter(|_| low < high) {
+                    match middle.name() < name || (is_behind && middle.name() == name) {
+                        true => low = low.midpoint(high) + 1,
+                        false => high = low.midpoint(high),
+                    }
+                }
+                low
+            }
+        }
+    }
+}
+
+/// The set of `key start stop`, and the ranks that those select. `from` is the end where `start` is.
+fn select<'a>(
+    keyspace: &'a Keyspace<'_>,
+    args: &[Bytes],
+    by: By,
+    from: End,
+) -> Result<(&'a Collection, Range<usize>), Error> {
+    let (start, stop) = (&args[1], &args[2]);
+    if by == By::Rank {
+        let (start, stop) = (integer(start)?, integer(stop)?);
+        let set = keyspace.collection(&args[0], SortedSet)?;
+        return Ok((set, part(0..set.len(), ranks(start, stop, set.len()), from)));
+    }
+    let (min, max) = if from == End::Left {
+        (start, stop)
+    } else {
+        (stop, start)
+    };
+    let (min, max) = (
+        Bound::read(min, by, End::Left)?,
+        Bound::read(max, by, End::Right)?,
+    );
+    let set = keyspace.collection(&args[0], SortedSet)?;
+    let end = max.rank(set);
+    Ok((set, min.rank(set).min(end)..end))
+}
+
+/// Of the ranks in `whole`, those at these places from one end.
+fn part(whole: Range<usize>, places: Range<usize>, from: End) -> Range<usize> {
+    match from {
+        End::Left => whole.start + places.start..whole.start + places.end,
+        End::Right => whole.end - places.end..whole.end - places.start,
+    }
+}
+
+/// ZRANGE, or with `fixed` one of the older commands.
+struct Query {
+    by: By,
+    from: End,
+    with_scores: bool,
+    /// Offset and count.
+    limit: (i64, i64),
+}
+
+impl Query {
+    fn read(args: &[Bytes], fixed: Option<(By, End)>) -> Result<Query, Error> {
+        let (mut by, mut from) = fixed.unzip();
+        let (mut options, mut with_scores, mut limit) = (Options(&args[3..]), false, (0, -1));
+        while let Some(name) = options.name() {
+            match &name[..] {
+                b"WITHSCORES" => with_scores = true,
+                b"LIMIT" => limit = (integer(options.value()?)?, integer(options.value()?)?),
+                b"REV" if from.is_none() => from = Some(End::Right),
+                b"BYSCORE" if by.is_none() => by = Some(By::Score),
+                b"BYLEX" if by.is_none() => by = Some(By::Name),
+                _ => return Err(Error::syntax()),
+            }
+        }
+        match by.unwrap_or(By::Rank) {
+            By::Rank if limit.1 != -1 => {
+                Err(Error::new("syntax error, LIMIT needs BYSCORE or BYLEX"))
+            }
+            By::Name if with_scores => Err(Error::new(
+                "syntax error, WITHSCORES can't be used with BYLEX",
+            )),
+            by => Ok(Query {
+                by,
+                from: from.unwrap_or(End::Left),
+                with_scores,
+                limit: if by == By::Rank { (0, -1) } else { limit },
+            }),
+        }
+    }
+
+    fn select<'a>(
+        &self,
+        keyspace: &'a Keyspace<'_>,
+        args: &[Bytes],
+    ) -> Result<(&'a Collection, Range<usize>), Error> {
+        let (set, all) = select(keyspace, args, self.by, self.from)?;
+        // A negative number is as good as a large one.
+        let at_most = |given: i64, most: usize| (given as u64).min(most as u64) as usize;
+        let start = at_most(self.limit.0, all.len());
+        let places = start..start + at_most(self.limit.1, all.len() - start);
+        Ok((set, part(all, places, self.from)))
+    }
+}
+
+pub(crate) fn range(keyspace: &Keyspace<'_>, args: &[Bytes], fixed: Option<(By, End)>) -> Outcome {
+    let query = Query::read(args, fixed)?;
+    let (set, ranks) = query.select(keyspace, args)?;
+    let mut members = query.from.first(set.items(ranks));
+    reply(keyspace, &mut members, query.with_scores.then_some(score))
+}
+
+pub(crate) fn zrangestore(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
+    let query = Query::read(&args[1..], None)?;
+    if query.with_scores {
+        return Err(Error::syntax());
+    }
+    let (set, ranks) = query.select(keyspace, &args[1..])?;
+    let mut result = Collection::new(SortedSet);
+    for member in set.items(ranks.clone()) {
+        keyspace.count_bytes(member.name().len());
+        keyspace.charge(FIND_WORK)?;
+        result.put_score(member.name(), member.score());
+    }
+    keyspace.set_collection(&args[0], result, None)?;
+    Ok(ranks.len().into())
+}
+
+pub(crate) fn count(keyspace: &Keyspace<'_>, args: &[Bytes], by: By) -> Outcome {
+    Ok(select(keyspace, args, by, End::Left)?.1.len().into())
+}
+
+pub(crate) fn remove(keyspace: &mut Keyspace<'_>, args: &[Bytes], by: By) -> Outcome {
+    let (_, mut ranks) = select(keyspace, args, by, End::Left)?;
+    remove_ranks(keyspace, &args[0], SortedSet, &mut ranks)
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn ranges_are_by_rank_score_or_name_from_either_end() {
+        crate::testing::check(
+            r#"
+            ZADD z 1 a 2 b 2 c 3 d => 4
+            ZRANGE z 0 1 REV WITHSCORES => ["d" "3" "c" "2"]
+            ZRANGEBYSCORE z (1 +inf LIMIT 1 -1 => ["c" "d"]
+            ZREVRANGEBYSCORE z 2 -inf LIMIT 1 1 => ["b"]
+            ZRANGE z 0 9 BYSCORE LIMIT -1 1 => []
+            ZCOUNT z 3 1 => 0
+            ZRANGESTORE same z 2 2 BYSCORE => 2
+            ZRANGEBYLEX same (b + => ["c"]
+            ZLEXCOUNT same [b [c => 2
+            ZLEXCOUNT same b c => ERR min or max not valid string range item
+            ZREMRANGEBYRANK z 1 -2 => 2
+            ZREMRANGEBYSCORE z -inf (3 => 1
+            ZRANGE z 0 -1 => ["d"]
+        "#,
+        );
+    }
+}

@@ -1,0 +1,77 @@
+//! Sets: members without an order. `combine.rs` has their unions, intersections and differences.
+
+use crate::arguments::{Error, Outcome, at_least};
+use crate::members::{FIND_WORK, growth, listed, name, random_ranks, remove, remove_ranks};
+use crate::value::Value;
+use bytes::Bytes;
+use flotilla_cache::{Collection, Keyspace, Kind::Set};
+
+pub(crate) fn sadd(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
+    let (members, mut added) = (&args[1..], 0_usize);
+    keyspace.charge(FIND_WORK * members.len() as u64)?;
+    let growth = growth(Set, members.len(), members);
+    keyspace.change(&args[0], Set, growth, &mut |set| {
+        added = members.iter().filter(|member| set.put(member, &[])).count();
+    })?;
+    Ok(added.into())
+}
+
+pub(crate) fn members(keyspace: &Keyspace<'_>, set: &Collection) -> Outcome {
+    Ok(Value::Set(listed(keyspace, &mut set.iter().map(name))?))
+}
+
+pub(crate) fn sismember(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
+    let set = keyspace.collection(&args[0], Set)?;
+    Ok(set.find(&args[1]).is_some().into())
+}
+
+pub(crate) fn smove(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
+    let (source, destination, member) = (&args[0], &args[1], &args[2]);
+    let set = keyspace.collection(source, Set)?;
+    if !set.is_empty() {
+        keyspace.collection(destination, Set)?;
+    }
+    let is_member = set.find(member).is_some();
+    if is_member && source != destination {
+        // What may be refused comes first.
+        sadd(keyspace, &args[1..])?;
+        remove(keyspace, &[source.clone(), member.clone()], Set)?;
+    }
+    Ok(is_member.into())
+}
+
+pub(crate) fn spop(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
+    let count = match args {
+        [_] => None,
+        [_, count] => Some(at_least(0, count)?),
+        _ => return Err(Error::syntax()),
+    };
+    let set = keyspace.collection(&args[0], Set)?;
+    let ranks = random_ranks(keyspace, count.unwrap_or(1), set.len())?;
+    let mut members = ranks.iter().filter_map(|rank| set.get(*rank)).map(name);
+    let reply = match count {
+        Some(_) => Value::Set(listed(keyspace, &mut members)?),
+        None => members.next().unwrap_or(Value::Nil),
+    };
+    remove_ranks(keyspace, &args[0], Set, &mut ranks.into_iter()).and(Ok(reply))
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn members_are_added_once_and_moved() {
+        crate::testing::check(
+            r#"
+            SADD s a b a => 2
+            SMISMEMBER s a c => [1 0]
+            SET string 1 => OK
+            SMOVE s string a => WRONGTYPE…
+            SMOVE s t a => 1
+            SMOVE s t a => 0
+            SMEMBERS t => ["a"]
+            SPOP s 5 => ["b"]
+            SPOP s => nil
+        "#,
+        );
+    }
+}

@@ -1,0 +1,330 @@
+//! Streams: entries in the order of their ids, without consumer groups.
+
+use crate::arguments::{Error, Options, Outcome, at_least, integer};
+use crate::blocking::milliseconds;
+use crate::interpreter::check_found;
+use crate::lists::End;
+use crate::members::{FIND_WORK, bulk, growth, listed, remove, remove_ranks};
+use crate::value::Value;
+use bytes::Bytes;
+use core::ops::Range;
+use flotilla_cache::{Collection, Item, Keyspace, Kind::Stream, StreamId};
+use flotilla_types::Duration;
+
+/// With `~`, Redis removes whole blocks of this many entries, and by default at most a hundred blocks.
+const BLOCK: usize = 100;
+
+/// More than the length of a word takes in an entry, or the id with the number of words.
+const WORD_BYTES: u64 = 24;
+
+fn invalid_id() -> Error {
+    Error::new("Invalid stream ID specified as stream command argument")
+}
+
+fn part(digits: &[u8]) -> Result<u64, Error> {
+    let text = core::str::from_utf8(digits.trim_ascii_start()).ok();
+    text.and_then(|text| text.parse().ok())
+        .ok_or_else(invalid_id)
+}
+
+/// `sequence` is for an id without one.
+fn id(word: &[u8], sequence: u64) -> Result<StreamId, Error> {
+    let mut parts = word.splitn(2, |byte| *byte == b'-').map(part);
+    Ok(StreamId {
+        milliseconds: parts.next().ok_or_else(invalid_id)??,
+        sequence: parts.next().unwrap_or(Ok(sequence))?,
+    })
+}
+
+fn bound(word: &[u8], end: End) -> Result<StreamId, Error> {
+    let empty = || Error::new("invalid ID for the interval");
+    match (word, end) {
+        (b"-", _) => Ok(StreamId::MIN),
+        (b"+", _) => Ok(StreamId::MAX),
+        ([b'(', open @ ..], End::Left) => id(open, 0)?.next().ok_or_else(empty),
+        ([b'(', open @ ..], End::Right) => id(open, u64::MAX)?.previous().ok_or_else(empty),
+        (_, End::Left) => id(word, 0),
+        (_, End::Right) => id(word, u64::MAX),
+    }
+}
+
+/// How many entries have no higher id.
+fn up_to(stream: &Collection, id: StreamId) -> usize {
+    id.next().map_or(stream.len(), |next| stream.below_id(next))
+}
+
+fn entry(item: &Item) -> Value {
+    let fields = item.fields().into_iter().map(Value::Bulk).collect();
+    Value::Array(vec![Value::text(item.id().to_string()), fields])
+}
+
+/// At most `count` of these ranks, beginning at one end.
+fn entries(
+    keyspace: &Keyspace<'_>,
+    stream: &Collection,
+    ranks: Range<usize>,
+    (from, count): (End, u64),
+) -> Outcome {
+    let items = from.first(stream.items(ranks));
+    let mut entries = items
+        .take(count.min(stream.len() as u64) as usize)
+        .map(entry);
+    Ok(Value::Array(listed(keyspace, &mut entries)?))
+}
+
+pub(crate) fn range(keyspace: &Keyspace<'_>, args: &[Bytes], from: End) -> Outcome {
+    let (min, max) = if from == End::Left { (1, 2) } else { (2, 1) };
+    let (min, max) = (
+        bound(&args[min], End::Left)?,
+        bound(&args[max], End::Right)?,
+    );
+    let (mut options, mut count) = (Options(&args[3..]), u64::MAX);
+    while let Some(name) = options.name() {
+        match &name[..] {
+            b"COUNT" => count = integer(options.value()?)?.max(0) as u64,
+            _ => return Err(Error::syntax()),
+        }
+    }
+    let stream = keyspace.collection(&args[0], Stream)?;
+    if count == 0 && stream.exists() {
+        return Ok(Value::NilArray);
+    }
+    entries(
+        keyspace,
+        stream,
+        stream.below_id(min)..up_to(stream, max),
+        (from, count),
+    )
+}
+
+#[derive(Clone, Copy)]
+enum Threshold {
+    MaxLen(u64),
+    MinId(StreamId),
+}
+
+/// The options of XADD and XTRIM.
+#[derive(Default)]
+struct Trimming {
+    threshold: Option<Threshold>,
+    is_rough: bool,
+    limit: Option<u64>,
+    only_existing: bool,
+}
+
+impl Trimming {
+    /// Also returns the words behind the options.
+    fn read(mut args: &[Bytes]) -> Result<(Trimming, &[Bytes]), Error> {
+        let (mut options, mut read) = (Options(args), Trimming::default());
+        while let Some(name) = options.name() {
+            match &name[..] {
+                b"MAXLEN" | b"MINID" if read.threshold.is_none() => {
+                    let mut given = options.value()?;
+                    read.is_rough = given == "~";
+                    if read.is_rough || given == "=" {
+                        given = options.value()?;
+                    }
+                    read.threshold = Some(match &name[..] {
+                        b"MAXLEN" => Threshold::MaxLen(at_least(0, given)?),
+                        _ => Threshold::MinId(id(given, 0)?),
+                    });
+                }
+                b"LIMIT" => read.limit = Some(at_least(0, options.value()?)?),
+                b"NOMKSTREAM" => read.only_existing = true,
+                _ => break,
+            }
+            args = options.0;
+        }
+        if read.limit.is_some() && !read.is_rough {
+            return Err(Error::new("syntax error, LIMIT needs MAXLEN ~ or MINID ~"));
+        }
+        Ok((read, args))
+    }
+
+    /// How many of the oldest entries go.
+    fn count(&self, stream: &Collection) -> usize {
+        let exact = match self.threshold {
+            None => 0,
+            Some(Threshold::MaxLen(len)) => (stream.len() as u64).saturating_sub(len) as usize,
+            Some(Threshold::MinId(id)) => stream.below_id(id),
+        };
+        let allowed = match self.limit.unwrap_or((BLOCK * BLOCK) as u64) {
+            0 => exact,
+            limit => limit.min(exact as u64) as usize,
+        };
+        match self.is_rough {
+            false => exact,
+            true if allowed == stream.len() => allowed,
+            true => allowed / BLOCK * BLOCK,
+        }
+    }
+}
+
+pub(crate) fn xtrim(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
+    match Trimming::read(&args[1..])? {
+        (trimming, []) if trimming.threshold.is_some() && !trimming.only_existing => {
+            let count = trimming.count(keyspace.collection(&args[0], Stream)?);
+            remove_ranks(keyspace, &args[0], Stream, &mut (0..count))
+        }
+        _ => Err(Error::syntax()),
+    }
+}
+
+/// The lowest and the highest id that `*`, `milliseconds-*` or an id allows.
+fn allowed_ids(keyspace: &Keyspace<'_>, word: &[u8]) -> Result<(StreamId, StreamId), Error> {
+    let at = |milliseconds, sequence| StreamId {
+        milliseconds,
+        sequence,
+    };
+    match word {
+        b"*" => Ok((at(keyspace.now().0 / 1_000, 0), StreamId::MAX)),
+        [time @ .., b'-', b'*'] => Ok((at(part(time)?, 0), at(part(time)?, u64::MAX))),
+        _ => match id(word, 0)? {
+            StreamId::MIN => Err(Error::new(
+                "The ID specified in XADD must be greater than 0-0",
+            )),
+            id => Ok((id, id)),
+        },
+    }
+}
+
+pub(crate) fn xadd(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
+    let (trimming, rest) = Trimming::read(&args[1..])?;
+    let is_whole =
+        |(_, fields): &(_, &[Bytes])| !fields.is_empty() && fields.len().is_multiple_of(2);
+    let (word, fields) = rest
+        .split_first()
+        .filter(is_whole)
+        .ok_or_else(|| Error::arity("xadd"))?;
+    let (lowest, highest) = allowed_ids(keyspace, word)?;
+    let stream = keyspace.collection(&args[0], Stream)?;
+    if trimming.only_existing && !stream.exists() {
+        return Ok(Value::Nil);
+    }
+    let id = stream.last_id().next().map(|next| next.max(lowest));
+    let id = id.filter(|id| *id <= highest).ok_or_else(|| {
+        Error::new("The ID specified in XADD is equal or smaller than the target stream top item")
+    })?;
+    keyspace.charge(FIND_WORK * trimming.count(stream) as u64)?;
+    let growth = growth(Stream, 1, fields) + WORD_BYTES * fields.len() as u64;
+    keyspace.change(&args[0], Stream, growth, &mut |stream| {
+        stream.put_entry(id, fields);
+        (0..trimming.count(stream)).for_each(|_| stream.remove_at(0));
+    })?;
+    Ok(Value::text(id.to_string()))
+}
+
+pub(crate) fn xdel(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
+    let mut names = vec![args[0].clone()];
+    if keyspace.collection(&args[0], Stream)?.exists() {
+        for word in &args[1..] {
+            names.push(Bytes::copy_from_slice(&id(word, 0)?.name()));
+        }
+    }
+    remove(keyspace, &names, Stream)
+}
+
+/// The arguments of XREAD.
+struct Reading<'a> {
+    count: u64,
+    timeout: Option<Duration>,
+    keys: &'a [Bytes],
+    ids: &'a [Bytes],
+}
+
+fn reading(args: &[Bytes]) -> Result<Reading<'_>, Error> {
+    let (mut options, mut count, mut timeout) = (Options(args), 0, None);
+    loop {
+        match options.name().as_deref() {
+            Some(b"COUNT") => count = integer(options.value()?)?,
+            Some(b"BLOCK") => timeout = Some(milliseconds(integer(options.value()?)?)?),
+            Some(b"STREAMS") if !options.0.is_empty() => break,
+            _ => return Err(Error::syntax()),
+        }
+    }
+    let (keys, ids) = options.0.split_at(options.0.len() / 2);
+    if keys.len() != ids.len() {
+        return Err(Error::new(
+            "Unbalanced 'xread' list of streams: for each stream key an ID or '$' must be specified.",
+        ));
+    }
+    Ok(Reading {
+        count: if count > 0 { count as u64 } else { u64::MAX },
+        timeout,
+        keys,
+        ids,
+    })
+}
+
+/// That of XREAD, if it waits.
+pub(crate) fn timeout(args: &[Bytes]) -> Result<Option<Duration>, Error> {
+    Ok(reading(args)?.timeout)
+}
+
+/// How many keys XREAD names. As many ids follow them.
+pub(crate) fn key_count(args: &[Bytes]) -> usize {
+    reading(args).map_or(0, |reading| reading.keys.len())
+}
+
+pub(crate) fn xread(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
+    let (reading, mut found, mut bytes) = (reading(args)?, Vec::new(), 0);
+    for (key, after) in reading.keys.iter().zip(reading.ids) {
+        let stream = keyspace.collection(key, Stream)?;
+        let after = if after == "$" {
+            stream.last_id()
+        } else {
+            id(after, 0)?
+        };
+        let ranks = up_to(stream, after)..stream.len();
+        if !ranks.is_empty() {
+            let entries = entries(keyspace, stream, ranks, (End::Left, reading.count))?;
+            bytes += entries.size();
+            check_found(keyspace, bytes)?;
+            found.push((bulk(key), entries));
+        }
+    }
+    Ok(if found.is_empty() {
+        Value::NilArray
+    } else {
+        Value::NestedMap(found)
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::testing::{Tester, check};
+
+    #[test]
+    fn ids_follow_log_time_and_never_go_back() {
+        check(
+            r#"
+            XADD s NOMKSTREAM * a 1 => nil
+            XADD s * a 1 => "1000000-0"
+            XADD s * a 2 => "1000000-1"
+            XADD s 1000000-1 a 3 => ERR The ID specified in XADD is equal or smaller…
+            XADD s 2000000-* a 3 b 4 => "2000000-0"
+            XREVRANGE s + (1000000-0 COUNT 1 => [["2000000-0" ["a" "3" "b" "4"]]]
+            XREAD COUNT 1 STREAMS absent s 0 1000000-0 => [["s" [["1000000-1" ["a" "2"]]]]]
+            XREAD BLOCK 0 STREAMS s $ => nil
+            XDEL s 2000000-0 5 => 1
+            XTRIM s MINID 1000001 => 2
+            XLEN s => 0
+            XADD s MAXLEN 0 * a 5 => "2000000-1"
+            TYPE s => stream
+        "#,
+        );
+    }
+
+    #[test]
+    fn rough_trimming_removes_whole_blocks() {
+        let mut tester = Tester::new(Default::default());
+        (0..350).for_each(|_| drop(tester.ask("XADD s * a 1")));
+        tester.check(
+            "
+            XTRIM s MAXLEN ~ 10 LIMIT 150 => 100
+            XTRIM s MAXLEN ~ 10 => 200
+            XTRIM s MAXLEN 10 => 40
+        ",
+        );
+    }
+}
