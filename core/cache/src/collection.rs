@@ -26,7 +26,7 @@ const ITEM_BYTES: u64 = 56;
 /// A smaller collection is freed at once.
 const FREED_AT_ONCE: usize = 256;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Kind {
     Hash,

@@ -5,6 +5,7 @@ use super::level::{Founding, NamedSettings, Restarted};
 use super::query::{Found, Query};
 use super::refusal::Refusal;
 use super::state::Seen;
+use super::subscriptions::SubscriptionChange;
 use bytes::Bytes;
 use core::fmt;
 use flotilla_types::LogTime;
@@ -182,6 +183,8 @@ pub enum Operation {
         key: Bytes,
         seen: Seen,
     },
+    /// Changes those of the request's session. Level 2.
+    Subscriptions(Box<SubscriptionChange>),
 }
 
 /// A command as a Redis client sent it.
@@ -285,6 +288,7 @@ impl Operation {
             | Operation::RaiseLevel
             | Operation::Redis(_)
             | Operation::Unchanged { .. }
+            | Operation::Subscriptions(_)
             | Operation::Series(_) => return None,
         };
         Some(Parts { key, value, ttl })
@@ -324,6 +328,7 @@ impl Operation {
             }
             Operation::Read(query) => query.count(),
             Operation::Redis(command) => command.count(),
+            Operation::Subscriptions(change) => change.names().len(),
             _ => 1,
         }
         .max(1)
@@ -339,6 +344,7 @@ impl Operation {
             Operation::Read(query) => query.size(),
             Operation::Redis(command) => command.size(),
             Operation::Unchanged { key, .. } => key.len(),
+            Operation::Subscriptions(change) => change.names().iter().map(Bytes::len).sum(),
             _ => self.parts().map_or(0, |parts| {
                 parts.key.len() + parts.value.map_or(0, Bytes::len)
             }),

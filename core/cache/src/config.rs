@@ -194,6 +194,13 @@ impl Config {
             Operation::Read(query) => return self.query_refusal(query),
             Operation::Redis(command) => return self.command_refusal(command),
             Operation::Unchanged { database, .. } => return check_database(*database),
+            Operation::Subscriptions(change) => {
+                let mut names = change.names().iter();
+                return self
+                    .check_count(operation.count())
+                    .or_else(|| names.find_map(|name| self.check_key_length(name)))
+                    .or_else(|| self.check_batch(core::slice::from_ref(operation), |_| false));
+            }
             _ => {}
         }
         let Parts { key, value, ttl } = operation.parts()?;

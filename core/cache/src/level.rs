@@ -152,6 +152,7 @@ impl Operation {
             Operation::Read(query) => query.level(),
             Operation::Redis(_)
             | Operation::Unchanged { .. }
+            | Operation::Subscriptions(_)
             | Operation::ExpireAt { .. }
             | Operation::Configure(_)
             | Operation::RaiseLevel

@@ -18,6 +18,7 @@ pub mod model;
 mod mutants;
 pub mod naive;
 mod nesting;
+mod notice;
 mod query;
 mod refusal;
 mod scripts;
@@ -25,6 +26,7 @@ mod session;
 mod snapshot;
 mod state;
 mod store;
+mod subscriptions;
 mod text;
 
 pub use candidate::Candidate;
@@ -36,6 +38,7 @@ pub use command::{
 pub use config::{Config, PolicyKind};
 pub use key_index::HashSecret;
 pub use level::{Calendar, Founding, NamedSettings, Restarted};
+pub use notice::Notice;
 pub use query::{Description, Found, Query, VersionedValue};
 pub use refusal::Refusal;
 pub use scripts::Scripts;
@@ -46,4 +49,5 @@ pub use state::{
     Seen,
 };
 pub use store::{DATABASES, Entry, KeyCount, key_hash};
+pub use subscriptions::{Scope, SubscriptionChange, Subscriptions};
 pub use text::text;

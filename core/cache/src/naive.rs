@@ -520,7 +520,9 @@ impl NaiveCache {
                 Ok(Answer::Touched { existed })
             }
             Operation::RaiseLevel => Ok(Answer::Configured),
-            Operation::Redis(_) | Operation::Unchanged { .. } => Err(Stop::Unknown),
+            Operation::Redis(_) | Operation::Unchanged { .. } | Operation::Subscriptions(_) => {
+                Err(Stop::Unknown)
+            }
             Operation::Configure(changes) => self.change_settings(changes, evicted),
             Operation::Series(operations) => self.execute_series(index, operations, evicted),
             Operation::Read(query) => self.find(query, self.time).map(Answer::Found),

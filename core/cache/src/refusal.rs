@@ -98,4 +98,8 @@ pub enum Refusal {
     /// In the words of Redis.
     #[error("Operation against a key holding the wrong kind of value")]
     WrongType,
+    #[error(
+        "the cluster keeps at most {all} subscriptions, with {patterns} different patterns and {bytes} bytes of names"
+    )]
+    TooManySubscriptions { all: u64, patterns: u64, bytes: u64 },
 }

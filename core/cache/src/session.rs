@@ -267,6 +267,10 @@ impl Sessions {
         session.is_none_or(|session| session.active + config.session_timeout <= time)
     }
 
+    pub(super) fn has(&self, id: SessionId) -> bool {
+        self.open.get(id.0).is_some()
+    }
+
     pub(super) fn memory(&self) -> u64 {
         self.memory
     }

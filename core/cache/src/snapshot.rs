@@ -1,7 +1,7 @@
 //! Snapshots of the cache, written and read piece by piece.
 //!
 //! A snapshot is a format number and rows: the head, the settings, the keys with their metadata (the one that came
-//! first is first), the sessions in order, what eviction remembers of keys that left, the scripts, and the end. Each
+//! first is first), the sessions in order, what eviction remembers of keys that left, the scripts, the subscriptions, and the end. Each
 //! row is its length in four bytes, little-endian, followed by its postcard encoding. Indexes that the
 //! rows determine, such as the order of expiry, are not stored. Equal states give equal bytes, whatever
 //! the size of the pieces.
@@ -98,6 +98,11 @@ enum Row<'a, E = Box<Eviction>, K = Kept, N = u64> {
         #[serde(serialize_with = "as_bytes")]
         value: &'a [u8],
     },
+    Subscription {
+        #[serde(serialize_with = "as_bytes")]
+        key: &'a [u8],
+        server: u64,
+    },
 }
 
 #[derive(Serialize, Deserialize)]
@@ -128,6 +133,8 @@ enum Place {
     Remnants(Cursor),
     /// The scripts from this rank on.
     Scripts(Rank),
+    /// The subscriptions from this key on.
+    Subscriptions(Vec<u8>),
     End,
     Nothing,
 }
@@ -285,12 +292,19 @@ impl SnapshotWriter {
                     self.place = Place::Remnants(next);
                 }
                 None if state.scripts.count() > 0 => self.place = Place::Scripts(Rank::default()),
-                None => self.place = Place::End,
+                None => self.place = Place::Subscriptions(Vec::new()),
             },
             Place::Scripts(from) => match state.scripts.first_from(*from) {
                 Some((rank, name, source)) => {
                     encode(&Row::Script { rank, name, source }, &mut self.rest);
                     self.place = Place::Scripts((rank.0, rank.1 + 1));
+                }
+                None => self.place = Place::Subscriptions(Vec::new()),
+            },
+            Place::Subscriptions(from) => match state.subscriptions.first_from(from.clone()) {
+                Some((key, server)) => {
+                    encode(&Row::Subscription { key, server }, &mut self.rest);
+                    self.place = Place::Subscriptions([key, &[0]].concat());
                 }
                 None => self.place = Place::End,
             },
@@ -338,6 +352,7 @@ enum Stage {
     Session(SessionId),
     Remnant,
     Script,
+    Subscription,
     End,
 }
 
@@ -447,13 +462,17 @@ impl SnapshotReader {
             }
             Row::Commands { .. } => Stage::Commands,
             Row::Script { .. } => Stage::Script,
+            Row::Subscription { .. } => Stage::Subscription,
             Row::Session(id, _) => Stage::Session(*id),
             Row::Remnant(_) => Stage::Remnant,
             Row::End(_) => Stage::End,
             Row::Settings(..) => Stage::Settings,
         };
-        let again =
-            stage == self.stage && matches!(stage, Stage::Key | Stage::Remnant | Stage::Script);
+        let again = stage == self.stage
+            && matches!(
+                stage,
+                Stage::Key | Stage::Remnant | Stage::Script | Stage::Subscription
+            );
         let begun = stage == Stage::Head || self.stage >= Stage::Head;
         let is_expected = self.open.is_some() == matches!(row, Row::Item { .. });
         if !rest.is_empty() || !begun || !is_expected || !(stage > self.stage || again) {
@@ -553,6 +572,10 @@ impl SnapshotReader {
                 rank.1 <= state.scripts.kept
                     && state.removals.is_some()
                     && state.scripts.restore(name, source, rank)
+            }
+            Row::Subscription { key, server } => {
+                let session = state.subscriptions.restore(key, server);
+                session.is_some_and(|session| state.sessions.has(session))
             }
             Row::Session(id, session) => {
                 let session = session.validated();

@@ -7,11 +7,13 @@ use super::config::{Config, PolicyKind};
 use super::eviction::{Eviction, Features};
 use super::key_index::HashSecret;
 use super::level::Calendar;
+use super::notice::Notice;
 use super::query::{Found, Query};
 use super::refusal::Refusal;
 use super::scripts::Scripts;
 use super::session::{Lookup, Session, Sessions};
 use super::store::{Entry, KeyCount, Store, entries_after};
+use super::subscriptions::Subscriptions;
 use bytes::Bytes;
 use core::cmp::Reverse;
 use core::hash::{Hash, Hasher};
@@ -42,6 +44,7 @@ pub(super) struct State {
     pub(super) calendar: Option<Calendar>,
     pub(super) limits: Limits,
     pub(super) scripts: Scripts,
+    pub(super) subscriptions: Subscriptions,
     /// For WATCH. `None` until the first Redis command is applied.
     pub(super) removals: Option<Removals>,
 }
@@ -121,6 +124,7 @@ impl Cache {
             calendar: None,
             limits: Limits::default(),
             scripts: Scripts::default(),
+            subscriptions: Subscriptions::default(),
             removals: None,
         };
         Cache { config, state }
@@ -138,6 +142,17 @@ impl Cache {
         index: Index,
         stamped: &StampedCommand,
         interpreter: Option<Interpreter<'_>>,
+    ) -> (Applied, u64) {
+        self.apply_with_notices(index, stamped, interpreter, &mut Vec::new())
+    }
+
+    /// Like [`Cache::apply_with`], and adds the entry's notices.
+    pub fn apply_with_notices(
+        &mut self,
+        index: Index,
+        stamped: &StampedCommand,
+        interpreter: Option<Interpreter<'_>>,
+        notices: &mut Vec<Notice>,
     ) -> (Applied, u64) {
         let mut work = 0;
         self.state.time = self.state.time.max(stamped.time);
@@ -159,10 +174,11 @@ impl Cache {
             Command::KeepAlive(session) => self.keep_alive(*session, now),
             Command::CloseSession(session) => {
                 self.state.sessions.close(*session);
+                self.state.end_subscriptions(*session, notices);
                 Answer::SessionClosed
             }
             Command::Apply(apply) => {
-                self.apply_once(index, apply, interpreter, &mut work, &mut out)
+                self.apply_once(index, apply, interpreter, (&mut work, notices), &mut out)
             }
             Command::Advance => Answer::Advanced,
             Command::Evict(chosen) => self.evict_chosen(chosen, &mut out),
@@ -173,6 +189,9 @@ impl Cache {
         };
         // An item takes more than a unit of work to make, so garbage can't pile up.
         self.state.store.garbage.free(work / 8);
+        for session in &out.sessions_expired {
+            self.state.end_subscriptions(*session, notices);
+        }
         (out, work)
     }
 
@@ -218,7 +237,7 @@ impl Cache {
         index: Index,
         apply: &Apply,
         interpreter: Option<Interpreter<'_>>,
-        work: &mut u64,
+        (work, notices): (&mut u64, &mut Vec<Notice>),
         out: &mut Applied,
     ) -> Answer {
         let Apply {
@@ -253,6 +272,8 @@ impl Cache {
                         let mut applying = Applying {
                             index,
                             config: &self.config,
+                            session,
+                            notices,
                             interpreter,
                             work: 0,
                             work_limit: MAX_WORK,
@@ -375,6 +396,18 @@ impl Cache {
     #[must_use]
     pub fn get(&self, key: &[u8]) -> Option<&Entry> {
         self.state.live(key).map(|(_, cached)| cached)
+    }
+
+    /// Like [`Cache::get`], in any database.
+    #[must_use]
+    pub fn get_in(&self, database: u8, key: &[u8]) -> Option<&Entry> {
+        self.state.place(database, key).1
+    }
+
+    /// `None` if it has left or has expired.
+    #[must_use]
+    pub fn entry(&self, entry: EntryId) -> Option<&Entry> {
+        self.state.live_at(entry)
     }
 
     /// The name that the key has until it leaves the cache. `None` if it is absent or has expired.
@@ -555,6 +588,7 @@ impl Cache {
 
 mod entries;
 mod keyspace;
+mod messages;
 mod operations;
 mod reads;
 mod room;

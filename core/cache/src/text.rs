@@ -96,6 +96,7 @@ impl Display for Operation {
             }
             Operation::RaiseLevel => f.write_str("raise the level"),
             Operation::Redis(command) => command.fmt(f),
+            Operation::Subscriptions(_) => f.write_str("change subscriptions"),
             Operation::Unchanged { key, .. } => write!(f, "expect no change of {}", text(key)),
             Operation::Configure(settings) => {
                 for (place, (name, value)) in settings.iter().enumerate() {

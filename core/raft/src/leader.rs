@@ -281,6 +281,23 @@ impl Raft {
         self.put_progress_back(progress);
     }
 
+    /// Tells followers the commit index before the next heartbeat, except those that `is_told` names. Does nothing
+    /// unless this server leads.
+    pub fn announce_commit(&self, is_told: &dyn Fn(NodeId) -> bool, out: &mut Output) {
+        let Role::Leader(leader) = &self.role else {
+            return;
+        };
+        for follower in &leader.progress {
+            let keeps_up = matches!(follower.state, ProgressState::Replicate { .. })
+                && follower.next > self.log.base().index;
+            if keeps_up && !is_told(follower.node) {
+                let heartbeat = self.append_from(follower.next, 0);
+                out.messages
+                    .push((follower.node, Message::AppendRequest(heartbeat)));
+            }
+        }
+    }
+
     pub(super) fn on_append_response(
         &mut self,
         now: Instant,

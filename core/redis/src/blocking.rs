@@ -3,7 +3,8 @@
 
 use crate::arguments::{Error, Options, Outcome, at_least, counted_keys, float};
 use crate::command::{Family, Flag, find};
-use crate::lists::End;
+use crate::lists::{ENDS, End};
+use crate::sorted_sets::EXTREMES;
 use crate::streams;
 use crate::value::Value;
 use bytes::Bytes;
@@ -20,6 +21,8 @@ pub struct Blocking {
     pub timeout: Option<Duration>,
     /// Whether it takes what it finds.
     pub pops: bool,
+    /// How many items it takes at most.
+    pub count: u32,
     /// The reply when the time is over.
     pub nothing: Value,
 }
@@ -48,13 +51,28 @@ pub fn blocking(words: &[Bytes]) -> Option<Result<Blocking, Error>> {
     } else {
         usize::MAX
     };
-    Some(timeout.map(|timeout| Blocking {
-        keys: row.keys(words).take(awaited).cloned().collect(),
-        kind,
-        timeout: Some(timeout).filter(|timeout| *timeout > Duration::ZERO),
-        pops: kind != Kind::Stream,
-        nothing: Value::NilArray,
+    Some(count(row.name, args).and_then(|count| {
+        Ok(Blocking {
+            keys: row.keys(words).take(awaited).cloned().collect(),
+            kind,
+            timeout: Some(timeout?).filter(|timeout| *timeout > Duration::ZERO),
+            pops: kind != Kind::Stream,
+            count: count.try_into().unwrap_or(u32::MAX),
+            nothing: Value::NilArray,
+        })
     }))
+}
+
+/// Also refuses wrong options, so that such a command never waits.
+fn count(name: &str, args: &[Bytes]) -> Result<u64, Error> {
+    match name {
+        "blmpop" => Ok(multiple_pop(&args[1..], ENDS)?.2),
+        "bzmpop" => Ok(multiple_pop(&args[1..], EXTREMES)?.2),
+        "blmove" => End::named(&args[2], ENDS)
+            .and(End::named(&args[3], ENDS))
+            .map(|_| 1),
+        _ => Ok(1),
+    }
 }
 
 /// A longer wait is the same as one without an end.

@@ -4,7 +4,7 @@ use crate::arguments::{Error, Outcome, integer, quoted};
 use crate::engine::ScriptEngine;
 use crate::table::{COMMANDS, LACKING};
 use bytes::Bytes;
-use flotilla_cache::Keyspace;
+use flotilla_cache::{Keyspace, Scope};
 use flotilla_types::Level;
 
 #[derive(Debug)]
@@ -36,6 +36,7 @@ pub enum Family {
     SortedSet,
     Stream,
     Generic,
+    PubSub,
     Scripting,
     Transactions,
     Connection,
@@ -105,6 +106,8 @@ pub enum ServerCommand {
     Reset,
     Select,
     Slowlog,
+    Subscribe(Scope),
+    Unsubscribe(Scope),
     Unwatch,
     Wait,
     WaitAof,
@@ -239,6 +242,7 @@ impl Family {
             Family::SortedSet => "sorted-set",
             Family::Stream => "stream",
             Family::Generic => "generic",
+            Family::PubSub => "pubsub",
             Family::Scripting => "scripting",
             Family::Transactions => "transactions",
             Family::Connection => "connection",

@@ -50,7 +50,7 @@ impl End {
     }
 }
 
-const ENDS: [&str; 2] = ["LEFT", "RIGHT"];
+pub(crate) const ENDS: [&str; 2] = ["LEFT", "RIGHT"];
 
 pub(crate) fn push(keyspace: &mut Keyspace<'_>, args: &[Bytes], end: End) -> Outcome {
     let (elements, mut len) = (&args[1..], 0);

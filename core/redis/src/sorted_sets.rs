@@ -8,6 +8,8 @@ use crate::value::Value;
 use bytes::Bytes;
 use flotilla_cache::{Item, Keyspace, Kind::SortedSet};
 
+pub(crate) const EXTREMES: [&str; 2] = ["MIN", "MAX"];
+
 /// The options of ZADD.
 #[derive(Default)]
 struct Adding {
@@ -158,7 +160,7 @@ pub(crate) fn pop_first(keyspace: &mut Keyspace<'_>, keys: &[Bytes], end: End) -
 }
 
 pub(crate) fn zmpop(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
-    let (keys, end, count) = multiple_pop(args, ["MIN", "MAX"])?;
+    let (keys, end, count) = multiple_pop(args, EXTREMES)?;
     let Some(key) = first_with_items(keyspace, keys, SortedSet)? else {
         return Ok(Value::NilArray);
     };

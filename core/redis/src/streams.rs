@@ -28,7 +28,7 @@ fn part(digits: &[u8]) -> Result<u64, Error> {
 }
 
 /// `sequence` is for an id without one.
-fn id(word: &[u8], sequence: u64) -> Result<StreamId, Error> {
+pub fn id(word: &[u8], sequence: u64) -> Result<StreamId, Error> {
     let mut parts = word.splitn(2, |byte| *byte == b'-').map(part);
     Ok(StreamId {
         milliseconds: parts.next().ok_or_else(invalid_id)??,

@@ -6,7 +6,7 @@ use crate::combine::Combination::{Difference, Intersection, Union};
 use crate::command::Run::{Alone, Read, Script, Server, Write};
 use crate::command::ServerCommand::{
     Auth, Client, Config, Discard, Exec, Flotilla, Hello, Info, Monitor, Multi, Quit, Reset,
-    Select, Slowlog, Unwatch, Wait, WaitAof, Watch,
+    Select, Slowlog, Subscribe, Unsubscribe, Unwatch, Wait, WaitAof, Watch,
 };
 use crate::command::{Command, Family, Flag, Keys};
 use crate::expiry::{EX, EXAT, PX, PXAT};
@@ -15,10 +15,11 @@ use crate::ranges::By;
 use crate::scripts::Access::{MayWrite, OnlyReads};
 use crate::value::Value;
 use crate::{
-    bitfield, bits, combine, describe, expiry, hashes, keys, lcs, lists, members, numbers, ranges,
-    scripts, server, sets, sorted_sets, streams, strings,
+    bitfield, bits, combine, describe, expiry, hashes, keys, lcs, lists, members, messages,
+    numbers, ranges, scripts, server, sets, sorted_sets, streams, strings,
 };
 use flotilla_cache::Kind::{Hash, List, Set, SortedSet, Stream};
+use flotilla_cache::Scope::{Channel, Pattern, Shard};
 use flotilla_types::Level;
 
 const fn range(first: usize, last: i64, step: usize) -> Keys {
@@ -371,6 +372,26 @@ pub static COMMANDS: &[Command] = table! {
         "waitaof"      4 NONE        []            2 => Server(WaitAof),
             "local replicas timeout", "Like WAIT; the one other server counts as the local one";
     }
+    PubSub {
+        "psubscribe"  -2 NONE        []            2 => Server(Subscribe(Pattern)),
+            "pattern ...", "Subscribes to the channels that match patterns";
+        "publish"      3 NONE        [Fast]        2 => Write(|keyspace, args| messages::publish(keyspace, args, Channel)),
+            "channel value", "Sends a message to the subscribers on all servers, and counts them";
+        "pubsub"      -2 NONE        [Unordered]   2 => Read(messages::pubsub),
+            "<CHANNELS [pattern]|NUMSUB [channel] ...|NUMPAT|SHARDCHANNELS [pattern]|SHARDNUMSUB [channel] ...>", "Lists and counts the subscriptions on all servers";
+        "punsubscribe" -1 NONE       []            2 => Server(Unsubscribe(Pattern)),
+            "[pattern] ...", "Ends subscriptions to patterns, or all of them";
+        "spublish"     3 NONE        [Fast]        2 => Write(|keyspace, args| messages::publish(keyspace, args, Shard)),
+            "channel value", "Like PUBLISH, for the subscribers of SSUBSCRIBE";
+        "ssubscribe"  -2 NONE        []            2 => Server(Subscribe(Shard)),
+            "channel ...", "Subscribes to channels of SPUBLISH";
+        "subscribe"   -2 NONE        []            2 => Server(Subscribe(Channel)),
+            "channel ...", "Subscribes to channels";
+        "sunsubscribe" -1 NONE       []            2 => Server(Unsubscribe(Shard)),
+            "[channel] ...", "Ends subscriptions of SSUBSCRIBE, or all of them";
+        "unsubscribe" -1 NONE        []            2 => Server(Unsubscribe(Channel)),
+            "[channel] ...", "Ends subscriptions to channels, or all of them";
+    }
     Scripting {
         "eval"        -3 COUNTED     []            2 => Script(|keyspace, args, engine| scripts::eval(keyspace, args, engine, MayWrite)),
             "script numkeys [key] ... [argument] ...", "Runs a Lua script";
@@ -399,7 +420,7 @@ pub static COMMANDS: &[Command] = table! {
         "auth"        -2 NONE        [Fast]        1 => Server(Auth),
             "[username] password", "Gives the connection the rights of a password";
         "client"      -2 NONE        []            1 => Server(Client),
-            "<ID|INFO|GETNAME|SETNAME name|SETINFO attribute value|LIST [TYPE type|ID id ...]|KILL filter ...>", "Names, lists and closes the connections of this server";
+            "<ID|INFO|GETNAME|SETNAME name|SETINFO attribute value|LIST [TYPE type|ID id ...]|KILL filter ...|UNBLOCK id [TIMEOUT|ERROR]>", "Names, lists and closes the connections of this server";
         "echo"         2 NONE        [Fast]        1 => Alone(server::echo),
             "value", "Returns its argument";
         "hello"       -1 NONE        [Fast]        1 => Server(Hello),
@@ -449,6 +470,5 @@ pub static COMMANDS: &[Command] = table! {
 pub(crate) const LACKING: &str = "\
     acl asking bgrewriteaof bgsave cluster debug dump failover fcall fcall_ro function geoadd geodist geohash geopos \
     georadius georadius_ro georadiusbymember georadiusbymember_ro geosearch geosearchstore lastsave latency lolwut \
-    migrate module object pfadd pfcount pfdebug pfmerge pfselftest psubscribe psync publish pubsub punsubscribe \
-    replconf replicaof restore restore-asking save shutdown slaveof sort sort_ro spublish ssubscribe subscribe \
-    sunsubscribe swapdb sync unsubscribe xack xautoclaim xclaim xgroup xinfo xpending xreadgroup xsetid";
+    migrate module object pfadd pfcount pfdebug pfmerge pfselftest psync replconf replicaof restore restore-asking \
+    save shutdown slaveof sort sort_ro swapdb sync xack xautoclaim xclaim xgroup xinfo xpending xreadgroup xsetid";

@@ -23,7 +23,7 @@ impl Replica {
     /// Applies as much as one step may. The rest follows at once, with the next step.
     pub(super) fn apply_committed(&mut self, now: Instant, out: &mut Effects) {
         let commit = self.applies_up_to(out);
-        let mut room = self.config.raft.apply_bytes;
+        let (mut room, notices) = (self.config.raft.apply_bytes, self.notices.all.len());
         let next = |replica: &Replica| {
             let mut rest = replica.raft.log().range(replica.applied.index, commit);
             rest.next().cloned()
@@ -38,6 +38,7 @@ impl Replica {
             room = room.saturating_sub(work);
         }
         self.has_more_to_apply = room == 0 && self.applied.index < commit;
+        self.finish_notices(notices, out);
     }
 
     /// Returns how many operations the entry had, with the removal of keys that it caused.

@@ -47,7 +47,12 @@ impl Replica {
         let interpreter = |keyspace: &mut Keyspace<'_>, command: &RedisCommand| {
             flotilla_redis::execute(keyspace, command, engine)
         };
-        let (applied, work) = self.cache.apply_with(index, stamped, Some(&interpreter));
+        let (applied, work) = self.cache.apply_with_notices(
+            index,
+            stamped,
+            Some(&interpreter),
+            &mut self.notices.all,
+        );
         for removed in &applied.removed {
             match removed.why {
                 RemovalReason::Expired => self.key_stats.expired += 1,

@@ -31,6 +31,7 @@ pub mod metric;
 mod metrics;
 mod model_service;
 mod mutants;
+mod notices;
 mod observations;
 mod pacing;
 mod read_digest;

@@ -59,6 +59,7 @@ impl Replica {
                     self.note_applied(&entry);
                 }
             }
+            self.notices.all.clear();
         }
         self.output.level = level;
         self.raft.unload_applied(last);

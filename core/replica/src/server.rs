@@ -17,6 +17,7 @@ use super::log_time::TimeAdvance;
 use super::long_log;
 use super::model_service::ModelClient;
 use super::mutants;
+use super::notices::Notices;
 use super::observations::Observations;
 use super::pacing::Pacing;
 use super::read_digest::ReadDigest;
@@ -57,6 +58,7 @@ pub struct Replica {
     pub(super) cache: Cache,
     pub(super) scripts: Option<Arc<dyn ScriptEngine>>,
     pub(super) key_stats: KeyStats,
+    pub(super) notices: Notices,
     /// The last entry in the cache. Invariant: `applied <= commit`.
     pub(super) applied: Position,
     /// Equal on servers that have applied the same entries, also through snapshots.
@@ -197,6 +199,7 @@ impl Replica {
             cache: state.cache,
             scripts,
             key_stats: KeyStats::default(),
+            notices: Notices::default(),
             applied,
             digest: state.digest,
             founded: state.founded,
@@ -527,7 +530,7 @@ impl Replica {
         }
     }
 
-    fn send(&mut self, out: &mut Effects) {
+    pub(super) fn send(&mut self, out: &mut Effects) {
         let cluster = self.cluster_name();
         for (to, message) in self.output.messages.drain(..) {
             let envelope = Envelope {

@@ -205,6 +205,7 @@ impl Replica {
             let before = std::mem::replace(&mut self.cache, state.cache);
             out.discarded.push(Discarded::new(before));
         }
+        self.note_skipped();
         self.digest = state.digest;
         self.founded = state.founded;
         self.note_founding();

@@ -34,6 +34,7 @@ pub(super) fn read(row: &[u8], keys: usize) -> Option<(Row<'_>, &[u8])> {
         | Row::KeyIn { .. }
         | Row::Commands { .. }
         | Row::Script { .. }
+        | Row::Subscription { .. }
         | Row::Collection { .. }
         | Row::Item { .. } => {
             return None;

@@ -6,7 +6,9 @@ use super::operations::{Applying, Executed};
 use super::watch::{REMEMBERED, Removals};
 use super::{Applied, Cache, State};
 use crate::store::{Entry, Store};
-use crate::{Answer, Config, EntryId, RedisCommand, Refusal, Scripts};
+use crate::{
+    Answer, Config, EntryId, Notice, RedisCommand, Refusal, Scope, Scripts, Subscriptions,
+};
 use bytes::Bytes;
 use core::cell::{Cell, RefCell};
 use flotilla_types::{CalendarTime, Fingerprint, Index, LogTime};
@@ -41,6 +43,7 @@ pub struct Keyspace<'a> {
     /// Entries that were read, for the eviction policy.
     used: RefCell<Vec<EntryId>>,
     misses: Cell<u64>,
+    notices: Vec<Notice>,
 }
 
 enum Access<'a> {
@@ -71,6 +74,7 @@ impl<'a> Keyspace<'a> {
             work_left: Cell::new(MAX_WORK),
             used: RefCell::default(),
             misses: Cell::new(0),
+            notices: Vec::new(),
         }
     }
 
@@ -94,6 +98,11 @@ impl<'a> Keyspace<'a> {
     #[must_use]
     pub fn scripts(&self) -> &Scripts {
         &self.state().scripts
+    }
+
+    #[must_use]
+    pub fn subscriptions(&self) -> &Subscriptions {
+        &self.state().subscriptions
     }
 
     /// Log time, as the calendar shows it.
@@ -358,6 +367,22 @@ impl Keyspace<'_> {
         self.writable().0.scripts = Scripts::default();
     }
 
+    /// For the subscribers of the channel, and of these patterns.
+    pub fn publish(
+        &mut self,
+        scope: Scope,
+        channel: &Bytes,
+        patterns: Vec<Bytes>,
+        message: &Bytes,
+    ) {
+        self.notices.push(Notice::Published {
+            scope,
+            channel: channel.clone(),
+            patterns,
+            message: message.clone(),
+        });
+    }
+
     /// Undoes all changes if `change` fails.
     pub fn all_or_nothing<T, E>(
         &mut self,
@@ -365,7 +390,9 @@ impl Keyspace<'_> {
     ) -> Result<T, E> {
         let (state, out, _) = self.writable();
         let (before, removed, used) = (state.clone(), out.removed.len(), self.used.get_mut().len());
+        let notices = self.notices.len();
         change(self).inspect_err(|_| {
+            self.notices.truncate(notices);
             self.used.get_mut().truncate(used);
             let (state, out, _) = self.writable();
             *state = before;
@@ -394,7 +421,9 @@ impl State {
         keyspace.select(command.database);
         keyspace.work_left.set(applying.work_limit - applying.work);
         keyspace.charge(LOOKUP_WORK)?;
+        keyspace.notices = core::mem::take(applying.notices);
         let reply = interpreter(&mut keyspace, command);
+        *applying.notices = keyspace.notices;
         applying.work = applying.work_limit - keyspace.work_left.get();
         for id in keyspace.used.into_inner() {
             // A write has counted its use already.

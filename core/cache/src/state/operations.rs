@@ -3,7 +3,7 @@
 use super::keyspace::{Interpreter, MAX_WORK, STEP_WORK};
 use super::{Applied, State};
 use crate::store::Entry;
-use crate::{Answer, Condition, Config, Expiry, Operation, Refusal};
+use crate::{Answer, Condition, Config, Expiry, Notice, Operation, Refusal, SessionId};
 use bytes::Bytes;
 use flotilla_types::Index;
 
@@ -14,6 +14,8 @@ pub(super) type Executed = Result<Answer, Answer>;
 pub(super) struct Applying<'a> {
     pub(super) index: Index,
     pub(super) config: &'a Config,
+    pub(super) session: SessionId,
+    pub(super) notices: &'a mut Vec<Notice>,
     pub(super) interpreter: Option<Interpreter<'a>>,
     /// Of its Redis commands so far.
     pub(super) work: u64,
@@ -41,6 +43,7 @@ impl State {
                 existed: self.delete(0, key, out),
             }),
             Operation::Redis(command) => self.interpret(applying, command, out),
+            Operation::Subscriptions(change) => self.change_subscriptions(applying, change),
             Operation::Unchanged {
                 database,
                 key,
@@ -167,7 +170,7 @@ impl State {
             .any(|one| matches!(one, Operation::Redis(_)));
         let copy =
             (has_commands || later.any(|operation| self.may_fail(operation))).then(|| self.clone());
-        let removed = out.removed.len();
+        let (removed, notices) = (out.removed.len(), applying.notices.len());
         self.prefetch(operations);
         let mut answers = Vec::with_capacity(operations.len());
         let mut found = 0;
@@ -182,6 +185,7 @@ impl State {
                         *self = copy;
                     }
                     out.removed.truncate(removed);
+                    applying.notices.truncate(notices);
                     let answer = Box::new(answer);
                     return Err(Answer::BatchNotDone { at, answer });
                 }

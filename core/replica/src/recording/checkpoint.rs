@@ -30,6 +30,7 @@ macro_rules! checkpoint {
                     $($field: take(&mut bytes)?,)+
                     cache: Cache::restore(config.cache.clone(), bytes).ok()?,
                     scripts: None,
+                    notices: Default::default(),
                     received_state: None,
                     failed: None,
                     superseded: None,

@@ -2,7 +2,7 @@
 
 use super::{Keyspace, WRITE_WORK};
 use crate::collection::EMPTY;
-use crate::{Collection, Entry, Kind, Refusal};
+use crate::{Collection, Entry, Kind, Notice, Refusal};
 use flotilla_types::CalendarTime;
 use std::sync::Arc;
 
@@ -40,6 +40,12 @@ impl Keyspace<'_> {
         let changes = state.change(id, index.0, growth, change, out)?;
         self.count(WRITE_WORK + CHANGE_WORK * changes);
         self.count_bytes(growth as usize);
+        if growth > 0 && is_awaited(kind) {
+            self.notices.push(Notice::Written {
+                entry: id,
+                may_end_waits: kind == Kind::Stream,
+            });
+        }
         Ok(())
     }
 
@@ -58,10 +64,24 @@ impl Keyspace<'_> {
         }
         self.check_sizes(key, &[])?;
         self.count(WRITE_WORK);
-        let database = self.database;
+        let (database, kind) = (self.database, collection.kind());
         let (state, out, index) = self.writable();
         let (place, _) = state.place(database, key);
         let collection = Some(Arc::new(collection));
-        state.write_value(place, (&[], index.0, expires), collection, out)
+        state.write_value(place, (&[], index.0, expires), collection, out)?;
+        if is_awaited(kind)
+            && let Some((entry, _)) = state.store.find(database, key)
+        {
+            self.notices.push(Notice::Written {
+                entry,
+                may_end_waits: true,
+            });
+        }
+        Ok(())
     }
+}
+
+/// Whether a blocking command can wait for such a key.
+fn is_awaited(kind: Kind) -> bool {
+    matches!(kind, Kind::List | Kind::SortedSet | Kind::Stream)
 }

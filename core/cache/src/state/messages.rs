@@ -1,0 +1,36 @@
+//! Changes the subscriptions, and ends them with their sessions.
+
+use super::operations::{Applying, Executed};
+use super::{Cache, State};
+use crate::{Answer, Notice, SessionId, SubscriptionChange, Subscriptions};
+
+/// The [work](super::MAX_WORK) to add or remove one.
+const SUBSCRIPTION_WORK: u64 = 100;
+
+impl State {
+    pub(super) fn change_subscriptions(
+        &mut self,
+        applying: &mut Applying<'_>,
+        change: &SubscriptionChange,
+    ) -> Executed {
+        let work = SUBSCRIPTION_WORK * self.subscriptions.change(applying.session, change)? as u64;
+        applying.work = (applying.work + work).min(applying.work_limit);
+        let notice = Notice::Subscriptions(applying.session, change.clone());
+        applying.notices.push(notice);
+        Ok(Answer::Configured)
+    }
+
+    pub(super) fn end_subscriptions(&mut self, session: SessionId, notices: &mut Vec<Notice>) {
+        if self.subscriptions.end(session) > 0 {
+            let end = SubscriptionChange::End(session);
+            notices.push(Notice::Subscriptions(session, end));
+        }
+    }
+}
+
+impl Cache {
+    #[must_use]
+    pub fn subscriptions(&self) -> &Subscriptions {
+        &self.state.subscriptions
+    }
+}

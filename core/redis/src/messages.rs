@@ -1,0 +1,72 @@
+//! PUBLISH and PUBSUB. Subscribing is a matter of connections, so a server has those commands.
+
+use crate::arguments::{Error, Outcome};
+use crate::interpreter::check_found;
+use crate::pattern::matches_with_work;
+use crate::value::Value;
+use bytes::Bytes;
+use flotilla_cache::{Keyspace, Refusal, Scope};
+
+/// To hand a message to one subscriber.
+const DELIVERY_WORK: u64 = 20;
+/// For each name that is passed.
+const NAME_WORK: u64 = 5;
+
+fn matches(keyspace: &Keyspace<'_>, pattern: &[u8], channel: &[u8]) -> Result<bool, Refusal> {
+    let (is_match, work) = matches_with_work(pattern, channel);
+    keyspace.charge(NAME_WORK + work).map(|()| is_match)
+}
+
+pub(crate) fn publish(keyspace: &mut Keyspace<'_>, args: &[Bytes], scope: Scope) -> Outcome {
+    let (channel, message, all) = (&args[0], &args[1], keyspace.subscriptions());
+    keyspace.check_value(message.len() as u64)?;
+    let (mut receivers, mut patterns) = (all.count(scope, channel), Vec::new());
+    if scope == Scope::Channel {
+        for (pattern, count) in all.names(Scope::Pattern) {
+            if matches(keyspace, &pattern, channel)? {
+                receivers += count;
+                patterns.push(pattern);
+            }
+        }
+    }
+    if receivers > 0 {
+        // A server keeps one copy for the channel and one for each pattern. At a unit for each byte, the limit of
+        // work also bounds that memory.
+        let bytes = channel.len() + message.len();
+        let copies = patterns.iter().map(|it| (it.len() + bytes) as u64);
+        keyspace.charge(DELIVERY_WORK * receivers + bytes as u64 + copies.sum::<u64>())?;
+        keyspace.publish(scope, channel, patterns, message);
+    }
+    Ok(Value::Integer(receivers as i64))
+}
+
+pub(crate) fn pubsub(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
+    let (name, all) = (args[0].to_ascii_uppercase(), keyspace.subscriptions());
+    let (scope, name) = match name.strip_prefix(b"SHARD") {
+        Some(rest) => (Scope::Shard, rest),
+        None => (Scope::Channel, &name[..]),
+    };
+    let mut reply = Vec::new();
+    match (name, &args[1..]) {
+        (b"CHANNELS", pattern @ ([] | [_])) => {
+            let pattern = pattern.first().map_or(&b"*"[..], |pattern| pattern);
+            for (channel, _) in all.names(scope) {
+                if matches(keyspace, pattern, &channel)? {
+                    reply.push(Value::Bulk(channel));
+                }
+            }
+        }
+        (b"NUMSUB", channels) => {
+            for channel in channels {
+                keyspace.charge(DELIVERY_WORK)?;
+                let count = all.count(scope, channel) as i64;
+                reply.extend([Value::Bulk(channel.clone()), count.into()]);
+            }
+        }
+        (b"NUMPAT", []) if scope == Scope::Channel => return Ok(all.patterns().into()),
+        _ => return Err(Error::subcommand("pubsub", &args[0])),
+    }
+    let reply = Value::Array(reply);
+    check_found(keyspace, reply.size())?;
+    Ok(reply)
+}
