@@ -17,13 +17,20 @@
 //! order, so a program that needs an order must wait for each answer.
 //!
 //! The client knows nothing of networks, keys or workloads. Start with `call.rs`, then `machine.rs`
-//! and `in_flight.rs`. With [`Calls`], the connections of a server share one client.
+//! and `in_flight.rs`. With [`Calls`], the connections of a server share one client. [`Waits`] and
+//! [`Subscribers`] ask through it for those that wait in a blocking command or for messages.
 
 mod call;
 mod calls;
 mod in_flight;
 mod machine;
+mod subscribers;
+#[cfg(test)]
+mod testing;
+mod waits;
 
 pub use call::{Call, CallError, CallId, CallResult, Config, Event, Output, Reply, RetryReason};
 pub use calls::{Answered, Answers, Asked, Calls, ReadKind};
 pub use machine::Client;
+pub use subscribers::{Delivery, Subscribed, SubscriberTicket, Subscribers, Subscribing};
+pub use waits::{WaitQuestion, WaitTicket, Waits};

@@ -4,7 +4,7 @@ mod timeouts;
 
 use super::call::{Call, CallError, CallId, CallResult, Config, Event, Output, Reply, RetryReason};
 use super::in_flight::{InFlight, Purpose};
-use flotilla_cache::{Answer, Refusal, Sequence, SessionId};
+use flotilla_cache::{Answer, Operation, Refusal, Sequence, SessionId};
 use flotilla_replica::{Busy, ClientId, Outcome, Request, Response};
 use flotilla_types::{Duration, Index, Instant, List, NodeId, Rng, SmallMap};
 
@@ -152,6 +152,26 @@ impl Client {
     /// The cluster has got a server with this number.
     pub(crate) fn add_server(&mut self, server: NodeId) {
         self.servers = self.servers.max(server.0);
+    }
+
+    /// What the client sends for a write from now on. Its session applies one of the copies at most, whichever it is.
+    pub(super) fn operation_mut(&mut self, call: CallId) -> Option<&mut Operation> {
+        if let Some(at) = self.waiting.iter().position(|waiting| waiting.id == call) {
+            return match &mut self.waiting.get_mut(at)?.call {
+                Call::Write(operation) => Some(operation),
+                Call::Read { .. } => None,
+            };
+        }
+        self.requests
+            .values_mut()
+            .find_map(|sent| match &mut sent.purpose {
+                Purpose::Write {
+                    call: of,
+                    operation,
+                    ..
+                } if *of == call => Some(operation),
+                _ => None,
+            })
     }
 
     fn requests_where(&self, wanted: impl Fn(&InFlight) -> bool) -> Vec<u64> {

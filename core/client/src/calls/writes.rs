@@ -2,7 +2,7 @@
 
 use super::{Calls, InFlight, MAX_TOGETHER_BYTES, Question, answers};
 use crate::{Call, CallError, CallResult, Reply};
-use flotilla_cache::{Found, Operation, Query, Refusal};
+use flotilla_cache::{Found, Operation, Query, RedisCommand, Refusal};
 use flotilla_replica::Consistency;
 use flotilla_types::{Index, Instant, Level};
 
@@ -99,6 +99,33 @@ impl<W> Calls<W> {
                 Err(error) => Err(error.clone()),
             };
             self.answer(waiter, own, index);
+        }
+    }
+
+    /// Replaces the writes of these waiters by PING, in all that is sent from now on. A copy that was sent before
+    /// may still be applied instead, and then they get its answers.
+    pub fn withdraw(&mut self, is_withdrawn: impl Fn(&W) -> bool) {
+        let ping = Operation::Redis(RedisCommand::new(vec!["PING".into()]));
+        for question in self.writes.iter_mut().chain(&mut self.too_large) {
+            if is_withdrawn(&question.waiter) {
+                question.parts.fill(ping.clone());
+            }
+        }
+        for (call, in_flight) in self.in_flight.iter() {
+            let InFlight::Writes(waiters) = in_flight else {
+                continue;
+            };
+            let mut first = 0;
+            for (count, waiter) in waiters {
+                if is_withdrawn(waiter) {
+                    match self.client.operation_mut(*call) {
+                        Some(Operation::Series(all)) => all[first..][..*count].fill(ping.clone()),
+                        Some(only) => *only = ping.clone(),
+                        None => {}
+                    }
+                }
+                first += count;
+            }
         }
     }
 

@@ -1,0 +1,223 @@
+use super::{Delivery, Subscribers, Subscribing};
+use crate::CallError;
+use crate::testing::{Cluster, command};
+use flotilla_cache::{Answer, Cache, Command, Config, Notice, Operation, Scope};
+use flotilla_redis::Value;
+use flotilla_types::{Duration, NodeId};
+
+struct Server {
+    subscribers: Subscribers<u64>,
+    cluster: Cluster,
+}
+
+impl Server {
+    fn new() -> Server {
+        Server {
+            subscribers: Subscribers::new(NodeId(1)),
+            cluster: Cluster::new(),
+        }
+    }
+
+    fn ask(&mut self, subscriber: u64, line: &str) -> &mut Server {
+        let words = command(line).words;
+        let wanted = Subscribing {
+            adds: !line.contains("UNSUBSCRIBE"),
+            scope: if line.starts_with('P') {
+                Scope::Pattern
+            } else {
+                Scope::Channel
+            },
+            names: words[1..].into(),
+        };
+        self.subscribers.change(subscriber, wanted, subscriber);
+        self
+    }
+
+    /// The cluster answers, and this server applies all entries.
+    fn settle(&mut self) -> &mut Server {
+        loop {
+            let (session, all) = (
+                Some(self.cluster.session),
+                self.cluster.cache.subscriptions(),
+            );
+            for notice in self.cluster.notices.drain(..) {
+                self.subscribers.on_notice(&notice, session, all);
+            }
+            let questions = self.subscribers.take_questions();
+            if questions.is_empty() {
+                return self;
+            }
+            for ticket in questions {
+                let answers = self.cluster.answer(ticket.asked());
+                self.subscribers.on_answer(ticket, &answers);
+            }
+        }
+    }
+
+    fn deliveries(&mut self) -> Vec<String> {
+        let text = |(to, delivery)| match delivery {
+            Delivery::Message(array) => {
+                format!("{to}: {}", Value::decode(&mut &array[..]).expect("RESP"))
+            }
+            Delivery::Changed(replies, _) => format!("{to}: {}", Value::Array(replies)),
+            Delivery::Refused(error) => format!("{to}: {}", error.0),
+            Delivery::Closed(_) => format!("{to}: closed"),
+        };
+        let all = self.settle().subscribers.take_deliveries().into_iter();
+        all.map(text).map(|text| text.replace('"', "")).collect()
+    }
+
+    fn count(&self, channel: &str) -> u64 {
+        let all = self.cluster.cache.subscriptions();
+        all.count(Scope::Channel, channel.as_bytes())
+    }
+}
+
+#[test]
+fn a_subscriber_gets_exactly_the_messages_that_have_counted_it() {
+    let mut server = Server::new();
+    assert_eq!(
+        server
+            .ask(1, "SUBSCRIBE a b")
+            .cluster
+            .write("PUBLISH a early"),
+        "0"
+    );
+    server.ask(2, "PSUBSCRIBE [a-c]").settle();
+    assert_eq!(
+        server.ask(1, "UNSUBSCRIBE").cluster.write("PUBLISH a both"),
+        "2"
+    );
+    assert_eq!(server.settle().cluster.write("PUBLISH b late"), "1");
+    let expected = [
+        "1: [[subscribe a 1] [subscribe b 2]]",
+        "2: [[psubscribe [a-c] 1]]",
+        "1: [message a both]",
+        "2: [pmessage [a-c] a both]",
+        "1: [[unsubscribe a 1] [unsubscribe b 0]]",
+        "2: [pmessage [a-c] b late]",
+    ];
+    assert_eq!(server.deliveries(), expected);
+    let entries = server.cluster.index;
+    assert_eq!(
+        server.ask(1, "UNSUBSCRIBE").deliveries(),
+        ["1: [[unsubscribe nil 0]]"]
+    );
+    assert_eq!(server.cluster.index, entries, "nothing has changed");
+    server.subscribers.leave(2);
+    assert_eq!(
+        server.settle().cluster.cache.subscriptions(),
+        &Default::default()
+    );
+    assert!(server.subscribers.all.is_empty());
+    assert!(server.subscribers.by_name.iter().all(|all| all.is_empty()));
+}
+
+#[test]
+fn a_duplicate_publishes_once_and_an_undone_transaction_never() {
+    let mut server = Server::new();
+    server.ask(1, "SUBSCRIBE a").deliveries();
+    let (cluster, redis) = (&mut server.cluster, |line| Operation::Redis(command(line)));
+    let request = cluster.request(redis("PUBLISH a once"));
+    assert_eq!(cluster.apply(request.clone()), cluster.apply(request));
+    let undone = Operation::Batch(vec![redis("PUBLISH a never"), redis("INCRBY k x")]);
+    cluster.apply(cluster.request(Operation::Series(vec![redis("PUBLISH a kept"), undone])));
+    assert_eq!(
+        server.deliveries(),
+        ["1: [message a once]", "1: [message a kept]"]
+    );
+}
+
+#[test]
+fn subscriptions_are_in_snapshots_and_a_server_that_installs_one_closes_its_subscribers() {
+    let mut server = Server::new();
+    server
+        .ask(1, "SUBSCRIBE a ''")
+        .ask(2, "PSUBSCRIBE a*")
+        .ask(3, "SUBSCRIBE a")
+        .deliveries();
+    let cache = &server.cluster.cache;
+    assert_eq!(
+        Cache::restore(Config::default(), &cache.snapshot()).as_ref(),
+        Ok(cache)
+    );
+    server.cluster.notices.push(Notice::Skipped);
+    assert_eq!(server.deliveries(), ["1: closed", "2: closed", "3: closed"]);
+    assert_eq!(server.cluster.cache.subscriptions(), &Default::default());
+}
+
+#[test]
+fn subscriptions_end_with_their_session() {
+    let mut server = Server::new();
+    server.ask(1, "SUBSCRIBE a").deliveries();
+    server.cluster.time = server.cluster.time + Duration::secs(60);
+    server.cluster.apply(Command::Advance);
+    assert_eq!(
+        (server.count("a"), server.deliveries()),
+        (0, vec!["1: closed".into()])
+    );
+}
+
+#[test]
+fn subscriptions_of_a_former_run_and_of_a_removed_server_are_ended() {
+    for (node, was_removed, left) in [(1, false, 0), (2, true, 0), (2, false, 1)] {
+        let mut server = Server::new();
+        server.ask(1, "SUBSCRIBE a").settle();
+        server.subscribers = Subscribers::new(NodeId(node));
+        let Answer::SessionOpened(session) = server.cluster.apply(Command::OpenSession) else {
+            panic!("no session");
+        };
+        server.cluster.session = session;
+        server.ask(2, "SUBSCRIBE b").settle();
+        let all = server.cluster.cache.subscriptions();
+        let was_removed = |node| was_removed && node == NodeId(1);
+        server
+            .subscribers
+            .end_former(Some(session), all, was_removed);
+        assert_eq!((server.settle().count("a"), server.count("b")), (left, 1));
+    }
+}
+
+#[test]
+fn a_subscription_that_is_applied_after_its_client_has_left_is_removed() {
+    let mut server = Server::new();
+    let late = server
+        .ask(1, "SUBSCRIBE a")
+        .subscribers
+        .take_questions()
+        .remove(0);
+    let error = CallError::DeadlineExceeded {
+        may_have_been_applied: true,
+    };
+    server.subscribers.on_answer(late.clone(), &Err(error));
+    assert_eq!(server.deliveries(), ["1: closed"]);
+    assert_eq!(
+        server.cluster.answer(late.asked()),
+        Ok(vec![Answer::Configured])
+    );
+    assert_eq!((server.count("a"), server.settle().count("a")), (1, 0));
+}
+
+#[test]
+fn a_change_beyond_a_limit_changes_nothing() {
+    let mut server = Server::new();
+    for hundred in 0..100 {
+        let names = String::from_iter((0..100).map(|number| format!(" {hundred}:{number}*")));
+        server.ask(1, &format!("PSUBSCRIBE{names}")).deliveries();
+    }
+    let before = server.cluster.cache.subscriptions().clone();
+    let too_long = format!("SUBSCRIBE a {}", "x".repeat(257));
+    for (line, words) in [
+        ("PSUBSCRIBE 0:0* new", "10000 different patterns"),
+        (&too_long, "at most 256"),
+    ] {
+        let refused = server.ask(2, line).deliveries().concat();
+        assert!(refused.contains(words), "{refused}");
+    }
+    assert_eq!(server.cluster.cache.subscriptions(), &before);
+    assert_eq!(
+        server.ask(2, "PSUBSCRIBE 0:0*").deliveries(),
+        ["2: [[psubscribe 0:0* 1]]"]
+    );
+    assert_eq!(server.cluster.write("PUBLISH 0:0 x"), "2");
+}

@@ -1,0 +1,87 @@
+//! A cache that stands for a cluster, for the tests of waits and subscribers.
+
+use crate::{Answers, Asked};
+use flotilla_cache::{
+    Answer, Apply, Cache, Command, Config, Founding, Keyspace, Notice, Operation, Query,
+    RedisCommand, Sequence, SessionId, StampedCommand,
+};
+use flotilla_redis::{Value, split_line};
+use flotilla_types::{CalendarTime, Index, LogTime};
+
+#[derive(Clone)]
+pub(crate) struct Cluster {
+    pub(crate) cache: Cache,
+    pub(crate) index: Index,
+    pub(crate) time: LogTime,
+    pub(crate) session: SessionId,
+    pub(crate) notices: Vec<Notice>,
+}
+
+pub(crate) fn command(line: &str) -> RedisCommand {
+    RedisCommand::new(split_line(line.as_bytes()).expect("its quotes are closed"))
+}
+
+pub(crate) fn text(answer: &Answer) -> String {
+    match answer {
+        Answer::Reply(reply) => Value::decode(&mut &reply[..]).expect("RESP").to_string(),
+        other => format!("{other:?}"),
+    }
+}
+
+impl Cluster {
+    pub(crate) fn new() -> Cluster {
+        let mut cluster = Cluster {
+            cache: Cache::new(Config::default()),
+            index: Index::ZERO,
+            time: LogTime::ZERO,
+            session: SessionId(2),
+            notices: Vec::new(),
+        };
+        let founding = Founding::new(1, CalendarTime(0), &Config::default());
+        cluster.apply(Command::Found(founding.into()));
+        cluster.apply(Command::OpenSession);
+        cluster
+    }
+
+    pub(crate) fn apply(&mut self, command: Command) -> Answer {
+        self.index = self.index.next();
+        let mut stamped = StampedCommand::without_stamp(command);
+        stamped.time = self.time;
+        let execute = |keyspace: &mut Keyspace<'_>, command: &RedisCommand| {
+            flotilla_redis::execute(keyspace, command, None)
+        };
+        let (cache, notices) = (&mut self.cache, &mut self.notices);
+        let (applied, _) = cache.apply_with_notices(self.index, &stamped, Some(&execute), notices);
+        applied.answer
+    }
+
+    pub(crate) fn request(&self, operation: Operation) -> Command {
+        Command::Apply(Apply {
+            session: self.session,
+            sequence: Sequence(self.index.0),
+            acknowledged: Sequence(self.index.0),
+            operation,
+        })
+    }
+
+    pub(crate) fn write(&mut self, line: &str) -> String {
+        text(&self.apply(self.request(Operation::Redis(command(line)))))
+    }
+
+    pub(crate) fn answer(&mut self, asked: Asked) -> Answers {
+        let (now, read) = (self.time, flotilla_redis::read);
+        Ok(match asked {
+            Asked::Write(all) => all
+                .into_iter()
+                .map(|one| self.apply(self.request(one)))
+                .collect(),
+            Asked::Read(all) => Vec::from_iter(all.iter().map(|query| {
+                let Query::Redis(commands) = query else {
+                    panic!("{query:?}");
+                };
+                let replies = self.cache.read(commands, now, now, 0, read).replies;
+                Answer::Reply(replies[0].concat().into())
+            })),
+        })
+    }
+}

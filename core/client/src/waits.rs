@@ -1,0 +1,485 @@
+//! The connections of one server that wait in a blocking command.
+//!
+//! Waiting is not in the log. The server looks at the state that it has applied, and sends a command only when there
+//! is something to take. That *attempt* never waits, and finds nothing if another client was faster. Until the server
+//! has applied it, it *claims* its elements, so that no more clients try than can succeed.
+//!
+//! The server's state may be behind. So before it says that there was nothing, the cluster must have confirmed that
+//! for some moment of the wait: by a read, or by an attempt.
+
+mod queues;
+#[cfg(test)]
+mod tests;
+
+use crate::{Answers, Asked, CallError};
+use bytes::Bytes;
+use flotilla_cache::{Answer, Cache, Found, Notice, Operation, Query, RedisCommand, StreamId};
+use flotilla_redis::{Blocking, Value, Version};
+use flotilla_types::{Index, Instant};
+use queues::{Claim, Key, Queues};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// `W` says who gets a reply. Call [`Waits::advance`] after any other function.
+#[derive(Debug)]
+pub struct Waits<W> {
+    /// Their numbers count up, so the oldest is first.
+    all: BTreeMap<u64, Wait<W>>,
+    begun: u64,
+    /// By connection.
+    numbers: BTreeMap<i64, u64>,
+    queues: Queues,
+    timeouts: BTreeSet<(Instant, u64)>,
+    /// What is done once an entry is applied.
+    due: BTreeMap<Index, Vec<Due>>,
+    questions: Vec<WaitQuestion>,
+    ended: Vec<(W, Answers, Index)>,
+}
+
+#[derive(Debug)]
+struct Wait<W> {
+    waiter: W,
+    connection: i64,
+    command: RedisCommand,
+    blocking: Blocking,
+    /// For a stream, with the id above which it wants entries.
+    keys: Vec<(Key, StreamId)>,
+    until: Option<Instant>,
+    /// The entry of the connection's latest write.
+    after: Index,
+    phase: Phase,
+    known: Known,
+    /// Its time is over, or its client has left.
+    is_late: bool,
+    has_left: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Phase {
+    /// For this server to apply an entry.
+    Paused,
+    /// In the queues of its keys.
+    Queued,
+    /// For the answer to an attempt, or to the question what `$` stands for.
+    Trying,
+}
+
+/// What the cluster has said about the keys.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Known {
+    NotAsked,
+    Asked,
+    /// One of them existed at this entry.
+    Exists(Index),
+    Empty,
+}
+
+#[derive(Debug)]
+enum Due {
+    Look(u64),
+    Release(Claim),
+}
+
+/// For [`Calls::ask_after`](crate::Calls::ask_after). The ticket comes back with the answer.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct WaitQuestion {
+    pub asked: Asked,
+    pub after: Index,
+    pub ticket: WaitTicket,
+}
+
+#[derive(Clone, Debug)]
+pub struct WaitTicket {
+    number: u64,
+    purpose: Purpose,
+}
+
+#[derive(Clone, Debug)]
+enum Purpose {
+    Exists,
+    /// The ids for `$`.
+    LastIds,
+    Attempt(Option<Claim>),
+}
+
+impl WaitTicket {
+    /// `wait` is from [`Waits::leave`].
+    #[must_use]
+    pub fn is_of(&self, wait: u64) -> bool {
+        self.number == wait
+    }
+}
+
+impl<W> Default for Waits<W> {
+    fn default() -> Waits<W> {
+        Waits {
+            all: BTreeMap::new(),
+            begun: 0,
+            numbers: BTreeMap::new(),
+            queues: Queues::default(),
+            timeouts: BTreeSet::new(),
+            due: BTreeMap::new(),
+            questions: Vec::new(),
+            ended: Vec::new(),
+        }
+    }
+}
+
+impl<W> Waits<W> {
+    /// The connection has no other command under way, and `after` is the entry of its latest write.
+    pub fn begin(
+        &mut self,
+        now: Instant,
+        (connection, after): (i64, Index),
+        (command, blocking): (RedisCommand, Blocking),
+        waiter: W,
+    ) {
+        self.begun += 1;
+        let (number, until) = (self.begun, blocking.timeout.map(|timeout| now + timeout));
+        let key = |name: &Bytes| {
+            (
+                Key::new(command.database, blocking.kind, name),
+                StreamId::MIN,
+            )
+        };
+        let (keys, pops) = (blocking.keys.iter().map(key).collect(), blocking.pops);
+        let wait = Wait {
+            waiter,
+            connection,
+            command,
+            blocking,
+            keys,
+            until,
+            after,
+            phase: Phase::Paused,
+            known: Known::NotAsked,
+            is_late: false,
+            has_left: false,
+        };
+        self.all.insert(number, wait);
+        self.numbers.insert(connection, number);
+        self.timeouts.extend(until.map(|until| (until, number)));
+        match pops {
+            true => self.defer(Index::ZERO, Due::Look(number)),
+            false => self.begin_reading(number),
+        }
+    }
+
+    /// The client has left. Returns the wait if it has an attempt, which the host [withdraws](crate::Calls::withdraw).
+    /// It ends without an answer, unless that attempt has taken something.
+    pub fn leave(&mut self, connection: i64) -> Option<u64> {
+        let number = *self.numbers.get(&connection)?;
+        let wait = self.all.get_mut(&number)?;
+        wait.has_left = true;
+        if wait.phase == Phase::Trying {
+            return Some(number);
+        }
+        self.end(number, Ok(Vec::new()), Index::ZERO);
+        None
+    }
+
+    /// For CLIENT UNBLOCK: with this reply, or as by its timeout. False if it does not wait, or may have taken something.
+    pub fn unblock(&mut self, connection: i64, reply: Option<Value>) -> bool {
+        let can_end = |number: &u64| self.all[number].phase != Phase::Trying;
+        let Some(number) = self.numbers.get(&connection).copied().filter(can_end) else {
+            return false;
+        };
+        self.end_with(number, reply);
+        true
+    }
+
+    /// This server follows no log, so it would never see anything to take.
+    pub fn cut_off(&mut self) {
+        let idle = self.all.iter().filter(|(_, it)| it.phase != Phase::Trying);
+        for number in Vec::from_iter(idle.map(|(number, _)| *number)) {
+            let error = CallError::DeadlineExceeded {
+                may_have_been_applied: false,
+            };
+            self.end(number, Err(error), Index::ZERO);
+        }
+    }
+
+    /// `cache` has applied the notice's entry, and maybe later ones.
+    pub fn on_notice(&mut self, notice: &Notice, cache: &Cache) {
+        match notice {
+            Notice::Written { entry, .. } => self.queues.written(*entry, cache),
+            Notice::Skipped => self.queues.all_written(),
+            _ => {}
+        }
+    }
+
+    /// `index` is that of [`Answered`](crate::Answered).
+    pub fn on_answer(&mut self, ticket: WaitTicket, answers: Answers, index: Index) {
+        let WaitTicket { number, purpose } = ticket;
+        if let Purpose::Attempt(Some(claim)) = &purpose {
+            self.defer(index, Due::Release(claim.clone()));
+        }
+        let Some(wait) = self.all.get_mut(&number) else {
+            return;
+        };
+        // The cluster may answer only the first questions of a request.
+        let is_skipped = answers.as_ref().is_ok_and(Vec::is_empty);
+        let reply = answers.as_ref().ok().and_then(|all| all.first());
+        match (purpose, reply.and_then(short_reply)) {
+            (Purpose::Exists, _) if wait.known != Known::Asked => {}
+            (Purpose::Exists, _) if is_skipped => self.ask_exists(number),
+            (Purpose::Exists, Some(Value::Integer(count))) => {
+                wait.known = if count == 0 {
+                    Known::Empty
+                } else {
+                    Known::Exists(index)
+                };
+                self.defer(Index::ZERO, Due::Look(number));
+                if count > 0 {
+                    // The key may be of another type, and that gives no notice.
+                    self.defer(index, Due::Look(number));
+                }
+            }
+            (Purpose::LastIds, _) if wait.has_left => self.end(number, Ok(Vec::new()), index),
+            (Purpose::LastIds, _) => self.on_last_ids(number, answers),
+            (Purpose::Attempt(_), Some(Value::Nil | Value::NilArray | Value::Status(_))) => {
+                (wait.phase, wait.known) = (Phase::Paused, Known::Empty);
+                match wait.is_late || wait.has_left {
+                    true => self.end_with(number, None),
+                    false => self.defer(index.next(), Due::Look(number)),
+                }
+            }
+            (Purpose::Attempt(_), _) if is_skipped && !wait.has_left => {
+                wait.phase = Phase::Paused;
+                match wait.blocking.pops {
+                    true => self.defer(index, Due::Look(number)),
+                    false => self.attempt(number, None),
+                }
+            }
+            (Purpose::Exists | Purpose::Attempt(_), _) => self.end(number, answers, index),
+        }
+    }
+
+    /// Does what has become possible. `cache` has applied the entries up to `applied`.
+    pub fn advance(&mut self, now: Instant, cache: &Cache, applied: Index) {
+        let mut looked = Vec::new();
+        while let Some(due) = self.due.first_entry().filter(|due| *due.key() <= applied) {
+            for one in due.remove() {
+                match one {
+                    Due::Release(claim) => self.queues.release(claim),
+                    Due::Look(number) => looked.push(number),
+                }
+            }
+        }
+        looked.iter().for_each(|number| self.look(*number, cache));
+        while let Some((number, key)) = self.queues.next_ready(cache) {
+            let claim = self.queues.claim(key, self.all[&number].blocking.count);
+            self.attempt(number, Some(claim));
+        }
+        while let Some((_, number)) = self.timeouts.first().filter(|(at, _)| *at <= now) {
+            looked.push(*number);
+            self.all.entry(*number).and_modify(|it| it.is_late = true);
+            self.timeouts.pop_first();
+        }
+        for number in looked {
+            self.confirm(number, cache, applied);
+        }
+    }
+
+    #[must_use]
+    pub fn deadline(&self) -> Option<Instant> {
+        self.timeouts.first().map(|(at, _)| *at)
+    }
+
+    pub fn take_questions(&mut self) -> Vec<WaitQuestion> {
+        std::mem::take(&mut self.questions)
+    }
+
+    /// The waits that have ended, as in [`Answered`](crate::Answered).
+    pub fn take_ended(&mut self) -> Vec<(W, Answers, Index)> {
+        std::mem::take(&mut self.ended)
+    }
+}
+
+impl<W> Waits<W> {
+    fn defer(&mut self, index: Index, due: Due) {
+        self.due.entry(index).or_default().push(due);
+    }
+
+    fn ask(&mut self, (number, purpose): (u64, Purpose), asked: Asked, after: Index) {
+        let ticket = WaitTicket { number, purpose };
+        self.questions.push(WaitQuestion {
+            asked,
+            after,
+            ticket,
+        });
+    }
+
+    /// Queues the wait. A key of another type is an error only before the keys were seen empty, and the attempt says so.
+    fn look(&mut self, number: u64, cache: &Cache) {
+        let Some(wait) = self.all.get_mut(&number) else {
+            return;
+        };
+        let mut keys = wait.keys.iter();
+        match wait.phase {
+            Phase::Trying => {}
+            _ if wait.known != Known::Empty && keys.any(|(key, _)| key.has_other_type(cache)) => {
+                self.attempt(number, None);
+            }
+            Phase::Queued => {}
+            Phase::Paused => {
+                wait.phase = Phase::Queued;
+                self.queues.add(number, &wait.keys);
+            }
+        }
+    }
+
+    /// Asks the cluster about a new wait that has found nothing here, and ends one whose time is over.
+    fn confirm(&mut self, number: u64, cache: &Cache, applied: Index) {
+        let Some(wait) = self.all.get(&number).filter(|it| it.phase != Phase::Trying) else {
+            return;
+        };
+        let is_empty = || !wait.keys.iter().any(|(key, _)| key.exists(cache));
+        match wait.known {
+            Known::NotAsked => self.ask_exists(number),
+            Known::Asked => {}
+            _ if !wait.is_late => {}
+            Known::Exists(index) if applied < index || !is_empty() => self.attempt(number, None),
+            Known::Exists(_) | Known::Empty => self.end_with(number, None),
+        }
+    }
+
+    fn ask_exists(&mut self, number: u64) {
+        let Some(wait) = self.all.get_mut(&number) else {
+            return;
+        };
+        wait.known = Known::Asked;
+        let keys = wait.blocking.keys.iter().cloned();
+        let exists = wait.query(["EXISTS".into()].into_iter().chain(keys).collect());
+        // No server has applied that entry, so the read is never a stale one.
+        let after = Index(u64::MAX);
+        self.ask((number, Purpose::Exists), Asked::Read(vec![exists]), after);
+    }
+
+    fn attempt(&mut self, number: u64, claim: Option<Claim>) {
+        let Some(wait) = self.all.get_mut(&number) else {
+            return;
+        };
+        if std::mem::replace(&mut wait.phase, Phase::Trying) == Phase::Queued {
+            self.queues.remove(number, &wait.keys);
+        }
+        // The attempt's answer says more.
+        if wait.known == Known::Asked {
+            wait.known = Known::NotAsked;
+        }
+        let (command, after) = (wait.command.clone(), wait.after);
+        let asked = match wait.blocking.pops {
+            true => Asked::Write(vec![Operation::Redis(command)]),
+            false => Asked::Read(vec![Query::Redis(vec![command])]),
+        };
+        self.ask((number, Purpose::Attempt(claim)), asked, after);
+    }
+
+    /// XREAD begins with an attempt, once each `$` is replaced by the newest id of its stream.
+    fn begin_reading(&mut self, number: u64) {
+        let Some(wait) = self.all.get_mut(&number) else {
+            return;
+        };
+        let mut queries = Vec::new();
+        for (at, id) in wait.command.words[wait.first_id()..].iter().enumerate() {
+            if id == "$" {
+                let mut words = ["XREVRANGE", "", "+", "-", "COUNT", "1"].map(Bytes::from);
+                words[1] = wait.blocking.keys[at].clone();
+                queries.push(wait.query(words.into()));
+            } else {
+                // The attempt refuses any other word.
+                wait.keys[at].1 = flotilla_redis::stream_id(id, 0).unwrap_or(StreamId::MIN);
+            }
+        }
+        if queries.is_empty() {
+            return self.attempt(number, None);
+        }
+        wait.phase = Phase::Trying;
+        let after = wait.after;
+        self.ask((number, Purpose::LastIds), Asked::Read(queries), after);
+    }
+
+    fn on_last_ids(&mut self, number: u64, answers: Answers) {
+        let (Some(wait), Ok(all)) = (self.all.get_mut(&number), &answers) else {
+            return self.end(number, answers, Index::ZERO);
+        };
+        let mut words = wait.command.words.to_vec();
+        let open = words[wait.first_id()..].iter_mut().filter(|id| *id == "$");
+        for (id, answer) in open.zip(all) {
+            match newest_id(answer) {
+                Some(newest) => *id = newest,
+                None => return self.end(number, Ok(vec![answer.clone()]), Index::ZERO),
+            }
+        }
+        wait.command.words = words.into();
+        self.begin_reading(number);
+    }
+
+    /// Without a reply, that of its timeout.
+    fn end_with(&mut self, number: u64, reply: Option<Value>) {
+        let wait = &self.all[&number];
+        let reply = reply.as_ref().unwrap_or(&wait.blocking.nothing);
+        let reply = Answer::Reply(reply.encoded(Version::of(&wait.command)));
+        let answers = Vec::from_iter((!wait.has_left).then_some(reply));
+        self.end(number, Ok(answers), Index::ZERO);
+    }
+
+    fn end(&mut self, number: u64, answers: Answers, index: Index) {
+        let Some(wait) = self.all.remove(&number) else {
+            return;
+        };
+        if wait.phase == Phase::Queued {
+            self.queues.remove(number, &wait.keys);
+        }
+        if let Some(until) = wait.until {
+            self.timeouts.remove(&(until, number));
+        }
+        self.numbers.remove(&wait.connection);
+        let written = if wait.blocking.pops {
+            index
+        } else {
+            Index::ZERO
+        };
+        self.ended.push((wait.waiter, answers, written));
+    }
+}
+
+impl<W> Wait<W> {
+    fn query(&self, words: Vec<Bytes>) -> Query {
+        let mut command = self.command.clone();
+        command.words = words.into();
+        Query::Redis(vec![command])
+    }
+
+    /// The ids of XREAD are its last words.
+    fn first_id(&self) -> usize {
+        self.command.words.len() - self.keys.len()
+    }
+}
+
+/// A reply with an element may be long, and is not decoded.
+fn short_reply(answer: &Answer) -> Option<Value> {
+    match answer {
+        Answer::Reply(reply) if reply.len() < 16 => Value::decode(&mut &reply[..]),
+        _ => None,
+    }
+}
+
+/// In an answer to XREVRANGE. `None` if that has failed.
+fn newest_id(answer: &Answer) -> Option<Bytes> {
+    let reply = match answer {
+        Answer::Reply(reply) => Value::decode(&mut &reply[..]),
+        Answer::Found(Found::Replies(all)) => Value::decode(&mut &all.first()?.concat()[..]),
+        _ => None,
+    };
+    let Value::Array(entries) = reply? else {
+        return None;
+    };
+    match entries.first() {
+        Some(Value::Array(entry)) => match entry.first()? {
+            Value::Bulk(id) => Some(id.clone()),
+            _ => None,
+        },
+        _ => Some("0-0".into()),
+    }
+}
