@@ -11,6 +11,7 @@ mod operations;
 mod orders;
 pub mod serve;
 pub(crate) mod timed;
+mod waiting;
 
 use crate::clients::registry::Registry;
 use crate::cluster::peer::{Connection, Frame, Link, Traffic};
@@ -19,6 +20,8 @@ use crate::host::disk::DiskThreads;
 use crate::host::model::ModelThread;
 pub use inbox::{Answer, Asker, Event, Events, Inbox, Inquiry, inbox};
 use operations::Operations;
+pub use waiting::Interest;
+use waiting::{Waiter, Waiting};
 
 use crate::operators::log;
 
@@ -37,7 +40,6 @@ use std::collections::BTreeMap;
 use std::pin::pin;
 use std::sync::Arc;
 use std::time;
-use tokio::sync::mpsc::UnboundedSender;
 use tokio::task::yield_now;
 use tokio::time::{Instant as TimerInstant, sleep, sleep_until};
 use tracing::warn;
@@ -79,7 +81,8 @@ pub struct Host {
     operations: Operations,
     /// For the next step of the replica.
     inputs: Inputs,
-    calls: Calls<UnboundedSender<Answer>>,
+    calls: Calls<Waiter>,
+    waiting: Waiting,
     /// The connections to other servers.
     peers: BTreeMap<(NodeId, Traffic), Link>,
     /// The newest connection over which another server passes on requests. Their answers go back
@@ -97,13 +100,14 @@ impl Host {
         core: TimedReplica,
         clock: Clock,
         (disk, threads): (DiskThreads, Threads),
-        calls: Calls<UnboundedSender<Answer>>,
+        calls: Calls<Waiter>,
         clients: Arc<Registry>,
         operations: Operations,
     ) -> Host {
         Host {
             cluster,
             node: core.replica().id(),
+            waiting: Waiting::new(core.replica().id()),
             core,
             clock,
             disk,
@@ -151,7 +155,11 @@ impl Host {
 
     fn deadline(&self) -> Instant {
         let replica = self.core.replica().deadline();
-        let due = replica.into_iter().chain(self.calls.deadline()).min();
+        let others = [self.calls.deadline(), self.waiting.waits.deadline()];
+        let due = replica
+            .into_iter()
+            .chain(others.into_iter().flatten())
+            .min();
         // The repeater must see that the loop runs.
         let latest = self.core.now() + self.core.replica().config().raft.heartbeat_interval;
         due.map_or(latest, |due| due.min(latest))
@@ -209,9 +217,11 @@ impl Host {
             } => {
                 // After the replica has shut down, the connection is about to close.
                 if self.ends_by.is_none() {
-                    self.calls.ask_after(after, now, asked, answers);
+                    self.calls
+                        .ask_after(after, now, asked, Waiter::Connection(answers));
                 }
             }
+            Event::Interest(interest, answers) => self.on_interest(*interest, answers),
             Event::Inquiry(inquiry, asker) => self.on_inquiry(inquiry, asker),
             Event::Observe(answer) => drop(answer.send(self.observed())),
             Event::Note(from, note) => self.on_note(from, note),
@@ -260,7 +270,10 @@ impl Host {
             Event::Closed { connection } => {
                 self.askers.retain(|_, (known, _)| *known != connection);
             }
-            Event::ShutDown => self.inputs.push(Input::Operator(OperatorCommand::ShutDown)),
+            Event::ShutDown => {
+                self.end_waiting();
+                self.inputs.push(Input::Operator(OperatorCommand::ShutDown));
+            }
         }
     }
 
@@ -293,7 +306,10 @@ impl Host {
                 self.follow_replica();
                 self.note_turn();
             } else if self.core.effects == Effects::default() {
-                break;
+                match self.pass_answers() {
+                    true => continue,
+                    false => break,
+                }
             }
             let mut effects = std::mem::take(&mut self.core.effects);
             for write in effects.writes.drain(..) {
@@ -336,12 +352,6 @@ impl Host {
         self.answer_order();
         self.begin_backups();
         self.calls.take_events().iter().for_each(log::client_event);
-        for answered in self.calls.take_answers() {
-            // Its client may have left.
-            let _ = answered
-                .waiter
-                .send(Answer::Cluster(answered.answers, answered.index));
-        }
         let askers = self.askers.values_mut().map(|(_, link)| link);
         self.peers.values_mut().chain(askers).for_each(Link::flush);
         self.note_turn();
@@ -350,6 +360,7 @@ impl Host {
     }
 
     fn follow_replica(&mut self) {
+        self.pass_notices();
         let replica = self.core.replica();
         self.calls.follow(self.core.now(), replica);
         let has_entries = replica.raft().log().last().index > Index::ZERO;

@@ -5,13 +5,14 @@
 //! commands that arrive before its answer form the next one.
 
 mod asking;
+mod waiting;
 
 use super::budget::Share;
 use super::registry::Registry;
 use super::request::{Request, Words};
 use super::resp::Parser;
 use super::session::{Begun, Session};
-use crate::host::{Answer, Asker, Event, Inbox, Inquiry};
+use crate::host::{Answer, Asker, Event, Inbox, Inquiry, Interest};
 use crate::security::tls::{Reader, Writer};
 use bytes::{Bytes, BytesMut};
 use flotilla_cache::{Answer as CacheAnswer, Operation};
@@ -19,6 +20,7 @@ use flotilla_cache::{Answer as CacheAnswer, Operation};
 use flotilla_redis::{Error, Value, Version, find};
 use flotilla_types::Index;
 use std::collections::VecDeque;
+use std::future::ready;
 use std::io;
 use std::net::SocketAddr;
 use std::pin::pin;
@@ -87,6 +89,9 @@ pub struct Connection {
     asked: VecDeque<Waiting>,
     /// Those that it answers next.
     waiting: VecDeque<Waiting>,
+    held: Option<waiting::Held>,
+    /// Messages, and the replies before them. They are sent before those in `slots`.
+    pushed: VecDeque<Bytes>,
     /// How many commands have no reply yet.
     under_way: usize,
     command_bytes: usize,
@@ -109,6 +114,8 @@ pub struct Connection {
     closing: bool,
     /// By CLIENT KILL. It gets the replies that its socket takes at once.
     is_killed: bool,
+    /// A subscriber can get no more messages. It gets the earlier ones that its socket takes at once.
+    is_cut_off: bool,
 }
 
 struct Slot {
@@ -141,6 +148,8 @@ impl Connection {
             first: 0,
             asked: VecDeque::new(),
             waiting: VecDeque::new(),
+            held: None,
+            pushed: VecDeque::new(),
             under_way: 0,
             command_bytes: 0,
             reply_bytes: 0,
@@ -154,6 +163,7 @@ impl Connection {
             written: Index::ZERO,
             closing: false,
             is_killed: false,
+            is_cut_off: false,
         }
     }
 
@@ -169,7 +179,8 @@ impl Connection {
         };
         warn!("closed the connection of the client at {address}: {why}");
         // From here on, its memory is not counted.
-        let rest = (self.output.len() <= READ_BYTES).then(|| self.output.to_vec());
+        let is_short = self.output.len() <= READ_BYTES && self.pushed.is_empty();
+        let rest = is_short.then(|| self.output.to_vec());
         drop(self);
         match rest {
             Some(rest) => timeout(LAST_WORDS, say_why(socket, &rest, &why)).await?,
@@ -208,8 +219,9 @@ impl Connection {
             {
                 return Ok(None);
             }
-            // A client that leaves during WAIT must be noticed.
+            // A client that leaves while it waits must be noticed.
             let reads = self.can_begin()
+                || (self.is_blocked() && !self.closing)
                 || (self.asks_at.is_some() && !self.closing && self.input.len() < READ_BYTES);
             if reads {
                 self.fit_input();
@@ -230,6 +242,7 @@ impl Connection {
                     must_flush = is_buffered && written > 0;
                     self.session.registry.counts.output_bytes.add(written as u64);
                 }
+                () = ready(()), if self.is_cut_off => return Ok(None),
                 Some(answer) = self.received.recv() => {
                     self.now = Instant::now();
                     self.on_answer(answer);
@@ -262,8 +275,10 @@ impl Connection {
     }
 
     fn memory(&self) -> usize {
-        let unfinished =
-            self.input.capacity() + self.parser.memory() + self.session.transaction.memory();
+        let unfinished = self.input.capacity()
+            + self.parser.memory()
+            + self.session.transaction.memory()
+            + self.session.subscribed.bytes;
         unfinished + self.command_bytes + self.reply_bytes + self.output_bytes
     }
 
@@ -272,7 +287,7 @@ impl Connection {
         let (len, wanted) = (self.input.len(), self.parser.wanted());
         let (least, fitting) = match wanted > len {
             true => (wanted, wanted.max(READ_BYTES)),
-            false => (len + READ_BYTES / 4, len + READ_BYTES),
+            false => (len + READ_BYTES / 4, len + len.max(READ_BYTES)),
         };
         if self.input.capacity() < least {
             let mut input = BytesMut::with_capacity(fitting);
@@ -358,6 +373,13 @@ impl Connection {
                     },
                 ));
             }
+            Begun::Interest(interest) => self.hold(slot, *interest),
+            Begun::Reset(subscriber) => {
+                subscriber
+                    .into_iter()
+                    .for_each(|it| self.tell(Interest::Unsubscribe(it)));
+                self.finish_with(slot, &Value::status("RESET"));
+            }
             Begun::Quit => {
                 self.closing = true;
                 self.finish_with(slot, &Value::OK);
@@ -436,6 +458,9 @@ impl Connection {
     fn write_replies(&mut self) {
         if !self.output.is_empty() {
             return;
+        }
+        if !self.pushed.is_empty() {
+            return self.write_pushed();
         }
         let ready = self.slots.iter().take_while(|slot| slot.reply.is_some());
         let (mut count, mut bytes) = (0, 0);

@@ -87,6 +87,9 @@ pub struct Details {
     pub version: Version,
     /// The commands in its open transaction.
     pub queued: Option<usize>,
+    pub is_blocked: bool,
+    /// By scope.
+    pub subscriptions: [usize; 3],
     pub memory: usize,
     pub latest: (&'static str, Instant),
 }
@@ -100,6 +103,10 @@ pub fn lock<T>(shared: &Mutex<T>) -> MutexGuard<'_, T> {
 impl Client {
     pub fn details(&self) -> MutexGuard<'_, Details> {
         lock(&self.details)
+    }
+
+    pub fn is_subscribed(&self) -> bool {
+        self.details().subscriptions != [0; 3]
     }
 }
 
@@ -173,6 +180,8 @@ impl Registry {
             database: 0,
             version: Version::Resp2,
             queued: None,
+            is_blocked: false,
+            subscriptions: [0; 3],
             memory: 0,
             latest: ("NULL", connected),
         });
@@ -257,22 +266,30 @@ impl Registry {
 
     /// A line of CLIENT LIST.
     pub fn describe(&self, client: &Client) -> String {
-        let flags = if lock(&self.monitors).contains_key(&client.id) {
-            "O"
-        } else {
-            "N"
-        };
+        let (monitors, is_subscribed) = (
+            lock(&self.monitors).contains_key(&client.id),
+            client.is_subscribed(),
+        );
         let Details {
             name,
             library: [library, release],
             database,
             version,
             queued,
+            is_blocked,
+            subscriptions: [channels, patterns, shards],
             memory,
             latest: (command, at),
         } = &*client.details();
+        let flags = [
+            (monitors, 'O'),
+            (is_subscribed, 'P'),
+            (queued.is_some(), 'x'),
+            (*is_blocked, 'b'),
+        ];
+        let flags = String::from_iter(flags.iter().filter(|(has, _)| *has).map(|(_, flag)| flag));
         format!(
-            "id={} addr={} laddr={} name={name} age={} idle={} flags={} db={database} sub=0 psub=0 ssub=0 multi={} \
+            "id={} addr={} laddr={} name={name} age={} idle={} flags={} db={database} sub={channels} psub={patterns} ssub={shards} multi={} \
              qbuf=0 qbuf-free=0 argv-mem=0 obl=0 oll=0 omem=0 tot-mem={memory} cmd={command} user=default resp={} \
              lib-name={library} lib-ver={release}\n",
             client.id,
@@ -280,13 +297,13 @@ impl Registry {
             self.address,
             client.connected.elapsed().as_secs(),
             at.elapsed().as_secs(),
-            queued.map_or(flags, |_| "x"),
+            if flags.is_empty() { "N" } else { &flags },
             queued.map_or(-1, |count| count as i64),
             protocol(*version),
         )
     }
 
-    fn all(&self) -> Vec<Arc<Client>> {
+    pub fn all(&self) -> Vec<Arc<Client>> {
         lock(&self.clients).values().cloned().collect()
     }
 
@@ -295,9 +312,7 @@ impl Registry {
         match args {
             [] => {}
             [option, kind] if option.eq_ignore_ascii_case(b"TYPE") => {
-                if !is_normal(kind)? {
-                    clients.clear()
-                }
+                keep_type(&mut clients, kind)?
             }
             [option, ids @ ..] if option.eq_ignore_ascii_case(b"ID") && !ids.is_empty() => {
                 let ids = ids
@@ -342,11 +357,7 @@ impl Registry {
                         }
                         (b"ADDR", _) => clients.retain(|client| is_at(client.address, value)),
                         (b"LADDR", _) => clients.retain(|_| is_at(self.address, value)),
-                        (b"TYPE", kind) => {
-                            if !is_normal(kind)? {
-                                clients.clear()
-                            }
-                        }
+                        (b"TYPE", kind) => keep_type(&mut clients, kind)?,
                         (b"USER", b"default") => {}
                         (b"USER", _) => {
                             return Err(Error::new(format_args!(
@@ -381,16 +392,19 @@ pub fn protocol(version: Version) -> i64 {
     }
 }
 
-/// All clients are of this type.
-fn is_normal(kind: &[u8]) -> Result<bool, Error> {
+fn keep_type(clients: &mut Vec<Arc<Client>>, kind: &[u8]) -> Result<(), Error> {
     match &kind.to_ascii_lowercase()[..] {
-        b"normal" => Ok(true),
-        b"master" | b"replica" | b"slave" | b"pubsub" => Ok(false),
-        _ => Err(Error::new(format_args!(
-            "Unknown client type '{}'",
-            quoted(kind)
-        ))),
+        b"normal" => clients.retain(|client| !client.is_subscribed()),
+        b"pubsub" => clients.retain(|client| client.is_subscribed()),
+        b"master" | b"replica" | b"slave" => clients.clear(),
+        _ => {
+            return Err(Error::new(format_args!(
+                "Unknown client type '{}'",
+                quoted(kind)
+            )));
+        }
     }
+    Ok(())
 }
 
 fn without_secrets<'a>(row: &Command, words: &'a [Bytes]) -> &'a [Bytes] {

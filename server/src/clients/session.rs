@@ -5,14 +5,16 @@ use super::registry::{Client, Registry, protocol};
 use super::request::{Purpose, Request, Wait, Words, undone};
 use super::transaction::Transaction;
 use crate::cluster::note::Order;
-use crate::host::Inquiry;
+use crate::host::{Inquiry, Interest};
 use crate::operators::backup::Backup;
 use crate::operators::info::REDIS_VERSION;
 use crate::security::passwords::Right;
 use bytes::Bytes;
-use flotilla_cache::{Answer, Found, Operation, Query, RedisCommand};
+use flotilla_cache::{Answer, Found, Operation, Query, RedisCommand, Scope};
+use flotilla_client::{Subscribed, Subscribing};
 use flotilla_redis::{
-    Command, Error, Outcome, Run, ServerCommand, Value, Version, database, integer, number, quoted,
+    Command, Error, Flag, Outcome, Run, ServerCommand, Value, Version, blocking, database, integer,
+    number, quoted,
 };
 use flotilla_types::Index;
 use std::sync::Arc;
@@ -31,6 +33,9 @@ pub struct Session {
     pub wrong_passwords: u32,
     /// The backup that it fetches.
     pub backup: Option<Box<Backup>>,
+    /// Its number in the cluster, from its first SUBSCRIBE on.
+    pub subscriber: Option<u64>,
+    pub subscribed: Subscribed,
 }
 
 /// What is left to do for a command.
@@ -39,6 +44,9 @@ pub enum Begun {
     Reply(Value),
     Request(Request),
     Inquiry(Inquiry),
+    Interest(Box<Interest>),
+    /// With the number that it had as a subscriber.
+    Reset(Option<u64>),
     Quit,
 }
 
@@ -66,6 +74,8 @@ impl Session {
             right: registry.passwords.first_right(),
             wrong_passwords: 0,
             backup: None,
+            subscriber: None,
+            subscribed: Subscribed::default(),
             registry,
             client,
             version: Version::Resp2,
@@ -92,12 +102,28 @@ impl Session {
         self.check_right(row, &command.words)
             .inspect_err(|_| self.transaction.refused())?;
         self.registry.begun(&self.client, row, &command);
+        if self.subscribed.bytes > 0
+            && self.version == Version::Resp2
+            && let Some(reply) = reply_to_subscriber(row, &command.words)
+        {
+            return reply.map(Begun::Reply);
+        }
         if self.transaction.queued().is_some() && !acts_at_once(row) {
             let added =
                 check_queued(row, &command.words).and_then(|()| self.transaction.add(row, command));
             return added
                 .map(Begun::Reply)
                 .inspect_err(|_| self.transaction.refused());
+        }
+        if row.flags.contains(&Flag::Blocking)
+            && let Some(blocking) = blocking(&command.words).transpose()?
+        {
+            // The connection fills in the entry, once its earlier commands are answered.
+            return Ok(Begun::Interest(Box::new(Interest::Block {
+                connection: self.client.id,
+                after: Index::ZERO,
+                command: (command, blocking),
+            })));
         }
         Ok(match row.run {
             Run::Alone(function) => function(&command.words[1..])?.into(),
@@ -189,6 +215,9 @@ impl Session {
         match command {
             ServerCommand::Auth => self.auth(args)?,
             ServerCommand::Flotilla => return self.operator_command(args),
+            ServerCommand::Client if is_unblock(args) => {
+                return unblock(&args[1..]).map(Begun::Inquiry);
+            }
             ServerCommand::Client => return self.client_command(args).map(Begun::Reply),
             ServerCommand::Config => return config::config(args, &self.registry),
             ServerCommand::Discard if !is_open => return Err(Error::new("DISCARD without MULTI")),
@@ -205,7 +234,9 @@ impl Session {
             }
             ServerCommand::Multi => self.transaction.begin(),
             ServerCommand::Quit => return Ok(Begun::Quit),
-            ServerCommand::Reset => return Ok(self.reset().into()),
+            ServerCommand::Reset => return Ok(self.reset()),
+            ServerCommand::Subscribe(scope) => return Ok(self.subscribe(true, scope, args)),
+            ServerCommand::Unsubscribe(scope) => return Ok(self.subscribe(false, scope, args)),
             ServerCommand::Select => self.database = database(&args[0])?,
             ServerCommand::Slowlog => return self.registry.slowlog.command(args).map(Begun::Reply),
             ServerCommand::Wait | ServerCommand::WaitAof => return wait(args).map(Begun::Request),
@@ -223,12 +254,25 @@ impl Session {
         Ok(Value::OK.into())
     }
 
-    fn reset(&mut self) -> Value {
+    fn subscribe(&mut self, adds: bool, scope: Scope, names: &[Bytes]) -> Begun {
+        let (subscriber, names) = (
+            self.subscriber.get_or_insert_with(crate::random),
+            names.into(),
+        );
+        Begun::Interest(Interest::Subscribe(*subscriber, Subscribing { adds, scope, names }).into())
+    }
+
+    pub fn set_subscribed(&mut self, subscribed: Subscribed) {
+        (self.subscribed, self.client.details().subscriptions) = (subscribed, subscribed.counts);
+    }
+
+    fn reset(&mut self) -> Begun {
         (self.version, self.database, self.transaction) = Default::default();
         (self.right, self.backup) = (self.registry.passwords.first_right(), None);
         self.client.details().name.clear();
         self.registry.stop_monitor(&self.client);
-        Value::status("RESET")
+        self.set_subscribed(Subscribed::default());
+        Begun::Reset(self.subscriber.take())
     }
 
     fn hello(&mut self, args: &[Bytes]) -> Outcome {
@@ -415,17 +459,55 @@ fn acts_at_once(row: &Command) -> bool {
 
 /// Refuses what the connection can't answer alone and at once.
 fn check_queued(row: &Command, words: &[Bytes]) -> Result<(), Error> {
-    use ServerCommand::{Config, Flotilla, Hello, Info, Monitor, Wait, WaitAof};
+    use ServerCommand::{
+        Client, Config, Flotilla, Hello, Info, Monitor, Subscribe, Unsubscribe, Wait, WaitAof,
+    };
+    let refused = || Err(Error::new("this command can't be part of a transaction"));
     match row.run {
+        Run::Server(Client) if is_unblock(&words[1..]) => refused(),
         Run::Server(Config) if words[1].eq_ignore_ascii_case(b"GET") => Ok(()),
-        Run::Server(Config | Flotilla | Hello | Info | Monitor | Wait | WaitAof) => {
-            Err(Error::new("this command can't be part of a transaction"))
-        }
+        Run::Server(
+            Config | Flotilla | Hello | Info | Monitor | Subscribe(_) | Unsubscribe(_) | Wait
+            | WaitAof,
+        ) => refused(),
         _ => Ok(()),
     }
 }
 
-fn plain(answer: Answer, version: Version) -> Bytes {
+/// RESP2 can't tell replies from messages, so a subscriber has few commands. `None` for those that run as usual.
+fn reply_to_subscriber(row: &Command, words: &[Bytes]) -> Option<Outcome> {
+    use ServerCommand::{Quit, Reset, Subscribe, Unsubscribe};
+    match (row.run, row.name, &words[1..]) {
+        (Run::Server(Quit | Reset | Subscribe(_) | Unsubscribe(_)), ..)
+        | (_, "ping", [_, _, ..]) => None,
+        (_, "ping", text) => {
+            let words = ["pong".into(), text.first().cloned().unwrap_or_default()];
+            Some(Ok(words.into_iter().map(Value::Bulk).collect()))
+        }
+        (_, name, _) => Some(Err(Error::new(format_args!(
+            "Can't execute '{name}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context"
+        )))),
+    }
+}
+
+/// For the arguments of CLIENT.
+fn is_unblock(args: &[Bytes]) -> bool {
+    args[0].eq_ignore_ascii_case(b"UNBLOCK")
+}
+
+fn unblock(args: &[Bytes]) -> Result<Inquiry, Error> {
+    let reply = match args {
+        [_] => None,
+        [_, how] if how.eq_ignore_ascii_case(b"TIMEOUT") => None,
+        [_, how] if how.eq_ignore_ascii_case(b"ERROR") => Some(Value::Error(
+            "UNBLOCKED client unblocked via CLIENT UNBLOCK".into(),
+        )),
+        _ => return Err(Error::subcommand("client", b"UNBLOCK")),
+    };
+    Ok(Inquiry::Unblock(integer(&args[0])?, reply))
+}
+
+pub fn plain(answer: Answer, version: Version) -> Bytes {
     let reply = match answer {
         Answer::Reply(reply) => return reply,
         Answer::Configured => Value::OK,

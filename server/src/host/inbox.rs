@@ -1,11 +1,12 @@
 //! What the tasks and threads of a server send to its loop, and what connections get back.
 
+use super::Interest;
 use crate::cluster::note::{Note, Order};
 use crate::cluster::peer::{Connection, Link, Traffic};
 use crate::operators::backup::Backup;
 use crate::operators::http::Observed;
 use bytes::Bytes;
-use flotilla_client::{Answers, Asked};
+use flotilla_client::{Answers, Asked, Delivery};
 use flotilla_redis::Value;
 use flotilla_replica::{Envelope, ModelResponse, ReadError, Request, Response, WriteId};
 use flotilla_storage::DiskError;
@@ -43,7 +44,10 @@ impl Inbox {
     /// Returns false if the server has stopped.
     pub fn send(&self, event: Event) -> bool {
         let queue = match event {
-            Event::Asked { .. } | Event::Inquiry(..) | Event::Request { .. } => &self.requests,
+            Event::Asked { .. }
+            | Event::Interest(..)
+            | Event::Inquiry(..)
+            | Event::Request { .. } => &self.requests,
             _ => &self.urgent,
         };
         queue.send(event).is_ok()
@@ -85,6 +89,7 @@ pub enum Event {
         after: Index,
         answers: UnboundedSender<Answer>,
     },
+    Interest(Box<Interest>, UnboundedSender<Answer>),
     /// A Redis client asks about this server.
     Inquiry(Inquiry, Asker),
     /// For metrics or a probe.
@@ -134,6 +139,9 @@ pub enum Event {
 pub enum Answer {
     /// With the entry of the writes.
     Cluster(Answers, Index),
+    /// The same for a blocking command. It has no answer if its client has left.
+    Unblocked(Answers, Index),
+    Subscriber(Delivery),
     /// To an [`Inquiry`], for the command with this number.
     Reply(u64, Value),
     Backup(u64, Box<Backup>),
@@ -153,6 +161,8 @@ pub enum Inquiry {
     Backup(Index),
     /// With the arguments of `FLOTILLA RECORD`.
     Record(Vec<Bytes>),
+    /// Ends the blocking command of a connection: with this reply, or as by its timeout.
+    Unblock(i64, Option<Value>),
 }
 
 /// The command of a connection that waits for an answer.

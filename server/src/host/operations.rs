@@ -98,6 +98,9 @@ impl Host {
                     asker.reply(folder.command(&args).unwrap_or_else(Value::from))
                 });
             }
+            Inquiry::Unblock(connection, reply) => {
+                asker.reply(self.waiting.waits.unblock(connection, reply).into());
+            }
             Inquiry::Order(order) => self.on_order(order, asker),
             Inquiry::Backup(entry) => self.operations.backups.push((entry, asker)),
         }
@@ -181,6 +184,7 @@ impl Host {
         alerts::log_changes(&operations.alerts, &raised);
         operations.alerts = raised;
         operations.orders.give_up(now);
+        self.review_waiting();
         let note = Note::Report(self.report().into());
         let links = self
             .peers

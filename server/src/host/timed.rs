@@ -4,6 +4,7 @@ use crate::host::disk::DiskThreads;
 use crate::operators::record::{Recorder, Start};
 use crate::operators::recorder::FlightRecorder;
 use crate::operators::stats::Stats;
+use flotilla_cache::Notice;
 use flotilla_replica::{Effects, Inputs, Replica, StartError};
 use flotilla_storage::Disk;
 use flotilla_types::{CalendarTime, Duration, Instant};
@@ -143,6 +144,10 @@ impl TimedReplica {
                 Duration::micros(processor_time().saturating_sub(self.used.0).as_micros() as u64);
             self.stats.longest_step = self.stats.longest_step.max(used.min(passed));
         }
+    }
+
+    pub fn take_notices(&mut self) -> Vec<Notice> {
+        self.replica.take_notices()
     }
 
     pub fn is_recorded(&self) -> bool {

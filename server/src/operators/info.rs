@@ -115,7 +115,11 @@ fn server(info: &mut Info<'_>) {
 fn clients(info: &mut Info<'_>) {
     info.add("connected_clients", info.clients.connections());
     info.add("maxclients", info.clients.maxclients);
-    info.add("blocked_clients", 0);
+    let all = info.clients.all();
+    let blocked = all.iter().filter(|client| client.details().is_blocked);
+    info.add("blocked_clients", blocked.count());
+    let subscribed = all.iter().filter(|client| client.is_subscribed());
+    info.add("pubsub_clients", subscribed.count());
 }
 
 fn memory(info: &mut Info<'_>) {

@@ -28,7 +28,7 @@ impl Right {
         Some(match row.run {
             Run::Server(Own::Auth | Own::Hello | Own::Quit | Own::Reset) => return None,
             Run::Server(Own::Config) if is("GET") => Right::Read,
-            Run::Server(Own::Client) if !is("LIST") && !is("KILL") => Right::Read,
+            Run::Server(Own::Client) if !is("LIST") && !is("KILL") && !is("UNBLOCK") => Right::Read,
             Run::Server(Own::Flotilla) if is("STATUS") => Right::Read,
             Run::Server(
                 Own::Client | Own::Config | Own::Flotilla | Own::Monitor | Own::Slowlog,
@@ -39,6 +39,8 @@ impl Right {
                 | Own::Info
                 | Own::Multi
                 | Own::Select
+                | Own::Subscribe(_)
+                | Own::Unsubscribe(_)
                 | Own::Unwatch
                 | Own::Wait
                 | Own::WaitAof

@@ -31,3 +31,4 @@ mod scripts;
 mod security;
 mod settings;
 mod tools;
+mod waiting;

@@ -15,6 +15,7 @@ const WAIT_PAUSE: Duration = Duration::from_millis(10);
 
 impl Connection {
     pub(super) fn ask_next(&mut self) {
+        self.advance_held();
         if !self.asked.is_empty() || self.asks_at.is_some() {
             return;
         }
@@ -90,6 +91,8 @@ impl Connection {
                 let slot = self.open(None, 0);
                 self.finish(slot, line);
             }
+            Answer::Unblocked(answers, index) => self.on_unblocked(answers, index),
+            Answer::Subscriber(delivery) => self.on_delivery(delivery),
             Answer::Killed => self.is_killed = true,
             Answer::Cluster(Ok(answers), index) => {
                 if self.asked.front().is_some_and(|one| one.request.writes) {

@@ -1,0 +1,188 @@
+use super::{Client, SHORT_LOG, compare, skip_entries, wait_for_blocked};
+use crate::common::{ask, operate, servers, three};
+use anyhow::{Result, ensure};
+use flotilla_soak::cluster::{Cluster, wait_for};
+
+fn subscriber(cluster: &Cluster, node: usize) -> Result<Client> {
+    let mut client = Client::to(cluster.port(node))?;
+    let reply = client.ask("SUBSCRIBE news")?;
+    ensure!(reply == "[subscribe news 1]", "{reply}");
+    Ok(client)
+}
+
+fn wait_for_count(cluster: &Cluster, node: usize, count: usize) -> Result<()> {
+    let expected = format!("news {count}");
+    wait_for(&expected, || {
+        let reply = ask(cluster, node, "PUBSUB NUMSUB news").ok()?;
+        (reply == expected).then_some(())
+    })
+}
+
+#[test]
+fn messages_and_counts_are_those_of_redis() -> Result<()> {
+    let (cluster, _place) = three(&[])?;
+    compare(
+        &cluster,
+        r#"
+        a 4 UNSUBSCRIBE; PUNSUBSCRIBE x; SUNSUBSCRIBE; PUBLISH news nobody
+        a 5 SET k 1; SUBSCRIBE news sport news; PSUBSCRIBE n*
+        b 3 PSUBSCRIBE n*; SSUBSCRIBE news; SUBSCRIBE ""
+        c 3 PUBLISH news "one\r\ntwo"; SPUBLISH news shard; PUBLISH "" ""
+        a 2
+        b 3
+        c 3 PUBSUB NUMSUB news sport other; PUBSUB NUMPAT; PUBSUB CHANNELS s*
+        c 3 PUBSUB SHARDCHANNELS; PUBSUB SHARDNUMSUB news; PUBSUB NUMSUB
+        c 4 PUBSUB NUMPAT x; PUBSUB OTHER; PUBLISH news; SUBSCRIBE
+        a 5 PING; PING text; PING two texts; GET k; NONSENSE
+        c 5 SELECT 3; MULTI; PUBLISH sport first; PUBLISH sport second; EXEC
+        c 1 EVAL "return {redis.call('publish', 'sport', 'script'), redis.call('pubsub', 'numpat')}" 0
+        c 1 EVAL "redis.call('publish', 'sport', 'before an error') return redis.call('nonsense')" 0
+        c 2 EVAL "return redis.call('subscribe', 'sport')" 0; EVAL_RO "return redis.call('publish', 'sport', 1)" 0
+        c 1 FLUSHALL
+        a 4
+        a 5 UNSUBSCRIBE news other; PUNSUBSCRIBE; UNSUBSCRIBE; GET k
+        b 3 SUNSUBSCRIBE news; RESET; GET k
+        b 2 SUBSCRIBE again; UNSUBSCRIBE
+        c 3 PUBLISH news nobody; PUBSUB CHANNELS; PUBSUB NUMPAT
+        a 2 SUBSCRIBE last; UNSUBSCRIBE
+        a 1 QUIT
+        "#,
+    )
+}
+
+#[test]
+fn what_is_undone_publishes_nothing_and_a_message_passes_a_blocked_command() -> Result<()> {
+    let (cluster, _place) = servers(1, &["cache.found_bytes=65536"])?;
+    let (mut both, mut other) = (Client::to(cluster.port(1))?, Client::to(cluster.port(1))?);
+    both.ask("HELLO 3")?;
+    assert_eq!(
+        both.ask("SUBSCRIBE news; BLPOP jobs 0")?,
+        "[subscribe news 1]"
+    );
+    wait_for_blocked(cluster.port(1), 1)?;
+    let listed = ask(&cluster, 1, "CLIENT LIST TYPE pubsub")?;
+    assert!(listed.contains(" flags=Pb db=0 sub=1 psub=0 ") && listed.lines().count() == 1);
+    for line in ["MULTI", "PUBLISH news transaction", "INCRBY k x"] {
+        other.ask(line)?;
+    }
+    assert!(other.ask("EXEC")?.contains("undone"));
+    let script =
+        r#"EVAL "redis.call('publish', 'news', 'script') return string.rep('x', 70000)" 0"#;
+    assert!(other.ask(script)?.contains("are accepted"));
+    assert_eq!(other.ask("PUBLISH news kept")?, "1");
+    assert_eq!(both.receive()?, "[message news kept]");
+    other.ask("MULTI")?;
+    assert!(
+        other
+            .ask("SUBSCRIBE news")?
+            .contains("can't be part of a transaction")
+    );
+    Ok(())
+}
+
+#[test]
+fn all_subscribers_get_all_messages_in_one_order_while_leaders_change() -> Result<()> {
+    let (mut cluster, _place) = three(&["request_timeout=60s"])?;
+    let subscribers = cluster.nodes().map(|node| subscriber(&cluster, node));
+    let mut subscribers = subscribers.collect::<Result<Vec<_>>>()?;
+    let mut sent = 0;
+    for _ in 0..2 {
+        let leader = cluster.wait_for_leader()?;
+        let mut publisher = Client::to(cluster.port(leader % 3 + 1))?;
+        for number in 0..100 {
+            publisher.send(&format!("PUBLISH news {}", sent + number))?;
+            if number == 50 {
+                cluster.signal(leader, "STOP")?;
+            }
+        }
+        for _ in 0..100 {
+            assert_eq!(publisher.receive()?, "3");
+        }
+        sent += 100;
+        cluster.signal(leader, "CONT")?;
+        wait_for("the former leader to follow", || {
+            cluster.leader().filter(|it| *it != leader)
+        })?;
+    }
+    for subscriber in &mut subscribers {
+        for number in 0..sent {
+            assert_eq!(subscriber.receive()?, format!("[message news {number}]"));
+        }
+        assert_eq!(subscriber.ask("UNSUBSCRIBE")?, "[unsubscribe news 0]");
+    }
+    Ok(())
+}
+
+#[test]
+fn a_server_that_skips_messages_closes_its_subscribers() -> Result<()> {
+    let (mut cluster, _place) = three(&SHORT_LOG)?;
+    let follower = cluster.wait_for_leader()? % 3 + 1;
+    let mut skipped = subscriber(&cluster, follower)?;
+    skip_entries(&mut cluster, follower, "PUBLISH news skipped")?;
+    assert_eq!(skipped.receive()?, "closed");
+    cluster.wait_for_log(follower, "may have skipped messages")?;
+    wait_for_count(&cluster, follower, 0)?;
+    let mut again = subscriber(&cluster, follower)?;
+    assert_eq!(ask(&cluster, follower, "PUBLISH news again")?, "1");
+    assert_eq!(again.receive()?, "[message news again]");
+    Ok(())
+}
+
+#[test]
+fn subscriptions_end_with_their_client_and_with_their_server() -> Result<()> {
+    let (mut cluster, _place) = three(&["cache.session_timeout=3600s"])?;
+    let _stays = subscriber(&cluster, 1)?;
+    drop(subscriber(&cluster, 2)?);
+    wait_for_count(&cluster, 1, 1)?;
+    for end in [Cluster::stop, Cluster::kill] {
+        let mut ended = subscriber(&cluster, 2)?;
+        end(&mut cluster, 2)?;
+        assert_eq!(ended.receive()?, "closed");
+        cluster.start(2).and(wait_for_count(&cluster, 1, 1))?;
+    }
+    let mut removed = subscriber(&cluster, 3)?;
+    cluster.wait_until_whole()?;
+    operate(&cluster, 1, "member remove 3")?;
+    assert_eq!(removed.receive()?, "closed");
+    wait_for_count(&cluster, 1, 1)
+}
+
+#[test]
+fn a_server_that_is_silent_for_a_session_timeout_loses_its_subscribers() -> Result<()> {
+    let (mut cluster, _place) = three(&["cache.session_timeout=2s"])?;
+    let leader = cluster.wait_for_leader()?;
+    let follower = leader % 3 + 1;
+    let (mut paused, mut alone) = (
+        subscriber(&cluster, follower)?,
+        Client::to(cluster.port(follower))?,
+    );
+    cluster.signal(follower, "STOP")?;
+    wait_for_count(&cluster, leader, 0)?;
+    cluster.signal(follower, "CONT")?;
+    assert_eq!(paused.receive()?, "closed");
+
+    cluster.wait_until_whole()?;
+    // The first write finds out that the session has expired.
+    ask(&cluster, follower, "SET k 1")?;
+    let mut cut_off = subscriber(&cluster, follower)?;
+    assert_eq!(alone.ask("BLPOP jobs 0.01; BLPOP jobs 0")?, "nil");
+    cluster.kill(leader).and(cluster.kill(follower % 3 + 1))?;
+    assert_eq!(cut_off.receive()?, "closed");
+    assert!(alone.receive()?.contains("CLUSTERDOWN"));
+    Ok(())
+}
+
+#[test]
+fn a_subscriber_that_does_not_read_is_closed_for_its_memory() -> Result<()> {
+    let (cluster, _place) = servers(1, &["maxmemory-clients=8mb"])?;
+    let _slow = subscriber(&cluster, 1)?;
+    let mut publisher = Client::to(cluster.port(1))?;
+    let script = r#"EVAL "return redis.call('publish', 'news', string.rep('x', 500000))" 0"#;
+    let mut sent = 0;
+    while publisher.ask(script)? == "1" {
+        sent += 1;
+        ensure!(sent < 200, "100 MB wait");
+    }
+    ensure!(sent >= 16, "closed after {sent} messages");
+    cluster.wait_for_log(1, "maxmemory-clients")
+}
