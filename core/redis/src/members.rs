@@ -211,7 +211,9 @@ pub(crate) fn scan(keyspace: &Keyspace<'_>, args: &[Bytes], kind: Kind) -> Outco
 mod tests {
     use crate::Value;
     use crate::testing::{Tester, check};
-    use flotilla_cache::{Config, PolicyKind};
+    use flotilla_cache::{
+        Answer, Cache, Config, Operation, PolicyKind, SnapshotReader, SnapshotWriter,
+    };
     use std::collections::BTreeSet;
 
     fn with_members(count: usize) -> Tester {
@@ -285,6 +287,63 @@ mod tests {
             TTL h => -1
         "#,
         );
+    }
+
+    const ALL_TYPES: &str = r#"
+        HSET h a 1 b 2 => 2
+        RPUSH l a a b => 3
+        ZUNIONSTORE z 1 s => …
+        XADD x 1 a 1 => "1-0"
+        XADD empty MAXLEN 0 7 a 1 => "7-0"
+    "#;
+
+    #[test]
+    fn a_snapshot_has_the_collections_of_its_beginning() {
+        let mut tester = with_members(3_000);
+        tester.check(ALL_TYPES);
+        let (before, mut writer) = (tester.cache.snapshot(), SnapshotWriter::new(&tester.cache));
+        let mut reader = SnapshotReader::new(Config::default());
+        while let Some(piece) = writer.next_piece(1_000) {
+            reader.push(&piece).expect("it is whole");
+            tester.ask("SPOP s 40");
+            tester.ask("DEL z");
+        }
+        assert_eq!(tester.ask("EXISTS s z"), Value::Integer(0));
+        assert_eq!(reader.finish().map(|cache| cache.snapshot()), Ok(before));
+    }
+
+    #[test]
+    fn a_damaged_snapshot_is_refused_or_gives_a_cache_that_works() {
+        let mut tester = with_members(2);
+        tester.check(ALL_TYPES);
+        let (whole, mut refused) = (tester.cache.snapshot(), 0);
+        for (at, flipped) in (0..whole.len()).flat_map(|at| [(at, 1), (at, 0x80)]) {
+            let mut bytes = whole.to_vec();
+            bytes[at] ^= flipped;
+            match Cache::restore(Config::default(), &bytes) {
+                Ok(cache) => assert_eq!(
+                    Cache::restore(Config::default(), &cache.snapshot()),
+                    Ok(cache)
+                ),
+                Err(_) => refused += 1,
+            }
+        }
+        assert!(refused > whole.len(), "{refused}");
+    }
+
+    #[test]
+    fn a_failed_transaction_undoes_changes_to_collections() {
+        let mut tester = with_members(1_000);
+        tester.check(ALL_TYPES);
+        let before = tester.cache.content_digest();
+        let lines = ["SPOP s 500", "DEL z", "LPOP l", "XADD x * a 2", "INCR h"];
+        let answer = tester.apply(Operation::Batch(
+            lines.map(|line| tester.command(line)).into(),
+        ));
+        assert!(matches!(answer, Answer::BatchNotDone { at: 4, .. }));
+        assert_eq!(tester.cache.content_digest(), before);
+        tester.check("HSET h a 3 => 0");
+        assert_ne!(tester.cache.content_digest(), before);
     }
 
     #[test]
