@@ -46,6 +46,9 @@ const OLD: &str = ".old";
 
 /// The next spare file while it is filled with zeros. Only the thread that does so uses this name.
 const ZEROING: &str = ".zeroing";
+/// See [`free_cached`].
+const CACHED_BYTES: u64 = 2 << 20;
+
 static ZEROS: [u8; 64 << 10] = [0; 64 << 10];
 
 /// How often to retry the lock while a [`DirectoryReader`] holds it. A reader needs microseconds,
@@ -97,6 +100,9 @@ struct OpenFile {
     handle: File,
     /// Whether it has bytes that no sync has covered.
     unsynced: bool,
+    /// Bytes that were written since the system was last told to free its copy. `None` for a segment that began as
+    /// zeros: its next writes, and the next such segment, use the same memory again.
+    cached: Option<u64>,
 }
 
 /// A read-only view of a data directory.
@@ -297,7 +303,15 @@ impl Directory {
             // Zeros may follow.
             handle.seek(SeekFrom::Start(known_len.unwrap_or_default()))?;
             let unsynced = create;
-            self.open.insert(file.into(), OpenFile { handle, unsynced });
+            let cached = (!has_zeros).then_some(0);
+            self.open.insert(
+                file.into(),
+                OpenFile {
+                    handle,
+                    unsynced,
+                    cached,
+                },
+            );
             self.state().files.entry(file.into()).or_default();
         }
         Ok(self.open.get_mut(file).expect("opened just now, or before"))
@@ -307,6 +321,7 @@ impl Directory {
         let opened = self.opened(file)?;
         opened.unsynced = true;
         opened.handle.write_all(bytes)?;
+        opened.cached = opened.cached.map(|cached| cached + bytes.len() as u64);
         if let Some(len) = self.state().files.get_mut(file) {
             *len += bytes.len() as u64;
         }
@@ -318,6 +333,10 @@ impl Directory {
         let opened = self.opened(file)?;
         opened.handle.sync_data()?;
         opened.unsynced = false;
+        if opened.cached.is_some_and(|cached| cached >= CACHED_BYTES) {
+            opened.cached = Some(0);
+            free_cached(&mut opened.handle);
+        }
         self.open
             .retain(|name, opened| opened.unsynced || name == file);
         Ok(())
@@ -481,6 +500,21 @@ fn private() -> OpenOptions {
     std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
     options
 }
+
+/// Tells the system to free its copy of what is on the disk. Those bytes are seldom read, and the next ones are
+/// written up to three times as fast into memory that was just in use. The last page stays, for the next write.
+#[cfg(target_os = "linux")]
+fn free_cached(file: &mut File) {
+    if let Ok(Some(len)) = file
+        .stream_position()
+        .map(|len| core::num::NonZero::new(len & !0xffff))
+    {
+        let _ = rustix::fs::fadvise(file, 0, Some(len), rustix::fs::Advice::DontNeed);
+    }
+}
+
+#[cfg(not(target_os = "linux"))]
+fn free_cached(_: &mut File) {}
 
 fn is_segment(file: &str) -> bool {
     segment_sequence(file).is_some()
