@@ -20,7 +20,9 @@ use item::score_order;
 use serde::{Deserialize, Serialize};
 use tree::Tree;
 
-/// What an item needs in a tree besides its bytes. It decides what is evicted, so it changes only with the level.
+/// What a collection needs without items, and an item in a tree besides its bytes. They decide what is evicted, so
+/// they change only with the level.
+const EMPTY_BYTES: u64 = 192;
 const ITEM_BYTES: u64 = 56;
 
 /// A smaller collection is freed at once.
@@ -112,7 +114,7 @@ impl Collection {
     /// What it counts towards the capacity.
     #[must_use]
     pub fn size(&self) -> u64 {
-        self.kind.size(self.len(), self.bytes)
+        EMPTY_BYTES + self.kind.size(self.len(), self.bytes)
     }
 
     /// The highest id that a stream has ever had.

@@ -277,7 +277,7 @@ mod tests {
             RENAME copy k => OK
             SCAN 0 TYPE list => ["0" ["k"]]
             LRANGE k 0 -1 => ["a" "b"]
-            MEMORY USAGE k => 329
+            MEMORY USAGE k => 545
             SET k string KEEPTTL => OK
             TYPE k => string
             HSET h a 1 => 1
@@ -371,7 +371,7 @@ mod tests {
             RPUSH k {part} => 1
             RPUSH k {part} => 2
             EXISTS other => 0
-            RPUSH k {part} => ERR key and value have 1069 bytes…
+            RPUSH k {part} => ERR key and value have 1261 bytes…
         "
         ));
     }

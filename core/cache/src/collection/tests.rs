@@ -34,7 +34,7 @@ fn a_list_agrees_with_a_vector_and_leaves_its_clones_alone() {
         assert!(list.iter().map(|item| item.name()).eq(&naive));
         let backwards = list.iter().rev().map(|item| item.name());
         assert!(backwards.eq(naive.iter().rev()));
-        assert_eq!(list.size(), 60 * naive.len() as u64);
+        assert_eq!(list.size(), 192 + 60 * naive.len() as u64);
     }
 }
 
@@ -70,8 +70,8 @@ fn a_sorted_set_agrees_with_a_sorted_vector() {
 
 #[test]
 fn a_list_that_grows_at_its_ends_has_full_leaves() {
-    let mut list = list(31_000);
-    (0..31_000).for_each(|_| list.insert(0, b"x"));
+    let mut list = list(30_000);
+    (0..30_000).for_each(|_| list.insert(0, b"x"));
     assert_eq!(list.items.shape().1, 2_000);
 }
 

@@ -4,8 +4,8 @@ use super::item::Item;
 use core::ops::Range;
 use ecow::EcoVec;
 
-/// A node is split when it has this many items or children.
-const FULL: usize = 32;
+/// A node is split when it has this many items or children. With its header, a leaf then takes 1 KiB.
+const FULL: usize = 31;
 
 /// Invariants: all leaves are equally deep, and only the root may be empty.
 #[derive(Clone, Debug)]
@@ -119,13 +119,13 @@ impl Tree {
     fn insert_below(&mut self, mut rank: usize, item: Item, cut: usize) -> Option<Tree> {
         let right = match &mut self.node {
             Node::Leaf(items) => {
-                items.insert(rank, item);
+                reserve(items, 1).insert(rank, item);
                 split(items, cut).map(Node::Leaf)
             }
             Node::Branch(children) => {
                 let at = child_at(children, &mut rank);
                 if let Some(right) = children.make_mut()[at].insert_below(rank, item, cut) {
-                    children.insert(at + 1, right);
+                    reserve(children, 1).insert(at + 1, right);
                 }
                 split(children, cut).map(Node::Branch)
             }
@@ -204,6 +204,17 @@ fn child_at(children: &[Tree], rank: &mut usize) -> usize {
     at
 }
 
+/// A vector would grow by itself, but beyond a full node.
+fn reserve<T: Clone>(node: &mut EcoVec<T>, more: usize) -> &mut EcoVec<T> {
+    let needed = node.len() + more;
+    if needed > node.capacity() {
+        let mut larger = EcoVec::with_capacity(FULL.min(2 * needed - 1));
+        larger.extend(core::mem::take(node));
+        *node = larger;
+    }
+    node
+}
+
 fn split<T: Clone>(left: &mut EcoVec<T>, cut: usize) -> Option<EcoVec<T>> {
     (left.len() == FULL).then(|| {
         let mut right = EcoVec::with_capacity(FULL);
@@ -223,8 +234,8 @@ fn merge(children: &mut EcoVec<Tree>, right: usize) {
     let gone = children.remove(right);
     let left = &mut children.make_mut()[right - 1];
     match (&mut left.node, &gone.node) {
-        (Node::Leaf(items), Node::Leaf(more)) => items.extend_from_slice(more),
-        (Node::Branch(all), Node::Branch(more)) => all.extend_from_slice(more),
+        (Node::Leaf(items), Node::Leaf(more)) => reserve(items, more.len()).extend_from_slice(more),
+        (Node::Branch(all), Node::Branch(more)) => reserve(all, more.len()).extend_from_slice(more),
         _ => unreachable!("all leaves are equally deep"),
     }
     (left.len, left.last) = (left.len + gone.len, gone.last);
@@ -275,6 +286,7 @@ impl Tree {
         let fresh = Tree::of(self.node.clone());
         assert_eq!((self.len, self.last), (fresh.len, fresh.last));
         assert!(self.node.width() < FULL);
+        assert!(!matches!(&self.node, Node::Leaf(items) if items.capacity() > FULL));
         let Node::Branch(children) = &self.node else {
             return (1, 1);
         };
