@@ -7,7 +7,7 @@ use crate::host::timed::calendar;
 use crate::operators::stats::Histogram;
 use crate::security::passwords::Passwords;
 use bytes::Bytes;
-use flotilla_cache::{Config, NamedSettings, RedisCommand};
+use flotilla_cache::{Config, NamedSettings, RedisCommand, Refusal};
 use flotilla_redis::{COMMANDS, Command, Error, Outcome, Value, Version, integer, quoted};
 use flotilla_types::Level;
 use std::collections::BTreeMap;
@@ -161,6 +161,15 @@ impl Registry {
             },
             lock(&self.settings).named(),
         )
+    }
+
+    /// For the keys of a wait and the names of subscriptions, which this server handles before the cluster can refuse.
+    pub fn check_count(&self, count: usize) -> Result<(), Refusal> {
+        let (given, limit) = (count as u64, lock(&self.settings).batch_operations);
+        match given > limit {
+            true => Err(Refusal::TooMany { given, limit }),
+            false => Ok(()),
+        }
     }
 
     pub fn connections(&self) -> usize {

@@ -118,6 +118,7 @@ impl Session {
         if row.flags.contains(&Flag::Blocking)
             && let Some(blocking) = blocking(&command.words).transpose()?
         {
+            self.registry.check_count(blocking.keys.len())?;
             // The connection fills in the entry, once its earlier commands are answered.
             return Ok(Begun::Interest(Box::new(Interest::Block {
                 connection: self.client.id,
@@ -235,8 +236,8 @@ impl Session {
             ServerCommand::Multi => self.transaction.begin(),
             ServerCommand::Quit => return Ok(Begun::Quit),
             ServerCommand::Reset => return Ok(self.reset()),
-            ServerCommand::Subscribe(scope) => return Ok(self.subscribe(true, scope, args)),
-            ServerCommand::Unsubscribe(scope) => return Ok(self.subscribe(false, scope, args)),
+            ServerCommand::Subscribe(scope) => return self.subscribe(true, scope, args),
+            ServerCommand::Unsubscribe(scope) => return self.subscribe(false, scope, args),
             ServerCommand::Select => self.database = database(&args[0])?,
             ServerCommand::Slowlog => return self.registry.slowlog.command(args).map(Begun::Reply),
             ServerCommand::Wait | ServerCommand::WaitAof => return wait(args).map(Begun::Request),
@@ -254,12 +255,16 @@ impl Session {
         Ok(Value::OK.into())
     }
 
-    fn subscribe(&mut self, adds: bool, scope: Scope, names: &[Bytes]) -> Begun {
+    fn subscribe(&mut self, adds: bool, scope: Scope, names: &[Bytes]) -> Result<Begun, Error> {
+        self.registry.check_count(names.len())?;
         let (subscriber, names) = (
             self.subscriber.get_or_insert_with(crate::random),
             names.into(),
         );
-        Begun::Interest(Interest::Subscribe(*subscriber, Subscribing { adds, scope, names }).into())
+        let wanted = Subscribing { adds, scope, names };
+        Ok(Begun::Interest(
+            Interest::Subscribe(*subscriber, wanted).into(),
+        ))
     }
 
     pub fn set_subscribed(&mut self, subscribed: Subscribed) {

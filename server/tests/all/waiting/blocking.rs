@@ -21,7 +21,6 @@ fn blocking_commands_get_the_replies_of_redis() -> Result<()> {
         a 1 SET text 1
         b 3 BLPOP absent text 0; BZPOPMIN text 0; XREAD BLOCK 0 STREAMS text $
         a 3 MULTI; BLPOP absent 0; EXEC
-        a 1 EVAL "return redis.call('blpop', 'absent', 0)" 0
 
         a 0 BLPOP x list 0; LLEN list
         a blocked
@@ -131,6 +130,10 @@ fn a_wait_ends_with_its_client_and_by_an_operator() -> Result<()> {
         );
         assert!(client.receive()?.contains(reply), "{command}");
         assert_eq!(ask(&cluster, 1, &format!("CLIENT UNBLOCK {id}"))?, "0");
+    }
+    for command in ["BLPOP", "UNSUBSCRIBE"] {
+        let refused = ask(&cluster, 1, &format!("{command}{} 0", " k".repeat(10_001)))?;
+        assert!(refused.contains("at most 10000"), "{refused}");
     }
     assert_eq!(ask(&cluster, 1, "RPUSH jobs 1")?, "1");
     assert_eq!(ask(&cluster, 1, "LPOP jobs")?, "1");

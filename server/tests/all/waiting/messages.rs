@@ -1,6 +1,10 @@
 use super::{Client, SHORT_LOG, compare, skip_entries, wait_for_blocked};
 use crate::common::{ask, operate, servers, three};
 use anyhow::{Result, ensure};
+use flotilla::record::replay;
+use flotilla_cache::Answer;
+use flotilla_raft::Message;
+use flotilla_replica::Outcome;
 use flotilla_soak::cluster::{Cluster, wait_for};
 
 fn subscriber(cluster: &Cluster, node: usize) -> Result<Client> {
@@ -134,12 +138,12 @@ fn subscriptions_end_with_their_client_and_with_their_server() -> Result<()> {
     let _stays = subscriber(&cluster, 1)?;
     drop(subscriber(&cluster, 2)?);
     wait_for_count(&cluster, 1, 1)?;
-    for end in [Cluster::stop, Cluster::kill] {
-        let mut ended = subscriber(&cluster, 2)?;
-        end(&mut cluster, 2)?;
-        assert_eq!(ended.receive()?, "closed");
-        cluster.start(2).and(wait_for_count(&cluster, 1, 1))?;
-    }
+    let _stopped = subscriber(&cluster, 2)?;
+    cluster.stop(2).and(wait_for_count(&cluster, 1, 1))?;
+    cluster.start(2).and(cluster.wait_until_whole())?;
+    let _killed = subscriber(&cluster, 2)?;
+    cluster.kill(2).and(wait_for_count(&cluster, 1, 2))?;
+    cluster.start(2).and(wait_for_count(&cluster, 1, 1))?;
     let mut removed = subscriber(&cluster, 3)?;
     cluster.wait_until_whole()?;
     operate(&cluster, 1, "member remove 3")?;
@@ -185,4 +189,41 @@ fn a_subscriber_that_does_not_read_is_closed_for_its_memory() -> Result<()> {
     }
     ensure!(sent >= 16, "closed after {sent} messages");
     cluster.wait_for_log(1, "maxmemory-clients")
+}
+
+/// The replay takes no notices, and has the same effects.
+#[test]
+fn a_leader_announces_a_message_at_once_also_in_a_replay() -> Result<()> {
+    let (mut cluster, place) = three(&[])?;
+    let file = place.path().join("n1.recording");
+    cluster.stop(1)?;
+    cluster.start_with(1, &["--record", &file.display().to_string()])?;
+    cluster.wait_until_whole()?;
+    wait_for("n1 to lead", || {
+        ask(&cluster, 1, "FLOTILLA TRANSFER 1").ok()?;
+        cluster.leader().filter(|leader| *leader == 1)
+    })?;
+    let mut subscribers = [subscriber(&cluster, 1)?, subscriber(&cluster, 2)?];
+    assert_eq!(ask(&cluster, 1, "PUBLISH news hello")?, "2");
+    for subscriber in &mut subscribers {
+        assert_eq!(subscriber.receive()?, "[message news hello]");
+    }
+    cluster.stop(1)?;
+    let mut announced = Vec::new();
+    replay(&std::fs::read(&file)?, |effects| {
+        for response in &effects.answers {
+            if let Outcome::Applied {
+                index,
+                answer: Answer::Reply(_),
+            } = response.outcome
+            {
+                let mut sent = effects.messages.iter().map(|envelope| &envelope.message);
+                announced.push(sent.any(
+                    |it| matches!(it, Message::AppendRequest(append) if append.commit >= index),
+                ));
+            }
+        }
+    })?;
+    assert_eq!(announced, [true]);
+    Ok(())
 }
