@@ -140,7 +140,7 @@ enum Command {
         #[command(flatten)]
         from: From,
     },
-    /// Copy the strings of a Redis into a running cluster, and list the keys that it can't take.
+    /// Copy the keys of a Redis into a running cluster, and list what it can't take.
     Import {
         /// An RDB file, or redis://HOST:PORT. The password of that Redis is read from REDISCLI_AUTH.
         source: String,

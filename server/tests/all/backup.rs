@@ -3,6 +3,7 @@
 use crate::common::{
     Connection, ask, operate, output, program, refused, stop_all, three, wait_for_keys, write,
 };
+use crate::contents::{add_collections, assert_same, contents};
 use anyhow::{Result, ensure};
 use std::fs;
 
@@ -20,10 +21,12 @@ fn a_backup_founds_a_new_cluster_that_the_former_servers_cannot_join() -> Result
     ] {
         client.ask(line)?;
     }
+    add_collections(&mut client, 3_000)?;
+    let expected = contents(cluster.port(1))?;
     let file = place.path().join("all.backup");
     let text = operate(&cluster, 2, &format!("backup {}", file.display()))?;
     ensure!(
-        text.contains("has 3 keys")
+        text.contains("has 8 keys")
             && output(program().arg("inspect").arg(&file))?.contains("Sound"),
         "{text}"
     );
@@ -63,7 +66,8 @@ fn a_backup_founds_a_new_cluster_that_the_former_servers_cannot_join() -> Result
     cluster
         .start(3)
         .and(cluster.wait_until_whole())
-        .and(wait_for_keys(&cluster, 3))?;
+        .and(wait_for_keys(&cluster, 8))?;
+    assert_same(&contents(cluster.port(3))?, &expected);
     for (line, reply) in [
         ("PEXPIRETIME lock", "4102444800123"),
         (&format!("EVALSHA {sha1} 0"), "7"),

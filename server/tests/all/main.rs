@@ -9,6 +9,7 @@ mod backup;
 mod bounds;
 mod clients;
 mod common;
+mod contents;
 mod dev;
 mod eviction;
 mod expiry;

@@ -1,14 +1,13 @@
-//! Reads the keys of an RDB file. It decodes strings, and only passes the other types.
+//! Reads the keys of an RDB file. `rdb.h` and `rdb.c` of Redis describe the format.
 //!
-//! The crate `rdb` would decode those too, and ends at the first stream.
+//! The crate `rdb` would end at the first stream.
 
-use super::{Key, MAX_BYTES, other_type, too_long};
-use anyhow::{Context, Result, bail, ensure};
+use super::packed::{Form, Node, Packed};
+use super::{Each, FIELD_EXPIRY, FUNCTIONS, Found, Key, MAX_BYTES, too_long};
+use anyhow::{Context, Error, Result, anyhow, bail, ensure};
 use bytes::Bytes;
 use crc::{CRC_64_REDIS, Crc, Digest};
-use std::fs::File;
-use std::io::{BufReader, Read as _};
-use std::path::Path;
+use std::io::{BufReader, Read};
 
 static CHECKSUM: Crc<u64> = Crc::<u64>::new(&CRC_64_REDIS);
 
@@ -30,8 +29,9 @@ mod code {
     pub const END: u8 = 0xff;
 }
 
-struct Reader {
-    file: BufReader<File>,
+struct Reader<'a> {
+    each: Each<'a>,
+    file: BufReader<&'a mut dyn Read>,
     offset: u64,
     checksum: Digest<'static, u64>,
     is_valkey: bool,
@@ -46,9 +46,17 @@ enum Length {
     Encoding(u8),
 }
 
-pub fn read(path: &Path, each: &mut dyn FnMut(Key) -> Result<()>) -> Result<()> {
+/// How a sorted set has its scores.
+#[derive(Clone, Copy)]
+enum Scores {
+    Text,
+    Binary,
+}
+
+pub fn read(file: &mut dyn Read, each: Each<'_>) -> Result<()> {
     let mut reader = Reader {
-        file: BufReader::new(File::open(path)?),
+        each,
+        file: BufReader::new(file),
         offset: 0,
         checksum: CHECKSUM.digest(),
         is_valkey: false,
@@ -57,18 +65,18 @@ pub fn read(path: &Path, each: &mut dyn FnMut(Key) -> Result<()>) -> Result<()> 
     };
     let version = reader.version()?;
     loop {
-        let begin = reader.offset;
         match reader.byte()? {
             code::END => return reader.end(version),
-            kind => reader
-                .item(kind)
-                .with_context(|| format!("at byte {begin}"))?
-                .map_or(Ok(()), &mut *each)?,
+            kind => reader.item(kind)?,
         }
     }
 }
 
-impl Reader {
+impl Reader<'_> {
+    fn damage(&self, what: &str) -> Error {
+        anyhow!("it is damaged before byte {}: {what}", self.offset)
+    }
+
     fn version(&mut self) -> Result<u32> {
         let head: [u8; 9] = self.array().context("it is no RDB file")?;
         self.is_valkey = head.starts_with(b"VALKEY");
@@ -91,7 +99,7 @@ impl Reader {
             .context("it is no RDB file: it has no version")
     }
 
-    fn item(&mut self, kind: u8) -> Result<Option<Key>> {
+    fn item(&mut self, kind: u8) -> Result<()> {
         match kind {
             code::DATABASE => self.database = self.length()?,
             code::EXPIRY_MS => self.expires = Some(i64::from_le_bytes(self.array()?)),
@@ -99,26 +107,32 @@ impl Reader {
                 self.expires = Some(i64::from(i32::from_le_bytes(self.array()?)) * 1_000)
             }
             code::SLOT => self.pass("lll")?,
-            code::FUNCTION => self.pass("s")?,
-            code::MODULE => self.pass("lllm")?,
+            code::FUNCTION => {
+                self.pass("s")?;
+                (self.each)(Found::Other(FUNCTIONS))?;
+            }
+            code::MODULE => {
+                self.pass("lllm")?;
+                (self.each)(Found::Other(
+                    "the data of a module: Flotilla has no modules",
+                ))?;
+            }
             code::IDLE => self.pass("l")?,
             code::FREQUENCY => self.pass("1")?,
             code::FIELD => self.pass("ss")?,
             code::SIZES => self.pass("ll")?,
             kind => {
-                let (name, value) = match (self.string()?, self.value(kind)?) {
-                    (Ok(name), value) => (name, value),
-                    (Err(why), _) => ("(a long key)".into(), Err(why)),
-                };
-                return Ok(Some(Key {
+                let name = self.string()?;
+                (self.each)(Found::Key(Key {
                     database: self.database,
-                    name,
-                    value,
+                    name: name.clone().unwrap_or("(a long key)".into()),
                     expires: self.expires.take(),
-                }));
+                }))?;
+                name.map_or_else(|bytes| (self.each)(too_long(bytes)), |_| Ok(()))?;
+                self.value(kind)?;
             }
         }
-        Ok(None)
+        Ok(())
     }
 
     fn end(mut self, version: u32) -> Result<()> {
@@ -141,7 +155,9 @@ impl Reader {
         self.file
             .read_exact(bytes)
             .map_err(|error| match error.kind() {
-                std::io::ErrorKind::UnexpectedEof => anyhow::anyhow!("it is cut short or damaged"),
+                std::io::ErrorKind::UnexpectedEof => {
+                    anyhow!("it is cut short or damaged after byte {}", self.offset)
+                }
                 _ => error.into(),
             })?;
         self.checksum.update(bytes);
@@ -181,12 +197,12 @@ impl Reader {
     fn length(&mut self) -> Result<u64> {
         match self.length_or_encoding()? {
             Length::Plain(length) => Ok(length),
-            Length::Encoding(_) => bail!("it is damaged: a length is missing"),
+            Length::Encoding(_) => Err(self.damage("a length is missing")),
         }
     }
 
-    /// The inner error says that it is too long.
-    fn string(&mut self) -> Result<Result<Bytes, String>> {
+    /// The inner error is the length of one that is too long.
+    fn string(&mut self) -> Result<Result<Bytes, u64>> {
         let (stored, whole) = match self.length_or_encoding()? {
             Length::Plain(length) => (length, None),
             Length::Encoding(0xc0) => {
@@ -199,23 +215,23 @@ impl Reader {
                 return Ok(Ok(i32::from_le_bytes(self.array()?).to_string().into()));
             }
             Length::Encoding(0xc3) => (self.length()?, Some(self.length()?)),
-            Length::Encoding(_) => bail!("it is damaged: a string has an unknown encoding"),
+            Length::Encoding(_) => return Err(self.damage("a string has an unknown encoding")),
         };
         let longest = stored.max(whole.unwrap_or(0));
         if longest > MAX_BYTES {
-            return self.skip(stored).map(|()| Err(too_long(longest)));
+            return self.skip(stored).map(|()| Err(longest));
         }
         let mut bytes = vec![0; stored as usize];
         self.fill(&mut bytes)?;
         match whole {
             None => Ok(Ok(bytes.into())),
             Some(whole) => Ok(Ok(lzf(&bytes, whole as usize)
-                .context("it is damaged: a string can't be decompressed")?
+                .ok_or_else(|| self.damage("a string can't be decompressed"))?
                 .into())),
         }
     }
 
-    /// Passes items by a layout: `l` is a length, `s` a string, `d` a number as text, `m` the data of a module, a digit that
+    /// Passes items by a layout: `l` is a length, `s` a string, `m` the data of a module, a digit that
     /// many bytes, and `(…)` a length with that many of the layout in it.
     fn pass(&mut self, mut layout: &str) -> Result<()> {
         while let Some(item) = layout.chars().next() {
@@ -223,16 +239,14 @@ impl Reader {
             match item {
                 'l' => drop(self.length()?),
                 's' => drop(self.string()?),
-                // The three highest lengths stand for NaN and the infinities.
-                'd' => self
-                    .byte()
-                    .and_then(|len| self.skip(if len < 253 { len.into() } else { 0 }))?,
                 'm' => {
                     while let kind @ 1.. = self.length()? {
                         self.pass(
                             ["l", "l", "4", "8", "s"]
                                 .get(kind as usize - 1)
-                                .context("it is damaged: a module's data has an unknown type")?,
+                                .ok_or_else(|| {
+                                    self.damage("a module's data has an unknown type")
+                                })?,
                         )?;
                     }
                 }
@@ -261,31 +275,126 @@ impl Reader {
         Ok(())
     }
 
-    fn value(&mut self, kind: u8) -> Result<Result<Bytes, String>> {
-        let (name, layout) = match kind {
-            0 => return self.string(),
-            1 | 14 => ("list", "(s)"),
-            10 => ("list", "s"),
-            18 => ("list", "(ls)"),
-            2 => ("set", "(s)"),
-            11 | 20 => ("set", "s"),
-            3 => ("zset", "(sd)"),
-            5 => ("zset", "(s8)"),
-            12 | 17 => ("zset", "s"),
-            4 => ("hash", "(ss)"),
-            9 | 13 | 16 => ("hash", "s"),
-            22 if self.is_valkey => ("hash", "(ss8)"),
-            24 if !self.is_valkey => ("hash", "8(lss)"),
-            25 if !self.is_valkey => ("hash", "8s"),
-            7 => ("modules", "lm"),
-            15 => ("stream", "(ss)lll(sll(888l)(s8(88)))"),
-            19 => ("stream", "(ss)llllllll(slll(888l)(s8(88)))"),
-            21 => ("stream", "(ss)llllllll(slll(888l)(s88(88)))"),
-            _ => bail!(
-                "the type {kind} is unknown, so the file is damaged or of a newer release: import from the running Redis"
+    fn value(&mut self, kind: u8) -> Result<()> {
+        match kind {
+            0 => {
+                let found = self.string()?.map_or_else(too_long, Found::String);
+                (self.each)(found)
+            }
+            1 => self.counted(|reader| reader.member("RPUSH", 1)),
+            2 => self.counted(|reader| reader.member("SADD", 1)),
+            3 => self.counted(|reader| reader.scored(Scores::Text)),
+            4 => self.counted(|reader| reader.member("HSET", 2)),
+            5 => self.counted(|reader| reader.scored(Scores::Binary)),
+            7 => self.leave_out("lm", "Flotilla has no modules"),
+            9 => self.leave_out(
+                "s",
+                "it has an encoding of Redis 2.4: import from the running Redis",
             ),
+            10 => self.packed(Form::Ziplist, "RPUSH"),
+            11 => self.packed(Form::Intset, "SADD"),
+            12 => self.packed(Form::Ziplist, "ZADD"),
+            13 => self.packed(Form::Ziplist, "HSET"),
+            14 => self.counted(|reader| reader.packed(Form::Ziplist, "RPUSH")),
+            15 => self.stream("", "sll(888l)(s8(88))"),
+            16 => self.packed(Form::Listpack, "HSET"),
+            17 => self.packed(Form::Listpack, "ZADD"),
+            18 => self.counted(|reader| match reader.length()? {
+                1 => reader.member("RPUSH", 1),
+                2 => reader.packed(Form::Listpack, "RPUSH"),
+                _ => Err(reader.damage("a part of a list has an unknown encoding")),
+            }),
+            19 => self.stream("lllll", "slll(888l)(s8(88))"),
+            20 => self.packed(Form::Listpack, "SADD"),
+            21 => self.stream("lllll", "slll(888l)(s88(88))"),
+            22 if self.is_valkey => self.leave_out("(ss8)", FIELD_EXPIRY),
+            24 if !self.is_valkey => self.leave_out("8(lss)", FIELD_EXPIRY),
+            25 if !self.is_valkey => self.leave_out("8s", FIELD_EXPIRY),
+            _ => bail!(
+                "the type {kind} before byte {} is unknown, so the file is damaged or of a newer release: import from the running Redis",
+                self.offset
+            ),
+        }
+    }
+
+    fn leave_out(&mut self, layout: &str, why: &str) -> Result<()> {
+        self.pass(layout)?;
+        (self.each)(Found::Unusable(why.into()))
+    }
+
+    /// A length, and that many items.
+    fn counted(&mut self, item: impl Fn(&mut Self) -> Result<()>) -> Result<()> {
+        (0..self.length()?).try_for_each(|_| item(self))
+    }
+
+    fn member(&mut self, command: &'static str, strings: usize) -> Result<()> {
+        let strings: Vec<_> = (0..strings).map(|_| self.string()).collect::<Result<_>>()?;
+        let words: Result<_, u64> = strings.into_iter().collect();
+        (self.each)(words.map_or_else(too_long, |words| Found::Member(command, words)))
+    }
+
+    fn scored(&mut self, scores: Scores) -> Result<()> {
+        let member = self.string()?;
+        let score = match scores {
+            Scores::Binary => format!("{:e}", f64::from_le_bytes(self.array()?)).into(),
+            Scores::Text => match self.byte()? {
+                253 => "nan".into(),
+                254 => "inf".into(),
+                255 => "-inf".into(),
+                len => {
+                    let mut text = vec![0; len.into()];
+                    self.fill(&mut text).map(|()| text)?.into()
+                }
+            },
         };
-        self.pass(layout).map(|()| Err(other_type(name)))
+        (self.each)(member.map_or_else(too_long, |member| {
+            Found::Member("ZADD", vec![score, member])
+        }))
+    }
+
+    fn packed(&mut self, form: Form, command: &'static str) -> Result<()> {
+        const WHAT: &str = "the members of a key can't be unpacked";
+        let mut packed = match self.string()? {
+            Ok(bytes) => Packed::new(form, bytes).ok_or_else(|| self.damage(WHAT))?,
+            Err(bytes) => return (self.each)(too_long(bytes)),
+        };
+        while !packed.is_at_end() {
+            let mut next = || packed.element().ok_or_else(|| self.damage(WHAT));
+            let first = next()?;
+            let words = match command {
+                "HSET" => vec![first, next()?],
+                "ZADD" => vec![next()?, first],
+                _ => vec![first],
+            };
+            (self.each)(Found::Member(command, words))?;
+        }
+        Ok(())
+    }
+
+    /// The layouts are those of the numbers after the last id, and of a consumer group.
+    fn stream(&mut self, numbers: &str, group: &str) -> Result<()> {
+        self.counted(Self::stream_node)?;
+        let (_len, milliseconds, sequence) = (self.length()?, self.length()?, self.length()?);
+        (self.each)(Found::LastId(format!("{milliseconds}-{sequence}").into()))?;
+        self.pass(numbers)?;
+        let groups = self.length()?;
+        (0..groups).try_for_each(|_| self.pass(group))?;
+        (self.each)(Found::ConsumerGroups(groups))
+    }
+
+    fn stream_node(&mut self) -> Result<()> {
+        const WHAT: &str = "the entries of a stream can't be unpacked";
+        let mut node = match (self.string()?.unwrap_or_default(), self.string()?) {
+            (id, Ok(bytes)) => Node::new(&id, bytes).ok_or_else(|| self.damage(WHAT))?,
+            (_, Err(bytes)) => return (self.each)(too_long(bytes)),
+        };
+        while !node.is_at_end() {
+            let entry = node.entry().ok_or_else(|| self.damage(WHAT))?;
+            if !entry.is_deleted {
+                (self.each)(Found::Member("XADD", entry.words))?;
+            }
+        }
+        Ok(())
     }
 }
 
@@ -311,4 +420,37 @@ fn lzf(mut input: &[u8], whole: usize) -> Option<Vec<u8>> {
         (from..from + (control >> 5) + more + 2).for_each(|at| output.push(output[at]));
     }
     (output.len() == whole).then_some(output)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::read;
+
+    /// Without a checksum, only the decoding stands between damage and the cluster.
+    #[test]
+    fn a_changed_byte_gives_members_or_an_error_and_a_cut_gives_an_error() {
+        for file in [
+            &include_bytes!("../../../tests/dumps/redis-6.rdb")[..],
+            include_bytes!("../../../tests/dumps/redis-7.2.rdb"),
+        ] {
+            let decode = |mut bytes: &[u8]| read(&mut bytes, &mut |_| Ok(()));
+            let unchecked = [&file[..file.len() - 8], &[0; 8]].concat();
+            decode(&unchecked).expect("it is sound");
+            let mut unpacking = 0;
+            for at in (9..file.len()).step_by(5) {
+                let mut changed = unchecked.clone();
+                changed[at] ^= [0xff, 0x80, 0x40, 0x01][at % 4];
+                if let Err(error) = decode(&changed) {
+                    let error = error.to_string();
+                    assert!(
+                        error.contains("damaged") || error.contains("more follows"),
+                        "{error}"
+                    );
+                    unpacking += usize::from(error.contains("unpacked"));
+                }
+                assert!(at % 20 != 9 || decode(&file[..at]).is_err());
+            }
+            assert!(unpacking > 20, "{unpacking}");
+        }
+    }
 }

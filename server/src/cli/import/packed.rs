@@ -1,0 +1,210 @@
+//! The forms in which Redis packs several members into one string: the ziplist (up to Redis 6), the listpack, the
+//! intset, and the nodes of a stream. `ziplist.c`, `listpack.c`, `intset.c` and `t_stream.c` of Redis describe them.
+//!
+//! `None` means damage. Nothing is allocated by a length that the input states.
+
+use bytes::Bytes;
+
+const END: u8 = 0xff;
+
+/// In the place of a count that does not fit into two bytes.
+const MANY: u64 = 0xffff;
+
+#[derive(Clone, Copy)]
+pub enum Form {
+    Ziplist,
+    Listpack,
+    Intset,
+}
+
+/// The elements that are not read yet. Integers are given in decimal digits.
+pub struct Packed {
+    form: Form,
+    rest: Bytes,
+    /// Of each integer of an intset, in bytes.
+    width: usize,
+    /// How many elements the head still promises.
+    left: Option<u64>,
+}
+
+impl Packed {
+    pub fn new(form: Form, bytes: Bytes) -> Option<Packed> {
+        let whole = bytes.len() as u64;
+        let mut packed = Packed {
+            form,
+            rest: bytes,
+            width: 0,
+            left: None,
+        };
+        let first = packed.unsigned(4)?;
+        if let Form::Intset = form {
+            (packed.width, packed.left) = (first as usize, Some(packed.unsigned(4)?));
+            return matches!(first, 2 | 4 | 8).then_some(packed);
+        }
+        if let Form::Ziplist = form {
+            // Where its last element begins.
+            packed.take(4)?;
+        }
+        packed.left = Some(packed.unsigned(2)?).filter(|count| *count != MANY);
+        let end = packed.rest.split_off(packed.rest.len().checked_sub(1)?);
+        (first == whole && end[..] == [END]).then_some(packed)
+    }
+
+    pub fn is_at_end(&self) -> bool {
+        self.rest.is_empty() && self.left.is_none_or(|left| left == 0)
+    }
+
+    pub fn element(&mut self) -> Option<Bytes> {
+        if let Some(left) = &mut self.left {
+            *left = left.checked_sub(1)?;
+        }
+        match self.form {
+            Form::Ziplist => self.of_ziplist(),
+            Form::Listpack => self.of_listpack(),
+            Form::Intset => self.signed(self.width),
+        }
+    }
+
+    fn of_ziplist(&mut self) -> Option<Bytes> {
+        // The length of the element before.
+        if self.unsigned(1)? == 0xfe {
+            self.take(4)?;
+        }
+        let len = match self.unsigned(1)? {
+            short @ 0..0x40 => short,
+            high @ 0x40..0x80 => (high & 0x3f) << 8 | self.unsigned(1)?,
+            0x80 => self.unsigned(4)?.swap_bytes() >> 32,
+            0xfe => return self.signed(1),
+            0xc0 => return self.signed(2),
+            0xf0 => return self.signed(3),
+            0xd0 => return self.signed(4),
+            0xe0 => return self.signed(8),
+            small @ 0xf1..=0xfd => return Some(digits(small as i64 - 0xf1)),
+            _ => return None,
+        };
+        self.take(len)
+    }
+
+    fn of_listpack(&mut self) -> Option<Bytes> {
+        let before = self.rest.len();
+        let element = match self.unsigned(1)? {
+            small @ 0..0x80 => digits(small as i64),
+            short @ 0x80..0xc0 => self.take(short & 0x3f)?,
+            high @ 0xc0..0xe0 => digits(with_sign(high << 8 | self.unsigned(1)?, 13)),
+            high @ 0xe0..0xf0 => {
+                let low = self.unsigned(1)?;
+                self.take((high & 0x0f) << 8 | low)?
+            }
+            0xf0 => self.unsigned(4).and_then(|len| self.take(len))?,
+            0xf1 => self.signed(2)?,
+            0xf2 => self.signed(3)?,
+            0xf3 => self.signed(4)?,
+            0xf4 => self.signed(8)?,
+            _ => return None,
+        };
+        // Its length again, for those who read backwards.
+        self.take(match before - self.rest.len() {
+            0..128 => 1,
+            128..16_383 => 2,
+            16_383..2_097_151 => 3,
+            _ => 4,
+        })?;
+        Some(element)
+    }
+
+    fn take(&mut self, len: u64) -> Option<Bytes> {
+        (len <= self.rest.len() as u64).then(|| self.rest.split_to(len as usize))
+    }
+
+    /// Little-endian.
+    fn unsigned(&mut self, len: usize) -> Option<u64> {
+        let mut bytes = [0; 8];
+        bytes[..len].copy_from_slice(&self.take(len as u64)?);
+        Some(u64::from_le_bytes(bytes))
+    }
+
+    fn signed(&mut self, len: usize) -> Option<Bytes> {
+        Some(digits(with_sign(self.unsigned(len)?, 8 * len)))
+    }
+
+    fn integer(&mut self) -> Option<i64> {
+        std::str::from_utf8(&self.element()?).ok()?.parse().ok()
+    }
+
+    /// A count, and that many times `each` elements.
+    fn counted(&mut self, each: i64) -> Option<Vec<Bytes>> {
+        let count = self
+            .integer()
+            .filter(|count| (1..=MAX_FIELDS).contains(count))?;
+        (0..count * each).map(|_| self.element()).collect()
+    }
+}
+
+/// The lowest `bits` as a number in two's complement.
+fn with_sign(number: u64, bits: usize) -> i64 {
+    (number << (64 - bits)) as i64 >> (64 - bits)
+}
+
+fn digits(number: i64) -> Bytes {
+    number.to_string().into()
+}
+
+/// Of one entry of a stream. It bounds the memory for a damaged one.
+const MAX_FIELDS: i64 = 1 << 19;
+
+/// The flags of an entry.
+const DELETED: i64 = 1;
+const SAME_FIELDS: i64 = 2;
+
+/// Some entries of a stream, in a listpack. They share the high part of their ids, and often their fields.
+pub struct Node {
+    packed: Packed,
+    id: [u64; 2],
+    fields: Vec<Bytes>,
+}
+
+pub struct Entry {
+    pub is_deleted: bool,
+    /// The id, and each field with its value.
+    pub words: Vec<Bytes>,
+}
+
+impl Node {
+    pub fn new(id: &[u8], bytes: Bytes) -> Option<Node> {
+        let ([milliseconds, sequence], []) = id.as_chunks() else {
+            return None;
+        };
+        let mut packed = Packed::new(Form::Listpack, bytes)?;
+        let (_valid, _deleted) = (packed.integer()?, packed.integer()?);
+        let fields = packed.counted(1)?;
+        (packed.integer()? == 0).then_some(Node {
+            packed,
+            id: [*milliseconds, *sequence].map(u64::from_be_bytes),
+            fields,
+        })
+    }
+
+    pub fn is_at_end(&self) -> bool {
+        self.packed.is_at_end()
+    }
+
+    pub fn entry(&mut self) -> Option<Entry> {
+        let flags = self.packed.integer()?;
+        let milliseconds = self.id[0].wrapping_add_signed(self.packed.integer()?);
+        let sequence = self.id[1].wrapping_add_signed(self.packed.integer()?);
+        let mut words = vec![format!("{milliseconds}-{sequence}").into()];
+        if flags & SAME_FIELDS == 0 {
+            words.extend(self.packed.counted(2)?);
+        } else {
+            for field in &self.fields {
+                words.extend([field.clone(), self.packed.element()?]);
+            }
+        }
+        // The number of its elements, for those who read backwards.
+        self.packed.integer()?;
+        Some(Entry {
+            is_deleted: flags & DELETED != 0,
+            words,
+        })
+    }
+}
