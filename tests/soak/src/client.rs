@@ -34,11 +34,19 @@ impl Client {
     }
 
     pub fn send(&mut self, words: &[&str]) -> io::Result<()> {
-        let mut command = format!("*{}\r\n", words.len());
-        for word in words {
-            command += &format!("${}\r\n{word}\r\n", word.len());
+        self.send_all(&[words])
+    }
+
+    /// In one write.
+    pub fn send_all<W: AsRef<str>>(&mut self, commands: &[impl AsRef<[W]>]) -> io::Result<()> {
+        let mut output = Vec::new();
+        for words in commands.iter().map(AsRef::as_ref) {
+            write!(output, "*{}\r\n", words.len())?;
+            for word in words.iter().map(AsRef::as_ref) {
+                write!(output, "${}\r\n{word}\r\n", word.len())?;
+            }
         }
-        self.0.get_mut().write_all(command.as_bytes())
+        self.0.get_mut().write_all(&output)
     }
 
     pub fn receive(&mut self) -> io::Result<Reply> {

@@ -210,12 +210,7 @@ impl Cluster {
 
     /// Sends a signal by its name.
     pub fn signal(&mut self, node: usize, signal: &str) -> Result<()> {
-        let process = self.process(node)?.id();
-        let status = Command::new("sh")
-            .args(["-c", &format!("kill -{signal} {process}")])
-            .status()?;
-        ensure!(status.success(), "kill -{signal} failed");
-        Ok(())
+        send_signal(self.process(node)?, signal)
     }
 
     /// Shuts a server down in order.
@@ -271,6 +266,14 @@ impl Drop for Cluster {
             let _ = child.wait();
         }
     }
+}
+
+pub(crate) fn send_signal(process: &Child, signal: &str) -> Result<()> {
+    let status = Command::new("sh")
+        .args(["-c", &format!("kill -{signal} {}", process.id())])
+        .status()?;
+    ensure!(status.success(), "kill -{signal} failed");
+    Ok(())
 }
 
 /// Repeats `attempt` until it succeeds.

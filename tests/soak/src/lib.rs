@@ -2,13 +2,15 @@
 //!
 //! `cluster.rs` starts, kills and pauses servers; `load.rs` has the clients; `judge.rs` hands what
 //! they saw to the linearizability checker of the core; `faults.rs` has the faults. `bulk.rs` fills the
-//! cache, and `usage.rs` measures memory, disk and open files.
+//! cache, and `usage.rs` measures memory, disk and open files. `jobs.rs` runs a job queue, also on the Redis of `sentinel.rs`.
 
 pub mod bulk;
 pub mod client;
 pub mod cluster;
 pub mod faults;
+pub mod jobs;
 pub mod judge;
 pub mod load;
 pub mod lock;
+pub mod sentinel;
 pub mod usage;

@@ -6,7 +6,9 @@ use flotilla_soak::bulk::Bulk;
 use flotilla_soak::client::Reply;
 use flotilla_soak::cluster::{Cluster, built_server};
 use flotilla_soak::faults::{Fault, MAX_SILENCE, round};
+use flotilla_soak::jobs::{self, Failure, Plan};
 use flotilla_soak::lock::Lockers;
+use flotilla_soak::sentinel::Sentinel;
 use flotilla_soak::usage::Usage;
 use flotilla_types::{Duration as Micros, Rng};
 use std::time::{Duration, Instant};
@@ -29,6 +31,15 @@ struct Cli {
     /// Only load, and fail at an election
     #[arg(long)]
     no_faults: bool,
+    /// Only the job queue, which otherwise comes first: 10,000 jobs, while 10 leaders are killed
+    #[arg(long, conflicts_with = "no_faults")]
+    jobs: bool,
+    /// Pause its leaders instead
+    #[arg(long, requires = "jobs")]
+    pause: bool,
+    /// Run it on three Redis servers with three Sentinels. --set then names settings of Redis
+    #[arg(long, requires = "jobs", conflicts_with = "servers")]
+    sentinel: bool,
 }
 
 /// In bytes.
@@ -39,6 +50,12 @@ const PERIOD: Duration = Duration::from_secs(300);
 
 fn main() -> Result<()> {
     let cli = Cli::parse();
+    if !cli.no_faults {
+        run_jobs(&cli)?;
+    }
+    if cli.jobs {
+        return Ok(());
+    }
     let maxmemory = format!("maxmemory={MAXMEMORY}");
     let mut set = vec![&*maxmemory, "cache.policy=volatile-ttl"];
     set.extend(cli.set.iter().map(String::as_str));
@@ -96,6 +113,33 @@ fn main() -> Result<()> {
         late.is_empty(),
         "after the kills in rounds {late:?}, no client got an answer for more than {MAX_SILENCE}"
     );
+    Ok(())
+}
+
+fn run_jobs(cli: &Cli) -> Result<()> {
+    let plan = Plan {
+        jobs: 10_000,
+        failures: 10,
+        failure: if cli.pause {
+            Failure::Pause
+        } else {
+            Failure::Kill
+        },
+    };
+    let (dir, mut set) = (
+        tempfile::tempdir()?,
+        Vec::from_iter(cli.set.iter().map(String::as_str)),
+    );
+    let outcome = if cli.sentinel {
+        jobs::run(&mut Sentinel::start(dir.path(), &set)?, plan)?
+    } else {
+        set.insert(0, "cache.policy=noeviction");
+        let mut cluster = Cluster::new(&built_server()?, dir.path(), cli.servers, &set)?;
+        cluster.start_all()?;
+        jobs::run(&mut cluster, plan)?
+    };
+    println!("{outcome}\n");
+    ensure!(outcome.lost == 0, "acknowledged jobs were lost");
     Ok(())
 }
 
