@@ -2,6 +2,7 @@
 
 use anyhow::{Context, Result, ensure};
 use flotilla_soak::cluster::Cluster;
+use flotilla_soak::jobs::{self, Failure, Plan};
 use redis::{Commands, ExistenceCheck, SetExpiry, SetOptions};
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -63,18 +64,64 @@ fn ioredis() -> Result<()> {
     Ok(())
 }
 
+/// Runs a program of Python or Node.js with the ports of a new cluster.
+fn with_all_servers(file: &str) -> Result<()> {
+    let ((cluster, _place), python) = (cluster()?, tools().join("python/bin/python"));
+    let mut command = Command::new(if file.ends_with(".py") {
+        python
+    } else {
+        "node".into()
+    });
+    command.env("NODE_MODULES", tools().join("node/node_modules"));
+    // Celery's worker imports its file, and Python would leave a compiled copy beside it.
+    command
+        .env("PYTHONDONTWRITEBYTECODE", "1")
+        .arg(script(file));
+    run(command.args(cluster.ports().iter().map(u16::to_string))).map(drop)
+}
+
 #[test]
 fn libraries_for_locks_caches_and_rate_limits() -> Result<()> {
-    for (program, file) in [
-        (tools().join("python/bin/python"), "libraries.py"),
-        ("node".into(), "libraries.mjs"),
-    ] {
-        let ((cluster, _place), mut command) = (cluster()?, Command::new(program));
-        command.env("NODE_MODULES", tools().join("node/node_modules"));
-        run(command
-            .arg(script(file))
-            .args(cluster.ports().iter().map(u16::to_string)))?;
-    }
+    with_all_servers("libraries.py")?;
+    with_all_servers("libraries.mjs")
+}
+
+#[test]
+fn node_redis() -> Result<()> {
+    with_all_servers("node_redis.mjs")
+}
+
+#[test]
+fn socket_io() -> Result<()> {
+    with_all_servers("socket_io.mjs")
+}
+
+#[test]
+fn celery() -> Result<()> {
+    with_all_servers("celery_tasks.py")
+}
+
+#[test]
+fn rq() -> Result<()> {
+    with_all_servers("rq_jobs.py")
+}
+
+#[test]
+fn bullmq() -> Result<()> {
+    with_all_servers("bullmq.mjs")
+}
+
+/// A short form of `cargo xtask soak --jobs`.
+#[test]
+fn every_acknowledged_job_is_done_while_leaders_are_killed() -> Result<()> {
+    let plan = Plan {
+        jobs: 600,
+        failures: 2,
+        failure: Failure::Kill,
+    };
+    let (mut cluster, _place) = cluster()?;
+    let outcome = jobs::run(&mut cluster, plan)?;
+    assert_eq!((outcome.acknowledged, outcome.lost), (600, 0), "{outcome}");
     Ok(())
 }
 
@@ -120,7 +167,7 @@ fn redis_cli() -> Result<()> {
     assert_eq!(ask(2, "get color")?, "blue\n");
     assert_eq!(ask(3, "-3 get color")?, "blue\n");
     assert_eq!(ask(3, "-3 get missing")?, "\n");
-    ensure!(ask(1, "hset a b c")?.starts_with("ERR unknown command 'hset'"));
+    ensure!(ask(1, "pfadd a b")?.starts_with("ERR unknown command 'pfadd'"));
     ensure!(ask(1, "info")?.contains("raft_leader:n"));
     let help = ask(1, "help set")?;
     ensure!(

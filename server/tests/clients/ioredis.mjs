@@ -20,6 +20,6 @@ await client.mset({ 'io:a': '1', 'io:b': '2' });
 assert.deepEqual(await client.mget('io:a', 'io:missing', 'io:b'), ['1', null, '2']);
 const replies = await client.pipeline().set('io:a', '5').get('io:a').exec();
 assert.deepEqual(replies, [[null, 'OK'], [null, '5']]);
-await assert.rejects(client.lpush('io:list', 1), /unknown command/);
+await assert.rejects(client.lpush('io:color', 1), /WRONGTYPE/);
 await client.quit();
 console.log('ioredis', require('ioredis/package.json').version);

@@ -69,13 +69,14 @@ def flask_cache():
     assert browser.get("/").text == "2"
 
 
-def fixed_window():
+def rate_limit(strategy):
     storages = [limits.storage.storage_from_string(url) for url in urls]
-    limiters = [limits.strategies.FixedWindowRateLimiter(storage) for storage in storages]
+    limiters = [strategy(storage) for storage in storages]
     limit = limits.parse("25/hour")
     assert sum(together(lambda server: limiters[server].hit(limit, "user"), 60)) == 25
     assert limiters[0].get_window_stats(limit, "user").remaining == 0
     assert storages[0].reset() == 1 and limiters[1].hit(limit, "user")
+    limiters[2].clear(limit, "user")
 
 
 backends = {"django": "django.core.cache.backends.redis.RedisCache", "django-redis": "django_redis.cache.RedisCache"}
@@ -91,4 +92,5 @@ redis_py_lock()
 for backend_name in backends:
     django_cache(backend_name)
 flask_cache()
-fixed_window()
+rate_limit(limits.strategies.FixedWindowRateLimiter)
+rate_limit(limits.strategies.MovingWindowRateLimiter)

@@ -56,10 +56,10 @@ try:
 except redis.ResponseError as error:
     assert "not an integer" in str(error), error
 try:
-    client.lpush("py:list", 1)
-    raise SystemExit("there are no lists")
+    client.lpush("py:color", 1)
+    raise SystemExit("a string became a list")
 except redis.ResponseError as error:
-    assert "unknown command" in str(error), error
+    assert "WRONGTYPE" in str(error), error
 
 while client.exists("py:short"):
     pass
