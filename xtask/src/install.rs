@@ -100,10 +100,14 @@ pub(crate) fn firefox(sh: &Shell) -> Result<PathBuf> {
     )
 }
 
+pub(crate) fn redis(sh: &Shell) -> Result<()> {
+    let names = ["redis-cli", "redis-benchmark", "redis-server"];
+    programs(sh, &names, &["redis-tools", "redis-server"])
+}
+
 /// The Redis clients that the tests of the server use, and the Redis that they compare it with.
 pub(crate) fn redis_clients(sh: &Shell) -> Result<()> {
-    let names = ["redis-cli", "redis-benchmark", "redis-server"];
-    programs(sh, &names, &["redis-tools", "redis-server"])?;
+    redis(sh)?;
     let (wanted, folder) = ("server/tests/clients", "target/tools");
     let python = format!("{folder}/python");
     let pip = format!("{python}/bin/pip");

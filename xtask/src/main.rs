@@ -6,6 +6,7 @@ mod site;
 mod test;
 mod upgrade;
 
+use std::env;
 use std::path::Path;
 use std::process::{Command, ExitCode, exit};
 
@@ -52,6 +53,8 @@ Usage: cargo xtask COMMAND
     --work          Only their processor time, memory, messages and longest steps
     --against PROGRAM
                     Only the loads, in turn with another build of the server, or with `redis`
+  bench types     Measure large hashes, lists, sets, sorted sets and streams, beside Redis
+    --members N     Only with N members (without it: 100,000 and a million)
   bench trace FILE
                   Replay a trace through real servers, beside Redis
   bench page      Measure the page in a browser
@@ -86,12 +89,20 @@ fn run() -> Result<()> {
             return delegate("flotilla-sweep", Some(command), args);
         }
         "soak" => {
-            build_server()?;
+            match env::args().any(|arg| arg == "--sentinel") {
+                true => install::redis(&Shell::new()?)?,
+                false => build_server()?,
+            }
             return delegate("flotilla-soak", None, args);
         }
         "bench" => match args.subcommand()? {
             Some(what) if what == "server" || what == "trace" => {
                 install::redis_and_etcd(&Shell::new()?)?;
+                build_server()?;
+                return delegate("flotilla-bench", Some(what), args);
+            }
+            Some(what) if what == "types" => {
+                install::redis(&Shell::new()?)?;
                 build_server()?;
                 return delegate("flotilla-bench", Some(what), args);
             }
@@ -106,7 +117,7 @@ fn run() -> Result<()> {
                     Ok(bench
                         .env(
                             "FLOTILLA_PROGRAM",
-                            std::env::current_exe()?.with_file_name("../release/flotilla"),
+                            env::current_exe()?.with_file_name("../release/flotilla"),
                         )
                         .env("BENCH_MINUTES", minutes.to_string())
                         .arg("--")

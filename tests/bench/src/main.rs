@@ -59,11 +59,11 @@ fn main() -> ExitCode {
         "reads" => reads::compare(if quick { 2_000 } else { 50_000 }, rounds),
         "simulation" => world::compare(if quick { 10 } else { 60 }, rounds),
         "hit-ratio" => return hit_ratio::run(),
-        name @ ("server" | "trace") => {
-            let run = if name == "server" {
-                server::run
-            } else {
-                server::trace::run
+        name @ ("server" | "trace" | "types") => {
+            let run = match name {
+                "server" => server::run,
+                "trace" => server::trace::run,
+                _ => server::types::run,
             };
             if let Err(error) = run() {
                 eprintln!("error: {error:#}");

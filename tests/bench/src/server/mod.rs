@@ -8,6 +8,7 @@ mod etcd;
 mod process;
 mod redis;
 pub mod trace;
+pub mod types;
 mod work;
 
 use anyhow::{Context, Result};
@@ -287,17 +288,18 @@ fn line(subject: &Subject, load: Load) -> Result<String> {
 
 /// The machine and the versions.
 fn conditions() -> Result<String> {
-    let first_line = |program: &str, argument: &str| -> Result<String> {
-        let output = Command::new(program).arg(argument).output();
-        let output = output.with_context(|| format!("{program} is missing"))?;
-        let text = String::from_utf8_lossy(&output.stdout).into_owned();
-        Ok(text.lines().next().unwrap_or_default().to_owned())
-    };
     Ok(format!(
         "{}, {} cores. {}. {}. At most {KEYS} keys, {SECONDS} s for each line.",
         process::processor_name()?,
         std::thread::available_parallelism()?,
-        first_line("etcd", "--version")?,
-        first_line("redis-server", "--version")?,
+        version("etcd")?,
+        version("redis-server")?,
     ))
+}
+
+fn version(program: &str) -> Result<String> {
+    let output = Command::new(program).arg("--version").output();
+    let output = output.with_context(|| format!("{program} is missing"))?;
+    let text = String::from_utf8_lossy(&output.stdout).into_owned();
+    Ok(text.lines().next().unwrap_or_default().to_owned())
 }

@@ -1,0 +1,379 @@
+//! One large value of each type on three Flotilla servers, and on one of Redis: the time of commands, the memory, and
+//! whether a server is busy with it for so long that another one is elected.
+
+use super::process::{self, Usage};
+use super::{redis, version};
+use anyhow::{Context, Result, bail, ensure};
+use flotilla_core::types::Rng;
+use flotilla_soak::client::{Client, Reply};
+use flotilla_soak::cluster::{Cluster, PATIENCE, built_server, wait_for};
+use std::fs;
+use std::path::Path;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::thread::{self, sleep};
+use std::time::{Duration, Instant};
+
+const SIZES: [u64; 2] = [100_000, 1_000_000];
+const KEY: &str = "large";
+
+const CONNECTIONS: usize = 50;
+const PIPELINE: usize = 16;
+/// For each row, and each of the two.
+const MEASURED: Duration = Duration::from_millis(800);
+/// How many members are sent before a reply is read, and how many of them one command adds.
+const FILL: u64 = 10_000;
+const FILL_COMMAND: u64 = 500;
+/// How long the servers are watched while they free a value.
+const FREEING: Duration = Duration::from_millis(500);
+
+/// In commands, `KEY` is the key, `N` a random rank, `N+9` nine more, `ID` the id of that entry, `MEMBER` that member, and
+/// `NEW` a member that is not there. None changes the number of members for long.
+struct Type {
+    name: &'static str,
+    /// The command, and its words for each member.
+    add: (&'static str, &'static str),
+    rows: &'static [(&'static str, &'static [&'static str])],
+}
+
+const TYPES: [Type; 5] = [
+    Type {
+        name: "hash",
+        add: ("HSET", "MEMBER NEW"),
+        rows: &[
+            ("HGET", &["HGET KEY MEMBER"]),
+            ("HDEL, HSET", &["HDEL KEY MEMBER", "HSET KEY MEMBER NEW"]),
+        ],
+    },
+    Type {
+        name: "list",
+        add: ("RPUSH", "MEMBER"),
+        rows: &[
+            ("LINDEX anywhere", &["LINDEX KEY N"]),
+            ("LSET anywhere", &["LSET KEY N NEW"]),
+            ("RPUSH, LPOP", &["RPUSH KEY NEW", "LPOP KEY"]),
+        ],
+    },
+    Type {
+        name: "set",
+        add: ("SADD", "MEMBER"),
+        rows: &[
+            ("SISMEMBER", &["SISMEMBER KEY MEMBER"]),
+            ("SREM, SADD", &["SREM KEY MEMBER", "SADD KEY MEMBER"]),
+        ],
+    },
+    Type {
+        name: "sorted set",
+        add: ("ZADD", "N MEMBER"),
+        rows: &[
+            ("ZRANK", &["ZRANK KEY MEMBER"]),
+            ("ZRANGE of 10 anywhere", &["ZRANGE KEY N N+9"]),
+            ("ZINCRBY", &["ZINCRBY KEY N MEMBER"]),
+            ("ZADD, ZPOPMIN", &["ZADD KEY N NEW", "ZPOPMIN KEY"]),
+        ],
+    },
+    Type {
+        name: "stream",
+        add: ("XADD", "ID field MEMBER"),
+        rows: &[
+            ("XRANGE of 10 anywhere", &["XRANGE KEY ID + COUNT 10"]),
+            ("XADD with MAXLEN", &["XADD KEY MAXLEN SIZE * field NEW"]),
+        ],
+    },
+];
+
+/// Makes the words of commands.
+struct Words {
+    size: u64,
+    rng: Rng,
+}
+
+impl Words {
+    /// Members have 16 bytes.
+    fn of(&mut self, pattern: &str, rank: u64) -> Vec<String> {
+        let word = |word| match word {
+            "KEY" => KEY.into(),
+            "SIZE" => self.size.to_string(),
+            "N" => rank.to_string(),
+            "N+9" => (rank + 9).to_string(),
+            "ID" => format!("{}-0", rank + 1),
+            "MEMBER" => format!("member:{rank:09}"),
+            "NEW" => format!("new:{:012x}", self.rng.below(1 << 48)),
+            other => String::from(other),
+        };
+        pattern.split(' ').map(word).collect()
+    }
+
+    fn pipeline(&mut self, patterns: &[&str]) -> Vec<Vec<String>> {
+        let mut commands = Vec::new();
+        while commands.len() < PIPELINE {
+            let rank = self.rng.below(self.size);
+            commands.extend(patterns.iter().map(|pattern| self.of(pattern, rank)));
+        }
+        commands
+    }
+}
+
+/// The rows of the three tables.
+#[derive(Default)]
+struct Tables {
+    commands: String,
+    memory: String,
+    waits: String,
+}
+
+pub fn run() -> Result<()> {
+    let sizes = match &Vec::from_iter(std::env::args().skip(2))[..] {
+        [] => SIZES.to_vec(),
+        [flag, given] if flag == "--members" => {
+            let size = given.parse().ok().filter(|size| *size > 0);
+            vec![size.context("--members takes a number above 0")?]
+        }
+        other => bail!("`bench types` takes only --members N, not {other:?}"),
+    };
+    let mut tables = Tables::default();
+    for kind in &TYPES {
+        for size in &sizes {
+            eprintln!("a {} with {size} members", kind.name);
+            // Temporary folders may be in memory.
+            let target = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../target");
+            measure(
+                kind,
+                *size,
+                tempfile::tempdir_in(target)?.path(),
+                &mut tables,
+            )?;
+        }
+    }
+    println!(
+        "{}, {} cores. {}, with `appendfsync always`. Members have 16 bytes, as have the values of a hash.\n\n\
+         Commands per second from {CONNECTIONS} connections to the leader, each with {PIPELINE} at a time, for {MEASURED:?}:\n\n\
+         | type | members | commands | Flotilla, 3 servers | Redis, 1 server | ratio |\n|---|--:|---|--:|--:|--:|\n{}\n\
+         Bytes for each member in one server, right after filling:\n\n\
+         | type | members | resident, Flotilla | Redis | ratio | `used_memory`, Flotilla | Redis |\n|---|--:|--:|--:|--:|--:|--:|\n{}\n\
+         The longest wait of another client's GET in ms, and when there were elections. Writes of 1 MiB bring the snapshot about:\n\n\
+         | type | members | filling | snapshot | DEL | DEL in Redis | expiry | elections |\n|---|--:|--:|--:|--:|--:|--:|---|\n{}",
+        process::processor_name()?,
+        thread::available_parallelism()?,
+        version("redis-server")?,
+        tables.commands,
+        tables.memory,
+        tables.waits
+    );
+    Ok(())
+}
+
+fn measure(kind: &Type, size: u64, place: &Path, tables: &mut Tables) -> Result<()> {
+    let mut cluster = Cluster::new(&built_server()?, place, 3, &[])?;
+    cluster.start_all()?;
+    cluster.wait_until_whole()?;
+    let (redis, redis_port) = redis::start(place)?;
+    let (port, cells) = (
+        cluster.port(cluster.wait_for_leader()?),
+        format!("| {} | {size} |", kind.name),
+    );
+    let (words, mut elections) = (
+        &mut Words {
+            size,
+            rng: Rng::new(1),
+        },
+        Vec::new(),
+    );
+    let mut phase = |name: &'static str, work: &mut dyn FnMut() -> Result<()>| {
+        let before = term(&cluster)?;
+        let wait = longest_wait(port, work).context(name)?;
+        elections.extend((term(&cluster)? != before).then_some(name));
+        anyhow::Ok(wait)
+    };
+
+    let sides = [(port, cluster.processes()), (redis_port, vec![redis.id()])];
+    let empty = [memory(&sides[0])?, memory(&sides[1])?];
+    let filling = phase("filling", &mut || {
+        fill(port, kind, words).and(cluster.wait_until_whole())
+    })?;
+    let own = memory(&sides[0])?;
+    let fill_redis = fill(redis_port, kind, words)?;
+    let other = memory(&sides[1])?;
+    let each =
+        |full: [f64; 2], empty: [f64; 2]| [0, 1].map(|at| (full[at] - empty[at]) / size as f64);
+    let ([resident, counted], [redis_resident, redis_counted]) =
+        (each(own, empty[0]), each(other, empty[1]));
+    let ratio = resident / redis_resident;
+    tables.memory += &format!(
+        "{cells} {resident:.0} | {redis_resident:.0} | {ratio:.2} | {counted:.0} | {redis_counted:.0} |\n"
+    );
+
+    let snapshot = phase("a snapshot", &mut || wait_for_snapshots(&cluster, port))?;
+    // Else the rewriting of its log takes processor time from Flotilla.
+    let redis_is_idle = || {
+        wait_for("Redis to rewrite its log", || {
+            let mut client = Client::connect(redis_port, PATIENCE).ok()?;
+            (client.info("aof_rewrite_in_progress").ok()? == "0").then_some(())
+        })
+    };
+    let mut rows = String::new();
+    phase("commands", &mut || {
+        kind.rows.iter().try_for_each(|(name, patterns)| {
+            redis_is_idle()?;
+            let own = rate(port, patterns, words)?;
+            cluster.wait_until_whole()?;
+            let other = rate(redis_port, patterns, words)?;
+            rows += &format!(
+                "{cells} {name} | {own:.0} | {other:.0} | {:.2} |\n",
+                own / other
+            );
+            Ok(())
+        })
+    })?;
+
+    let delete = |port| ask(port, &["DEL", KEY]).map(|()| sleep(FREEING));
+    let deleting = phase("DEL", &mut || delete(port))?;
+    let redis_deleting = longest_wait(redis_port, &mut || delete(redis_port))?;
+    let mut fill_own = 0.0;
+    phase("filling again", &mut || {
+        fill(port, kind, words).map(|rate| fill_own = rate)
+    })?;
+    let expiry = phase("expiry", &mut || {
+        ask(port, &["PEXPIRE", KEY, "1"])?;
+        let is_gone = |node| cluster.info(node, "cache_keys").as_deref() == Some("0");
+        wait_for("the key to expire", || {
+            cluster.nodes().all(is_gone).then(|| sleep(FREEING))
+        })
+    })?;
+
+    let ratio = fill_own / fill_redis;
+    tables.commands += &format!(
+        "{cells} filling, in members from 1 connection | {fill_own:.0} | {fill_redis:.0} | {ratio:.2} |\n{rows}"
+    );
+    let elections = if elections.is_empty() {
+        "none".into()
+    } else {
+        elections.join(", ")
+    };
+    tables.waits += &format!(
+        "{cells} {filling:.0} | {snapshot:.0} | {deleting:.0} | {redis_deleting:.0} | {expiry:.0} | {elections} |\n"
+    );
+    Ok(())
+}
+
+fn number(cluster: &Cluster, node: usize, name: &str) -> Result<u64> {
+    wait_for(name, || cluster.info(node, name)?.parse().ok())
+}
+
+/// The sum over all servers: it grows with every election.
+fn term(cluster: &Cluster) -> Result<u64> {
+    cluster
+        .nodes()
+        .map(|node| number(cluster, node, "raft_term"))
+        .sum()
+}
+
+/// Of one server: what is resident on average, and what it counts itself.
+fn memory((port, processes): &(u16, Vec<u32>)) -> Result<[f64; 2]> {
+    let resident = Usage::of(processes)?.memory as f64 / processes.len() as f64;
+    Ok([
+        resident,
+        Client::connect(*port, PATIENCE)?
+            .info("used_memory")?
+            .parse()?,
+    ])
+}
+
+fn ask(port: u16, words: &[&str]) -> Result<()> {
+    let mut client = Client::connect(port, PATIENCE)?;
+    client.send(words)?;
+    receive(&mut client, 1)
+}
+
+fn receive(client: &mut Client, replies: usize) -> Result<()> {
+    (0..replies).try_for_each(|_| match client.receive()? {
+        Reply::Error(error) => bail!("{error}"),
+        _ => Ok(()),
+    })
+}
+
+/// Of a client that reads another key meanwhile, in milliseconds.
+fn longest_wait(port: u16, work: &mut dyn FnMut() -> Result<()>) -> Result<f64> {
+    let (mut client, is_over) = (Client::connect(port, PATIENCE)?, AtomicBool::new(false));
+    thread::scope(|scope| {
+        let watcher = scope.spawn(|| {
+            let mut longest = Duration::ZERO;
+            while !is_over.load(Relaxed) {
+                let begin = Instant::now();
+                client.ask(&["GET", "other"])?;
+                longest = longest.max(begin.elapsed());
+                sleep(Duration::from_millis(2));
+            }
+            Ok(longest.as_secs_f64() * 1_000.0)
+        });
+        let worked = work();
+        is_over.store(true, Relaxed);
+        worked.and(watcher.join().expect("it does not panic"))
+    })
+}
+
+/// Returns members per second.
+fn fill(port: u16, kind: &Type, words: &mut Words) -> Result<f64> {
+    let (mut client, begin) = (Client::connect(port, PATIENCE)?, Instant::now());
+    let together = if kind.add.0 == "XADD" {
+        1
+    } else {
+        FILL_COMMAND
+    };
+    for first in (0..words.size).step_by(FILL as usize) {
+        let ranks = Vec::from_iter(first..words.size.min(first + FILL));
+        let command = |ranks: &[u64]| {
+            let members = ranks.iter().flat_map(|rank| words.of(kind.add.1, *rank));
+            Vec::from_iter([kind.add.0.into(), KEY.into()].into_iter().chain(members))
+        };
+        let commands = Vec::from_iter(ranks.chunks(together as usize).map(command));
+        client.send_all(&commands)?;
+        receive(&mut client, commands.len())?;
+    }
+    Ok(words.size as f64 / begin.elapsed().as_secs_f64())
+}
+
+/// Returns commands per second. Each connection sends its next commands as soon as it has its replies.
+fn rate(port: u16, patterns: &[&str], words: &mut Words) -> Result<f64> {
+    let connect = |_| Client::connect(port, PATIENCE);
+    let mut clients = (0..CONNECTIONS)
+        .map(connect)
+        .collect::<Result<Vec<_>, _>>()?;
+    let (begin, mut rounds) = (Instant::now(), 0);
+    while begin.elapsed() < MEASURED {
+        for client in &mut clients {
+            receive(client, if rounds == 0 { 0 } else { PIPELINE })?;
+            client.send_all(&words.pipeline(patterns))?;
+        }
+        rounds += 1;
+    }
+    clients
+        .iter_mut()
+        .try_for_each(|client| receive(client, PIPELINE))?;
+    Ok((rounds * CONNECTIONS * PIPELINE) as f64 / begin.elapsed().as_secs_f64())
+}
+
+/// Writes until every server has finished a snapshot that has the whole value.
+fn wait_for_snapshots(cluster: &Cluster, port: u16) -> Result<()> {
+    let filled = number(cluster, cluster.wait_for_leader()?, "raft_applied")?;
+    let has_snapshot = |node| {
+        let files = fs::read_dir(cluster.folder(node))
+            .into_iter()
+            .flatten()
+            .flatten();
+        let mut entries = files.filter_map(|file| {
+            let name = file.file_name().into_string().ok()?;
+            name.strip_suffix(".snap")?
+                .split('-')
+                .nth(1)?
+                .parse::<u64>()
+                .ok()
+        });
+        entries.any(|entry| entry >= filled)
+    };
+    let (value, begin) = ("x".repeat(1 << 20), Instant::now());
+    while !cluster.nodes().all(has_snapshot) {
+        ensure!(begin.elapsed() < 2 * PATIENCE, "not all servers take one");
+        ask(port, &["SET", "filler", &value])?;
+    }
+    ask(port, &["DEL", "filler"])
+}
