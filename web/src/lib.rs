@@ -13,6 +13,8 @@ use wasm_bindgen::prelude::{JsError, JsValue, wasm_bindgen};
 mod exercise;
 #[cfg(feature = "search")]
 pub mod failure_search;
+#[cfg(feature = "playground")]
+mod lazy;
 #[cfg(feature = "search")]
 mod lists;
 mod memory;

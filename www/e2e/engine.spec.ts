@@ -2,6 +2,7 @@
 
 import { readFile } from 'node:fs/promises';
 import { test as bare, type Page } from '@playwright/test';
+import type { Session } from '../src/session/session.svelte';
 import { drop, expect, open, SMALL, server, step, stepUntil, test, time } from './cluster';
 
 /** Presses a key often, before the core can answer once. */
@@ -152,6 +153,30 @@ bare('if the worker fails, the page says so at once', async ({ page }) => {
   await page.keyboard.press('ArrowRight');
   await expect.poll(() => step(page)).toBeGreaterThan(0);
 });
+
+bare(
+  "if the core's lazy part does not load, the page says so, and the run can continue",
+  async ({ page }) => {
+    const send = () =>
+      page.evaluate(() =>
+        (globalThis as unknown as { flotilla: Session }).flotilla.act({
+          do: 'redis',
+          client: 1,
+          command: 'RPUSH jobs a',
+        }),
+      );
+    await open(page);
+    await page.route('**/flotilla_lazy*', (route) => route.abort());
+    expect(await send()).toBe(false);
+    await expect(page.getByRole('alertdialog')).toContainText(
+      "Redis commands and recordings didn't load",
+    );
+    await page.unrouteAll();
+    await page.getByRole('button', { name: 'Continue from' }).click();
+    await expect(page.getByText('the last moment that was shown')).toBeVisible();
+    expect(await send()).toBe(true);
+  },
+);
 
 for (const [what, file] of [
   ['the core', '**/*.wasm'],

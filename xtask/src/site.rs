@@ -21,7 +21,12 @@ pub(crate) struct Core {
     package: &'static str,
     feature: &'static str,
     passes: &'static [&'static str],
+    /// Functions whose paths begin like one of these go into [`LAZY_PART`].
+    lazy: &'static [&'static str],
 }
+
+/// The page loads it when one of its functions is first called.
+pub(crate) const LAZY_PART: &str = "www/src/wasm/flotilla_lazy.wasm";
 
 /// The page loads the second only when a failure search begins.
 pub(crate) const CORES: [Core; 2] = [
@@ -29,11 +34,18 @@ pub(crate) const CORES: [Core; 2] = [
         package: "flotilla-web",
         feature: "playground",
         passes: &WASM_PASSES,
+        lazy: &[
+            "flotilla_redis::",
+            "flotilla_cache::collection::Collection",
+            "flotilla_replica::recording",
+            "flotilla_sim::recorded::file",
+        ],
     },
     Core {
         package: "flotilla-search",
         feature: "search",
         passes: &["-O1"],
+        lazy: &[],
     },
 ];
 
@@ -51,8 +63,8 @@ const WASM_FEATURES: [&str; 9] = [
 ];
 
 /// For `wasm-opt`. The aim is the size after gzip, which finds what functions share only if they stay whole
-/// and alike.
-const WASM_PASSES: [&str; 16] = [
+/// and alike. Not `--gufa`: it assumes that it knows every function in the table, and the lazy part adds some.
+const WASM_PASSES: [&str; 14] = [
     "--one-caller-inline-max-function-size=0",
     "--skip-pass=merge-similar-functions",
     "--skip-pass=local-cse",
@@ -63,8 +75,6 @@ const WASM_PASSES: [&str; 16] = [
     "--flatten",
     "--rereloop",
     "-Oz",
-    "-Oz",
-    "--gufa",
     "-Oz",
     "--dealign",
     "--strip-producers",
@@ -183,7 +193,7 @@ impl Core {
         let folder = if profile == "dev" { "debug" } else { profile };
         let compiled = debug.join(format!("../{TARGET}/{folder}/{}.wasm", self.name()));
         let mut hash = DefaultHasher::new();
-        (fs::read(&compiled)?, profile, self.passes).hash(&mut hash);
+        (fs::read(&compiled)?, profile, self.passes, self.lazy).hash(&mut hash);
         let (hash, made_from) = (
             hash.finish().to_string(),
             format!("{BINDINGS}/.{}-made-from", self.feature),
@@ -194,18 +204,26 @@ impl Core {
         {
             return Ok(());
         }
-        let (bindgen, wasm) = (debug.join("flotilla-bindgen"), self.wasm());
-        cmd!(sh, "{bindgen} {compiled} {BINDINGS}").run()?;
+        let (bindgen, lazy) = (debug.join("flotilla-bindgen"), self.lazy);
+        cmd!(sh, "{bindgen} {compiled} {BINDINGS} {lazy...}").run()?;
         if profile == "page" {
-            let (optimize, passes) = ("www/node_modules/binaryen/bin/wasm-opt", self.passes);
-            cmd!(
-                sh,
-                "node {optimize} {passes...} {WASM_FEATURES...} {wasm} -o {wasm}"
-            )
-            .run()?;
+            optimize(&sh, &self.wasm(), self.passes)?;
+            if !lazy.is_empty() {
+                optimize(&sh, LAZY_PART, &["-O1"])?;
+            }
         }
         Ok(sh.write_file(made_from, hash)?)
     }
+}
+
+fn optimize(sh: &Shell, wasm: &str, passes: &[&str]) -> Result<()> {
+    let program = "www/node_modules/binaryen/bin/wasm-opt";
+    let files = [wasm, "-o", wasm];
+    Ok(cmd!(
+        sh,
+        "node {program} {passes...} {WASM_FEATURES...} {files...}"
+    )
+    .run()?)
 }
 
 /// Starts a command and returns it with its text.

@@ -195,7 +195,8 @@ fn sweep(sh: &Shell) -> Result<()> {
 
 fn wasm_size(sh: &Shell) -> Result<()> {
     let gzip = "zlib.gzipSync(fs.readFileSync(process.argv[1]), { level: 9 }).length.toString()";
-    for wasm in site::CORES.map(|core| core.wasm()) {
+    let cores = site::CORES.map(|core| core.wasm());
+    for wasm in cores.iter().map(String::as_str).chain([site::LAZY_PART]) {
         let size: u64 = cmd!(sh, "node --print {gzip} {wasm}").read()?.parse()?;
         eprintln!("{wasm} has {size} bytes with gzip; the limit is {MAX_WASM_SIZE}.");
         ensure!(

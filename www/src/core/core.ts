@@ -11,7 +11,9 @@ import init, {
   withAction,
 } from '../wasm/flotilla_web.js';
 import lists from '../wasm/lists.json';
-import { keepPanicMessages } from './panic';
+import { errorText } from './error-text';
+import { addLazyPart } from './lazy';
+import { CorePanic, keepPanicMessages } from './panic';
 
 export type * from '../wasm/flotilla_web.js';
 export { CorePanic, guard } from './panic';
@@ -50,7 +52,23 @@ export const LIBRARY = {
 };
 export type Library = typeof LIBRARY;
 
+/** Synchronous, because the core waits for it in the middle of a step. Only this worker stands still. */
+function downloadLazyPart(): ArrayBuffer {
+  try {
+    const request = new XMLHttpRequest();
+    request.open('GET', new URL('../wasm/flotilla_lazy.wasm', import.meta.url), false);
+    request.responseType = 'arraybuffer';
+    request.send();
+    if (request.status !== 200) throw new Error(`The server answered ${request.status}.`);
+    return request.response;
+  } catch (cause) {
+    throw new CorePanic(
+      `Its part for Redis commands and recordings didn't load. ${errorText(cause)}`,
+    );
+  }
+}
+
 export async function load(): Promise<void> {
   keepPanicMessages();
-  await init();
+  addLazyPart(await init(), downloadLazyPart);
 }
