@@ -1,13 +1,14 @@
 //! Counts the situations that runs came across. If one never occurs, the search does not test it.
 
-use flotilla_cache::{Answer, Execution, Refusal, RemovalReason};
+use flotilla_cache::{Answer, Execution, Kind, Refusal, RemovalReason};
 use flotilla_cache::{Apply, Command, Operation};
 use flotilla_raft::Message;
+use flotilla_redis::{Family, Run};
 use flotilla_replica::Event;
 use flotilla_replica::StopError;
 use flotilla_sim::{
-    Client, ClientEvent, LossReason, MessageId, Observer, OperationResult, Payload, Place,
-    ReadPath, RetryReason, SimEvent, SimEventKind, Step, World,
+    Answered, Client, ClientEvent, LossReason, MessageId, Observer, OperationResult, Payload,
+    Place, ReadPath, RetryReason, SimEvent, SimEventKind, Step, World,
 };
 use flotilla_storage::cases::Case;
 use flotilla_types::Index;
@@ -96,7 +97,39 @@ coverage_marks! {
     HeartbeatConfirmed = "heartbeats answered while the disk was busy",
     OutOfMemory = "writes refused because the cache was full",
     RedisReply = "replies to Redis commands",
+    HashWritten = "writes to hashes that succeeded",
+    HashRestored = "installed snapshots with hashes",
+    ListWritten = "writes to lists that succeeded",
+    ListRestored = "installed snapshots with lists",
+    SetWritten = "writes to sets that succeeded",
+    SetRestored = "installed snapshots with sets",
+    SortedSetWritten = "writes to sorted sets that succeeded",
+    SortedSetRestored = "installed snapshots with sorted sets",
+    StreamWritten = "writes to streams that succeeded",
+    StreamRestored = "installed snapshots with streams",
 }
+
+/// For each type: its commands, and its two marks.
+const TYPES: [(Kind, Family, CoverageMark, CoverageMark); 5] = {
+    use CoverageMark as M;
+    [
+        (Kind::Hash, Family::Hash, M::HashWritten, M::HashRestored),
+        (Kind::List, Family::List, M::ListWritten, M::ListRestored),
+        (Kind::Set, Family::Set, M::SetWritten, M::SetRestored),
+        (
+            Kind::SortedSet,
+            Family::SortedSet,
+            M::SortedSetWritten,
+            M::SortedSetRestored,
+        ),
+        (
+            Kind::Stream,
+            Family::Stream,
+            M::StreamWritten,
+            M::StreamRestored,
+        ),
+    ]
+};
 
 /// The count of each situation.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -141,6 +174,11 @@ impl Observer for Coverage {
                         && is_changing_members(world, *node)
                     {
                         self.count_one(CoverageMark::SnapshotDuringChange);
+                    }
+                    if let Event::Raft(flotilla_raft::Event::SnapshotInstalled { .. }) = event
+                        && let Place::Node(node) = place
+                    {
+                        self.on_installed(world, *node);
                     }
                 }
                 SimEventKind::Client(event) => self.on_client(event),
@@ -192,8 +230,40 @@ impl Coverage {
                 ..
             } => self.count_one(CoverageMark::LeaderBusy),
             ClientEvent::SessionExpired(_) => self.count_one(CoverageMark::SessionExpired),
-            ClientEvent::Answered(answered) => self.on_result(&answered.result),
+            ClientEvent::Answered(answered) => {
+                self.on_result(&answered.result);
+                self.on_command(answered);
+            }
             _ => {}
+        }
+    }
+
+    fn on_command(&mut self, answered: &Answered) {
+        if let OperationResult::Applied {
+            answer: Answer::Reply(reply),
+            ..
+        } = &answered.result
+            && let Some(row) = answered.operation.redis_command()
+            && let Some((.., written, _)) = TYPES.iter().find(|(_, of, ..)| *of == row.family)
+            && matches!(row.run, Run::Write(_))
+            && !reply.starts_with(b"-")
+        {
+            self.count_one(*written);
+        }
+    }
+
+    fn on_installed(&mut self, world: &World, node: NodeId) {
+        let Some(replica) = world.node(node).replica() else {
+            return;
+        };
+        for (kind, .., restored) in TYPES {
+            let mut all = replica
+                .cache()
+                .iter()
+                .filter_map(|(_, entry)| entry.collection());
+            if all.any(|one| one.kind() == kind) {
+                self.count_one(restored);
+            }
         }
     }
 
