@@ -423,20 +423,19 @@ impl Client {
         else {
             return;
         };
-        let result = OperationResult::of(result);
-        let (hits, misses) = result.hits_and_misses();
+        let answered = Arc::new(Answered {
+            operation,
+            invoked_at,
+            answered_at: now,
+            result: OperationResult::of(result),
+        });
+        let (hits, misses) = answered.hits_and_misses();
         self.hits += hits;
         self.misses += misses;
         if let Some(operation) = on_miss.filter(|_| misses > 0) {
             let on_miss = None;
             self.queue.push_front(Queued { operation, on_miss });
         }
-        let answered = Arc::new(Answered {
-            operation,
-            invoked_at,
-            answered_at: now,
-            result,
-        });
         self.answers.count(&answered.result);
         self.last_answer = Some(Arc::clone(&answered));
         out.events.push(ClientEvent::Answered(answered));

@@ -83,7 +83,7 @@ impl Results {
             let found = counts
                 .iter()
                 .map(|(node, count)| format!("{node}: {count}"));
-            let what = format!("{keys} keys on every running member");
+            let what = format!("{} on every running member", count(keys, "key"));
             self.add(what, met, join(found));
         }
     }
@@ -91,12 +91,12 @@ impl Results {
     fn check_reads(&mut self, expect: &Expect, world: &World) {
         if let Some(reads) = expect.reads_absent {
             let found = count_answers(world, |answers| answers.not_found);
-            let what = format!("{reads} reads that found nothing");
+            let what = format!("{} that found nothing", count(reads, "read"));
             self.add(what, found == reads, found);
         }
         if let Some(reads) = expect.reads_found {
             let found = count_answers(world, |answers| answers.found);
-            let what = format!("{reads} reads that found a value");
+            let what = format!("{} that found a value", count(reads, "read"));
             self.add(what, found == reads, found);
         }
         if let Some(min) = expect.hit_percent_at_least {
@@ -113,7 +113,10 @@ impl Results {
         }
         if let Some(min) = expect.repeated_at_least {
             let repeated = world.repeated_requests();
-            let what = format!("at least {min} repeated requests got their first answer");
+            let what = match min {
+                1 => "at least 1 repeated request got its first answer".into(),
+                _ => format!("at least {min} repeated requests got their first answer"),
+            };
             self.add(what, repeated >= min, repeated);
         }
     }
@@ -144,18 +147,18 @@ impl Results {
             self.add(what, installed > 0, format!("{installed} installed"));
         }
         let terms = world.elections();
-        let found = format!("{terms} {}", if terms == 1 { "term" } else { "terms" });
+        let found = count(terms, "term");
         if let Some(min) = expect.elections {
-            let what = format!("at least {min} terms with a leader");
+            let what = format!("at least {} with a leader", count(min, "term"));
             self.add(what, terms >= min, found.clone());
         }
         if let Some(max) = expect.elections_at_most {
-            let what = format!("at most {max} terms with a leader");
+            let what = format!("at most {} with a leader", count(max, "term"));
             self.add(what, terms <= max, found);
         }
         if let Some(reads) = expect.lease_reads {
             let found = world.lease_reads();
-            let what = format!("{reads} reads answered by lease");
+            let what = format!("{} answered by lease", count(reads, "read"));
             self.add(what, found == reads, found);
         }
         if !expect.voters.is_empty() {
@@ -181,6 +184,11 @@ impl Results {
             self.add(what, !raised.is_empty(), found);
         }
     }
+}
+
+/// `1 read`, `2 reads`.
+fn count(number: u64, noun: &str) -> String {
+    format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
 }
 
 /// Whether the leader counts exactly these voters and no change is in progress.

@@ -104,7 +104,7 @@ impl Series {
                     let Some(Address::Node(node)) = answering else {
                         continue;
                     };
-                    let (hits, misses) = answered.result.hits_and_misses();
+                    let (hits, misses) = answered.hits_and_misses();
                     let counts = self.of(node);
                     counts.answers += 1;
                     counts.waited += answered.answered_at.since(answered.invoked_at).0;

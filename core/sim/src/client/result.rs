@@ -1,9 +1,11 @@
 //! Translates between the operations of a scenario and the calls of the cache's client.
 
+use super::Answered;
 use crate::scenario::{Operation, ReadPath};
 use bytes::Bytes;
 use flotilla_cache::{Answer, Found, Query, Refusal, VersionedValue};
 use flotilla_client::{Call, CallError, CallResult, Reply};
+use flotilla_redis::Value;
 use flotilla_replica::{Consistency, Staleness};
 use serde::Serialize;
 
@@ -82,6 +84,29 @@ impl OperationResult {
             _ => (0, 0),
         };
         (found as u64, (keys - found) as u64)
+    }
+}
+
+impl Answered {
+    /// How many keys a read found, and how many it did not find. Of Redis commands, `GET` and `MGET` count.
+    #[must_use]
+    pub fn hits_and_misses(&self) -> (u64, u64) {
+        let OperationResult::Applied {
+            answer: Answer::Reply(reply),
+            ..
+        } = &self.result
+        else {
+            return self.result.hits_and_misses();
+        };
+        let name = self.operation.redis_command().map(|row| row.name);
+        let reply = matches!(name, Some("get" | "mget")).then(|| Value::decode(&mut &reply[..]));
+        let values = match reply.flatten() {
+            Some(Value::Array(all)) => all,
+            one => Vec::from_iter(one),
+        };
+        let hits = values.iter().filter(|one| matches!(one, Value::Bulk(_)));
+        let misses = values.iter().filter(|one| matches!(one, Value::Nil));
+        (hits.count() as u64, misses.count() as u64)
     }
 }
 

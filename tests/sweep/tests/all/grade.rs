@@ -150,7 +150,7 @@ fn a_student_changes_nothing_but_the_answer() {
         goals.toml    goals    fail        fail   0 of 2  changes ignored: goals; not met: the same cache on every member (found: different, or not all members run)
         limit.toml    limit    pass        fail   1 of 2  not met: at most 4 actions added (found: 5)
         nodes.toml    nodes    pass        fail   1 of 2  changes ignored: settings; node is 5, but must be a server, 1 to 3
-        removed.toml  removed  fail        fail   0 of 2  changes ignored: given actions; not met: 1 reads that found nothing (found: 0)
+        removed.toml  removed  fail        fail   0 of 2  changes ignored: given actions; not met: 1 read that found nothing (found: 0)
         seed.toml     seed     pass        pass   2 of 2  changes ignored: seed, known bugs
 
         Graded: 8 of 8. With all points: 2.
@@ -232,7 +232,7 @@ fn files_are_read_as_people_save_them() {
         latin-1.toml                                  -           -      -       not graded: line 1 is not in UTF-8: unpack the file, or save it in this encoding
         notepad.toml.txt                     Ada      pass        pass   2 of 2  3 files have this name
         other.toml                           Ada      -           -      -       not graded: it answers another exercise, "Name the bug"; 3 files have this name
-        unanswered.toml                               fail        fail   0 of 2  no answer to question 1; not met: 1 reads that found nothing (found: 0)
+        unanswered.toml                               fail        fail   0 of 2  no answer to question 1; not met: 1 read that found nothing (found: 0)
 
         Graded: 3 of 8. With all points: 2.
         Skipped, not a .toml file: report.pdf
