@@ -273,6 +273,11 @@ impl Playground {
         to_js(&self.0.cache_entries(server))
     }
 
+    #[wasm_bindgen(js_name = cacheRows, unchecked_return_type = "CacheRowView[]")]
+    pub fn cache_rows(&self, server: u32) -> Result<JsValue, JsError> {
+        to_js(&self.0.cache_rows(server))
+    }
+
     #[wasm_bindgen(unchecked_return_type = "MessageDetail | undefined")]
     pub fn message(&self, id: f64) -> Result<JsValue, JsError> {
         to_js(&self.0.message(id as u64))

@@ -5,9 +5,11 @@ import { Connection } from '../src/prompt/connection';
 import { replyText } from '../src/prompt/reply';
 import {
   accessible,
+  card,
   drop,
   expect,
   fits,
+  leader,
   open,
   panel,
   play,
@@ -73,6 +75,7 @@ test('a connection keeps its database and its transaction as the server does', (
       name,
       syntax: '',
       summary: '',
+      blocks: false,
       runs: name === 'incr' ? 'cache' : 'connection',
     };
     expect(Object.values(connection.run(row, args, line)), line).toEqual([outcome]);
@@ -134,6 +137,53 @@ test('commands go through the cluster, and are actions of the run', async ({ pag
   await field(page).blur();
   await page.keyboard.press('End');
   await expect(replies(page)).toHaveText(sent);
+});
+
+test('the types load at their first use, and the cache card shows their members', async ({
+  page,
+}) => {
+  const loads: string[] = [];
+  page.on(
+    'request',
+    (request) => request.url().includes('flotilla_lazy') && loads.push(request.url()),
+  );
+  await open(page);
+  await drop(page, 'small.toml', SMALL.replace('flotilla = 1', 'flotilla = 2'));
+  await expect(title(page)).toHaveText('Small');
+  await useRealSpeed(page);
+  await page.locator('[data-client="1"]').click();
+  await panel(page).getByRole('button', { name: 'Command', exact: true }).click();
+  await field(page).fill('zincr');
+  await field(page).press('Tab');
+  await expect(field(page)).toHaveValue('ZINCRBY ');
+  expect(loads).toEqual([]);
+
+  await type(page, 'ZADD scores 0.1 ada', '(integer) 1');
+  expect(loads).toHaveLength(1);
+  await type(page, 'ZINCRBY scores 0.2 ada', '"0.30000000000000004"');
+  await type(page, 'RPUSH jobs <b>a</b> b c d e f g h i j k l m n o', '(integer) 15');
+  await type(page, 'BRPOP jobs 0', '1) "jobs"\n2) "o"');
+  await type(page, 'BLPOP none 0', '(nil)');
+  await expect(panel(page).getByText('A real server can wait')).toHaveCount(1);
+  await type(page, 'SUBSCRIBE news', /SUBSCRIBE needs the real server/);
+  await type(page, 'PUBLISH news hello', '(integer) 0');
+  await type(page, 'HSET jobs a 1', /WRONGTYPE/);
+  await type(page, 'XADD events 5-1 done a', '"5-1"');
+  await type(page, 'SELECT 2', 'OK');
+  await type(page, 'HSET jobs task resize', '(integer) 1');
+
+  await field(page).blur();
+  await card(page, Number(await leader(page).getAttribute('data-node')), 'Cache');
+  const members = (key: string) =>
+    panel(page)
+      .getByRole('list', { name: `In ${key}`, exact: true })
+      .getByRole('listitem');
+  await expect(panel(page).locator('[data-key="jobs"]')).toContainText(['list of 14', 'hash of 1']);
+  await expect(members('jobs')).toHaveText(['<b>a</b>', ...'bcdefghijkl', '2 more']);
+  await expect(members('scores')).toHaveText(['0.30000000000000004 ada']);
+  await expect(members('events')).toHaveText(['5-1 done a']);
+  await expect(members('[2] jobs')).toHaveText(['task resize']);
+  await accessible(page, 'cache with collections', '[data-panel]');
 });
 
 test.describe('on a phone, at the first visit', () => {

@@ -6,6 +6,7 @@ import type { Page } from '@playwright/test';
 import type { Session } from '../src/session/session.svelte';
 import {
   alertOf,
+  card,
   command,
   expect,
   fits,
@@ -72,6 +73,15 @@ test('a real cluster whose leader is killed under load opens as it was', async (
       'INCR visits',
       'GET visits',
       `EVAL "return redis.call('incr', 'scripted')" 0`,
+      'RPUSH jobs job:N',
+      'HSET names job:N resize',
+      'SADD seen job:N',
+      'ZINCRBY seconds 0.1 resize',
+      'XADD events * added job:N',
+      'RPUSH tasks task:N',
+      'BLMOVE tasks taken LEFT RIGHT 0.05',
+      'SUBSCRIBE news',
+      'PUBLISH news hello',
     ];
     await Promise.all(
       commands.map(async (line) => {
@@ -114,6 +124,13 @@ test('a real cluster whose leader is killed under load opens as it was', async (
         expect(shown).toBeLessThanOrEqual(after.map(progress)[place]?.[at] ?? Number.NaN);
       }
     }
+
+    await card(page, other, 'Cache');
+    await expect(panel(page).locator('[data-key="jobs"]')).toContainText(/list of \d\d/);
+    await expect(panel(page).getByRole('list', { name: 'In events' })).toContainText('added job:0');
+    await page.keyboard.press('Escape');
+    await command(page, 'Show Charts');
+    await expect(page.locator('[data-chart="hits"]')).toContainText('100');
 
     const kill = markers.find(({ label }) => label === `n${killed} killed`)?.time ?? Number.NaN;
     const election = markers.find(({ kind, time }) => kind === 'election' && time > kill);

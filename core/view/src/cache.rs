@@ -1,7 +1,10 @@
 //! A server's cache and the model service as the page draws them.
 
+mod collection;
+
 use super::model::{
-    CacheEntryView, CacheView, HitsView, ModelView, ServiceModeView, ServiceView, SessionView,
+    CacheEntryView, CacheRowView, CacheView, HitsView, ModelView, ServiceModeView, ServiceView,
+    SessionView,
 };
 use flotilla_cache::{Cache, Entry, EntryId, PolicyKind, text};
 use flotilla_replica::Replica;
@@ -38,10 +41,15 @@ pub(super) fn cache(node: &Node) -> Option<CacheView> {
     })
 }
 
-pub(super) fn entries(cache: &Cache) -> Vec<CacheEntryView> {
+pub(super) fn rows(cache: &Cache) -> Vec<CacheRowView> {
     let victims = cache.next_victims(MAX_VICTIMS);
-    let first = cache.iter().take(MAX_KEYS);
-    first.map(|one| entry(cache, one, &victims)).collect()
+    let row = |(id, held): (EntryId, &Entry)| CacheRowView {
+        id: id.0,
+        database: held.database(),
+        entry: entry(cache, (id, held), &victims),
+        collection: held.collection().map(collection::view),
+    };
+    cache.iter().take(MAX_KEYS).map(row).collect()
 }
 
 fn entry(cache: &Cache, (id, entry): (EntryId, &Entry), victims: &[EntryId]) -> CacheEntryView {

@@ -26,7 +26,8 @@ mod server;
 mod time;
 
 pub use cache::{
-    CacheEntryView, CacheView, HitsView, ModelView, ServiceModeView, ServiceView, SessionView,
+    CacheEntryView, CacheRowView, CacheView, CollectionView, HitsView, ItemView, ModelView,
+    ServiceModeView, ServiceView, SessionView,
 };
 pub use causes::{CauseView, CommitView, ExportView, ReasonKind, ReasonView, VoterView, WhyView};
 pub use checks::{

@@ -10,8 +10,8 @@ use super::causes::{self, RunObserver};
 use super::diagram::{Diagram, WindowQuery};
 use super::logs::Logs;
 use super::model::{
-    CacheEntryView, ComparisonView, EventView, ExportView, MessageDetail, SavedTest, ScenarioView,
-    SeriesView, SettingChange, SettingsTable, WhyView, WindowView,
+    CacheEntryView, CacheRowView, ComparisonView, EventView, ExportView, MessageDetail, SavedTest,
+    ScenarioView, SeriesView, SettingChange, SettingsTable, WhyView, WindowView,
 };
 use super::{cache, export, messages, saved, series, settings};
 use flotilla_sim::{
@@ -248,12 +248,19 @@ impl Session {
     /// The first keys of a server in their order; none while it is down. They would be half of an update, so the
     /// page asks only while it shows them.
     #[must_use]
-    pub fn cache_entries(&self, server: u32) -> Vec<CacheEntryView> {
+    pub fn cache_rows(&self, server: u32) -> Vec<CacheRowView> {
         let mut nodes = self.timeline.world().nodes().iter();
         let replica = nodes
             .find(|node| node.id().0 == server)
             .and_then(Node::replica);
-        replica.map_or(Vec::new(), |replica| cache::entries(replica.cache()))
+        replica.map_or(Vec::new(), |replica| cache::rows(replica.cache()))
+    }
+
+    /// The same without databases and members.
+    #[must_use]
+    pub fn cache_entries(&self, server: u32) -> Vec<CacheEntryView> {
+        let rows = self.cache_rows(server).into_iter();
+        rows.map(|row| row.entry).collect()
     }
 
     /// None if the message is not in flight.

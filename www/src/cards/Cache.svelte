@@ -1,20 +1,22 @@
 <script lang="ts">
 import { getPage } from '../app/page.svelte';
-import type { CacheEntryView, NodeDetail, NodeView } from '../core/core';
+import type { CacheRowView, NodeDetail, NodeView } from '../core/core';
+import { collectionText, keyLabel } from '../drawing/cache';
 import { formatCount, formatDuration, formatTime } from '../drawing/words';
 import CacheMap from './CacheMap.svelte';
+import Collection from './Collection.svelte';
 
 let { node, detail }: { node: NodeView; detail: NodeDetail } = $props();
 const cache = $derived(detail.cache ?? undefined);
 const { session } = getPage();
-let listed = $state.raw<{ id: number; entries: readonly CacheEntryView[] }>();
+let listed = $state.raw<{ id: number; rows: readonly CacheRowView[] }>();
 $effect(() => {
   const { id } = detail;
-  void session.ask('cacheEntries', id).then((entries) => {
-    listed = { id, entries };
+  void session.ask('cacheRows', id).then((rows) => {
+    listed = { id, rows };
   });
 });
-const entries = $derived(listed?.id === detail.id ? listed.entries : []);
+const rows = $derived(listed?.id === detail.id ? listed.rows : []);
 const MAX_ROWS = 100;
 /** So few keys say more than a map of their sizes, which comes below them. */
 const FEW = 12;
@@ -26,9 +28,9 @@ const expiryText = (left: number | null | undefined): string =>
   <p class="soft">The cache is empty while n{node.id} is down. It returns with the next start.</p>
 {:else}
   {#if cache.keys > FEW}
-    <CacheMap {cache} {entries} />
+    <CacheMap {cache} {rows} />
   {/if}
-  {#if entries.length > 0}
+  {#if rows.length > 0}
     <table aria-label="Keys">
       <thead>
         <tr>
@@ -40,25 +42,35 @@ const expiryText = (left: number | null | undefined): string =>
         </tr>
       </thead>
       <tbody>
-        {#each entries.slice(0, MAX_ROWS) as entry (entry.key)}
-          <tr data-key={entry.key}>
-            <td>{entry.key}</td>
-            <td class="value">{entry.value}</td>
+        {#each rows.slice(0, MAX_ROWS) as row (row.id)}
+          {@const { entry, collection } = row}
+          <tr data-key={entry.key} class:continues={collection?.len}>
+            <td>{keyLabel(row)}</td>
+            {#if collection}
+              <td class="soft">{collectionText(collection)}</td>
+            {:else}
+              <td class="value">{entry.value}</td>
+            {/if}
             <td>{entry.version}</td>
             <td>{entry.uses}</td>
             <td>{expiryText(entry.expiresIn)}</td>
           </tr>
+          {#if collection && collection.len > 0}
+            <tr>
+              <td class="members" colspan="5"><Collection name={keyLabel(row)} {collection} /></td>
+            </tr>
+          {/if}
         {/each}
       </tbody>
     </table>
-    {#if cache.keys > Math.min(MAX_ROWS, entries.length)}
+    {#if cache.keys > Math.min(MAX_ROWS, rows.length)}
       <p class="soft">
-        {formatCount(cache.keys - Math.min(MAX_ROWS, entries.length), 'more key')}
+        {formatCount(cache.keys - Math.min(MAX_ROWS, rows.length), 'more key')}
       </p>
     {/if}
   {/if}
   {#if cache.keys <= FEW}
-    <CacheMap {cache} {entries} />
+    <CacheMap {cache} {rows} />
   {/if}
   {#if cache.sessions.length > 0}
     <table aria-label="Client sessions">
@@ -89,5 +101,14 @@ const expiryText = (left: number | null | undefined): string =>
   max-width: 120px;
   overflow: hidden;
   text-overflow: ellipsis;
+}
+.continues td {
+  padding-bottom: 4px;
+  border-bottom: 0;
+}
+/* Long members don't widen the table. */
+.members {
+  max-width: 0;
+  padding: 0 0 8px;
 }
 </style>

@@ -1,17 +1,17 @@
 <script lang="ts">
-import type { CacheEntryView, CacheView } from '../core/core';
-import { cacheBlocks } from '../drawing/cache';
+import type { CacheRowView, CacheView } from '../core/core';
+import { cacheBlocks, keyLabel } from '../drawing/cache';
 import { formatBytes, formatCount, formatDuration } from '../drawing/words';
 
 /** Each key as a block: its size, how much it is used, and which one is evicted next. */
-let { cache, entries }: { cache: CacheView; entries: readonly CacheEntryView[] } = $props();
+let { cache, rows }: { cache: CacheView; rows: readonly CacheRowView[] } = $props();
 
 let width = $state(0);
 const ROW = 26;
 const ROWS = 5;
-const blocks = $derived(cacheBlocks(entries, cache.capacity));
-let selected = $state<string>();
-const shown = $derived(blocks.find((block) => block.entry.key === selected)?.entry);
+const blocks = $derived(cacheBlocks(rows, cache.capacity));
+let selected = $state<number>();
+const shown = $derived(rows.find(({ id }) => id === selected));
 </script>
 
 <p>
@@ -25,21 +25,21 @@ const shown = $derived(blocks.find((block) => block.entry.key === selected)?.ent
   role="group"
   aria-label="Keys by size and use"
 >
-  {#each blocks as block (block.entry.key)}
+  {#each blocks as block (block.id)}
     {@const rank = block.entry.evictionRank}
     <button
       class="heat-{block.heat}"
       class:next={rank != null}
-      aria-pressed={selected === block.entry.key}
+      aria-pressed={selected === block.id}
       style:width="{Math.max(9, Math.floor(block.share * width * ROWS))}px"
       style:height="{ROW - 2}px"
       data-block={block.entry.key}
-      data-tip={block.entry.key}
-      aria-label="{block.entry.key}, {formatCount(block.entry.size, 'byte')}, {formatCount(
+      data-tip={keyLabel(block)}
+      aria-label="{keyLabel(block)}, {formatCount(block.entry.size, 'byte')}, {formatCount(
         block.entry.uses,
         'use',
       )}{rank ? `, number ${rank} to be evicted` : ''}"
-      onclick={() => (selected = selected === block.entry.key ? undefined : block.entry.key)}
+      onclick={() => (selected = selected === block.id ? undefined : block.id)}
     >
       {rank ?? ''}
     </button>
@@ -47,13 +47,14 @@ const shown = $derived(blocks.find((block) => block.entry.key === selected)?.ent
 </div>
 <p class="soft small" data-chosen>
   {#if shown}
-    <b>{shown.key}</b>: {formatCount(shown.size, 'byte')},
-    {formatCount(shown.uses, 'recent use')}{shown.expiresIn == null
+    {@const { size, uses, expiresIn } = shown.entry}
+    <b>{keyLabel(shown)}</b>: {formatCount(size, 'byte')},
+    {formatCount(uses, 'recent use')}{expiresIn == null
       ? ''
-      : shown.expiresIn === 0
+      : expiresIn === 0
         ? ', expired'
-        : `, expires in ${formatDuration(shown.expiresIn)}`}
-  {:else if entries.length > 0}
+        : `, expires in ${formatDuration(expiresIn)}`}
+  {:else if rows.length > 0}
     Darker means used more often. A number says which key is evicted next.
   {/if}
 </p>

@@ -4,7 +4,7 @@ import { untrack } from 'svelte';
 import { getPage } from '../app/page.svelte';
 import type { ClientView } from '../core/core';
 import { formatCount } from '../drawing/words';
-import { commandOf, completions, needsServer, runsHere, usage } from '../prompt/help';
+import { commandOf, completions, NO_WAITING, needsServer, runsHere, usage } from '../prompt/help';
 import { touch } from '../ui/phone';
 
 /** A line that takes commands as `redis-cli` does, below the replies to earlier ones. */
@@ -13,7 +13,7 @@ const page = getPage();
 const { session, prompt } = page;
 const id = $props.id();
 
-const EXAMPLES = ['SET color blue', 'GET color', 'INCR visits', 'HELP'];
+const EXAMPLES = ['SET color blue', 'GET color', 'INCR visits', 'RPUSH jobs a b c', 'HELP'];
 const MAX_COMPLETIONS = 12;
 
 let text = $state('');
@@ -113,6 +113,9 @@ function ready(input: HTMLInputElement): () => void {
           </button>
         {:else}
           <pre class:bad={output.startsWith('(error)')} data-reply>{output}</pre>
+          {#if exchange && output === '(nil)' && commandOf(prompt.commands, input)?.blocks}
+            <p class="soft small">{NO_WAITING}</p>
+          {/if}
         {/if}
         {#if exchange}
           <button

@@ -1,8 +1,7 @@
 /** A cache as a box, with a block for each key. */
-import type { CacheEntryView } from '../core/core';
+import type { CacheRowView, CollectionView } from '../core/core';
 
-export interface Block {
-  entry: CacheEntryView;
+export interface Block extends CacheRowView {
   /** From 0, used least, to 4, used most. Compares keys of one cache: each level has a fifth of them. */
   heat: number;
   /** Its share of the capacity. */
@@ -12,14 +11,24 @@ export interface Block {
 /** Smaller blocks would be hard to see and click. */
 const MIN_SHARE = 1 / 400;
 
-export function cacheBlocks(entries: readonly CacheEntryView[], capacity: number): Block[] {
-  const ranked = [...entries].sort((a, b) => a.uses - b.uses || a.place - b.place);
-  const heats = new Map(
-    ranked.map((entry, place) => [entry.key, Math.floor((place * 5) / ranked.length)]),
+export function cacheBlocks(rows: readonly CacheRowView[], capacity: number): Block[] {
+  const ranked = rows.toSorted(
+    ({ entry: a }, { entry: b }) => a.uses - b.uses || a.place - b.place,
   );
-  return entries.map((entry) => ({
-    entry,
-    heat: heats.get(entry.key) ?? 0,
-    share: Math.max(MIN_SHARE, entry.size / Math.max(1, capacity)),
+  const heats = new Map(ranked.map(({ id }, place) => [id, Math.floor((place * 5) / rows.length)]));
+  return rows.map((row) => ({
+    ...row,
+    heat: heats.get(row.id) ?? 0,
+    share: Math.max(MIN_SHARE, row.entry.size / Math.max(1, capacity)),
   }));
 }
+
+/** With its database in front, as in the prompt, unless that is 0. */
+export const keyLabel = ({ database, entry }: CacheRowView): string =>
+  database > 0 ? `[${database}] ${entry.key}` : entry.key;
+
+const KINDS = { hash: 'hash', list: 'list', set: 'set', zset: 'sorted set', stream: 'stream' };
+
+/** `list of 3` */
+export const collectionText = ({ kind, len }: CollectionView): string =>
+  len > 0 ? `${KINDS[kind]} of ${len}` : `empty ${KINDS[kind]}`;

@@ -31,6 +31,8 @@ export const usage = ({ name, syntax }: RedisCommandInfo): string =>
 export const needsServer = ({ name, runs }: RedisCommandInfo): string =>
   `${runs === 'script' ? 'Scripts need' : `${name.toUpperCase()} needs`} the real server. Start one with "flotilla dev".`;
 
+export const NO_WAITING = 'Here it replies at once. A real server can wait for an element.';
+
 /** What HELP prints; `topic` may be empty. */
 export function helpText(table: Table, topic: string): string {
   if (topic === '') {
@@ -39,5 +41,9 @@ export function helpText(table: Table, topic: string): string {
   }
   const row = commandOf(table, topic);
   if (row === undefined) return `There is no command ${topic}. Type HELP for a list.`;
-  return [usage(row), `${row.summary}.`, ...(runsHere(row) ? [] : [needsServer(row)])].join('\n');
+  const limits = [
+    ...(runsHere(row) ? [] : [needsServer(row)]),
+    ...(row.blocks ? [NO_WAITING] : []),
+  ];
+  return [usage(row), `${row.summary}.`, ...limits].join('\n');
 }

@@ -40,6 +40,34 @@ border! {
         pub expires_in: Option<u64>,
     }
 
+    /// A key in the list of a server's cache.
+    #[non_exhaustive]
+    pub struct CacheRowView {
+        /// Tells keys apart whose names look the same.
+        pub id: u64,
+        pub database: u8,
+        pub entry: CacheEntryView,
+        /// None for a string.
+        pub collection: Option<CollectionView>,
+    }
+
+    #[non_exhaustive]
+    pub struct CollectionView {
+        /// As `TYPE` names it.
+        #[cfg_attr(feature = "typescript", tsify(type = "'hash' | 'list' | 'set' | 'zset' | 'stream'"))]
+        pub kind: &'static str,
+        pub len: u64,
+        /// The first ones.
+        pub items: Vec<ItemView>,
+    }
+
+    #[non_exhaustive]
+    pub struct ItemView {
+        /// A hash's field, a sorted set's score, or a stream's ID.
+        pub label: Option<String>,
+        pub text: String,
+    }
+
     pub struct SessionView {
         /// The log index that opened it.
         pub id: u64,

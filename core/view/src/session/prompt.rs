@@ -5,7 +5,7 @@
 use super::{Session, event_id};
 use crate::model::{ExchangeView, PromptView, RedisCommandInfo};
 use flotilla_cache::{Answer, Found, Seen};
-use flotilla_redis::{COMMANDS, Error, Run, Value, Version, find, split_line};
+use flotilla_redis::{COMMANDS, Error, Flag, Run, Value, Version, find, split_line};
 use flotilla_replica::ClientId;
 use flotilla_sim::{
     Action, Answered, Cause, ClientEvent, Node, Operation, OperationResult, Place, SimEvent,
@@ -236,6 +236,7 @@ pub fn redis_commands() -> Vec<RedisCommandInfo> {
         name: row.name,
         syntax: row.syntax,
         summary: row.summary,
+        blocks: row.flags.contains(&Flag::Blocking),
         runs: match row.run {
             Run::Script(_) => "script",
             Run::Server(_) => "connection",

@@ -1,0 +1,44 @@
+<script lang="ts">
+import type { CollectionView } from '../core/core';
+
+/** The first members of a hash, a list, a set, a sorted set or a stream. */
+let { name, collection }: { name: string; collection: CollectionView } = $props();
+const more = $derived(collection.len - collection.items.length);
+</script>
+
+<ul aria-label="In {name}">
+  {#each collection.items as { label, text }, place (place)}
+    <li>
+      {#if label != null}
+        <span class="soft">{label}</span>
+      {/if}
+      {text === '' ? '""' : text}
+    </li>
+  {/each}
+  {#if more > 0}
+    <li class="soft more">{more} more</li>
+  {/if}
+</ul>
+
+<style>
+ul {
+  display: flex;
+  flex-wrap: wrap;
+  gap: 4px;
+  font-size: 13px;
+}
+li {
+  max-width: 100%;
+  padding: 1px 7px;
+  overflow: hidden;
+  border-radius: 5px;
+  box-shadow: inset 0 0 0 1px var(--line);
+  background: var(--ground);
+  text-overflow: ellipsis;
+  white-space: nowrap;
+}
+.more {
+  box-shadow: none;
+  background: none;
+}
+</style>
