@@ -1,5 +1,7 @@
 //! What a connection remembers between commands, and the commands about that.
 
+mod waiting;
+
 use super::config;
 use super::registry::{Client, Registry, protocol};
 use super::request::{Purpose, Request, Wait, Words, undone};
@@ -10,8 +12,8 @@ use crate::operators::backup::Backup;
 use crate::operators::info::REDIS_VERSION;
 use crate::security::passwords::Right;
 use bytes::Bytes;
-use flotilla_cache::{Answer, Found, Operation, Query, RedisCommand, Scope};
-use flotilla_client::{Subscribed, Subscribing};
+use flotilla_cache::{Answer, Found, Operation, Query, RedisCommand};
+use flotilla_client::Subscribed;
 use flotilla_redis::{
     Command, Error, Flag, Outcome, Run, ServerCommand, Value, Version, blocking, database, integer,
     number, quoted,
@@ -19,6 +21,7 @@ use flotilla_redis::{
 use flotilla_types::Index;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
+use waiting::{is_unblock, reply_to_subscriber, unblock};
 
 const MAX_NAME_BYTES: usize = 1 << 10;
 
@@ -255,22 +258,6 @@ impl Session {
         Ok(Value::OK.into())
     }
 
-    fn subscribe(&mut self, adds: bool, scope: Scope, names: &[Bytes]) -> Result<Begun, Error> {
-        self.registry.check_count(names.len())?;
-        let (subscriber, names) = (
-            self.subscriber.get_or_insert_with(crate::random),
-            names.into(),
-        );
-        let wanted = Subscribing { adds, scope, names };
-        Ok(Begun::Interest(
-            Interest::Subscribe(*subscriber, wanted).into(),
-        ))
-    }
-
-    pub fn set_subscribed(&mut self, subscribed: Subscribed) {
-        (self.subscribed, self.client.details().subscriptions) = (subscribed, subscribed.counts);
-    }
-
     fn reset(&mut self) -> Begun {
         (self.version, self.database, self.transaction) = Default::default();
         (self.right, self.backup) = (self.registry.passwords.first_right(), None);
@@ -477,39 +464,6 @@ fn check_queued(row: &Command, words: &[Bytes]) -> Result<(), Error> {
         ) => refused(),
         _ => Ok(()),
     }
-}
-
-/// RESP2 can't tell replies from messages, so a subscriber has few commands. `None` for those that run as usual.
-fn reply_to_subscriber(row: &Command, words: &[Bytes]) -> Option<Outcome> {
-    use ServerCommand::{Quit, Reset, Subscribe, Unsubscribe};
-    match (row.run, row.name, &words[1..]) {
-        (Run::Server(Quit | Reset | Subscribe(_) | Unsubscribe(_)), ..)
-        | (_, "ping", [_, _, ..]) => None,
-        (_, "ping", text) => {
-            let words = ["pong".into(), text.first().cloned().unwrap_or_default()];
-            Some(Ok(words.into_iter().map(Value::Bulk).collect()))
-        }
-        (_, name, _) => Some(Err(Error::new(format_args!(
-            "Can't execute '{name}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context"
-        )))),
-    }
-}
-
-/// For the arguments of CLIENT.
-fn is_unblock(args: &[Bytes]) -> bool {
-    args[0].eq_ignore_ascii_case(b"UNBLOCK")
-}
-
-fn unblock(args: &[Bytes]) -> Result<Inquiry, Error> {
-    let reply = match args {
-        [_] => None,
-        [_, how] if how.eq_ignore_ascii_case(b"TIMEOUT") => None,
-        [_, how] if how.eq_ignore_ascii_case(b"ERROR") => Some(Value::Error(
-            "UNBLOCKED client unblocked via CLIENT UNBLOCK".into(),
-        )),
-        _ => return Err(Error::subcommand("client", b"UNBLOCK")),
-    };
-    Ok(Inquiry::Unblock(integer(&args[0])?, reply))
 }
 
 pub fn plain(answer: Answer, version: Version) -> Bytes {
