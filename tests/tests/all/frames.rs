@@ -8,8 +8,8 @@ use expect_test::expect_file;
 use flotilla::peer::{Frame, Hello, MAGIC, READABLE, Traffic, decode, encode};
 use flotilla_core::cache::{
     Answer, Apply, Command, Condition, Configure, EntryId, Expiry, Found, Operation, PolicyKind,
-    Query, ReadCount, RedisCommand, Refusal, Restarted, Seen, Sequence, SessionId, StampedCommand,
-    TimeToLive, VersionedValue, Victim,
+    Query, ReadCount, RedisCommand, Refusal, Restarted, Scope, Seen, Sequence, SessionId,
+    StampedCommand, SubscriptionChange, TimeToLive, VersionedValue, Victim,
 };
 use flotilla_core::raft::{
     AppendOutcome, AppendRequest, AppendResponse, CampaignType, Conflict, Entry, Membership,
@@ -142,7 +142,36 @@ fn of_version_3() -> Vec<Frame> {
         .chain(messages.map(enveloped))
         .chain(of_redis_commands())
         .chain([Frame::Note("text".into())])
+        .chain([of_subscriptions()])
         .collect()
+}
+
+fn of_subscriptions() -> Frame {
+    let add = |scope| SubscriptionChange::Add {
+        server: NodeId(2),
+        subscriber: 7,
+        scope,
+        names: vec!["n".into()],
+    };
+    let remove = SubscriptionChange::Remove {
+        subscriber: 7,
+        scope: Some(Scope::Shard),
+        names: Vec::new(),
+    };
+    let changes = [
+        add(Scope::Channel),
+        add(Scope::Pattern),
+        remove,
+        SubscriptionChange::End(SessionId(9)),
+    ];
+    let body = RequestBody::Command(Command::Apply(Apply {
+        session: SessionId(18),
+        sequence: Sequence(21),
+        acknowledged: Sequence(20),
+        operation: Operation::Series(changes.map(|it| Operation::Subscriptions(it.into())).into()),
+    }));
+    let (client, id) = (ClientId(2), 7);
+    Frame::Request(Request { client, id, body })
 }
 
 fn of_redis_commands() -> [Frame; 2] {
