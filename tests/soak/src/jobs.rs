@@ -12,7 +12,8 @@ use std::thread::{self, sleep};
 use std::time::{Duration, Instant};
 
 const PRODUCERS: usize = 8;
-const WORKERS: usize = 8;
+/// So many that some of them wait for a job when the leader fails.
+const WORKERS: usize = 24;
 const QUEUE: &str = "jobs";
 
 /// Between two jobs of a producer, and before a client connects again.
@@ -167,7 +168,7 @@ fn list_of(worker: usize) -> String {
     format!("{QUEUE}:taken:{worker}")
 }
 
-/// Lets the leaders fail, and waits until the store has no job left.
+/// Lets the leaders fail. After each share of the jobs, it waits until the store has none left.
 fn direct(store: &mut dyn Store, plan: Plan, shared: &Shared) -> Result<Vec<Duration>> {
     let (share, mut failovers) = (plan.jobs / plan.failures, Vec::new());
     let wait_for_jobs = |count: usize| {
@@ -200,18 +201,19 @@ fn direct(store: &mut dyn Store, plan: Plan, shared: &Shared) -> Result<Vec<Dura
             .wait_until_whole()
             .with_context(|| format!("after failure {}", round + 1))?;
         wait_for_jobs((round + 1) * share)?;
+        wait_until_empty(shared)?;
     }
+    Ok(failovers)
+}
+
+fn wait_until_empty(shared: &Shared) -> Result<()> {
     let lists = Vec::from_iter((0..WORKERS).map(list_of));
-    let exists = Vec::from_iter(
-        ["EXISTS", QUEUE]
-            .into_iter()
-            .chain(lists.iter().map(String::as_str)),
-    );
+    let mut exists = vec!["EXISTS", QUEUE];
+    exists.extend(lists.iter().map(String::as_str));
     let mut connection = Connection::new(shared, 0);
     wait_for("the workers to empty all lists", || {
         (connection.ask(&exists)? == Reply::Integer(0)).then_some(())
-    })?;
-    Ok(failovers)
+    })
 }
 
 struct Connection<'a> {
