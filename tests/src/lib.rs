@@ -36,6 +36,7 @@ pub const FILES: &[File] = files![
     "follower-recovery",
     "four-ways-to-read",
     "growing-and-shrinking",
+    "job-queue",
     "leader-crash",
     "leader-failure-under-load",
     "lease-expiry",

@@ -39,7 +39,7 @@ pub(crate) const ALL: &[File] = menu![
     ],
     "Partitions": ["minority-leader", "symmetric-partition", "one-way-partition"],
     "Reads": ["four-ways-to-read", "lease-expiry"],
-    "The cache": ["exactly-once", "expiry", "cache-aside"],
+    "The cache": ["exactly-once", "expiry", "cache-aside", "job-queue"],
     "A model that advises": [
         "model-advises",
         "model-slow",

@@ -2,7 +2,7 @@
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { BrowserContext, Page } from '@playwright/test';
-import { expect, stepUntil, test } from './cluster';
+import { expect, stepUntil, test, title } from './cluster';
 import { Host } from './host';
 
 test.use({ serviceWorkers: 'allow' });
@@ -34,6 +34,9 @@ async function worksOffline(context: BrowserContext, page: Page, address: string
   await page.reload();
   await expect(page.locator('[data-node="1"]')).toBeVisible();
   await stepUntil(page, '[data-state="leader"]');
+  // It needs the core's lazy part.
+  await page.goto(`${address}?scenario=job-queue`);
+  await expect(title(page)).toHaveText('A job queue');
   await page.goto(`${address}?embed`);
   await expect(page.getByRole('link', { name: 'Open in Flotilla' })).toBeVisible();
   await context.setOffline(false);
