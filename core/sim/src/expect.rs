@@ -4,6 +4,7 @@ use super::client::{Answers, Client};
 use super::node::Node;
 use super::scenario::Expect;
 use super::world::World;
+use flotilla_cache::Entry;
 use flotilla_raft::Role;
 use flotilla_replica::Replica;
 use flotilla_types::{NodeId, SmallSet};
@@ -123,16 +124,16 @@ impl Results {
 
     fn check_values(&mut self, expect: &Expect, world: &World) {
         for (key, value) in &expect.values {
-            let values: Vec<(NodeId, Option<&[u8]>)> = running_members(world)
-                .map(|(node, replica)| {
-                    let entry = replica.cache().get(key.as_bytes());
-                    (node.id(), entry.map(|entry| entry.value()))
-                })
+            let values: Vec<(NodeId, Option<&Entry>)> = running_members(world)
+                .map(|(node, replica)| (node.id(), replica.cache().get(key.as_bytes())))
                 .collect();
-            let is_equal = |found: &Option<&[u8]>| found.is_some_and(|it| it == value.as_bytes());
-            let met = !values.is_empty() && values.iter().all(|(_, found)| is_equal(found));
+            let is_equal = |it: &Entry| it.collection().is_none() && it.value() == value.as_bytes();
+            let met = !values.is_empty() && values.iter().all(|(_, it)| it.is_some_and(is_equal));
             let found = values.iter().map(|(node, found)| match found {
-                Some(found) => format!("{node}: {}", String::from_utf8_lossy(found)),
+                Some(found) if found.collection().is_some() => {
+                    format!("{node}: a {}", found.type_name())
+                }
+                Some(found) => format!("{node}: {}", String::from_utf8_lossy(found.value())),
                 None => format!("{node}: absent"),
             });
             let what = format!("{key} = {value} on every running member");

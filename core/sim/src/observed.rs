@@ -67,7 +67,7 @@ fn some(count: u64) -> Option<u64> {
     (count > 0).then_some(count)
 }
 
-/// The keys and values of a small cache that has only text. Empty otherwise.
+/// The strings of a small cache, if all are text. Empty otherwise.
 fn values(world: &World) -> SmallMap<String, String> {
     let Some((_, replica)) = running(world).next() else {
         return SmallMap::new();
@@ -80,7 +80,7 @@ fn values(world: &World) -> SmallMap<String, String> {
         let text = core::str::from_utf8(bytes).ok()?;
         (text.len() <= VALUE && !text.chars().any(char::is_control)).then(|| text.to_string())
     };
-    let pairs = cache.iter();
+    let pairs = cache.iter().filter(|(_, it)| it.collection().is_none());
     let pairs: Option<_> = pairs
         .map(|(_, entry)| Some((text(entry.key())?, text(entry.value())?)))
         .collect();
