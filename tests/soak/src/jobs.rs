@@ -116,6 +116,8 @@ impl fmt::Display for Outcome {
 struct Shared {
     connect: Connect,
     is_over: AtomicBool,
+    /// Workers take no job for now.
+    is_held: AtomicBool,
     /// How many more pushes may be acknowledged for now.
     allowed: AtomicUsize,
     next_job: AtomicUsize,
@@ -132,6 +134,7 @@ pub fn run(store: &mut dyn Store, plan: Plan) -> Result<Outcome> {
     let shared = &Shared {
         connect: store.connector(TIMEOUT),
         is_over: AtomicBool::new(false),
+        is_held: AtomicBool::new(false),
         allowed: AtomicUsize::new(0),
         next_job: AtomicUsize::new(0),
         acknowledged: Mutex::default(),
@@ -184,6 +187,8 @@ fn direct(store: &mut dyn Store, plan: Plan, shared: &Shared) -> Result<Vec<Dura
     };
     for round in 0..plan.failures {
         let leader = wait_for("a leader", || store.leader(None))?;
+        // Waiting workers do a job at once. Only one that is still in the queue can be lost.
+        shared.is_held.store(round % 2 == 1, Relaxed);
         shared.allowed.fetch_add(share, Relaxed);
         wait_for_jobs(round * share + share / 2)?;
         let begin = Instant::now();
@@ -193,6 +198,7 @@ fn direct(store: &mut dyn Store, plan: Plan, shared: &Shared) -> Result<Vec<Dura
         }
         wait_for("another leader", || store.leader(Some(leader)))?;
         failovers.push(begin.elapsed());
+        shared.is_held.store(false, Relaxed);
         match plan.failure {
             Failure::Kill => store.start(leader)?,
             Failure::Pause => store.signal(leader, "CONT")?,
@@ -271,6 +277,10 @@ impl Connection<'_> {
 
     fn work(mut self, own: &str) {
         while !self.shared.is_over.load(Relaxed) {
+            if self.shared.is_held.load(Relaxed) {
+                sleep(PAUSE);
+                continue;
+            }
             if let Some(Reply::Bulk(job)) =
                 self.ask(&["BLMOVE", QUEUE, own, "RIGHT", "LEFT", "0.5"])
                 && self.finish(own, &job).is_some()
