@@ -3,9 +3,11 @@
 use crate::common::{Connection, Redis, three};
 use anyhow::{Context, Result, ensure};
 use bytes::Bytes;
-use flotilla_redis::{COMMANDS, Command, Flag, Value, find, random_word, split_line};
+use flotilla_redis::{
+    COMMANDS, Command, Family, Flag, Value, blocking, find, random_word, split_line,
+};
 
-use flotilla_types::Rng;
+use flotilla_types::{Duration, Rng};
 
 /// The code in the last column of the list of differences: commands, and words of errors.
 fn declared() -> impl Iterator<Item = &'static str> {
@@ -26,14 +28,42 @@ fn is_declared(reply: &Value) -> bool {
 fn are_alike(row: Option<&Command>, ours: &Value, theirs: &Value) -> bool {
     let has = |flag| row.is_some_and(|row| row.flags.contains(&flag));
     let sorted = |all: &[Value]| {
-        std::collections::BTreeSet::from_iter(all.iter().map(|one| format!("{one:?}")))
+        let width = if row.is_some_and(|row| row.name == "hgetall") {
+            2
+        } else {
+            1
+        };
+        let mut all = Vec::from_iter(all.chunks(width).map(|one| format!("{one:?}")));
+        all.sort();
+        all
     };
     match (ours, theirs) {
         (Value::Error(ours), Value::Error(theirs)) => {
             ours.split(' ').next() == theirs.split(' ').next()
         }
-        (Value::Array(ours), Value::Array(theirs)) if has(Flag::Unordered) => {
-            ours.len() == theirs.len() && sorted(ours) == sorted(theirs)
+        (Value::Array(ours), Value::Array(theirs)) | (Value::Set(ours), Value::Set(theirs))
+            if has(Flag::Unordered) =>
+        {
+            sorted(ours) == sorted(theirs)
+        }
+        (Value::Map(_), Value::Map(_)) if has(Flag::Unordered) => {
+            are_alike(row, &flat(ours), &flat(theirs))
+        }
+        (Value::Map(_), Value::Map(_)) => are_alike(None, &flat(ours), &flat(theirs)),
+        // Random members.
+        (Value::Array(ours), Value::Array(theirs))
+            if row.is_some_and(|row| row.name.contains("rand")) =>
+        {
+            let shape = |all: &[Value]| (all.len(), all.last().map(std::mem::discriminant));
+            shape(ours) == shape(theirs)
+        }
+        // Redis 7.0 writes 17 digits, and 7.2 as few as give the same number.
+        (Value::Bulk(_), Value::Bulk(_)) | (Value::Double(_), Value::Double(_))
+            if row.is_some_and(|row| row.family == Family::SortedSet)
+                && float(ours).is_some()
+                && !has(Flag::Varies) =>
+        {
+            ours == theirs || float(ours) == float(theirs)
         }
         // Times to live differ by far more than a test takes, if they differ at all.
         (Value::Integer(ours @ 0..), Value::Integer(theirs @ 0..)) if has(Flag::Varies) => {
@@ -54,9 +84,27 @@ fn are_alike(row: Option<&Command>, ours: &Value, theirs: &Value) -> bool {
                 && ours
                     .iter()
                     .zip(theirs)
-                    .all(|(ours, theirs)| are_alike(None, ours, theirs))
+                    .all(|(ours, theirs)| are_alike(row, ours, theirs))
         }
         _ => ours == theirs,
+    }
+}
+
+fn flat(map: &Value) -> Value {
+    match map {
+        Value::Map(pairs) => pairs
+            .iter()
+            .flat_map(|(key, value)| [key.clone(), value.clone()])
+            .collect(),
+        other => other.clone(),
+    }
+}
+
+fn float(value: &Value) -> Option<f64> {
+    match value {
+        Value::Bulk(text) => std::str::from_utf8(text).ok()?.parse().ok(),
+        Value::Double(text) => text.parse().ok(),
+        _ => None,
     }
 }
 
@@ -91,6 +139,9 @@ impl Pair {
         if is_declared(&ours) {
             return self.undone(&ours).map(|()| ours);
         }
+        if name == "spop" && !matches!(ours, Value::Error(_)) {
+            return self.pop_the_same(words, &ours).map(|()| ours);
+        }
         let theirs = self.theirs.ask_words(words)?;
         let is_alike = match (name, &ours, &theirs) {
             ("exec", Value::Array(ours), Value::Array(theirs)) => {
@@ -100,13 +151,18 @@ impl Pair {
                         are_alike(Some(row), ours, theirs) || is_near(row, ours, theirs)
                     });
                 self.settle(
-                    ours != theirs && self.queued.iter().any(|row| row.name == "incrbyfloat"),
+                    ours != theirs
+                        && self
+                            .queued
+                            .iter()
+                            .any(|row| row.name.ends_with("incrbyfloat")),
                 )?;
                 is_alike
             }
-            ("scan", Value::Array(_), Value::Array(_)) => {
+            ("scan" | "hscan" | "sscan" | "zscan", Value::Array(_), Value::Array(_)) => {
                 scan(&mut self.ours, words)? == scan(&mut self.theirs, words)?
             }
+            ("xadd", Value::Bulk(_), _) => ours == theirs,
             // Redis counts a key that has expired until something looks at it.
             ("dbsize", Value::Integer(_), Value::Integer(_)) => {
                 scan(&mut self.theirs, &["SCAN".into(), "0".into()])?;
@@ -127,6 +183,49 @@ impl Pair {
             _ => {}
         }
         Ok(ours)
+    }
+
+    /// Redis pops from a copy, for the form of its reply, and then loses the members that Flotilla has chosen.
+    fn pop_the_same(&mut self, words: &[Bytes], ours: &Value) -> Result<()> {
+        let members = |reply: &Value| match reply {
+            Value::Array(all) | Value::Set(all) => all.clone(),
+            Value::Nil => Vec::new(),
+            one => vec![one.clone()],
+        };
+        self.theirs
+            .ask_words(&["COPY".into(), words[1].clone(), "copy".into()])?;
+        let theirs = self
+            .theirs
+            .ask_words(&[&[words[0].clone(), "copy".into()], &words[2..]].concat())?;
+        self.theirs.ask("DEL copy")?;
+        let shape = |reply| (std::mem::discriminant(reply), members(reply).len());
+        ensure!(
+            shape(ours) == shape(&theirs),
+            "{words:?}: {ours:?} and {theirs:?}"
+        );
+        for member in members(ours) {
+            let Value::Bulk(member) = member else {
+                anyhow::bail!("{ours:?}");
+            };
+            let removed = self
+                .theirs
+                .ask_words(&["SREM".into(), words[1].clone(), member])?;
+            ensure!(removed == Value::Integer(1), "{words:?}: {ours:?}");
+        }
+        Ok(())
+    }
+
+    /// Redis leaves open what a range of names selects if scores differ. So they become equal.
+    fn level_scores(&mut self, key: &Bytes) -> Result<()> {
+        let words = ["ZINTERSTORE", "", "1", "", "WEIGHTS", "0"];
+        let words = words.map(|word| {
+            if word.is_empty() {
+                key.clone()
+            } else {
+                word.into()
+            }
+        });
+        self.compare(&words).map(drop)
     }
 
     /// Where Flotilla has undone a transaction, Redis must have an error in it, unless the reason is a limit.
@@ -162,11 +261,7 @@ impl Pair {
 
 /// In their first 15 digits.
 fn is_near(row: &Command, ours: &Value, theirs: &Value) -> bool {
-    let float = |value: &Value| match value {
-        Value::Bulk(text) => std::str::from_utf8(text).ok()?.parse::<f64>().ok(),
-        _ => None,
-    };
-    row.name == "incrbyfloat"
+    row.name.ends_with("incrbyfloat")
         && float(ours)
             .zip(float(theirs))
             .is_some_and(|(ours, theirs)| (ours - theirs).abs() <= theirs.abs() * 1e-15)
@@ -175,15 +270,25 @@ fn is_near(row: &Command, ours: &Value, theirs: &Value) -> bool {
 /// The keys of all pages.
 fn scan(connection: &mut Connection, words: &[Bytes]) -> Result<Vec<String>> {
     let (mut words, mut keys) = (words.to_vec(), Vec::new());
-    words[1] = "0".into();
+    let (at, width) = match words[0][0].to_ascii_lowercase() {
+        _ if words[0].len() == 4 => (1, 1),
+        b's' => (2, 1),
+        _ => (2, 2),
+    };
+    words[at] = "0".into();
     while let Value::Array(page) = connection.ask_words(&words)?
         && let [Value::Bulk(cursor), Value::Array(found)] = &page[..]
     {
-        keys.extend(found.iter().map(Value::to_string));
+        keys.extend(found.chunks(width).map(|one| match &one[1..] {
+            [second] if float(second).is_some() => {
+                format!("{} {:?}", one[0], float(second).map(|it| it + 0.0))
+            }
+            _ => format!("{one:?}"),
+        }));
         if cursor == "0" {
             break;
         }
-        words[1] = cursor.clone();
+        words[at] = cursor.clone();
     }
     keys.sort();
     keys.dedup();
@@ -220,6 +325,14 @@ const WRONG: &[&str] = &[
     "9223372036854775808",
 ];
 
+const TYPES: [Family; 5] = [
+    Family::Hash,
+    Family::List,
+    Family::Set,
+    Family::SortedSet,
+    Family::Stream,
+];
+
 fn pick<T: Copy>(all: &[T], rng: &mut Rng) -> T {
     all[rng.below(all.len() as u64) as usize]
 }
@@ -238,6 +351,32 @@ fn draw(row: &Command, step: u64, rng: &mut Rng) -> Vec<Bytes> {
             .to_string(),
         "username" => pick(&["default", "other"], rng).into(),
         "key" | "value" if rng.chance(50_000) => pick(WRONG, rng).into(),
+        // Most commands meet keys of their own type.
+        "key" | "destination" => {
+            let is_own = TYPES.contains(&row.family) && rng.chance(900_000);
+            let family = if is_own {
+                row.family
+            } else if rng.chance(700_000) {
+                Family::String
+            } else {
+                pick(&TYPES, rng)
+            };
+            let prefix = if family == Family::String {
+                ""
+            } else {
+                family.name()
+            };
+            format!("{prefix}{}", pick(&["a", "a", "b", "c"], rng))
+        }
+        // `*` is the time, which differs.
+        "new-id" => pick(
+            &[format!("{step}"), format!("{}-*", step / 200)].each_ref(),
+            rng,
+        )
+        .clone(),
+        "entry-id" | "min-id" | "max-id" | "after-id" if rng.chance(300_000) => {
+            rng.below(step + 1).to_string()
+        }
         _ => random_word(name, rng),
     });
     let at = rng.between(1, words.len() as u64) as usize;
@@ -261,6 +400,8 @@ fn draw(row: &Command, step: u64, rng: &mut Rng) -> Vec<Bytes> {
 #[test]
 fn random_commands_get_the_replies_of_redis() -> Result<()> {
     let ((cluster, _place), redis) = (three(&[])?, Redis::start()?);
+    // Redis ends a wait only this often in a second.
+    Connection::to(redis.1)?.ask("CONFIG SET hz 500")?;
     let mut rows = Vec::new();
     for row in COMMANDS {
         let described = |port| Connection::to(port)?.ask(&format!("COMMAND INFO {}", row.name));
@@ -278,8 +419,8 @@ fn random_commands_get_the_replies_of_redis() -> Result<()> {
             // These would mostly leave nothing to look at.
             let weight = if row.name.starts_with("flush") || row.name == "reset" {
                 1
-            } else if row.name == "exec" {
-                16
+            } else if ["exec", "hset", "rpush", "sadd", "zadd", "xadd"].contains(&row.name) {
+                32
             } else {
                 4
             };
@@ -297,15 +438,31 @@ fn random_commands_get_the_replies_of_redis() -> Result<()> {
         );
         pairs[0].settle(true)?;
         let mut in_multi = [false; 2];
-        for step in 0..2_500 {
+        for step in 0..4_000 {
             let (client, row) = (usize::from(rng.chance(300_000)), pick(&rows, &mut rng));
             if step % 50 == 0 && !in_multi[client] {
                 pairs[client].both(&format!("HELLO {}", 2 + rng.below(2)))?;
             }
             let words = draw(row, step, &mut rng);
             // Redis tests the subcommand when it queues it, and Flotilla when it runs it.
-            if in_multi[client] && row.name == "script" {
+            if in_multi[client] && ["script", "pubsub"].contains(&row.name) {
                 continue;
+            }
+            let wait = blocking(&words).and_then(Result::ok);
+            let waits_long =
+                wait.is_some_and(|wait| wait.timeout.is_none_or(|time| time > Duration::millis(5)));
+            let by_name = row.name.contains("lex")
+                || words.iter().any(|word| word.eq_ignore_ascii_case(b"BYLEX"));
+            // A transaction never waits, and leaves no room for commands in between.
+            if if in_multi[client] {
+                by_name || row.name == "spop"
+            } else {
+                waits_long
+            } {
+                continue;
+            }
+            if by_name && let Some(key) = row.keys(&words).last() {
+                pairs[client].level_scores(key)?;
             }
             let reply = pairs[client]
                 .compare(&words)
