@@ -5,6 +5,7 @@
 //! commands that arrive before its answer form the next one.
 
 mod asking;
+mod output;
 mod waiting;
 
 use super::budget::Share;
@@ -14,11 +15,12 @@ use super::resp::Parser;
 use super::session::{Begun, Session};
 use crate::host::{Answer, Asker, Event, Inbox, Inquiry, Interest};
 use crate::security::tls::{Reader, Writer};
-use bytes::{Bytes, BytesMut};
+use bytes::{Buf, Bytes, BytesMut};
 use flotilla_cache::{Answer as CacheAnswer, Operation};
 
 use flotilla_redis::{Error, Value, Version, find};
 use flotilla_types::Index;
+use output::Output;
 use std::collections::VecDeque;
 use std::future::ready;
 use std::io;
@@ -54,7 +56,7 @@ const STRANGER_BYTES: usize = 64 << 10;
 const STRANGER_ATTEMPTS: u32 = 5;
 
 /// Returns how many bytes it took. With TLS they may wait, so without any it flushes those.
-async fn send(to: &mut Writer, output: &mut Bytes) -> io::Result<usize> {
+async fn send(to: &mut Writer, output: &mut Output) -> io::Result<usize> {
     match output.is_empty() {
         true => to.flush().await.map(|()| 0),
         false => to.write_buf(output).await,
@@ -104,7 +106,7 @@ pub struct Connection {
     was_too_new: bool,
     /// When the latest input or answer came.
     now: Instant,
-    output: Bytes,
+    output: Output,
     /// What the buffer of `output` holds, sent or not.
     output_bytes: usize,
     share: Share,
@@ -157,7 +159,7 @@ impl Connection {
             asks_at: None,
             was_too_new: false,
             now: Instant::now(),
-            output: Bytes::new(),
+            output: Output::default(),
             output_bytes: 0,
             share: registry.budget.share(id),
             written: Index::ZERO,
@@ -179,8 +181,9 @@ impl Connection {
         };
         warn!("closed the connection of the client at {address}: {why}");
         // From here on, its memory is not counted.
-        let is_short = self.output.len() <= READ_BYTES && self.pushed.is_empty();
-        let rest = is_short.then(|| self.output.to_vec());
+        let unsent = self.output.remaining();
+        let is_short = unsent <= READ_BYTES && self.pushed.is_empty();
+        let rest = is_short.then(|| self.output.copy_to_bytes(unsent));
         drop(self);
         match rest {
             Some(rest) => timeout(LAST_WORDS, say_why(socket, &rest, &why)).await?,
@@ -470,20 +473,9 @@ impl Connection {
             }
             (count, bytes) = (count + 1, bytes + slot.bytes - size_of::<Slot>());
         }
-        let is_one_piece = count == 1 && self.slots[0].rest.is_empty();
-        let mut pieces = self
-            .slots
-            .drain(..count)
-            .flat_map(|slot| slot.reply.into_iter().chain(slot.rest));
-        self.output = match is_one_piece {
-            true => pieces.next().unwrap_or_default(),
-            false => pieces
-                .fold(Vec::with_capacity(bytes), |mut all, piece| {
-                    all.extend_from_slice(&piece);
-                    all
-                })
-                .into(),
-        };
+        let slots = self.slots.drain(..count);
+        let pieces = slots.flat_map(|slot| slot.reply.into_iter().chain(slot.rest));
+        self.output.extend(pieces, bytes);
         self.first += count as u64;
         self.reply_bytes -= bytes + count * size_of::<Slot>();
         self.output_bytes = bytes;

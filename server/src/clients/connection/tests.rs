@@ -4,6 +4,7 @@ use super::{Connection, MAX_UNSENT};
 use crate::clients::budget::Budget;
 use crate::clients::registry::Registry;
 use crate::host::{Answer, Event, Events, inbox};
+use bytes::Buf;
 use flotilla_cache::{Answer as CacheAnswer, Config, Description, Found, Operation, Refusal, Seen};
 use flotilla_client::{Answers, Asked};
 use flotilla_types::{Index, Level};
@@ -69,7 +70,8 @@ impl Client {
     /// The replies since the last call.
     fn replies(&mut self) -> String {
         self.connection.write_replies();
-        String::from_utf8_lossy(&std::mem::take(&mut self.connection.output)).replace("\r\n", " ")
+        let output = &mut self.connection.output;
+        String::from_utf8_lossy(&output.copy_to_bytes(output.remaining())).replace("\r\n", " ")
     }
 }
 

@@ -131,7 +131,8 @@ impl Connection {
             output.extend_from_slice(&piece);
         }
         self.pushed.shrink_to(2 * self.pushed.len() + 16);
-        (self.output_bytes, self.output) = (output.len(), output.into());
+        self.output_bytes = output.len();
+        self.output.push(output);
     }
 }
 
