@@ -138,18 +138,23 @@ impl Host {
             if timer.is_elapsed() || due < timer.deadline() {
                 timer.as_mut().reset(due);
             }
-            tokio::select! {
+            let was_idle = events.is_empty();
+            let count = tokio::select! {
                 biased;
                 events = events.next() => {
-                    let now = (self.core.now(), calendar());
+                    let (now, count) = ((self.core.now(), calendar()), events.len());
                     events.into_iter().for_each(|event| self.on_event(now, event));
+                    count
                 }
-                () = &mut timer => {}
-            }
+                () = &mut timer => 0,
+            };
             self.on_time();
             self.on_report_time();
             // Lets the sockets deliver more, so that one write to the disk serves many requests.
-            yield_now().await;
+            // After a wait that brought one event, the sockets have had their turn, and had no more.
+            if !was_idle || count != 1 {
+                yield_now().await;
+            }
         }
     }
 

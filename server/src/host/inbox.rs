@@ -66,6 +66,11 @@ impl Events {
         urgent.or_else(|| self.requests.try_recv().ok())
     }
 
+    #[must_use]
+    pub fn is_empty(&self) -> bool {
+        self.urgent.is_empty() && self.requests.is_empty()
+    }
+
     /// Waits for an event, and returns it with all others that are there, up to a limit.
     pub async fn next(&mut self) -> Vec<Event> {
         let first = tokio::select! {
