@@ -189,3 +189,24 @@ for (const [what, file] of [
     await expect(page.getByRole('alertdialog')).toHaveCount(0);
   });
 }
+
+test('only a page that plays asks for animation frames', async ({ page }) => {
+  await open(page);
+  /** How many the page asks for while ten go by. */
+  const asked = (): Promise<number> =>
+    page.evaluate(async () => {
+      const ask = window.requestAnimationFrame;
+      let count = 0;
+      window.requestAnimationFrame = (draw) => {
+        count += 1;
+        return ask(draw);
+      };
+      for (let frame = 0; frame < 10; frame += 1) await new Promise(ask);
+      window.requestAnimationFrame = ask;
+      return count;
+    });
+  await page.keyboard.press('Space');
+  await expect.poll(asked).toBeGreaterThanOrEqual(9);
+  await page.keyboard.press('Space');
+  await expect.poll(asked).toBe(0);
+});

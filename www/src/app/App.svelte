@@ -7,6 +7,7 @@ import FirstCard from '../learn/FirstCard.svelte';
 import Highlights from '../learn/Highlights.svelte';
 import Lesson from '../learn/Lesson.svelte';
 import { PANELS } from '../panels/panels';
+import { tickWhile } from '../session/frames.svelte';
 import { liveToken } from '../share/recordings';
 import Caption from '../stage/Caption.svelte';
 import Changes from '../stage/Changes.svelte';
@@ -100,12 +101,18 @@ const covered = $derived.by(() => {
   };
 });
 
-onMount(() => {
-  let frame = 0;
-  const draw = (now: number): void => {
+let hasBegun = $state(false);
+tickWhile(() => hasBegun && session.playing, {
+  resume(now) {
+    recovery.resume(now);
+    session.resume(now);
+  },
+  tick(now) {
     if (!recovery.holdsTime(now) && !page.prompt.holdsTime) session.tick(now);
-    frame = requestAnimationFrame(draw);
-  };
+  },
+});
+
+onMount(() => {
   Promise.all([session.library('scenarios'), scenarios.find()]).then(
     async ([builtIn, found]) => {
       // A visitor who has done nothing yet sees the first visit again.
@@ -116,7 +123,7 @@ onMount(() => {
       if (scenarios.continued) views.restore(savedRun?.view);
       void lessons.startPage(savedRun !== undefined);
       await page.exercises.openAddress();
-      frame = requestAnimationFrame(draw);
+      hasBegun = true;
       await new Promise((shown) => requestAnimationFrame(() => setTimeout(shown)));
       Floating = (await import('../commands/Floating.svelte')).default;
       for (const load of Object.values(PANELS)) await load();
@@ -126,7 +133,6 @@ onMount(() => {
       startError = errorText(error);
     },
   );
-  return () => cancelAnimationFrame(frame);
 });
 
 /** What the button said that was clicked last. */

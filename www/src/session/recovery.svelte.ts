@@ -178,9 +178,12 @@ export class RecoverySteps {
   /** For each animation frame. After Play, the steps follow each other; returns whether time must wait. */
   holdsTime(now: number): boolean {
     if (this.view === undefined || this.isLast) return false;
-    if (!this.#session.playing) this.#shownAt = now;
-    else if (now - this.#shownAt > PHASE_TIME) void this.forward();
-    return this.#session.playing;
+    if (now - this.#shownAt > PHASE_TIME) void this.forward();
+    return true;
+  }
+
+  resume(now: number): void {
+    this.#shownAt = now;
   }
 
   /** Shows the decision on a branch with the known bug, or without it. */

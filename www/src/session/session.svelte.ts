@@ -664,7 +664,6 @@ export class Session {
 
   /** Called for each animation frame; `now` is real time in milliseconds. */
   tick(now: number): void {
-    if (!this.playing) this.#tickedAt = now;
     if (!this.playing || this.busy > 0 || this.#drawing) return;
     this.#drawing = true;
     this.#enqueue(() => this.#play(now))
@@ -677,6 +676,10 @@ export class Session {
       .finally(() => {
         this.#drawing = false;
       });
+  }
+
+  resume(now: number): void {
+    this.#tickedAt = now;
   }
 
   /** Runs as far as simulated time should be by now. At the highest speed, runs until it is halted. */

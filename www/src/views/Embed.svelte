@@ -5,6 +5,7 @@ import Summary from '../app/Summary.svelte';
 import { onKey } from '../commands/keys';
 import { errorText } from '../core/error-text';
 import { formatTime } from '../drawing/words';
+import { tickWhile } from '../session/frames.svelte';
 import Problem from '../stage/Problem.svelte';
 import Stage from '../stage/Stage.svelte';
 import PlayButton from '../time/PlayButton.svelte';
@@ -15,25 +16,20 @@ const page = setPage(new Page());
 const { session, scenarios, zoom } = page;
 let startError = $state('');
 
+tickWhile(() => session.playing, session);
+
 onMount(() => {
-  let frame = 0;
-  const draw = (now: number): void => {
-    session.tick(now);
-    frame = requestAnimationFrame(draw);
-  };
   session.library('scenarios').then(
     async (known) => {
       scenarios.builtIn = known;
       await scenarios.startFresh();
       // A link shows its moment.
       if (location.hash === '') session.togglePlay();
-      frame = requestAnimationFrame(draw);
     },
     (error: unknown) => {
       startError = errorText(error);
     },
   );
-  return () => cancelAnimationFrame(frame);
 });
 
 /** Updates the link right before it is used, because it contains the moment shown. */
