@@ -5,6 +5,7 @@
 //! to the leader, which is the shortest way for every server.
 
 mod etcd;
+mod pairs;
 mod process;
 mod redis;
 pub mod trace;
@@ -67,6 +68,7 @@ struct Seen {
 }
 
 /// Servers under test.
+#[derive(Clone)]
 struct Subject {
     name: &'static str,
     /// Of the leader.
@@ -81,7 +83,7 @@ pub fn run() -> Result<()> {
     let target = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../target");
     let place = tempfile::tempdir_in(&target)?;
     if let Some(other) = std::env::args().skip_while(|arg| arg != "--against").nth(1) {
-        return pair(place.path(), &other);
+        return pairs::run(place.path(), &other);
     }
     if !std::env::args().any(|arg| arg == "--work") {
         compare(place.path())?;
@@ -171,55 +173,6 @@ fn loads() -> Vec<(Load, bool)> {
     loads
 }
 
-/// Runs each load on this server and on another in turn, and prints medians. `other` is a build of Flotilla, or `redis`.
-fn pair(place: &Path, other: &str) -> Result<()> {
-    const PAIRS: usize = 3;
-    let own = Clusters::start(&built_server()?, &place.join("own"))?;
-    let redis = (other == "redis")
-        .then(|| redis::start(place))
-        .transpose()?;
-    let other = redis
-        .is_none()
-        .then(|| Clusters::start(Path::new(other), &place.join("other")))
-        .transpose()?;
-    println!(
-        "| request | bytes | connections | pipeline | server | requests/s | the other | ratio |"
-    );
-    println!("|---|--:|--:|--:|---|--:|--:|--:|");
-    for (load, at_follower) in loads() {
-        // An earlier release may have no scripts.
-        if load.operation == Operation::Script && other.is_some() {
-            continue;
-        }
-        for server in 0..=usize::from(at_follower && other.is_some()) {
-            let Subject { name, port, .. } = own.subjects(load)?[server];
-            let other_port = match &other {
-                Some(other) => other.subjects(load)?[server].port,
-                None => redis.as_ref().map_or(0, |(_, port)| *port),
-            };
-            let mut rates = [Vec::new(), Vec::new()];
-            for turn in 0..2 * PAIRS {
-                // Each is first as often as the other.
-                let side = turn.div_ceil(2) % 2;
-                rates[side].push(redis::run([port, other_port][side], load)?.per_second);
-            }
-            let ratio = crate::median(
-                rates[0]
-                    .iter()
-                    .zip(&rates[1])
-                    .map(|(own, other)| own / other)
-                    .collect(),
-            );
-            let [own, other] = rates.map(crate::median);
-            println!(
-                "{} {name} | {own:.0} | {other:.0} | {ratio:.2} |",
-                cells(load)
-            );
-        }
-    }
-    Ok(())
-}
-
 fn cells(load: Load) -> String {
     let operation = match load.operation {
         Operation::Set => "SET",
@@ -236,7 +189,7 @@ fn cells(load: Load) -> String {
 fn compare(place: &Path) -> Result<()> {
     let flotilla = Clusters::start(&built_server()?, place)?;
     let (etcd, etcd_port) = etcd::start(&place.join("etcd"), 3)?;
-    let (redis, redis_port) = redis::start(place)?;
+    let redis = redis::start(place)?;
     let others = [
         Subject {
             name: "etcd, 3 servers",
@@ -244,12 +197,7 @@ fn compare(place: &Path) -> Result<()> {
             processes: etcd.iter().map(Child::id).collect(),
             run: etcd::run,
         },
-        Subject {
-            name: "redis-server, 1 server",
-            port: redis_port,
-            processes: vec![redis.id()],
-            run: redis::run,
-        },
+        redis::subject(&redis),
     ];
     println!(
         "| request | bytes | connections | pipeline | server | requests/s | median ms | 99% ms | refused | processor us/request | memory MB |"

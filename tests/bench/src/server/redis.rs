@@ -1,7 +1,7 @@
 //! Redis, and its own benchmark, which also measures Flotilla.
 
 use super::process::Child;
-use super::{Load, Operation, SECONDS, Seen};
+use super::{Load, Operation, SECONDS, Seen, Subject};
 use anyhow::{Context, Result, ensure};
 use flotilla_soak::client::Client;
 use flotilla_soak::cluster::{PATIENCE, free_ports, wait_for};
@@ -22,7 +22,27 @@ pub fn start(place: &Path) -> Result<(Child, u16)> {
     Ok((server, port))
 }
 
+pub fn subject((server, port): &(Child, u16)) -> Subject {
+    Subject {
+        name: "redis-server, 1 server",
+        port: *port,
+        processes: vec![server.id()],
+        run,
+    }
+}
+
 pub fn run(port: u16, load: Load) -> Result<Seen> {
+    run_for(port, load, SECONDS)
+}
+
+/// As many as take about this long.
+pub fn requests_for(port: u16, load: Load, seconds: f64) -> Result<u64> {
+    let batch = u64::from(load.connections * load.pipeline);
+    let requests = run_for(port, load, seconds)?.per_second * seconds;
+    Ok((requests as u64).next_multiple_of(batch))
+}
+
+fn run_for(port: u16, load: Load, wanted: f64) -> Result<Seen> {
     // redis-benchmark takes a number of requests instead of a time. It may fail at the end if the
     // last batch is smaller than the others.
     let batch = u64::from(load.connections * load.pipeline);
@@ -31,16 +51,16 @@ pub fn run(port: u16, load: Load) -> Result<Seen> {
         let seen = benchmark(port, load, batches * batch)?;
         requests += seen.requests;
         let seconds = seen.requests as f64 / seen.per_second;
-        if seconds > SECONDS / 2.0 {
+        if seconds > wanted / 2.0 {
             return Ok(Seen { requests, ..seen });
         }
         // The first estimates are rough.
-        let factor = (SECONDS / seconds).clamp(2.0, 20.0);
+        let factor = (wanted / seconds).clamp(2.0, 20.0);
         batches = (batches as f64 * factor) as u64;
     }
 }
 
-fn benchmark(port: u16, load: Load, requests: u64) -> Result<Seen> {
+pub fn benchmark(port: u16, load: Load, requests: u64) -> Result<Seen> {
     let what: &[&str] = match load.operation {
         Operation::Set => &["-t", "set"],
         Operation::Get | Operation::LeaseGet => &["-t", "get"],
