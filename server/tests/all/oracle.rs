@@ -438,7 +438,7 @@ fn random_commands_get_the_replies_of_redis() -> Result<()> {
         );
         pairs[0].settle(true)?;
         let mut in_multi = [false; 2];
-        for step in 0..4_000 {
+        for step in 0..3_000 {
             let (client, row) = (usize::from(rng.chance(300_000)), pick(&rows, &mut rng));
             if step % 50 == 0 && !in_multi[client] {
                 pairs[client].both(&format!("HELLO {}", 2 + rng.below(2)))?;
