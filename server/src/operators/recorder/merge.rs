@@ -14,6 +14,7 @@ use std::collections::{BTreeMap, HashMap, VecDeque};
 type Key = (NodeId, NodeId, u32);
 
 /// In microseconds. A message that a server sends so soon after a checkpoint may repeat one from before it.
+/// Not so one that follows a request or a write to the disk: that says something new.
 const EARLY: u64 = 200_000;
 
 #[derive(Clone, Default)]
@@ -114,7 +115,9 @@ impl Merger {
                 .fold(self.highest_server, u32::max);
             server.checkpoint = begin.checkpoint.as_ref().map(|_| time.0);
         }
-        let is_awaited = server.checkpoint.is_none_or(|began| time.0 > began + EARLY);
+        let is_new = |input: &Input| matches!(input, Input::Request(_) | Input::Durable(_));
+        let is_awaited = server.checkpoint.is_none_or(|began| time.0 > began + EARLY)
+            || matches!(record, Record::Step(step) if step.inputs.iter().any(is_new));
         for key in &item.sent {
             self.messages.entry(*key).or_insert(Message {
                 is_awaited,
@@ -267,8 +270,8 @@ pub fn beginning(header: &Header) -> Vec<u8> {
 mod tests {
     use super::*;
     use flotilla_raft::{Message, TimeoutNow};
-    use flotilla_replica::Envelope;
     use flotilla_replica::recording::{Step, Timed, decode, frame_at};
+    use flotilla_replica::{DiskQueue, Envelope, WriteId};
     use flotilla_types::{ClusterId, Incarnation, Term};
 
     fn envelope(from: u32, to: u32, term: u64) -> Envelope {
@@ -335,6 +338,41 @@ mod tests {
                 assert!((1..2_000).contains(&delay), "{delay}");
             }
         }
+    }
+
+    #[test]
+    fn an_acknowledgement_right_after_a_checkpoint_is_sent_before_it_arrives() {
+        let (mut merger, message) = (Merger::default(), envelope(2, 1, 0));
+        merger.servers.entry(NodeId(2)).or_default().checkpoint = Some(0);
+        let write = WriteId {
+            queue: DiskQueue::Log,
+            number: 1,
+        };
+        let (sent, inputs) = (
+            vec![(NodeId(1), message_key(&message))],
+            vec![Input::Durable(write)],
+        );
+        merger.push(
+            NodeId(2),
+            CalendarTime(900),
+            &Record::Step(Step {
+                inputs,
+                sent,
+                ..Step::default()
+            }),
+        );
+        let inputs = vec![Input::Message(message)];
+        merger.push(
+            NodeId(1),
+            CalendarTime(800),
+            &Record::Step(Step {
+                inputs,
+                ..Step::default()
+            }),
+        );
+        merger.order(CalendarTime(u64::MAX));
+        let order = Vec::from_iter(merger.ordered.iter().map(|item| item.node.0));
+        assert_eq!(order, [2, 1]);
     }
 
     #[test]
