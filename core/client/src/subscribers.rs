@@ -13,7 +13,7 @@ use flotilla_cache::{Answer, Notice, Operation, Scope, SessionId};
 use flotilla_cache::{SubscriptionChange as Change, Subscriptions};
 use flotilla_redis::{Error, Value, Version};
 use flotilla_types::NodeId;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 /// What a connection keeps for a subscription besides its name, roughly.
 const SUBSCRIPTION_BYTES: usize = 128;
@@ -43,8 +43,19 @@ struct Subscriber<W> {
     /// By scope.
     names: [BTreeSet<Bytes>; 3],
     bytes: usize,
-    /// The number of the change that it waits for.
-    pending: Option<u64>,
+    /// The changes without a delivery, oldest first.
+    wanted: VecDeque<Subscribing>,
+    pending: Option<Pending>,
+    /// After a batch was refused, so many changes are asked for one by one.
+    alone: usize,
+}
+
+/// The question that a subscriber waits for.
+#[derive(Clone, Copy, Debug)]
+struct Pending {
+    number: u64,
+    /// How many of its changes are not applied here yet.
+    left: usize,
 }
 
 /// SUBSCRIBE, UNSUBSCRIBE, or one of their forms.
@@ -79,7 +90,8 @@ pub struct Subscribed {
 /// A question for the cluster. It comes back with the answer.
 #[derive(Clone, Debug)]
 pub struct SubscriberTicket {
-    change: Change,
+    /// At least one.
+    changes: Vec<Change>,
     /// `None` if no connection waits for it.
     number: Option<u64>,
 }
@@ -87,11 +99,52 @@ pub struct SubscriberTicket {
 impl SubscriberTicket {
     #[must_use]
     pub fn asked(&self) -> Asked {
-        Asked::Write(vec![Operation::Subscriptions(self.change.clone().into())])
+        let operation = |change: &Change| Operation::Subscriptions(change.clone().into());
+        Asked::Write(vec![match &self.changes[..] {
+            [only] => operation(only),
+            all => Operation::Batch(all.iter().map(operation).collect()),
+        }])
+    }
+}
+
+impl Subscribing {
+    fn change(&self, server: NodeId, subscriber: u64) -> Change {
+        let (scope, names) = (self.scope, self.names.clone());
+        match self.adds {
+            true => Change::Add {
+                server,
+                subscriber,
+                scope,
+                names,
+            },
+            false => Change::Remove {
+                subscriber,
+                scope: Some(scope),
+                names,
+            },
+        }
     }
 }
 
 impl<W> Subscriber<W> {
+    fn is_changed_by(&self, wanted: &Subscribing) -> bool {
+        let held = &self.names[wanted.scope as usize];
+        match &wanted.names[..] {
+            [] => !held.is_empty(),
+            names => names.iter().any(|name| held.contains(name) != wanted.adds),
+        }
+    }
+
+    /// The oldest change gets its delivery.
+    fn end_first(&mut self) {
+        self.wanted.pop_front();
+        self.alone = self.alone.saturating_sub(1);
+        self.pending
+            .iter_mut()
+            .for_each(|pending| pending.left -= 1);
+        self.pending.take_if(|pending| pending.left == 0);
+    }
+
     fn subscribed(&self) -> Subscribed {
         Subscribed {
             counts: self.names.each_ref().map(BTreeSet::len),
@@ -126,41 +179,19 @@ impl<W: Clone> Subscribers<W> {
         }
     }
 
-    /// No connection of any run or server has the same `subscriber`. It asks for one change at a time.
+    /// No connection of any run or server has the same `subscriber`. Its changes are delivered in their order.
     pub fn change(&mut self, subscriber: u64, wanted: Subscribing, waiter: W) {
-        let Subscribing { adds, scope, names } = wanted;
         let own = self.all.entry(subscriber).or_insert_with(|| Subscriber {
             waiter,
             session: None,
             names: Default::default(),
             bytes: 0,
+            wanted: VecDeque::new(),
             pending: None,
+            alone: 0,
         });
-        let held = &own.names[scope as usize];
-        let changes = match &names[..] {
-            [] => !held.is_empty(),
-            names => names.iter().any(|name| held.contains(name) != adds),
-        };
-        if !changes {
-            return self.apply(subscriber, (adds, scope), &names);
-        }
-        let change = match adds {
-            true => Change::Add {
-                server: self.server,
-                subscriber,
-                scope,
-                names,
-            },
-            false => Change::Remove {
-                subscriber,
-                scope: Some(scope),
-                names,
-            },
-        };
-        self.changes += 1;
-        let number = Some(self.changes);
-        own.pending = number;
-        self.questions.push(SubscriberTicket { change, number });
+        own.wanted.push_back(wanted);
+        self.ask_next(subscriber);
     }
 
     /// Ends its subscriptions. The number is not used again.
@@ -221,20 +252,26 @@ impl<W: Clone> Subscribers<W> {
     }
 
     pub fn on_answer(&mut self, ticket: SubscriberTicket, answers: &Answers) {
-        let own = ticket.change.subscriber().and_then(|id| {
+        let own = ticket.changes[0].subscriber().and_then(|id| {
             let own = self.all.get_mut(&id)?;
-            (own.pending.is_some() && own.pending == ticket.number).then_some((id, own))
+            (own.pending?.number == ticket.number?).then_some((id, own))
         });
         match (answers.as_deref(), own) {
             (Ok([]), Some(_)) => self.questions.push(ticket),
             (Ok([]) | Err(_), None) if ticket.number.is_none() && !self.is_cut_off => {
                 self.questions.push(ticket)
             }
+            (Ok([Answer::Refused(_) | Answer::BatchNotDone { .. }]), Some((id, own)))
+                if ticket.changes.len() > 1 =>
+            {
+                (own.pending, own.alone) = (None, ticket.changes.len());
+                self.ask_next(id);
+            }
             (Ok([Answer::Refused(refusal)]), Some((id, own))) => {
-                own.pending = None;
+                own.end_first();
                 let refused = Delivery::Refused(refusal.clone().into());
                 self.deliveries.push((own.waiter.clone(), refused));
-                self.forget_if_unused(id);
+                self.ask_next(id);
             }
             (Err(_), Some((id, _))) => {
                 self.close(
@@ -243,7 +280,7 @@ impl<W: Clone> Subscribers<W> {
                 );
             }
             _ => {
-                if let Change::End(session) = ticket.change {
+                if let Change::End(session) = ticket.changes[0] {
                     self.ending.remove(&session);
                 }
             }
@@ -314,9 +351,11 @@ impl<W: Clone> Subscribers<W> {
             (Change::Add { subscriber, scope, names, .. }, Some(own)) => {
                 own.session.get_or_insert(of);
                 self.apply(*subscriber, (true, *scope), names);
+                self.ask_next(*subscriber);
             }
             (Change::Remove { subscriber, scope: Some(scope), names }, Some(_)) => {
                 self.apply(*subscriber, (false, *scope), names);
+                self.ask_next(*subscriber);
             }
             // Requests may overtake each other, so the connection's last one may be applied already.
             (Change::Add { subscriber, .. }, None) if Some(of) == session => {
@@ -353,15 +392,40 @@ impl<W: Clone> Subscribers<W> {
         if replies.is_empty() {
             replies.push(own.confirmation(adds, scope, None));
         }
-        own.pending = None;
+        own.end_first();
         let changed = Delivery::Changed(replies, own.subscribed());
         self.deliveries.push((own.waiter.clone(), changed));
-        self.forget_if_unused(subscriber);
     }
 
-    fn forget_if_unused(&mut self, subscriber: u64) {
-        if self.all[&subscriber].subscribed() == Subscribed::default() {
-            self.all.remove(&subscriber);
+    /// All changes that wait become one batch. One by one they would fall behind the client's other connections, and
+    /// Celery, which does not wait for the reply to SUBSCRIBE, would miss results.
+    fn ask_next(&mut self, subscriber: u64) {
+        while let Some(own) = self
+            .all
+            .get_mut(&subscriber)
+            .filter(|own| own.pending.is_none())
+        {
+            let Some(first) = own.wanted.front() else {
+                if own.subscribed() == Subscribed::default() {
+                    self.all.remove(&subscriber);
+                }
+                return;
+            };
+            if !own.is_changed_by(first) {
+                let Subscribing { adds, scope, names } = first.clone();
+                self.apply(subscriber, (adds, scope), &names);
+                continue;
+            }
+            let left = if own.alone > 0 { 1 } else { own.wanted.len() };
+            let change = |wanted: &Subscribing| wanted.change(self.server, subscriber);
+            let changes = own.wanted.iter().take(left).map(change).collect();
+            self.changes += 1;
+            own.pending = Some(Pending {
+                number: self.changes,
+                left,
+            });
+            let number = Some(self.changes);
+            self.questions.push(SubscriberTicket { changes, number });
         }
     }
 
@@ -388,8 +452,8 @@ impl<W: Clone> Subscribers<W> {
 
     /// It is asked until the cluster answers, or this server is cut off.
     fn tidy(&mut self, change: Change) {
-        let number = None;
-        self.questions.push(SubscriberTicket { change, number });
+        let (changes, number) = (vec![change], None);
+        self.questions.push(SubscriberTicket { changes, number });
     }
 }
 

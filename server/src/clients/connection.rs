@@ -92,6 +92,8 @@ pub struct Connection {
     /// Those that it answers next.
     waiting: VecDeque<Waiting>,
     held: Option<waiting::Held>,
+    /// A command that was read while changes of subscriptions were held.
+    next: Option<Vec<Bytes>>,
     /// Messages, and the replies before them. They are sent before those in `slots`.
     pushed: VecDeque<Bytes>,
     /// How many commands have no reply yet.
@@ -151,6 +153,7 @@ impl Connection {
             asked: VecDeque::new(),
             waiting: VecDeque::new(),
             held: None,
+            next: None,
             pushed: VecDeque::new(),
             under_way: 0,
             command_bytes: 0,
@@ -270,7 +273,7 @@ impl Connection {
 
     fn can_begin(&self) -> bool {
         !self.closing
-            && !self.is_paused
+            && (!self.is_paused || self.takes_changes())
             && self.under_way < MAX_COMMANDS
             && self.command_bytes < MAX_COMMAND_BYTES
             && self.reply_bytes < MAX_REPLY_BYTES
@@ -280,6 +283,12 @@ impl Connection {
     fn memory(&self) -> usize {
         let unfinished = self.input.capacity()
             + self.parser.memory()
+            + self
+                .next
+                .iter()
+                .flatten()
+                .map(|word| size_of::<Bytes>() + word.len())
+                .sum::<usize>()
             + self.session.transaction.memory()
             + self.session.subscribed.bytes;
         unfinished + self.command_bytes + self.reply_bytes + self.output_bytes
@@ -303,7 +312,11 @@ impl Connection {
     fn begin_commands(&mut self) {
         let mut latest = None;
         while self.can_begin() {
-            match self.parser.next(&mut self.input) {
+            let next = self.next.take().map(|words| Ok(Some(words)));
+            match next.unwrap_or_else(|| self.parser.next(&mut self.input)) {
+                Ok(Some(words)) if self.is_paused && !waiting::changes_subscriptions(&words) => {
+                    self.next = Some(words);
+                }
                 Ok(Some(words)) if is_http(&words[0]) => {
                     warn!(
                         "closed a connection that sent an HTTP request. A web page may have made a browser send it"

@@ -114,6 +114,34 @@ fn a_subscriber_gets_exactly_the_messages_that_have_counted_it() {
 }
 
 #[test]
+fn changes_that_wait_share_an_entry_and_a_refused_one_leaves_the_others_alone() {
+    let mut server = Server::new();
+    let before = server.cluster.index;
+    for task in 0..50 {
+        server
+            .ask(1, &format!("SUBSCRIBE {task}"))
+            .ask(1, &format!("UNSUBSCRIBE {task}"));
+    }
+    let expected = (0..50).flat_map(|task| {
+        [
+            format!("1: [[subscribe {task} 1]]"),
+            format!("1: [[unsubscribe {task} 0]]"),
+        ]
+    });
+    assert_eq!(server.deliveries(), Vec::from_iter(expected));
+    assert_eq!(server.cluster.index.0 - before.0, 2);
+    assert!(server.subscribers.all.is_empty());
+
+    for name in ["a", "b", &"x".repeat(257), "b", "c"] {
+        server.ask(1, &format!("SUBSCRIBE {name}"));
+    }
+    let mut deliveries = server.deliveries();
+    assert!(deliveries.remove(2).contains("257 bytes"));
+    let expected = ["a 1", "b 2", "b 2", "c 3"].map(|it| format!("1: [[subscribe {it}]]"));
+    assert_eq!((deliveries, server.count("b")), (expected.into(), 1));
+}
+
+#[test]
 fn a_duplicate_publishes_once_and_an_undone_transaction_never() {
     let mut server = Server::new();
     server.ask(1, "SUBSCRIBE a").deliveries();

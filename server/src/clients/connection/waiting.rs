@@ -1,5 +1,5 @@
 //! Blocking commands and subscriptions. Such a command begins when all earlier ones have their replies, and no later
-//! one begins before its own reply.
+//! one begins before its own reply. Only changes of subscriptions may follow each other at once.
 
 use super::Connection;
 use crate::clients::request::error_of;
@@ -8,8 +8,9 @@ use crate::host::{Event, Interest};
 use bytes::Bytes;
 use flotilla_cache::{Answer, Found};
 use flotilla_client::{Answers, Delivery, Subscribed};
-use flotilla_redis::{Value, Version};
+use flotilla_redis::{Run, ServerCommand, Value, Version, find};
 use flotilla_types::Index;
+use std::collections::VecDeque;
 
 /// The command for which the connection is paused.
 pub(super) struct Held {
@@ -18,17 +19,36 @@ pub(super) struct Held {
     /// Until it is sent to the loop.
     interest: Option<Interest>,
     has_left: bool,
+    /// The slots of the changes of subscriptions that have followed it.
+    later: VecDeque<u64>,
+}
+
+pub(super) fn changes_subscriptions(words: &[Bytes]) -> bool {
+    use ServerCommand::{Subscribe, Unsubscribe};
+    find(words).is_ok_and(|row| matches!(row.run, Run::Server(Subscribe(_) | Unsubscribe(_))))
 }
 
 impl Connection {
     pub(super) fn hold(&mut self, slot: u64, interest: Interest) {
+        if let Some(held) = &mut self.held {
+            held.later.push_back(slot);
+            return self.tell(interest);
+        }
         self.is_paused = true;
         self.held = Some(Held {
             slot,
             is_blocking: matches!(interest, Interest::Block { .. }),
             interest: Some(interest),
             has_left: false,
+            later: VecDeque::new(),
         });
+        self.advance_held();
+    }
+
+    /// Whether it is paused for all commands but changes of subscriptions, and has not read another one.
+    pub(super) fn takes_changes(&self) -> bool {
+        let is_told = |held: &Held| !held.is_blocking && held.interest.is_none();
+        self.held.as_ref().is_some_and(is_told) && self.next.is_none()
     }
 
     pub(super) fn is_blocked(&self) -> bool {
@@ -61,7 +81,7 @@ impl Connection {
     }
 
     fn release(&mut self, reply: Vec<Bytes>) {
-        let Some(held) = self.held.take() else {
+        let Some(mut held) = self.held.take() else {
             return;
         };
         if held.is_blocking {
@@ -69,8 +89,9 @@ impl Connection {
             self.slots[(held.slot - self.first) as usize].began = self.now;
             self.session.client.details().is_blocked = false;
         }
-        self.is_paused = false;
         self.finish_in_pieces(held.slot, reply);
+        self.held = held.later.pop_front().map(|slot| Held { slot, ..held });
+        self.is_paused = self.held.is_some();
     }
 
     pub(super) fn on_unblocked(&mut self, answers: Answers, index: Index) {

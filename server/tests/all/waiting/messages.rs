@@ -1,5 +1,5 @@
 use super::{Client, SHORT_LOG, compare, skip_entries, wait_for_blocked};
-use crate::common::{ask, operate, servers, three};
+use crate::common::{ask, number, operate, servers, three};
 use anyhow::{Result, ensure};
 use flotilla::record::replay;
 use flotilla_cache::Answer;
@@ -52,6 +52,23 @@ fn messages_and_counts_are_those_of_redis() -> Result<()> {
         a 1 QUIT
         "#,
     )
+}
+
+#[test]
+fn a_pipeline_of_subscriptions_does_not_wait_for_an_entry_for_each() -> Result<()> {
+    let (cluster, _place) = servers(1, &[])?;
+    let mut client = subscriber(&cluster, 1)?;
+    let before = number(&cluster, 1, "raft_applied")?;
+    client.send(&("SUBSCRIBE task; UNSUBSCRIBE task; ".repeat(200) + "UNSUBSCRIBE; ECHO end"))?;
+    for _ in 0..200 {
+        assert_eq!(client.receive()?, "[subscribe task 2]");
+        assert_eq!(client.receive()?, "[unsubscribe task 1]");
+    }
+    assert_eq!(client.receive()?, "[unsubscribe news 0]");
+    assert_eq!(client.receive()?, "end");
+    let entries = number(&cluster, 1, "raft_applied")? - before;
+    ensure!(entries < 40, "{entries}");
+    Ok(())
 }
 
 #[test]
