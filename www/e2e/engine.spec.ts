@@ -123,6 +123,8 @@ bare('if the worker stops answering, the run continues in another', async ({ pag
   await page.clock.install();
   await open(page);
   await stepUntil(page, '.message');
+  // Otherwise the time that the test itself takes would count, too.
+  await page.clock.pauseAt(await page.evaluate(() => Date.now() + 60_000));
   const shown = await step(page);
   await page.workers()[0]?.evaluate(() => self.close());
   await page.keyboard.press('ArrowRight');
@@ -132,6 +134,7 @@ bare('if the worker stops answering, the run continues in another', async ({ pag
   await expect(page.getByRole('alertdialog')).toContainText(
     'Nothing was heard from it for 10 seconds',
   );
+  await page.clock.resume();
   await page.getByRole('button', { name: 'Continue from' }).click();
   await expect(page.getByRole('alertdialog')).toHaveCount(0);
   await page.clock.runFor(1_000);
