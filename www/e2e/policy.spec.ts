@@ -60,7 +60,6 @@ test('the policy refuses nothing that the page does, and no other origin is aske
   await page.keyboard.press('Space');
   await stepUntil(page, '.message');
   await page.goto('./?embed');
-  await page.getByRole('button', { name: 'Play' }).click();
   await expect(page.getByRole('button', { name: 'Pause', exact: true })).toBeVisible();
   expect(await refused()).toEqual([]);
   const { origin } = new URL(baseURL ?? '');

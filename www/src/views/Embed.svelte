@@ -24,7 +24,7 @@ onMount(() => {
       scenarios.builtIn = known;
       await scenarios.startFresh();
       // A link shows its moment.
-      if (location.hash === '') session.togglePlay();
+      if (location.hash === '' && !session.playing) session.togglePlay();
     },
     (error: unknown) => {
       startError = errorText(error);
