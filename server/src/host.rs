@@ -151,7 +151,7 @@ impl Host {
             self.on_time();
             self.on_report_time();
             // Lets the sockets deliver more, so that one write to the disk serves many requests.
-            // After a wait that brought one event, the sockets have had their turn, and had no more.
+            // After a wait that brought one event, the sockets were just polled.
             if !was_idle || count != 1 {
                 yield_now().await;
             }

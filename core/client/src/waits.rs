@@ -126,7 +126,7 @@ impl<W> Default for Waits<W> {
 }
 
 impl<W> Waits<W> {
-    /// The connection has no other command under way, and `after` is the entry of its latest write.
+    /// The connection has no other open command, and `after` is the entry of its latest write.
     pub fn begin(
         &mut self,
         now: Instant,

@@ -118,7 +118,7 @@ pub struct Connection {
     closing: bool,
     /// By CLIENT KILL. It gets the replies that its socket takes at once.
     is_killed: bool,
-    /// A subscriber can get no more messages. It gets the earlier ones that its socket takes at once.
+    /// A subscriber would miss messages. It gets the earlier ones that its socket takes at once.
     is_cut_off: bool,
 }
 

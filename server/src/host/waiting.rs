@@ -34,7 +34,7 @@ pub enum Interest {
     /// The client of this connection has left during its blocking command.
     Left(i64),
     Subscribe(u64, Subscribing),
-    /// This subscriber wants no more messages, and no reply.
+    /// Ends all its subscriptions, without a reply.
     Unsubscribe(u64),
 }
 

@@ -108,7 +108,7 @@ impl Connection {
     pub(super) fn on_delivery(&mut self, delivery: Delivery) {
         let version = self.session.version;
         match delivery {
-            // It was under way at RESET.
+            // It was in flight at RESET.
             Delivery::Message(_) if self.session.subscribed == Subscribed::default() => {}
             Delivery::Message(_) if self.closing => {}
             Delivery::Message(array) => self.push(array),
