@@ -93,8 +93,7 @@ test.describe('on the first visit', () => {
     await expect(first(page)).toHaveCount(0);
     await expect(server(page, 1)).toHaveAttribute('data-state', 'down');
     await isPlaying(page);
-    const asks = page.locator('[data-state="preCandidate"], [data-state="candidate"]');
-    await expect(asks).toHaveCount(1, { timeout: 60_000 });
+    // The moment of the click decides who asks for votes, and both may.
     await expect(page.locator('[data-state="leader"]')).toHaveCount(1, { timeout: 60_000 });
     await lesson(page).getByRole('button', { name: 'Next', exact: true }).click();
     await expect(page.locator('[data-lesson][data-step="3"]')).toBeVisible();
