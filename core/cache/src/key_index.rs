@@ -4,13 +4,15 @@
 //! (Litwin, "Linear Hashing: A New Tool for File and Table Addressing", 1980). It never shrinks.
 
 use super::command::EntryId;
-use core::hint::black_box;
 use ecow::EcoVec;
-use flotilla_types::NumberMap;
+use flotilla_types::{NumberMap, prefetch};
 use siphasher::sip::SipHasher13;
 
 /// The mean number of entries in a shard, at most.
 const PER_SHARD: usize = 32;
+
+/// Almost always, the place of a hash is this near to its [`guess`].
+const NEAR: usize = 8;
 
 /// Hashes keys for the index. A client that knew it could search for keys of one shard, and make that shard slow. It
 /// influences no result, so each server may have its own.
@@ -60,6 +62,11 @@ fn place(shard: &[(u64, EntryId)], hash: u64) -> usize {
     at
 }
 
+fn entries_with(shard: &[(u64, EntryId)], hash: u64) -> impl Iterator<Item = EntryId> {
+    let rest = shard[place(shard, hash)..].iter();
+    rest.map_while(move |(known, entry)| (*known == hash).then_some(*entry))
+}
+
 impl KeyIndex {
     /// The number of the shard that has a hash.
     fn shard_of(&self, hash: u64) -> u64 {
@@ -78,22 +85,21 @@ impl KeyIndex {
             .map_or(&[], |shard| shard)
     }
 
-    /// See [`Store::prefetch`](super::store::Store::prefetch).
-    pub(super) fn prefetch(&self, hashes: &[u64]) {
-        let shards = Vec::from_iter(hashes.iter().map(|hash| self.shard(*hash)));
-        for (shard, hash) in shards.into_iter().zip(hashes) {
-            let at = guess(shard, *hash);
-            for near in [at.saturating_sub(2), at + 2] {
-                black_box(shard.get(near).copied());
-            }
+    /// The first entry of each hash that has one. See [`prefetch`].
+    pub(super) fn get_all(&self, hashes: &[u64]) -> impl Iterator<Item = EntryId> {
+        let numbers = Vec::from_iter(hashes.iter().map(|hash| self.shard_of(*hash)));
+        let shards = self.shards.get_all(&numbers).into_iter().zip(hashes);
+        let shards = shards.filter_map(|(shard, hash)| Some((shard?, *hash)));
+        for (shard, hash) in shards.clone() {
+            let at = guess(shard, hash);
+            prefetch(&shard[at.saturating_sub(NEAR)..shard.len().min(at + NEAR)]);
         }
+        shards.filter_map(|(shard, hash)| entries_with(shard, hash).next())
     }
 
     /// Almost always one entry, or none.
     pub(super) fn get(&self, hash: u64) -> impl Iterator<Item = EntryId> {
-        let shard = self.shard(hash);
-        let rest = shard[place(shard, hash)..].iter();
-        rest.map_while(move |(known, entry)| (*known == hash).then_some(*entry))
+        entries_with(self.shard(hash), hash)
     }
 
     pub(super) fn insert(&mut self, hash: u64, entry: EntryId) {

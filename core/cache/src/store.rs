@@ -8,9 +8,8 @@ use super::query::VersionedValue;
 use super::refusal::Refusal;
 use bytes::{Buf, Bytes};
 use core::hash::{Hash, Hasher};
-use core::hint::black_box;
 use ecow::EcoBytes;
-use flotilla_types::{Fingerprint, LogTime, NumberMap, Set, sort_by_key};
+use flotilla_types::{Fingerprint, LogTime, NumberMap, Set, prefetch, sort_by_key};
 use std::sync::Arc;
 
 /// A key in the cache, with its value.
@@ -240,19 +239,18 @@ impl Store {
         candidates.find(|(_, entry)| entry.database == database && entry.key() == key)
     }
 
-    /// Brings these keys into the processor's cache. To find one key, the processor waits for
-    /// index, entry and bytes, one after the other. Here it waits for those of many keys at the same time.
+    /// Brings these keys into the processor's cache. See [`prefetch`].
     pub(super) fn prefetch<'a>(&self, keys: impl Iterator<Item = &'a Bytes>) {
-        let hashes = Vec::from_iter(keys.map(|key| self.secret.hash(key)));
-        self.hashes.prefetch(&hashes);
-        let ids = Vec::from_iter(
-            hashes
-                .iter()
-                .filter_map(|hash| self.hashes.get(*hash).next()),
-        );
-        let entries = Vec::from_iter(ids.iter().filter_map(|id| self.get(*id)));
-        for entry in entries {
-            black_box((entry.bytes.first().copied(), entry.bytes.last().copied()));
+        self.prefetch_hashed(&Vec::from_iter(keys.map(|key| self.secret.hash(key))));
+    }
+
+    fn prefetch_hashed(&self, hashes: &[u64]) {
+        if cfg!(target_arch = "wasm32") {
+            return;
+        }
+        let ids = Vec::from_iter(self.hashes.get_all(hashes).map(|id| id.0));
+        for entry in self.entries.get_all(&ids).into_iter().flatten() {
+            prefetch(&entry.bytes);
         }
     }
 
@@ -272,7 +270,7 @@ impl Store {
                 .iter()
                 .map(|(_, entry)| self.secret.hash(entry.key())),
         );
-        self.hashes.prefetch(&hashes);
+        self.prefetch_hashed(&hashes);
         entries.drain(..).zip(hashes).all(|((id, entry), hash)| {
             self.find_hashed(hash, entry.database, entry.key())
                 .is_none()

@@ -14,7 +14,7 @@ mod rules;
 mod settings;
 mod time;
 
-pub use collections::{List, Map, NumberMap, Set, SmallMap, SmallSet, sort_by_key};
+pub use collections::{List, Map, NumberMap, Set, SmallMap, SmallSet, prefetch, sort_by_key};
 pub use error::{ConfigError, check_range, nearest};
 pub use fingerprint::Fingerprint;
 pub use ids::{Address, ClusterId, Incarnation, Index, NodeId, Position, Term};

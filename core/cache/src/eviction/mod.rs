@@ -34,6 +34,8 @@ use serde::{Deserialize, Serialize};
 
 /// The place of an entry in a policy: the queue, the place in it, and the uses that count.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+// Without padding, a whole entry fits into 64 bytes.
+#[repr(Rust, packed)]
 pub struct Position {
     queue: u8,
     pub(super) place: u64,

@@ -1,10 +1,12 @@
 //! An ordered map for keys that are counted up: log indexes, ids, places in a queue.
 
+use super::prefetch;
 use super::radix::{Found, Node, Values, WIDTH};
 use core::fmt;
 use core::hash::{Hash, Hasher};
 use core::marker::PhantomData;
 use core::ops::{Index, RangeInclusive};
+use core::slice;
 use std::sync::Arc;
 
 /// What a [`NumberMap`] or a [`List`](super::List) can hold.
@@ -73,6 +75,25 @@ impl<V: Item> NumberMap<V> {
     pub fn get(&self, number: u64) -> Option<&V> {
         let (values, at) = self.root.as_ref()?.get(number)?;
         read(values).get(at)
+    }
+
+    /// The value of each number. In a large map, this is much faster than one lookup after the other: see [`prefetch`].
+    #[must_use]
+    pub fn get_all(&self, numbers: &[u64]) -> Vec<Option<&V>> {
+        let Some(root) = &self.root else {
+            return vec![None; numbers.len()];
+        };
+        let leaves = root.get_all(numbers);
+        for (values, _) in leaves.iter().flatten() {
+            prefetch(slice::from_ref(read::<V>(values)));
+        }
+        let value = |leaf: Option<_>| {
+            let (values, at) = leaf?;
+            let value: &V = &read(values)[at];
+            prefetch(slice::from_ref(value));
+            Some(value)
+        };
+        leaves.into_iter().map(value).collect()
     }
 
     pub fn get_mut(&mut self, number: u64) -> Option<&mut V> {
@@ -312,6 +333,8 @@ mod tests {
                 }
             }
             for (map, model) in &clones {
+                let numbers = [(); 20].map(|()| draw(&mut rng));
+                assert_eq!(map.get_all(&numbers), numbers.map(|it| model.get(&it)));
                 let (one, other) = (draw(&mut rng), draw(&mut rng));
                 for range in [0..=u64::MAX, one.min(other)..=one.max(other)] {
                     let mut ours = map.range(range.clone());

@@ -2,6 +2,7 @@
 //!
 //! It does not know the type of the values. So a program has this code once, and not once for each type.
 
+use super::prefetch;
 use core::any::Any;
 use core::mem;
 use ecow::EcoVec;
@@ -98,6 +99,31 @@ impl Node {
             Below::Children(children) => children[at].get(number),
             Below::Values(values) => Some((values, at)),
         }
+    }
+
+    /// Like [`Node::get`] for each number, one level of the tree after the other. See [`prefetch`].
+    pub(super) fn get_all(&self, numbers: &[u64]) -> Vec<Option<(&Values, usize)>> {
+        let mut found = vec![None; numbers.len()];
+        let mut open = Vec::from_iter((0..numbers.len()).map(|turn| (turn, self)));
+        while !open.is_empty() {
+            open.retain_mut(
+                |(turn, node)| match (&node.below, node.place_of(numbers[*turn])) {
+                    (Below::Children(children), Some(at)) => {
+                        // A change reads the number of owners, which stands before the first child.
+                        prefetch(&children[..0]);
+                        prefetch(&children[at..=at]);
+                        *node = &children[at];
+                        true
+                    }
+                    (Below::Values(values), Some(at)) => {
+                        found[*turn] = Some((values, at));
+                        false
+                    }
+                    (_, None) => false,
+                },
+            );
+        }
+        found
     }
 
     pub(super) fn get_mut(&mut self, number: u64) -> Option<(&mut Values, usize)> {
