@@ -35,7 +35,7 @@ settings! {
         /// A server takes a snapshot after it has applied this many entries since the last one.
         entries: u64 = 1_000, in 1..=100_000_000, "entries";
         /// It also takes one after it has applied this many payload bytes, because a start has to
-        /// apply them again. From level 2 on, it is at least 4/9 of the largest snapshot, and writers are
+        /// apply them again. From level 2 on, 4/9 of the largest snapshot are added, and writers are
         /// slowed so that the log grows by little more during a snapshot.
         log_bytes: u64 = 1 << 30, in 1_024..=1 << 40, "bytes";
         /// A server encodes and writes a snapshot in pieces of this size, each once the one before

@@ -69,10 +69,7 @@ impl Replica {
             .map(|mark| mark.len)
             .max()
             .filter(|_| self.founded.is_some());
-        self.config
-            .snapshot
-            .log_bytes
-            .max(largest.unwrap_or(0) / 9 * 4)
+        self.config.snapshot.log_bytes + largest.unwrap_or(0) / 9 * 4
     }
 
     /// How much the log may grow from the beginning of one snapshot to that of the next.
