@@ -418,7 +418,7 @@ impl<W> Waits<W> {
     /// Without a reply, that of its timeout.
     fn end_with(&mut self, number: u64, reply: Option<Value>) {
         let wait = &self.all[&number];
-        let reply = reply.as_ref().unwrap_or(&wait.blocking.nothing);
+        let reply = reply.as_ref().unwrap_or(&Value::NilArray);
         let reply = Answer::Reply(reply.encoded(Version::of(&wait.command)));
         let answers = Vec::from_iter((!wait.has_left).then_some(reply));
         self.end(number, Ok(answers), Index::ZERO);

@@ -6,7 +6,6 @@ use crate::command::{Family, Flag, find};
 use crate::lists::{ENDS, End};
 use crate::sorted_sets::EXTREMES;
 use crate::streams;
-use crate::value::Value;
 use bytes::Bytes;
 use flotilla_cache::{Keyspace, Kind, Refusal};
 use flotilla_types::Duration;
@@ -23,8 +22,6 @@ pub struct Blocking {
     pub pops: bool,
     /// How many items it takes at most.
     pub count: u32,
-    /// The reply when the time is over.
-    pub nothing: Value,
 }
 
 /// How a command waits. `None` if it never does.
@@ -58,7 +55,6 @@ pub fn blocking(words: &[Bytes]) -> Option<Result<Blocking, Error>> {
             timeout: Some(timeout?).filter(|timeout| *timeout > Duration::ZERO),
             pops: kind != Kind::Stream,
             count: count.try_into().unwrap_or(u32::MAX),
-            nothing: Value::NilArray,
         })
     }))
 }

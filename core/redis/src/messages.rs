@@ -2,19 +2,19 @@
 
 use crate::arguments::{Error, Outcome};
 use crate::interpreter::check_found;
-use crate::pattern::matches_with_work;
+use crate::keys::is_match;
 use crate::value::Value;
 use bytes::Bytes;
-use flotilla_cache::{Keyspace, Refusal, Scope};
+use flotilla_cache::{Keyspace, Scope};
 
 /// To hand a message to one subscriber.
 const DELIVERY_WORK: u64 = 20;
 /// For each name that is passed.
 const NAME_WORK: u64 = 5;
 
-fn matches(keyspace: &Keyspace<'_>, pattern: &[u8], channel: &[u8]) -> Result<bool, Refusal> {
-    let (is_match, work) = matches_with_work(pattern, channel);
-    keyspace.charge(NAME_WORK + work).map(|()| is_match)
+fn matches(keyspace: &Keyspace<'_>, pattern: &[u8], channel: &[u8]) -> Result<bool, Error> {
+    keyspace.charge(NAME_WORK)?;
+    is_match(keyspace, pattern, channel)
 }
 
 pub(crate) fn publish(keyspace: &mut Keyspace<'_>, args: &[Bytes], scope: Scope) -> Outcome {

@@ -2,10 +2,11 @@
 //!
 //! Above half of the limit, connections that use much begin no more commands. Above the limit, the largest is closed.
 
+use crate::host::Answer;
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
-use tokio::sync::Notify;
+use tokio::sync::mpsc::UnboundedSender;
 
 /// A connection that uses less is never slowed.
 const SMALL: usize = 256 << 10;
@@ -18,7 +19,7 @@ pub struct Budget {
     limit: usize,
     total: AtomicUsize,
     /// The bytes of each connection that is not being closed.
-    shares: Mutex<BTreeMap<i64, (usize, Arc<Notify>)>>,
+    shares: Mutex<BTreeMap<i64, (usize, UnboundedSender<Answer>)>>,
 }
 
 /// What one connection uses.
@@ -27,7 +28,6 @@ pub struct Share {
     budget: Arc<Budget>,
     id: i64,
     bytes: usize,
-    exceeded: Arc<Notify>,
 }
 
 impl Budget {
@@ -39,14 +39,13 @@ impl Budget {
         })
     }
 
-    pub fn share(self: &Arc<Budget>, id: i64) -> Share {
-        let exceeded = Arc::new(Notify::new());
-        self.shares().insert(id, (0, Arc::clone(&exceeded)));
+    /// The connection gets [`Answer::TooLarge`] if it must be closed.
+    pub fn share(self: &Arc<Budget>, id: i64, answers: UnboundedSender<Answer>) -> Share {
+        self.shares().insert(id, (0, answers));
         Share {
             budget: Arc::clone(self),
             id,
             bytes: 0,
-            exceeded,
         }
     }
 
@@ -58,16 +57,16 @@ impl Budget {
         self.limit
     }
 
-    fn shares(&self) -> MutexGuard<'_, BTreeMap<i64, (usize, Arc<Notify>)>> {
+    fn shares(&self) -> MutexGuard<'_, BTreeMap<i64, (usize, UnboundedSender<Answer>)>> {
         self.shares
             .lock()
             .expect("nothing panics while it holds the lock")
     }
 
-    fn remove(&self, id: i64) -> Option<Arc<Notify>> {
-        let (bytes, exceeded) = self.shares().remove(&id)?;
+    fn remove(&self, id: i64) -> Option<UnboundedSender<Answer>> {
+        let (bytes, answers) = self.shares().remove(&id)?;
         self.total.fetch_sub(bytes, Ordering::Relaxed);
-        Some(exceeded)
+        Some(answers)
     }
 
     fn close_largest(&self) {
@@ -76,8 +75,9 @@ impl Budget {
             .iter()
             .max_by_key(|(_, (bytes, _))| *bytes)
             .map(|(id, _)| *id);
-        if let Some(exceeded) = largest.and_then(|id| self.remove(id)) {
-            exceeded.notify_one();
+        if let Some(answers) = largest.and_then(|id| self.remove(id)) {
+            // Its client may have left.
+            let _ = answers.send(Answer::TooLarge);
         }
     }
 }
@@ -104,12 +104,6 @@ impl Share {
         self.bytes > SMALL && self.budget.used() > self.budget.limit / 2
     }
 
-    /// Waits until the connection must be closed.
-    pub fn exceeded(&self) -> impl Future<Output = ()> + use<> {
-        let exceeded = Arc::clone(&self.exceeded);
-        async move { exceeded.notified().await }
-    }
-
     pub fn why_closed(&self) -> String {
         format!(
             "all clients together need more memory than `maxmemory-clients` allows ({} bytes), and this one needs \
@@ -127,16 +121,18 @@ impl Drop for Share {
 
 #[cfg(test)]
 mod tests {
-    use super::Budget;
+    use super::{Answer, Budget};
 
     #[test]
     fn the_largest_is_closed_first_whoever_grows() {
         let budget = Budget::new(100 << 20);
-        let mut shares = [1, 2, 3].map(|id| budget.share(id));
+        let (answers, mut received) = tokio::sync::mpsc::unbounded_channel();
+        let mut shares = [1, 2, 3].map(|id| budget.share(id, answers.clone()));
         for (share, megabytes) in shares.iter_mut().zip([30, 60, 20]) {
             share.set(megabytes << 20);
         }
         assert_eq!(budget.shares().keys().collect::<Vec<_>>(), [&1, &3]);
+        assert!(matches!(received.try_recv(), Ok(Answer::TooLarge)));
         shares[1].set(70 << 20);
         assert_eq!(budget.used(), 50 << 20);
         drop(shares);

@@ -31,7 +31,7 @@ use std::time::{Duration, Instant};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 use tokio::sync::mpsc;
-use tokio::time::{sleep, sleep_until, timeout};
+use tokio::time::{sleep_until, timeout};
 use tracing::warn;
 
 /// How many commands of one connection may be under way, and how many bytes they may have. One more
@@ -42,8 +42,6 @@ const MAX_COMMAND_BYTES: usize = 32 << 20;
 /// before they read, and would never read if it were longer. So they are cut off after a while.
 const MAX_REPLY_BYTES: usize = 256 << 20;
 const UNREAD_TIMEOUT: Duration = Duration::from_secs(30);
-/// How many bytes are encoded ahead of the client.
-const MAX_UNSENT: usize = 1 << 20;
 const READ_BYTES: usize = 16 << 10;
 
 /// How long a client that is closed for its memory may go on sending. Unread bytes would reset the connection, and
@@ -57,10 +55,26 @@ const STRANGER_ATTEMPTS: u32 = 5;
 
 /// Returns how many bytes it took. With TLS they may wait, so without any it flushes those.
 async fn send(to: &mut Writer, output: &mut Output) -> io::Result<usize> {
-    match output.is_empty() {
-        true => to.flush().await.map(|()| 0),
-        false => to.write_buf(output).await,
+    match output.pieces() {
+        0 => to.flush().await.map(|()| 0),
+        // The system's call for one piece is cheaper.
+        1 => (to.write(output.chunk()).await).inspect(|sent| output.advance(*sent)),
+        _ => to.write_buf(output).await,
     }
+}
+
+#[derive(Clone, Copy)]
+enum Timer {
+    Stranger,
+    Ask,
+    Unread,
+}
+
+/// Most connections have no timer. The box keeps their tasks small, so that many fit into the processor's cache.
+async fn expired(timer: Option<(Instant, Timer)>) -> Option<Timer> {
+    let (at, timer) = timer?;
+    Box::pin(sleep_until(at.into())).await;
+    Some(timer)
 }
 
 /// Sends the rest of the present reply, and an error.
@@ -118,6 +132,8 @@ pub struct Connection {
     closing: bool,
     /// By CLIENT KILL. It gets the replies that its socket takes at once.
     is_killed: bool,
+    /// The budget has chosen it to be closed.
+    is_too_large: bool,
     /// A subscriber would miss messages. It gets the earlier ones that its socket takes at once.
     is_cut_off: bool,
 }
@@ -142,6 +158,7 @@ struct Waiting {
 impl Connection {
     pub fn new(id: i64, address: SocketAddr, inbox: Inbox, registry: &Arc<Registry>) -> Connection {
         let (answers, received) = mpsc::unbounded_channel();
+        let share = registry.budget.share(id, answers.clone());
         Connection {
             session: Session::new(Arc::clone(registry), registry.add(id, address, answers)),
             inbox,
@@ -164,10 +181,11 @@ impl Connection {
             now: Instant::now(),
             output: Output::default(),
             output_bytes: 0,
-            share: registry.budget.share(id),
+            share,
             written: Index::ZERO,
             closing: false,
             is_killed: false,
+            is_too_large: false,
             is_cut_off: false,
         }
     }
@@ -203,8 +221,11 @@ impl Connection {
         let (mut must_flush, mut known_at) = (false, Instant::now());
         // Once, because each new wait takes a lock.
         let inbox = self.inbox.clone();
-        let (mut stopped, mut exceeded) = (pin!(inbox.closed()), pin!(self.share.exceeded()));
+        let mut stopped = pin!(inbox.closed());
         loop {
+            if self.is_too_large {
+                return Ok(Some(self.share.why_closed()));
+            }
             self.begin_commands();
             self.ask_next();
             self.write_replies();
@@ -235,14 +256,22 @@ impl Connection {
             self.share.set(self.memory());
             let is_unread = (self.reply_bytes >= MAX_REPLY_BYTES || self.share.is_tight())
                 && !self.output.is_empty();
-            let asks_at = self.asks_at;
+            let timers = [
+                is_stranger.then(|| (known_at + STRANGER_TIME, Timer::Stranger)),
+                self.asks_at.map(|at| (at, Timer::Ask)),
+                is_unread.then(|| (Instant::now() + UNREAD_TIMEOUT, Timer::Unread)),
+            ];
+            let first = timers.into_iter().flatten().min_by_key(|(at, _)| *at);
             tokio::select! {
                 biased;
                 () = &mut stopped => return Err(io::Error::other("the server has stopped")),
-                () = &mut exceeded => return Ok(Some(self.share.why_closed())),
-                () = async { sleep_until((known_at + STRANGER_TIME).into()).await }, if is_stranger => {
-                    return Ok(Some(format!("it has given no password within {STRANGER_TIME:?}")));
-                }
+                Some(timer) = expired(first), if first.is_some() => match timer {
+                    Timer::Stranger => return Ok(Some(format!("it has given no password within {STRANGER_TIME:?}"))),
+                    Timer::Ask => self.asks_at = None,
+                    Timer::Unread => {
+                        return Ok(Some(format!("it has read no replies for {UNREAD_TIMEOUT:?}, and {} bytes wait", self.reply_bytes)));
+                    }
+                },
                 written = send(to, &mut self.output), if must_flush || !self.output.is_empty() => {
                     let written = written?;
                     must_flush = is_buffered && written > 0;
@@ -262,10 +291,6 @@ impl Connection {
                     self.closing |= read == 0;
                     self.now = Instant::now();
                     self.session.registry.counts.input_bytes.add(read as u64);
-                }
-                () = async { sleep_until(asks_at.unwrap_or(self.now).into()).await }, if asks_at.is_some() => self.asks_at = None,
-                () = async { sleep(UNREAD_TIMEOUT).await }, if is_unread => {
-                    return Ok(Some(format!("it has read no replies for {UNREAD_TIMEOUT:?}, and {} bytes wait", self.reply_bytes)));
                 }
             }
         }
@@ -479,13 +504,7 @@ impl Connection {
             return self.write_pushed();
         }
         let ready = self.slots.iter().take_while(|slot| slot.reply.is_some());
-        let (mut count, mut bytes) = (0, 0);
-        for slot in ready {
-            if bytes >= MAX_UNSENT {
-                break;
-            }
-            (count, bytes) = (count + 1, bytes + slot.bytes - size_of::<Slot>());
-        }
+        let (count, bytes) = Output::fitting(ready.map(|slot| slot.bytes - size_of::<Slot>()));
         let slots = self.slots.drain(..count);
         let pieces = slots.flat_map(|slot| slot.reply.into_iter().chain(slot.rest));
         self.output.extend(pieces, bytes);

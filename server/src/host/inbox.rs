@@ -153,6 +153,8 @@ pub enum Answer {
     /// A line for MONITOR.
     Monitored(Bytes),
     Killed,
+    /// The clients exceed their budget, and this one needs most.
+    TooLarge,
 }
 
 /// What only the loop can answer.

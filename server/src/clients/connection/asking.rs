@@ -94,6 +94,7 @@ impl Connection {
             Answer::Unblocked(answers, index) => self.on_unblocked(answers, index),
             Answer::Subscriber(delivery) => self.on_delivery(delivery),
             Answer::Killed => self.is_killed = true,
+            Answer::TooLarge => self.is_too_large = true,
             Answer::Cluster(Ok(answers), index) => {
                 if self.asked.front().is_some_and(|one| one.request.writes) {
                     self.written = self.written.max(index);

@@ -4,6 +4,8 @@ use bytes::{Buf, Bytes};
 use std::collections::VecDeque;
 use std::io::IoSlice;
 
+/// How many bytes are encoded ahead of the client. One more reply may exceed them.
+pub(super) const MAX_UNSENT: usize = 1 << 20;
 /// A shorter piece is copied, so that one call of the system sends many.
 const SHARED_BYTES: usize = 4 << 10;
 
@@ -14,6 +16,22 @@ pub(super) struct Output(VecDeque<Bytes>);
 impl Output {
     pub(super) fn is_empty(&self) -> bool {
         self.0.is_empty()
+    }
+
+    pub(super) fn pieces(&self) -> usize {
+        self.0.len()
+    }
+
+    /// How many replies of these lengths an empty output takes, and their bytes.
+    pub(super) fn fitting(lengths: impl Iterator<Item = usize>) -> (usize, usize) {
+        let (mut count, mut bytes) = (0, 0);
+        for length in lengths {
+            (count, bytes) = (count + 1, bytes + length);
+            if bytes >= MAX_UNSENT {
+                break;
+            }
+        }
+        (count, bytes)
     }
 
     /// The pieces have `bytes` together.
@@ -33,7 +51,7 @@ impl Output {
         self.push(copied);
     }
 
-    pub(super) fn push(&mut self, copied: Vec<u8>) {
+    fn push(&mut self, copied: Vec<u8>) {
         self.0.extend((!copied.is_empty()).then(|| copied.into()));
     }
 }

@@ -1,6 +1,7 @@
 //! A connection without a socket: commands go in, questions and replies come out.
 
-use super::{Connection, MAX_UNSENT};
+use super::Connection;
+use super::output::MAX_UNSENT;
 use crate::clients::budget::Budget;
 use crate::clients::registry::Registry;
 use crate::host::{Answer, Event, Events, inbox};

@@ -1,7 +1,7 @@
 //! Blocking commands and subscriptions. Such a command begins when all earlier ones have their replies, and no later
 //! one begins before its own reply. Only changes of subscriptions may follow each other at once.
 
-use super::Connection;
+use super::{Connection, Output};
 use crate::clients::request::error_of;
 use crate::clients::session::plain;
 use crate::host::{Event, Interest};
@@ -144,16 +144,11 @@ impl Connection {
 
     /// Fills the empty output.
     pub(super) fn write_pushed(&mut self) {
-        let mut output = Vec::new();
-        while output.len() < super::MAX_UNSENT
-            && let Some(piece) = self.pushed.pop_front()
-        {
-            self.reply_bytes -= size_of::<Bytes>() + piece.len();
-            output.extend_from_slice(&piece);
-        }
+        let (count, bytes) = Output::fitting(self.pushed.iter().map(Bytes::len));
+        self.output.extend(self.pushed.drain(..count), bytes);
         self.pushed.shrink_to(2 * self.pushed.len() + 16);
-        self.output_bytes = output.len();
-        self.output.push(output);
+        self.reply_bytes -= bytes + count * size_of::<Bytes>();
+        self.output_bytes = bytes;
     }
 }
 
