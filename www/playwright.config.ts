@@ -14,6 +14,8 @@ export default defineConfig({
     baseURL: ADDRESS,
     viewport: { width: 1280, height: 800 },
     launchOptions: { executablePath, args },
+    // The preview server would compress each file anew for each test.
+    extraHTTPHeaders: { 'Accept-Encoding': 'identity' },
     // Tests that are about keeping the site allow what keeps it.
     serviceWorkers: 'block',
     // A visitor who was offered the first lesson before: nothing plays by itself.

@@ -6,7 +6,6 @@ import { errorText } from '../core/error-text';
 import FirstCard from '../learn/FirstCard.svelte';
 import Highlights from '../learn/Highlights.svelte';
 import Lesson from '../learn/Lesson.svelte';
-import { PANELS } from '../panels/panels';
 import { tickWhile } from '../session/frames.svelte';
 import { liveToken } from '../share/recordings';
 import Caption from '../stage/Caption.svelte';
@@ -126,7 +125,7 @@ onMount(() => {
       hasBegun = true;
       await new Promise((shown) => requestAnimationFrame(() => setTimeout(shown)));
       Floating = (await import('../commands/Floating.svelte')).default;
-      for (const load of Object.values(PANELS)) await load();
+      await import('../panels/panels');
       void page.offline.begin();
     },
     (error: unknown) => {

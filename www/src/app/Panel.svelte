@@ -1,16 +1,18 @@
 <script lang="ts">
+import type { Component } from 'svelte';
 import { cubicOut } from 'svelte/easing';
 import { fly } from 'svelte/transition';
-import { PANELS } from '../panels/panels';
 import SheetHandle from '../ui/SheetHandle.svelte';
 import { getPage } from './page.svelte';
+import type { PanelId } from './panel.svelte';
 
 let { height = $bindable() }: { height: number } = $props();
 
 /** What is open at the right: a card of what is selected, or a panel. Home takes the whole stage. */
 const { session, panel } = getPage();
 const shown = $derived(panel.shown);
-const View = $derived(shown && PANELS[shown]);
+const load = async (id: PanelId): Promise<Component> =>
+  (await import('../panels/panels')).PANELS[id];
 const still = matchMedia('(prefers-reduced-motion: reduce)').matches;
 let frame: HTMLElement | undefined = $state();
 let tall = $state(false);
@@ -47,8 +49,8 @@ $effect(() => {
   {#if shown !== 'home'}
     <SheetHandle bind:tall onclose={panel.close} />
   {/if}
-  {#if View}
-    {#await View() then { default: Shown }}
+  {#if shown}
+    {#await load(shown) then Shown}
       {#key shown === 'settings' || shown === 'branches' ? session.opened : 0}
         <Shown />
       {/key}

@@ -1,23 +1,40 @@
-/** The panels, each loaded when it is first opened. To add one: an entry here and its id. */
+/** The panels, which load together after the first picture. To add one: an entry here and its id. */
 import type { Component } from 'svelte';
 import type { PanelId } from '../app/panel.svelte';
+import Card from '../cards/Card.svelte';
+import MakeExercise from '../exercises/MakeExercise.svelte';
+import Task from '../exercises/Task.svelte';
+import Home from '../learn/Home.svelte';
+import WriteRule from '../rules/WriteRule.svelte';
+import About from './About.svelte';
+import Branches from './Branches.svelte';
+import Checks from './Checks.svelte';
+import Events from './Events.svelte';
+import FindFailure from './FindFailure.svelte';
+import KnownBugs from './KnownBugs.svelte';
+import Logs from './Logs.svelte';
+import Messages from './Messages.svelte';
+import RecoverySteps from './RecoverySteps.svelte';
+import Settings from './Settings.svelte';
+import Share from './Share.svelte';
+import Why from './Why.svelte';
 
-export const PANELS: Record<PanelId, () => Promise<{ default: Component }>> = {
-  card: () => import('../cards/Card.svelte'),
-  about: () => import('./About.svelte'),
-  task: () => import('../exercises/Task.svelte'),
-  'make-exercise': () => import('../exercises/MakeExercise.svelte'),
-  why: () => import('./Why.svelte'),
-  recovery: () => import('./RecoverySteps.svelte'),
-  events: () => import('./Events.svelte'),
-  checks: () => import('./Checks.svelte'),
-  messages: () => import('./Messages.svelte'),
-  settings: () => import('./Settings.svelte'),
-  branches: () => import('./Branches.svelte'),
-  share: () => import('./Share.svelte'),
-  bugs: () => import('./KnownBugs.svelte'),
-  failure: () => import('./FindFailure.svelte'),
-  rule: () => import('../rules/WriteRule.svelte'),
-  logs: () => import('./Logs.svelte'),
-  home: () => import('../learn/Home.svelte'),
+export const PANELS: Record<PanelId, Component> = {
+  card: Card,
+  about: About,
+  task: Task,
+  'make-exercise': MakeExercise,
+  why: Why,
+  recovery: RecoverySteps,
+  events: Events,
+  checks: Checks,
+  messages: Messages,
+  settings: Settings,
+  branches: Branches,
+  share: Share,
+  bugs: KnownBugs,
+  failure: FindFailure,
+  rule: WriteRule,
+  logs: Logs,
+  home: Home,
 };
