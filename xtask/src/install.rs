@@ -1,7 +1,7 @@
 //! Installs what the commands need besides Rust, Node.js and npm.
 
+use std::env;
 use std::path::{Path, PathBuf};
-use std::{env, iter};
 
 use anyhow::{Context, Result, bail};
 use xshell::{Cmd, Shell, cmd};
@@ -28,13 +28,25 @@ pub(crate) fn wasm_pack(sh: &Shell) -> Result<Cmd<'_>> {
     };
     let runner = format!("wasm-bindgen-cli@{version}");
     install().args([&runner, "--no-default-features"]).run()?;
-    if on_path(&["wasm-pack"]).is_none() {
+    let conda = folder.join("conda");
+    if on_path(&["wasm-pack"]).is_none() && !from_conda_forge(sh, "wasm-pack", &conda) {
         install().args(["--locked", "wasm-pack"]).run()?;
     }
     let path = env::var_os("PATH").unwrap_or_default();
-    let folders = iter::once(folder.join("bin")).chain(env::split_paths(&path));
-    let path = env::join_paths(folders)?;
+    let own = [folder.join("bin"), conda.join("bin")];
+    let path = env::join_paths(own.into_iter().chain(env::split_paths(&path)))?;
     Ok(cmd!(sh, "wasm-pack test --mode no-install").env("PATH", path))
+}
+
+/// Where there is micromamba, this saves minutes of compiling. Returns whether `folder` has the program now.
+fn from_conda_forge(sh: &Shell, program: &str, folder: &Path) -> bool {
+    let options = ["--yes", "--quiet", "--channel", "conda-forge"];
+    let create = cmd!(
+        sh,
+        "micromamba create {options...} --prefix {folder} {program}"
+    );
+    folder.join("bin").join(program).exists()
+        || (on_path(&["micromamba"]).is_some() && create.run().is_ok())
 }
 
 pub(crate) fn cargo_fuzz(sh: &Shell) -> Result<()> {

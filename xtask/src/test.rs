@@ -1,9 +1,10 @@
 //! `cargo xtask test`: every test, in stages, the quickest to fail first.
 
-use std::env;
+use std::fs::File;
 use std::hash::{BuildHasher, RandomState};
-use std::process::{Child, Command, Stdio};
+use std::process::{Child, Command};
 use std::time::Instant;
+use std::{env, io};
 
 use anyhow::{Context, Result, ensure};
 use xshell::{Shell, cmd};
@@ -11,7 +12,13 @@ use xshell::{Shell, cmd};
 use crate::{install, site};
 
 /// Every native test uses the build of these options: other packages or features would compile the core again.
-pub(crate) const BUILD: [&str; 3] = ["--locked", "--workspace", "--all-features"];
+/// `flotilla-bindgen` has no tests, and its large dependencies would be compiled a second time.
+pub(crate) const BUILD: [&str; 4] = [
+    "--locked",
+    "--workspace",
+    "--exclude=flotilla-bindgen",
+    "--all-features",
+];
 
 /// In bytes, with gzip at level 9.
 const MAX_WASM_SIZE: u64 = 750_000;
@@ -64,6 +71,9 @@ const STAGES: [Stage; 10] = [
 /// These need a browser or the build for publishing.
 const SLOW_STAGES: [&str; 3] = ["wasm-browser", "wasm-size", "page-e2e"];
 
+/// These run beside the native stages, much of which leaves a processor idle. Their output follows in their turn.
+const BACKGROUND_STAGES: [&[&str]; 2] = [&["wasm-node"], &["wasm-size", "page-check"]];
+
 pub(crate) struct Plan {
     /// Names of stages; empty for all.
     pub(crate) only: Vec<String>,
@@ -90,70 +100,93 @@ pub(crate) fn run(sh: &Shell, plan: &Plan) -> Result<()> {
     }
 
     install::toolchain(sh)?;
+    let mut background = Vec::new();
+    for stages in BACKGROUND_STAGES {
+        if plan.has("native") && stages.iter().all(|stage| plan.has(stage)) {
+            background.push(Background::start(stages)?);
+        }
+    }
+    // Mostly downloads, while the processors compile.
+    install_programs(sh, plan)?;
+    let mut times = String::new();
+    for (name, stage) in STAGES.into_iter().filter(|(name, _)| plan.has(name)) {
+        let start = Instant::now();
+        match background.iter_mut().find(|it| it.stages.contains(&name)) {
+            Some(background) => background.finish()?,
+            None => {
+                eprintln!("\n== {name}");
+                stage(sh, plan).with_context(|| {
+                    format!("stage {name} failed; run it alone: cargo xtask test --only {name}")
+                })?;
+            }
+        }
+        times += &format!("{name:<14}{:>6} s\n", start.elapsed().as_secs());
+    }
+    eprintln!("\n== These stages passed\n{times}");
+    Ok(())
+}
+
+fn install_programs(sh: &Shell, plan: &Plan) -> Result<()> {
     if plan.has("wasm-browser") || plan.has("page-e2e") {
         install::browser(sh)?;
     }
     if plan.has("page-e2e") {
+        install::page_browser(sh)?;
         install::firefox(sh)?;
     }
     if plan.has("native") {
         install::redis_clients(sh)?;
     }
-    // Much of the first stages leaves a processor idle. The later ones repeat these commands, and report their errors.
-    let mut prepared = Vec::new();
-    if plan.has("native") && plan.has("wasm-size") {
-        prepared.push(in_background(&["test", "--only", "wasm-size"])?);
-    }
-    if plan.has("native") && plan.has("wasm-node") {
-        prepared.push(in_background(&["test", "--only", "wasm-node"])?);
-    }
-    let mut times = String::new();
-    for (name, stage) in STAGES.into_iter().filter(|(name, _)| plan.has(name)) {
-        eprintln!("\n== {name}");
-        let start = Instant::now();
-        if name.starts_with("wasm") {
-            prepared
-                .drain(..)
-                .try_for_each(|mut child| child.0.wait().map(drop))?;
-        }
-        stage(sh, plan).with_context(|| {
-            format!("stage {name} failed; run it alone: cargo xtask test --only {name}")
-        })?;
-        times += &format!("{name:<14}{:>6} s\n", start.elapsed().as_secs());
-    }
-    eprintln!("\n== Every stage passed\n{times}");
     Ok(())
 }
 
-/// It ends with a stage that fails, or it would write the same files as the next attempt.
-struct Background(Child);
+/// Stages that another process of this program runs. It gives way to the tests if the system can.
+struct Background {
+    stages: &'static [&'static str],
+    child: Child,
+    output: File,
+}
 
-impl Drop for Background {
-    fn drop(&mut self) {
-        let _ = self.0.kill().and_then(|()| self.0.wait());
+impl Background {
+    fn start(stages: &'static [&'static str]) -> Result<Background> {
+        let program = env::current_exe()?;
+        let path = program.with_file_name(format!("{}.log", stages[0]));
+        let log = File::create(&path)?;
+        let mut command = Command::new(install::on_path(&["nice"]).unwrap_or(program.clone()));
+        if command.get_program() != program {
+            command.arg(program);
+        }
+        command.arg("test");
+        command.args(stages.iter().flat_map(|stage| ["--only", stage]));
+        Ok(Background {
+            stages,
+            output: File::open(path)?,
+            child: command.stdout(log.try_clone()?).stderr(log).spawn()?,
+        })
+    }
+
+    /// Waits for its end, and prints its output once.
+    fn finish(&mut self) -> Result<()> {
+        let status = self.child.wait()?;
+        io::copy(&mut self.output, &mut io::stderr())?;
+        ensure!(status.success(), "{} failed", self.stages.join(" or "));
+        Ok(())
     }
 }
 
-/// Runs this program without output, and gives way to the tests if the system can.
-fn in_background(args: &[&str]) -> Result<Background> {
-    let program = env::current_exe()?;
-    let mut command = Command::new(install::on_path(&["nice"]).unwrap_or(program.clone()));
-    if command.get_program() != program {
-        command.arg(program);
+/// It ends with a stage that fails, or it would write the same files as the next attempt.
+impl Drop for Background {
+    fn drop(&mut self) {
+        let _ = self.child.kill().and_then(|()| self.child.wait());
     }
-    Ok(command
-        .args(args)
-        .stdout(Stdio::null())
-        .stderr(Stdio::null())
-        .spawn()
-        .map(Background)?)
 }
 
 fn clippy(sh: &Shell) -> Result<()> {
     let all = ["--all-targets", "--all-features"];
     let wasm = ["--target", "wasm32-unknown-unknown"];
     let strict = ["--", "-D", "warnings"];
-    cmd!(sh, "cargo clippy --locked --workspace {all...} {strict...}").run()?;
+    cmd!(sh, "cargo clippy {BUILD...} --all-targets {strict...}").run()?;
+    cmd!(sh, "cargo clippy --locked -p flotilla-bindgen {strict...}").run()?;
     let web = ["-p", "flotilla-web", "-p", "flotilla-tests"];
     cmd!(
         sh,
