@@ -12,6 +12,9 @@ use ecow::EcoBytes;
 use flotilla_types::{Fingerprint, LogTime, NumberMap, Set, prefetch, sort_by_key};
 use std::sync::Arc;
 
+/// WebAssembly has no such instruction.
+const CAN_PREFETCH: bool = !cfg!(target_arch = "wasm32");
+
 /// A key in the cache, with its value.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Entry {
@@ -241,13 +244,13 @@ impl Store {
 
     /// Brings these keys into the processor's cache. See [`prefetch`].
     pub(super) fn prefetch<'a>(&self, keys: impl Iterator<Item = &'a Bytes>) {
-        self.prefetch_hashed(&Vec::from_iter(keys.map(|key| self.secret.hash(key))));
+        let may_be_several = keys.size_hint().1 > Some(1);
+        if CAN_PREFETCH && may_be_several {
+            self.prefetch_hashed(&Vec::from_iter(keys.map(|key| self.secret.hash(key))));
+        }
     }
 
     fn prefetch_hashed(&self, hashes: &[u64]) {
-        if cfg!(target_arch = "wasm32") {
-            return;
-        }
         let ids = Vec::from_iter(self.hashes.get_all(hashes).map(|id| id.0));
         for entry in self.entries.get_all(&ids).into_iter().flatten() {
             prefetch(&entry.bytes);
@@ -270,7 +273,9 @@ impl Store {
                 .iter()
                 .map(|(_, entry)| self.secret.hash(entry.key())),
         );
-        self.prefetch_hashed(&hashes);
+        if CAN_PREFETCH {
+            self.prefetch_hashed(&hashes);
+        }
         entries.drain(..).zip(hashes).all(|((id, entry), hash)| {
             self.find_hashed(hash, entry.database, entry.key())
                 .is_none()

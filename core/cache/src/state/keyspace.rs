@@ -453,10 +453,8 @@ impl Cache {
         seed: u64,
         interpreter: impl Fn(&Keyspace<'_>, &RedisCommand) -> Vec<Bytes>,
     ) -> Replied {
-        if commands.len() > 1 {
-            let keys = commands.iter().filter_map(|command| command.words.get(1));
-            self.state.store.prefetch(keys);
-        }
+        let keys = commands.iter().filter_map(|command| command.words.get(1));
+        self.state.store.prefetch(keys);
         let mut keyspace = Keyspace::new(Access::Read(&self.state), &self.config, now, seed);
         keyspace.expired_by = expired_by.max(self.state.time);
         keyspace.used.get_mut().reserve(commands.len());

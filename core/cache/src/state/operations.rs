@@ -195,10 +195,8 @@ impl State {
     }
 
     fn prefetch(&self, operations: &[Operation]) {
-        if operations.len() > 1 {
-            self.store
-                .prefetch(operations.iter().filter_map(Operation::key));
-        }
+        self.store
+            .prefetch(operations.iter().filter_map(Operation::key));
     }
 
     fn may_fail(&self, operation: &Operation) -> bool {

@@ -6,6 +6,7 @@ use super::prefetch;
 use core::any::Any;
 use core::mem;
 use ecow::EcoVec;
+use prefetch_index::prefetch_index;
 use std::sync::Arc;
 
 const DIGIT_BITS: u32 = 4;
@@ -110,7 +111,7 @@ impl Node {
                 |(turn, node)| match (&node.below, node.place_of(numbers[*turn])) {
                     (Below::Children(children), Some(at)) => {
                         // A change reads the number of owners, which stands before the first child.
-                        prefetch(&children[..0]);
+                        prefetch_index(children, 0);
                         prefetch(&children[at..=at]);
                         *node = &children[at];
                         true
