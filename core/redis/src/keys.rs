@@ -221,18 +221,8 @@ const PASSED: u64 = 100;
 /// From the youngest key to the oldest, so it ends however many keys are created meanwhile.
 pub(crate) fn scan(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let from = cursor(&args[0])?.checked_sub(CURSORS);
-    let (mut options, mut pattern, mut count, mut wanted) =
-        (Options(&args[1..]), &b"*"[..], 10, None);
-    while let Some(name) = options.name() {
-        match (&name[..], options.value()?) {
-            (b"MATCH", given) => pattern = given,
-            (b"COUNT", given) if integer(given)? > 0 => {
-                count = keyspace.limits().page_keys.min(integer(given)? as u64)
-            }
-            (b"TYPE", given) => wanted = Some(given),
-            _ => return Err(Error::syntax()),
-        }
-    }
+    let mut wanted = None;
+    let (pattern, count) = scan_options(keyspace, &args[1..], Some(&mut wanted))?;
     let (mut found, mut next, mut room, mut bytes) = (Vec::new(), 0, count * PASSED, 0);
     for (id, entry) in keyspace.entries(EntryId(from.unwrap_or(u64::MAX))) {
         let name = entry.map(name);
@@ -254,6 +244,26 @@ pub(crate) fn scan(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
         Value::text(next.to_string()),
         Value::Array(found),
     ]))
+}
+
+/// MATCH and COUNT of a scan. TYPE is accepted if there is a place for it.
+pub(crate) fn scan_options<'a>(
+    keyspace: &Keyspace<'_>,
+    options: &'a [Bytes],
+    mut wanted: Option<&mut Option<&'a Bytes>>,
+) -> Result<(&'a [u8], u64), Error> {
+    let (mut options, mut pattern, mut count) = (Options(options), &b"*"[..], 10);
+    while let Some(name) = options.name() {
+        match (&name[..], options.value()?, &mut wanted) {
+            (b"MATCH", given, _) => pattern = given,
+            (b"COUNT", given, _) if integer(given)? > 0 => {
+                count = keyspace.limits().page_keys.min(integer(given)? as u64)
+            }
+            (b"TYPE", given, Some(wanted)) => **wanted = Some(given),
+            _ => return Err(Error::syntax()),
+        }
+    }
+    Ok((pattern, count))
 }
 
 #[cfg(test)]

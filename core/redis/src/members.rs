@@ -2,7 +2,7 @@
 
 use crate::arguments::{Error, Options, Outcome, cursor, integer};
 use crate::interpreter::check_found;
-use crate::keys::is_match;
+use crate::keys::{is_match, scan_options};
 use crate::value::Value;
 use bytes::Bytes;
 use core::ops::Range;
@@ -172,16 +172,9 @@ pub(crate) fn random(keyspace: &Keyspace<'_>, args: &[Bytes], kind: Kind) -> Out
 /// HSCAN, SSCAN and ZSCAN. The order of items never changes, so none is missed or repeated.
 pub(crate) fn scan(keyspace: &Keyspace<'_>, args: &[Bytes], kind: Kind) -> Outcome {
     let (from, all) = (cursor(&args[1])?, keyspace.collection(&args[0], kind)?);
-    let (mut options, mut pattern, mut count) = (Options(&args[2..]), &b"*"[..], 10);
-    while let Some(name) = options.name().filter(|_| !all.is_empty()) {
-        match (&name[..], options.value()?) {
-            (b"MATCH", given) => pattern = given,
-            (b"COUNT", given) if integer(given)? > 0 => {
-                count = keyspace.limits().page_keys.min(integer(given)? as u64)
-            }
-            _ => return Err(Error::syntax()),
-        }
-    }
+    // Redis reads the options only if the key exists.
+    let options = if all.is_empty() { &[] } else { &args[2..] };
+    let (pattern, count) = scan_options(keyspace, options, None)?;
     let (mut found, mut bytes, mut next, mut last) = (Vec::new(), 0, 0, None);
     for (item, passed) in all.scan(from).zip(0..) {
         // With half of the limit, the cursor fits as well.
