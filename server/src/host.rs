@@ -134,7 +134,8 @@ impl Host {
                 return (end, self.disk);
             }
             // The timer may fire early, so it moves only if it would fire late.
-            let due = TimerInstant::from_std(self.clock.time_of(self.deadline()));
+            let replica_due = self.core.replica().deadline();
+            let due = TimerInstant::from_std(self.clock.time_of(self.deadline(replica_due)));
             if timer.is_elapsed() || due < timer.deadline() {
                 timer.as_mut().reset(due);
             }
@@ -148,7 +149,7 @@ impl Host {
                 }
                 () = &mut timer => 0,
             };
-            self.on_time();
+            self.on_time(replica_due);
             self.on_report_time();
             // Lets the sockets deliver more, so that one write to the disk serves many requests.
             // After a wait that brought one event, the sockets were just polled.
@@ -158,8 +159,7 @@ impl Host {
         }
     }
 
-    fn deadline(&self) -> Instant {
-        let replica = self.core.replica().deadline();
+    fn deadline(&self, replica: Option<Instant>) -> Instant {
         let others = [self.calls.deadline(), self.waiting.waits.deadline()];
         let due = replica
             .into_iter()
@@ -170,13 +170,13 @@ impl Host {
         due.map_or(latest, |due| due.min(latest))
     }
 
-    fn on_time(&mut self) {
+    fn on_time(&mut self, replica_due: Option<Instant>) {
         let now = self.core.now();
         self.core
             .stats
             .command_rate
             .sample(now, || self.clients.counts.commands_processed());
-        if self.core.replica().deadline().is_some_and(|due| due <= now) {
+        if replica_due.is_some_and(|due| due <= now) {
             self.inputs.push(Input::Deadline);
         }
         if self.calls.deadline().is_some_and(|due| due <= now) {

@@ -10,6 +10,7 @@ use super::server::Replica;
 use flotilla_cache::Command;
 use flotilla_types::{CalendarTime, Duration, Index, Instant, LogTime, NodeId};
 use serde::{Deserialize, Serialize};
+use smallvec::SmallVec;
 
 /// Smaller differences between clocks are not reported, and not written to the log.
 const NOTABLE: Duration = Duration::secs(1);
@@ -72,11 +73,16 @@ impl Replica {
             .own_calendar(now)
             .filter(|_| self.leads_in().is_some())?;
         let quorum = self.raft.membership().quorum();
-        if !quorum.is_quorum(|node| self.range_of(node, now).is_some()) {
+        let voters = quorum.incoming.iter().chain(quorum.outgoing);
+        let known: SmallVec<[_; 9]> = voters
+            .filter_map(|node| Some((*node, self.range_of(*node, now)?)))
+            .collect();
+        let known = |node| Some(known.iter().find(|(other, _)| *other == node)?.1);
+        if !quorum.is_quorum(|node| known(node).is_some()) {
             return None;
         }
         // What a majority has reached is found as for the commit index.
-        let range = |node| self.range_of(node, now).unwrap_or_default();
+        let range = |node| known(node).unwrap_or_default();
         let least = CalendarTime(quorum.committed(|node| Index(range(node).0.0)).0);
         let most = CalendarTime(quorum.committed(|node| Index(range(node).1.0)).0);
         Some(if (least..=most).contains(&own) {

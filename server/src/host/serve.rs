@@ -27,6 +27,7 @@ use flotilla_types::{Duration, Incarnation, Level, NodeId, Rng};
 use std::collections::BTreeMap;
 use std::io;
 use std::net::SocketAddr;
+use std::panic::resume_unwind;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::SystemTime;
@@ -286,7 +287,7 @@ async fn run(
         "{} of cluster {} serves Redis clients on {}",
         settings.node, settings.cluster, settings.listen
     );
-    let (end, disk) = Host::new(
+    let host = Host::new(
         settings.cluster,
         replica,
         clock,
@@ -294,9 +295,10 @@ async fn run(
         calls,
         registry,
         operations,
-    )
-    .run(events)
-    .await;
+    );
+    // A task follows the task that wakes it at once. Before the runtime's own future, the sockets are polled again.
+    let ended = tokio::spawn(host.run(events)).await;
+    let (end, disk) = ended.unwrap_or_else(|failed| resume_unwind(failed.into_panic()));
     Ok((end, disk.close()))
 }
 
