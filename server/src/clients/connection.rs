@@ -25,7 +25,6 @@ use std::collections::VecDeque;
 use std::future::ready;
 use std::io;
 use std::net::SocketAddr;
-use std::pin::pin;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -219,9 +218,6 @@ impl Connection {
         is_buffered: bool,
     ) -> io::Result<Option<String>> {
         let (mut must_flush, mut known_at) = (false, Instant::now());
-        // Once, because each new wait takes a lock.
-        let inbox = self.inbox.clone();
-        let mut stopped = pin!(inbox.closed());
         loop {
             if self.is_too_large {
                 return Ok(Some(self.share.why_closed()));
@@ -264,7 +260,6 @@ impl Connection {
             let first = timers.into_iter().flatten().min_by_key(|(at, _)| *at);
             tokio::select! {
                 biased;
-                () = &mut stopped => return Err(io::Error::other("the server has stopped")),
                 Some(timer) = expired(first), if first.is_some() => match timer {
                     Timer::Stranger => return Ok(Some(format!("it has given no password within {STRANGER_TIME:?}"))),
                     Timer::Ask => self.asks_at = None,

@@ -52,11 +52,6 @@ impl Inbox {
         };
         queue.send(event).is_ok()
     }
-
-    /// Waits until the server has stopped.
-    pub async fn closed(&self) {
-        self.urgent.closed().await;
-    }
 }
 
 impl Events {
