@@ -65,6 +65,10 @@ settings! {
             in Duration::millis(1)..=Duration::secs(600);
         /// How many entries a learner may lack and still count as caught up.
         promotion_lag: u64 = 16, in 0..=1_000_000, "entries";
+        /// Whether, of two servers with equal logs that ask each other for a pre-vote at the same
+        /// time, only the one with the lower id gets it. Otherwise they may split the vote. It
+        /// applies from level 2 on.
+        break_ties: bool = false => skip;
     }
 }
 

@@ -11,7 +11,7 @@ use crate::{
     PreCandidate, PreVoteRequest, PreVoteResponse, Raft, Role, Timer, VoteRefusal, VoteRequest,
     VoteResponse,
 };
-use flotilla_types::{Duration, Instant, Mutant, NodeId, Position, Term};
+use flotilla_types::{Duration, Instant, Level, Mutant, NodeId, Position, Term};
 use std::sync::Arc;
 
 impl Raft {
@@ -75,6 +75,10 @@ impl Raft {
             own_last,
         });
 
+        // Two servers that gave each other their pre-votes would then each vote for itself.
+        let is_tie = campaign.is_none() && term == self.term && last == own_last;
+        let wins_tie = (is_tie && self.wins_tie_with(candidate)).then_some(VoteRefusal::WinsTie);
+
         // Only a vote request is ignored because of the leader, so there that reason comes before
         // the vote on hold.
         let of_leader_and_server = match campaign {
@@ -82,8 +86,28 @@ impl Raft {
             Some(_) => [sticks_to_leader, vote_on_hold],
         };
         let [first, second] = of_leader_and_server;
-        let all = [stale_term, first, second, already_voted, log_behind];
+        let all = [
+            stale_term,
+            first,
+            second,
+            already_voted,
+            log_behind,
+            wins_tie,
+        ];
         all.into_iter().flatten()
+    }
+
+    /// Only while it waits for the other's answer. Otherwise a server that can't win could keep
+    /// another from winning.
+    fn wins_tie_with(&self, other: NodeId) -> bool {
+        let Role::PreCandidate(pre_candidate) = &self.role else {
+            return false;
+        };
+        self.config.break_ties
+            && self.level > Level::ONE
+            && self.id < other
+            && self.other_voters().contains(&other)
+            && vote_of(&pre_candidate.votes, other).is_none()
     }
 
     /// Why this server refuses to vote, or `None` if it votes. A known bug may ignore refusals; the

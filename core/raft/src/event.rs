@@ -307,6 +307,8 @@ pub enum VoteRefusal {
     VoteOnHold {
         incarnation: Incarnation,
     },
+    /// Only for a pre-vote: see [`Config::break_ties`](crate::Config::break_ties).
+    WinsTie,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]

@@ -126,7 +126,9 @@ impl Raft {
             VoteRefusal::SticksToLeader { .. } | VoteRefusal::Leads { .. } => {
                 &[Mutant::VotesDespitePromise]
             }
-            VoteRefusal::StaleTerm { .. } | VoteRefusal::VoteOnHold { .. } => &[],
+            VoteRefusal::StaleTerm { .. }
+            | VoteRefusal::VoteOnHold { .. }
+            | VoteRefusal::WinsTie => &[],
         };
         bugs.iter().copied().find(|bug| self.has_mutant(*bug))
     }

@@ -82,8 +82,8 @@ impl Output {
 }
 
 impl Raft {
-    /// The rule replaces the reasons of the Raft paper's figure 2. Sticking to a leader and a vote on
-    /// hold still come first. A pre-vote is judged as the vote that the candidate would ask for next.
+    /// The rule replaces the reasons of the Raft paper's figure 2. Sticking to a leader, a vote on
+    /// hold and a tie still come first. A pre-vote is judged as the vote that the candidate would ask for next.
     pub(super) fn vote_decision(
         &self,
         now: Instant,
@@ -101,7 +101,8 @@ impl Raft {
                 | VoteRefusal::LogBehind { .. } => raft_grants = false,
                 VoteRefusal::Leads { .. }
                 | VoteRefusal::SticksToLeader { .. }
-                | VoteRefusal::VoteOnHold { .. } => return None,
+                | VoteRefusal::VoteOnHold { .. }
+                | VoteRefusal::WinsTie => return None,
             }
         }
         let (question, term, own_term, vote) = match campaign {

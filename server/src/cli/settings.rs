@@ -153,8 +153,8 @@ pub fn core_defaults() -> Config {
         level: Level::NEWEST,
         ..Config::default()
     };
-    // After a server was killed, the others answer again within half a second, even if the first
-    // election has no winner.
+    // After one of three servers was killed, the others answer again within one election timeout.
+    config.raft.break_ties = true;
     config.raft.heartbeat_interval = Duration::millis(25);
     config.raft.election_timeout_min = Duration::millis(100);
     config.raft.election_timeout_max = Duration::millis(200);

@@ -3,9 +3,10 @@
 use super::{Cluster, N1, N2, N3, at, default_config, paper_config};
 use crate::{
     CampaignReason, CampaignType, Config, Event, Membership, Message, Persist, PreVoteRequest,
-    Raft, ReadId, ReadOutcome, ReadVia, Restored, Role, VoteRefusal, VoteRequest, VoteResponse,
+    PreVoteResponse, Raft, ReadId, ReadOutcome, ReadVia, Restored, Role, VoteRefusal, VoteRequest,
+    VoteResponse,
 };
-use flotilla_types::{Duration, Index, Instant, NodeId, Position, Term};
+use flotilla_types::{Duration, Index, Instant, Level, NodeId, Position, Term};
 use std::sync::Arc;
 
 fn vote_request(term: u64) -> Message {
@@ -227,6 +228,70 @@ fn a_minority_elects_no_leader() {
             .filter(|event| split(event))
             .count(),
         2
+    );
+}
+
+/// n3 is away, and the others have asked for pre-votes at the same moment.
+fn both_asking(logs: &[&[u64]], break_ties: bool, level: Level) -> Cluster {
+    let config = Config {
+        break_ties,
+        pre_vote: true,
+        ..paper_config()
+    };
+    let mut cluster = Cluster::configured(logs, config);
+    cluster.isolated = vec![N3];
+    for node in [N1, N2] {
+        cluster.server(node).set_level(level);
+        cluster.wake(node);
+    }
+    cluster
+}
+
+fn leader(cluster: &mut Cluster) -> Option<NodeId> {
+    let leads = |node: &NodeId| matches!(cluster.server(*node).role(), Role::Leader(_));
+    [N1, N2].into_iter().find(leads)
+}
+
+#[test]
+fn servers_that_ask_at_the_same_time_split_the_vote_unless_ties_are_broken() {
+    let table: [(&[u64], bool, Level, Option<NodeId>); 4] = [
+        (&[1], true, Level::NEWEST, Some(N1)),
+        (&[1, 1], true, Level::NEWEST, Some(N2)),
+        (&[1], false, Level::NEWEST, None),
+        (&[1], true, Level::ONE, None),
+    ];
+    for (log_of_n2, break_ties, level, expected) in table {
+        let mut cluster = both_asking(&[&[1], log_of_n2, &[1]], break_ties, level);
+        cluster.deliver();
+        assert_eq!(
+            (leader(&mut cluster), cluster.server(N1).term()),
+            (expected, Term(2)),
+            "{log_of_n2:?} {break_ties} {level:?}"
+        );
+    }
+}
+
+#[test]
+fn a_tie_is_only_with_a_voter_whose_answer_is_missing() {
+    let mut cluster = both_asking(&[&[1u64] as &[u64]; 5], true, Level::NEWEST);
+    let answer = PreVoteResponse {
+        term: Term(1),
+        asked: Term(1),
+        granted: true,
+    };
+    cluster.with(N1, |server, now, out| {
+        server.on_message(now, N2, Message::PreVoteResponse(answer), out);
+    });
+    let now = cluster.now;
+    let refusal = |other| {
+        let server = cluster.server(N1);
+        server
+            .vote_refusals(now, other, (Term(1), at(1, 1)), None)
+            .next()
+    };
+    assert_eq!(
+        [N2, N3, NodeId(6)].map(refusal),
+        [None, Some(VoteRefusal::WinsTie), None]
     );
 }
 

@@ -556,6 +556,14 @@ pub(super) fn refusal(
             "One vote per term",
             paper("5.2"),
         ),
+        VoteRefusal::WinsTie => (
+            "both are asking, and the lower id goes first".into(),
+            format!(
+                "If {node} and {candidate} both became candidates, each would vote for itself."
+            ),
+            "A split vote needs another election",
+            paper("5.2"),
+        ),
     }
 }
 
