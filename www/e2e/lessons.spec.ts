@@ -11,6 +11,7 @@ import {
   openHome,
   scenario,
   server,
+  settled,
   test,
   time,
 } from './cluster';
@@ -24,6 +25,13 @@ const isPlaying = (page: Page) =>
 async function begin(page: Page, id: string): Promise<void> {
   await page.goto(`./?lesson=${id}`);
   await expect(page.locator(`[data-lesson="${id}"]`)).toBeVisible();
+}
+
+/** Also waits until the run has reached the lesson's moment, and the lesson points at something. */
+async function beginSettled(page: Page, id: string): Promise<void> {
+  await begin(page, id);
+  await expect(page.locator('[data-rings] i').first()).toBeVisible();
+  await settled(page);
 }
 
 /** Presses Show me and Next until a step, or until the end. */
@@ -237,10 +245,10 @@ test('on a phone, a lesson points at the button in the open card, and scrolls to
       })
       .toBeLessThan(3);
   };
-  await begin(page, 'replication');
+  await beginSettled(page, 'replication');
   await page.locator('[data-client="1"]').click();
   await pointsAt('[data-send]');
-  await begin(page, 'leader-crash');
+  await beginSettled(page, 'leader-crash');
   await page.locator('[data-node="1"]').click();
   await pointsAt('[data-fault="crash"]');
 });

@@ -19,10 +19,12 @@ async function outgrow(page: Page): Promise<void> {
   await expect(title(page)).toHaveText('Small');
   // The browser saves the run now, not at its next turn.
   await page.evaluate(() => document.dispatchEvent(new Event('visibilitychange')));
-  await page.evaluate(
-    (long) => flotilla.act({ do: 'put', client: 1, key: 'k', value: long }),
-    value,
-  );
+  await page.evaluate((long) => {
+    const done = flotilla.act({ do: 'put', client: 1, key: 'k', value: long });
+    // It saves again while the action waits for the core.
+    document.dispatchEvent(new Event('visibilitychange'));
+    return done;
+  }, value);
 }
 
 test('a run that is too large to be opened is not written as a link, file or test', async ({

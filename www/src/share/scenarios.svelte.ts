@@ -238,6 +238,8 @@ count = 2
     const { time, step, origin, pending, changedByHand: changed } = session;
     const view = new URLSearchParams(location.search).get('view') ?? undefined;
     const toml = session.toml();
+    // These join the file when the run is opened again.
+    if (pending.length > 0 && tooLargeToSave(toml + JSON.stringify(pending))) return undefined;
     return { toml, time, step, changed, pending, origin, fragment: location.hash, view };
   }
 
