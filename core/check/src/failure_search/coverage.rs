@@ -107,6 +107,7 @@ coverage_marks! {
     SortedSetRestored = "installed snapshots with sorted sets",
     StreamWritten = "writes to streams that succeeded",
     StreamRestored = "installed snapshots with streams",
+    TieBroken = "pre-votes refused to break a tie",
 }
 
 /// For each type: its commands, and its two marks.
@@ -356,7 +357,12 @@ impl Coverage {
                 why: flotilla_raft::CampaignReason::NoMajority { .. },
                 ..
             } => CoverageMark::VoteSplit,
-            E::PreVoteRefused { .. } => CoverageMark::PreVoteRefused,
+            E::PreVoteRefused { why, .. } => {
+                if *why == flotilla_raft::VoteRefusal::WinsTie {
+                    self.count_one(CoverageMark::TieBroken);
+                }
+                CoverageMark::PreVoteRefused
+            }
             E::VoteRefused {
                 why: flotilla_raft::VoteRefusal::LogBehind { .. },
                 ..

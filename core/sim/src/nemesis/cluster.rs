@@ -91,6 +91,8 @@ fn hosts(mode: Mode, scenario: &mut Scenario, rng: &mut Rng) {
         return;
     }
     let server = &mut scenario.server;
+    // It draws nothing, so only runs with a tie depend on it.
+    server.raft.break_ties = scenario.seed % 8 == 6;
     if rng.chance(400_000) {
         server.snapshot.log_bytes = 1_024 << rng.below(4);
         server.snapshot.sync_bytes = rng.below(3) * 2_000;

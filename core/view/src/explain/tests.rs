@@ -67,6 +67,27 @@ fn a_stale_answer_says_since_when_its_server_may_lack_entries() {
     }
 }
 
+#[test]
+fn a_tie_is_explained_by_the_server_that_wins_it() {
+    let scenario = r#"flotilla = 2
+name = "x"
+seed = 3
+end = "2s"
+nodes = 2
+raft = { break_ties = true }
+actions = [{ at = "1ms", do = "align_timers" }]
+"#;
+    let mut session = Session::parse(scenario).expect("a scenario");
+    session.run_until(Instant(2_000_000), u64::MAX);
+    let events = session.frame().events;
+    let captions = events.iter().map(|event| event.caption.as_str());
+    let ties: Vec<_> = captions.filter(|it| it.contains("lower id")).collect();
+    assert_eq!(
+        ties,
+        ["n1 would not vote for n2: both are asking, and the lower id goes first."]
+    );
+}
+
 /// The known bug acts in the step in which the check fails, and an event there says how.
 #[test]
 fn a_second_vote_in_a_term_is_named_where_it_is_given() {
