@@ -38,6 +38,8 @@ struct Server {
     /// How far its clock is put forward.
     forward: u64,
     checkpoint: Option<u64>,
+    /// It was running when it was read.
+    runs_on: bool,
 }
 
 #[derive(Clone)]
@@ -95,8 +97,12 @@ impl Item {
 }
 
 impl Merger {
-    /// In the order of that server. The first [`Record::End`] ends the whole recording.
+    /// In the order of that server. [`Record::End`] says that it runs on.
     pub fn push(&mut self, node: NodeId, time: CalendarTime, record: &Record) {
+        if *record == Record::End {
+            self.servers.entry(node).or_default().runs_on = true;
+            return;
+        }
         let (server, item) = (
             self.servers.entry(node).or_default(),
             Item::new(node, time, record),
@@ -188,6 +194,9 @@ impl Merger {
                 item.into_iter().for_each(|item| self.add(item));
             }
             let Some((_, time, node)) = next else { return };
+            if self.is_past_end(node) {
+                return;
+            }
             let server = self.servers.entry(node).or_default();
             let Some(mut item) = server.items.pop_front() else {
                 return;
@@ -216,6 +225,17 @@ impl Merger {
         }
     }
 
+    /// Whether the next record of this server has a message that was sent after its sender was read. The sender's
+    /// last record can't end the recording: it may have been idle since, while others went on.
+    fn is_past_end(&self, node: NodeId) -> bool {
+        let next = self.servers.get(&node).and_then(|own| own.items.front());
+        next.iter().flat_map(|item| &item.received).any(|key| {
+            let (sender, message) = (self.servers.get(&key.0), self.messages.get(key));
+            sender.is_some_and(|sender| sender.runs_on && sender.items.is_empty())
+                && message.is_none_or(|message| message.copies.is_empty())
+        })
+    }
+
     fn add(&mut self, mut item: Item) {
         item.time = item.time.max(self.latest);
         self.latest = item.time;
@@ -230,7 +250,7 @@ impl Merger {
         self.ordered.push_back(item);
     }
 
-    /// Appends the frames of the ordered records up to `until`, or up to the end. Returns the time of the last one.
+    /// Appends the frames of the ordered records up to `until`. Returns the time of the last one.
     pub fn write(
         &mut self,
         (began, until): (CalendarTime, CalendarTime),
@@ -251,9 +271,6 @@ impl Merger {
                 encode(&(time, item.node, &item.delays), out);
                 out.extend_from_slice(&item.record);
             });
-            if item.is_end {
-                self.ordered.clear();
-            }
         }
         time
     }
@@ -373,6 +390,34 @@ mod tests {
         merger.order(CalendarTime(u64::MAX));
         let order = Vec::from_iter(merger.ordered.iter().map(|item| item.node.0));
         assert_eq!(order, [2, 1]);
+    }
+
+    #[test]
+    fn a_recording_ends_before_the_first_message_that_was_sent_after_it_was_read() {
+        let mut merger = Merger::default();
+        let step = |received: Option<Envelope>, sent: Option<Envelope>| {
+            Record::Step(Step {
+                inputs: Vec::from_iter(received.map(Input::Message)),
+                sent: Vec::from_iter(sent.map(|sent| (sent.to, message_key(&sent)))),
+                ..Step::default()
+            })
+        };
+        // n1 is idle from 100 until it is read, and sends the second message after that.
+        for (node, time, record) in [
+            (1, 100, step(None, Some(envelope(1, 2, 1)))),
+            (1, 100, Record::End),
+            (2, 200, step(Some(envelope(1, 2, 1)), None)),
+            (2, 400, step(Some(envelope(1, 2, 2)), None)),
+            (2, 400, Record::End),
+            (3, 300, step(None, None)),
+            (3, 500, step(None, None)),
+            (3, 500, Record::End),
+        ] {
+            merger.push(NodeId(node), CalendarTime(time), &record);
+        }
+        merger.order_to_end();
+        let all = Vec::from_iter(merger.ordered.iter().map(|item| (item.time, item.is_end)));
+        assert_eq!(all, [(100, false), (200, false), (300, false), (300, true)]);
     }
 
     #[test]
