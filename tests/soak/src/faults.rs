@@ -31,7 +31,7 @@ impl Fault {
         Fault::DeleteFolder,
     ];
 
-    /// Whether the other servers must go on within [`MAX_SILENCE`].
+    /// Whether the other servers must go on within [`max_silence`].
     #[must_use]
     pub fn is_kill(self) -> bool {
         matches!(
@@ -55,8 +55,12 @@ impl fmt::Display for Fault {
     }
 }
 
-/// After one server was killed, some client must get an answer within this time.
-pub const MAX_SILENCE: Micros = Micros::millis(500);
+/// After one server was killed, some client must get an answer within this time. More than three servers
+/// may split a vote, which takes another election timeout.
+#[must_use]
+pub fn max_silence(servers: u16) -> Micros {
+    Micros::millis(if servers > 3 { 500 } else { 300 })
+}
 
 const CLIENTS: u32 = 12;
 /// How long a server stays away.

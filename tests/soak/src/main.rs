@@ -5,7 +5,7 @@ use clap::Parser;
 use flotilla_soak::bulk::Bulk;
 use flotilla_soak::client::Reply;
 use flotilla_soak::cluster::{Cluster, built_server};
-use flotilla_soak::faults::{Fault, MAX_SILENCE, round};
+use flotilla_soak::faults::{Fault, max_silence, round};
 use flotilla_soak::jobs::{self, Failure, Plan};
 use flotilla_soak::lock::Lockers;
 use flotilla_soak::sentinel::Sentinel;
@@ -64,7 +64,7 @@ fn main() -> Result<()> {
     cluster.start_all()?;
     let (mut rng, begin) = (Rng::new(cli.seed), Instant::now());
     let (mut rounds, mut answers, mut late) = (0, 0, Vec::new());
-    let mut silence = Micros::ZERO;
+    let (mut silence, max_silence) = (Micros::ZERO, max_silence(cli.servers));
     cluster.wait_until_whole()?;
     let (bulk, term) = (Bulk::start(cluster.ports()), cluster.info(1, "raft_term"));
     let lockers = Lockers::start(cluster.ports());
@@ -87,7 +87,7 @@ fn main() -> Result<()> {
         answers += round.verdict.answers;
         if fault.is_kill() {
             silence = silence.max(round.silence);
-            if round.silence > MAX_SILENCE {
+            if round.silence > max_silence {
                 late.push(rounds);
             }
         }
@@ -111,7 +111,7 @@ fn main() -> Result<()> {
     );
     ensure!(
         late.is_empty(),
-        "after the kills in rounds {late:?}, no client got an answer for more than {MAX_SILENCE}"
+        "after the kills in rounds {late:?}, no client got an answer for more than {max_silence}"
     );
     Ok(())
 }
