@@ -234,12 +234,12 @@ count = 2
     ) {
       return undefined;
     }
-    if (this.#tooLarge !== undefined) return undefined;
     const { time, step, origin, pending, changedByHand: changed } = session;
     const view = new URLSearchParams(location.search).get('view') ?? undefined;
     const toml = session.toml();
-    // These join the file when the run is opened again.
-    if (pending.length > 0 && tooLargeToSave(toml + JSON.stringify(pending))) return undefined;
+    // These join the file when the run is opened again, and are about as long there.
+    const waiting = pending.map((action) => JSON.stringify(action)).join('');
+    if (tooLargeToSave(toml + waiting)) return undefined;
     return { toml, time, step, changed, pending, origin, fragment: location.hash, view };
   }
 
