@@ -36,6 +36,13 @@ export async function settled(page: Page): Promise<void> {
   await expect(page.locator('main[aria-label="Cluster"][aria-busy="true"]')).toHaveCount(0);
 }
 
+/** Opens a lesson by its address, and waits until its run has reached the lesson's moment. */
+export async function openLesson(page: Page, id: string): Promise<void> {
+  await page.goto(`./?lesson=${id}`);
+  await expect(page.locator(`[data-lesson="${id}"]`)).toBeVisible();
+  await settled(page);
+}
+
 const clock = (page: Page) => page.locator('output[data-time]');
 
 export async function time(page: Page): Promise<number> {

@@ -6,28 +6,22 @@ import {
   fasten,
   goTo,
   open,
+  openLesson,
   panel,
   play,
   present,
   SMALL,
   server,
-  settled,
   test,
 } from './cluster';
 
 const button = (page: Page, name: string) =>
   page.getByRole('region', { name: 'Lesson' }).getByRole('button', { name, exact: true });
 
-async function begin(page: Page, id: string): Promise<void> {
-  await open(page, `?lesson=${id}`);
-  await expect(page.locator('[data-rings] i').first()).toBeVisible();
-  await settled(page);
-}
-
 test('a step ends on the caption of its subject, although clients go on writing', async ({
   page,
 }) => {
-  await begin(page, 'snapshots');
+  await openLesson(page, 'snapshots');
   await button(page, 'Show me').click();
   await button(page, 'Next').click();
   await expect(present(page)).toContainText(/^n\d drops \d+ old entries/);
@@ -40,7 +34,7 @@ test('a step ends on the caption of its subject, although clients go on writing'
 test('while time runs, the caption names no other request than the client does', async ({
   page,
 }) => {
-  await begin(page, 'leader-crash');
+  await openLesson(page, 'leader-crash');
   await play(page, 'Play').click();
   const pairs = await page.evaluate(async () => {
     const keyIn = (selector: string) =>
@@ -71,7 +65,7 @@ async function frames(page: Page, selector: string): Promise<void> {
 test('lesson 1 follows the interrupted write, and draws two majorities that share a server', async ({
   page,
 }) => {
-  await begin(page, 'leader-crash');
+  await openLesson(page, 'leader-crash');
   await expect(note(page, 2)).toHaveText('key-9: received');
   await frames(page, '[data-log="3"] [data-entry="11"]');
   await button(page, 'Show me').click();
@@ -88,7 +82,7 @@ test('lesson 1 follows the interrupted write, and draws two majorities that shar
 test('servers show their value, then a lease that ends before the others may vote', async ({
   page,
 }) => {
-  await begin(page, 'leases');
+  await openLesson(page, 'leases');
   await expect(note(page, 1)).toHaveText('harbor: not set');
   await button(page, 'Show me').click();
   await expect(page.locator('[data-goal="met"]')).toHaveCount(1);

@@ -7,7 +7,21 @@ import { lesson as anotherLife } from '../src/lessons/another-life';
 import { lessonEntry } from '../src/lessons/catalogue';
 import { isQuestion, type Lesson } from '../src/lessons/lesson';
 import { toFragment } from '../src/share/link';
-import { command, expect, open, SMALL, server, settled, step, test, time } from './cluster';
+import {
+  BUSY,
+  command,
+  drop,
+  expect,
+  open,
+  openLesson,
+  panel,
+  SMALL,
+  server,
+  settled,
+  step,
+  test,
+  time,
+} from './cluster';
 
 declare const flotilla: {
   speed: number;
@@ -22,12 +36,6 @@ const button = (page: Page, name: string) =>
   lesson(page).getByRole('button', { name, exact: true });
 const metGoals = (page: Page) => page.locator('[data-goal="met"]');
 const runName = (page: Page) => page.evaluate(() => flotilla.scenario.name);
-
-async function begin(page: Page, id: string): Promise<void> {
-  await page.goto(`./?lesson=${id}`);
-  await expect(page.locator(`[data-lesson="${id}"]`)).toBeVisible();
-  await settled(page);
-}
 
 /** By a link, because playing the goals before takes long. */
 async function beginAt(
@@ -58,6 +66,12 @@ async function showGoal(page: Page): Promise<void> {
   await expect(metGoals(page).nth(met).or(button(page, 'Next')).first()).toBeVisible();
 }
 
+/** Holds back a file of the site. Resolves when the page asks for it, with what lets it through. */
+const holdBack = (page: Page, file: RegExp) =>
+  new Promise<() => Promise<void>>((resolve) => {
+    void page.route(file, (route) => resolve(() => route.continue()));
+  });
+
 async function showSteps(page: Page, count: number): Promise<void> {
   for (let done = 0; done < count; done += 1) {
     while (!(await button(page, 'Next').isVisible())) await showGoal(page);
@@ -83,12 +97,10 @@ test('commands for a run that is being replaced have no effect on the next one',
 });
 
 test('Show me while a lesson loads shows that lesson, not the one before', async ({ page }) => {
-  await begin(page, 'replication');
+  await openLesson(page, 'replication');
   await command(page, 'Crash n2');
   await expect(server(page, 2)).toHaveAttribute('data-state', 'down');
-  const held = new Promise<() => Promise<void>>((resolve) => {
-    void page.route(/another-life-believed/, (route) => resolve(() => route.continue()));
-  });
+  const held = holdBack(page, /another-life-believed/);
   await command(page, `Lesson: ${lessonEntry('another-life')?.title}`);
   const release = await held;
   await button(page, 'Show me').click();
@@ -97,6 +109,29 @@ test('Show me while a lesson loads shows that lesson, not the one before', async
   await expect(page.locator('[data-lesson="another-life"]')).toBeVisible();
   expect(await runName(page)).toBe('Snapshot from the future, with the bug');
 });
+
+for (const [name, target, cards] of [
+  ['n1', '[data-node="1"]', 1],
+  ['c1', '[data-client="1"]', 1],
+  ['n5', '[data-node="5"]', 0],
+] as const) {
+  test(`a card that is opened while a lesson loads stays if its run has ${name}`, async ({
+    page,
+  }) => {
+    await open(page);
+    await drop(page, 'busy.toml', BUSY);
+    const held = holdBack(page, /lesson-crash/);
+    await command(page, `Lesson: ${lessonEntry('leader-crash')?.title}`);
+    const release = await held;
+    await page.locator(target).click();
+    const heading = panel(page).getByRole('heading', { name, exact: true });
+    await expect(heading).toBeVisible();
+    await release();
+    expect(await time(page)).toBe(650_000);
+    await expect(panel(page)).toHaveCount(cards);
+    await expect(heading).toHaveCount(cards);
+  });
+}
 
 test('Back and Next open the run that a step belongs to, as it was left', async ({ page }) => {
   await beginAt(page, anotherLife, 5, 0);
@@ -119,7 +154,7 @@ test('a link that is copied in a lesson opens at the same step, goal and moment'
   page,
   context,
 }) => {
-  await begin(page, 'election');
+  await openLesson(page, 'election');
   await showSteps(page, 1);
   const stepBegins = await time(page);
   await showGoal(page);

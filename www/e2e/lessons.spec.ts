@@ -9,9 +9,9 @@ import {
   home,
   open,
   openHome,
+  openLesson,
   scenario,
   server,
-  settled,
   test,
   time,
 } from './cluster';
@@ -21,18 +21,6 @@ const complete = (page: Page) => lesson(page).getByRole('heading', { name: 'Less
 const first = (page: Page) => page.getByRole('region', { name: 'First steps' });
 const isPlaying = (page: Page) =>
   expect(page.getByRole('button', { name: 'Pause', exact: true })).toBeVisible();
-
-async function begin(page: Page, id: string): Promise<void> {
-  await page.goto(`./?lesson=${id}`);
-  await expect(page.locator(`[data-lesson="${id}"]`)).toBeVisible();
-}
-
-/** Also waits until the run has reached the lesson's moment, and the lesson points at something. */
-async function beginSettled(page: Page, id: string): Promise<void> {
-  await begin(page, id);
-  await expect(page.locator('[data-rings] i').first()).toBeVisible();
-  await settled(page);
-}
 
 /** Presses Show me and Next until a step, or until the end. */
 async function showUntil(page: Page, step?: number): Promise<void> {
@@ -120,7 +108,7 @@ test.describe('on the first visit', () => {
 });
 
 test('a wrong answer is explained, and the right one completes the lesson', async ({ page }) => {
-  await begin(page, 'mistake');
+  await openLesson(page, 'mistake');
   await showUntil(page, 4);
   await lesson(page).getByRole('button', { name: 'Show me' }).click();
   await lesson(page).getByRole('button', { name: 'They vote twice in a term' }).click();
@@ -132,7 +120,7 @@ test('a wrong answer is explained, and the right one completes the lesson', asyn
 });
 
 test('a lesson is shown to its end, counts as done and leads to the next one', async ({ page }) => {
-  await begin(page, 'replication');
+  await openLesson(page, 'replication');
   await showUntil(page);
   await openHome(page);
   await expect(home(page)).toContainText('1 of 15 done');
@@ -165,7 +153,7 @@ test('the run that a lesson replaces can be opened again', async ({ page }) => {
 });
 
 test('an open lesson goes on where it was when it is chosen again', async ({ page }) => {
-  await begin(page, 'leader-crash');
+  await openLesson(page, 'leader-crash');
   await showUntil(page, 2);
   await openHome(page);
   await page.locator('[data-entry-lesson="leader-crash"]').click();
@@ -176,7 +164,7 @@ test('an open lesson goes on where it was when it is chosen again', async ({ pag
 test('a lesson returns to a goal if what met it is deleted, and back with the old branch', async ({
   page,
 }) => {
-  await begin(page, 'leader-crash');
+  await openLesson(page, 'leader-crash');
   await showUntil(page, 2);
   await page.keyboard.press('Control+z');
   await expect(server(page, 1)).toHaveAttribute('data-state', 'leader');
@@ -191,11 +179,11 @@ test('on a phone, the logs are shown beside the text while a step is about them'
   page,
 }) => {
   await page.setViewportSize({ width: 390, height: 844 });
-  await begin(page, 'leader-crash');
+  await openLesson(page, 'leader-crash');
   await expect(page.locator('[data-log]')).toHaveCount(3);
   await expect(page.locator('[data-note]')).toHaveCount(3);
   await expect(page.locator('[data-goal="now"]')).toBeInViewport();
-  await begin(page, 'leases');
+  await openLesson(page, 'leases');
   await expect(page.locator('[data-log]')).toHaveCount(0);
 });
 
@@ -203,7 +191,7 @@ test('on a phone, a lesson says above a card that its step is done, and goes on 
   page,
 }) => {
   await page.setViewportSize({ width: 390, height: 844 });
-  await begin(page, 'replication');
+  await openLesson(page, 'replication');
   await page.locator('[data-client="1"]').click();
   await page.locator('[data-send]').click();
   const answer = page.getByRole('button', { name: 'Play to get the answer' });
@@ -245,22 +233,23 @@ test('on a phone, a lesson points at the button in the open card, and scrolls to
       })
       .toBeLessThan(3);
   };
-  await beginSettled(page, 'replication');
+  await openLesson(page, 'replication');
   await page.locator('[data-client="1"]').click();
   await pointsAt('[data-send]');
-  await beginSettled(page, 'leader-crash');
+  await openLesson(page, 'leader-crash');
   await page.locator('[data-node="1"]').click();
   await pointsAt('[data-fault="crash"]');
 });
 
 test('a key that is pressed while a lesson opens does not stop it on its way', async ({ page }) => {
-  await begin(page, 'figure-8');
+  await page.goto('./?lesson=figure-8');
+  await expect(lesson(page)).toBeVisible();
   await page.keyboard.press('ArrowRight');
   await expect.poll(() => time(page)).toBeGreaterThanOrEqual(1_611_000);
 });
 
 test('another scenario ends a lesson', async ({ page }) => {
-  await begin(page, 'commit');
+  await openLesson(page, 'commit');
   await command(page, 'Scenario: Leader crash');
   await expect(lesson(page)).toHaveCount(0);
   expect(new URL(page.url()).searchParams.has('lesson')).toBe(false);
@@ -274,7 +263,7 @@ test('a link to an unknown lesson names the lessons that exist', async ({ page }
 for (const width of [390, 1280]) {
   test(`axe finds nothing in a lesson, ${width} px`, async ({ page }) => {
     await page.setViewportSize({ width, height: 844 });
-    await begin(page, 'replication');
+    await openLesson(page, 'replication');
     await accessible(page, 'the lesson');
     await fits(page);
   });

@@ -11,6 +11,7 @@ import {
   FULL,
   fits,
   open,
+  openLesson,
   panel,
   SMALL,
   settled,
@@ -225,10 +226,8 @@ for (const servers of [3, 5, 7, 9]) {
       await route.fulfill({ response, body: text });
     });
     await page.emulateMedia({ reducedMotion: 'reduce' });
-    await open(page, '?lesson=leader-crash');
-    await expect(page.getByRole('region', { name: 'Lesson' })).toBeVisible();
+    await openLesson(page, 'leader-crash');
     await expect(page.locator('[data-node]')).toHaveCount(servers);
-    await settled(page);
     await page.keyboard.press('1');
     await expect(panel(page)).toBeVisible();
     await nothingOverlaps(page, servers + 4);

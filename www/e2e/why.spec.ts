@@ -9,10 +9,10 @@ import {
   goTo,
   leader,
   open,
+  openLesson,
   panel,
   SMALL,
   server,
-  settled,
   step,
   stepUntil,
   test,
@@ -219,8 +219,7 @@ test('a committed entry leads to the answer why it is committed', async ({ page 
 });
 
 test('new entries do not move the open one while time runs', async ({ page }) => {
-  await open(page, '?lesson=leader-crash');
-  await expect(page.locator('[data-time="650000"]')).toBeVisible();
+  await openLesson(page, 'leader-crash');
   await card(page, 1, 'Log');
   const question = panel(page).getByRole('button', { name: 'Why is it committed?' });
   const before = await question.boundingBox();
@@ -235,9 +234,7 @@ test('new entries do not move the open one while time runs', async ({ page }) =>
 test('a click on Why? that comes just after the sentence has changed means the one before', async ({
   page,
 }) => {
-  await open(page, '?lesson=leader-crash');
-  await expect(page.getByRole('region', { name: 'Lesson' })).toBeVisible();
-  await settled(page);
+  await openLesson(page, 'leader-crash');
   await page.getByRole('button', { name: 'Play', exact: true }).click();
   const read = await page.evaluate(
     () =>

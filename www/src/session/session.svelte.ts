@@ -430,7 +430,7 @@ export class Session {
     origin?: string,
     title = "Can't open this scenario",
   ): Promise<boolean> {
-    const { time, step } = this;
+    const { time, step, selected } = this;
     const former =
       this.changedByHand && !this.recording
         ? { toml: this.toml(), time, step, changed: true as const, origin: this.origin }
@@ -447,7 +447,7 @@ export class Session {
       this.opened += 1;
       this.#openedChanged = at?.changed ?? false;
       this.#crashedToml = undefined;
-      await this.#showNewRun(first);
+      await this.#showNewRun(first, selected);
       this.playing = false;
       this.problem = undefined;
       return this.opened;
@@ -478,9 +478,10 @@ export class Session {
   }
 
   async reseed(seed?: number): Promise<void> {
+    const { selected } = this;
     await this.#runCommand("Can't use this seed", async () => {
       const chosen = seed ?? (await this.#engine.library('freshSeed'));
-      await this.#showNewRun(await this.#engine.go({ servers: 0 }, 'reseed', chosen));
+      await this.#showNewRun(await this.#engine.go({ servers: 0 }, 'reseed', chosen), selected);
     });
   }
 
@@ -495,7 +496,7 @@ export class Session {
       const first = await this.#engine.go({ servers: 0 }, 'configure', copy);
       if (first.result !== undefined) return { refusal: first.result };
       const { playing, selected } = this;
-      await this.#showNewRun(first, selected && 'node' in selected ? selected : undefined);
+      await this.#showNewRun(first, selected && 'node' in selected ? undefined : selected);
       void this.goTo(wanted);
       this.playing = playing;
       this.notice = 'The scenario ran again with the new settings.';
@@ -509,8 +510,9 @@ export class Session {
   async setMutants(names: readonly string[]): Promise<void> {
     const wanted = this.target ?? this.time;
     const copy = [...names];
+    const { selected } = this;
     await this.#runCommand("Can't switch this on", async () => {
-      await this.#showNewRun(await this.#engine.go({ servers: 0 }, 'setMutants', copy));
+      await this.#showNewRun(await this.#engine.go({ servers: 0 }, 'setMutants', copy), selected);
       void this.goTo(wanted);
       this.notice =
         copy.length === 0
@@ -522,15 +524,22 @@ export class Session {
   /** The same with the reader's expression for a rule; an empty one restores Raft's. */
   async setRule(name: string, text: string): Promise<void> {
     const wanted = this.target ?? this.time;
+    const { selected } = this;
     await this.#runCommand("Can't use this rule", async () => {
-      await this.#showNewRun(await this.#engine.go({ servers: 0 }, 'setRule', name, text));
+      await this.#showNewRun(
+        await this.#engine.go({ servers: 0 }, 'setRule', name, text),
+        selected,
+      );
       void this.goTo(wanted);
       this.notice = `The scenario ran again with ${text === '' ? "Raft's" : 'your'} rule.`;
     });
   }
 
-  /** `first` is the update at time 0. The run is shown once its servers have started. */
-  async #showNewRun(first: Update, selected?: Selected): Promise<void> {
+  /**
+   * `first` is the update at time 0. The run is shown once its servers have started. The card of `toClose`
+   * closes; one that was opened while the run loaded stays, if the run has its server or client.
+   */
+  async #showNewRun(first: Update, toClose: Selected): Promise<void> {
     this.run += 1;
     const started = await this.#engine.go(
       { servers: ALL_SERVERS },
@@ -547,13 +556,16 @@ export class Session {
     this.messages = [];
     this.details = [];
     this.history = EMPTY_HISTORY;
-    this.selected = selected;
     this.message = undefined;
     this.notice = '';
     this.left = undefined;
     this.branches.reset();
     this.#show(first);
     this.#show(started);
+    const { selected } = this;
+    const isClient =
+      selected && 'client' in selected && this.clients.some(({ id }) => id === selected.client);
+    if (selected === toClose || !(isClient || this.selectedNode)) this.selected = undefined;
   }
 
   /** The run as a scenario file. After a panic, it contains the fatal action. */
