@@ -27,6 +27,17 @@ export async function open(page: Page, hash = ''): Promise<void> {
   await expect(page.locator('[data-node="1"]')).toBeVisible();
 }
 
+/** Holds back a file of the site. The result lets it through, once the page has asked for it. */
+export async function holdBack(page: Page, file: RegExp): Promise<() => Promise<void>> {
+  let release = (): void => undefined;
+  const released = new Promise<void>((resolve) => {
+    release = resolve;
+  });
+  await page.route(file, (route) => released.then(() => route.continue()));
+  const asked = page.waitForRequest(file);
+  return () => asked.then(release);
+}
+
 export const leader = (page: Page) => page.locator('[data-node][data-state="leader"]');
 export const server = (page: Page, id: number) => page.locator(`[data-node="${id}"]`);
 export const alertOf = (page: Page) => page.getByRole('alert');

@@ -4,6 +4,7 @@ import {
   command,
   drop,
   expect,
+  holdBack,
   open,
   panel,
   SMALL,
@@ -147,24 +148,14 @@ test('what was found works when it is chosen', async ({ page }) => {
 });
 
 /** Menus load only when the function that this returns is called. */
-async function holdMenus(page: Page): Promise<() => void> {
-  let load = (): void => undefined;
-  const wanted = new Promise<void>((resolve) => {
-    load = resolve;
-  });
-  await page.route('**/Floating-*.js', async (route) => {
-    await wanted;
-    await route.continue();
-  });
-  return load;
-}
+const holdMenus = (page: Page) => holdBack(page, /Floating-.*\.js/);
 
 test('what is typed before the field is there is in it', async ({ page }) => {
   const load = await holdMenus(page);
   await open(page);
   await page.keyboard.press('Control+k');
   await page.keyboard.type('crash');
-  load();
+  await load();
   const field = page.getByRole('combobox', { name: 'Find anything' });
   await expect(field).toHaveValue('crash');
   await expect(field).toBeFocused();
@@ -176,6 +167,6 @@ test('so is Enter', async ({ page }) => {
   await page.keyboard.press('Control+k');
   await page.keyboard.type('heartbeat');
   await page.keyboard.press('Enter');
-  load();
+  await load();
   await expect(panel(page).getByRole('textbox', { name: 'Heartbeat interval' })).toBeFocused();
 });

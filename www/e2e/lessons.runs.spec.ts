@@ -12,6 +12,7 @@ import {
   command,
   drop,
   expect,
+  holdBack,
   open,
   openLesson,
   panel,
@@ -66,12 +67,6 @@ async function showGoal(page: Page): Promise<void> {
   await expect(metGoals(page).nth(met).or(button(page, 'Next')).first()).toBeVisible();
 }
 
-/** Holds back a file of the site. Resolves when the page asks for it, with what lets it through. */
-const holdBack = (page: Page, file: RegExp) =>
-  new Promise<() => Promise<void>>((resolve) => {
-    void page.route(file, (route) => resolve(() => route.continue()));
-  });
-
 async function showSteps(page: Page, count: number): Promise<void> {
   for (let done = 0; done < count; done += 1) {
     while (!(await button(page, 'Next').isVisible())) await showGoal(page);
@@ -100,9 +95,9 @@ test('Show me while a lesson loads shows that lesson, not the one before', async
   await openLesson(page, 'replication');
   await command(page, 'Crash n2');
   await expect(server(page, 2)).toHaveAttribute('data-state', 'down');
-  const held = holdBack(page, /another-life-believed/);
+  const release = await holdBack(page, /another-life-believed/);
   await command(page, `Lesson: ${lessonEntry('another-life')?.title}`);
-  const release = await held;
+  await expect(page.locator('[data-lesson="another-life"]')).toBeVisible();
   await button(page, 'Show me').click();
   await release();
   await expect(metGoals(page).first()).toBeVisible();
@@ -115,14 +110,14 @@ for (const [name, target, cards] of [
   ['c1', '[data-client="1"]', 1],
   ['n5', '[data-node="5"]', 0],
 ] as const) {
-  test(`a card that is opened while a lesson loads stays if its run has ${name}`, async ({
+  test(`the card of ${name}, opened while a lesson loads, stays only if its run has ${name}`, async ({
     page,
   }) => {
     await open(page);
     await drop(page, 'busy.toml', BUSY);
-    const held = holdBack(page, /lesson-crash/);
+    const release = await holdBack(page, /lesson-crash/);
     await command(page, `Lesson: ${lessonEntry('leader-crash')?.title}`);
-    const release = await held;
+    await expect(page.locator('[data-lesson="leader-crash"]')).toBeVisible();
     await page.locator(target).click();
     const heading = panel(page).getByRole('heading', { name, exact: true });
     await expect(heading).toBeVisible();
