@@ -75,7 +75,7 @@ pub enum Command {
     /// Evicts the entries that a model chose. An entry that was written since then stays.
     Evict(Vec<Victim>),
     Configure(Configure),
-    /// Raises the cluster to level 2. This command and the following ones need that level.
+    /// Raises the cluster to [`Founding::level`]. This command and the following ones need level 2.
     Found(Box<Founding>),
     Restarted(Box<Restarted>),
     /// Sets [`Calendar::ahead`](super::Calendar::ahead).
@@ -496,17 +496,25 @@ impl StampedCommand {
         };
         let mut bytes = Vec::with_capacity(data + MOST_METADATA);
         postcard::to_io(self, &mut bytes).expect("every command can be encoded");
+        if let Command::Found(founding) = &self.command {
+            bytes.extend(founding.suffix());
+        }
         bytes.into()
     }
 
     /// Reads what [`StampedCommand::encode`] wrote.
     ///
     /// # Errors
-    /// The bytes are not a command.
+    /// The bytes are not a command, or they raise the cluster to a level that this version does not know.
     pub fn decode(bytes: &[u8]) -> Result<StampedCommand, DecodeError> {
-        match postcard::take_from_bytes(bytes) {
-            Ok((stamped, [])) => Ok(stamped),
-            Ok(_) | Err(_) => Err(DecodeError { len: bytes.len() }),
-        }
+        let error = DecodeError { len: bytes.len() };
+        let Ok((mut stamped, rest)) = postcard::take_from_bytes::<StampedCommand>(bytes) else {
+            return Err(error);
+        };
+        let is_whole = match &mut stamped.command {
+            Command::Found(founding) => founding.read_suffix(rest).is_some(),
+            _ => rest.is_empty(),
+        };
+        is_whole.then_some(stamped).ok_or(error)
     }
 }

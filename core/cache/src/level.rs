@@ -1,4 +1,4 @@
-//! What the log decides from level 2 on: the settings, and how log time relates to the calendar.
+//! What the log decides from level 2 on: the level, the settings, and how log time relates to the calendar.
 
 use super::command::{Command, Expiry, Operation, StampedCommand};
 use super::config::Config;
@@ -12,8 +12,8 @@ use serde::{Deserialize, Serialize};
 /// fields, names stay the same when settings are added.
 pub type NamedSettings = Vec<(String, String)>;
 
-/// The first entry of a new cluster, or the one that raises an older cluster to level 2. Only the first
-/// in a log counts.
+/// The first entry of a new cluster, or one that raises the level of an older cluster. The first in a log
+/// gives the cluster its identity, its epoch and its settings. Of a later one, only the level counts.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Founding {
@@ -22,7 +22,18 @@ pub struct Founding {
     /// The calendar time at which log time was 0.
     pub epoch: CalendarTime,
     pub settings: NamedSettings,
+    /// At least 2. In a log entry, a higher one follows the encoded command as one byte, so that a release
+    /// which lacks the level can't decode the entry, and stops before it.
+    #[serde(skip, default = "lowest_founded")]
+    pub level: Level,
 }
+
+fn lowest_founded() -> Level {
+    Level::TWO
+}
+
+/// The name under which [`Operation::Configure`] asks for a level above 2.
+const LEVEL_SETTING: &str = "level";
 
 /// The settings with which a server was started have changed.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -45,6 +56,7 @@ impl Restarted {
 const FOUNDING_PREFIX: [u8; 3] = [0, 0, 7];
 
 impl Founding {
+    /// For level 2.
     #[must_use]
     pub fn new(id: u64, epoch: CalendarTime, config: &Config) -> Founding {
         let settings = config.named();
@@ -52,7 +64,23 @@ impl Founding {
             id,
             epoch,
             settings,
+            level: lowest_founded(),
         }
+    }
+
+    /// What follows the encoded command in its entry.
+    pub(super) fn suffix(&self) -> Option<u8> {
+        (self.level > lowest_founded()).then_some(self.level.number())
+    }
+
+    /// `None` if the suffix names no level that this version knows.
+    pub(super) fn read_suffix(&mut self, suffix: &[u8]) -> Option<()> {
+        self.level = match suffix {
+            [] => lowest_founded(),
+            [number] => Level::new(*number).filter(|level| *level > lowest_founded())?,
+            _ => return None,
+        };
+        Some(())
     }
 
     /// It has no stamp, so that [`Founding::decode`] can tell it from other commands at once.
@@ -61,11 +89,14 @@ impl Founding {
         StampedCommand::without_stamp(Command::Found(Box::new(self)))
     }
 
-    /// `None` for the payload of any other entry.
+    /// `None` for the payload of any other entry. A level that this version does not know reads as 2: the server
+    /// needs the identity to follow the leader up to that entry.
     #[must_use]
     pub fn decode(bytes: &[u8]) -> Option<Founding> {
         let rest = bytes.strip_prefix(&FOUNDING_PREFIX)?;
-        postcard::from_bytes(rest).ok()
+        let (mut founding, suffix): (Founding, _) = postcard::take_from_bytes(rest).ok()?;
+        founding.read_suffix(suffix);
+        Some(founding)
     }
 }
 
@@ -132,7 +163,8 @@ impl Command {
     pub fn level(&self) -> Level {
         match self {
             Command::Apply(apply) => apply.operation.level(),
-            Command::Found(_) | Command::Restarted(_) | Command::Ahead(_) => Level::TWO,
+            Command::Found(founding) => founding.level,
+            Command::Restarted(_) | Command::Ahead(_) => Level::TWO,
             Command::Configure(change) if change.policy.is_some_and(PolicyKind::refuses) => {
                 Level::TWO
             }
@@ -142,7 +174,32 @@ impl Command {
 }
 
 impl Operation {
-    /// The lowest level whose servers all know it.
+    /// Asks the leader to raise the cluster to at least `level`, and to at least 2.
+    #[must_use]
+    pub fn raise_to(level: Level) -> Operation {
+        if level > lowest_founded() {
+            Operation::Configure(vec![(LEVEL_SETTING.into(), level.to_string())])
+        } else {
+            Operation::RaiseLevel
+        }
+    }
+
+    /// The level that it asks for, if it comes from [`Operation::raise_to`].
+    #[must_use]
+    pub fn raises_to(&self) -> Option<Level> {
+        match self {
+            Operation::RaiseLevel => Some(lowest_founded()),
+            Operation::Configure(settings) => match &settings[..] {
+                [(name, value)] if name == LEVEL_SETTING => {
+                    Level::new(value.parse().ok()?).filter(|level| *level > lowest_founded())
+                }
+                _ => None,
+            },
+            _ => None,
+        }
+    }
+
+    /// The lowest level whose servers can all decode it. A Redis command may need a higher one, by its row.
     #[must_use]
     pub fn level(&self) -> Level {
         match self {

@@ -21,6 +21,7 @@ pub struct NaiveCache {
     sessions: SmallMap<u64, NaiveSession>,
     /// The calendar time of log time 0, and how far log time is ahead. `None` at level 1.
     calendar: Option<(u64, u64)>,
+    level: Level,
 }
 
 #[derive(Clone, Debug)]
@@ -68,6 +69,7 @@ impl NaiveCache {
         NaiveCache {
             config,
             calendar: None,
+            level: Level::ONE,
             time: LogTime::ZERO,
             keys: SmallMap::new(),
             sessions: SmallMap::new(),
@@ -202,8 +204,12 @@ impl NaiveCache {
                 }
                 Answer::Configured
             }
-            Command::Found(_) if self.calendar.is_some() => Answer::Configured,
+            Command::Found(founding) if self.calendar.is_some() => {
+                self.level = self.level.max(founding.level);
+                Answer::Configured
+            }
             Command::Found(founding) => {
+                self.level = founding.level;
                 self.calendar = Some((founding.epoch.0, 0));
                 let changed = self.change_settings(&founding.settings, evicted);
                 changed.map_err(|_| Incomparable::wrong(TOO_FULL))?
@@ -657,7 +663,7 @@ impl NaiveCache {
                 let at = |expires: LogTime| CalendarTime((epoch + expires.0).saturating_sub(ahead));
                 Found::Expiry(self.keys.get(key).map(|cached| cached.expires.map(at)))
             }
-            Query::Settings => Found::Settings(Level::TWO, self.config.named()),
+            Query::Settings => Found::Settings(self.level.max(Level::TWO), self.config.named()),
         })
     }
 }

@@ -26,4 +26,6 @@ pub enum Notice {
     Subscriptions(SessionId, SubscriptionChange),
     /// This server has installed a snapshot, so it lacks the notices of some entries.
     Skipped,
+    /// Two databases have exchanged their keys, so any wait may end.
+    Swapped,
 }

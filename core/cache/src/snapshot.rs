@@ -25,19 +25,25 @@ use super::state::{Limits, Removals};
 use super::store::{DATABASES, Entries, Entry, Store, entries_after, key_hash};
 use bytes::Bytes;
 use collections::{ItemWriter, OpenKey};
-use flotilla_types::LogTime;
+use flotilla_types::{Level, LogTime};
 use serde::{Deserialize, Serialize, Serializer};
 use std::sync::Arc;
 
-/// The format of level 2.
-const FORMAT: u16 = 6;
-
-/// The format of level 1: the same rows, without that of the settings.
-const WITHOUT_SETTINGS: u16 = 5;
-/// The same rows, with the keys in their own order.
+/// The rows of level 1, with the keys in their own order. Each level has one of the formats above this one, so a
+/// snapshot's format stores the level, and a release refuses the snapshots of a level that it lacks.
 const ORDERED_BY_KEY: u16 = 4;
-/// The formats that this version reads.
-const READABLE: [u16; 4] = [former::FORMAT, ORDERED_BY_KEY, WITHOUT_SETTINGS, FORMAT];
+
+fn format_of(level: Level) -> u16 {
+    ORDERED_BY_KEY + u16::from(level.number())
+}
+
+/// `None` if this version does not read the format.
+fn level_of(format: u16) -> Option<Level> {
+    match format {
+        former::FORMAT | ORDERED_BY_KEY => Some(Level::ONE),
+        _ => Level::new(u8::try_from(format.checked_sub(ORDERED_BY_KEY)?).ok()?),
+    }
+}
 
 /// See [`Store::prefetch`].
 const KEYS_AT_ONCE: usize = 128;
@@ -60,7 +66,7 @@ enum Row<'a, E = Box<Eviction>, K = Kept, N = u64> {
     Remnant(Remnant),
     /// With the number of keys.
     End(N),
-    /// Follows the head.
+    /// Follows the head, from level 2 on.
     Settings(Calendar, NamedSettings),
     /// A key of another database than 0.
     KeyIn {
@@ -160,7 +166,7 @@ impl SnapshotWriter {
     /// Clones the state; encodes nothing yet.
     #[must_use]
     pub fn new(cache: &Cache) -> SnapshotWriter {
-        let format = cache.calendar().map_or(WITHOUT_SETTINGS, |_| FORMAT);
+        let format = format_of(cache.level());
         SnapshotWriter {
             state: State {
                 store: Store::default(),
@@ -371,7 +377,7 @@ impl SnapshotReader {
             open: None,
             rows: 0,
             stage: Stage::Format,
-            format: FORMAT,
+            format: format_of(Level::NEWEST),
         }
     }
 
@@ -401,8 +407,8 @@ impl SnapshotReader {
         }
         let fits = self.cache.bytes() <= self.cache.capacity() || self.cache.policy().refuses();
         let has_settings = self.cache.calendar().is_some();
-        if !fits || has_settings != (self.format == FORMAT) || !self.cache.state.eviction.is_whole()
-        {
+        let needs_settings = self.cache.level() > Level::ONE;
+        if !fits || has_settings != needs_settings || !self.cache.state.eviction.is_whole() {
             return Err(RestoreError::Contradiction);
         }
         Ok(self.cache)
@@ -416,9 +422,7 @@ impl SnapshotReader {
                 return Ok(0);
             };
             let given = u16::from_le_bytes(*format);
-            if !READABLE.contains(&given) {
-                return Err(RestoreError::Format { given });
-            }
+            self.cache.state.level = level_of(given).ok_or(RestoreError::Format { given })?;
             self.format = given;
             self.stage = Stage::Nothing;
             read = format.len();
@@ -510,7 +514,7 @@ impl SnapshotReader {
                 mut eviction,
             } => {
                 // With `maxmemory`, the policy has a capacity of its own.
-                if self.format != FORMAT {
+                if state.level == Level::ONE {
                     eviction.set_capacity(capacity);
                 }
                 (state.time, state.capacity, state.entries_created) =
@@ -603,8 +607,9 @@ impl SnapshotReader {
 pub enum RestoreError {
     /// Another version wrote the snapshot, or it is something else.
     #[error(
-        "it has format {given}, and this version reads {} to {FORMAT}",
-        former::FORMAT
+        "it has format {given}, and this version reads {} to {}",
+        former::FORMAT,
+        format_of(Level::NEWEST)
     )]
     Format { given: u16 },
     /// The row is damaged, out of order, or contradicts earlier rows.

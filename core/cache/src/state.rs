@@ -40,6 +40,7 @@ pub(super) struct State {
     pub(super) store: Store,
     pub(super) eviction: Eviction,
     pub(super) sessions: Sessions,
+    pub(super) level: Level,
     /// `None` at level 1.
     pub(super) calendar: Option<Calendar>,
     pub(super) limits: Limits,
@@ -121,6 +122,7 @@ impl Cache {
             store,
             eviction: Eviction::new(config.policy.tracked(), config.capacity_bytes),
             sessions: Sessions::default(),
+            level: Level::ONE,
             calendar: None,
             limits: Limits::default(),
             scripts: Scripts::default(),

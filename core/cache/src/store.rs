@@ -336,6 +336,20 @@ impl Store {
         Some(entry)
     }
 
+    /// Moves the keys of each of the two databases to the other, with a new version. Returns them.
+    pub(super) fn swap(&mut self, [one, other]: [u8; 2], version: u64) -> Vec<EntryId> {
+        let all = entries_after(&self.entries, EntryId(0));
+        let moved = all.filter(|(_, entry)| [one, other].contains(&entry.database));
+        let moved = Vec::from_iter(moved.map(|(id, _)| id));
+        for id in &moved {
+            let entry = self.entries.get_mut(id.0).expect("it was just listed");
+            entry.database = if entry.database == one { other } else { one };
+            entry.version = version;
+        }
+        self.counts.swap(one.into(), other.into());
+        moved
+    }
+
     pub(super) fn share_with(&mut self, other: &Store) {
         self.entries.share_with(&other.entries);
         if self.secret == other.secret {

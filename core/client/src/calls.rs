@@ -218,7 +218,7 @@ impl<W> Calls<W> {
     pub fn on_too_old(&mut self, now: Instant, member: NodeId, request: &Request) {
         let refusal = match &request.body {
             RequestBody::Command(Command::Apply(apply))
-                if apply.operation == Operation::RaiseLevel =>
+                if apply.operation.raises_to().is_some() =>
             {
                 Refusal::MemberBelowLevel { member }
             }

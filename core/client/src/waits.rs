@@ -203,7 +203,7 @@ impl<W> Waits<W> {
     pub fn on_notice(&mut self, notice: &Notice, cache: &Cache) {
         match notice {
             Notice::Written { entry, .. } => self.queues.written(*entry, cache),
-            Notice::Skipped => self.queues.all_written(),
+            Notice::Skipped | Notice::Swapped => self.queues.all_written(),
             _ => {}
         }
     }

@@ -2,7 +2,7 @@
 
 use crate::arguments::{Error, Outcome, integer, quoted};
 use crate::engine::ScriptEngine;
-use crate::table::{COMMANDS, LACKING};
+use crate::table::{COMMANDS, LACKING, REPLACED};
 use bytes::Bytes;
 use flotilla_cache::{Keyspace, Scope};
 use flotilla_types::Level;
@@ -114,12 +114,16 @@ pub enum ServerCommand {
     Watch,
 }
 
-/// The row of a command, which is at least a name.
+/// The row of a command, which is at least a name, at the newest level.
 ///
 /// # Errors
 /// There is no such command, or it has another number of arguments.
 pub fn find(words: &[Bytes]) -> Result<&'static Command, Error> {
-    let command = named(&words[0]).ok_or_else(|| unknown(words))?;
+    find_at(Level::NEWEST, words)
+}
+
+pub(crate) fn find_at(level: Level, words: &[Bytes]) -> Result<&'static Command, Error> {
+    let command = named(level, &words[0]).ok_or_else(|| unknown(words))?;
     let given = words.len() as i64;
     match command.arity {
         exact @ 0.. if given == exact => Ok(command),
@@ -156,10 +160,16 @@ const fn slot(mut name: &[u8]) -> usize {
     hash
 }
 
-pub(crate) fn named(name: &[u8]) -> Option<&'static Command> {
+/// The rows as they are at a level.
+pub fn commands_at(level: Level) -> impl Iterator<Item = &'static Command> {
+    COMMANDS.iter().filter_map(move |row| row.at(level))
+}
+
+pub(crate) fn named(level: Level, name: &[u8]) -> Option<&'static Command> {
     let rows = (slot(name)..).map_while(|slot| COMMANDS.get(usize::from(INDEX[slot % SLOTS])));
     rows.into_iter()
-        .find(|row| row.name.as_bytes().eq_ignore_ascii_case(name))
+        .find(|row| row.name.as_bytes().eq_ignore_ascii_case(name))?
+        .at(level)
 }
 
 /// Begins with the words of Redis, which some clients look for.
@@ -183,10 +193,22 @@ fn unknown(words: &[Bytes]) -> Error {
 }
 
 impl Command {
-    /// Its place in [`COMMANDS`].
+    /// What this row of [`COMMANDS`] is at a level. `None` if that level lacks the command.
+    fn at(&'static self, level: Level) -> Option<&'static Command> {
+        let later = REPLACED.iter().filter(|(by, _)| *by > level);
+        let replaced = later.flat_map(|(_, rows)| *rows).find(|row| row.name == self.name);
+        (self.level <= level).then_some(replaced.unwrap_or(self))
+    }
+
+    /// The place of its name in [`COMMANDS`].
     #[must_use]
     pub fn number(&self) -> usize {
-        (core::ptr::from_ref(self).addr() - COMMANDS.as_ptr().addr()) / size_of::<Command>()
+        let own = core::ptr::from_ref(self);
+        if COMMANDS.as_ptr_range().contains(&own) {
+            return (own.addr() - COMMANDS.as_ptr().addr()) / size_of::<Command>();
+        }
+        let place = COMMANDS.iter().position(|row| row.name == self.name);
+        place.expect("a replaced row has a successor")
     }
 
     /// The keys among its words. A script may use others, too.
@@ -253,23 +275,27 @@ impl Family {
 
 #[cfg(test)]
 mod tests {
-    use super::{COMMANDS, LACKING, named};
+    use super::{COMMANDS, LACKING, REPLACED, named};
     use crate::testing::check;
+    use flotilla_types::Level;
 
     #[test]
     fn every_row_is_found_by_its_name_and_no_other_command() {
         for row in COMMANDS {
             assert_eq!(
-                named(row.name.to_uppercase().as_bytes()).map(|found| found.summary),
+                named(Level::NEWEST, row.name.to_uppercase().as_bytes()).map(|found| found.summary),
                 Some(row.summary)
             );
         }
         assert_eq!(
             LACKING
                 .split(' ')
-                .find(|name| named(name.as_bytes()).is_some()),
+                .find(|name| named(Level::TWO, name.as_bytes()).is_some()),
             None
         );
+        for row in REPLACED.iter().flat_map(|(_, rows)| *rows) {
+            assert_eq!(COMMANDS[row.number()].name, row.name);
+        }
     }
 
     #[test]

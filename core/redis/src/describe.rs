@@ -1,25 +1,26 @@
 //! COMMAND: the table in the forms that clients read.
 
 use crate::arguments::{Error, Outcome};
-use crate::command::{Command, Flag, Keys, Run, find, named};
+use crate::command::{Command, Flag, Keys, Run, commands_at, find_at, named};
 use crate::syntax::{Argument, Kind};
-use crate::table::COMMANDS;
 use crate::value::Value;
 use bytes::Bytes;
+use flotilla_types::Level;
 
 /// So that a reply stays small.
 const MAX_NAMES: usize = 1_000;
 
-pub(crate) fn command(args: &[Bytes]) -> Outcome {
+pub(crate) fn command(level: Level, args: &[Bytes]) -> Outcome {
+    let all = commands_at(level);
     let Some((subcommand, rest)) = args.split_first() else {
-        return Ok(COMMANDS.iter().map(info).collect());
+        return Ok(all.map(info).collect());
     };
     let documented = |row: &Command| (Value::text(row.name), docs(row));
     Ok(match (&subcommand.to_ascii_uppercase()[..], rest) {
-        (b"COUNT", []) => COMMANDS.len().into(),
-        (b"LIST", []) => COMMANDS.iter().map(|row| Value::text(row.name)).collect(),
-        (b"INFO", []) => COMMANDS.iter().map(info).collect(),
-        (b"DOCS", []) => Value::Map(COMMANDS.iter().map(documented).collect()),
+        (b"COUNT", []) => all.count().into(),
+        (b"LIST", []) => all.map(|row| Value::text(row.name)).collect(),
+        (b"INFO", []) => all.map(info).collect(),
+        (b"DOCS", []) => Value::Map(all.map(documented).collect()),
         (b"INFO" | b"DOCS", names) if names.len() > MAX_NAMES => {
             return Err(Error::new(format_args!(
                 "at most {MAX_NAMES} names are accepted"
@@ -27,16 +28,16 @@ pub(crate) fn command(args: &[Bytes]) -> Outcome {
         }
         (b"INFO", names) => names
             .iter()
-            .map(|name| named(name).map_or(Value::Nil, info))
+            .map(|name| named(level, name).map_or(Value::Nil, info))
             .collect(),
         (b"DOCS", names) => Value::Map(
             names
                 .iter()
-                .filter_map(|name| named(name))
+                .filter_map(|name| named(level, name))
                 .map(documented)
                 .collect(),
         ),
-        (b"GETKEYS", words @ [_, ..]) => match find(words)? {
+        (b"GETKEYS", words @ [_, ..]) => match find_at(level, words)? {
             row if row.keys == Keys::None => {
                 return Err(Error::new("The command has no key arguments"));
             }

@@ -1,7 +1,7 @@
 //! Runs commands: in the log, outside of it, and for scripts.
 
 use crate::arguments::{Error, Outcome};
-use crate::command::{Command, Keys, Run, find};
+use crate::command::{Command, Keys, Run, find, find_at};
 use crate::engine::ScriptEngine;
 use crate::value::{Value, Version};
 use bytes::Bytes;
@@ -15,7 +15,7 @@ pub fn execute(
     engine: Option<&dyn ScriptEngine>,
 ) -> Bytes {
     let words = &command.words;
-    let outcome = find(words).and_then(|row| run(keyspace, row, words, engine));
+    let outcome = find_at(keyspace.level(), words).and_then(|row| run(keyspace, row, words, engine));
     outcome
         .unwrap_or_else(Value::from)
         .encoded(Version::of(command))
@@ -25,7 +25,7 @@ pub fn execute(
 #[must_use]
 pub fn read(keyspace: &Keyspace<'_>, command: &RedisCommand) -> Vec<Bytes> {
     let words = &command.words;
-    let outcome = find(words).and_then(|row| run_read(keyspace, row, words));
+    let outcome = find_at(keyspace.level(), words).and_then(|row| run_read(keyspace, row, words));
     outcome
         .unwrap_or_else(Value::from)
         .pieces(Version::of(command))

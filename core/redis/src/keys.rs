@@ -1,6 +1,6 @@
 //! Keys, whatever their values are.
 
-use crate::arguments::{Error, Options, Outcome, cursor, database, integer};
+use crate::arguments::{Error, Options, Outcome, cursor, database, integer, number};
 use crate::interpreter::check_found;
 use crate::pattern::matches_with_work;
 use crate::value::Value;
@@ -175,6 +175,15 @@ pub(crate) fn flushall(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     Ok(Value::OK)
 }
 
+pub(crate) fn swapdb(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
+    for (word, which) in args.iter().zip(["first", "second"]) {
+        let number = number(word).filter(|number| i32::try_from(*number).is_ok());
+        number.ok_or_else(|| Error::new(format_args!("invalid {which} DB index")))?;
+    }
+    keyspace.swap([database(&args[0])?, database(&args[1])?])?;
+    Ok(Value::OK)
+}
+
 pub(crate) fn is_match(
     keyspace: &Keyspace<'_>,
     pattern: &[u8],
@@ -299,6 +308,34 @@ mod tests {
     }
 
     #[test]
+    fn two_databases_exchange_their_keys() {
+        check(
+            r#"
+            SET k zero EX 9 => OK
+            RPUSH list a => 1
+            select 1
+            SET k one => OK
+            select 2
+            SET k two => OK
+            SWAPDB 1 0 => OK
+            SWAPDB 2 2 => OK
+            GET k => "two"
+            select 1
+            DBSIZE => 2
+            GET k => "zero"
+            TTL k => 9
+            LPOP list => "a"
+            select 0
+            KEYS * => ["k"]
+            GET k => "one"
+            SWAPDB x 1 => ERR invalid first DB index
+            SWAPDB 16 x => ERR invalid second DB index
+            SWAPDB 0 16 => ERR DB index is out of range
+        "#,
+        );
+    }
+
+    #[test]
     fn a_scan_ends_although_keys_are_created_faster_than_it_reads_them() {
         let (mut tester, mut cursor, mut found) =
             (Tester::new(Config::default()), "0".to_owned(), 0);
@@ -341,6 +378,7 @@ mod tests {
                 .collect::<String>()
         };
         let (set, created) = ("SET k 1 EX 9 => OK", many("SET old# 1 => OK\n"));
+        let in_other = "select 1\nSET k 1 => OK\nselect 0";
         for (before, meanwhile, expected) in [
             (set, "EXPIRE k 100 => 1", false),
             (set, "wait 9000", false),
@@ -348,6 +386,16 @@ mod tests {
             ("", "SET k 1 => OK\nDEL k => 1", false),
             ("", "SET k 1 PX 1 => OK\nwait 1", false),
             ("", "select 1\nSET k 1 => OK\nFLUSHALL => OK", true),
+            (set, "SWAPDB 0 1 => OK\nSWAPDB 0 1 => OK", false),
+            (set, "SWAPDB 1 2 => OK", true),
+            ("SET other 1 => OK", "SWAPDB 0 1 => OK", true),
+            (in_other, "SWAPDB 0 1 => OK\nSWAPDB 0 1 => OK", false),
+            (in_other, "SWAPDB 0 1 => OK\nDEL k => 1", false),
+            (
+                &format!("{created}{in_other}"),
+                "SWAPDB 0 1 => OK\nDEL k => 1",
+                false,
+            ),
             (&created, &many("DEL old# => 1\n"), true),
             (
                 &created,

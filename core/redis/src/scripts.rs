@@ -1,7 +1,7 @@
 //! EVAL and SCRIPT. The host's [`ScriptEngine`] runs the Lua; its calls come back to the table.
 
 use crate::arguments::{Error, Outcome, database, integer, quoted};
-use crate::command::{Run, ServerCommand, find};
+use crate::command::{Run, ServerCommand, find_at};
 use crate::engine::{Script, ScriptContext, ScriptEngine, ScriptError, Stopped};
 use crate::interpreter::{check_found, run};
 use crate::keys::flush_option;
@@ -192,7 +192,7 @@ struct Context<'a, 'b> {
 
 impl Context<'_, '_> {
     fn run(&mut self, words: &[Bytes]) -> Outcome {
-        let row = find(words)?;
+        let row = find_at(self.keyspace.level(), words)?;
         match row.run {
             Run::Write(_) if self.access == Access::OnlyReads => Err(Error::new(
                 "Write commands are not allowed from read-only scripts.",

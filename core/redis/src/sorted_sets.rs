@@ -121,11 +121,23 @@ pub(crate) fn zscore(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
 }
 
 pub(crate) fn rank(keyspace: &Keyspace<'_>, args: &[Bytes], from: End) -> Outcome {
+    let with_score = match &args[2..] {
+        [] => false,
+        [option] if option.eq_ignore_ascii_case(b"WITHSCORE") => true,
+        [_] => return Err(Error::syntax()),
+        _ if matches!(from, End::Left) => return Err(Error::arity("zrank")),
+        _ => return Err(Error::arity("zrevrank")),
+    };
     let set = keyspace.collection(&args[0], SortedSet)?;
-    Ok(set.rank(&args[1]).map_or(Value::Nil, |rank| match from {
-        End::Left => rank.into(),
+    let rank = set.rank(&args[1]).map(|rank| match from {
+        End::Left => Value::from(rank),
         End::Right => (set.len() - 1 - rank).into(),
-    }))
+    });
+    if !with_score {
+        return Ok(rank.unwrap_or(Value::Nil));
+    }
+    let pair = |(rank, member)| Value::Array(vec![rank, score(member)]);
+    Ok(rank.zip(set.find(&args[1])).map_or(Value::NilArray, pair))
 }
 
 /// Each member is followed by its score.
@@ -172,6 +184,21 @@ pub(crate) fn zmpop(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
 #[cfg(test)]
 mod tests {
     use crate::testing::check;
+
+    #[test]
+    fn a_rank_comes_with_its_score() {
+        crate::testing::check(
+            r#"
+            ZADD z 1.5 ann 4 bob => 2
+            ZRANK z bob WITHSCORE => [1 "4"]
+            ZREVRANK z ann withscore => [1 "1.5"]
+            ZRANK z ann WITHSCORES => ERR syntax error
+            ZREVRANK z ann WITHSCORE more => ERR wrong number of arguments for 'zrevrank' command
+        "#,
+        );
+        let absent = crate::testing::Tester::new(Default::default()).ask("ZRANK z eve WITHSCORE");
+        assert_eq!(absent, crate::Value::NilArray);
+    }
 
     #[test]
     fn zadd_follows_its_options() {

@@ -1,5 +1,8 @@
 //! All commands. A row has the name, the arity, the keys, the flags, the level and the function, and in its
 //! second line the syntax and a summary.
+//!
+//! A released level never changes. A new command names the next level in its row. A row that changes leaves a
+//! copy in [`REPLACED`], and a function that changes asks [`Keyspace::level`](flotilla_cache::Keyspace::level).
 
 use crate::blocking::{timeout_first, timeout_last};
 use crate::combine::Combination::{Difference, Intersection, Union};
@@ -48,7 +51,7 @@ macro_rules! table {
             arity: $arity,
             keys: $keys,
             flags: &[$(Flag::$flag),*],
-            level: if $level == 1 { Level::ONE } else { Level::TWO },
+            level: Level::new($level).expect("a row names a level that exists"),
             family: Family::$family,
             syntax: $syntax,
             summary: $summary,
@@ -281,8 +284,8 @@ pub static COMMANDS: &[Command] = table! {
             "key min max [WITHSCORES] [LIMIT offset number]", "The same as ZRANGE with BYSCORE";
         "zrangestore" -5 TWO         []            2 => Write(ranges::zrangestore),
             "destination key <start stop|min max BYSCORE|min-name max-name BYLEX> [REV] [LIMIT offset number]", "Stores the result of ZRANGE";
-        "zrank"        3 ONE         [Fast]        2 => Read(|keyspace, args| sorted_sets::rank(keyspace, args, Left)),
-            "key member", "Returns the rank of a member, from the lowest score";
+        "zrank"       -3 ONE         [Fast]        2 => Read(|keyspace, args| sorted_sets::rank(keyspace, args, Left)),
+            "key member [WITHSCORE]", "Returns the rank of a member, from the lowest score";
         "zrem"        -3 ONE         [Fast]        2 => Write(|keyspace, args| members::remove(keyspace, args, SortedSet)),
             "key member ...", "Removes members";
         "zremrangebylex" 4 ONE         []            2 => Write(|keyspace, args| ranges::remove(keyspace, args, By::Name)),
@@ -297,8 +300,8 @@ pub static COMMANDS: &[Command] = table! {
             "key max-name min-name [LIMIT offset number]", "The same as ZRANGE with BYLEX and REV";
         "zrevrangebyscore" -4 ONE         []            2 => Read(|keyspace, args| ranges::range(keyspace, args, Some((By::Score, Right)))),
             "key max min [WITHSCORES] [LIMIT offset number]", "The same as ZRANGE with BYSCORE and REV";
-        "zrevrank"     3 ONE         [Fast]        2 => Read(|keyspace, args| sorted_sets::rank(keyspace, args, Right)),
-            "key member", "Returns the rank of a member, from the highest score";
+        "zrevrank"    -3 ONE         [Fast]        2 => Read(|keyspace, args| sorted_sets::rank(keyspace, args, Right)),
+            "key member [WITHSCORE]", "Returns the rank of a member, from the highest score";
         "zscan"       -3 ONE         [Varies]      2 => Read(|keyspace, args| members::scan(keyspace, args, SortedSet)),
             "key cursor [MATCH pattern] [COUNT count]", "Lists members and scores page by page";
         "zscore"       3 ONE         [Fast]        2 => Read(sorted_sets::zscore),
@@ -439,7 +442,7 @@ pub static COMMANDS: &[Command] = table! {
             "database", "Chooses one of the databases 0 to 15";
     }
     Server {
-        "command"     -1 NONE        []            1 => Alone(describe::command),
+        "command"     -1 NONE        []            1 => Alone(|args| describe::command(Level::NEWEST, args)),
             "[COUNT|LIST|INFO [name] ...|DOCS [name] ...|GETKEYS name [argument] ...]", "Describes commands";
         "config"      -2 NONE        []            1 => Server(Config),
             "<GET pattern ...|SET <name value> ...>", "Reads and changes settings";
@@ -461,12 +464,32 @@ pub static COMMANDS: &[Command] = table! {
             "", "Says `master`: every server takes writes";
         "slowlog"     -2 NONE        []            1 => Server(Slowlog),
             "<GET [count]|LEN|RESET>", "Lists the commands whose clients waited long";
+        "swapdb"       3 NONE        []            3 => Write(keys::swapdb),
+            "database database", "Exchanges the keys of two databases";
         "time"         1 NONE        [Fast Varies] 2 => Read(server::time),
             "", "Returns the time by which keys expire";
     }
 };
 
-/// The other commands of Redis 7.2.
+/// Rows as they are below the level that replaced them, by rising level. Every level replaces `command`, which
+/// lists that level's rows.
+pub(crate) static REPLACED: &[(Level, &[Command])] = &[(Level::THREE, BELOW_THREE)];
+
+const BELOW_THREE: &[Command] = table! {
+    SortedSet {
+        "zrank"        3 ONE         [Fast]        2 => Read(|keyspace, args| sorted_sets::rank(keyspace, args, Left)),
+            "key member", "Returns the rank of a member, from the lowest score";
+        "zrevrank"     3 ONE         [Fast]        2 => Read(|keyspace, args| sorted_sets::rank(keyspace, args, Right)),
+            "key member", "Returns the rank of a member, from the highest score";
+    }
+    Server {
+        "command"     -1 NONE        []            1 => Alone(|args| describe::command(Level::TWO, args)),
+            "[COUNT|LIST|INFO [name] ...|DOCS [name] ...|GETKEYS name [argument] ...]", "Describes commands";
+    }
+};
+
+/// The commands of Redis 7.2 that level 2 lacks. Their error is part of that level, so a name stays here when it
+/// gets a row.
 pub(crate) const LACKING: &str = "\
     acl asking bgrewriteaof bgsave cluster debug dump failover fcall fcall_ro function geoadd geodist geohash geopos \
     georadius georadius_ro georadiusbymember georadiusbymember_ro geosearch geosearchstore lastsave latency lolwut \

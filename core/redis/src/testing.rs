@@ -5,7 +5,7 @@ use flotilla_cache::{
     Answer, Apply, Cache, Command, Config, Founding, Operation, RedisCommand, Sequence, SessionId,
     StampedCommand,
 };
-use flotilla_types::{CalendarTime, Duration, Index, LogTime};
+use flotilla_types::{CalendarTime, Duration, Index, Level, LogTime};
 
 /// Its calendar begins 1,000 s after 1970.
 pub(crate) struct Tester {
@@ -17,21 +17,28 @@ pub(crate) struct Tester {
 
 impl Tester {
     pub(crate) fn new(config: Config) -> Tester {
-        let mut cache = Cache::new(config.clone());
-        cache.apply(
-            Index(1),
-            &Founding::new(1, CalendarTime(1_000_000_000), &config).stamped(),
-        );
-        cache.apply(
-            Index(2),
-            &StampedCommand::without_stamp(Command::OpenSession),
-        );
-        Tester {
-            cache,
-            index: 2,
+        Tester::at(Level::NEWEST, config)
+    }
+
+    pub(crate) fn at(level: Level, config: Config) -> Tester {
+        let mut tester = Tester {
+            cache: Cache::new(config),
+            index: 0,
             time: LogTime::ZERO,
             database: 0,
-        }
+        };
+        tester.raise(level);
+        tester.index += 1;
+        let open = StampedCommand::without_stamp(Command::OpenSession);
+        tester.cache.apply(Index(tester.index), &open);
+        tester
+    }
+
+    pub(crate) fn raise(&mut self, level: Level) {
+        let mut founding = Founding::new(1, CalendarTime(1_000_000_000), self.cache.config());
+        founding.level = level;
+        self.index += 1;
+        self.cache.apply(Index(self.index), &founding.stamped());
     }
 
     pub(crate) fn apply(&mut self, operation: Operation) -> Answer {

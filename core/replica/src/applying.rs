@@ -90,6 +90,10 @@ impl Replica {
         let (applied, work) = self.apply_to_cache(index, &stamped);
         self.digest.add_effects(&applied, level);
         self.apply_beside_cache(index, &stamped.command, out);
+        if self.cache.level() > level {
+            let level = self.cache.level();
+            out.events.push(Event::LevelReached { level, index });
+        }
         let changes = before.map(|before| self.cache.config().differences(&before));
         for (name, value) in changes.into_iter().flatten() {
             out.events.push(Event::SettingChanged { name, value });
@@ -122,8 +126,6 @@ impl Replica {
                 self.founded = Some(Arc::new(Founded::new(index, founding)));
                 self.digest = AppliedDigest::of_founding(founding.id, &self.cache);
                 self.set_clock_rate();
-                let level = self.cache.level();
-                out.events.push(Event::LevelReached { level, index });
             }
             (Command::Restarted(restarted), Some(founded)) => {
                 Arc::make_mut(founded).apply(restarted)

@@ -108,10 +108,12 @@ fn part_of(cluster: ClusterId) -> u64 {
 }
 
 impl Replica {
-    /// The level that this server's log has reached, committed or not.
+    /// The level that this server has reached. Level 2 counts once its entry is in the log, committed or not,
+    /// because it changes the messages. A higher one counts once its entry is applied.
     #[must_use]
     pub fn level(&self) -> Level {
-        self.foundings.in_log.map_or(Level::ONE, |_| Level::TWO)
+        let founded = |_| self.cache.level().max(Level::TWO);
+        self.foundings.in_log.map_or(Level::ONE, founded)
     }
 
     /// The identity of the founding that binds this server. `None` at level 1.
@@ -121,11 +123,18 @@ impl Replica {
         (entry.index <= self.raft.commit()).then_some(ClusterId(entry.id))
     }
 
-    /// The founding that this server would propose as its next entry.
-    pub(super) fn draw_founding(&self, epoch: CalendarTime, config: &Config) -> Founding {
+    /// The founding that this server would propose as its next entry. A cluster keeps the identity that it has.
+    pub(super) fn draw_founding(&self, level: Level, epoch: CalendarTime, config: &Config) -> Founding {
         let is_first = self.raft.log().last() == Position::ZERO;
-        let id = part_of(self.member.cluster) | self.foundings.drawn;
-        Founding::new(if is_first { id | IS_FIRST } else { id }, epoch, config)
+        let drawn = part_of(self.member.cluster) | self.foundings.drawn;
+        let id = match self.foundings.in_log {
+            Some(entry) => entry.id,
+            None if is_first => drawn | IS_FIRST,
+            None => drawn,
+        };
+        let mut founding = Founding::new(id, epoch, config);
+        founding.level = level;
+        founding
     }
 
     /// Known bugs would not show if the server refused what they lead to.

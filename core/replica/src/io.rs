@@ -7,6 +7,7 @@ use flotilla_cache::eviction::Sample;
 use flotilla_cache::{Answer, Candidate, Command, Configure, EntryId, Found, Query, Refusal};
 use flotilla_raft::{Contact, MembershipChange, Message};
 use flotilla_storage::{Disk, DiskError, DiskOp, EntryRange};
+use flotilla_redis::{operation_level, query_level};
 use flotilla_types::{CalendarTime, ClusterId, Incarnation, Index, Level, NodeId};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -304,13 +305,20 @@ pub enum RequestBody {
 }
 
 impl RequestBody {
-    /// The lowest level whose servers all know it.
+    /// The lowest level whose servers all know it, and the Redis commands in it.
     #[must_use]
     pub fn level(&self) -> Level {
         match self {
+            RequestBody::Command(Command::Apply(apply)) => operation_level(&apply.operation),
             RequestBody::Command(command) => command.level(),
-            RequestBody::Read { query, .. } => query.level(),
+            RequestBody::Read { query, .. } => query_level(query),
         }
+    }
+
+    /// Its level, if that is above `level`. At the newest one, no command is looked up.
+    pub(super) fn level_above(&self, level: Level) -> Option<Level> {
+        let needed = (level < Level::NEWEST).then(|| self.level());
+        needed.filter(|needed| *needed > level)
     }
 }
 

@@ -87,7 +87,7 @@ impl Replica {
     pub(super) fn observe_stamp(&mut self, stamped: &StampedCommand, now: Instant) {
         if let Command::Found(_) = stamped.command {
             // It has no time. From here on, an estimate from level 1 could only be ahead of the calendar.
-            if self.calendar.is_some() {
+            if self.calendar.is_some() && self.founded.is_none() {
                 self.log_clock.set(self.cache.time(), now);
             }
             return;

@@ -264,11 +264,11 @@ pub enum BeginError {
 }
 
 impl Begin {
-    /// `None` if this release does not know a setting, or refuses its value.
+    /// `None` if this release does not know the level or a setting, or refuses its value.
     #[must_use]
     pub fn config(&self) -> Option<Config> {
         let mut config = Config {
-            level: self.level,
+            level: Level::new(self.level.number())?,
             ..Config::default()
         };
         for (path, value) in &self.settings {

@@ -230,7 +230,8 @@ impl Replica {
             member,
         };
         if replica.config.level > Level::ONE && replica.raft.log().last() == Position::ZERO {
-            let founding = replica.draw_founding(CalendarTime::default(), &replica.config.cache);
+            let Config { level, cache, .. } = &*replica.config;
+            let founding = replica.draw_founding(*level, CalendarTime::default(), cache);
             replica
                 .raft
                 .set_founding_command(founding.stamped().encode());

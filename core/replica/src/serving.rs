@@ -18,8 +18,7 @@ impl Replica {
         let Some(request) = self.hold_back(now, request, out) else {
             return;
         };
-        let needed = request.body.level();
-        if needed > self.level() {
+        if let Some(needed) = request.body.level_above(self.level()) {
             // A follower's log may not have reached the cluster's level yet.
             return match self.leads_in() {
                 Some(_) => out

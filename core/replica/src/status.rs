@@ -1,18 +1,20 @@
 //! From level 2 on, the leader asks each member for its status once a second: its calendar clock, its
-//! settings and its digest. It asks at level 1 only to learn whether all can use level 2.
+//! settings and its digest. It also asks before it raises the level, at level 1 too: see `raising.rs`.
 //!
 //! A new leader holds back requests until a majority has answered. Before that it does not know the time,
 //! so it could return a key that has expired, or give a new one too short a life.
 
+mod raising;
+
 use super::applied_digest::AppliedDigest;
 use super::calendar::Reading;
 use super::comparison::{Digests, Verdict};
-use super::io::{Consistency, Effects, Outcome, Request, RequestBody};
+use super::io::{Consistency, Effects, Request, RequestBody};
 use super::requests::RequestOrigin;
 use super::server::Replica;
 use bytes::Bytes;
 use flotilla_cache::ReadCount;
-use flotilla_cache::{Command, NamedSettings, Operation, Refusal, Restarted};
+use flotilla_cache::{Command, NamedSettings};
 use flotilla_raft::{Message, Role, Status};
 use flotilla_types::{
     Address, CalendarTime, Duration, Index, Instant, Level, LogTime, NodeId, SmallMap, Term,
@@ -156,13 +158,7 @@ impl Replica {
         self.note_leadership();
         let leads = self.status.leads.is_some();
         if self.level() == Level::ONE {
-            if !leads || !raises_level(&request) {
-                return Some(request);
-            }
-            let until = now + Duration(2 * self.config.raft.election_timeout_max.0);
-            let (_, waiting) = self.status.raising.get_or_insert((until, Vec::new()));
-            waiting.push(request);
-            return None;
+            return self.hold_raise(now, request);
         }
         let knows_time = match request.body {
             RequestBody::Read {
@@ -172,7 +168,7 @@ impl Replica {
             _ => self.status.knows_time,
         };
         if knows_time || (self.calendar.is_none() && self.founded.is_some()) {
-            return Some(request);
+            return self.hold_raise(now, request);
         }
         if leads && self.status.held.len() < MAX_HELD {
             self.status.held.push(request);
@@ -420,69 +416,4 @@ impl Replica {
             self.status.proposed = position.index;
         }
     }
-
-    /// Proposes the founding once all members have said that they can use level 2.
-    fn advance_raise(&mut self, now: Instant, out: &mut Effects) {
-        let Some((until, _)) = self.status.raising else {
-            return;
-        };
-        let (id, heard) = (self.member.node, &self.status.heard);
-        let can = |node: &NodeId| {
-            heard
-                .get(node)
-                .is_some_and(|it| it.highest_level >= Level::TWO)
-        };
-        let members = self.raft.membership().members();
-        match members.into_iter().find(|node| *node != id && !can(node)) {
-            None => self.raise_level(now),
-            Some(member) if now >= until => {
-                for request in self.status.take_waiting() {
-                    let refused = Outcome::Refused(Refusal::MemberBelowLevel { member });
-                    out.answers
-                        .push(RequestOrigin::of(&request).response(refused));
-                }
-                self.status.forget_time();
-            }
-            Some(_) => {}
-        }
-    }
-
-    /// Keys keep the lifetimes that they have left, and what each server was started with changes nothing.
-    fn raise_level(&mut self, now: Instant) {
-        // Log time is that of the newest entries only when they are applied.
-        if !matches!(self.raft.role(), Role::Leader(it) if self.applied.index >= it.first_of_term) {
-            return;
-        }
-        let calendar = self.majority_calendar(now).or(self.own_calendar(now));
-        let epoch = calendar
-            .unwrap_or_default()
-            .0
-            .saturating_sub(self.exact_log_time(now).0);
-        let founding = self.draw_founding(CalendarTime(epoch), self.cache.config());
-        let said = self.status.settings(self.member.node);
-        let said = said.filter(|(_, settings)| **settings != founding.settings);
-        let servers: Vec<_> = said
-            .map(|(node, settings)| (node, settings.clone()))
-            .collect();
-        let mut commands = vec![founding.stamped().encode()];
-        if !servers.is_empty() {
-            let restarted = Restarted::new(servers, Vec::new());
-            commands.push(
-                self.stamped(now, Command::Restarted(Box::new(restarted)))
-                    .encode(),
-            );
-        }
-        if let Ok(position) = self.raft.propose(now, &commands, &mut self.output) {
-            self.status.proposed = position.index;
-            self.status.held = self.status.take_waiting();
-            self.note_founding();
-        }
-    }
-}
-
-fn raises_level(request: &Request) -> bool {
-    let RequestBody::Command(Command::Apply(apply)) = &request.body else {
-        return false;
-    };
-    apply.operation == Operation::RaiseLevel
 }

@@ -12,14 +12,19 @@ impl Level {
     pub const ONE: Level = Level(1);
     /// Settings are replicated, log time follows the calendar, and servers compare their state.
     pub const TWO: Level = Level(2);
+    /// Further commands and corrected results. Servers of release 0.2.0 can't be members.
+    pub const THREE: Level = Level(3);
     /// The highest that this version can use.
-    pub const NEWEST: Level = Level::TWO;
+    pub const NEWEST: Level = Level::THREE;
 
     /// `None` if this version does not know the level.
     #[must_use]
-    pub fn new(number: u8) -> Option<Level> {
-        let known = (Level::ONE.0..=Level::NEWEST.0).contains(&number);
-        known.then_some(Level(number))
+    pub const fn new(number: u8) -> Option<Level> {
+        if Level::ONE.0 <= number && number <= Level::NEWEST.0 {
+            Some(Level(number))
+        } else {
+            None
+        }
     }
 
     #[must_use]

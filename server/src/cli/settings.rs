@@ -122,7 +122,7 @@ pub const OWN: &[(&str, &str)] = &[
     ),
     (
         "level",
-        "The level at which a new cluster starts: 2, or 1 if it has servers of release 0.1.0",
+        "The level at which a new cluster starts: 3, or 2 if it has servers of release 0.2.0, or 1 for 0.1.0",
     ),
     (
         "maxmemory",

@@ -109,13 +109,19 @@ fn change(pairs: &[[Bytes; 2]]) -> Result<Operation, Error> {
     Ok(Operation::Configure(changes))
 }
 
+/// An older leader takes a request for a level that it lacks for one to change a setting.
+pub fn leader_too_old() -> Value {
+    Error::new("the level stays, because the leader runs an older release: upgrade all servers first").into()
+}
+
 fn raise(level: &str, settings: usize) -> Result<Operation, Error> {
-    if level != Level::NEWEST.to_string() {
-        let accepted = format!("{}, because a level only rises", Level::NEWEST);
+    let known = level.parse().ok().and_then(Level::new);
+    let Some(level) = known.filter(|level| *level > Level::ONE) else {
+        let accepted = format!("between 2 and {}, because a level only rises", Level::NEWEST);
         return Err(Error::new(ConfigError::new(LEVEL, level, accepted)));
-    }
+    };
     match settings {
-        1 => Ok(Operation::RaiseLevel),
+        1 => Ok(Operation::raise_to(level)),
         _ => Err(Error::new(format_args!(
             "set `{LEVEL}` alone, before other settings"
         ))),

@@ -12,7 +12,7 @@ use flotilla_redis::{COMMANDS, Command, Error, Outcome, Value, Version, integer,
 use flotilla_types::Level;
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
+use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 use tokio::sync::mpsc::UnboundedSender;
@@ -25,8 +25,8 @@ pub struct Registry {
     pub slowlog: Slowlog,
     pub passwords: Passwords,
     pub counts: Counts,
-    /// False as long as the server does not know.
-    is_level_one: AtomicBool,
+    /// The newest, as long as the server does not know.
+    level: AtomicU8,
     /// As this server has applied them.
     settings: Mutex<Config>,
     clients: Mutex<BTreeMap<i64, Arc<Client>>>,
@@ -134,7 +134,7 @@ impl Registry {
                 commands,
                 ..Counts::default()
             },
-            is_level_one: false.into(),
+            level: Level::NEWEST.number().into(),
             settings: Mutex::default(),
             clients: Mutex::default(),
             monitors: Mutex::default(),
@@ -144,23 +144,20 @@ impl Registry {
 
     /// After each step of the replica. `level` is `None` as long as its log is empty.
     pub fn follow(&self, level: Option<Level>, settings: &Config) {
-        self.is_level_one.store(level == Some(Level::ONE), Relaxed);
+        self.level.store(level.unwrap_or(Level::NEWEST).number(), Relaxed);
         lock(&self.settings).clone_from(settings);
     }
 
+    fn level(&self) -> Level {
+        Level::new(self.level.load(Relaxed)).expect("it is the number of a level")
+    }
+
     pub fn is_level_one(&self) -> bool {
-        self.is_level_one.load(Relaxed)
+        self.level() == Level::ONE
     }
 
     pub fn settings(&self) -> (Level, NamedSettings) {
-        (
-            if self.is_level_one() {
-                Level::ONE
-            } else {
-                Level::NEWEST
-            },
-            lock(&self.settings).named(),
-        )
+        (self.level(), lock(&self.settings).named())
     }
 
     /// For the keys of a wait and the names of subscriptions, which this server handles before the cluster can refuse.

@@ -12,7 +12,7 @@ use crate::operators::backup::Backup;
 use crate::operators::info::REDIS_VERSION;
 use crate::security::passwords::Right;
 use bytes::Bytes;
-use flotilla_cache::{Answer, Found, Operation, Query, RedisCommand};
+use flotilla_cache::{Answer, Found, Operation, Query, RedisCommand, Refusal};
 use flotilla_client::Subscribed;
 use flotilla_redis::{
     Command, Error, Flag, Outcome, Run, ServerCommand, Value, Version, blocking, database, integer,
@@ -360,6 +360,11 @@ impl Session {
             }
             (Purpose::Settings(patterns), _, Answer::Found(Found::Settings(level, settings))) => {
                 config::reply(&patterns, &self.registry, Some((level, &settings)))
+            }
+            (_, asked, Answer::Refused(Refusal::Setting(_) | Refusal::Level { .. }))
+                if asked.raises_to().is_some() =>
+            {
+                config::leader_too_old()
             }
             (Purpose::Wait(wait), _, Answer::Found(Found::Copies(copies))) => {
                 let (local, replicas) = (copies.min(1) as i64, copies.saturating_sub(1) as i64);

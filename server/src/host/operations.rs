@@ -227,7 +227,7 @@ impl Host {
             address: operations.network.address(self.node),
             listen: self.clients.address.to_string(),
             version: env!("CARGO_PKG_VERSION").into(),
-            level: replica.level().to_string().parse().unwrap_or_default(),
+            level: replica.level().number(),
             founders: operations.founders,
             role: metrics.role.name().into(),
             member_as: info::standing(metrics.standing).into(),

@@ -131,7 +131,7 @@ impl Host {
         };
         if replica.level() == Level::ONE {
             return Err(
-                "members change only at level 2: upgrade all servers, then use CONFIG SET level 2"
+                "members change only from level 2 on: upgrade all servers, then use CONFIG SET level 2"
                     .into(),
             );
         }

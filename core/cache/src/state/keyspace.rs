@@ -1,17 +1,17 @@
 //! The keys as a Redis command sees them. The command knows nothing of versions, sizes and eviction.
 
 mod collections;
+mod databases;
 
 use super::operations::{Applying, Executed};
-use super::watch::{REMEMBERED, Removals};
 use super::{Applied, Cache, State};
-use crate::store::{Entry, Store};
+use crate::store::Entry;
 use crate::{
     Answer, Config, EntryId, Notice, RedisCommand, Refusal, Scope, Scripts, Subscriptions,
 };
 use bytes::Bytes;
 use core::cell::{Cell, RefCell};
-use flotilla_types::{CalendarTime, Fingerprint, Index, LogTime};
+use flotilla_types::{CalendarTime, Fingerprint, Index, Level, LogTime};
 
 /// The most work of a command, a transaction or a script. A unit is about one instruction of Lua, or 10 ns.
 /// It decides answers, so it changes only with the level, as do all charges.
@@ -83,6 +83,13 @@ impl<'a> Keyspace<'a> {
             Access::Read(state) => state,
             Access::Write(state, ..) => state,
         }
+    }
+
+    /// The level by whose rules commands run. What a level changes in a reply, a cost or an effect asks this, so
+    /// that older entries are applied as they always were. It is at least 2, which is the first with commands.
+    #[must_use]
+    pub fn level(&self) -> Level {
+        self.state().level.max(Level::TWO)
     }
 
     #[must_use]
@@ -327,35 +334,6 @@ impl Keyspace<'_> {
         let database = self.database;
         let (state, out, _) = self.writable();
         state.delete(database, key, out)
-    }
-
-    /// Deletes all keys of one database, or of all.
-    pub fn flush(&mut self, database: Option<u8>) -> Result<(), Refusal> {
-        let store = &self.state().store;
-        let all = store.len();
-        let doomed = database.map_or(all, |database| {
-            store.counts()[usize::from(database)].keys as usize
-        });
-        if doomed == all && all > REMEMBERED {
-            self.charge(PASS_WORK * REMEMBERED as u64)?;
-            let (state, ..) = self.writable();
-            state.store = Store::after(&state.store);
-            state.eviction.clear();
-            state.removals = Some(Removals {
-                forgotten: state.entries_created,
-                ..Removals::default()
-            });
-        } else if doomed > 0 {
-            self.charge(PASS_WORK * all as u64 + LOOKUP_WORK * doomed as u64)?;
-            let (state, ..) = self.writable();
-            let entries = state.store.entries.iter();
-            let entries =
-                entries.filter(|(_, entry)| database.is_none_or(|it| it == entry.database()));
-            for id in Vec::from_iter(entries.map(|(id, _)| EntryId(id))) {
-                state.remove(id);
-            }
-        }
-        Ok(())
     }
 
     /// `is_loaded`: for SCRIPT LOAD, whose scripts stay longer than those of EVAL.

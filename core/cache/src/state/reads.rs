@@ -60,7 +60,7 @@ impl State {
                 let expires = self.live(key).map(|(_, cached)| cached.expires);
                 Ok(Found::Expiry(expires.map(|at| Some(calendar.time(at?)))))
             }
-            Query::Settings => Ok(Found::Settings(Level::TWO, config.named())),
+            Query::Settings => Ok(Found::Settings(self.level.max(Level::TWO), config.named())),
             Query::Watch { database, keys } => Ok(Found::Watched(
                 keys.iter().map(|key| self.seen(*database, key)).collect(),
             )),

@@ -7,9 +7,10 @@ use crate::{Answer, Calendar, Config, Configure, Founding};
 use flotilla_types::{Duration, Level};
 
 impl Cache {
+    /// The level by whose rules the next entry is applied.
     #[must_use]
     pub fn level(&self) -> Level {
-        self.state.calendar.map_or(Level::ONE, |_| Level::TWO)
+        self.state.level
     }
 
     /// `None` at level 1.
@@ -45,6 +46,7 @@ impl Cache {
     }
 
     pub(super) fn found(&mut self, founding: &Founding, out: &mut Applied) -> Answer {
+        self.state.level = self.state.level.max(founding.level).max(Level::TWO);
         if self.state.calendar.is_some() {
             return Answer::Configured;
         }

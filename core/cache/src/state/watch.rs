@@ -55,6 +55,32 @@ impl Removals {
 }
 
 impl State {
+    /// Every key that WATCH has seen absent so far counts as changed.
+    pub(super) fn forget_removals(&mut self) {
+        self.removals = Some(Removals {
+            forgotten: self.entries_created,
+            ..Removals::default()
+        });
+    }
+
+    /// These entries have come into their database, although they are old. Each is remembered under a new id, as if
+    /// it had been created there and removed.
+    pub(super) fn note_arrivals(&mut self, entries: &[EntryId]) {
+        if entries.len() > REMEMBERED {
+            self.entries_created += 1;
+            return self.forget_removals();
+        }
+        for id in entries {
+            let entry = &self.store.entries[id.0];
+            if let Some(removals) = &mut self.removals
+                && !entry.is_expired(self.time)
+            {
+                self.entries_created += 1;
+                removals.add(EntryId(self.entries_created), entry);
+            }
+        }
+    }
+
     pub(super) fn seen(&self, database: u8, key: &[u8]) -> Seen {
         match self.place(database, key) {
             (_, Some(entry)) => Seen::Version(entry.version),

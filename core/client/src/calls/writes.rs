@@ -3,6 +3,7 @@
 use super::{Calls, InFlight, MAX_TOGETHER_BYTES, Question, answers};
 use crate::{Call, CallError, CallResult, Reply};
 use flotilla_cache::{Found, Operation, Query, RedisCommand, Refusal};
+use flotilla_redis::operation_level;
 use flotilla_replica::Consistency;
 use flotilla_types::{Index, Instant, Level};
 
@@ -43,7 +44,7 @@ impl<W> Calls<W> {
             count += one.count();
             bytes += one.size();
             let is_alone = matches!(one, Operation::Configure(_) | Operation::RaiseLevel)
-                || one.level() > self.level;
+                || (self.level < Level::NEWEST && operation_level(one) > self.level);
             count <= most && bytes <= self.limits.batch_bytes.min(MAX_TOGETHER_BYTES) && !is_alone
         });
         fits.count()

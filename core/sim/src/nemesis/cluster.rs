@@ -74,7 +74,7 @@ pub(super) fn draw(mode: Mode, seed: u64, rng: &mut Rng) -> Drawn {
 /// The level, and the ways in which real servers differ from those that the page starts with.
 fn hosts(mode: Mode, scenario: &mut Scenario, rng: &mut Rng) {
     if rng.chance(700_000) || commands::are_sent(scenario.seed) {
-        scenario.server.level = Level::NEWEST;
+        scenario.server.level = Level::TWO;
     }
     scenario.disk.snapshots_in_files = rng.chance(500_000);
     if rng.chance(400_000) {

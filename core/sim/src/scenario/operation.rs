@@ -125,7 +125,7 @@ described! {
         },
         /// Changes a setting of the cache for the whole cluster, as CONFIG SET does. Needs level 2.
         SetSetting {
-            /// As in `[cache]`.
+            /// As in `[cache]`, or `level` to raise the cluster above level 2.
             name: String,
             value: String,
         },

@@ -14,7 +14,7 @@ use flotilla_types::{
 use std::slice;
 
 /// The newest version of the format. The version of a file is the level at which its cluster starts.
-pub const VERSION: i64 = 2;
+pub const VERSION: i64 = 3;
 
 /// Each error says what is wrong, where, and what is accepted.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

@@ -2,7 +2,7 @@
 
 use flotilla_cache::{Answer, Command, Configure, Found, text};
 use flotilla_redis::Value;
-use flotilla_types::Instant;
+use flotilla_types::{Instant, Level};
 
 pub(crate) fn command_text(command: &Command) -> String {
     match command {
@@ -11,6 +11,9 @@ pub(crate) fn command_text(command: &Command) -> String {
         Command::CloseSession(session) => format!("close session {session}"),
         Command::Apply(apply) => apply.operation.to_string(),
         Command::Advance => "advance the log's time".into(),
+        Command::Found(founding) if founding.level > Level::TWO => {
+            format!("record that the cluster has level {}", founding.level)
+        }
         Command::Found(_) => "record the cluster's identity and settings".into(),
         Command::Restarted(_) => "record the settings that servers have started with".into(),
         Command::Ahead(by) => format!("record that the log's time is {by} ahead of the calendar"),

@@ -67,9 +67,14 @@ pub(super) fn stopped(node: NodeId, error: &StopError) -> Explanation {
 }
 
 pub(super) fn level_reached(node: NodeId, level: Level, index: Index) -> Explanation {
-    let reason = format!(
-        "Entry {index} has the cluster's identity and settings. {node} follows no leader with another identity."
-    );
+    let reason = match level {
+        Level::TWO => format!(
+            "Entry {index} has the cluster's identity and settings. {node} follows no leader with another identity."
+        ),
+        _ => format!(
+            "Entry {index} names this level. All servers apply later entries by its rules, and a server of an older release would stop here."
+        ),
+    };
     detail(
         "level",
         format!("{node} is at level {level}."),

@@ -36,6 +36,7 @@ impl CommandKeys {
         };
         let reaches_first = match row.name {
             "flushall" => true,
+            "swapdb" => words[1..].iter().any(|word| word == "0"),
             "copy" | "move" => database == 0 || words[2..].iter().any(|word| word == "0"),
             _ => database == 0,
         };

@@ -1,0 +1,52 @@
+//! Changes of whole databases.
+
+use super::{Keyspace, LOOKUP_WORK, PASS_WORK};
+use crate::state::room::Size;
+use crate::state::watch::REMEMBERED;
+use crate::store::Store;
+use crate::{EntryId, Notice, Refusal};
+
+impl Keyspace<'_> {
+    /// Deletes all keys of one database, or of all.
+    pub fn flush(&mut self, database: Option<u8>) -> Result<(), Refusal> {
+        let store = &self.state().store;
+        let all = store.len();
+        let doomed = database.map_or(all, |database| {
+            store.counts()[usize::from(database)].keys as usize
+        });
+        if doomed == all && all > REMEMBERED {
+            self.charge(PASS_WORK * REMEMBERED as u64)?;
+            let (state, ..) = self.writable();
+            state.store = Store::after(&state.store);
+            state.eviction.clear();
+            state.forget_removals();
+        } else if doomed > 0 {
+            self.charge(PASS_WORK * all as u64 + LOOKUP_WORK * doomed as u64)?;
+            let (state, ..) = self.writable();
+            let entries = state.store.entries.iter();
+            let entries =
+                entries.filter(|(_, entry)| database.is_none_or(|it| it == entry.database()));
+            for id in Vec::from_iter(entries.map(|(id, _)| EntryId(id))) {
+                state.remove(id);
+            }
+        }
+        Ok(())
+    }
+
+    /// Exchanges the keys of two databases, which are below [`DATABASES`](crate::DATABASES). Each key keeps its
+    /// expiry, and what the eviction policy knows of it. WATCH notices the change in both databases.
+    pub fn swap(&mut self, databases: [u8; 2]) -> Result<(), Refusal> {
+        let store = &self.state().store;
+        let [one, other] = databases.map(|it| store.counts()[usize::from(it)].keys as usize);
+        if databases[0] == databases[1] || one + other == 0 {
+            return Ok(());
+        }
+        self.charge(PASS_WORK * store.len() as u64 + LOOKUP_WORK * (one + other) as u64)?;
+        let (state, _, index) = self.writable();
+        let moved = state.store.swap(databases, index.0);
+        state.store.written += Size::of_key(0).memory() * moved.len() as u64;
+        state.note_arrivals(&moved);
+        self.notices.push(Notice::Swapped);
+        Ok(())
+    }
+}

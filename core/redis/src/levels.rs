@@ -1,0 +1,84 @@
+//! The level that a request needs for its Redis commands. The leader refuses one above the cluster's level before it
+//! reaches the log, so that the client learns what to do. In a script, such a command gets the older level's error.
+
+use crate::command::find_at;
+use flotilla_cache::{Operation, Query, RedisCommand};
+use flotilla_types::Level;
+
+/// The lowest level that has a row for these words. If none has, every level gives an error.
+fn command_level(command: &RedisCommand) -> Level {
+    let levels = (Level::TWO.number()..).map_while(Level::new);
+    let mut levels = levels.filter(|_| !command.words.is_empty());
+    let lowest = levels.find(|level| find_at(*level, &command.words).is_ok());
+    lowest.unwrap_or(Level::TWO)
+}
+
+/// [`Operation::level`], or the higher level of a Redis command in it.
+#[must_use]
+pub fn operation_level(operation: &Operation) -> Level {
+    match operation {
+        Operation::Batch(all) | Operation::Series(all) => {
+            all.iter().map(operation_level).max().unwrap_or_default()
+        }
+        Operation::Redis(command) => command_level(command),
+        Operation::Read(query) => query_level(query),
+        other => other.level(),
+    }
+}
+
+/// [`Query::level`], or the higher level of a Redis command in it.
+#[must_use]
+pub fn query_level(query: &Query) -> Level {
+    match query {
+        Query::Redis(all) => all.iter().map(command_level).fold(query.level(), Level::max),
+        other => other.level(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::operation_level;
+    use crate::COMMANDS;
+    use crate::testing::Tester;
+    use flotilla_cache::{Config, Operation};
+    use flotilla_types::Level;
+
+    #[test]
+    fn a_request_needs_the_lowest_level_that_has_its_commands_and_options() {
+        let tester = Tester::new(Config::default());
+        for (lines, level) in [
+            ("GET k", 2),
+            ("ZRANK z m", 2),
+            ("ZRANK z", 2),
+            ("NONSENSE", 2),
+            ("", 2),
+            ("ZRANK z m WITHSCORE", 3),
+            ("GET k;SWAPDB 0 1", 3),
+        ] {
+            let batch = Operation::Batch(lines.split(';').map(|it| tester.command(it)).collect());
+            assert_eq!(operation_level(&batch).number(), level, "{lines}");
+        }
+    }
+
+    #[test]
+    fn a_command_and_an_option_hold_from_the_entry_that_raises_the_level() {
+        let mut tester = Tester::at(Level::TWO, Config::default());
+        tester.check(r#"
+            ZADD z 1.5 ann => 1
+            ZRANK z ann => 0
+            ZRANK z ann WITHSCORE => ERR wrong number of arguments for 'zrank' command
+            SWAPDB 0 1 => ERR unknown command 'SWAPDB', with args beginning with: '0' '1' (Redis has this command, and Flotilla does not)
+            COMMAND INFO swapdb zrevrank => [nil ["zrevrank" 3 …
+        "#);
+        let count = tester.ask("COMMAND COUNT").to_string();
+        assert_eq!(count, COMMANDS.iter().filter(|row| row.level <= Level::TWO).count().to_string());
+        tester.raise(Level::THREE);
+        tester.check(r#"
+            ZRANK z ann WITHSCORE => [0 "1.5"]
+            SWAPDB 0 1 => OK
+            COMMAND INFO zrevrank => [["zrevrank" -3 …
+        "#);
+        tester.raise(Level::TWO);
+        assert_eq!(tester.cache.level(), Level::THREE);
+    }
+}

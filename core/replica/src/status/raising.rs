@@ -1,0 +1,142 @@
+//! The leader raises the level once every member has said that it can use it.
+//!
+//! A request for that waits here until the level is reached. Then it goes through the log as
+//! [`Operation::RaiseLevel`], which changes nothing.
+
+use crate::io::{Effects, Outcome, Request, RequestBody};
+use crate::requests::RequestOrigin;
+use crate::server::Replica;
+use bytes::Bytes;
+use flotilla_cache::{Command, Operation, Refusal, Restarted};
+use flotilla_raft::Role;
+use flotilla_types::{CalendarTime, Duration, Instant, Level, NodeId};
+
+/// The level that a request asks for.
+fn wanted(request: &Request) -> Option<Level> {
+    match &request.body {
+        RequestBody::Command(Command::Apply(apply)) => apply.operation.raises_to(),
+        _ => None,
+    }
+}
+
+impl Replica {
+    /// How long members have to answer.
+    fn raise_timeout(&self) -> Duration {
+        Duration(2 * self.config.raft.election_timeout_max.0)
+    }
+
+    /// Returns the request, unless this server leads and must raise the level for it first.
+    pub(super) fn hold_raise(&mut self, now: Instant, mut request: Request) -> Option<Request> {
+        let Some(level) = wanted(&request).filter(|_| self.status.leads.is_some()) else {
+            return Some(request);
+        };
+        if level <= self.level() {
+            if let RequestBody::Command(Command::Apply(apply)) = &mut request.body {
+                apply.operation = Operation::RaiseLevel;
+            }
+            return Some(request);
+        }
+        let until = now + self.raise_timeout();
+        let (_, waiting) = self.status.raising.get_or_insert((until, Vec::new()));
+        waiting.push(request);
+        // At level 1, rounds follow each other quickly, and only for this.
+        if self.level() > Level::ONE {
+            for member in self.members_below(level, until) {
+                self.ask_status(now, member, None);
+            }
+        }
+        None
+    }
+
+    /// The other members that have not said that they can use `level`, since the first of the requests that fail at
+    /// `until`. An earlier answer does not count: its server may run an older release by now.
+    fn members_below(&self, level: Level, until: Instant) -> Vec<NodeId> {
+        let can = |node: &NodeId| {
+            self.status.heard.get(node).is_some_and(|heard| {
+                heard.highest_level >= level && heard.at + self.raise_timeout() >= until
+            })
+        };
+        let mut members = self.raft.membership().members();
+        members.retain(|node| *node != self.member.node && !can(node));
+        members
+    }
+
+    /// Continues with the lowest level that is asked for, which a request for a higher one must not prevent.
+    pub(super) fn advance_raise(&mut self, now: Instant, out: &mut Effects) {
+        let Some((until, waiting)) = &self.status.raising else {
+            return;
+        };
+        let (until, lowest) = (*until, waiting.iter().filter_map(wanted).min());
+        let Some(level) = lowest.filter(|level| *level > self.level()) else {
+            self.status.held = self.status.take_waiting();
+            return;
+        };
+        // That entry may raise the level already.
+        if self.status.proposed > self.applied.index {
+            return;
+        }
+        match self.members_below(level, until).first() {
+            None => self.raise_level(now, level),
+            Some(&member) if now >= until => self.refuse_raise(member, out),
+            Some(_) => {}
+        }
+    }
+
+    fn refuse_raise(&mut self, member: NodeId, out: &mut Effects) {
+        let waiting = self.status.raising.take().into_iter();
+        for request in waiting.flat_map(|(_, all)| all) {
+            let refused = Outcome::Refused(Refusal::MemberBelowLevel { member });
+            out.answers
+                .push(RequestOrigin::of(&request).response(refused));
+        }
+        if self.level() == Level::ONE {
+            self.status.forget_time();
+        }
+    }
+
+    fn raise_level(&mut self, now: Instant, level: Level) {
+        // Log time and the level are those of the newest entries only when they are applied.
+        if !matches!(self.raft.role(), Role::Leader(it) if self.applied.index >= it.first_of_term) {
+            return;
+        }
+        let commands = match self.cache.calendar() {
+            Some(calendar) => {
+                let founding = self.draw_founding(level, calendar.epoch, self.cache.config());
+                vec![founding.stamped().encode()]
+            }
+            None => self.leave_level_one(now, level),
+        };
+        if let Ok(position) = self.raft.propose(now, &commands, &mut self.output) {
+            self.status.proposed = position.index;
+            if self.level() == Level::ONE {
+                self.status.held = self.status.take_waiting();
+                self.note_founding();
+            }
+        }
+    }
+
+    /// The entries for it. Keys keep the lifetimes that they have left, and what each server was started with changes
+    /// nothing.
+    fn leave_level_one(&mut self, now: Instant, level: Level) -> Vec<Bytes> {
+        let calendar = self.majority_calendar(now).or(self.own_calendar(now));
+        let epoch = calendar
+            .unwrap_or_default()
+            .0
+            .saturating_sub(self.exact_log_time(now).0);
+        let founding = self.draw_founding(level, CalendarTime(epoch), self.cache.config());
+        let said = self.status.settings(self.member.node);
+        let said = said.filter(|(_, settings)| **settings != founding.settings);
+        let servers: Vec<_> = said
+            .map(|(node, settings)| (node, settings.clone()))
+            .collect();
+        let mut commands = vec![founding.stamped().encode()];
+        if !servers.is_empty() {
+            let restarted = Restarted::new(servers, Vec::new());
+            commands.push(
+                self.stamped(now, Command::Restarted(Box::new(restarted)))
+                    .encode(),
+            );
+        }
+        commands
+    }
+}
