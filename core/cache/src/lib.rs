@@ -45,8 +45,8 @@ pub use scripts::Scripts;
 pub use session::Session;
 pub use snapshot::{RestoreError, SnapshotReader, SnapshotWriter};
 pub use state::{
-    Applied, Cache, Execution, Interpreter, Keyspace, MAX_WORK, RemovalReason, Removed, Replied,
-    Seen,
+    Applied, Cache, Execution, Interpreter, Keyspace, MAX_WORK, MIN_EXCESS, RemovalReason, Removed,
+    Replied, Seen,
 };
 pub use store::{DATABASES, Entry, KeyCount, key_hash};
 pub use subscriptions::{Scope, SubscriptionChange, Subscriptions};

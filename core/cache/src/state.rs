@@ -603,6 +603,7 @@ pub(super) use watch::Removals;
 pub use watch::Seen;
 
 pub(super) use room::Limits;
+pub use room::MIN_EXCESS;
 
 #[cfg(test)]
 mod properties;

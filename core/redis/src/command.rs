@@ -54,6 +54,8 @@ pub enum Flag {
     Varies,
     /// Its client may [wait](crate::blocking) for an element.
     Blocking,
+    /// It is there to add data, so a full cache refuses it. From level 3 on, other writes may exceed the limits.
+    DenyOom,
 }
 
 /// Which words are keys.
@@ -196,7 +198,9 @@ impl Command {
     /// What this row of [`COMMANDS`] is at a level. `None` if that level lacks the command.
     fn at(&'static self, level: Level) -> Option<&'static Command> {
         let later = REPLACED.iter().filter(|(by, _)| *by > level);
-        let replaced = later.flat_map(|(_, rows)| *rows).find(|row| row.name == self.name);
+        let replaced = later
+            .flat_map(|(_, rows)| *rows)
+            .find(|row| row.name == self.name);
         (self.level <= level).then_some(replaced.unwrap_or(self))
     }
 

@@ -56,7 +56,7 @@ pub trait ScriptContext {
     fn charge(&mut self, work: u64) -> Result<(), Stopped>;
 }
 
-/// The work is used up. The script must end at once.
+/// The work is used up, or the cache has no more room. The script must end at once.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Stopped;
 

@@ -3,6 +3,7 @@
 use crate::arguments::{Error, Outcome};
 use crate::command::{Command, Keys, Run, find, find_at};
 use crate::engine::ScriptEngine;
+use crate::full_cache;
 use crate::value::{Value, Version};
 use bytes::Bytes;
 use flotilla_cache::{Cache, Keyspace, RedisCommand, Refusal};
@@ -15,7 +16,10 @@ pub fn execute(
     engine: Option<&dyn ScriptEngine>,
 ) -> Bytes {
     let words = &command.words;
-    let outcome = find_at(keyspace.level(), words).and_then(|row| run(keyspace, row, words, engine));
+    let outcome = find_at(keyspace.level(), words).and_then(|row| {
+        full_cache::before_command(keyspace, row);
+        run(keyspace, row, words, engine)
+    });
     outcome
         .unwrap_or_else(Value::from)
         .encoded(Version::of(command))

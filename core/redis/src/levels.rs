@@ -30,7 +30,10 @@ pub fn operation_level(operation: &Operation) -> Level {
 #[must_use]
 pub fn query_level(query: &Query) -> Level {
     match query {
-        Query::Redis(all) => all.iter().map(command_level).fold(query.level(), Level::max),
+        Query::Redis(all) => all
+            .iter()
+            .map(command_level)
+            .fold(query.level(), Level::max),
         other => other.level(),
     }
 }
@@ -68,16 +71,28 @@ mod tests {
             ZRANK z ann => 0
             ZRANK z ann WITHSCORE => ERR wrong number of arguments for 'zrank' command
             SWAPDB 0 1 => ERR unknown command 'SWAPDB', with args beginning with: '0' '1' (Redis has this command, and Flotilla does not)
+            EVAL 'SWAPDB 0 1' 0 => ERR unknown command 'SWAPDB'…
+            EVAL 'ZRANK z ann WITHSCORE' 0 => ERR wrong number of arguments for 'zrank' command
             COMMAND INFO swapdb zrevrank => [nil ["zrevrank" 3 …
         "#);
         let count = tester.ask("COMMAND COUNT").to_string();
-        assert_eq!(count, COMMANDS.iter().filter(|row| row.level <= Level::TWO).count().to_string());
+        assert_eq!(
+            count,
+            COMMANDS
+                .iter()
+                .filter(|row| row.level <= Level::TWO)
+                .count()
+                .to_string()
+        );
         tester.raise(Level::THREE);
-        tester.check(r#"
+        tester.check(
+            r#"
             ZRANK z ann WITHSCORE => [0 "1.5"]
             SWAPDB 0 1 => OK
+            EVAL 'SWAPDB 0 1;ZRANK z ann WITHSCORE' 0 => [0 "1.5"]
             COMMAND INFO zrevrank => [["zrevrank" -3 …
-        "#);
+        "#,
+        );
         tester.raise(Level::TWO);
         assert_eq!(tester.cache.level(), Level::THREE);
     }

@@ -17,6 +17,7 @@ mod decimal;
 mod describe;
 mod engine;
 mod expiry;
+mod full_cache;
 mod hashes;
 mod interpreter;
 mod keys;

@@ -3,6 +3,7 @@
 use crate::arguments::{Error, Outcome, database, integer, quoted};
 use crate::command::{Run, ServerCommand, find_at};
 use crate::engine::{Script, ScriptContext, ScriptEngine, ScriptError, Stopped};
+use crate::full_cache::{Declared, Room};
 use crate::interpreter::{check_found, run};
 use crate::keys::flush_option;
 use crate::value::{Value, Version};
@@ -29,10 +30,22 @@ fn split(args: &[Bytes]) -> Result<(&[Bytes], &[Bytes]), Error> {
         .ok_or_else(|| Error::new("Number of keys can't be greater than number of args"))
 }
 
-/// The Lua behind a first line like `#!lua flags=no-writes`, and what that line allows.
-fn body(source: &[u8]) -> Result<(&[u8], Access), Error> {
+/// A script, with what a first line like `#!lua flags=no-writes` says.
+struct Body<'a> {
+    /// Behind that line.
+    lua: &'a [u8],
+    access: Access,
+    declared: Declared,
+}
+
+fn body(source: &[u8]) -> Result<Body<'_>, Error> {
+    let mut body = Body {
+        lua: source,
+        access: Access::MayWrite,
+        declared: Declared::Nothing,
+    };
     if !source.starts_with(b"#!") {
-        return Ok((source, Access::MayWrite));
+        return Ok(body);
     }
     let end = source
         .iter()
@@ -50,7 +63,7 @@ fn body(source: &[u8]) -> Result<(&[u8], Access), Error> {
     if let Some(engine) = words.next().filter(|engine| *engine != b"#!lua") {
         return Err(unexpected(engine));
     }
-    let mut access = Access::MayWrite;
+    (body.lua, body.declared) = (&source[end..], Declared::Writes);
     for word in words {
         for flag in word
             .strip_prefix(b"flags=")
@@ -58,13 +71,16 @@ fn body(source: &[u8]) -> Result<(&[u8], Access), Error> {
             .split(|byte| *byte == b',')
         {
             match flag {
-                b"no-writes" => access = Access::OnlyReads,
-                b"" | b"allow-oom" | b"allow-stale" | b"no-cluster" | b"allow-cross-slot-keys" => {}
+                b"no-writes" => {
+                    (body.access, body.declared) = (Access::OnlyReads, Declared::Nothing)
+                }
+                b"allow-oom" => body.declared = Declared::AllowOom,
+                b"" | b"allow-stale" | b"no-cluster" | b"allow-cross-slot-keys" => {}
                 _ => return Err(unexpected(flag)),
             }
         }
     }
-    Ok((&source[end..], access))
+    Ok(body)
 }
 
 pub(crate) fn no_engine() -> Error {
@@ -110,7 +126,11 @@ fn call(
     (keys, arguments): (&[Bytes], &[Bytes]),
     access: Access,
 ) -> Outcome {
-    let (lua, allowed) = body(source)?;
+    let Body {
+        lua,
+        access: allowed,
+        declared,
+    } = body(source)?;
     if lua.len() < source.len() && (access, allowed) == (Access::OnlyReads, Access::MayWrite) {
         return Err(Error::new(
             "Can not execute a script with write flag using *_ro command.",
@@ -128,7 +148,12 @@ fn call(
         ..Script::new(lua, name)
     };
     keyspace.all_or_nothing(|keyspace| {
-        let reply = engine.run(&script, &mut Context { keyspace, access })?;
+        let mut context = Context::new(keyspace, access, declared)?;
+        let reply = engine.run(&script, &mut context);
+        // The engine takes any stop for the end of its work.
+        context.room.check_running(context.keyspace)?;
+        let reply = reply?;
+        context.room.check_ended(context.keyspace)?;
         check_found(keyspace, reply.size())?;
         Ok(reply)
     })
@@ -158,8 +183,8 @@ pub(crate) fn script(
 ) -> Outcome {
     match (&args[0].to_ascii_uppercase()[..], &args[1..]) {
         (b"LOAD", [source]) => {
-            let (lua, access) = body(source)?;
-            engine.compile(lua, &mut Context { keyspace, access })?;
+            let Body { lua, access, .. } = body(source)?;
+            engine.compile(lua, &mut Context::new(keyspace, access, Declared::Nothing)?)?;
             let name = sha1(keyspace, source);
             keyspace.keep_script(name.as_bytes(), source, true);
             Ok(Value::text(name))
@@ -188,9 +213,23 @@ pub(crate) fn script(
 struct Context<'a, 'b> {
     keyspace: &'a mut Keyspace<'b>,
     access: Access,
+    room: Room,
 }
 
-impl Context<'_, '_> {
+impl<'a, 'b> Context<'a, 'b> {
+    fn new(
+        keyspace: &'a mut Keyspace<'b>,
+        access: Access,
+        declared: Declared,
+    ) -> Result<Self, Error> {
+        let room = Room::new(keyspace, declared)?;
+        Ok(Context {
+            keyspace,
+            access,
+            room,
+        })
+    }
+
     fn run(&mut self, words: &[Bytes]) -> Outcome {
         let row = find_at(self.keyspace.level(), words)?;
         match row.run {
@@ -204,7 +243,11 @@ impl Context<'_, '_> {
             Run::Script(_) | Run::Server(_) => {
                 Err(Error::new("This Redis command is not allowed from script"))
             }
-            Run::Alone(_) | Run::Read(_) | Run::Write(_) => run(self.keyspace, row, words, None),
+            Run::Write(_) => {
+                let write = |keyspace: &mut Keyspace<'_>| run(keyspace, row, words, None);
+                self.room.write(self.keyspace, row, write)
+            }
+            Run::Alone(_) | Run::Read(_) => run(self.keyspace, row, words, None),
         }
     }
 }
@@ -221,6 +264,9 @@ impl ScriptContext for Context<'_, '_> {
             other => Value::decode(&mut &other.encoded(version)[..]).unwrap_or(Value::Nil),
         };
         self.keyspace.count_bytes(reply.size());
+        self.room
+            .check_running(self.keyspace)
+            .map_err(|_| Stopped)?;
         self.charge(0).map(|()| reply)
     }
 

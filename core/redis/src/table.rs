@@ -62,11 +62,11 @@ macro_rules! table {
 
 pub static COMMANDS: &[Command] = table! {
     String {
-        "append"       3 ONE         [Fast]        1 => Write(strings::append),
+        "append"       3 ONE         [Fast DenyOom] 1 => Write(strings::append),
             "key value", "Appends to a value, and returns its length";
-        "decr"         2 ONE         [Fast]        1 => Write(|keyspace, args| numbers::add(keyspace, &args[0], -1)),
+        "decr"         2 ONE         [Fast DenyOom] 1 => Write(|keyspace, args| numbers::add(keyspace, &args[0], -1)),
             "key", "Subtracts 1 from a number";
-        "decrby"       3 ONE         [Fast]        1 => Write(numbers::decrby),
+        "decrby"       3 ONE         [Fast DenyOom] 1 => Write(numbers::decrby),
             "key decrement", "Subtracts from a number";
         "get"          2 ONE         [Fast]        1 => Read(strings::get),
             "key", "Returns a value";
@@ -76,31 +76,31 @@ pub static COMMANDS: &[Command] = table! {
             "key [EX seconds|PX milliseconds|EXAT unix-seconds|PXAT unix-milliseconds|PERSIST]", "Returns a value, and changes its expiry";
         "getrange"     4 ONE         []            2 => Read(strings::getrange),
             "key start end", "Returns a part of a value";
-        "getset"       3 ONE         [Fast]        1 => Write(strings::getset),
+        "getset"       3 ONE         [Fast DenyOom] 1 => Write(strings::getset),
             "key value", "Sets a value, and returns the former one";
-        "incr"         2 ONE         [Fast]        1 => Write(|keyspace, args| numbers::add(keyspace, &args[0], 1)),
+        "incr"         2 ONE         [Fast DenyOom] 1 => Write(|keyspace, args| numbers::add(keyspace, &args[0], 1)),
             "key", "Adds 1 to a number";
-        "incrby"       3 ONE         [Fast]        1 => Write(numbers::incrby),
+        "incrby"       3 ONE         [Fast DenyOom] 1 => Write(numbers::incrby),
             "key increment", "Adds to a number";
-        "incrbyfloat"  3 ONE         [Fast]        2 => Write(numbers::incrbyfloat),
+        "incrbyfloat"  3 ONE         [Fast DenyOom] 2 => Write(numbers::incrbyfloat),
             "key fraction", "Adds to a number that may have a fraction";
         "lcs"         -3 TWO         []            2 => Read(lcs::lcs),
             "key key [LEN] [IDX] [MINMATCHLEN length] [WITHMATCHLEN]", "Finds the longest common subsequence of two values";
         "mget"        -2 ALL         [Fast]        1 => Read(strings::mget),
             "key ...", "Returns several values";
-        "mset"        -3 PAIRS       []            1 => Write(strings::mset),
+        "mset"        -3 PAIRS       [DenyOom]     1 => Write(strings::mset),
             "<key value> ...", "Sets several values";
-        "msetnx"      -3 PAIRS       []            1 => Write(strings::msetnx),
+        "msetnx"      -3 PAIRS       [DenyOom]     1 => Write(strings::msetnx),
             "<key value> ...", "Sets several values if none of their keys exists";
-        "psetex"       4 ONE         []            1 => Write(|keyspace, args| strings::setex(keyspace, args, PX, "psetex")),
+        "psetex"       4 ONE         [DenyOom]     1 => Write(|keyspace, args| strings::setex(keyspace, args, PX, "psetex")),
             "key milliseconds value", "Sets a value with an expiry";
-        "set"         -3 ONE         []            1 => Write(strings::set),
+        "set"         -3 ONE         [DenyOom]     1 => Write(strings::set),
             "key value [NX|XX] [GET] [EX seconds|PX milliseconds|EXAT unix-seconds|PXAT unix-milliseconds|KEEPTTL]", "Sets a value";
-        "setex"        4 ONE         []            1 => Write(|keyspace, args| strings::setex(keyspace, args, EX, "setex")),
+        "setex"        4 ONE         [DenyOom]     1 => Write(|keyspace, args| strings::setex(keyspace, args, EX, "setex")),
             "key seconds value", "Sets a value with an expiry in seconds";
-        "setnx"        3 ONE         [Fast]        1 => Write(strings::msetnx),
+        "setnx"        3 ONE         [Fast DenyOom] 1 => Write(strings::msetnx),
             "key value", "Sets a value if its key does not exist";
-        "setrange"     4 ONE         []            2 => Write(strings::setrange),
+        "setrange"     4 ONE         [DenyOom]     2 => Write(strings::setrange),
             "key offset value", "Overwrites a part of a value";
         "strlen"       2 ONE         [Fast]        1 => Read(strings::strlen),
             "key", "Returns the length of a value";
@@ -110,17 +110,17 @@ pub static COMMANDS: &[Command] = table! {
     Bitmap {
         "bitcount"    -2 ONE         []            2 => Read(bits::bitcount),
             "key [start end [BYTE|BIT]]", "Counts the bits that are set";
-        "bitfield"    -2 ONE         []            2 => Write(bitfield::bitfield),
+        "bitfield"    -2 ONE         [DenyOom]     2 => Write(bitfield::bitfield),
             "key [GET encoding offset|SET encoding offset integer|INCRBY encoding offset increment|OVERFLOW <WRAP|SAT|FAIL>] ...", "Reads and changes numbers within a value";
         "bitfield_ro" -2 ONE         [Fast]        2 => Read(bitfield::bitfield_ro),
             "key [GET encoding offset] ...", "Reads numbers within a value";
-        "bitop"       -4 FROM_SECOND []            2 => Write(bits::bitop),
+        "bitop"       -4 FROM_SECOND [DenyOom]     2 => Write(bits::bitop),
             "<AND|OR|XOR|NOT> destination key ...", "Combines values bit by bit";
         "bitpos"      -3 ONE         []            2 => Read(bits::bitpos),
             "key bit [start [end [BYTE|BIT]]]", "Finds the first bit that is set, or clear";
         "getbit"       3 ONE         [Fast]        2 => Read(bits::getbit),
             "key offset", "Returns one bit";
-        "setbit"       4 ONE         []            2 => Write(bits::setbit),
+        "setbit"       4 ONE         [DenyOom]     2 => Write(bits::setbit),
             "key offset bit", "Sets one bit, and returns the former one";
     }
     Hash {
@@ -132,9 +132,9 @@ pub static COMMANDS: &[Command] = table! {
             "key field", "Returns the value of a field";
         "hgetall"      2 ONE         [Unordered]   2 => Read(hashes::hgetall),
             "key", "Returns all fields with their values";
-        "hincrby"      4 ONE         [Fast]        2 => Write(hashes::hincrby),
+        "hincrby"      4 ONE         [Fast DenyOom] 2 => Write(hashes::hincrby),
             "key field increment", "Adds to the number in a field";
-        "hincrbyfloat" 4 ONE         [Fast]        2 => Write(hashes::hincrbyfloat),
+        "hincrbyfloat" 4 ONE         [Fast DenyOom] 2 => Write(hashes::hincrbyfloat),
             "key field fraction", "Adds to a field's number, which may have a fraction";
         "hkeys"        2 ONE         [Unordered]   2 => Read(|keyspace, args| hashes::all(keyspace, args, members::name)),
             "key", "Returns all fields";
@@ -142,15 +142,15 @@ pub static COMMANDS: &[Command] = table! {
             "key", "Counts the fields";
         "hmget"       -3 ONE         [Fast]        2 => Read(|keyspace, args| members::find_all(keyspace, args, Hash, |field| field.map_or(Value::Nil, members::value))),
             "key field ...", "Returns the values of several fields";
-        "hmset"       -4 ONE         [Fast]        2 => Write(|keyspace, args| hashes::hset(keyspace, args, "hmset").and(Ok(Value::OK))),
+        "hmset"       -4 ONE         [Fast DenyOom] 2 => Write(|keyspace, args| hashes::hset(keyspace, args, "hmset").and(Ok(Value::OK))),
             "key <field value> ...", "The former name of HSET";
         "hrandfield"  -2 ONE         [Varies]      2 => Read(|keyspace, args| members::random(keyspace, args, Hash)),
             "key [number [WITHVALUES]]", "Returns random fields";
         "hscan"       -3 ONE         [Varies]      2 => Read(|keyspace, args| members::scan(keyspace, args, Hash)),
             "key cursor [MATCH pattern] [COUNT count]", "Lists fields and values page by page";
-        "hset"        -4 ONE         [Fast]        2 => Write(|keyspace, args| hashes::hset(keyspace, args, "hset")),
+        "hset"        -4 ONE         [Fast DenyOom] 2 => Write(|keyspace, args| hashes::hset(keyspace, args, "hset")),
             "key <field value> ...", "Sets fields, and counts the new ones";
-        "hsetnx"       4 ONE         [Fast]        2 => Write(hashes::hsetnx),
+        "hsetnx"       4 ONE         [Fast DenyOom] 2 => Write(hashes::hsetnx),
             "key field value", "Sets a field if it does not exist";
         "hstrlen"      3 ONE         [Fast]        2 => Read(hashes::hstrlen),
             "key field", "Returns the length of a field's value";
@@ -158,7 +158,7 @@ pub static COMMANDS: &[Command] = table! {
             "key", "Returns the values of all fields";
     }
     List {
-        "blmove"       6 TWO         [Blocking]    2 => Write(|keyspace, args| timeout_last(args, |args| lists::lmove(keyspace, args))),
+        "blmove"       6 TWO         [Blocking DenyOom] 2 => Write(|keyspace, args| timeout_last(args, |args| lists::lmove(keyspace, args))),
             "key destination <LEFT|RIGHT> <LEFT|RIGHT> timeout", "LMOVE that waits for an element";
         "blmpop"      -5 COUNTED     [Blocking]    2 => Write(|keyspace, args| timeout_first(args, |args| lists::lmpop(keyspace, args))),
             "timeout numkeys key ... <LEFT|RIGHT> [COUNT count]", "LMPOP that waits for an element";
@@ -166,15 +166,15 @@ pub static COMMANDS: &[Command] = table! {
             "key ... timeout", "Takes the first element, or waits for one";
         "brpop"       -3 BUT_LAST    [Blocking]    2 => Write(|keyspace, args| timeout_last(args, |args| lists::pop_first(keyspace, args, Right))),
             "key ... timeout", "Takes the last element, or waits for one";
-        "brpoplpush"   4 TWO         [Blocking]    2 => Write(|keyspace, args| timeout_last(args, |args| lists::lmove(keyspace, args))),
+        "brpoplpush"   4 TWO         [Blocking DenyOom] 2 => Write(|keyspace, args| timeout_last(args, |args| lists::lmove(keyspace, args))),
             "key destination timeout", "RPOPLPUSH that waits for an element";
         "lindex"       3 ONE         []            2 => Read(lists::lindex),
             "key index", "Returns the element at an index";
-        "linsert"      5 ONE         []            2 => Write(lists::linsert),
+        "linsert"      5 ONE         [DenyOom]     2 => Write(lists::linsert),
             "key <BEFORE|AFTER> pivot element", "Adds an element beside another one";
         "llen"         2 ONE         [Fast]        2 => Read(|keyspace, args| members::len(keyspace, args, List)),
             "key", "Counts the elements";
-        "lmove"        5 TWO         []            2 => Write(lists::lmove),
+        "lmove"        5 TWO         [DenyOom]     2 => Write(lists::lmove),
             "key destination <LEFT|RIGHT> <LEFT|RIGHT>", "Moves an element from one list to another";
         "lmpop"       -4 COUNT_FIRST []            2 => Write(lists::lmpop),
             "numkeys key ... <LEFT|RIGHT> [COUNT count]", "Takes elements from the first list that has any";
@@ -182,41 +182,41 @@ pub static COMMANDS: &[Command] = table! {
             "key [count]", "Takes the first elements";
         "lpos"        -3 ONE         []            2 => Read(lists::lpos),
             "key element [RANK rank] [COUNT count] [MAXLEN length]", "Finds the indexes of an element";
-        "lpush"       -3 ONE         [Fast]        2 => Write(|keyspace, args| lists::push(keyspace, args, Left)),
+        "lpush"       -3 ONE         [Fast DenyOom] 2 => Write(|keyspace, args| lists::push(keyspace, args, Left)),
             "key element ...", "Adds elements at the beginning";
-        "lpushx"      -3 ONE         [Fast]        2 => Write(|keyspace, args| lists::pushx(keyspace, args, Left)),
+        "lpushx"      -3 ONE         [Fast DenyOom] 2 => Write(|keyspace, args| lists::pushx(keyspace, args, Left)),
             "key element ...", "LPUSH if the list exists";
         "lrange"       4 ONE         []            2 => Read(lists::lrange),
             "key start stop", "Returns the elements between two indexes";
         "lrem"         4 ONE         []            2 => Write(lists::lrem),
             "key number element", "Removes equal elements";
-        "lset"         4 ONE         []            2 => Write(lists::lset),
+        "lset"         4 ONE         [DenyOom]     2 => Write(lists::lset),
             "key index element", "Replaces the element at an index";
         "ltrim"        4 ONE         []            2 => Write(lists::ltrim),
             "key start stop", "Keeps only the elements between two indexes";
         "rpop"        -2 ONE         [Fast]        2 => Write(|keyspace, args| lists::pop(keyspace, args, Right)),
             "key [count]", "Takes the last elements";
-        "rpoplpush"    3 TWO         []            2 => Write(lists::lmove),
+        "rpoplpush"    3 TWO         [DenyOom]     2 => Write(lists::lmove),
             "key destination", "Moves the last element to the beginning of a list";
-        "rpush"       -3 ONE         [Fast]        2 => Write(|keyspace, args| lists::push(keyspace, args, Right)),
+        "rpush"       -3 ONE         [Fast DenyOom] 2 => Write(|keyspace, args| lists::push(keyspace, args, Right)),
             "key element ...", "Adds elements at the end";
-        "rpushx"      -3 ONE         [Fast]        2 => Write(|keyspace, args| lists::pushx(keyspace, args, Right)),
+        "rpushx"      -3 ONE         [Fast DenyOom] 2 => Write(|keyspace, args| lists::pushx(keyspace, args, Right)),
             "key element ...", "RPUSH if the list exists";
     }
     Set {
-        "sadd"        -3 ONE         [Fast]        2 => Write(sets::sadd),
+        "sadd"        -3 ONE         [Fast DenyOom] 2 => Write(sets::sadd),
             "key member ...", "Adds members, and counts the new ones";
         "scard"        2 ONE         [Fast]        2 => Read(|keyspace, args| members::len(keyspace, args, Set)),
             "key", "Counts the members";
         "sdiff"       -2 ALL         [Unordered]   2 => Read(|keyspace, args| combine::sets(keyspace, args, Difference)),
             "key ...", "Returns the members that only the first set has";
-        "sdiffstore"  -3 ALL         []            2 => Write(|keyspace, args| combine::store_sets(keyspace, args, Difference)),
+        "sdiffstore"  -3 ALL         [DenyOom]     2 => Write(|keyspace, args| combine::store_sets(keyspace, args, Difference)),
             "destination key ...", "Stores the result of SDIFF";
         "sinter"      -2 ALL         [Unordered]   2 => Read(|keyspace, args| combine::sets(keyspace, args, Intersection)),
             "key ...", "Returns the members that all sets have";
         "sintercard"  -3 COUNT_FIRST []            2 => Read(|keyspace, args| combine::count_common(keyspace, args, Set)),
             "numkeys key ... [LIMIT count]", "Counts the members that all sets have";
-        "sinterstore" -3 ALL         []            2 => Write(|keyspace, args| combine::store_sets(keyspace, args, Intersection)),
+        "sinterstore" -3 ALL         [DenyOom]     2 => Write(|keyspace, args| combine::store_sets(keyspace, args, Intersection)),
             "destination key ...", "Stores the result of SINTER";
         "sismember"    3 ONE         [Fast]        2 => Read(sets::sismember),
             "key member", "Says whether a set has a member";
@@ -236,7 +236,7 @@ pub static COMMANDS: &[Command] = table! {
             "key cursor [MATCH pattern] [COUNT count]", "Lists members page by page";
         "sunion"      -2 ALL         [Unordered]   2 => Read(|keyspace, args| combine::sets(keyspace, args, Union)),
             "key ...", "Returns the members that any set has";
-        "sunionstore" -3 ALL         []            2 => Write(|keyspace, args| combine::store_sets(keyspace, args, Union)),
+        "sunionstore" -3 ALL         [DenyOom]     2 => Write(|keyspace, args| combine::store_sets(keyspace, args, Union)),
             "destination key ...", "Stores the result of SUNION";
     }
     SortedSet {
@@ -246,7 +246,7 @@ pub static COMMANDS: &[Command] = table! {
             "key ... timeout", "Takes the member with the highest score, or waits for one";
         "bzpopmin"    -3 BUT_LAST    [Fast Blocking] 2 => Write(|keyspace, args| timeout_last(args, |args| sorted_sets::pop_first(keyspace, args, Left))),
             "key ... timeout", "Takes the member with the lowest score, or waits for one";
-        "zadd"        -4 ONE         [Fast]        2 => Write(sorted_sets::zadd),
+        "zadd"        -4 ONE         [Fast DenyOom] 2 => Write(sorted_sets::zadd),
             "key [NX|XX] [GT|LT] [CH] [INCR] <score member> ...", "Adds members, or changes their scores";
         "zcard"        2 ONE         [Fast]        2 => Read(|keyspace, args| members::len(keyspace, args, SortedSet)),
             "key", "Counts the members";
@@ -254,15 +254,15 @@ pub static COMMANDS: &[Command] = table! {
             "key min max", "Counts the members between two scores";
         "zdiff"       -3 COUNT_FIRST []            2 => Read(|keyspace, args| combine::sorted(keyspace, args, Difference)),
             "numkeys key ... [WITHSCORES]", "Returns the members that only the first set has";
-        "zdiffstore"  -4 STORED      []            2 => Write(|keyspace, args| combine::store_sorted(keyspace, args, Difference)),
+        "zdiffstore"  -4 STORED      [DenyOom]     2 => Write(|keyspace, args| combine::store_sorted(keyspace, args, Difference)),
             "destination numkeys key ...", "Stores the result of ZDIFF";
-        "zincrby"      4 ONE         [Fast]        2 => Write(sorted_sets::zincrby),
+        "zincrby"      4 ONE         [Fast DenyOom] 2 => Write(sorted_sets::zincrby),
             "key score member", "Adds to the score of a member";
         "zinter"      -3 COUNT_FIRST []            2 => Read(|keyspace, args| combine::sorted(keyspace, args, Intersection)),
             "numkeys key ... [WEIGHTS weight ...] [AGGREGATE <SUM|MIN|MAX>] [WITHSCORES]", "Returns the members that all sets have";
         "zintercard"  -3 COUNT_FIRST []            2 => Read(|keyspace, args| combine::count_common(keyspace, args, SortedSet)),
             "numkeys key ... [LIMIT count]", "Counts the members that all sets have";
-        "zinterstore" -4 STORED      []            2 => Write(|keyspace, args| combine::store_sorted(keyspace, args, Intersection)),
+        "zinterstore" -4 STORED      [DenyOom]     2 => Write(|keyspace, args| combine::store_sorted(keyspace, args, Intersection)),
             "destination numkeys key ... [WEIGHTS weight ...] [AGGREGATE <SUM|MIN|MAX>]", "Stores the result of ZINTER";
         "zlexcount"    4 ONE         [Fast]        2 => Read(|keyspace, args| ranges::count(keyspace, args, By::Name)),
             "key min-name max-name", "Counts the members between two names, if all scores are equal";
@@ -282,7 +282,7 @@ pub static COMMANDS: &[Command] = table! {
             "key min-name max-name [LIMIT offset number]", "The same as ZRANGE with BYLEX";
         "zrangebyscore" -4 ONE         []            2 => Read(|keyspace, args| ranges::range(keyspace, args, Some((By::Score, Left)))),
             "key min max [WITHSCORES] [LIMIT offset number]", "The same as ZRANGE with BYSCORE";
-        "zrangestore" -5 TWO         []            2 => Write(ranges::zrangestore),
+        "zrangestore" -5 TWO         [DenyOom]     2 => Write(ranges::zrangestore),
             "destination key <start stop|min max BYSCORE|min-name max-name BYLEX> [REV] [LIMIT offset number]", "Stores the result of ZRANGE";
         "zrank"       -3 ONE         [Fast]        2 => Read(|keyspace, args| sorted_sets::rank(keyspace, args, Left)),
             "key member [WITHSCORE]", "Returns the rank of a member, from the lowest score";
@@ -308,11 +308,11 @@ pub static COMMANDS: &[Command] = table! {
             "key member", "Returns the score of a member";
         "zunion"      -3 COUNT_FIRST []            2 => Read(|keyspace, args| combine::sorted(keyspace, args, Union)),
             "numkeys key ... [WEIGHTS weight ...] [AGGREGATE <SUM|MIN|MAX>] [WITHSCORES]", "Returns the members that any set has";
-        "zunionstore" -4 STORED      []            2 => Write(|keyspace, args| combine::store_sorted(keyspace, args, Union)),
+        "zunionstore" -4 STORED      [DenyOom]     2 => Write(|keyspace, args| combine::store_sorted(keyspace, args, Union)),
             "destination numkeys key ... [WEIGHTS weight ...] [AGGREGATE <SUM|MIN|MAX>]", "Stores the result of ZUNION";
     }
     Stream {
-        "xadd"        -5 ONE         [Fast Varies] 2 => Write(streams::xadd),
+        "xadd"        -5 ONE         [Fast Varies DenyOom] 2 => Write(streams::xadd),
             "key [NOMKSTREAM] [<MAXLEN [=|~] count|MINID [=|~] entry-id> [LIMIT count]] new-id <field value> ...", "Adds an entry. With `*`, its id is the time";
         "xdel"        -3 ONE         [Fast]        2 => Write(streams::xdel),
             "key entry-id ...", "Removes entries";
@@ -328,7 +328,7 @@ pub static COMMANDS: &[Command] = table! {
             "key <MAXLEN [=|~] count|MINID [=|~] entry-id> [LIMIT count]", "Removes the oldest entries";
     }
     Generic {
-        "copy"        -3 TWO         []            2 => Write(keys::copy),
+        "copy"        -3 TWO         [DenyOom]     2 => Write(keys::copy),
             "key destination [DB database] [REPLACE]", "Copies a key with its expiry";
         "del"         -2 ALL         []            1 => Write(keys::del),
             "key ...", "Deletes keys";

@@ -1,11 +1,39 @@
 //! Commands against one cache, for the tests of each family.
 
-use crate::{Value, execute, split_line};
+use crate::{
+    Script, ScriptContext, ScriptEngine, ScriptError, Value, Version, execute, split_line,
+};
 use flotilla_cache::{
     Answer, Apply, Cache, Command, Config, Founding, Operation, RedisCommand, Sequence, SessionId,
     StampedCommand,
 };
 use flotilla_types::{CalendarTime, Duration, Index, Level, LogTime};
+
+/// Its scripts are commands with `;` between them. They end at the first error, and return the last reply.
+#[derive(Debug)]
+struct Calls;
+
+impl ScriptEngine for Calls {
+    fn compile(&self, _: &[u8], _: &mut dyn ScriptContext) -> Result<(), ScriptError> {
+        Ok(())
+    }
+
+    fn run(
+        &self,
+        script: &Script<'_>,
+        context: &mut dyn ScriptContext,
+    ) -> Result<Value, ScriptError> {
+        let mut reply = Value::Nil;
+        for line in script.source.split(|byte| *byte == b';') {
+            if !matches!(reply, Value::Error(_)) {
+                let words = split_line(line).expect("its quotes are closed");
+                let called = context.call(&words, Version::Resp2);
+                reply = called.map_err(|_| ScriptError::TooMuchWork)?;
+            }
+        }
+        Ok(reply)
+    }
+}
 
 /// Its calendar begins 1,000 s after 1970.
 pub(crate) struct Tester {
@@ -57,7 +85,7 @@ impl Tester {
         let (applied, _) = self.cache.apply_with(
             Index(self.index),
             &stamped,
-            Some(&|keyspace, command| execute(keyspace, command, None)),
+            Some(&|keyspace, command| execute(keyspace, command, Some(&Calls))),
         );
         applied.answer
     }

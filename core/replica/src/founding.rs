@@ -124,7 +124,12 @@ impl Replica {
     }
 
     /// The founding that this server would propose as its next entry. A cluster keeps the identity that it has.
-    pub(super) fn draw_founding(&self, level: Level, epoch: CalendarTime, config: &Config) -> Founding {
+    pub(super) fn draw_founding(
+        &self,
+        level: Level,
+        epoch: CalendarTime,
+        config: &Config,
+    ) -> Founding {
         let is_first = self.raft.log().last() == Position::ZERO;
         let drawn = part_of(self.member.cluster) | self.foundings.drawn;
         let id = match self.foundings.in_log {

@@ -111,13 +111,19 @@ fn change(pairs: &[[Bytes; 2]]) -> Result<Operation, Error> {
 
 /// An older leader takes a request for a level that it lacks for one to change a setting.
 pub fn leader_too_old() -> Value {
-    Error::new("the level stays, because the leader runs an older release: upgrade all servers first").into()
+    Error::new(
+        "the level stays, because the leader runs an older release: upgrade all servers first",
+    )
+    .into()
 }
 
 fn raise(level: &str, settings: usize) -> Result<Operation, Error> {
     let known = level.parse().ok().and_then(Level::new);
     let Some(level) = known.filter(|level| *level > Level::ONE) else {
-        let accepted = format!("between 2 and {}, because a level only rises", Level::NEWEST);
+        let accepted = format!(
+            "between 2 and {}, because a level only rises",
+            Level::NEWEST
+        );
         return Err(Error::new(ConfigError::new(LEVEL, level, accepted)));
     };
     match settings {

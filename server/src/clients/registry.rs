@@ -144,7 +144,8 @@ impl Registry {
 
     /// After each step of the replica. `level` is `None` as long as its log is empty.
     pub fn follow(&self, level: Option<Level>, settings: &Config) {
-        self.level.store(level.unwrap_or(Level::NEWEST).number(), Relaxed);
+        self.level
+            .store(level.unwrap_or(Level::NEWEST).number(), Relaxed);
         lock(&self.settings).clone_from(settings);
     }
 

@@ -1,6 +1,6 @@
 //! Finds, writes and removes entries, and keeps versions, sizes, expiry and eviction in step.
 
-use super::room::Size;
+use super::room::{Size, WhenFull};
 use super::{Applied, RemovalReason, Removed, State};
 use crate::store::{Content, Entry, key_hash};
 use crate::{Answer, Collection, Config, EntryId, Query, Refusal, TimeToLive};
@@ -81,7 +81,7 @@ impl State {
         content: Content<'_>,
         out: &mut Applied,
     ) -> Result<(), Refusal> {
-        self.write_value(place, content, None, out)
+        self.write_value(place, content, None, WhenFull::Refuse, out)
     }
 
     pub(super) fn write_value(
@@ -89,6 +89,7 @@ impl State {
         place: Place<'_>,
         content: Content<'_>,
         mut collection: Option<Arc<Collection>>,
+        when_full: WhenFull,
         out: &mut Applied,
     ) -> Result<(), Refusal> {
         let (value, ..) = content;
@@ -104,7 +105,7 @@ impl State {
             ),
             Former::Absent | Former::Expired(_) => (Size::of_key(given), None),
         };
-        self.check_room(given, more, own)?;
+        self.check_room(given, more, own, when_full)?;
         self.store.written += Size::of_key(given).memory();
         // A new write to an expired key gets a new entry id.
         let known = match place.former {
@@ -151,6 +152,7 @@ impl State {
         id: EntryId,
         version: u64,
         growth: u64,
+        when_full: WhenFull,
         change: &mut dyn FnMut(&mut Collection),
         out: &mut Applied,
     ) -> Result<u64, Refusal> {
@@ -159,7 +161,8 @@ impl State {
                 keys: 0,
                 bytes: growth,
             };
-            self.check_room(self.store.entries[id.0].size() + growth, more, Some(id))?;
+            let given = self.store.entries[id.0].size() + growth;
+            self.check_room(given, more, Some(id), when_full)?;
         }
         let (mut changes, mut exists) = (0, true);
         let (entry, before) = self.store.update(id, |entry| {

@@ -4,6 +4,7 @@ mod collections;
 mod databases;
 
 use super::operations::{Applying, Executed};
+use super::room::WhenFull;
 use super::{Applied, Cache, State};
 use crate::store::Entry;
 use crate::{
@@ -43,6 +44,7 @@ pub struct Keyspace<'a> {
     /// Entries that were read, for the eviction policy.
     used: RefCell<Vec<EntryId>>,
     misses: Cell<u64>,
+    when_full: WhenFull,
     notices: Vec<Notice>,
 }
 
@@ -74,6 +76,7 @@ impl<'a> Keyspace<'a> {
             work_left: Cell::new(MAX_WORK),
             used: RefCell::default(),
             misses: Cell::new(0),
+            when_full: WhenFull::Refuse,
             notices: Vec::new(),
         }
     }
@@ -232,6 +235,24 @@ impl Keyspace<'_> {
         self.database = database;
     }
 
+    /// Whether the cache is above a limit, and its policy can't bring it back.
+    #[must_use]
+    pub fn is_over_limit(&self) -> bool {
+        self.state().is_over_limit()
+    }
+
+    /// From here on, no write is refused for lack of room under a policy that refuses. The caller keeps the cache
+    /// within a bound, by [`Keyspace::beyond_excess`].
+    pub fn allow_excess(&mut self) {
+        self.when_full = WhenFull::Exceed;
+    }
+
+    /// By how many bytes the cache is above a limit plus the [excess](crate::MIN_EXCESS) that it allows.
+    #[must_use]
+    pub fn beyond_excess(&self) -> u64 {
+        self.state().beyond_excess()
+    }
+
     /// Refuses a value of this length before it is made.
     pub fn check_value(&self, bytes: u64) -> Result<(), Refusal> {
         let (given, limit) = (bytes, self.config.value_bytes);
@@ -305,11 +326,11 @@ impl Keyspace<'_> {
     ) -> Result<(), Refusal> {
         self.count(WRITE_WORK);
         self.count_bytes(key.len() + value.len());
-        let database = self.database;
+        let (database, when_full) = (self.database, self.when_full);
         let (state, out, index) = self.writable();
         let (place, before) = state.place(database, key);
         let expires = expiry(before.and_then(|entry| entry.expires));
-        state.write(place, (value, index.0, expires), out)
+        state.write_value(place, (value, index.0, expires), None, when_full, out)
     }
 
     /// Does nothing if the key is absent. A time in the past deletes it. WATCH notices the change.

@@ -9,6 +9,17 @@ use crate::refusal::Refusal;
 /// expiry. The formula decides what is evicted, so it changes only with the level.
 const KEY_MEMORY: u64 = 200;
 
+/// From level 3 on, some writes may [exceed](super::Keyspace::allow_excess) a limit: by an eighth of it, or by this
+/// if that is more.
+pub const MIN_EXCESS: u64 = 16 << 20;
+
+/// What a write does if a policy that [refuses](PolicyKind::refuses) can't make room for it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum WhenFull {
+    Refuse,
+    Exceed,
+}
+
 /// The settings that level 1 ignores.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Limits {
@@ -82,7 +93,11 @@ impl State {
         given: u64,
         more: Size,
         own: Option<EntryId>,
+        when_full: WhenFull,
     ) -> Result<(), Refusal> {
+        if when_full == WhenFull::Exceed && self.limits.refusing.is_some() {
+            return Ok(());
+        }
         let capacity = self.capacity;
         if given > capacity {
             return Err(Refusal::LargerThanCache { given, capacity });
@@ -90,18 +105,40 @@ impl State {
         let has_room = match self.limits.refusing {
             None => !self.may_lack_room(given),
             Some(_) if more == Size::default() => true,
-            Some(_) => {
-                let (mut freed, mut removable) = (Size::default(), self.removable(own));
-                while !self.fits(self.size(more, freed))
-                    && let Some(entry) = removable.next()
-                {
-                    freed.keys += 1;
-                    freed.bytes += self.store.entries[entry.0].size();
-                }
-                self.fits(self.size(more, freed))
-            }
+            Some(_) => self.can_make_room(more, own),
         };
         has_room.then_some(()).ok_or(Refusal::OutOfMemory)
+    }
+
+    /// For a policy that refuses.
+    fn can_make_room(&self, more: Size, own: Option<EntryId>) -> bool {
+        let (mut freed, mut removable) = (Size::default(), self.removable(own));
+        while !self.fits(self.size(more, freed))
+            && let Some(entry) = removable.next()
+        {
+            freed.keys += 1;
+            freed.bytes += self.store.entries[entry.0].size();
+        }
+        self.fits(self.size(more, freed))
+    }
+
+    /// See [`Keyspace::is_over_limit`](super::Keyspace::is_over_limit).
+    pub(super) fn is_over_limit(&self) -> bool {
+        self.limits.refusing.is_some() && !self.can_make_room(Size::default(), None)
+    }
+
+    /// See [`Keyspace::beyond_excess`](super::Keyspace::beyond_excess).
+    pub(super) fn beyond_excess(&self) -> u64 {
+        if self.limits.refusing.is_none() {
+            return 0;
+        }
+        let beyond = |used: u64, limit: u64| used.saturating_sub(limit + MIN_EXCESS.max(limit / 8));
+        let size = self.size(Size::default(), Size::default());
+        let of_memory = self
+            .limits
+            .maxmemory
+            .map(|limit| beyond(self.memory(size), limit));
+        beyond(size.bytes, self.capacity).max(of_memory.unwrap_or(0))
     }
 
     /// The keys that a policy which refuses may remove, in order.

@@ -36,8 +36,9 @@ impl Keyspace<'_> {
             return self.set_collection(key, new, None);
         };
         entry.as_collection(kind)?;
+        let when_full = self.when_full;
         let (state, out, index) = self.writable();
-        let changes = state.change(id, index.0, growth, change, out)?;
+        let changes = state.change(id, index.0, growth, when_full, change, out)?;
         self.count(WRITE_WORK + CHANGE_WORK * changes);
         self.count_bytes(growth as usize);
         if growth > 0 && is_awaited(kind) {
@@ -64,11 +65,11 @@ impl Keyspace<'_> {
         }
         self.check_sizes(key, &[])?;
         self.count(WRITE_WORK);
-        let (database, kind) = (self.database, collection.kind());
+        let (database, when_full, kind) = (self.database, self.when_full, collection.kind());
         let (state, out, index) = self.writable();
         let (place, _) = state.place(database, key);
         let collection = Some(Arc::new(collection));
-        state.write_value(place, (&[], index.0, expires), collection, out)?;
+        state.write_value(place, (&[], index.0, expires), collection, when_full, out)?;
         if is_awaited(kind)
             && let Some((entry, _)) = state.store.find(database, key)
         {

@@ -1,0 +1,190 @@
+//! Which writes may exceed the limits of a cache that does not evict, from level 3 on.
+//!
+//! A script that has taken a job from one key must be able to put it into another, or the job is lost. So the rules are
+//! those of Redis: only commands with [`Flag::DenyOom`] are refused, and in a script only until it has written. Unlike
+//! in Redis, the excess has a bound, and a script that would go beyond it is undone.
+
+use crate::arguments::Error;
+use crate::command::{Command, Flag, Run};
+use flotilla_cache::{Keyspace, MIN_EXCESS, Refusal};
+use flotilla_types::Level;
+
+fn denies(row: &Command) -> bool {
+    row.flags.contains(&Flag::DenyOom)
+}
+
+/// Outside a script. A write that is not denied adds at most one key.
+pub(crate) fn before_command(keyspace: &mut Keyspace<'_>, row: &Command) {
+    if keyspace.level() >= Level::THREE
+        && matches!(row.run, Run::Write(_))
+        && !denies(row)
+        && keyspace.beyond_excess() == 0
+    {
+        keyspace.allow_excess();
+    }
+}
+
+/// What a script's first line says about a full cache.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Declared {
+    /// It has no such line, or only reads.
+    Nothing,
+    /// It does not start in a cache that is over its limit.
+    Writes,
+    AllowOom,
+}
+
+/// The room of one run of a script.
+pub(crate) struct Room {
+    /// [`Keyspace::beyond_excess`] at the start: a script that frees memory runs however full the cache is.
+    /// `None` below level 3.
+    before: Option<u64>,
+    may_exceed: bool,
+}
+
+impl Room {
+    pub(crate) fn new(keyspace: &mut Keyspace<'_>, declared: Declared) -> Result<Room, Error> {
+        let before = (keyspace.level() >= Level::THREE).then(|| keyspace.beyond_excess());
+        if before.is_some() && declared == Declared::Writes && keyspace.is_over_limit() {
+            return Err(Refusal::OutOfMemory.into());
+        }
+        let mut room = Room {
+            before,
+            may_exceed: false,
+        };
+        if declared == Declared::AllowOom {
+            room.allow_excess(keyspace);
+        }
+        Ok(room)
+    }
+
+    fn allow_excess(&mut self, keyspace: &mut Keyspace<'_>) {
+        if self.before.is_some() {
+            self.may_exceed = true;
+            keyspace.allow_excess();
+        }
+    }
+
+    /// Runs a command that writes.
+    pub(crate) fn write<T>(
+        &mut self,
+        keyspace: &mut Keyspace<'_>,
+        row: &Command,
+        run: impl FnOnce(&mut Keyspace<'_>) -> Result<T, Error>,
+    ) -> Result<T, Error> {
+        if !denies(row) {
+            self.allow_excess(keyspace);
+        }
+        // Also if it would add nothing: a producer that first counts its job must not use up the excess.
+        if self.before.is_some() && !self.may_exceed && keyspace.is_over_limit() {
+            return Err(Refusal::OutOfMemory.into());
+        }
+        run(keyspace).inspect(|_| self.allow_excess(keyspace))
+    }
+
+    /// Between two calls, a script has more room, because it may add before it deletes.
+    pub(crate) fn check_running(&self, keyspace: &Keyspace<'_>) -> Result<(), Error> {
+        self.check(keyspace, MIN_EXCESS)
+    }
+
+    pub(crate) fn check_ended(&self, keyspace: &Keyspace<'_>) -> Result<(), Error> {
+        self.check(keyspace, 0)
+    }
+
+    fn check(&self, keyspace: &Keyspace<'_>, more: u64) -> Result<(), Error> {
+        match self.before {
+            Some(before) if keyspace.beyond_excess() > before + more => Err(Error(
+                "OOM the script was stopped and undone: it would take the cache too far above its limits. \
+                 Delete keys, or raise maxmemory and cache.capacity_bytes"
+                    .into(),
+            )),
+            _ => Ok(()),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::Value;
+    use crate::testing::Tester;
+    use flotilla_cache::{Config, Operation, PolicyKind};
+    use flotilla_types::Level;
+
+    /// It has 100 jobs, and no room for another key.
+    fn full(level: Level) -> Tester {
+        let config = Config {
+            policy: PolicyKind::NoEviction,
+            maxmemory: 20_000,
+            value_bytes: 16 << 20,
+            ..Config::default()
+        };
+        let mut tester = Tester::at(level, config);
+        tester.check("SET id 1 => OK\nSADD set a b => 2");
+        (0..100).for_each(|job| drop(tester.ask(&format!("RPUSH jobs {job}"))));
+        let mut keys = (0..).map(|key| tester.ask(&format!("SET filler{key} 1")));
+        assert!(keys.any(|reply| reply != Value::OK));
+        tester
+    }
+
+    #[test]
+    fn a_script_that_has_written_may_finish_from_level_3_on() {
+        let take = "EVAL 'LPOP jobs;ZADD done 1 a-job-with-a-long-name' 0";
+        full(Level::TWO).check(&format!("{take} => OOM…\nLLEN jobs => 99\nZCARD done => 0"));
+        full(Level::THREE).check(&format!("{take} => 1\nLLEN jobs => 99\nZCARD done => 1"));
+    }
+
+    #[test]
+    fn a_full_cache_refuses_what_is_there_to_add_data() {
+        full(Level::TWO).check(
+            r##"
+            EVAL "#!lua flags=allow-oom\nSET new 1" 0 => OOM…
+            SMOVE set other a => OOM…
+        "##,
+        );
+        full(Level::THREE).check(
+            r##"
+            EVAL "GET id;SET new 1" 0 => OOM the cache is full…
+            EVAL "#!lua\nSET new 1" 0 => OOM the cache is full…
+            EVAL "INCR id;SET job2 1" 0 => OK
+            EVAL "INCR id;SET job3 1" 0 => OOM the cache is full…
+            GET id => "2"
+            EVAL "#!lua\nLPOP jobs" 0 => OOM the cache is full…
+            EVAL "#!lua flags=no-writes\nLLEN jobs" 0 => 100
+            EVAL "#!lua flags=allow-oom\nSET new 1" 0 => OK
+            SMOVE set other a => 1
+            RENAME other longer-name => OK
+            SET newer 1 => OOM…
+        "##,
+        );
+    }
+
+    #[test]
+    fn a_script_beyond_the_excess_is_undone_whole() {
+        let large = |key: &str| format!("SETRANGE {key} 8000000 x");
+        let [a, b, c, d, e] = ["a", "b", "c", "d", "e"].map(large);
+        let undone = "OOM the script was stopped and undone…";
+        let mut tester = full(Level::THREE);
+        tester.check(&format!(
+            "EVAL 'LPOP jobs;{a};{b}' 0 => {undone}
+            EVAL 'LPOP jobs;{a};{b};{c};{d};{e};DEL a b c d e' 0 => {undone}
+            LLEN jobs => 100
+            EVAL 'LPOP jobs;{a};{b};DEL b' 0 => 1"
+        ));
+        // With a lower limit, the cache is beyond the excess already.
+        let set = |tester: &mut Tester, bytes: &str| {
+            tester.apply(Operation::Configure(vec![(
+                "maxmemory".into(),
+                bytes.into(),
+            )]))
+        };
+        set(&mut tester, "0");
+        tester.check(&format!("{b} => 8000001\n{c} => 8000001"));
+        set(&mut tester, "1");
+        tester.check(&format!(
+            "EVAL 'LPOP jobs;SET done 1' 0 => {undone}
+            SMOVE set other a => OOM…
+            EVAL 'LPOP jobs;SET done 1;DEL filler1 filler2' 0 => 2
+            LLEN jobs => 98"
+        ));
+    }
+}
