@@ -228,7 +228,7 @@ impl Host {
             }
             Event::Interest(interest, answers) => self.on_interest(*interest, answers),
             Event::Inquiry(inquiry, asker) => self.on_inquiry(inquiry, asker),
-            Event::Observe(answer) => drop(answer.send(self.observed())),
+            Event::Observe(probe, answer) => drop(answer.send(self.observed(probe))),
             Event::Note(from, note) => self.on_note(from, note),
             Event::Written {
                 write,

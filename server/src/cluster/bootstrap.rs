@@ -9,7 +9,6 @@ use super::note::{Note, Report};
 use super::peer::Traffic;
 use crate::cli::settings::Settings;
 use crate::host::{Event, Events};
-use crate::operators::http::Observed;
 use crate::operators::metrics;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -17,6 +16,7 @@ use tokio::time::{Instant, interval_at};
 use tracing::info;
 
 const LOG_PAUSE: Duration = Duration::from_secs(5);
+const NOT_READY: &str = "it waits for the other servers";
 
 /// Returns whether no server has data.
 pub async fn is_new_cluster(settings: &Settings, network: &Network, events: &mut Events) -> bool {
@@ -26,7 +26,7 @@ pub async fn is_new_cluster(settings: &Settings, network: &Network, events: &mut
         address: network.address(settings.node),
         version: env!("CARGO_PKG_VERSION").into(),
         role: "bootstrapping".into(),
-        not_ready: Some("it waits for the other servers".into()),
+        not_ready: Some(NOT_READY.into()),
         ..Report::default()
     };
     let (mut links, mut log) = (
@@ -61,10 +61,9 @@ pub async fn is_new_cluster(settings: &Settings, network: &Network, events: &mut
                 Event::Accepted { from, link, .. } => drop(links.insert((from, None), link)),
                 Event::Note(_, Note::Report(report)) if report.last > 0 => return false,
                 Event::Note(from, Note::Report(_)) => drop(missing.remove(&from)),
-                Event::Observe(answer) => drop(answer.send(Observed {
-                    not_ready: own.not_ready.clone(),
-                    metrics: metrics::before_start(),
-                })),
+                Event::Observe(probe, answer) => {
+                    drop(answer.send(probe.answer(|| Some(NOT_READY), metrics::before_start)));
+                }
                 _ => {}
             }
         }

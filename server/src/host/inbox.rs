@@ -4,7 +4,7 @@ use super::Interest;
 use crate::cluster::note::{Note, Order};
 use crate::cluster::peer::{Connection, Link, Traffic};
 use crate::operators::backup::Backup;
-use crate::operators::http::Observed;
+use crate::operators::http::{Observed, Probe};
 use bytes::Bytes;
 use flotilla_client::{Answers, Asked, Delivery};
 use flotilla_redis::Value;
@@ -93,7 +93,7 @@ pub enum Event {
     /// A Redis client asks about this server.
     Inquiry(Inquiry, Asker),
     /// For metrics or a probe.
-    Observe(oneshot::Sender<Observed>),
+    Observe(Probe, oneshot::Sender<Observed>),
     Note(NodeId, Note),
     Written {
         write: WriteId,

@@ -6,7 +6,7 @@ use crate::cluster::network::Network;
 use crate::cluster::note::{Note, Report};
 use crate::cluster::peer::Traffic;
 use crate::operators::backup::Backup;
-use crate::operators::http::Observed;
+use crate::operators::http::{Observed, Probe};
 use crate::operators::recorder::parts::Folder;
 use crate::operators::status::Status;
 use crate::operators::{alerts, info, metrics};
@@ -290,18 +290,17 @@ impl Host {
         }
     }
 
-    pub(super) fn observed(&self) -> Observed {
-        let report = self.report();
-        let metrics = metrics::text(
-            self.core.now(),
-            self.core.replica(),
-            &report,
-            &self.core.stats,
-            &self.clients,
-        );
-        Observed {
-            not_ready: report.not_ready,
-            metrics,
-        }
+    pub(super) fn observed(&self, probe: Probe) -> Observed {
+        let (now, replica) = (self.core.now(), self.core.replica());
+        let metrics = || {
+            metrics::text(
+                now,
+                replica,
+                &self.report(),
+                &self.core.stats,
+                &self.clients,
+            )
+        };
+        probe.answer(|| self.not_ready(), metrics)
     }
 }

@@ -20,11 +20,31 @@ const MAX_CONNECTIONS: usize = 16;
 const PATIENCE: Duration = Duration::from_secs(5);
 const MAX_REQUEST_BYTES: usize = 16 << 10;
 
-#[derive(Debug)]
-pub struct Observed {
-    pub not_ready: Option<String>,
-    pub metrics: String,
+/// What a monitor asks the loop.
+#[derive(Clone, Copy, Debug)]
+pub enum Probe {
+    Live,
+    Ready,
+    Metrics,
 }
+
+impl Probe {
+    /// Calls only the function that it needs, because the loop waits for it.
+    pub fn answer(
+        self,
+        not_ready: impl FnOnce() -> Option<&'static str>,
+        metrics: impl FnOnce() -> String,
+    ) -> Observed {
+        match self {
+            Probe::Live => Ok("ok\n".into()),
+            Probe::Ready => not_ready().map_or(Ok("ok\n".into()), Err),
+            Probe::Metrics => Ok(metrics()),
+        }
+    }
+}
+
+/// The body of the response, or why the server is not ready.
+pub type Observed = Result<String, &'static str>;
 
 pub async fn serve(listener: TcpListener, inbox: Inbox) {
     let places = Arc::new(Semaphore::new(MAX_CONNECTIONS));
@@ -46,22 +66,22 @@ pub async fn serve(listener: TcpListener, inbox: Inbox) {
 }
 
 async fn respond(path: String, inbox: Inbox) -> Result<Response<Full<Bytes>>, hyper::http::Error> {
-    let (answer, observed) = oneshot::channel();
-    inbox.send(Event::Observe(answer));
-    let (status, body) = match (&*path, observed.await) {
-        (_, Err(_)) => (StatusCode::SERVICE_UNAVAILABLE, "the server stops\n".into()),
-        ("/metrics", Ok(observed)) => (StatusCode::OK, observed.metrics),
-        (
-            "/readyz",
-            Ok(Observed {
-                not_ready: Some(why),
-                ..
-            }),
-        ) => (
-            StatusCode::SERVICE_UNAVAILABLE,
-            format!("not ready: {why}\n"),
-        ),
-        ("/livez" | "/readyz", Ok(_)) => (StatusCode::OK, "ok\n".into()),
+    let observe = async |probe| {
+        let (answer, observed) = oneshot::channel();
+        inbox.send(Event::Observe(probe, answer));
+        match observed.await {
+            Ok(Ok(body)) => (StatusCode::OK, body),
+            Ok(Err(why)) => (
+                StatusCode::SERVICE_UNAVAILABLE,
+                format!("not ready: {why}\n"),
+            ),
+            Err(_) => (StatusCode::SERVICE_UNAVAILABLE, "the server stops\n".into()),
+        }
+    };
+    let (status, body) = match &*path {
+        "/livez" => observe(Probe::Live).await,
+        "/readyz" => observe(Probe::Ready).await,
+        "/metrics" => observe(Probe::Metrics).await,
         _ => (
             StatusCode::NOT_FOUND,
             "there are /metrics, /livez and /readyz\n".into(),
@@ -71,4 +91,24 @@ async fn respond(path: String, inbox: Inbox) -> Result<Response<Full<Bytes>>, hy
         .status(status)
         .header(CONTENT_TYPE, "text/plain; version=0.0.4; charset=utf-8")
         .body(body.into())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Probe;
+
+    #[test]
+    fn only_a_request_for_the_metrics_builds_them() {
+        let answer = |probe: Probe| {
+            let mut builds = 0;
+            let metrics = || {
+                builds += 1;
+                "up 1".into()
+            };
+            (probe.answer(|| Some("it has no leader"), metrics), builds)
+        };
+        assert_eq!(answer(Probe::Live), (Ok("ok\n".into()), 0));
+        assert_eq!(answer(Probe::Ready), (Err("it has no leader"), 0));
+        assert_eq!(answer(Probe::Metrics), (Ok("up 1".into()), 1));
+    }
 }
