@@ -4,7 +4,7 @@
 #![cfg(target_arch = "wasm32")]
 
 use flotilla_core::check::failure_search::{CheckedRun, Verdict};
-use flotilla_core::sim::{Mode, Scenario};
+use flotilla_core::sim::{RunMode, Scenario};
 use flotilla_core::types::Mutants;
 use flotilla_web::Playground;
 use wasm_bindgen_test::wasm_bindgen_test;
@@ -22,9 +22,9 @@ fn a_run_with_many_faults_has_the_same_history_as_in_native_code() {
 
 #[wasm_bindgen_test]
 fn random_runs_pass_in_every_mode() {
-    for mode in Mode::ALL {
+    for &mode in RunMode::ALL {
         for seed in 0..4 {
-            let verdict = CheckedRun::new(mode, seed, Mutants::default()).finish();
+            let verdict = CheckedRun::in_mode(mode, seed, Mutants::default()).finish();
             assert_eq!(verdict, Verdict::Passed, "{} {seed}", mode.name());
         }
     }

@@ -32,6 +32,7 @@ mod node;
 mod observed;
 mod operators;
 mod recorded;
+mod released;
 mod scenario;
 mod service;
 mod start;
@@ -60,11 +61,14 @@ pub use hit_history::{HitCount, HitHistory};
 pub use input_queue::InputQueue;
 pub use latency::Latency;
 pub use message_kind::MessageKind;
-pub use nemesis::{Endurance, FaultKind, FaultyRun, IDLE_WITHIN, Mode, RuleRun, all_faults_undone};
+pub use nemesis::{
+    Endurance, FaultKind, FaultyRun, IDLE_WITHIN, RuleRun, RunMode, all_faults_undone,
+};
 pub use network::{Address, InFlight, MessageId, Network, NetworkConfig, Payload};
 pub use node::{Failure, LastCrash, Node, Status};
 pub use observed::observed_expectations;
 pub use recorded::{OpenError, Recording};
+pub use released::Mode;
 pub use scenario::{
     Action, DiskConfig, Distribution, Expect, Field, FieldKind, Gaps, Keep, Operation, ReadPath,
     Scenario, ScenarioError, SyntaxError, TimedAction, VERSION, Verb, Workload, bounds,

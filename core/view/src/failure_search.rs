@@ -12,7 +12,7 @@ use flotilla_check::Checker;
 use flotilla_check::failure_search::{
     CheckedRun, Counts, Coverage, CoverageMark, Failure, Shrinking, Verdict,
 };
-use flotilla_sim::{Mode, Observer, Scenario, ScenarioError, World, bounds};
+use flotilla_sim::{Observer, RunMode, Scenario, ScenarioError, World, bounds};
 use flotilla_types::{ConfigError, Instant, Mutant, Mutants, Subject};
 use std::sync::Arc;
 
@@ -40,12 +40,12 @@ fn subject(subject: Subject) -> &'static str {
 
 #[must_use]
 pub fn modes() -> Vec<ModeInfo> {
-    let info = |mode: Mode| ModeInfo {
+    let info = |mode: RunMode| ModeInfo {
         name: mode.name().into(),
         description: mode.description().into(),
         survivable: mode.is_survivable(),
     };
-    Mode::ALL.into_iter().map(info).collect()
+    RunMode::ALL.iter().copied().map(info).collect()
 }
 
 /// The situations that [`SearchReport::coverage`] counts, in its order.
@@ -68,7 +68,7 @@ pub struct Shard {
 /// Runs one seed after the other, each with all kinds of faults.
 #[derive(Debug)]
 pub struct FailureSearch {
-    modes: Vec<Mode>,
+    modes: Vec<RunMode>,
     mutants: Mutants,
     first: u64,
     shard: Shard,
@@ -89,7 +89,7 @@ impl FailureSearch {
         shard: Shard,
     ) -> Result<FailureSearch, ConfigError> {
         let named = modes.iter().map(|name| named(name));
-        let modes = named.collect::<Result<Vec<Mode>, ConfigError>>()?;
+        let modes = named.collect::<Result<Vec<RunMode>, ConfigError>>()?;
         let wrong = |field: &str, value: String, accepted: &str| {
             Err(ConfigError::new(field, value, accepted))
         };
@@ -118,7 +118,7 @@ impl FailureSearch {
     }
 
     /// Mode and seed of the current run.
-    fn job(&self) -> (Mode, u64) {
+    fn job(&self) -> (RunMode, u64) {
         let modes = self.modes.len() as u64;
         let mode = self.modes[(self.number % modes) as usize];
         (mode, (self.first + self.number / modes) % bounds::SEED)
@@ -153,7 +153,7 @@ impl FailureSearch {
         let mut run = self
             .run
             .take()
-            .unwrap_or_else(|| CheckedRun::new(mode, seed, mutants));
+            .unwrap_or_else(|| CheckedRun::in_mode(mode, seed, mutants));
         let verdict = run.run(max_steps);
         let (steps, now) = (run.world().steps(), run.world().now());
         report.steps += steps - self.reported.0;
@@ -175,16 +175,16 @@ impl FailureSearch {
     }
 }
 
-fn named(name: &str) -> Result<Mode, ConfigError> {
-    Mode::named(name).map_err(|_| {
-        let all: Vec<&str> = Mode::ALL.iter().map(|mode| mode.name()).collect();
+fn named(name: &str) -> Result<RunMode, ConfigError> {
+    RunMode::named(name).map_err(|_| {
+        let all: Vec<&str> = RunMode::ALL.iter().map(|mode| mode.name()).collect();
         ConfigError::new("mode", name, format!("any of {}", all.join(", ")))
     })
 }
 
 /// The scenario expects its own failure, so that it is a test as it is.
 fn failure_view(
-    (mode, seed): (Mode, u64),
+    (mode, seed): (RunMode, u64),
     failure: &Failure,
     mut scenario: Scenario,
 ) -> FailureView {
@@ -256,8 +256,8 @@ pub fn shrink(
     })
 }
 
-fn failure(scenario: &Scenario, mode: Mode) -> Option<Failure> {
-    match CheckedRun::replay(scenario.clone(), Some(mode)).finish() {
+fn failure(scenario: &Scenario, mode: RunMode) -> Option<Failure> {
+    match CheckedRun::replay_in_mode(scenario.clone(), Some(mode)).finish() {
         Verdict::Failed(failure) => Some(failure),
         Verdict::Passed => None,
     }

@@ -2,7 +2,7 @@
 
 use crate::history::Reading;
 use clap::{Args, Parser, Subcommand, ValueEnum};
-use flotilla_core::sim::{Endurance, Mode, bounds};
+use flotilla_core::sim::{Endurance, RunMode, bounds};
 use flotilla_core::types::{Duration, Mutant};
 use std::num::NonZeroUsize;
 use std::ops::Range;
@@ -74,8 +74,8 @@ pub struct SweepArgs {
     #[arg(long, value_name = "A..B", value_parser = seeds)]
     pub seeds: Range<u64>,
     /// Only this kind of faults; repeat for several
-    #[arg(long, value_name = "MODE", value_parser = Mode::named)]
-    pub mode: Vec<Mode>,
+    #[arg(long, value_name = "MODE", value_parser = RunMode::named)]
+    pub mode: Vec<RunMode>,
     /// Also the runs in this file, which has a mode and a seed in each line; repeat for several
     #[arg(long, value_name = "FILE")]
     pub also: Vec<PathBuf>,

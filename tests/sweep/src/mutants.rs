@@ -5,7 +5,7 @@ use crate::pool::{self, Job, Problem};
 use anyhow::Result;
 use console::style;
 use flotilla_core::check::failure_search::Failure;
-use flotilla_core::sim::{Mode, Scenario, World};
+use flotilla_core::sim::{RunMode, Scenario, World};
 use flotilla_core::types::{Mutant, Mutants};
 use flotilla_core::view::explain;
 use indicatif::ProgressBar;
@@ -94,8 +94,11 @@ pub fn run(args: &MutantsArgs) -> Result<bool> {
 
 /// The first seeds, each in the modes whose faults a correct cluster survives.
 fn jobs(seeds: u64) -> Vec<Job> {
-    let modes = Mode::ALL.into_iter().filter(|mode| mode.is_survivable());
-    let modes = modes.filter(|mode| *mode != Mode::Calm);
+    let modes = RunMode::ALL
+        .iter()
+        .copied()
+        .filter(|mode| mode.is_survivable());
+    let modes = modes.filter(|mode| *mode != RunMode::Calm);
     (0..seeds)
         .flat_map(|seed| modes.clone().map(move |mode| Job { mode, seed }))
         .collect()

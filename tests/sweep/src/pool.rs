@@ -3,7 +3,7 @@
 use crate::decisions::Decisions;
 use anyhow::{Context, Error, ensure};
 use flotilla_core::check::failure_search::{CheckedRun, Coverage, CoverageMark, Failure, Verdict};
-use flotilla_core::sim::{Mode, Scenario, bounds};
+use flotilla_core::sim::{RunMode, Scenario, bounds};
 use flotilla_core::types::{Instant, Mutants};
 use indicatif::{ProgressBar, ProgressStyle};
 use std::cell::RefCell;
@@ -17,7 +17,7 @@ use std::thread;
 
 #[derive(Clone, Copy, Debug)]
 pub struct Job {
-    pub mode: Mode,
+    pub mode: RunMode,
     pub seed: u64,
 }
 
@@ -29,7 +29,7 @@ impl FromStr for Job {
         let wrong =
             || format!("`{text}` is not a run: write a mode and a seed, for example storm 17");
         let (mode, seed) = text.split_once(' ').with_context(wrong)?;
-        let mode = Mode::named(mode).map_err(Error::msg)?;
+        let mode = RunMode::named(mode).map_err(Error::msg)?;
         let seed = seed.trim().parse().with_context(wrong)?;
         ensure!(
             seed < bounds::SEED,
@@ -141,7 +141,8 @@ pub fn run(
                     let Some(job) = job.filter(|_| place < stop.load(Ordering::Relaxed)) else {
                         return;
                     };
-                    let (outcome, scenario) = finish(CheckedRun::new(job.mode, job.seed, mutants));
+                    let (outcome, scenario) =
+                        finish(CheckedRun::in_mode(job.mode, job.seed, mutants));
                     let mut tally = tally.lock().unwrap_or_else(PoisonError::into_inner);
                     tally.runs += 1;
                     tally.steps += outcome.steps;

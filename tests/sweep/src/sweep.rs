@@ -7,7 +7,7 @@ use crate::pool::{self, Job, Problem, Tally};
 use crate::report;
 use anyhow::{Context, Result};
 use flotilla_core::check::failure_search::{CheckedRun, Counts, Shrinking};
-use flotilla_core::sim::{Mode, Scenario};
+use flotilla_core::sim::{RunMode, Scenario};
 use flotilla_core::types::{Instant, Mutants};
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -59,7 +59,7 @@ pub fn run(args: &SweepArgs) -> Result<bool> {
 /// The runs of this part of the sweep, in order.
 fn jobs(args: &SweepArgs) -> Result<Vec<Job>> {
     let modes = match args.mode.as_slice() {
-        [] => &Mode::ALL[..],
+        [] => RunMode::ALL,
         some => some,
     };
     let all = args
@@ -96,7 +96,7 @@ fn shrunk(args: &SweepArgs, tally: &Tally) -> Result<Found> {
         eprintln!("{mode} {seed} fails: {says}\nShrinking it ...");
     }
     let fails = |scenario: &Scenario| {
-        let (outcome, _) = pool::finish(CheckedRun::replay(scenario.clone(), mode));
+        let (outcome, _) = pool::finish(CheckedRun::replay_in_mode(scenario.clone(), mode));
         let same = outcome
             .problem
             .filter(|seen| seen.name() == problem.name())?;
@@ -113,7 +113,7 @@ fn shrunk(args: &SweepArgs, tally: &Tally) -> Result<Found> {
         // The failure did not repeat. Report the run as it is: that is worth knowing too.
         None => (*scenario, 1, false),
     };
-    let (outcome, mut small) = pool::finish(CheckedRun::replay(small, mode));
+    let (outcome, mut small) = pool::finish(CheckedRun::replay_in_mode(small, mode));
     let shows = outcome
         .problem
         .as_ref()

@@ -40,7 +40,7 @@ use disks::Disks;
 use expiry::Expiry;
 use flotilla_replica::Event;
 use flotilla_sim::{
-    Endurance, FaultyRun, Mode, Observer, Place, Scenario, SimEventKind, Step, World,
+    Endurance, FaultyRun, Mode, Observer, Place, RunMode, Scenario, SimEventKind, Step, World,
 };
 use flotilla_types::{Duration, Instant, Mutants, Rng};
 use histories::Histories;
@@ -63,7 +63,7 @@ const IDLE_TEST_INTERVAL: Duration = Duration::millis(500);
 pub struct CheckedRun {
     run: Run,
     /// Determines which checks may fail; `None` for a scenario from elsewhere.
-    mode: Option<Mode>,
+    mode: Option<RunMode>,
     checker: Checker,
     clocks: Clocks,
     commands: Commands,
@@ -98,10 +98,16 @@ pub enum Verdict {
 }
 
 impl CheckedRun {
-    /// The run of a mode and a seed, with known bugs.
+    /// [`CheckedRun::in_mode`] for a mode of release 0.2.0.
     #[must_use]
     pub fn new(mode: Mode, seed: u64, mutants: Mutants) -> CheckedRun {
-        CheckedRun::faulty(FaultyRun::new(mode, seed, mutants), mode)
+        CheckedRun::in_mode(mode.into(), seed, mutants)
+    }
+
+    /// The run of a mode and a seed, with known bugs.
+    #[must_use]
+    pub fn in_mode(mode: RunMode, seed: u64, mutants: Mutants) -> CheckedRun {
+        CheckedRun::faulty(FaultyRun::in_mode(mode, seed, mutants), mode)
     }
 
     /// A run of days, in constant memory.
@@ -109,26 +115,32 @@ impl CheckedRun {
     pub fn enduring(endurance: &Endurance) -> CheckedRun {
         CheckedRun {
             max_steps: u64::MAX,
-            ..CheckedRun::faulty(FaultyRun::endurance(endurance), Mode::FlakyNetwork)
+            ..CheckedRun::faulty(FaultyRun::endurance(endurance), RunMode::FlakyNetwork)
         }
+    }
+
+    /// [`CheckedRun::replay_in_mode`] for a mode of release 0.2.0, or for none.
+    #[must_use]
+    pub fn replay(scenario: Scenario, mode: Option<Mode>) -> CheckedRun {
+        CheckedRun::replay_in_mode(scenario, mode.map(RunMode::from))
     }
 
     /// Runs a scenario, usually one that a search has found. The cluster has the time between the
     /// last action and the end to become idle. The mode determines which checks may fail.
     #[must_use]
-    pub fn replay(scenario: Scenario, mode: Option<Mode>) -> CheckedRun {
+    pub fn replay_in_mode(scenario: Scenario, mode: Option<RunMode>) -> CheckedRun {
         let last = scenario.actions.last().map(|timed| timed.at);
         let run = Run::Plain(Box::new(World::new(Arc::new(scenario))));
         CheckedRun::of(run, mode, last.unwrap_or(Instant::ZERO))
     }
 
-    fn faulty(run: FaultyRun, mode: Mode) -> CheckedRun {
+    fn faulty(run: FaultyRun, mode: RunMode) -> CheckedRun {
         let ends = run.ends();
         CheckedRun::of(Run::FaultyRun(Box::new(run)), Some(mode), ends)
     }
 
     /// From `ends` on, nothing disturbs the cluster.
-    fn of(run: Run, mode: Option<Mode>, ends: Instant) -> CheckedRun {
+    fn of(run: Run, mode: Option<RunMode>, ends: Instant) -> CheckedRun {
         CheckedRun {
             clocks: Clocks::default(),
             commands: Commands::default(),
@@ -138,7 +150,7 @@ impl CheckedRun {
             checker: Checker::default(),
             disks: Disks::default(),
             expiry: Expiry::default(),
-            histories: (mode == Some(Mode::DisksBeyond)).then(Histories::default),
+            histories: (mode == Some(RunMode::DisksBeyond)).then(Histories::default),
             returns: Returns::default(),
             late: Late::default(),
             leases: Leases::default(),
@@ -177,7 +189,7 @@ impl CheckedRun {
                 .as_ref()
                 .and_then(|it| it.unnoticed(self.world()));
             let mut why = reasons_not_idle(self.world());
-            let survivable = self.mode.is_none_or(Mode::is_survivable);
+            let survivable = self.mode.is_none_or(RunMode::is_survivable);
             let end = self.world().scenario().end;
             let over = self.idle_test_at >= end || self.run.next_time().is_none();
             let demanded = (survivable && self.must_become_idle()) || unnoticed.is_some();
@@ -234,9 +246,9 @@ impl CheckedRun {
     /// The name of the first check that fails of those that are too slow for the page, and what it saw.
     fn wrong(&mut self, step: &Step) -> Option<(&'static str, String)> {
         let (world, checker) = (self.run.world(), &self.checker);
-        let is_survivable = self.mode.is_none_or(Mode::is_survivable);
-        let clocks_keep_bound = self.mode != Some(Mode::ClocksBeyond);
-        let is_calm = self.mode == Some(Mode::Calm);
+        let is_survivable = self.mode.is_none_or(RunMode::is_survivable);
+        let clocks_keep_bound = self.mode != Some(RunMode::ClocksBeyond);
+        let is_calm = self.mode == Some(RunMode::Calm);
         let calm = is_calm.then(|| verdict::disturbance(world, step)).flatten();
         self.clocks.observe(step);
         let clocks = &self.clocks;

@@ -5,15 +5,15 @@ use flotilla_types::{Mutants, Rng};
 use proptest::prelude::*;
 use std::collections::BTreeSet;
 
-fn run_seed(mode: Mode, seed: u64) -> (CheckedRun, Verdict) {
-    let mut run = CheckedRun::new(mode, seed, Mutants::default());
+fn run_seed(mode: RunMode, seed: u64) -> (CheckedRun, Verdict) {
+    let mut run = CheckedRun::in_mode(mode, seed, Mutants::default());
     let verdict = run.finish();
     (run, verdict)
 }
 
 #[test]
 fn a_sound_core_passes_in_every_mode() {
-    for mode in Mode::ALL {
+    for &mode in RunMode::ALL {
         for seed in 0..12 {
             let (run, verdict) = run_seed(mode, seed);
             let text = run.world().scenario().to_toml();
@@ -24,7 +24,7 @@ fn a_sound_core_passes_in_every_mode() {
 
 #[test]
 fn a_cluster_is_found_idle_between_regular_keep_alives() {
-    let (run, verdict) = run_seed(Mode::Calm, 77_000_471);
+    let (run, verdict) = run_seed(RunMode::Calm, 77_000_471);
     let keep_alive = run.world().scenario().clients.keep_alive;
     assert_eq!(IDLE_TEST_INTERVAL.0 % keep_alive.0, 0);
     assert_eq!(verdict, Verdict::Passed);
@@ -33,7 +33,7 @@ fn a_cluster_is_found_idle_between_regular_keep_alives() {
 /// In this run, a leader and a follower exchange 10,000 messages in 15 ms.
 #[test]
 fn a_client_is_not_late_while_messages_take_every_step() {
-    assert_eq!(run_seed(Mode::Storm, 77_000_493).1, Verdict::Passed);
+    assert_eq!(run_seed(RunMode::Storm, 77_000_493).1, Verdict::Passed);
 }
 
 /// Shrinking must not remove so many servers that the lost disks are no longer a minority.
@@ -56,7 +56,7 @@ fn a_cluster_that_lost_half_of_its_disks_need_not_become_idle() {
             action,
         };
         scenario.actions = wiped.map(timed).to_vec();
-        let mut run = CheckedRun::replay(scenario, Some(Mode::StorageTrouble));
+        let mut run = CheckedRun::replay_in_mode(scenario, Some(RunMode::StorageTrouble));
         assert_eq!(run.finish(), Verdict::Passed, "{nodes}");
         let why = reasons_not_idle(run.world());
         assert_eq!(why.is_empty(), nodes == 3, "{why:?}");

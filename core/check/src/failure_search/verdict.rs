@@ -5,7 +5,7 @@ use core::fmt;
 use flotilla_raft::Role;
 use flotilla_replica::{Alert, Replica};
 use flotilla_sim::{
-    ClientEvent, Mode, Node, RetryReason, SimEventKind, Status, Step, World, expectations,
+    ClientEvent, Node, RetryReason, RunMode, SimEventKind, Status, Step, World, expectations,
 };
 use flotilla_types::{Duration, Instant, LogTime};
 
@@ -85,8 +85,8 @@ impl fmt::Display for Failure {
 }
 
 /// If clocks drift beyond the bound, lease reads may be stale. No other check may fail.
-pub(super) fn is_allowed(mode: Option<Mode>, check: Check) -> bool {
-    mode == Some(Mode::ClocksBeyond) && matches!(check, Check::FreshReads | Check::Linearizable)
+pub(super) fn is_allowed(mode: Option<RunMode>, check: Check) -> bool {
+    mode == Some(RunMode::ClocksBeyond) && matches!(check, Check::FreshReads | Check::Linearizable)
 }
 
 /// What must not happen in a cluster without faults: a request that times out, a session that

@@ -2,7 +2,7 @@ use super::{Counterexample, RuleFailure, RuleTest, RuleVerdict, test_rules};
 use crate::Checker;
 use flotilla_raft::{Event as RaftEvent, RuleAnswer};
 use flotilla_replica::Event;
-use flotilla_sim::{FaultyRun, Mode, Observer, RuleRun, Scenario, SimEventKind, World};
+use flotilla_sim::{FaultyRun, Observer, RuleRun, RunMode, Scenario, SimEventKind, World};
 use flotilla_types::{Mutants, RuleKind};
 use std::sync::Arc;
 
@@ -216,7 +216,7 @@ fn no_wrong_rule_makes_a_server_panic() {
     let all_true = vec![("vote", "true"), ("append", "true"), ("commit", "true")];
     let mut failed = 0;
     for (rules, seed) in wrong.chain(vec![all_true; 3]).zip(0..) {
-        let mut run = FaultyRun::new(Mode::Storm, seed, with_rules(&rules).mutants);
+        let mut run = FaultyRun::in_mode(RunMode::Storm, seed, with_rules(&rules).mutants);
         let mut checker = Checker::default();
         while !run.is_over()
             && run.world().steps() < 8_000

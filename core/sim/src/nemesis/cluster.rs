@@ -1,6 +1,6 @@
 //! Draws the cluster, its settings, its workload and the kinds of faults from a seed.
 
-use super::mode::{FaultKind, Mode};
+use super::mode::{FaultKind, RunMode};
 use super::{commands, pick, requests};
 use crate::latency::Latency;
 use crate::scenario::{Action, Distribution, Expect, ReadPath, Scenario, TimedAction, Workload};
@@ -17,12 +17,12 @@ pub(super) struct Drawn {
     pub(super) lacks_one: bool,
 }
 
-pub(super) fn draw(mode: Mode, seed: u64, rng: &mut Rng) -> Drawn {
+pub(super) fn draw(mode: RunMode, seed: u64, rng: &mut Rng) -> Drawn {
     let mut kinds = kinds(mode, rng);
     let has = |kind| kinds.contains(&kind);
     let changes_members = kinds.iter().any(|kind| kind.changes_members());
     let nodes = pick(rng, &[1, 3, 3, 3, 3, 5, 5, 5, 4, 7]).unwrap_or(3);
-    let nodes: u32 = if mode == Mode::Calm { 3 } else { nodes };
+    let nodes: u32 = if mode == RunMode::Calm { 3 } else { nodes };
     let spare = match changes_members {
         true => rng.below(3) as u32,
         false => 0,
@@ -42,7 +42,7 @@ pub(super) fn draw(mode: Mode, seed: u64, rng: &mut Rng) -> Drawn {
         ..Expect::default()
     };
     settings(mode, &kinds, &mut scenario, rng);
-    if changes_members || lacks_one || (mode != Mode::Calm && rng.chance(300_000)) {
+    if changes_members || lacks_one || (mode != RunMode::Calm && rng.chance(300_000)) {
         // A client that asks a removed server, or one that stays down, waits until its deadline.
         let deadline = rng.between(100, 200) << rng.below(5);
         scenario.clients.deadline = Duration::millis(deadline);
@@ -51,7 +51,7 @@ pub(super) fn draw(mode: Mode, seed: u64, rng: &mut Rng) -> Drawn {
     let misses_jumps = has(FaultKind::Pause) || has(FaultKind::SlowServer);
     let jumps = has(FaultKind::Jump) || has(FaultKind::JumpDuringRead);
     let lease_reads = !(has(FaultKind::SmallJump) || jumps && misses_jumps);
-    if mode != Mode::Calm && rng.chance(500_000) {
+    if mode != RunMode::Calm && rng.chance(500_000) {
         scenario.actions = set_clocks(nodes, rng).collect();
     }
     hosts(mode, &mut scenario, rng);
@@ -59,7 +59,10 @@ pub(super) fn draw(mode: Mode, seed: u64, rng: &mut Rng) -> Drawn {
     scenario.actions.extend(workloads);
     let victims = victims(mode, &kinds, voters, rng);
 
-    if scenario.server.level == Level::ONE && !kinds.is_empty() && rng.chance(600_000) {
+    if mode == RunMode::Upgrade {
+        // Most requests come while a member is down, and fail.
+        kinds.extend([FaultKind::RaiseLevel; 8]);
+    } else if scenario.server.level == Level::ONE && !kinds.is_empty() && rng.chance(600_000) {
         kinds.push(FaultKind::RaiseLevel);
     }
     Drawn {
@@ -72,8 +75,11 @@ pub(super) fn draw(mode: Mode, seed: u64, rng: &mut Rng) -> Drawn {
 }
 
 /// The level, and the ways in which real servers differ from those that the page starts with.
-fn hosts(mode: Mode, scenario: &mut Scenario, rng: &mut Rng) {
-    if rng.chance(700_000) || commands::are_sent(scenario.seed) {
+fn hosts(mode: RunMode, scenario: &mut Scenario, rng: &mut Rng) {
+    if mode == RunMode::Upgrade {
+        let levels = [Level::ONE, Level::TWO, Level::TWO, Level::NEWEST];
+        scenario.server.level = pick(rng, &levels).unwrap_or_default();
+    } else if rng.chance(700_000) || commands::are_sent(mode, scenario.seed) {
         scenario.server.level = Level::TWO;
     }
     scenario.disk.snapshots_in_files = rng.chance(500_000);
@@ -84,7 +90,7 @@ fn hosts(mode: Mode, scenario: &mut Scenario, rng: &mut Rng) {
     if rng.chance(250_000) {
         scenario.clients.connections = scenario.clients.window + rng.between(1, 4) as u32;
     }
-    if mode != Mode::Calm && rng.chance(300_000) {
+    if mode != RunMode::Calm && rng.chance(300_000) {
         scenario.server.cache.page_keys = rng.between(2, 10);
     }
     if scenario.server.level == Level::ONE {
@@ -97,14 +103,14 @@ fn hosts(mode: Mode, scenario: &mut Scenario, rng: &mut Rng) {
         server.snapshot.log_bytes = 1_024 << rng.below(4);
         server.snapshot.sync_bytes = rng.below(3) * 2_000;
     }
-    if mode == Mode::Calm && rng.chance(400_000) {
+    if mode == RunMode::Calm && rng.chance(400_000) {
         // A sync takes longer than the election timeout, and no second leader may be elected.
         scenario.disk.sync_latency = Latency::Uniform(Duration::millis(1), Duration::millis(400));
         scenario.server.cache.session_timeout = Duration::secs(120);
         let clients = &mut scenario.clients;
         (clients.timeout, clients.deadline, clients.keep_alive) =
             (Duration::secs(30), Duration::secs(60), Duration::secs(30));
-    } else if mode != Mode::Calm && rng.chance(150_000) {
+    } else if mode != RunMode::Calm && rng.chance(150_000) {
         server.cache.maxmemory = rng.between(3_000, 12_000);
     }
     let cache = &mut scenario.server.cache;
@@ -119,7 +125,7 @@ fn hosts(mode: Mode, scenario: &mut Scenario, rng: &mut Rng) {
 
 /// Includes each kind with a probability of one half, and excludes combinations that the protocol
 /// can't survive.
-fn kinds(mode: Mode, rng: &mut Rng) -> Vec<FaultKind> {
+fn kinds(mode: RunMode, rng: &mut Rng) -> Vec<FaultKind> {
     let known = mode.fault_kinds();
     let mut kinds: Vec<FaultKind> = known
         .iter()
@@ -151,20 +157,20 @@ fn kinds(mode: Mode, rng: &mut Rng) -> Vec<FaultKind> {
 }
 
 /// The servers whose disks may lose durable data: a minority, or all if the mode asks for that.
-fn victims(mode: Mode, kinds: &[FaultKind], voters: u32, rng: &mut Rng) -> Vec<NodeId> {
+fn victims(mode: RunMode, kinds: &[FaultKind], voters: u32, rng: &mut Rng) -> Vec<NodeId> {
     let damaged = kinds.contains(&FaultKind::DamageDisk) || kinds.contains(&FaultKind::Wipe);
     if !damaged {
         return Vec::new();
     }
     let max = match mode {
-        Mode::DisksBeyond => voters,
+        RunMode::DisksBeyond => voters,
         _ => (voters - 1) / 2,
     };
     let first = rng.below(u64::from(voters)) as u32;
     (0..max).map(|n| NodeId(1 + (first + n) % voters)).collect()
 }
 
-fn settings(mode: Mode, kinds: &[FaultKind], scenario: &mut Scenario, rng: &mut Rng) {
+fn settings(mode: RunMode, kinds: &[FaultKind], scenario: &mut Scenario, rng: &mut Rng) {
     let has = |kind| kinds.contains(&kind);
     scenario.clients.count = rng.between(1, 4) as u32;
     scenario.clients.window = pick(rng, &[1, 1, 2, 4]).unwrap_or(1);
@@ -172,7 +178,7 @@ fn settings(mode: Mode, kinds: &[FaultKind], scenario: &mut Scenario, rng: &mut 
     scenario.server.snapshot.entries = rng.between(3, max);
     scenario.server.snapshot.piece_bytes = rng.between(150, 4_000);
     scenario.server.storage.segment_bytes = rng.between(1_000, 8_000);
-    if mode == Mode::Calm {
+    if mode == RunMode::Calm {
         let timeout = rng.between(1_000, 4_000);
         scenario.server.cache.session_timeout = Duration::millis(timeout);
         scenario.clients.keep_alive = Duration::millis(timeout / 4);
@@ -240,7 +246,10 @@ fn settings(mode: Mode, kinds: &[FaultKind], scenario: &mut Scenario, rng: &mut 
         let (min, median, p99) = (min, max, Duration::millis(rng.between(20, 60)));
         network.latency = Latency::LongTail { min, median, p99 };
     }
-    if matches!(mode, Mode::FlakyNetwork | Mode::Storm) {
+    if matches!(
+        mode,
+        RunMode::FlakyNetwork | RunMode::Storm | RunMode::Upgrade
+    ) {
         network.loss_ppm = pick(rng, &[0, 0, 5_000, 60_000]).unwrap_or(0);
         network.duplication_ppm = pick(rng, &[0, 0, 5_000, 60_000]).unwrap_or(0);
         network.reordering_ppm = pick(rng, &[0, 0, 50_000, 1_000_000]).unwrap_or(0);

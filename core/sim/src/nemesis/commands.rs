@@ -1,17 +1,17 @@
 //! Random Redis commands, from the table. They use databases 1 and 2, and leave database 0 to the operations.
 
-use super::{pick, requests};
+use super::{RunMode, pick, requests};
 use crate::scenario::{Action, Operation, ReadPath};
 use crate::world::World;
-use flotilla_redis::{COMMANDS, Command, Family, Run, join_line, random_word};
-use flotilla_types::Rng;
+use flotilla_redis::{Command, Family, Run, commands_at, join_line, random_word};
+use flotilla_types::{Level, Rng};
 
 /// The time between two requests of a run with commands, in microseconds.
 pub(super) const GAP: u64 = 25_000;
 
 /// It draws nothing, so the runs of other seeds don't change with the table.
-pub(super) fn are_sent(seed: u64) -> bool {
-    seed % 16 == 15
+pub(super) fn are_sent(mode: RunMode, seed: u64) -> bool {
+    mode == RunMode::Upgrade || seed % 16 == 15
 }
 
 /// Every other run with commands has these types, each with the command that adds to it.
@@ -31,16 +31,25 @@ const FAMILIES: [Family; 4] = [
     Family::Server,
 ];
 
-pub(super) fn draw(world: &World, rng: &mut Rng) -> Option<Action> {
-    let has_types = world.scenario().seed % 32 == 15;
+/// Which rows a run draws.
+#[derive(Clone, Copy)]
+struct Rows {
+    /// The cluster may not have reached it.
+    level: Level,
+    has_types: bool,
+}
+
+pub(super) fn draw(world: &World, level: Level, rng: &mut Rng) -> Option<Action> {
+    let has_types = level > Level::TWO || world.scenario().seed % 32 == 15;
+    let rows = Rows { level, has_types };
     let operation = match rng.chance(100_000) {
         true => Operation::Batch {
             operations: (0..3)
-                .map(|_| command(has_types, ReadPath::default(), rng))
+                .map(|_| command(rows, ReadPath::default(), rng))
                 .collect(),
         },
         false => command(
-            has_types,
+            rows,
             pick(rng, &[ReadPath::Quorum, ReadPath::Quorum, ReadPath::Log])?,
             rng,
         ),
@@ -53,14 +62,17 @@ fn is_type(family: Family) -> bool {
 }
 
 /// Most commands of a type read or remove. So a third of all add, or there would be little to find.
-fn row(has_types: bool, rng: &mut Rng) -> &'static Command {
-    let adds = has_types && rng.chance(330_000);
+fn row(Rows { level, has_types }: Rows, rng: &mut Rng) -> &'static Command {
+    // A level's few additions would seldom come up among all rows.
+    let is_new = |row: &&Command| commands_at(Level::TWO).all(|old| !core::ptr::eq(old, *row));
+    let only_new = level > Level::TWO && rng.chance(100_000);
+    let adds = has_types && !only_new && rng.chance(330_000);
     let is_drawn = |row: &&Command| match adds {
         true => TYPES.contains(&(row.family, row.name)),
         false => FAMILIES.contains(&row.family) || has_types && is_type(row.family),
     };
-    let rows = COMMANDS
-        .iter()
+    let rows = commands_at(level)
+        .filter(|row| !only_new || is_new(row))
         .filter(|row| matches!(row.run, Run::Read(_) | Run::Write(_)) && row.name != "flushall");
     pick(rng, &Vec::from_iter(rows.filter(is_drawn))).expect("the table has such commands")
 }
@@ -74,8 +86,8 @@ fn key(family: Family, rng: &mut Rng) -> String {
     format!("{}:{}", family.name(), rng.below(2))
 }
 
-fn command(has_types: bool, path: ReadPath, rng: &mut Rng) -> Operation {
-    let row = row(has_types, rng);
+fn command(rows: Rows, path: ReadPath, rng: &mut Rng) -> Operation {
+    let (row, has_types) = (row(rows, rng), rows.has_types);
     // A string in a type's key would stay there for long.
     let takes_types = has_types && (is_type(row.family) || row.family == Family::Generic);
     let words = row.random(rng, &mut |name, rng| match name {

@@ -1,7 +1,7 @@
 //! An endurance run: days on one cluster with a steady workload and a flaky network.
 
 use super::IDLE_WITHIN;
-use super::mode::{FaultKind, Mode};
+use super::mode::{FaultKind, RunMode};
 use crate::scenario::{Action, Expect, ReadPath, Scenario, TimedAction, Workload};
 use flotilla_types::{Duration, Instant, Rng};
 
@@ -33,7 +33,7 @@ const PATHS: [ReadPath; 4] = [
 
 /// Without paused clients: they would wait for a minute each time.
 pub(super) fn fault_kinds() -> Vec<FaultKind> {
-    let kinds = Mode::FlakyNetwork.fault_kinds().iter().copied();
+    let kinds = RunMode::FlakyNetwork.fault_kinds().iter().copied();
     kinds
         .filter(|kind| *kind != FaultKind::PauseClient)
         .collect()

@@ -239,9 +239,9 @@ pub(super) fn draw(
             let slow = |factor| Action::SlowServer { node, factor };
             with_undo(slow(factor), slow(1))
         }
+        FaultKind::RaiseLevel => unreachable!("the nemesis draws it, because it knows the level"),
         FaultKind::WrongCalendar
         | FaultKind::AllCalendarsAhead
-        | FaultKind::RaiseLevel
         | FaultKind::SetSetting
         | FaultKind::EditSetting
         | FaultKind::MistypeCluster

@@ -23,15 +23,19 @@ mod requests;
 mod rule_run;
 
 pub use endurance::Endurance;
-pub use mode::{FaultKind, Mode};
+pub(crate) use mode::named as mode_named;
+pub use mode::{FaultKind, RunMode};
 pub use rule_run::RuleRun;
 
 use super::network::{InFlight, Payload};
+use super::released::Mode;
 use super::scenario::{Action, ReadPath, TimedAction};
 use super::step::Step;
 use super::world::World;
 use flotilla_raft::{AppendOutcome, Message};
-use flotilla_types::{Duration, Fingerprint, Instant, Mutants, NodeId, Rng, SmallMap, SmallSet};
+use flotilla_types::{
+    Duration, Fingerprint, Instant, Level, Mutants, NodeId, Rng, SmallMap, SmallSet,
+};
 use std::sync::Arc;
 
 /// By then most clusters have a leader.
@@ -58,6 +62,8 @@ pub struct Nemesis {
     gap: u64,
     request_gap: u64,
     sends_commands: bool,
+    /// See [`RunMode::highest_level`].
+    level: Level,
     next_fault: Instant,
     next_request: Instant,
     /// Faults that wait for the right moment.
@@ -99,13 +105,19 @@ pub struct FaultyRun {
 }
 
 impl FaultyRun {
-    /// All servers have the known bugs `mutants`.
+    /// [`FaultyRun::in_mode`] for a mode of release 0.2.0.
     #[must_use]
     pub fn new(mode: Mode, seed: u64, mutants: Mutants) -> FaultyRun {
+        FaultyRun::in_mode(mode.into(), seed, mutants)
+    }
+
+    /// All servers have the known bugs `mutants`.
+    #[must_use]
+    pub fn in_mode(mode: RunMode, seed: u64, mutants: Mutants) -> FaultyRun {
         let mut rng = Rng::new(Fingerprint::of(&("nemesis", mode.name(), seed)));
         let mut drawn = cluster::draw(mode, seed, &mut rng);
         drawn.scenario.mutants = mutants;
-        let sends_commands = commands::are_sent(seed);
+        let sends_commands = commands::are_sent(mode, seed);
         let ends = FAULTS_BEGIN + FAULTS_LAST;
         let nemesis = Nemesis {
             victims: drawn.victims,
@@ -117,6 +129,7 @@ impl FaultyRun {
                 rng.between(60_000, 600_000)
             },
             sends_commands,
+            level: mode.highest_level(),
             next_fault: FAULTS_BEGIN,
             next_request: FAULTS_BEGIN,
             waiting: SmallSet::new(),
@@ -157,6 +170,7 @@ impl FaultyRun {
             lease_reads: true,
             probes: false,
             sends_commands: false,
+            level: Level::TWO,
             probe: None,
             ends,
             lacks_one: false,
@@ -257,7 +271,7 @@ impl Nemesis {
             self.next_request = now + Duration::micros(gap);
             let is_calm = self.kinds.is_empty();
             actions.extend(if self.sends_commands && self.rng.chance(900_000) {
-                commands::draw(world, &mut self.rng)
+                commands::draw(world, self.level, &mut self.rng)
             } else if is_calm && self.rng.chance(50_000) {
                 requests::long_read(world, &mut self.rng)
             } else {
@@ -341,8 +355,11 @@ impl Nemesis {
 
     /// Draws a fault of this kind. If nothing fits it now, it may wait for its moment.
     fn inject(&mut self, kind: FaultKind, now: Instant, world: &World) -> Vec<Action> {
-        let Some((actions, undo)) = faults::draw(kind, (world, &self.victims), &mut self.rng)
-        else {
+        let fault = match kind {
+            FaultKind::RaiseLevel => operators::raise(world, self.level, &mut self.rng),
+            kind => faults::draw(kind, (world, &self.victims), &mut self.rng),
+        };
+        let Some((actions, undo)) = fault else {
             if kind.waits_for_moment() {
                 self.waiting.insert(kind);
             }

@@ -1,5 +1,7 @@
 //! The modes of the nemesis, and the faults of each.
 
+use flotilla_types::Level;
+
 /// A fault that the nemesis can inject.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum FaultKind {
@@ -185,7 +187,8 @@ impl FaultKind {
 
 /// A set of faults.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Mode {
+#[non_exhaustive]
+pub enum RunMode {
     /// No faults.
     Calm,
     /// Messages are lost, delayed and duplicated, and links are cut.
@@ -201,57 +204,57 @@ pub enum Mode {
     DisksBeyond,
     /// Clocks drift beyond the bound. Lease reads may be stale, but nothing else may go wrong.
     ClocksBeyond,
+    /// A storm in which clients send the newest commands, and the cluster rises to the newest level.
+    Upgrade,
 }
 
-impl Mode {
-    pub const ALL: [Mode; 7] = [
-        Mode::Calm,
-        Mode::FlakyNetwork,
-        Mode::StorageTrouble,
-        Mode::ClockTrouble,
-        Mode::Storm,
-        Mode::DisksBeyond,
-        Mode::ClocksBeyond,
+impl RunMode {
+    pub const ALL: &[RunMode] = &[
+        RunMode::Calm,
+        RunMode::FlakyNetwork,
+        RunMode::StorageTrouble,
+        RunMode::ClockTrouble,
+        RunMode::Storm,
+        RunMode::DisksBeyond,
+        RunMode::ClocksBeyond,
+        RunMode::Upgrade,
     ];
 
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
-            Mode::Calm => "calm",
-            Mode::FlakyNetwork => "flaky-network",
-            Mode::StorageTrouble => "storage-trouble",
-            Mode::ClockTrouble => "clock-trouble",
-            Mode::Storm => "storm",
-            Mode::DisksBeyond => "disks-beyond",
-            Mode::ClocksBeyond => "clocks-beyond",
+            RunMode::Calm => "calm",
+            RunMode::FlakyNetwork => "flaky-network",
+            RunMode::StorageTrouble => "storage-trouble",
+            RunMode::ClockTrouble => "clock-trouble",
+            RunMode::Storm => "storm",
+            RunMode::DisksBeyond => "disks-beyond",
+            RunMode::ClocksBeyond => "clocks-beyond",
+            RunMode::Upgrade => "upgrade",
         }
     }
 
     /// # Errors
     /// If there is no such mode. The message lists all modes.
-    pub fn named(name: &str) -> Result<Mode, String> {
-        let known = Mode::ALL.into_iter().find(|mode| mode.name() == name);
-        known.ok_or_else(|| {
-            let all: Vec<&str> = Mode::ALL.iter().map(|mode| mode.name()).collect();
-            format!(
-                "there is no mode {name:?}, choose one of {}",
-                all.join(", ")
-            )
-        })
+    pub fn named(name: &str) -> Result<RunMode, String> {
+        named(RunMode::ALL, name)
     }
 
     #[must_use]
     pub fn description(self) -> &'static str {
         match self {
-            Mode::Calm => "Clients send requests, and nothing fails",
-            Mode::FlakyNetwork => "Messages are lost, delayed and duplicated, and links are cut",
-            Mode::StorageTrouble => "Servers crash, and disks are slow, full, failing or damaged",
-            Mode::ClockTrouble => "Clocks drift within the bound or jump, and servers pause",
-            Mode::Storm => "Network, disks and clocks fail, and operators make changes",
-            Mode::DisksBeyond => {
+            RunMode::Calm => "Clients send requests, and nothing fails",
+            RunMode::FlakyNetwork => "Messages are lost, delayed and duplicated, and links are cut",
+            RunMode::StorageTrouble => {
+                "Servers crash, and disks are slow, full, failing or damaged"
+            }
+            RunMode::ClockTrouble => "Clocks drift within the bound or jump, and servers pause",
+            RunMode::Storm => "Network, disks and clocks fail, and operators make changes",
+            RunMode::DisksBeyond => {
                 "Any number of disks lose everything, which is more than Raft can survive"
             }
-            Mode::ClocksBeyond => "Clocks drift beyond the bound that leases rely on",
+            RunMode::ClocksBeyond => "Clocks drift beyond the bound that leases rely on",
+            RunMode::Upgrade => "Everything fails while the cluster rises to the newest level",
         }
     }
 
@@ -259,14 +262,22 @@ impl Mode {
     /// afterwards.
     #[must_use]
     pub fn is_survivable(self) -> bool {
-        !matches!(self, Mode::DisksBeyond | Mode::ClocksBeyond)
+        !matches!(self, RunMode::DisksBeyond | RunMode::ClocksBeyond)
+    }
+
+    /// The highest level that its runs reach. A released mode keeps its runs, and so its level.
+    pub(super) fn highest_level(self) -> Level {
+        match self {
+            RunMode::Upgrade => Level::NEWEST,
+            _ => Level::TWO,
+        }
     }
 
     pub(super) fn fault_kinds(self) -> &'static [FaultKind] {
         use FaultKind as F;
         match self {
-            Mode::Calm => &[],
-            Mode::FlakyNetwork => &[
+            RunMode::Calm => &[],
+            RunMode::FlakyNetwork => &[
                 F::Partition,
                 F::OneWay,
                 F::IsolateLeader,
@@ -286,7 +297,7 @@ impl Mode {
                 F::WriteToExpired,
                 F::LateSnapshot,
             ],
-            Mode::StorageTrouble => &[
+            RunMode::StorageTrouble => &[
                 F::Crash,
                 F::CrashLeader,
                 F::CrashVoter,
@@ -304,7 +315,7 @@ impl Mode {
                 F::SnapshotDuringTransfer,
                 F::MistypeCluster,
             ],
-            Mode::ClockTrouble => &[
+            RunMode::ClockTrouble => &[
                 F::Drift,
                 F::Jump,
                 F::JumpDuringRead,
@@ -327,7 +338,7 @@ impl Mode {
                 F::WrongCalendar,
                 F::AllCalendarsAhead,
             ],
-            Mode::Storm => &[
+            RunMode::Storm | RunMode::Upgrade => &[
                 F::Crash,
                 F::CrashLeader,
                 F::CrashVoter,
@@ -379,7 +390,7 @@ impl Mode {
                 F::LateSnapshot,
                 F::SnapshotDuringTransfer,
             ],
-            Mode::DisksBeyond => &[
+            RunMode::DisksBeyond => &[
                 F::Crash,
                 F::CrashLeader,
                 F::Wipe,
@@ -388,7 +399,7 @@ impl Mode {
                 F::InitAgain,
                 F::OldCopy,
             ],
-            Mode::ClocksBeyond => &[
+            RunMode::ClocksBeyond => &[
                 F::DriftBeyond,
                 F::IsolateLeader,
                 F::MuteLeader,
@@ -398,4 +409,13 @@ impl Mode {
             ],
         }
     }
+}
+
+pub(crate) fn named<M: Copy + Into<RunMode>>(all: &[M], name: &str) -> Result<M, String> {
+    let name_of = |mode: &M| (*mode).into().name();
+    let known = all.iter().find(|mode| name_of(mode) == name);
+    known.copied().ok_or_else(|| {
+        let all = Vec::from_iter(all.iter().map(name_of)).join(", ");
+        format!("there is no mode {name:?}, choose one of {all}")
+    })
 }

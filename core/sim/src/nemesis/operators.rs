@@ -8,6 +8,20 @@ use flotilla_types::{Duration, Level, NodeId, Rng};
 
 const OLD_COPY: &str = "old";
 
+/// Asks for a level up to `highest`. `None` if the cluster has that one, or has no leader.
+pub(super) fn raise(world: &World, highest: Level, rng: &mut Rng) -> Option<Fault> {
+    let leader = world.node(world.leader()?).replica()?;
+    let client = requests::client_without_queue(world, rng)?;
+    let raise = match highest > Level::TWO && rng.chance(800_000) {
+        true => Operation::SetSetting {
+            name: "level".into(),
+            value: highest.to_string(),
+        },
+        false => Operation::RaiseLevel {},
+    };
+    (leader.level() < highest).then(|| (vec![raise.of(client)], Vec::new()))
+}
+
 /// `None` if nothing in this world fits the fault now.
 pub(super) fn draw(kind: FaultKind, world: &World, rng: &mut Rng) -> Option<Fault> {
     let all: Vec<NodeId> = world.nodes().iter().map(Node::id).collect();
@@ -40,11 +54,6 @@ pub(super) fn draw(kind: FaultKind, world: &World, rng: &mut Rng) -> Option<Faul
                 behind,
             });
             Some((set.collect(), all.into_iter().map(right_calendar).collect()))
-        }
-        FaultKind::RaiseLevel => {
-            let leader = world.node(world.leader()?).replica()?;
-            let raise = Operation::RaiseLevel {}.of(requests::client_without_queue(world, rng)?);
-            (leader.level() == Level::ONE).then_some((vec![raise], Vec::new()))
         }
         FaultKind::SetSetting => {
             let (name, value) = setting(rng);

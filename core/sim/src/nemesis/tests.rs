@@ -1,8 +1,8 @@
 use super::*;
 use crate::scenario::{Operation, Scenario};
 
-fn run(mode: Mode, seed: u64) -> FaultyRun {
-    let mut run = FaultyRun::new(mode, seed, Mutants::default());
+fn run(mode: RunMode, seed: u64) -> FaultyRun {
+    let mut run = FaultyRun::in_mode(mode, seed, Mutants::default());
     let until = run.ends() + RESTART_AGAIN_AFTER + Duration::secs(1);
     while run.world().now() < until && run.step().is_some() {}
     run
@@ -12,7 +12,7 @@ fn run(mode: Mode, seed: u64) -> FaultyRun {
 /// same history without the nemesis.
 #[test]
 fn a_run_with_a_nemesis_replays_from_its_file() {
-    for mode in Mode::ALL {
+    for &mode in RunMode::ALL {
         for seed in 0..4 {
             let run = run(mode, seed);
             let text = run.world().scenario().to_toml();
@@ -30,7 +30,7 @@ fn a_run_with_a_nemesis_replays_from_its_file() {
 #[test]
 fn all_faults_are_undone_at_the_end() {
     for seed in 0..20 {
-        let run = run(Mode::Storm, seed);
+        let run = run(RunMode::Storm, seed);
         let world = run.world();
         assert_eq!(world.network().cuts().count(), 0, "seed {seed}");
         for node in world.nodes() {
@@ -47,7 +47,7 @@ fn all_faults_are_undone_at_the_end() {
 /// The leaders that a nemesis with only this fault isolates, and whether each was a leader of
 /// figure 8.
 fn cut_off(kind: FaultKind, seed: u64) -> Vec<(NodeId, bool)> {
-    let mut run = FaultyRun::new(Mode::FlakyNetwork, seed, Mutants::default());
+    let mut run = FaultyRun::in_mode(RunMode::FlakyNetwork, seed, Mutants::default());
     run.nemesis.kinds = vec![kind];
     let mut all = Vec::new();
     while run.world().now() < run.ends() {
@@ -109,7 +109,7 @@ fn clients_write_to_keys_that_have_expired() {
         }
     };
     let writes = |seed| {
-        let mut run = FaultyRun::new(Mode::FlakyNetwork, seed, Mutants::default());
+        let mut run = FaultyRun::in_mode(RunMode::FlakyNetwork, seed, Mutants::default());
         run.nemesis.kinds = vec![FaultKind::WriteToExpired];
         while run.world().now() < run.ends() && run.step().is_some() {}
         let actions = run.world().scenario().actions.iter();
@@ -124,12 +124,12 @@ fn clients_write_to_keys_that_have_expired() {
 fn each_seed_has_some_kinds_of_faults() {
     let drawn: Vec<Vec<FaultKind>> = (0..60)
         .map(|seed| {
-            FaultyRun::new(Mode::Storm, seed, Mutants::default())
+            FaultyRun::in_mode(RunMode::Storm, seed, Mutants::default())
                 .nemesis
                 .kinds
         })
         .collect();
-    for kind in Mode::Storm.fault_kinds() {
+    for kind in RunMode::Storm.fault_kinds() {
         assert!(drawn.iter().any(|kinds| kinds.contains(kind)), "{kind:?}");
         assert!(drawn.iter().any(|kinds| !kinds.contains(kind)), "{kind:?}");
     }

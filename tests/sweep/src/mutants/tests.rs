@@ -46,7 +46,7 @@ fn every_known_bug_is_caught_by_its_stored_seed() -> Result<()> {
             continue;
         };
         let line = format!("{name} {} {seed}", mode.name());
-        let (sound, _) = pool::finish(CheckedRun::new(mode, seed, Mutants::default()));
+        let (sound, _) = pool::finish(CheckedRun::in_mode(mode, seed, Mutants::default()));
         assert!(
             sound.problem.is_none(),
             "{line} fails without the bug too: {:?}",
