@@ -6,11 +6,11 @@
 //! later term.
 
 use crate::Message;
-use flotilla_types::{Index, NodeId};
-use serde::{Deserialize, Serialize};
+use crate::format;
+use flotilla_types::{Index, NodeId, encoded_as};
 use std::collections::VecDeque;
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Durability {
     /// Numbers count records from 1.
     issued: u64,
@@ -27,6 +27,11 @@ pub struct Durability {
     /// Messages by the record that they wait for. Those numbers never decrease, and none is
     /// durable.
     waiting: VecDeque<(u64, NodeId, Message)>,
+}
+
+encoded_as! {
+    Durability => format::Durability { issued, durable, hard_state, log, ends, durable_last, waiting
+        }
 }
 
 /// What must be durable before a message may leave.

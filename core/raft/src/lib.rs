@@ -53,6 +53,7 @@ mod election;
 mod entry;
 mod event;
 mod follower;
+mod format;
 mod founding;
 mod leader;
 mod lease;

@@ -1,7 +1,8 @@
 //! What a leader knows about each follower, and how much it may send.
 
 use crate::ClockReadings;
-use flotilla_types::{Index, Instant, NodeId, Position};
+use crate::format;
+use flotilla_types::{Index, Instant, NodeId, Position, encoded_as};
 use serde::{Deserialize, Serialize};
 use std::cmp::Ordering;
 use std::collections::VecDeque;
@@ -45,12 +46,14 @@ pub enum ProgressState {
 }
 
 /// The appends in flight to one follower, oldest first.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Inflight {
     /// The last index of each append, and its payload bytes.
     appends: VecDeque<(Index, u64)>,
     bytes: u64,
 }
+
+encoded_as!(Inflight => format::Inflight { appends, bytes });
 
 impl Inflight {
     #[must_use]

@@ -6,6 +6,7 @@
 
 use super::slow_disk::VoteTimes;
 use crate::durability::{After, Durability};
+use crate::format;
 use crate::membership_change::Memberships;
 use crate::reads::ForwardedReads;
 use crate::{
@@ -16,9 +17,8 @@ use crate::{
 use bytes::Bytes;
 use flotilla_types::{
     Address, Duration, Fingerprint, Incarnation, Index, Instant, Level, Mutant, Mutants, NodeId,
-    Position, Rng, Term, earlier,
+    Position, Rng, Term, earlier, encoded_as,
 };
-use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
 /// What a server knows when it starts.
@@ -46,7 +46,7 @@ pub struct Restored {
 /// 1. `log.base.index <= commit <= log.last.index`.
 /// 2. If the log has a base, there is a snapshot that covers at least the base.
 /// 3. For each follower, `matched < next`, and `next` is at most one past the leader's log.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Raft {
     pub(super) id: NodeId,
     pub(super) incarnation: Incarnation,
@@ -54,7 +54,6 @@ pub struct Raft {
     pub(super) heard_incarnations: Vec<Address>,
     pub(super) memberships: Memberships,
     /// Like `mutants`, it is not encoded: see [`Raft::configure`].
-    #[serde(skip)]
     pub(super) config: Arc<Config>,
     pub(super) rng: Rng,
     /// Tells the runs of this server apart.
@@ -75,7 +74,6 @@ pub struct Raft {
     pub(super) incoming: Option<IncomingSnapshot>,
     /// The time of the latest input.
     pub(super) latest: Instant,
-    #[serde(skip)]
     pub(super) mutants: Mutants,
     /// See [`Raft::set_founding_command`].
     pub(super) founding_command: Option<Bytes>,
@@ -84,6 +82,12 @@ pub struct Raft {
     /// See [`Raft::set_level`].
     pub(super) level: Level,
     pub(super) vote_times: VoteTimes,
+}
+
+encoded_as! {
+    Raft => format::Raft { id, incarnation, heard_incarnations, memberships, rng, run, term, vote,
+        log, commit, snapshot, role, durability, unsynced, stickiness, led_at, incoming, latest,
+        founding_command, foreign_from, level, vote_times } without { config, mutants }
 }
 
 impl Raft {
@@ -493,12 +497,12 @@ impl Raft {
         self.vote
     }
 
-    /// `None` until this server hears from the leader of its term.
     #[must_use]
     pub fn role(&self) -> &Role {
         &self.role
     }
 
+    /// `None` until this server hears from the leader of its term.
     #[must_use]
     pub fn leader(&self) -> Option<NodeId> {
         match &self.role {

@@ -1,16 +1,16 @@
 //! Redis commands: the replica runs them against its cache, with the host's script engine.
 
+use super::format;
 use super::server::Replica;
 use bytes::Bytes;
 use flotilla_cache::{
     Applied, Found, Keyspace, Operation, Query, RedisCommand, RemovalReason, StampedCommand,
 };
 use flotilla_redis::keys_of;
-use flotilla_types::{Index, Instant, LogTime};
-use serde::{Deserialize, Serialize};
+use flotilla_types::{Index, Instant, LogTime, encoded_as};
 
 /// What has happened to keys since this server started. It never changes what the server does.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct KeyStats {
     /// Of the Redis commands that this server has answered outside the log.
@@ -19,6 +19,8 @@ pub struct KeyStats {
     pub expired: u64,
     pub evicted: u64,
 }
+
+encoded_as!(KeyStats => format::KeyStats { hits, misses, expired, evicted });
 
 /// The keys that an operation names.
 pub(super) fn requested_keys(operation: &Operation) -> Vec<Bytes> {

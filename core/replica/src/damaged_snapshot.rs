@@ -2,22 +2,24 @@
 //! checksum at the end and begin again, so the leader replaces the snapshot.
 
 use super::event::SnapshotReason;
+use super::format;
 use super::io::{Effects, Envelope};
 use super::server::Replica;
 use flotilla_cache::Command;
 use flotilla_raft::{Message, ProgressState, Role, SnapshotOutcome};
-use flotilla_types::{Instant, Position};
-use serde::{Deserialize, Serialize};
+use flotilla_types::{Instant, Position, encoded_as};
 
 /// A follower also begins again after a restart, or if the first piece was lost.
 const MAX_REFUSALS: u32 = 3;
 
 /// How often a follower had nothing of a snapshot although all of it was sent.
-#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Refusals {
     covers: Position,
     count: u32,
 }
+
+encoded_as!(Refusals => format::Refusals { covers, count });
 
 impl Replica {
     /// Before consensus sees the message.

@@ -20,6 +20,7 @@ mod config;
 mod damaged_snapshot;
 mod error;
 mod event;
+mod format;
 mod founding;
 mod inputs;
 mod io;

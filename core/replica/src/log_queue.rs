@@ -4,14 +4,14 @@
 //! flush serves many entries (group commit).
 
 use super::event::Event;
+use super::format;
 use super::io::{DiskQueue, Effects, Write, WriteId};
 use super::server::Replica;
 use flotilla_raft::Standing;
 use flotilla_storage::{DiskOp, Record, Wal};
-use flotilla_types::{Index, Instant, Position};
-use serde::{Deserialize, Serialize};
+use flotilla_types::{Index, Instant, Position, encoded_as};
 
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug)]
 pub(super) struct LogQueue {
     wal: Wal,
     /// Records that wait for the write in progress.
@@ -31,6 +31,11 @@ pub(super) struct LogQueue {
     /// Whether the last write was empty. Its mark proves that everything before it was durable, so
     /// recovery cannot take later damage for an interrupted write.
     sealed: bool,
+}
+
+encoded_as! {
+    LogQueue => format::LogQueue { wal, queue, queued_bytes, other_ops, inflight, written,
+        commit_recorded, snapshot_record, sealed }
 }
 
 impl LogQueue {

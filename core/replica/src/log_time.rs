@@ -7,13 +7,15 @@
 //! advances time.
 
 use super::event::{BugEffect, Event};
+use super::format;
 use super::io::Effects;
 use super::requests::RequestOrigin;
 use super::server::Replica;
 use flotilla_cache::{Command, Query, StampedCommand};
 use flotilla_raft::Role;
-use flotilla_types::{Duration, Index, Instant, LogTime, Mutant, Term, earlier, settings};
-use serde::{Deserialize, Serialize};
+use flotilla_types::{
+    Duration, Index, Instant, LogTime, Mutant, Term, earlier, encoded_as, settings,
+};
 
 settings! {
     /// How log time advances.
@@ -29,7 +31,7 @@ settings! {
 }
 
 /// Entries that advance time, and reads that wait for them.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct TimeAdvance {
     /// The newest entry that advances time, until it is applied.
     in_flight: Option<(Term, Index)>,
@@ -40,6 +42,8 @@ pub(super) struct TimeAdvance {
     /// Reads that wait until log time has passed a moment.
     waiting: Vec<(LogTime, RequestOrigin, Query)>,
 }
+
+encoded_as!(TimeAdvance => format::TimeAdvance { in_flight, not_before, again_at, waiting });
 
 impl TimeAdvance {
     pub(super) fn applied(&mut self, index: Index) {

@@ -9,14 +9,17 @@
 //! and stops asking for a while after several such answers in a row (a circuit breaker).
 
 use super::event::Event;
+use super::format;
 use super::io::{Effects, ModelError, ModelRequest, ModelResponse, Scored};
 use super::server::Replica;
 use bytes::Bytes;
 use flotilla_cache::eviction::{Feedback, Sample};
 use flotilla_cache::{Candidate, Command, EntryId, PolicyKind, Victim, key_hash};
 use flotilla_raft::Role;
-use flotilla_types::{Duration, Index, Instant, List, SmallMap, Term, settings, sort_by_key};
-use serde::{Deserialize, Serialize};
+use flotilla_types::{
+    Duration, Index, Instant, List, SmallMap, Term, encoded_as, settings, sort_by_key,
+};
+use serde::Serialize;
 
 settings! {
     /// How the leader asks the model service which keys to evict.
@@ -78,7 +81,7 @@ pub enum AnswerFlaw {
 }
 
 /// What a leader knows of the model service.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug)]
 pub(super) struct ModelClient {
     /// Distinguishes this run's questions from those of other runs and servers.
     run: u64,
@@ -95,9 +98,14 @@ pub(super) struct ModelClient {
     samples: List<Sample>,
 }
 
+encoded_as! {
+    ModelClient => format::ModelClient { run, requests, question, eviction_in_flight, failures,
+        paused_until, feedback, samples }
+}
+
 /// A question that waits for its answer.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-struct Question {
+#[derive(Clone, Debug)]
+pub(super) struct Question {
     id: u64,
     at: Instant,
     until: Instant,
@@ -106,6 +114,8 @@ struct Question {
     uses: u64,
     candidates: SmallMap<EntryId, Candidate>,
 }
+
+encoded_as!(Question => format::Question { id, at, until, uses, candidates });
 
 /// For those who watch the server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]

@@ -9,6 +9,7 @@ mod raising;
 use super::applied_digest::AppliedDigest;
 use super::calendar::Reading;
 use super::comparison::{Digests, Verdict};
+use super::format;
 use super::io::{Consistency, Effects, Request, RequestBody};
 use super::requests::RequestOrigin;
 use super::server::Replica;
@@ -18,6 +19,7 @@ use flotilla_cache::{Command, NamedSettings};
 use flotilla_raft::{Message, Role, Status};
 use flotilla_types::{
     Address, CalendarTime, Duration, Index, Instant, Level, LogTime, NodeId, SmallMap, Term,
+    encoded_as,
 };
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -65,15 +67,17 @@ struct Asked {
 }
 
 /// The latest answer of a member.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-struct Heard {
+#[derive(Clone, Debug)]
+pub(super) struct Heard {
     at: Instant,
     highest_level: Level,
     reading: Option<Reading>,
     settings: Arc<NamedSettings>,
 }
 
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+encoded_as!(Heard => format::Heard { at, highest_level, reading, settings });
+
+#[derive(Clone, Debug, Default)]
 pub(super) struct Statuses {
     /// Made when they are first needed.
     own_settings: Option<Arc<NamedSettings>>,
@@ -98,6 +102,11 @@ pub(super) struct Statuses {
     raising: Option<(Instant, Vec<Request>)>,
     pub(super) digests: Digests,
     pub(super) calendars_disagree: bool,
+}
+
+encoded_as! {
+    Statuses => format::Statuses { own_settings, knows_time, knew_time, report_settings_at, leads,
+        period, next_round, heard, has_news, proposed, held, raising, digests, calendars_disagree }
 }
 
 impl Statuses {

@@ -20,6 +20,7 @@ mod config;
 mod directory;
 mod disk;
 mod entry_range;
+mod format;
 mod in_parts;
 mod notes;
 mod quarantine;

@@ -6,7 +6,8 @@
 
 use super::config::Config;
 use super::disk::{Disk, DiskOp, FileInfo};
-use flotilla_types::Instant;
+use crate::format;
+use flotilla_types::{Instant, encoded_as};
 use serde::{Deserialize, Serialize};
 
 const MARK: &str = ".quarantine";
@@ -67,11 +68,13 @@ pub(super) fn renamed(mut files: Vec<FileInfo>, ops: &[DiskOp]) -> Vec<FileInfo>
 
 /// The files that are set aside, each with the time at which this run first saw it. No clock runs
 /// while a server is down, so their age counts from then.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Quarantine {
     /// Oldest first.
     files: Vec<(Instant, Quarantined)>,
 }
+
+encoded_as!(Quarantine => format::Quarantine { files });
 
 impl Quarantine {
     /// The files that a server finds when it starts at `now`.

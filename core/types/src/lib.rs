@@ -3,6 +3,7 @@
 
 mod collections;
 pub mod crc32c;
+mod encoded_as;
 mod error;
 mod fingerprint;
 mod ids;

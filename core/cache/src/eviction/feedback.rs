@@ -6,7 +6,8 @@
 //! observations, and its model continues with what it knows.
 
 use super::Features;
-use flotilla_types::{Map, Set};
+use super::format;
+use flotilla_types::{Map, Set, encoded_as};
 use serde::{Deserialize, Serialize};
 
 /// The maximum number of observations. Beyond it, the one that ends first is dropped.
@@ -41,7 +42,7 @@ pub enum Outcome {
 }
 
 /// Observations in progress. Cloning is cheap.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Feedback {
     last_number: u64,
     pending: Map<(u64, u64), Observation>,
@@ -49,12 +50,16 @@ pub struct Feedback {
     ends: Set<(u64, u64, u64)>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-struct Observation {
+encoded_as!(Feedback => format::Feedback { last_number, pending, ends });
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Observation {
     began: u64,
     ends: u64,
     features: Features,
 }
+
+encoded_as!(Observation => format::Observation { began, ends, features });
 
 impl Feedback {
     /// Starts to observe an entry. `tick` is now, and `live` is the number of live entries.

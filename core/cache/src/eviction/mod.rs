@@ -12,6 +12,7 @@
 //! then the other policies, then `history.rs`.
 
 mod feedback;
+mod format;
 mod former;
 mod ghosts;
 mod history;

@@ -1,10 +1,10 @@
 //! The whole state of a running replica: role, progress, timers, random generator, and all that waits.
 //!
-//! The fields are encoded by position. A release that changes one needs a new format of recordings, and must still
-//! read this one.
+//! It is encoded through the types in each crate's `format.rs`, so private fields can change and recordings stay
+//! readable. To store more, a release needs a new format of recordings, and must still read this one.
 
 use super::{encode, take};
-use crate::{Config, DiskQueue, Member, Replica, WriteId};
+use crate::{Config, DiskQueue, Member, Replica, WriteId, format};
 use flotilla_cache::Cache;
 use flotilla_raft::Output;
 use flotilla_types::Mutants;
@@ -19,15 +19,16 @@ macro_rules! checkpoint {
             pub fn checkpoint(&self) -> Option<Vec<u8>> {
                 self.has_checkpoint().then(|| {
                     let mut out = Vec::new();
-                    $(encode(&self.$field, &mut out);)+
+                    encode(&format::Replica { $($field: Clone::clone(&self.$field),)+ }, &mut out);
                     out.extend_from_slice(&self.cache.snapshot());
                     out
                 })
             }
 
             pub(super) fn from_checkpoint(config: Arc<Config>, member: Member, mut bytes: &[u8]) -> Option<Replica> {
+                let stored: format::Replica = take(&mut bytes)?;
                 let mut replica = Replica {
-                    $($field: take(&mut bytes)?,)+
+                    $($field: stored.$field,)+
                     cache: Cache::restore(config.cache.clone(), bytes).ok()?,
                     scripts: None,
                     notices: Default::default(),
