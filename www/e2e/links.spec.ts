@@ -51,3 +51,38 @@ test('a link into a lesson opens the same step and moment as ever', async ({ pag
   await expect.poll(() => time(page)).toBe(1_650_817);
   expect(await step(page)).toBe(332);
 });
+
+interface Moment {
+  what: string;
+  link: string;
+  lesson?: string;
+  time: number;
+  step: number;
+  fingerprint: string;
+}
+const LEVEL_TWO = new URL('../../tests/released/0.2.0/', import.meta.url);
+const MOMENTS: Moment[] = JSON.parse(await readFile(new URL('links.json', LEVEL_TWO), 'utf8'));
+
+for (const moment of MOMENTS) {
+  test(`a link of 0.2.0 ${moment.what} opens the same moment`, async ({ page }) => {
+    await open(page, moment.link);
+    if (moment.lesson) await expect(page.locator(`[data-lesson="${moment.lesson}"]`)).toBeVisible();
+    await expect.poll(() => time(page)).toBe(moment.time);
+    expect(await step(page)).toBe(moment.step);
+    await page.getByRole('button', { name: 'Share' }).click();
+    await expect(page.locator('[data-fingerprint]')).toHaveText(moment.fingerprint);
+  });
+}
+
+test('a recording of 0.2.0 opens with its three servers', async ({ page }) => {
+  const buffer = await readFile(new URL('cluster.flotilla', LEVEL_TWO));
+  page.on('filechooser', () => undefined);
+  await open(page);
+  const before = (await title(page).textContent()) ?? '';
+  const chooser = page.waitForEvent('filechooser');
+  await page.keyboard.press('Control+o');
+  const mimeType = 'application/octet-stream';
+  await (await chooser).setFiles({ name: 'cluster.flotilla', mimeType, buffer });
+  await expect(title(page)).not.toHaveText(before);
+  await expect(page.locator('[data-node]')).toHaveCount(3);
+});

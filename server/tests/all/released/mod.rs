@@ -1,10 +1,12 @@
 //! The programs, settings, data and recording in `tests/released` work as they did in their release.
 
+mod level_two;
 mod programs;
+mod transcript;
 
 use anyhow::{Context, Result, ensure};
 use flotilla::record::Recording;
-use flotilla::settings::{Given, core_tables};
+use flotilla::settings::Given;
 use flotilla_replica::Consistency;
 use flotilla_soak::client::{Client, Reply};
 use flotilla_soak::cluster::{PATIENCE, free_ports, wait_for};
@@ -15,8 +17,21 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 pub(crate) fn released(name: &str) -> PathBuf {
+    release("0.1.0").join(name)
+}
+
+fn release(version: &str) -> PathBuf {
     let server = Path::new(env!("CARGO_MANIFEST_DIR"));
-    server.join("../tests/released/0.1.0").join(name)
+    server.join("../tests/released").join(version)
+}
+
+fn copy_folder(from: &Path, to: &Path) -> Result<()> {
+    fs::create_dir(to)?;
+    for file in fs::read_dir(from)? {
+        let file = file?;
+        fs::copy(file.path(), to.join(file.file_name()))?;
+    }
+    Ok(())
 }
 
 /// Of the names and contents of everything in a folder.
@@ -38,24 +53,30 @@ fn checksum(path: &Path, mut sum: u32) -> Result<u32> {
 
 #[test]
 fn no_file_was_edited() -> Result<()> {
-    let sum = checksum(&released(""), 0)?;
-    ensure!(
-        sum == 0xe8b9_8a06,
-        "the checksum of tests/released/0.1.0 is {sum:#x}: restore its files, and change the code instead"
-    );
+    for (version, expected) in [("0.1.0", 0xe8b9_8a06), ("0.2.0", 0x3724_fad5)] {
+        let sum = checksum(&release(version), 0)?;
+        ensure!(
+            sum == expected,
+            "the checksum of tests/released/{version} is {sum:#x}: restore its files, and change the code instead"
+        );
+    }
     Ok(())
 }
 
 #[test]
 fn every_setting_gets_its_value() -> Result<()> {
-    let path = released("server.toml");
+    settings_of(&released("server.toml"))?;
+    settings_of(&release("0.2.0").join("server.toml"))
+}
+
+fn settings_of(path: &Path) -> Result<()> {
     let mut given = Given::default();
-    given.read(&path)?;
+    given.read(path)?;
     let mut settings = given.settings()?;
     assert_eq!(settings.reads, Consistency::Lease);
     assert_eq!(settings.request_timeout, Duration::secs(30));
     let file: toml::Table = fs::read_to_string(path)?.parse()?;
-    let tables = core_tables(&mut settings.core);
+    let tables = settings.core.tables();
     for (table, values) in &file {
         for (name, value) in values.as_table().into_iter().flatten() {
             let found = tables.iter().find(|(known, _)| known == table);
@@ -84,12 +105,7 @@ fn every_data_folder_opens_whole() -> Result<()> {
 fn serve(data: &Path) -> Result<()> {
     let place = tempfile::tempdir()?;
     // `server.toml` names this folder.
-    let dir = place.path().join("n1");
-    fs::create_dir(&dir)?;
-    for file in fs::read_dir(data)? {
-        let file = file?;
-        fs::copy(file.path(), dir.join(file.file_name()))?;
-    }
+    copy_folder(data, &place.path().join("n1"))?;
     fs::copy(released("server.toml"), place.path().join("server.toml"))?;
     let [port, peer_port] = free_ports(2)[..] else {
         unreachable!("two were wanted");

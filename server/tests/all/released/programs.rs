@@ -18,12 +18,14 @@ macro_rules! println {
 }
 
 macro_rules! program {
-    ($name:ident prints $expected:expr) => {
+    ($version:literal $name:ident prints $expected:expr) => {
         #[allow(warnings, clippy::all, reason = "a released program is never edited")]
         mod $name {
             include!(concat!(
                 env!("CARGO_MANIFEST_DIR"),
-                "/../tests/released/0.1.0/programs/",
+                "/../tests/released/",
+                $version,
+                "/programs/",
                 stringify!($name),
                 ".rs"
             ));
@@ -40,6 +42,14 @@ macro_rules! program {
     };
 }
 
-program!(one_server prints ["answer: Written"]);
-program!(three_servers prints ["BecameLeader"]);
-program!(client prints ["color is greenish", "visits is absent"]);
+program!("0.1.0" one_server prints ["answer: Written"]);
+program!("0.1.0" three_servers prints ["BecameLeader"]);
+program!("0.1.0" client prints ["color is greenish", "visits is absent"]);
+program!("0.2.0" job_queue prints [
+    "producer: 2, 1, ",
+    "WRONGTYPE",
+    r#"worker: ["jobs" "resize"]"#,
+    "idler: nil",
+    r#"reader: ["crop"]"#,
+    "level 2",
+]);

@@ -1,0 +1,134 @@
+//! What each entry of a log does, as text. Released folders have this text, so its form never changes.
+
+use anyhow::{Context, Result};
+use flotilla_cache::{
+    Answer, Cache, Command, Keyspace, Notice, Operation, RedisCommand, StampedCommand,
+};
+use flotilla_lua::Lua;
+use flotilla_replica::{Config, Effects, Input, Member, Replica};
+use flotilla_storage::{DirectoryReader, Recovered, recover};
+use flotilla_types::{ClusterId, Incarnation, Index, Instant, Mutants, NodeId};
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::sync::Arc;
+
+/// Longer commands and answers are cut. The digests cover all of them.
+const SHOWN_CHARS: usize = 160;
+/// The kind of a stored entry that has a command.
+const COMMAND: u8 = 1;
+
+fn recovered(folder: &Path) -> Result<Recovered> {
+    let disk = DirectoryReader::open(folder)?;
+    let owner = flotilla_storage::survey(&disk)?.owner();
+    let owner = owner.context("the folder names no server")?;
+    Ok(recover(&disk, owner, &Default::default())?)
+}
+
+/// The digests of entries and of effects after each committed entry, as a replica that starts from the folder
+/// computes them.
+pub fn digests(folder: &Path) -> Result<BTreeMap<Index, String>> {
+    let mut config = Config::default();
+    // One entry in each step.
+    config.raft.apply_bytes = 1;
+    let member = Member {
+        cluster: ClusterId(0xf2),
+        node: NodeId(1),
+        incarnation: Incarnation(2),
+        voters: Vec::new(),
+        mutants: Mutants::default(),
+        snapshots_in_files: false,
+    };
+    let (disk, mut effects) = (DirectoryReader::open(folder)?, Effects::default());
+    let (lua, start) = (Arc::new(Lua), (Instant(0), &mut effects));
+    let mut replica =
+        Replica::start_with_scripts(Some(lua), config.into(), member, 1, &disk, start)?;
+    let mut digests = BTreeMap::new();
+    loop {
+        let digest = replica.applied_digest();
+        let text = format!("{:016x} {:016x}", digest.entries, digest.effects);
+        if digests.insert(replica.applied().index, text).is_some() {
+            return Ok(digests);
+        }
+        effects.clear();
+        replica.step(Instant(0), Input::Deadline, &mut effects);
+    }
+}
+
+/// The committed commands of a folder without a snapshot.
+fn commands(folder: &Path) -> Result<Vec<(Index, StampedCommand)>> {
+    let log = recovered(folder)?;
+    let mut commands = Vec::new();
+    for entry in &log.entries {
+        let index = entry.position.index;
+        if entry.kind == COMMAND && index <= log.commit {
+            commands.push((index, StampedCommand::decode(&entry.payload)?));
+        }
+    }
+    Ok(commands)
+}
+
+/// A line for each command: its index, work, digests, words and answer, and what else it caused.
+pub fn transcript(folder: &Path) -> Result<String> {
+    let interpreter = |keyspace: &mut Keyspace<'_>, command: &RedisCommand| {
+        flotilla_redis::execute(keyspace, command, Some(&Lua))
+    };
+    let (mut cache, digests) = (Cache::new(Default::default()), digests(folder)?);
+    let mut text = String::new();
+    for (index, stamped) in commands(folder)? {
+        let mut notices = Vec::new();
+        let (applied, work) =
+            cache.apply_with_notices(index, &stamped, Some(&interpreter), &mut notices);
+        let digests = digests.get(&index).map_or("- -", String::as_str);
+        let asked = match &stamped.command {
+            Command::Apply(apply) => operation(&apply.operation),
+            other => variant(other),
+        };
+        let (asked, answer) = (cut(&asked), cut(&answer(&applied.answer)));
+        text += &format!("{index} work={work} {digests} {asked} => {answer}");
+        for removed in &applied.removed {
+            text += &format!(" {}:{}", variant(&removed.why), removed.key.escape_ascii());
+        }
+        for notice in &notices {
+            if let Notice::Published { patterns, .. } = notice {
+                text += &format!(" Published:{}", patterns.len());
+            }
+        }
+        text += &format!(" bytes={}\n", cache.bytes());
+    }
+    Ok(text)
+}
+
+fn operation(asked: &Operation) -> String {
+    match asked {
+        Operation::Redis(command) => {
+            flotilla_redis::join_line(command.words.iter().map(|word| &word[..]))
+        }
+        Operation::Batch(all) | Operation::Series(all) => list(all, operation),
+        other => variant(other),
+    }
+}
+
+fn answer(given: &Answer) -> String {
+    match given {
+        Answer::Reply(reply) => reply.escape_ascii().to_string().replace("\\r\\n", " "),
+        Answer::Batch(all) | Answer::Series(all) => list(all, answer),
+        Answer::BatchNotDone { at, answer: why } => format!("undone at {at}: {}", answer(why)),
+        Answer::Refused(refusal) => format!("refused: {refusal}"),
+        other => variant(other),
+    }
+}
+
+fn list<T>(all: &[T], text: fn(&T) -> String) -> String {
+    Vec::from_iter(all.iter().map(text)).join("; ")
+}
+
+/// Only its name, because a later release may add fields.
+fn variant(value: &impl std::fmt::Debug) -> String {
+    let text = format!("{value:?}");
+    text.chars().take_while(char::is_ascii_alphabetic).collect()
+}
+
+fn cut(text: &str) -> String {
+    let shown = text.trim_end().chars().take(SHOWN_CHARS);
+    String::from_iter(shown).replace('\n', " ")
+}
