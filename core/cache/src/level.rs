@@ -236,3 +236,45 @@ impl Query {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use crate::{Cache, Config, Founding, RestoreError, StampedCommand};
+    use flotilla_types::{CalendarTime, Index, Level};
+
+    fn founding(level: Level) -> StampedCommand {
+        let mut founding = Founding::new(1, CalendarTime(0), &Config::default());
+        founding.level = level;
+        founding.stamped()
+    }
+
+    #[test]
+    fn an_entry_stores_its_level_and_one_of_an_unknown_level_is_not_decoded() {
+        let of_level_two = founding(Level::TWO).encode();
+        let with = |suffix: &[u8]| [&of_level_two[..], suffix].concat();
+        assert_eq!(founding(Level::THREE).encode(), with(&[3]));
+        assert_eq!(
+            StampedCommand::decode(&with(&[3])),
+            Ok(founding(Level::THREE))
+        );
+        assert_eq!(StampedCommand::decode(&with(&[])), Ok(founding(Level::TWO)));
+        for suffix in [&[Level::NEWEST.number() + 1][..], &[2], &[0], &[3, 0]] {
+            assert!(StampedCommand::decode(&with(suffix)).is_err(), "{suffix:?}");
+        }
+    }
+
+    #[test]
+    fn a_snapshot_stores_its_level_and_one_of_an_unknown_level_is_refused() {
+        let mut cache = Cache::new(Config::default());
+        for (level, format) in [(Level::TWO, 6), (Level::THREE, 7)] {
+            cache.apply(Index(level.number().into()), &founding(level));
+            let snapshot = cache.snapshot();
+            assert_eq!(snapshot[..2], [format, 0]);
+            let restored = Cache::restore(Config::default(), &snapshot);
+            assert_eq!(restored.map(|cache| cache.level()), Ok(level));
+        }
+        let newer = [&[8, 0], &cache.snapshot()[2..]].concat();
+        let restored = Cache::restore(Config::default(), &newer);
+        assert_eq!(restored, Err(RestoreError::Format { given: 8 }));
+    }
+}

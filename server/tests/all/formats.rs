@@ -1,10 +1,12 @@
 //! A server says what to do about files and servers of other versions.
 
 use anyhow::{Result, ensure};
+use bytes::Bytes;
 use flotilla::peer::{Frame, MAGIC, READABLE, decode};
+use flotilla_cache::Founding;
 use flotilla_soak::cluster::{free_ports, wait_for};
 use flotilla_storage::{Config, Directory, HardState, Identity, LogEntry, Record, recover};
-use flotilla_types::{ClusterId, Incarnation, Index, NodeId, Position, Term};
+use flotilla_types::{CalendarTime, ClusterId, Incarnation, Index, Level, NodeId, Position, Term};
 use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::path::Path;
@@ -24,6 +26,16 @@ fn serve(dir: &Path, port: u16, peer_port: u16) -> Command {
 
 #[test]
 fn a_server_says_what_to_do_if_a_newer_version_wrote_its_log() -> Result<()> {
+    let founding = Founding::new(1, CalendarTime(0), &Default::default());
+    let of_next_level = [
+        &founding.stamped().encode()[..],
+        &[Level::NEWEST.number() + 1],
+    ];
+    stops_before("a command of a newer version".into())?;
+    stops_before(of_next_level.concat().into())
+}
+
+fn stops_before(payload: Bytes) -> Result<()> {
     let place = tempfile::tempdir()?;
     let mut disk = Directory::open(place.path())?;
     let identity = Identity {
@@ -36,7 +48,7 @@ fn a_server_says_what_to_do_if_a_newer_version_wrote_its_log() -> Result<()> {
     let entry = Record::Entry(LogEntry {
         position,
         kind: 1,
-        payload: "a command of a newer version".into(),
+        payload,
     });
     let term = Record::HardState(HardState {
         term: position.term,

@@ -20,6 +20,7 @@ mod formats;
 mod identity;
 mod import;
 mod killed;
+mod levels;
 mod limits;
 mod members;
 mod mistakes;

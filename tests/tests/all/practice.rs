@@ -60,7 +60,7 @@ fn a_long_timeout_or_level_2_keeps_the_leader_of_slow_disks() {
     let longer = [("raft.election_timeout_max", "2s")];
     assert_eq!(run(scenario.with_settings(longer).expect("valid")).0, 1);
     let mut at_level_2 = scenario.clone();
-    at_level_2.server.level = Level::NEWEST;
+    at_level_2.server.level = Level::TWO;
     assert_eq!(run(at_level_2).0, 1);
     assert!(run(scenario).0 > 1);
 }

@@ -1,7 +1,7 @@
 use super::*;
-use flotilla_replica::ClientId;
-use flotilla_sim::{Action, Operation, TimedAction};
-use flotilla_types::{Mutants, Rng};
+use flotilla_replica::{ClientId, Event};
+use flotilla_sim::{Action, ClientEvent, Operation, TimedAction};
+use flotilla_types::{Level, Mutants, Rng};
 use proptest::prelude::*;
 use std::collections::BTreeSet;
 
@@ -20,6 +20,52 @@ fn a_sound_core_passes_in_every_mode() {
             assert_eq!(verdict, Verdict::Passed, "{mode:?} {seed}\n{text}");
         }
     }
+}
+
+#[test]
+fn only_the_mode_upgrade_rises_to_level_3_and_runs_its_commands() {
+    let mut seen = BTreeSet::new();
+    for (mode, seeds) in [(RunMode::Upgrade, 0..20), (RunMode::Storm, 14..16)] {
+        for seed in seeds {
+            let mut run = FaultyRun::in_mode(mode, seed, Mutants::default());
+            let began = run.world().scenario().server.level;
+            while let Some(step) = run.step().filter(|step| step.time < run.ends()) {
+                for event in &step.events {
+                    let what = match &event.kind {
+                        SimEventKind::Replica(Event::LevelReached { level, .. })
+                            if *level > Level::TWO =>
+                        {
+                            format!("from {began} to {level}")
+                        }
+                        SimEventKind::Client(ClientEvent::Answered(answered))
+                            if answered.operation.to_string().starts_with("SWAPDB") =>
+                        {
+                            match format!("{:?}", answered.result) {
+                                reply if reply.contains("needed: Level(3)") => {
+                                    "SWAPDB refused".into()
+                                }
+                                reply if reply.contains("+OK") => "SWAPDB done".into(),
+                                _ => continue,
+                            }
+                        }
+                        _ => continue,
+                    };
+                    seen.insert(format!("{}: {what}", mode.name()));
+                }
+            }
+        }
+    }
+    let expected = [
+        "SWAPDB done",
+        "SWAPDB refused",
+        "from 1 to 3",
+        "from 2 to 3",
+        "from 3 to 3",
+    ];
+    assert_eq!(
+        Vec::from_iter(seen),
+        expected.map(|what| format!("upgrade: {what}"))
+    );
 }
 
 #[test]

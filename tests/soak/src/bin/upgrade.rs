@@ -2,7 +2,8 @@
 //! release, replaces them again and raises the level.
 //!
 //! While the cluster has both programs, each of them leads once and sends a snapshot to the other. One
-//! history covers it all, so each program must return what the other one stored.
+//! history covers it all, so each program must return what the other one stored. At the end, the release must
+//! refuse a log and a snapshot of the newest level, and leave their data whole.
 
 use anyhow::{Context, Result, bail, ensure};
 use clap::Parser;
@@ -10,6 +11,7 @@ use flotilla_soak::client::Reply;
 use flotilla_soak::cluster::{Cluster, wait_for};
 use flotilla_soak::judge::{Verdict, judge};
 use flotilla_soak::load::{Clock, Load};
+use flotilla_types::Level;
 use std::path::{Path, PathBuf};
 
 /// Replace the servers of a release one at a time under load, and check every answer
@@ -19,6 +21,9 @@ struct Cli {
     old: PathBuf,
     /// The program that replaces it
     new: PathBuf,
+    /// The highest level of the release
+    #[arg(default_value_t = 1)]
+    level: u8,
 }
 
 const SERVERS: u16 = 3;
@@ -34,52 +39,74 @@ const SETTINGS: [&str; 3] = [
 /// A server wins about every second election.
 const ELECTIONS: u32 = 40;
 
+/// Stores what a script sees of the additions of level 3. Servers that disagree about it get other digests.
+const NEW_COMMANDS: &str = "local seen = { redis.pcall('swapdb', 5, 6), \
+    redis.pcall('zrank', 'absent', 'a', 'withscore'), redis.call('command', 'count') } \
+    redis.call('set', 'seen', cjson.encode(seen)) return seen[1]";
+
 fn main() -> Result<()> {
-    let Cli { old, new } = Cli::parse();
+    let Cli { old, new, level } = Cli::parse();
+    replace(&old, &new, level)?;
+    go_back_too_late(&old, &new)
+}
+
+fn ok() -> Reply {
+    Reply::Status("OK".into())
+}
+
+fn raise(cluster: &Cluster, node: usize, level: u8) -> Result<Reply> {
+    let command = ["CONFIG", "SET", "level", &level.to_string()];
+    Ok(cluster.client(node)?.ask(&command)?)
+}
+
+fn replace(old: &Path, new: &Path, old_level: u8) -> Result<()> {
+    let newest = Level::NEWEST.number();
     let dir = tempfile::tempdir()?;
-    let mut cluster = Cluster::new(&old, dir.path(), SERVERS, &SETTINGS)?;
+    let mut cluster = Cluster::new(old, dir.path(), SERVERS, &SETTINGS)?;
     cluster.start_all()?;
     cluster.wait_until_whole()?;
     let load = Load::start(cluster.ports(), CLIENTS, "upgrade", Clock::start());
     wait_for_entries(&cluster)?;
     let last = usize::from(SERVERS);
     for node in cluster.nodes() {
-        restart(&mut cluster, &load, node, &new)?;
+        restart(&mut cluster, &load, node, new)?;
         println!("n{node} runs the new program");
         if node < last {
             elect(&mut cluster, node)?;
-            restart(&mut cluster, &load, last, &old)?;
+            stays_at_its_level(&cluster, node, old_level)?;
+            restart(&mut cluster, &load, last, old)?;
             println!("  n{node} (new) was elected, and n{last} (old) caught up from a snapshot");
             elect(&mut cluster, last)?;
-            restart(&mut cluster, &load, node, &new)?;
+            stays_at_its_level(&cluster, node, old_level)?;
+            restart(&mut cluster, &load, node, new)?;
             println!("  n{last} (old) was elected, and n{node} (new) caught up from a snapshot");
         }
     }
     for node in cluster.nodes() {
-        restart(&mut cluster, &load, node, &old)?;
+        restart(&mut cluster, &load, node, old)?;
         println!("n{node} runs the old program again");
     }
-    let ok = Reply::Status("OK".into());
     ensure!(
         cluster
             .client(1)?
             .ask(&["SET", "token", "1", "EX", "3600"])?
-            == ok
+            == ok()
     );
     for node in cluster.nodes() {
-        restart(&mut cluster, &load, node, &new)?;
-        let reply = cluster
-            .client(node)?
-            .ask(&["CONFIG", "SET", "level", "2"])?;
-        ensure!(
-            (reply == ok) == (node == last),
-            "with {node} new servers: {reply:?}"
-        );
-        println!("n{node} runs the new program, and CONFIG SET level 2 gets {reply:?}");
+        restart(&mut cluster, &load, node, new)?;
+        for level in 2..=newest {
+            let reply = raise(&cluster, node, level)?;
+            ensure!(
+                (reply == ok()) == (node == last || level <= old_level),
+                "with {node} new servers, level {level} gets {reply:?}"
+            );
+            println!("n{node} runs the new program, and CONFIG SET level {level} gets {reply:?}");
+        }
     }
+    ensure!(cluster.client(1)?.ask(&["EVAL", NEW_COMMANDS, "0"])? == ok());
     for node in cluster.nodes() {
-        restart(&mut cluster, &load, node, &new)?;
-        ensure!(cluster.info(node, "raft_level").as_deref() == Some("2"));
+        restart(&mut cluster, &load, node, new)?;
+        ensure!(cluster.info(node, "raft_level") == Some(newest.to_string()));
         ensure!(
             !cluster.log(node)?.contains("differs"),
             "{}",
@@ -91,7 +118,7 @@ fn main() -> Result<()> {
         matches!(left, Reply::Integer(3_000..3_600)),
         "the token has {left:?}"
     );
-    println!("each server caught up from a snapshot at level 2");
+    println!("each server caught up from a snapshot at level {newest}");
     let verdict = judge(&load.finish());
     verdict.ensure_linearizable()?;
     let Verdict {
@@ -103,6 +130,62 @@ fn main() -> Result<()> {
     println!(
         "{answers} answers, {unknown} unknown, {undecided} undecided, none contradicts another"
     );
+    Ok(())
+}
+
+/// In a cluster of both programs, `node` runs the new one.
+fn stays_at_its_level(cluster: &Cluster, node: usize, level: u8) -> Result<()> {
+    let mut client = cluster.client(node)?;
+    let refusal = raise(cluster, node, Level::NEWEST.number())?;
+    ensure!(
+        matches!(&refusal, Reply::Error(why) if why.contains("the level stays")),
+        "at level {level}, the raise gets {refusal:?}"
+    );
+    for command in [&["SWAPDB", "5", "6"], &["EVAL", NEW_COMMANDS, "0"]] {
+        let reply = client.ask(command)?;
+        ensure!(
+            matches!(&reply, Reply::Error(why) if why.contains("needs level") || why.contains("unknown command")),
+            "at level {level}, {command:?} gets {reply:?}"
+        );
+    }
+    Ok(())
+}
+
+/// Starts the release on the folder of a single server whose level was raised.
+fn go_back_too_late(old: &Path, new: &Path) -> Result<()> {
+    let dir = tempfile::tempdir()?;
+    let mut cluster = Cluster::new(old, dir.path(), 1, &[])?;
+    let count = |cluster: &mut Cluster, program: &Path, flags: &[&str]| -> Result<Reply> {
+        cluster.use_program(program);
+        cluster.start_with(1, flags)?;
+        cluster.wait_until_whole()?;
+        Ok(cluster.client(1)?.ask(&["INCR", "starts"])?)
+    };
+    count(&mut cluster, old, &[])?;
+    cluster.stop(1)?;
+    let cases = [
+        (&[][..], "does not know the command in log entry"),
+        (&["--set", "snapshot.entries=1"], "cannot be restored"),
+    ];
+    for ((flags, refusal), starts) in cases.into_iter().zip(2..) {
+        ensure!(count(&mut cluster, new, flags)? == Reply::Integer(starts));
+        ensure!(raise(&cluster, 1, Level::NEWEST.number())? == ok());
+        cluster.stop(1)?;
+        let logged_before = cluster.log(1)?.len();
+        cluster.use_program(old);
+        cluster.start(1)?;
+        let process = cluster.process(1)?;
+        let status = wait_for("the release to stop", || process.try_wait().ok()?)?;
+        let said = cluster.log(1)?.split_off(logged_before);
+        let why = said.lines().last().unwrap_or_default();
+        ensure!(!status.success(), "{said}");
+        ensure!(
+            why.contains(refusal) || why.contains("cannot be restored"),
+            "{said}"
+        );
+        println!("the release stops: {why}");
+    }
+    ensure!(count(&mut cluster, new, &[])? == Reply::Integer(4));
     Ok(())
 }
 

@@ -1,0 +1,131 @@
+//! Level 3 on real servers: how a cluster gets there, and what it adds.
+
+use crate::common::{Connection, ask, number, restart, stop_all, three, write};
+use anyhow::{Result, ensure};
+use flotilla_soak::cluster::{Cluster, wait_for};
+use std::thread;
+
+const SWAP: &str = "EVAL \"return redis.call('swapdb', 0, 1)\" 0";
+const RANK: &str = "EVAL \"return redis.call('zrank', 'z', 'ann', 'withscore')\" 0";
+
+fn wait_for_level(cluster: &Cluster, level: &str) -> Result<()> {
+    let has = |node| cluster.info(node, "raft_level").as_deref() == Some(level);
+    wait_for(&format!("level {level} everywhere"), || {
+        cluster.nodes().all(has).then_some(())
+    })
+}
+
+#[test]
+fn new_commands_wait_for_their_level_which_outlasts_restarts() -> Result<()> {
+    let (mut cluster, _place) =
+        three(&["level=2", "snapshot.entries=20", "raft.trailing_entries=5"])?;
+    let mut client = Connection::to(cluster.port(1))?;
+    client.ask("ZADD z 1.5 ann")?;
+    for (line, error) in [
+        ("SWAPDB 0 1", "CONFIG SET level 3"),
+        ("ZRANK z ann WITHSCORE", "CONFIG SET level 3"),
+        (SWAP, "unknown command 'swapdb'"),
+        (RANK, "wrong number of arguments"),
+        ("CONFIG SET level 4", "between 2 and 3"),
+    ] {
+        let reply = client.text(line)?;
+        ensure!(reply.contains(error), "{line}: {reply}");
+    }
+    assert_eq!(client.text("CONFIG SET level 2")?, "OK");
+
+    cluster.stop(3)?;
+    let refusal = client.text("CONFIG SET level 3")?;
+    ensure!(refusal.contains("n3 has not said"), "{refusal}");
+    assert_eq!(ask(&cluster, 1, "CONFIG GET level")?, "level 2");
+    cluster.start(3)?;
+    cluster.wait_until_whole()?;
+    for line in [
+        "CONFIG SET level 3",
+        "CONFIG SET level 3",
+        "CONFIG SET level 2",
+    ] {
+        assert_eq!(client.text(line)?, "OK");
+    }
+    for line in ["ZRANK z ann WITHSCORE", RANK] {
+        assert_eq!(client.text(line)?, "[0 \"1.5\"]");
+    }
+    assert_eq!(client.text(SWAP)?, "OK");
+
+    // First from the log, then from a snapshot, and then from the leader's snapshot.
+    for entries in [0, 50] {
+        write(&cluster, 1, "key", entries)?;
+        stop_all(&mut cluster)?;
+        cluster.start_all()?;
+        wait_for_level(&cluster, "3")?;
+    }
+    cluster.stop(3)?;
+    std::fs::remove_dir_all(cluster.folder(3))?;
+    cluster.start(3)?;
+    wait_for_level(&cluster, "3")?;
+    assert_eq!(ask(&cluster, 3, "SWAPDB 1 0")?, "OK");
+    assert_eq!(ask(&cluster, 2, "ZRANK z ann WITHSCORE")?, "0 1.5");
+    Ok(())
+}
+
+#[test]
+fn a_cluster_rises_from_level_1_in_one_step() -> Result<()> {
+    let (cluster, _place) = three(&["level=1"])?;
+    ask(&cluster, 1, "SET k 1 EX 1000")?;
+    ensure!(ask(&cluster, 2, "SWAPDB 0 1")?.ends_with("CONFIG SET level 3"));
+    assert_eq!(ask(&cluster, 2, "CONFIG SET level 3")?, "OK");
+    assert_eq!(ask(&cluster, 3, "CONFIG GET level")?, "level 3");
+    ensure!((900..=1000).contains(&ask(&cluster, 1, "TTL k")?.parse::<u32>()?));
+    Ok(())
+}
+
+#[test]
+fn a_client_that_waits_gets_what_a_swap_brings() -> Result<()> {
+    let (cluster, _place) = three(&[])?;
+    let mut other = Connection::to(cluster.port(1))?;
+    other.ask("SELECT 1")?;
+    other.ask("RPUSH jobs first")?;
+    let popped = thread::scope(|scope| {
+        let waiting = scope.spawn(|| ask(&cluster, 2, "BLPOP jobs 20"));
+        wait_for("the client to wait", || {
+            (number(&cluster, 2, "blocked_clients").ok()? == 1).then_some(())
+        })?;
+        other.ask("SWAPDB 0 1")?;
+        waiting.join().expect("it does not panic")
+    })?;
+    assert_eq!(popped, "jobs first");
+    Ok(())
+}
+
+#[test]
+fn a_worker_loses_no_job_in_a_full_cache() -> Result<()> {
+    const TAKE: &str = "EVAL \"local job = redis.call('lpop', 'jobs') \
+        return redis.call('zadd', 'done', 1, job .. string.rep('x', 200))\" 0";
+    const FLOOD: &str = "EVAL \"redis.call('lpop', 'jobs') \
+        for n = 1, 100 do pcall(redis.call, 'setrange', 'large' .. n, 1e6, 'x') end\" 0";
+    let (mut cluster, _place) = three(&["cache.policy=noeviction", "cache.maxmemory=100000"])?;
+    let mut client = Connection::to(cluster.port(1))?;
+    for job in 0..100 {
+        client.ask(&format!("RPUSH jobs {job}"))?;
+    }
+    let mut keys = 0;
+    while client.text(&format!("SET filler{keys} {}", "x".repeat(100)))? == "OK" {
+        keys += 1;
+    }
+    let undone = client.text(FLOOD)?;
+    ensure!(
+        undone.contains("OOM the script was stopped and undone"),
+        "{undone}"
+    );
+    for _ in 0..100 {
+        assert_eq!(client.text(TAKE)?, "1");
+    }
+    let add = "redis.call('set', 'new', 1)";
+    ensure!(client.text(&format!("EVAL \"{add}\" 0"))?.contains("OOM"));
+    client.ask(&format!("EVAL \"#!lua flags=allow-oom\\n{add}\" 0"))?;
+    for node in cluster.nodes() {
+        restart(&mut cluster, node, &[])?;
+        assert_eq!(ask(&cluster, node, "ZCARD done")?, "100");
+        assert_eq!(ask(&cluster, node, "EXISTS new large1 jobs")?, "1");
+    }
+    Ok(())
+}
