@@ -5,6 +5,7 @@ use super::config::Config;
 use super::config::PolicyKind;
 use super::query::Query;
 use super::refusal::Refusal;
+use core::hash::{Hash, Hasher};
 use flotilla_types::{CalendarTime, Duration, Level, LogTime, NodeId, Settings};
 use serde::{Deserialize, Serialize};
 
@@ -14,7 +15,7 @@ pub type NamedSettings = Vec<(String, String)>;
 
 /// The first entry of a new cluster, or one that raises the level of an older cluster. The first in a log
 /// gives the cluster its identity, its epoch and its settings. Of a later one, only the level counts.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Founding {
     /// Drawn by the leader, so that no other founding has it.
@@ -26,6 +27,14 @@ pub struct Founding {
     /// which lacks the level can't decode the entry, and stops before it.
     #[serde(skip, default = "lowest_founded")]
     pub level: Level,
+}
+
+/// At level 2, as in release 0.2.0: its recordings have digests of events with foundings.
+impl Hash for Founding {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        (self.id, self.epoch, &self.settings).hash(state);
+        self.suffix().iter().for_each(|level| level.hash(state));
+    }
 }
 
 fn lowest_founded() -> Level {

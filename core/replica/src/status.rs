@@ -241,7 +241,7 @@ impl Replica {
         }
         let answer = Answer {
             asked: question.asked,
-            highest_level: Level::NEWEST,
+            highest_level: self.highest_level,
             calendar: self.own_calendar(now),
             settings: self.own_settings().clone(),
         };

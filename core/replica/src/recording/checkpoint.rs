@@ -7,7 +7,7 @@ use super::{encode, take};
 use crate::{Config, DiskQueue, Member, Replica, WriteId, format};
 use flotilla_cache::Cache;
 use flotilla_raft::Output;
-use flotilla_types::Mutants;
+use flotilla_types::{Level, Mutants};
 use std::sync::Arc;
 
 macro_rules! checkpoint {
@@ -30,6 +30,7 @@ macro_rules! checkpoint {
                 let mut replica = Replica {
                     $($field: stored.$field,)+
                     cache: Cache::restore(config.cache.clone(), bytes).ok()?,
+                    highest_level: Level::NEWEST,
                     scripts: None,
                     notices: Default::default(),
                     received_state: None,
@@ -76,5 +77,6 @@ impl Replica {
     pub fn configure(&mut self, config: Arc<Config>, mutants: Mutants) {
         self.raft.configure(Arc::new(config.raft.clone()), mutants);
         (self.config, self.member.mutants) = (config, mutants);
+        self.highest_level = Level::NEWEST;
     }
 }

@@ -27,7 +27,8 @@ impl Replica {
 
     /// Returns the request, unless this server leads and must raise the level for it first.
     pub(super) fn hold_raise(&mut self, now: Instant, mut request: Request) -> Option<Request> {
-        let Some(level) = wanted(&request).filter(|_| self.status.leads.is_some()) else {
+        let can_raise = |level: &Level| self.status.leads.is_some() && *level <= self.highest_level;
+        let Some(level) = wanted(&request).filter(can_raise) else {
             return Some(request);
         };
         if level <= self.level() {
