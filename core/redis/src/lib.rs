@@ -53,5 +53,5 @@ pub use line::{join_line, split_line};
 pub use pattern::matches;
 pub use streams::id as stream_id;
 pub use syntax::random_word;
-pub use table::COMMANDS;
+pub use table::{COMMANDS, lacking_commands};
 pub use value::{Value, Version};

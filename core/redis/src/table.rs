@@ -495,3 +495,9 @@ pub(crate) const LACKING: &str = "\
     georadius georadius_ro georadiusbymember georadiusbymember_ro geosearch geosearchstore lastsave latency lolwut \
     migrate module object pfadd pfcount pfdebug pfmerge pfselftest psync replconf replicaof restore restore-asking \
     save shutdown slaveof sort sort_ro swapdb sync xack xautoclaim xclaim xgroup xinfo xpending xreadgroup xsetid";
+
+/// The names of the commands that Redis has and no level of Flotilla has.
+pub fn lacking_commands() -> impl Iterator<Item = &'static str> {
+    let names = LACKING.split(' ');
+    names.filter(|name| COMMANDS.iter().all(|row| row.name != *name))
+}
