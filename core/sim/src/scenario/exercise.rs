@@ -358,6 +358,13 @@ fn check_name(field: &str, name: &str, what: &str, known: &[&str]) -> Result<(),
 }
 
 impl Expect {
+    /// Everything that `[expect]` can say.
+    #[must_use]
+    pub fn described_fields() -> Vec<super::Field> {
+        let table = super::described::verbs(&["expect"], &[("", Expect::FIELDS)]);
+        table.into_iter().flat_map(|table| table.fields).collect()
+    }
+
     /// The names of the fields that expect something, as in a file.
     #[must_use]
     pub fn names(&self) -> Vec<&'static str> {
