@@ -5,7 +5,8 @@ use flotilla_replica::StopError;
 use flotilla_sim::Place;
 use flotilla_types::{ClusterId, Duration, Index, Level, NodeId};
 
-const SOURCE: &str = "docs/levels.md";
+const SOURCE: &str = "docs/operations.md";
+const EXPIRY: &str = "docs/server.md, expiry";
 const SETTINGS: &str = "The log alone decides a result";
 const CALENDAR: &str = "Log time follows the clocks of a majority";
 const DIGESTS: &str = "Servers compare what they have applied";
@@ -101,13 +102,13 @@ pub(super) fn setting_differs(node: NodeId, name: &str, (own, used): (&str, &str
 
 pub(super) fn calendars_disagree(node: NodeId) -> Explanation {
     let caption = format!("{node} finds no majority of calendar clocks that agree.");
-    story("calendar", caption, Some("Keys may expire late.".into())).by(CALENDAR, SOURCE)
+    story("calendar", caption, Some("Keys may expire late.".into())).by(CALENDAR, EXPIRY)
 }
 
 pub(super) fn log_time_ahead(node: NodeId, by: Duration) -> Explanation {
     let caption = format!("{node} notes that the log's time is {by} ahead of the calendar.");
     let reason = "The log's time never goes back, and lifetimes still run down.";
-    detail("calendar", caption, Some(reason.into())).by(CALENDAR, SOURCE)
+    detail("calendar", caption, Some(reason.into())).by(CALENDAR, EXPIRY)
 }
 
 pub(super) fn server_differs(node: NodeId, server: NodeId, index: Index) -> Explanation {
