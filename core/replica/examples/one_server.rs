@@ -97,3 +97,8 @@ fn main() -> Result<(), Box<dyn Error>> {
         }
     }
 }
+
+#[test]
+fn runs() -> Result<(), Box<dyn Error>> {
+    main()
+}

@@ -12,6 +12,7 @@ mod common;
 mod contents;
 mod dev;
 mod eviction;
+mod examples;
 mod expiry;
 mod faults;
 mod flight_recorder;
