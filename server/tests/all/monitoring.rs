@@ -2,7 +2,6 @@
 
 use crate::common::{ask, operate, three};
 use anyhow::{Result, ensure};
-use flotilla_replica::AlertKind;
 use flotilla_soak::cluster::{free_ports, wait_for};
 use std::io::{Read, Write};
 use std::net::TcpStream;
@@ -85,15 +84,4 @@ fn a_server_without_a_majority_is_alive_and_not_ready_and_says_so_everywhere() -
     );
     ensure!(!log.contains("NodeId") && !log.contains("@t"), "{log}");
     Ok(())
-}
-
-#[test]
-fn every_alert_is_documented() {
-    let page = include_str!("../../../docs/operations.md");
-    assert_eq!(
-        AlertKind::ALL
-            .iter()
-            .find(|kind| !page.contains(&format!("| `{}` |", kind.name()))),
-        None
-    );
 }

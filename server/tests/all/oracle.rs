@@ -9,15 +9,13 @@ use flotilla_redis::{
 
 use flotilla_types::{Duration, Rng};
 
-/// The code in the last column of the list of differences: commands, and words of errors.
+/// The code in the comments of the list of differences: commands, and words of errors.
 fn declared() -> impl Iterator<Item = &'static str> {
     let page = include_str!("../../../docs/commands.md");
-    let (_, list) = page
-        .split_once("## Differences from Redis")
-        .expect("the page has the list");
-    let rows = list.lines().take_while(|line| !line.starts_with("## "));
-    rows.filter_map(|row| row.rsplit(" | ").next().filter(|_| row.starts_with('|')))
-        .flat_map(|cell| cell.split('`').skip(1).step_by(2))
+    let comments = page.split("<!-- The oracle allows ").skip(1);
+    comments
+        .filter_map(|rest| rest.split("-->").next())
+        .flat_map(|comment| comment.split('`').skip(1).step_by(2))
 }
 
 fn is_declared(reply: &Value) -> bool {

@@ -1,13 +1,18 @@
 //! What documents say of the code is what the code says.
 
 use expect_test::expect_file;
-use flotilla_core::redis::COMMANDS;
-use flotilla_core::sim::{Action, Field, Verb};
+use flotilla_core::redis::{COMMANDS, Family, lacking_commands};
+use flotilla_core::replica::AlertKind;
+use flotilla_core::sim::{Action, Expect, Field, Verb};
 use flotilla_core::storage::cases::{self, Row};
+use std::sync::{Mutex, PoisonError};
 
 /// Compares the part of a document between two comments with what the code says; `UPDATE_EXPECT=1`
 /// writes it.
 fn check(document: &str, (begin, end): (&str, &str), table: &str) {
+    // Several tests rewrite one document, and must not undo each other's changes.
+    static WRITING: Mutex<()> = Mutex::new(());
+    let _guard = WRITING.lock().unwrap_or_else(PoisonError::into_inner);
     let path = format!("{}/../{document}", env!("CARGO_MANIFEST_DIR"));
     let text = std::fs::read_to_string(&path).expect("the document is part of the repository");
     let (before, rest) = text.split_once(begin).expect("the table has a beginning");
@@ -64,8 +69,8 @@ fn every_command_is_documented() {
     let mut text = String::new();
     for family in COMMANDS.chunk_by(|one, next| one.family == next.family) {
         text += &format!(
-            "### {:?}\n\n| command | | level |\n|---|---|--:|\n",
-            family[0].family
+            "### {}\n\n| command | what it does | from level |\n|---|---|--:|\n",
+            heading(family[0].family)
         );
         for row in family {
             let usage = format!(
@@ -89,14 +94,161 @@ fn every_command_is_documented() {
     check("docs/commands.md", place, &text[..text.len() - 1]);
 }
 
+fn heading(family: Family) -> &'static str {
+    match family {
+        Family::String => "Strings",
+        Family::Bitmap => "Bitmaps",
+        Family::Hash => "Hashes",
+        Family::List => "Lists",
+        Family::Set => "Sets",
+        Family::SortedSet => "Sorted sets",
+        Family::Stream => "Streams",
+        Family::Generic => "Keys of any type",
+        Family::PubSub => "Publish and subscribe",
+        Family::Scripting => "Scripting",
+        Family::Transactions => "Transactions",
+        Family::Connection => "Connection",
+        Family::Server => "Server",
+        other => panic!("{other:?} needs a heading"),
+    }
+}
+
 #[test]
-fn both_hosts_are_quoted() {
-    for name in ["three_servers.rs", "one_server.rs"] {
-        let path = format!("core/replica/examples/{name}");
+fn every_lacking_command_is_documented() {
+    let names = lacking_commands().map(|name| format!("`{}`", name.to_uppercase()));
+    let text = Vec::from_iter(names).join(", ") + ".\n";
+    let place = (
+        "<!-- Generated from LACKING",
+        "<!-- End of the lacking commands. -->",
+    );
+    check("docs/commands.md", place, &text);
+}
+
+#[test]
+fn every_expectation_is_documented() {
+    let row = |field: &Field| {
+        let value = field.kind.example();
+        format!("| `{}` | {value} | {} |\n", field.name, field.about)
+    };
+    let rows: String = Expect::described_fields().iter().map(row).collect();
+    let table = format!("| in `[expect]` | value | what must be true |\n|---|---|---|\n{rows}");
+    let place = (
+        "<!-- Generated from Expect",
+        "<!-- End of the expectations. -->",
+    );
+    check("docs/scenarios.md", place, &table);
+}
+
+#[test]
+fn every_alert_is_documented() {
+    let row = |kind: &AlertKind| {
+        let (cause, advice) = explain(*kind);
+        let severity = format!("{:?}", kind.severity()).to_lowercase();
+        format!("| `{}` | {severity} | {cause} | {advice} |\n", kind.name())
+    };
+    let rows: String = AlertKind::ALL.iter().map(row).collect();
+    let table = format!("| alert | severity | cause | what to do |\n|---|---|---|---|\n{rows}");
+    let place = (
+        "<!-- Generated from AlertKind",
+        "<!-- End of the alerts. -->",
+    );
+    check("docs/operations.md", place, &table);
+}
+
+/// An alert's cause, with the server's defaults, and what an operator does about it.
+fn explain(kind: AlertKind) -> (String, &'static str) {
+    let config = flotilla::settings::core_defaults();
+    let (alerts, raft) = (&config.alerts, &config.raft);
+    let ms = |time: flotilla_core::types::Duration| time.as_micros() / 1_000;
+    match kind {
+        AlertKind::NoLeader => (
+            format!(
+                "This server has had no leader for {} ms (`alerts.leaderless`).",
+                ms(alerts.leaderless)
+            ),
+            "If all servers report it, start the missing ones or repair the network. If their disks are lost, \
+             [rescue](#rescue) the cluster. If only this server reports it, check its network and its certificate.",
+        ),
+        AlertKind::QuorumAtRisk => (
+            "The leader reaches so few voters that one more failure would stop the cluster.".into(),
+            "Bring back or [replace](#members) the missing server, and stop no other.",
+        ),
+        AlertKind::QuorumLost => (
+            "The leader reaches no majority, and is about to step down.".into(),
+            "Do the same as for `no-leader`.",
+        ),
+        AlertKind::FollowerSilent => (
+            format!(
+                "The leader has not heard from a follower for {} ms (`alerts.follower_silence`).",
+                ms(alerts.follower_silence)
+            ),
+            "Read that server's output. Start it, or replace it.",
+        ),
+        AlertKind::FollowerBehind => (
+            format!(
+                "A follower has lacked more than {} entries (`alerts.follower_lag`) for {} ms \
+                 (`alerts.follower_lag_for`).",
+                alerts.follower_lag,
+                ms(alerts.follower_lag_for)
+            ),
+            "This is normal after a start. If it lasts, the follower's disk or network is too slow for the writes.",
+        ),
+        AlertKind::ApplyStalled => (
+            format!(
+                "The server has committed entries, but has applied none for {} ms (`alerts.apply_stall`).",
+                ms(alerts.apply_stall)
+            ),
+            "Look for a long script in `SLOWLOG`, and for a lack of memory or CPU time.",
+        ),
+        AlertKind::DiskNearlyFull => (
+            format!(
+                "The file system is more than {}% full (`alerts.disk_percent`). A server stops when it is full.",
+                alerts.disk_percent
+            ),
+            "Provide [the planned space](server.md#memory-and-disk), and remove \
+             [files that were set aside](storage.md#files-that-were-set-aside).",
+        ),
+        AlertKind::ClockBeyondBound => (
+            "The clocks of a follower and the leader drift apart faster than leases allow (`raft.clock_drift_ppm`)."
+                .into(),
+            "Repair the clock. Until then, use `reads = \"quorum\"`.",
+        ),
+        AlertKind::ClockJumped => (
+            format!(
+                "The machine was suspended, or did not run the server for {} ms (`raft.clock_jump_bound`). The \
+                 alert lasts for `alerts.clock_jump`.",
+                ms(raft.clock_jump_bound)
+            ),
+            "Do nothing if it is rare. Otherwise reserve CPU time for the server.",
+        ),
+        AlertKind::VoteOnHold => (
+            "The server [may have lost data](raft.md#servers-that-lost-data), so it does not vote until it has \
+             caught up."
+                .into(),
+            "Wait, and stop no other server.",
+        ),
+        AlertKind::TooManyVotesOnHold => (
+            "So many servers have lost data that no leader can be elected.".into(),
+            "[Rescue](#rescue) the most complete data directory, or restore a backup.",
+        ),
+    }
+}
+
+#[test]
+fn every_example_is_quoted() {
+    let examples = [
+        ("replica", "three_servers.rs"),
+        ("replica", "one_server.rs"),
+        ("replica", "redis_commands.rs"),
+        ("raft", "replicated_sum.rs"),
+    ];
+    for (folder, name) in examples {
+        let path = format!("core/{folder}/examples/{name}");
         let code = std::fs::read_to_string(format!("{}/../{path}", env!("CARGO_MANIFEST_DIR")));
         let code = code.expect("the example is part of the repository");
         // The comment above the code says what the document says.
         let (_, code) = code.split_once("\n\n").expect("code follows the comment");
+        let (code, _) = code.split_once("\n#[test]").expect("a test runs it");
         let place = (
             &*format!("<!-- Quoted from {path}"),
             &*format!("<!-- End of {name}. -->"),
