@@ -18,6 +18,11 @@ fn declared() -> impl Iterator<Item = &'static str> {
         .flat_map(|comment| comment.split('`').skip(1).step_by(2))
 }
 
+/// Whether the list names an option of this row, like `[WITHSCORE]`, that Redis 7.0 lacks.
+fn has_newer_option(row: &Command) -> bool {
+    declared().any(|words| words.starts_with('[') && row.syntax.ends_with(words))
+}
+
 fn is_declared(reply: &Value) -> bool {
     matches!(reply, Value::Error(text) if declared().any(|words| words.contains(' ') && text.contains(words)))
 }
@@ -410,7 +415,7 @@ fn random_commands_get_the_replies_of_redis() -> Result<()> {
         {
             // The arity and the keys.
             ensure!(
-                (&ours[1], &ours[3..6]) == (&theirs[1], &theirs[3..6]),
+                (ours[1] == theirs[1] || has_newer_option(row)) && ours[3..6] == theirs[3..6],
                 "{}",
                 row.name
             );
@@ -442,6 +447,9 @@ fn random_commands_get_the_replies_of_redis() -> Result<()> {
                 pairs[client].both(&format!("HELLO {}", 2 + rng.below(2)))?;
             }
             let words = draw(row, step, &mut rng);
+            if has_newer_option(row) && words.len() as i64 > row.arity.abs() {
+                continue;
+            }
             // Redis tests the subcommand when it queues it, and Flotilla when it runs it.
             if in_multi[client] && ["script", "pubsub"].contains(&row.name) {
                 continue;
