@@ -1,7 +1,7 @@
 //! The smallest host: one server on a real disk, with the machine's clock and one client.
 //!
 //!     cargo run -p flotilla-replica --example one_server
-#![expect(
+#![allow(
     clippy::disallowed_methods,
     clippy::disallowed_types,
     reason = "a host has clocks and threads, the core has none"
