@@ -8,6 +8,7 @@ export const FAULT_NAMES: Record<string, string> = {
   storm: 'Everything',
   'disks-beyond': 'Total disk loss',
   'clocks-beyond': 'Clocks too far off',
+  upgrade: 'An upgrade',
 };
 </script>
 

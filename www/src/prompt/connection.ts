@@ -43,8 +43,11 @@ export class Connection {
       queued.push(send);
       return { reply: 'QUEUED' };
     }
-    if (row.name === 'config' && !queued && args.join(' ').toLowerCase() === 'set level 2')
-      return { send: { do: 'raise_level' } };
+    const value = /^set level ([23])$/i.exec(args.join(' '))?.[1];
+    if (row.name === 'config' && !queued && value !== undefined)
+      return {
+        send: value === '2' ? { do: 'raise_level' } : { do: 'set_setting', name: 'level', value },
+      };
     if (!runsHere(row)) {
       this.refuse();
       return error(needsServer(row));

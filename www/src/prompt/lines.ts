@@ -20,6 +20,7 @@ export const promptLabel = (client: number, database: number, inTransaction: boo
 function inputOf(operation: Operation): string {
   if (operation.do === 'redis') return operation.command;
   if (operation.do === 'watch') return `WATCH ${operation.of.map(typedWord).join(' ')}`;
+  if (operation.do === 'set_setting') return `CONFIG SET ${operation.name} ${operation.value}`;
   return operation.do === 'batch' ? 'EXEC' : 'CONFIG SET level 2';
 }
 

@@ -74,6 +74,7 @@ fn is_command(operation: &Operation) -> bool {
         |one: &Operation| matches!(one, Operation::Redis { .. } | Operation::Unchanged { .. });
     match operation {
         Operation::Batch { operations } => operations.iter().all(is_queued),
+        Operation::SetSetting { name, .. } => name == "level",
         one => matches!(
             one,
             Operation::Redis { .. } | Operation::Watch { .. } | Operation::RaiseLevel {}
