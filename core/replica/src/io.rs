@@ -314,6 +314,12 @@ impl RequestBody {
             RequestBody::Read { query, .. } => query_level(query),
         }
     }
+
+    /// Its level, if that is above `level`. At the newest one, no command is looked up.
+    pub(super) fn level_above(&self, level: Level) -> Option<Level> {
+        let needed = (level < Level::NEWEST).then(|| self.level());
+        needed.filter(|needed| *needed > level)
+    }
 }
 
 /// How fresh the answer to a read must be.

@@ -315,7 +315,6 @@ impl Begin {
             .map_err(BeginError::Start)?,
         };
         replica.use_scripts(scripts);
-        replica.act_as_release(&self.release);
         Ok(replica)
     }
 }
@@ -343,16 +342,6 @@ impl File {
 }
 
 impl Replica {
-    /// For a replay: the replica knows no higher level than the release that a recording names, because it tells the
-    /// leader which one it can use.
-    pub fn act_as_release(&mut self, release: &str) {
-        self.highest_level = match release {
-            // Release 0.2.0 calls itself so too, and nothing in a recording of 0.1.0 depends on this.
-            "0.1.0" => Level::TWO,
-            _ => Level::NEWEST,
-        };
-    }
-
     /// Does again what a recorded server did. `scripts` has those of the step. Returns whether the effects are the
     /// recorded ones.
     pub fn repeat(&mut self, step: &Step, scripts: &RecordedScripts, out: &mut Effects) -> bool {

@@ -66,8 +66,6 @@ pub struct Replica {
     /// `None` until it has applied the entry that begins level 2.
     pub(super) founded: Option<Arc<Founded>>,
     pub(super) foundings: Foundings,
-    /// The highest level that it says it can use: the newest, except in [a replay](Replica::act_as_release).
-    pub(super) highest_level: Level,
     /// What the calendar clock showed, and when.
     pub(super) calendar: Option<(CalendarTime, Instant)>,
     pub(super) status: Statuses,
@@ -206,7 +204,6 @@ impl Replica {
             digest: state.digest,
             founded: state.founded,
             foundings: Foundings::new(seed, founding),
-            highest_level: Level::NEWEST,
             calendar: None,
             status: Statuses::default(),
             comparison: Comparison::default(),

@@ -18,9 +18,7 @@ impl Replica {
         let Some(request) = self.hold_back(now, request, out) else {
             return;
         };
-        // At the highest level, no command needs to be looked up.
-        let needed = (self.level() < self.highest_level).then(|| request.body.level());
-        if let Some(needed) = needed.filter(|needed| *needed > self.level()) {
+        if let Some(needed) = request.body.level_above(self.level()) {
             // A follower's log may not have reached the cluster's level yet.
             return match self.leads_in() {
                 Some(_) => out

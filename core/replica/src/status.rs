@@ -39,6 +39,25 @@ struct Question {
     /// Set once the leader knows the time: its log time, and the index at which it wants a digest.
     state: Option<(LogTime, Index)>,
     verdict: Option<(Index, AppliedDigest, Verdict)>,
+    /// The level to which the leader wants to rise, if it is above 2. It follows the other fields only then, so
+    /// all other questions and answers are those of release 0.2.0.
+    #[serde(skip)]
+    level: Option<Level>,
+}
+
+impl Question {
+    fn encode(&self, term: Term) -> Status {
+        match self.level {
+            None => status(term, self),
+            Some(level) => status(term, &(self, level)),
+        }
+    }
+
+    fn decode(content: &[u8]) -> Option<Question> {
+        let (question, rest) = postcard::take_from_bytes(content).ok()?;
+        let level = postcard::from_bytes(rest).ok();
+        Some(Question { level, ..question })
+    }
 }
 
 #[derive(Serialize, Deserialize)]
@@ -53,6 +72,7 @@ struct Report {
 #[derive(Serialize, Deserialize)]
 struct Answer {
     asked: Asked,
+    /// The highest that it can use, up to the level in the question, or else up to 2.
     highest_level: Level,
     calendar: Option<CalendarTime>,
     settings: NamedSettings,
@@ -206,8 +226,8 @@ impl Replica {
         let is_current = from.incarnation >= self.raft.incarnation_of(from.node);
         match message {
             Message::StatusRequest(status) if is_current && status.term >= self.term() => {
-                if let (Ok(question), None) =
-                    (postcard::from_bytes(&status.content), self.status.leads)
+                if let (Some(question), None) =
+                    (Question::decode(&status.content), self.status.leads)
                 {
                     self.on_question(now, (from.node, status.term), &question, out);
                 }
@@ -241,7 +261,7 @@ impl Replica {
         }
         let answer = Answer {
             asked: question.asked,
-            highest_level: self.highest_level,
+            highest_level: Level::NEWEST.min(question.level.unwrap_or(Level::TWO)),
             calendar: self.own_calendar(now),
             settings: self.own_settings().clone(),
         };
@@ -413,8 +433,9 @@ impl Replica {
             },
             state: self.status.knows_time.then_some(state),
             verdict,
+            level: self.highest_wanted().filter(|level| *level > Level::TWO),
         };
-        let question = Message::StatusRequest(status(self.term(), &question));
+        let question = Message::StatusRequest(question.encode(self.term()));
         self.output.messages.push((member, question));
     }
 

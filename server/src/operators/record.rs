@@ -276,7 +276,6 @@ impl<'a> Recording<'a> {
         let mut effects = Effects::default();
         let replica = self.start.replica(&self.start, &mut effects);
         let mut replica = replica.map_err(ReplayError::Start)?;
-        replica.act_as_release(self.release());
         watch(&mut effects);
         for (step, number) in decode_steps(self.frames).zip(1..) {
             let step = step.expect("`read` has decoded every step");

@@ -7,7 +7,7 @@ use super::{encode, take};
 use crate::{Config, DiskQueue, Member, Replica, WriteId, format};
 use flotilla_cache::Cache;
 use flotilla_raft::Output;
-use flotilla_types::{Level, Mutants};
+use flotilla_types::Mutants;
 use std::sync::Arc;
 
 macro_rules! checkpoint {
@@ -30,7 +30,6 @@ macro_rules! checkpoint {
                 let mut replica = Replica {
                     $($field: stored.$field,)+
                     cache: Cache::restore(config.cache.clone(), bytes).ok()?,
-                    highest_level: Level::NEWEST,
                     scripts: None,
                     notices: Default::default(),
                     received_state: None,
@@ -77,6 +76,5 @@ impl Replica {
     pub fn configure(&mut self, config: Arc<Config>, mutants: Mutants) {
         self.raft.configure(Arc::new(config.raft.clone()), mutants);
         (self.config, self.member.mutants) = (config, mutants);
-        self.highest_level = Level::NEWEST;
     }
 }

@@ -25,10 +25,15 @@ impl Replica {
         Duration(2 * self.config.raft.election_timeout_max.0)
     }
 
+    /// The highest level that a waiting request asks for.
+    pub(super) fn highest_wanted(&self) -> Option<Level> {
+        let (_, waiting) = self.status.raising.as_ref()?;
+        waiting.iter().filter_map(wanted).max()
+    }
+
     /// Returns the request, unless this server leads and must raise the level for it first.
     pub(super) fn hold_raise(&mut self, now: Instant, mut request: Request) -> Option<Request> {
-        let can_raise = |level: &Level| self.status.leads.is_some() && *level <= self.highest_level;
-        let Some(level) = wanted(&request).filter(can_raise) else {
+        let Some(level) = wanted(&request).filter(|_| self.status.leads.is_some()) else {
             return Some(request);
         };
         if level <= self.level() {

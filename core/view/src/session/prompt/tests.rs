@@ -136,7 +136,10 @@ fn a_raised_level_shows() {
     assert_eq!(send(&mut session, 1, redis("SET a 1")), "+OK");
     assert!(send(&mut session, 1, redis("SWAPDB 0 1")).ends_with("CONFIG SET level 3"));
     let (name, value) = ("level".into(), "3".into());
-    assert_eq!(send(&mut session, 1, Operation::SetSetting { name, value }), "+OK");
+    assert_eq!(
+        send(&mut session, 1, Operation::SetSetting { name, value }),
+        "+OK"
+    );
     assert_eq!(session.prompt(1).level, 3);
     assert_eq!(send(&mut session, 1, redis("SWAPDB 0 1")), "+OK");
 }
