@@ -6,6 +6,8 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, bail};
 use xshell::{Cmd, Shell, cmd};
 
+const TOOLS: &str = "target/tools";
+
 /// Adds what rust-toolchain.toml lists: with `RUSTUP_AUTO_INSTALL=0`, rustup does not.
 pub(crate) fn toolchain(sh: &Shell) -> Result<()> {
     if on_path(&["rustup"]).is_some() {
@@ -21,11 +23,8 @@ pub(crate) fn wasm_pack(sh: &Shell) -> Result<Cmd<'_>> {
     let (_, version) = package
         .rsplit_once('@')
         .context("a package has a version")?;
-    let folder = sh.current_dir().join("target/tools");
-    // Not optimized, because they run for seconds.
-    let install = || {
-        cmd!(sh, "cargo install --debug --root {folder}").env("CARGO_PROFILE_DEV_DEBUG", "false")
-    };
+    let folder = sh.current_dir().join(TOOLS);
+    let install = || cargo_install(sh);
     let runner = format!("wasm-bindgen-cli@{version}");
     install().args([&runner, "--no-default-features"]).run()?;
     let conda = folder.join("conda");
@@ -36,6 +35,18 @@ pub(crate) fn wasm_pack(sh: &Shell) -> Result<Cmd<'_>> {
     let own = [folder.join("bin"), conda.join("bin")];
     let path = env::join_paths(own.into_iter().chain(env::split_paths(&path)))?;
     Ok(cmd!(sh, "wasm-pack test --mode no-install").env("PATH", path))
+}
+
+/// Each version reads the rustdoc of only a few versions of Rust. This one reads that of 1.95.
+pub(crate) fn semver_checks(sh: &Shell) -> Result<PathBuf> {
+    let install = cargo_install(sh).args(["--locked", "cargo-semver-checks@0.51.0"]);
+    install.run()?;
+    Ok(sh.current_dir().join(TOOLS).join("bin/cargo-semver-checks"))
+}
+
+/// Does nothing if the program is there. It is not optimized, because it runs for seconds.
+fn cargo_install(sh: &Shell) -> Cmd<'_> {
+    cmd!(sh, "cargo install --debug --root {TOOLS}").env("CARGO_PROFILE_DEV_DEBUG", "false")
 }
 
 /// Where there is micromamba, this saves minutes of compiling. Returns whether `folder` has the program now.

@@ -1,6 +1,7 @@
 //! `cargo xtask COMMAND`: everything that people and continuous integration run.
 
 mod install;
+mod interface;
 mod package;
 mod site;
 mod test;
@@ -37,6 +38,7 @@ Usage: cargo xtask COMMAND
   long            Run one cluster for days of simulated time
   soak            Kill, pause and wipe real servers under load, and check every answer
   upgrade         Replace the servers of release 0.1.0 one by one under load, and check every answer
+  interface       Compare the public Rust interface of the libraries with release 0.2.0
   package         Package the server, install it outside the checkout, and try `flotilla dev`
   inspect DIR     Print what a server's data directory contains, without changing it
   check-history FILE
@@ -153,6 +155,7 @@ fn run() -> Result<()> {
             Box::new(move |sh| fuzz(sh, target, seconds))
         }
         "upgrade" => Box::new(upgrade::run),
+        "interface" => Box::new(interface::run),
         "package" => Box::new(package::run),
         "bless" => Box::new(bless),
         "shots" => Box::new(|sh| {
