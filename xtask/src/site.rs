@@ -13,6 +13,9 @@ use xshell::{Cmd, Shell, cmd};
 
 use crate::install;
 
+/// On Windows, npm is a batch file, and a program is found without its extension only if that is `.exe`.
+pub(crate) const NPM: &str = if cfg!(windows) { "npm.cmd" } else { "npm" };
+
 const BINDINGS: &str = "www/src/wasm";
 const TARGET: &str = "wasm32-unknown-unknown";
 
@@ -86,7 +89,7 @@ const WASM_PASSES: [&str; 14] = [
 /// Builds the site into `dist/`, with the core in a profile of Cargo: `page` for publishing.
 pub(crate) fn build(sh: &Shell, profile: &str) -> Result<()> {
     bindings(sh, profile)?;
-    Ok(cmd!(sh, "npm --prefix www run build").run()?)
+    Ok(cmd!(sh, "{NPM} --prefix www run build").run()?)
 }
 
 /// Builds the site and serves it until Ctrl-C.
@@ -131,7 +134,7 @@ pub(crate) fn bindings(sh: &Shell, profile: &str) -> Result<()> {
     // The core is compiled meanwhile: for much of that time it keeps only one processor busy.
     let install = cmd!(
         sh,
-        "npm --prefix www install --no-save --no-audit --no-fund"
+        "{NPM} --prefix www install --no-save --no-audit --no-fund"
     );
     let install = start(install.env("PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD", "1"))
         .context("install Node.js 20.19 or later, with npm, from nodejs.org")?;
@@ -240,6 +243,6 @@ pub(crate) fn in_browser<'a>(sh: &'a Shell, script: &str) -> Result<Cmd<'a>> {
     let chromium = install::page_browser(sh)?;
     // Several clones may run their tests at once, so the system names a free port.
     let port = TcpListener::bind("127.0.0.1:0")?.local_addr()?.port();
-    let script = cmd!(sh, "npm --prefix www run {script}").env("CHROMIUM_PATH", chromium);
+    let script = cmd!(sh, "{NPM} --prefix www run {script}").env("CHROMIUM_PATH", chromium);
     Ok(script.env("FLOTILLA_PORT", port.to_string()))
 }
