@@ -198,7 +198,7 @@ def exercise(release: Release, clients: Clients) -> None:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("flotilla", help="the server's binary")
-    parser.add_argument("sweep", help="the binary flotilla-sweep, for check-history")
+    parser.add_argument("sweep", help="the binary flotilla-tools, for check-history")
     arguments = parser.parse_args()
     try:
         for tool in "helm", "ip", "unshare", "setpriv", "hostname", arguments.flotilla, arguments.sweep:

@@ -88,7 +88,7 @@ fn run() -> Result<()> {
     let command = args.subcommand()?.unwrap_or_default();
     let task: Task = match command.as_str() {
         "run" | "sweep" | "mutants" | "long" | "inspect" | "check-history" | "grade" => {
-            return delegate("flotilla-sweep", Some(command), args);
+            return delegate("flotilla-tools", Some(command), args);
         }
         "soak" => {
             match env::args().any(|arg| arg == "--sentinel") {
@@ -228,7 +228,7 @@ fn bench(sh: &Shell) -> Result<()> {
 }
 
 fn bless(sh: &Shell) -> Result<()> {
-    let tests = ["--test", "all", "--bin", "flotilla-sweep"];
+    let tests = ["--test", "all", "--lib"];
     let modules = ["golden::", "consensus::", "documents::", "mutants::"];
     cmd!(sh, "cargo test {BUILD...} {tests...} -- {modules...}")
         .env("UPDATE_EXPECT", "1")

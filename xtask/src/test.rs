@@ -205,7 +205,7 @@ fn clippy(sh: &Shell) -> Result<()> {
 fn sweep(sh: &Shell) -> Result<()> {
     cmd!(sh, "cargo build {BUILD...} --test all").run()?;
     // This program is target/debug/xtask, wherever `target` is.
-    let program = env::current_exe()?.with_file_name("flotilla-sweep");
+    let program = env::current_exe()?.with_file_name("flotilla-tools");
     let fixed = format!("0..{FIXED_SEEDS}");
     let also = ["failed", "rare"].map(|name| format!("--also=tests/seeds/{name}.txt"));
     cmd!(

@@ -68,7 +68,7 @@ fn data() -> TempDir {
 }
 
 fn inspect(path: &Path, options: &[&str]) -> (i32, Output) {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_flotilla-sweep"));
+    let mut command = Command::new(env!("CARGO_BIN_EXE_flotilla-tools"));
     let output = command.arg("inspect").arg(path).args(options).output();
     let output = output.expect("it starts");
     (output.status.code().expect("it ends by itself"), output)

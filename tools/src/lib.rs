@@ -32,7 +32,9 @@ const UNUSABLE: u8 = 2;
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-fn main() -> ExitCode {
+/// The whole program, for both of its names.
+#[must_use]
+pub fn main() -> ExitCode {
     let done = match Cli::parse().command {
         Command::Sweep(args) => sweep::run(&args),
         Command::Mutants(args) => mutants::run(&args),

@@ -9,7 +9,7 @@ use std::fmt::Write;
 use std::{env, fs};
 
 /// In each line a known bug, and the mode and seed of a run that catches it.
-const STORED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../seeds/known-bugs.txt");
+const STORED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/seeds/known-bugs.txt");
 
 /// The first of these runs that fails, and in which an event names the bug.
 fn catching(mutant: Mutant, mut jobs: &[Job]) -> Result<Option<Job>> {

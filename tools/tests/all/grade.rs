@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 fn exercises() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../../www/src/exercises/files")
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../www/src/exercises/files")
 }
 
 fn exercise(id: &str) -> PathBuf {
@@ -14,7 +14,7 @@ fn exercise(id: &str) -> PathBuf {
 }
 
 fn answers(id: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("../exercises/{id}"))
+    Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("../tests/exercises/{id}"))
 }
 
 fn answer(id: &str, name: &str) -> String {
@@ -23,7 +23,7 @@ fn answer(id: &str, name: &str) -> String {
 
 /// The exit code and the output.
 fn grade(exercise: &Path, folder: &Path, options: &[&str]) -> (Option<i32>, String) {
-    let output = Command::new(env!("CARGO_BIN_EXE_flotilla-sweep"))
+    let output = Command::new(env!("CARGO_BIN_EXE_flotilla-tools"))
         .arg("grade")
         .args([exercise, folder])
         .args(options)

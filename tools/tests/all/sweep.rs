@@ -7,7 +7,7 @@ use std::process::Command;
 fn sweep(listed: &str, options: &[&str]) -> (Option<i32>, String) {
     let folder = tempfile::tempdir().expect("a temporary folder");
     fs::write(folder.path().join("runs.txt"), listed).expect("writable");
-    let output = Command::new(env!("CARGO_BIN_EXE_flotilla-sweep"))
+    let output = Command::new(env!("CARGO_BIN_EXE_flotilla-tools"))
         .current_dir(&folder)
         .args(["sweep", "--seeds=0..1", "--mode=calm", "--also=runs.txt"])
         .args(options)

@@ -16,7 +16,7 @@ fn check_with(options: &[&str], text: impl AsRef<[u8]>, code: i32, parts: &[&str
     let place = tempfile::tempdir().expect("a place for temporary files");
     let file = place.path().join("history");
     fs::write(&file, &text).expect("the place is writable");
-    let mut command = Command::new(env!("CARGO_BIN_EXE_flotilla-sweep"));
+    let mut command = Command::new(env!("CARGO_BIN_EXE_flotilla-tools"));
     let output = command
         .arg("check-history")
         .arg(&file)

@@ -9,7 +9,7 @@ use std::ops::Range;
 use std::path::PathBuf;
 
 #[derive(Debug, Parser)]
-#[command(name = "cargo xtask", bin_name = "cargo xtask")]
+#[command(version)]
 pub struct Cli {
     #[command(subcommand)]
     pub command: Command,
