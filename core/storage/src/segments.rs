@@ -17,15 +17,16 @@ use super::record::{
 use super::replay::SNAPSHOTS_KEPT;
 use super::replay::{LogPart, term_of};
 use super::report::{AsideReason, Fault, Finding, RecoveryError};
+use super::survey::Ending;
 use super::wal::{Segment, segment_file, segment_sequence};
 use bytes::Bytes;
-use flotilla_types::{ClusterId, SmallSet, Term};
+use flotilla_types::{ClusterId, Index, SmallSet, Term};
 
 /// A segment file with its header. Its records are read later, one file at a time.
 pub(super) struct SegmentFile {
     pub(super) sequence: u64,
     /// `None` if it is damaged.
-    header: Option<SegmentHeader>,
+    pub(super) header: Option<SegmentHeader>,
 }
 
 impl SegmentFile {
@@ -33,7 +34,7 @@ impl SegmentFile {
         segment_file(self.sequence)
     }
 
-    fn identity(&self) -> Option<Identity> {
+    pub(super) fn identity(&self) -> Option<Identity> {
         self.header.as_ref().map(|header| header.identity)
     }
 }
@@ -165,6 +166,17 @@ pub(super) struct Reading {
     pub(super) highest_term: Term,
     /// Segments from this number on are readable, but maybe not durable.
     pub(super) unsynced_from: u64,
+    /// Whether an intact record that does not fit into the log is counted, and reading continues.
+    reads_on: bool,
+}
+
+/// What one file contains.
+pub(super) struct Content {
+    pub(super) records: u64,
+    /// The lowest and the highest index.
+    pub(super) entries: Option<(Index, Index)>,
+    /// `None` without a bad record.
+    pub(super) ending: Option<Ending>,
 }
 
 pub(super) fn read(
@@ -183,16 +195,19 @@ pub(super) fn read(
             let between = (files[before].sequence, file.sequence);
             reading.findings.extend(missing(header, between));
         }
-        // Only the header of a later segment lists it.
-        let mut headers = files.iter().rev().filter_map(|file| file.header.as_ref());
-        let known_len = headers.find_map(|it| lists(it, file.sequence));
         let bytes = disk.read(&file.name())?;
-        reading.read_segment((file, &bytes), known_len);
+        reading.read_segment((file, &bytes), known_len(files, file));
         if let (Some(unloading), Some(part)) = (&mut unloading, &mut reading.current) {
             unloading.after_segment(bytes.len() as u64, part);
         }
     }
     Ok(reading)
+}
+
+/// How many bytes of `file` count. Only the header of a later segment says that.
+pub(super) fn known_len(files: &[SegmentFile], file: &SegmentFile) -> Option<u64> {
+    let mut headers = files.iter().rev().filter_map(|file| file.header.as_ref());
+    headers.find_map(|header| lists(header, file.sequence))
 }
 
 /// The listed segments between two that exist. Counting from one number to the next could take
@@ -213,7 +228,19 @@ fn lists(header: &SegmentHeader, sequence: u64) -> Option<u64> {
 }
 
 impl Reading {
-    fn read_segment(&mut self, (file, whole): (&SegmentFile, &[u8]), known_len: Option<u64>) {
+    /// For the survey, which describes files and does not judge the log that they hold.
+    pub(super) fn of_every_record() -> Reading {
+        Reading {
+            reads_on: true,
+            ..Reading::default()
+        }
+    }
+
+    pub(super) fn read_segment(
+        &mut self,
+        (file, whole): (&SegmentFile, &[u8]),
+        known_len: Option<u64>,
+    ) -> Content {
         let mut segment = Segment::new(file.sequence);
         let len = known_len.map_or(whole.len(), |len| whole.len().min(len as usize));
         let bytes = &whole[..len];
@@ -226,22 +253,20 @@ impl Reading {
             self.earlier
                 .extend(self.current.replace(LogPart::from_header(header)));
         }
-        let (records, fault) = match &file.header {
-            Some(_) => self.read_records(&mut segment, bytes, known_len.is_none()),
-            None if len == 0 => (0, None),
-            None => (0, Some(header_fault(bytes))),
+        let (records, fault) = if file.header.is_some() || self.reads_on {
+            self.read_records(&mut segment, bytes, known_len.is_none())
+        } else {
+            (0, (len > 0).then(|| header_fault(bytes)))
         };
         // What a later segment lists was written, so zeros there are damage.
         let unused = || known_len.is_none() && is_unused(&bytes[segment.len as usize..]);
         let fault = fault.filter(|_| !unused());
         let cut = known_len.is_some_and(|known| known > len as u64);
         let fault = fault.or(cut.then_some(Fault::Record(RecordError::CutShort)));
-        match fault {
-            Some(fault) => self.classify_fault((file, whole), &segment, known_len, fault),
-            None if file.header.is_none() && known_len.is_none() => {
-                self.add_torn_write((file, whole), 0)
-            }
-            None => {}
+        let ending =
+            fault.and_then(|fault| self.classify_fault((file, whole), &segment, known_len, fault));
+        if fault.is_none() && file.header.is_none() && known_len.is_none() {
+            self.add_torn_write((file, whole), 0);
         }
         if file.header.is_some() {
             self.findings.push(Finding::SegmentRead {
@@ -254,25 +279,38 @@ impl Reading {
             let (sequence, len) = (segment.sequence, segment.len);
             part.add_segment(SegmentLen { sequence, len });
         }
+        let entries = segment.entries;
         self.segments.push(segment);
+        Content {
+            records,
+            entries,
+            ending,
+        }
     }
 
-    /// Decides whether a bad record is a torn write or damage.
+    /// Decides whether a bad record is a torn write or damage. Returns `None` if it is intact, and only
+    /// does not fit into the log.
     fn classify_fault(
         &mut self,
         (file, whole): (&SegmentFile, &[u8]),
         segment: &Segment,
         known: Option<u64>,
         fault: Fault,
-    ) {
+    ) -> Option<Ending> {
         let offset = segment.len as usize;
         let proof = WriteMark::find(file.sequence, whole, offset);
         let synced = known.is_some() || proof.is_some();
         if !synced && matches!(fault, Fault::Record(_)) {
-            return self.add_torn_write((file, whole), segment.len);
+            self.add_torn_write((file, whole), segment.len);
+            return Some(Ending::Torn { valid: segment.len });
         }
         self.add_damage(file, segment.len, fault);
         self.update_highest_term(&whole[proof.unwrap_or(whole.len())..]);
+        let Fault::Record(what) = fault else {
+            return None;
+        };
+        let offset = segment.len;
+        Some(Ending::Damaged { offset, what })
     }
 
     /// Applies the records up to the first bad one. `is_open`: no later segment says where this one ends.
@@ -292,7 +330,10 @@ impl Reading {
                 return (records, Some(Fault::Record(RecordError::CutShort)));
             }
             if let Err(fault) = self.apply(segment, record, offset) {
-                return (records, Some(fault));
+                if !self.reads_on {
+                    return (records, Some(fault));
+                }
+                self.current = None;
             }
             offset += len;
             segment.len = offset as u64;

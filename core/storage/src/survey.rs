@@ -1,13 +1,13 @@
 //! Describes every file of a disk: all records, all checksums, also in files that recovery does not
-//! need. It decides nothing; `recover.rs` does.
+//! need. It reads segments with recovery's reader, `segments.rs`, and decides nothing.
 
 use super::disk::{Disk, DiskError, FileInfo};
 use super::quarantine::Quarantined;
-use super::record::{Identity, Record, RecordError, SegmentHeader, WriteMark, is_unused};
+use super::record::{Identity, Record, RecordError, SegmentHeader};
+use super::segments::{Reading, SegmentFile, known_len};
 use super::snapshot::{SnapshotError, SnapshotFile, data_at, is_snapshot_file, open};
 use super::wal::segment_sequence;
 use bytes::Bytes;
-use core::cmp::Ordering;
 use flotilla_types::{Index, sort_by_key};
 
 /// All files of a disk.
@@ -94,21 +94,28 @@ pub fn survey(disk: &dyn Disk) -> Result<Survey, DiskError> {
         }
     }
     sort_by_key(&mut raw, |(sequence, ..)| *sequence);
-    let headers: Vec<_> = raw.iter().map(|(_, bytes, _)| header(bytes)).collect();
-    for (place, (sequence, bytes, info)) in raw.into_iter().enumerate() {
-        let header = &headers[place];
-        // Only the header of a later segment lists it.
-        let headers = headers.iter().rev().flatten();
-        let mut known = headers.flat_map(|header| &header.previous);
-        let known = known.find(|known| known.sequence == sequence);
-        let (read, ending) = read_segment(sequence, &bytes, known.map(|known| known.len));
+    let file = |(sequence, bytes, _): &(u64, Bytes, FileInfo)| SegmentFile {
+        sequence: *sequence,
+        header: header(bytes),
+    };
+    let files: Vec<SegmentFile> = raw.iter().map(file).collect();
+    let (mut reading, mut writer) = (Reading::of_every_record(), None);
+    for (file, (sequence, bytes, info)) in files.iter().zip(raw) {
+        // Each incarnation has a log of its own.
+        if file.identity() != writer {
+            (reading, writer) = (Reading::of_every_record(), file.identity());
+        }
+        let known = known_len(&files, file);
+        let content = reading.read_segment((file, &bytes), known);
+        let uncounted = known.filter(|valid| *valid < bytes.len() as u64);
+        let torn = uncounted.map(|valid| Ending::Torn { valid });
         survey.segments.push(SurveyedSegment {
             info,
             sequence,
-            header: header.clone(),
-            records: read.records,
-            entries: read.entries,
-            ending,
+            header: file.header.clone(),
+            records: content.records,
+            entries: content.entries,
+            ending: content.ending.or(torn).unwrap_or(Ending::Whole),
         });
     }
     Ok(survey)
@@ -128,61 +135,4 @@ fn header(bytes: &[u8]) -> Option<SegmentHeader> {
         Ok((Record::Segment(header), _)) => Some(header),
         Ok(_) | Err(_) => None,
     }
-}
-
-/// The intact records of a segment.
-#[derive(Default)]
-struct Read {
-    records: u64,
-    entries: Option<(Index, Index)>,
-}
-
-impl Read {
-    fn count(&mut self, record: &Record) {
-        self.records += 1;
-        if let Record::Entry(entry) = record {
-            let index = entry.position.index;
-            let (low, high) = self.entries.unwrap_or((index, index));
-            self.entries = Some((low.min(index), high.max(index)));
-        }
-    }
-}
-
-/// `known` is the number of valid bytes according to a later segment; the survey ignores the rest.
-/// A bad record is damage by the rule of recovery: something proves that it was durable.
-fn read_segment(sequence: u64, whole: &Bytes, known: Option<u64>) -> (Read, Ending) {
-    let len = whole.len() as u64;
-    let valid = known.unwrap_or(len);
-    let bytes = &whole[..valid.min(len) as usize];
-    let mut read = Read::default();
-    let mut offset = 0;
-    while offset < bytes.len() {
-        match Record::decode(&bytes[offset..]) {
-            Ok((record, taken)) => {
-                read.count(&record);
-                offset += taken;
-            }
-            Err(_) if known.is_none() && is_unused(&whole[offset..]) => break,
-            Err(what) => {
-                let mark = || WriteMark::find(sequence, whole, offset);
-                let damaged = known.is_some() || mark().is_some();
-                let offset = offset as u64;
-                let ending = if damaged {
-                    Ending::Damaged { offset, what }
-                } else {
-                    Ending::Torn { valid: offset }
-                };
-                return (read, ending);
-            }
-        }
-    }
-    let ending = match valid.cmp(&len) {
-        Ordering::Less => Ending::Torn { valid },
-        Ordering::Equal => Ending::Whole,
-        Ordering::Greater => Ending::Damaged {
-            offset: len,
-            what: RecordError::CutShort,
-        },
-    };
-    (read, ending)
 }

@@ -3,7 +3,9 @@
 use super::damage::directory;
 use super::disk::MemoryDisk;
 use super::server::{IDENTITY, RESTARTED, Server, entry, span};
-use crate::{Config, Ending, Fault, FileInfo, Finding, RecordError, Survey, recover, survey};
+use crate::{
+    Config, Ending, Fault, FileInfo, Finding, Record, RecordError, Survey, recover, survey,
+};
 
 fn surveyed(disk: &MemoryDisk) -> Survey {
     survey(disk).expect("this disk can be read")
@@ -60,6 +62,29 @@ fn the_survey_still_reports_a_torn_tail_after_later_writes() {
     let valid = place as u64;
     assert_eq!(torn(&server), [Ending::Torn { valid }]);
     assert_eq!(torn(&server.restarted()), [Ending::Torn { valid }]);
+}
+
+#[test]
+fn the_survey_does_not_count_the_records_of_a_reused_file() {
+    let mut server = Server::with_history(IDENTITY);
+    let files = server.disk.named(".log");
+    let (oldest, newest) = (&files[0], &files[files.len() - 1]);
+    let before = surveyed(&server.disk).segments.pop().expect("there is one");
+    let former = server.disk.bytes(oldest).to_vec();
+    let (_, header_len) = Record::decode(&former).expect("it opens with a header");
+    let stale = &former[header_len..];
+    server.disk.edit(newest, |bytes| bytes.extend(stale));
+
+    let valid = before.info.len;
+    let recovered = recover(&server.disk, RESTARTED, &Config::default());
+    let steps = recovered.expect("nothing to refuse").report.steps;
+    let (file, lost) = (newest.clone(), stale.len() as u64);
+    assert!(steps.contains(&Finding::TornTail { file, valid, lost }));
+    let after = surveyed(&server.disk).segments.pop().expect("there is one");
+    assert_eq!(
+        (after.records, after.entries, after.ending),
+        (before.records, before.entries, Ending::Torn { valid })
+    );
 }
 
 /// The file, the offset of the first bad record, and its error.
