@@ -14,6 +14,8 @@ mod rope;
 mod rules;
 mod settings;
 mod time;
+#[doc(hidden)]
+pub mod words;
 
 pub use collections::{List, Map, NumberMap, Set, SmallMap, SmallSet, prefetch, sort_by_key};
 pub use error::{ConfigError, check_range, nearest};

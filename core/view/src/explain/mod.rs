@@ -26,6 +26,7 @@ use flotilla_cache::Execution;
 use flotilla_raft::{CommitReason, Event as RaftEvent};
 use flotilla_replica::Event as ReplicaEvent;
 use flotilla_sim::{ClientEvent, SimEvent, SimEventKind};
+pub(crate) use flotilla_types::words::{count, ends, entries, entry, number, sentence};
 use flotilla_types::{Duration, Index, Instant, Position};
 
 /// The longest caption: it is read at a glance, while the run goes on.
@@ -175,24 +176,6 @@ pub(crate) fn size(bytes: u64) -> String {
     }
 }
 
-/// `two`, `12`.
-fn number(n: u64) -> String {
-    let small = [
-        "zero", "one", "two", "three", "four", "five", "six", "seven", "eight", "nine",
-    ];
-    let word = usize::try_from(n).ok().and_then(|n| small.get(n));
-    word.map_or_else(|| n.to_string(), ToString::to_string)
-}
-
-/// `no keys`, `one key`, `two keys`, `12 keys`.
-pub(crate) fn count(n: u64, one: &str, many: &str) -> String {
-    match n {
-        0 => format!("no {many}"),
-        1 => format!("one {one}"),
-        n => format!("{} {many}", number(n)),
-    }
-}
-
 /// `n1, n2 and n3`.
 pub(crate) fn list(items: impl IntoIterator<Item = impl Display>) -> String {
     let mut items: Vec<String> = items.into_iter().map(|item| item.to_string()).collect();
@@ -201,41 +184,6 @@ pub(crate) fn list(items: impl IntoIterator<Item = impl Display>) -> String {
         Some(last) if items.is_empty() => last,
         Some(last) => format!("{} and {last}", items.join(", ")),
     }
-}
-
-/// `entry 13`, `entries 13 and 14`, `entries 13 to 15`.
-pub(crate) fn entries(first: Index, last: Index) -> String {
-    match last.since(first) {
-        0 => format!("entry {last}"),
-        1 => format!("entries {first} and {last}"),
-        _ => format!("entries {first} to {last}"),
-    }
-}
-
-pub(crate) fn entry(at: Position) -> String {
-    at.in_words()
-}
-
-/// What a log does whose last entry this is: `ends at entry 13 of term 2`.
-pub(crate) fn ends(last: Position) -> String {
-    match last.index.0 {
-        0 => "is empty".into(),
-        _ => format!("ends at {}", entry(last)),
-    }
-}
-
-/// An error as a sentence. Names of servers and files keep their first letter.
-fn sentence(error: impl Display) -> String {
-    let text = error.to_string();
-    let (first, _) = text.split_once(' ').unwrap_or((&text, ""));
-    let rest = match text.chars().next() {
-        Some(letter) if first.bytes().all(|byte| byte.is_ascii_alphabetic()) => {
-            let rest = &text[letter.len_utf8()..];
-            format!("{}{rest}", letter.to_ascii_uppercase())
-        }
-        _ => text,
-    };
-    format!("{}.", rest.trim_end_matches('.'))
 }
 
 /// The first words of a text that a client wrote or was told, and the whole text where they are not all.

@@ -1,0 +1,57 @@
+//! Numbers, entries and errors as parts of sentences, for the page and for `inspect`.
+
+use crate::{Index, Position};
+use core::fmt::Display;
+
+/// `two`, `12`.
+pub fn number(n: u64) -> String {
+    let small = [
+        "zero", "one", "two", "three", "four", "five", "six", "seven", "eight", "nine",
+    ];
+    let word = usize::try_from(n).ok().and_then(|n| small.get(n));
+    word.map_or_else(|| n.to_string(), ToString::to_string)
+}
+
+/// `no keys`, `one key`, `two keys`, `12 keys`.
+pub fn count(n: u64, one: &str, many: &str) -> String {
+    match n {
+        0 => format!("no {many}"),
+        1 => format!("one {one}"),
+        n => format!("{} {many}", number(n)),
+    }
+}
+
+/// `entry 13`, `entries 13 and 14`, `entries 13 to 15`.
+pub fn entries(first: Index, last: Index) -> String {
+    match last.since(first) {
+        0 => format!("entry {last}"),
+        1 => format!("entries {first} and {last}"),
+        _ => format!("entries {first} to {last}"),
+    }
+}
+
+pub fn entry(at: Position) -> String {
+    at.in_words()
+}
+
+/// What a log does whose last entry this is: `ends at entry 13 of term 2`.
+pub fn ends(last: Position) -> String {
+    match last.index.0 {
+        0 => "is empty".into(),
+        _ => format!("ends at {}", entry(last)),
+    }
+}
+
+/// An error as a sentence. Names of servers and files keep their first letter.
+pub fn sentence(error: impl Display) -> String {
+    let text = error.to_string();
+    let (first, _) = text.split_once(' ').unwrap_or((&text, ""));
+    let rest = match text.chars().next() {
+        Some(letter) if first.bytes().all(|byte| byte.is_ascii_alphabetic()) => {
+            let rest = &text[letter.len_utf8()..];
+            format!("{}{rest}", letter.to_ascii_uppercase())
+        }
+        _ => text,
+    };
+    format!("{}.", rest.trim_end_matches('.'))
+}
