@@ -175,7 +175,7 @@ pub struct InspectArgs {
     /// Print JSON
     #[arg(long)]
     pub json: bool,
-    /// Check every record of the log and the checksum of every snapshot
+    /// Also list the result of each file's check
     #[arg(long)]
     pub verify: bool,
 }

@@ -12,7 +12,7 @@
 //! Start with `disk.rs`, `record.rs`, `wal.rs` and `snapshot.rs`, which write. `entry_range.rs` reads
 //! old entries for other servers. Recovery is
 //! `cases.rs`, `replay.rs`, `segments.rs`, `recover.rs` and `take_back.rs`. With the feature `directory`,
-//! `directory.rs` is a real disk.
+//! `directory.rs` is a real disk. `survey.rs` describes every file, and [`inspection`] judges a disk.
 
 pub mod cases;
 mod config;
@@ -23,6 +23,7 @@ mod entry_range;
 mod explanation;
 mod format;
 mod in_parts;
+pub mod inspection;
 mod notes;
 mod quarantine;
 mod record;

@@ -1,15 +1,7 @@
-//! Inspects one disk without a server: whose it is, what each file has, and what recovery would do.
-//!
-//! It works on the disk of a real server, too, and changes nothing.
+//! [`flotilla_storage::inspection`] in the types that this crate has released.
 
-use super::explain::recovery;
 use super::model::Rule;
-use flotilla_storage::cases::{Case, Outcome};
-use flotilla_storage::{
-    self, Disk, DiskError, Ending, FileInfo, Finding, Identity, RecordError, RecoveryError,
-    SnapshotError, Survey, SurveyedSegment, SurveyedSnapshot, survey,
-};
-use flotilla_types::{ClusterId, Incarnation, NodeId};
+use flotilla_storage::{Disk, DiskError, inspection};
 use serde::Serialize;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -116,42 +108,59 @@ pub struct FileCheck {
 /// # Errors
 /// The disk cannot be read.
 pub fn inspect(disk: &dyn Disk, verify: bool) -> Result<Inspection, DiskError> {
-    let survey = survey(disk)?;
-    let owner = survey.owner();
-    let identity = owner.map_or(UNKNOWN, next_incarnation);
-    let Attempt {
-        recovery,
-        findings,
-        kept,
-        mut problems,
-    } = attempt(disk, identity)?;
-    let damage = findings.iter().filter(|finding| is_damage(finding));
-    problems.extend(damage.map(|finding| recovery::explain(identity.node, finding).text()));
-    let checks = verify.then(|| checks(&survey));
-    for check in checks.iter().flatten().filter(|check| check.damaged) {
-        problems.push(format!("{}: {}", check.file, check.finding));
-    }
-    Ok(Inspection {
-        owner: owner.map(|owner| Owner {
-            node: owner.node.0,
-            cluster: owner.cluster.to_string(),
-            incarnation: owner.incarnation.0,
+    let found = inspection::inspect(disk, verify)?;
+    let part = |it: inspection::Part| Part {
+        file: it.file,
+        bytes: it.bytes,
+    };
+    let told = |it: flotilla_storage::Explanation| Found {
+        caption: it.caption,
+        reason: it.reason,
+        rule: Some(Rule {
+            name: it.rule.name.into(),
+            source: it.rule.source.into(),
         }),
-        recovery,
-        report: findings
-            .iter()
-            .map(|finding| found(identity, finding))
-            .collect(),
-        segments: survey.segments.iter().map(segment).collect(),
-        snapshots: survey
-            .snapshots
-            .iter()
-            .map(|found| snapshot(found, &kept))
-            .collect(),
-        quarantine: parts(survey.quarantine),
-        others: parts(survey.others),
-        checks,
-        problems,
+    };
+    let segment = |it: inspection::SegmentPart| SegmentPart {
+        file: it.file,
+        bytes: it.bytes,
+        valid: it.valid,
+        records: it.records,
+        first: it.first,
+        last: it.last,
+    };
+    let snapshot = |it: inspection::SnapshotPart| SnapshotPart {
+        file: it.file,
+        bytes: it.bytes,
+        covers: it.covers,
+        place: it.place,
+    };
+    let check = |it: inspection::FileCheck| FileCheck {
+        file: it.file,
+        finding: it.finding,
+        bad_byte: it.bad_byte,
+        damaged: it.damaged,
+    };
+    Ok(Inspection {
+        owner: found.owner.map(|it| Owner {
+            node: it.node,
+            cluster: it.cluster,
+            incarnation: it.incarnation,
+        }),
+        recovery: found.recovery.map(|it| Recovery {
+            term: it.term,
+            vote: it.vote,
+            snapshot: it.snapshot,
+            commit: it.commit,
+            last: it.last,
+        }),
+        report: found.report.into_iter().map(told).collect(),
+        segments: found.segments.into_iter().map(segment).collect(),
+        snapshots: found.snapshots.into_iter().map(snapshot).collect(),
+        quarantine: found.quarantine.into_iter().map(part).collect(),
+        others: found.others.into_iter().map(part).collect(),
+        checks: found.checks.map(|all| all.into_iter().map(check).collect()),
+        problems: found.problems,
     })
 }
 
@@ -160,194 +169,5 @@ impl Inspection {
     #[must_use]
     pub fn is_of_a_server(&self) -> bool {
         !(self.segments.is_empty() && self.snapshots.is_empty() && self.quarantine.is_empty())
-    }
-}
-
-/// Used to read a disk that does not say whose it is.
-const UNKNOWN: Identity = Identity {
-    cluster: ClusterId(0),
-    node: NodeId(0),
-    incarnation: Incarnation::FIRST,
-};
-
-/// The identity with which a host would start the server after its disk lost data.
-fn next_incarnation(owner: Identity) -> Identity {
-    Identity {
-        incarnation: Incarnation(owner.incarnation.0.saturating_add(1)),
-        ..owner
-    }
-}
-
-/// The result of a recovery.
-#[derive(Default)]
-struct Attempt {
-    recovery: Option<Recovery>,
-    findings: Vec<Finding>,
-    /// Snapshots that the log names and recovery keeps, newest last.
-    kept: Vec<String>,
-    problems: Vec<String>,
-}
-
-fn attempt(disk: &dyn Disk, identity: Identity) -> Result<Attempt, DiskError> {
-    let recovered =
-        match flotilla_storage::recover(disk, identity, &flotilla_storage::Config::default()) {
-            Ok(recovered) => recovered,
-            Err(RecoveryError::Disk(error)) => return Err(error),
-            Err(refusal) => {
-                let problems = vec![refusal.to_string()];
-                return Ok(Attempt {
-                    problems,
-                    ..Attempt::default()
-                });
-            }
-        };
-    let covered = recovered
-        .snapshot
-        .as_ref()
-        .map(|found| found.mark.position.index);
-    let last = recovered.entries.last().map(|entry| entry.position.index);
-    let recovery = Recovery {
-        term: recovered.hard_state.term.0,
-        vote: recovered.hard_state.vote.map(|vote| vote.0),
-        snapshot: covered.map(|at| at.0),
-        commit: recovered.commit.0,
-        last: last.or(covered).unwrap_or_default().0,
-    };
-    let named = recovered.wal.snapshots();
-    Ok(Attempt {
-        recovery: Some(recovery),
-        kept: named.map(|mark| mark.file.clone()).collect(),
-        findings: recovered.report.steps,
-        problems: Vec::new(),
-    })
-}
-
-fn found(identity: Identity, finding: &Finding) -> Found {
-    let explanation = recovery::explain(identity.node, finding);
-    Found {
-        caption: explanation.caption,
-        reason: explanation.reason,
-        rule: explanation.rule,
-    }
-}
-
-/// Whether data is damaged or may be missing, even if nothing needs it.
-fn is_damage(finding: &Finding) -> bool {
-    let case = finding.case();
-    case.outcome() == Outcome::VoteOnHold
-        || matches!(case, Case::DamageCovered | Case::SnapshotDamaged)
-}
-
-fn segment(found: &SurveyedSegment) -> SegmentPart {
-    SegmentPart {
-        file: found.info.name.clone(),
-        bytes: found.info.len,
-        valid: match found.ending {
-            Ending::Whole => found.info.len,
-            Ending::Torn { valid } => valid,
-            Ending::Damaged { offset, .. } => offset,
-        },
-        records: found.records,
-        first: found.entries.map(|(first, _)| first.0),
-        last: found.entries.map(|(_, last)| last.0),
-    }
-}
-
-fn snapshot(found: &SurveyedSnapshot, kept: &[String]) -> SnapshotPart {
-    let file = &found.info.name;
-    let covers = found.content.as_ref().ok().map(|saved| saved.mark.position);
-    SnapshotPart {
-        place: match kept.iter().position(|name| name == file) {
-            Some(place) if place + 1 == kept.len() => "in use",
-            Some(_) => "kept in case the newer one is damaged",
-            None => "not in use",
-        },
-        file: file.clone(),
-        bytes: found.info.len,
-        covers: covers.map(|covers| (covers.index.0, covers.term.0)),
-    }
-}
-
-fn parts(infos: Vec<FileInfo>) -> Vec<Part> {
-    let part = |info: FileInfo| Part {
-        file: info.name,
-        bytes: info.len,
-    };
-    infos.into_iter().map(part).collect()
-}
-
-fn checks(survey: &Survey) -> Vec<FileCheck> {
-    let segments = survey.segments.iter().map(check_segment);
-    let snapshots = survey.snapshots.iter().map(check_snapshot);
-    segments.chain(snapshots).collect()
-}
-
-fn check_segment(found: &SurveyedSegment) -> FileCheck {
-    let intact = format!("{} intact records", found.records);
-    let (finding, bad_byte, damaged) = match found.ending {
-        Ending::Whole => (intact, None, false),
-        Ending::Torn { valid } => {
-            let finding = format!("{intact}, then a write that a crash cut off");
-            (finding, Some(valid), false)
-        }
-        Ending::Damaged { offset, what } => {
-            let what = match what {
-                RecordError::CutShort if offset == found.info.len => {
-                    "the end of the file is missing".into()
-                }
-                what => what.to_string(),
-            };
-            (format!("{intact}, then damage: {what}"), Some(offset), true)
-        }
-    };
-    FileCheck {
-        file: found.info.name.clone(),
-        finding,
-        bad_byte,
-        damaged,
-    }
-}
-
-/// An unfinished file is no damage: the crash came before the server relied on it.
-fn check_snapshot(found: &SurveyedSnapshot) -> FileCheck {
-    let (file, found_at) = (found.info.name.clone(), found.data_at);
-    let (finding, bad_byte, damaged) = match &found.content {
-        Ok(saved) => {
-            let bytes = saved.mark.len;
-            (
-                format!("{bytes} bytes, as their checksum says"),
-                None,
-                false,
-            )
-        }
-        Err(_) if file.ends_with(".tmp") => {
-            let finding = "not finished when the server stopped".into();
-            (finding, None, false)
-        }
-        Err(error) => {
-            let bad_byte = match error {
-                SnapshotError::Header | SnapshotError::Format { .. } => Some(0),
-                SnapshotError::Length { found, expected } => {
-                    found_at.map(|at| at + found.min(expected))
-                }
-                SnapshotError::Checksum => found_at,
-                SnapshotError::Footer => Some(
-                    found
-                        .info
-                        .len
-                        .saturating_sub(flotilla_storage::SNAPSHOT_FOOTER_BYTES as u64),
-                ),
-                SnapshotError::Disk(_)
-                | SnapshotError::Foreign { .. }
-                | SnapshotError::NotTheNamed { .. } => None,
-            };
-            (format!("damage: {error}"), bad_byte, true)
-        }
-    };
-    FileCheck {
-        file,
-        finding,
-        bad_byte,
-        damaged,
     }
 }

@@ -10,7 +10,7 @@
 //! - `diagram/` draws the run as a sequence diagram.
 //! - `failure_search.rs` searches random runs for failed checks, `rules.rs` tests a reader's own rule.
 //! - `saved.rs` makes a test of a run, `export.rs` and `record.rs` write its events.
-//! - `inspection.rs` says what a disk holds, also for a real server.
+//! - `inspection.rs` has the released types for storage's inspection of a disk.
 
 pub mod record;
 

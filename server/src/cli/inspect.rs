@@ -4,27 +4,61 @@ use super::program::print;
 use super::progress::Progress;
 use crate::host::timed::calendar;
 use crate::operators::backup;
-use anyhow::{Context, Result, ensure};
-use flotilla_storage::cases::{Case, Outcome};
-use flotilla_storage::{Config, DirectoryReader, Disk, Ending, Finding, Identity, recover, survey};
-use flotilla_types::Incarnation;
-use std::path::Path;
+use anyhow::{Result, ensure};
+use clap::Args;
+use flotilla_storage::inspection::{DirectoryInspection, is_damage};
+use flotilla_storage::{Disk, Finding, Identity, survey};
+use serde_json::json;
+use std::path::{Path, PathBuf};
 
-pub fn inspect(path: &Path) -> Result<()> {
-    if path.is_file() {
-        file(path)
-    } else {
-        folder(path)
-    }
+#[derive(Debug, Args)]
+pub struct Inspect {
+    /// A server's folder, or a backup.
+    path: PathBuf,
+    /// Print JSON.
+    #[arg(long)]
+    json: bool,
+    /// Also list the result of each file's check.
+    #[arg(long)]
+    verify: bool,
 }
 
-fn file(path: &Path) -> Result<()> {
+pub fn inspect(args: &Inspect) -> Result<()> {
+    if args.path.is_file() {
+        return file(args);
+    }
+    let found = DirectoryInspection::of(&args.path, args.verify)?;
+    print(&match args.json {
+        true => format!("{:#}\n", serde_json::to_value(&found)?),
+        false => found.text(),
+    });
+    ensure!(found.sound, "the folder is not sound");
+    Ok(())
+}
+
+fn file(args: &Inspect) -> Result<()> {
+    let path: &Path = &args.path;
     let (mut progress, total) = (Progress::new(), path.metadata()?.len());
     let saved = backup::read(path, flotilla_cache::Config::default(), |read| {
         progress.show_bytes("reading", read, total)
     })?;
     drop(progress);
     let (cache, minutes) = (&saved.cache, calendar().since(saved.time).0 / 60_000_000);
+    if args.json {
+        let whole = json!({
+            "backup": path.display().to_string(),
+            "cluster": saved.cluster.to_string(),
+            "entry": saved.entry,
+            "level": cache.level().number(),
+            "ageMinutes": minutes,
+            "keys": cache.len(),
+            "bytes": cache.bytes(),
+            "scripts": cache.scripts().count(),
+            "sound": true,
+        });
+        print(&format!("{whole:#}\n"));
+        return Ok(());
+    }
     print(&format!(
         "A backup of cluster {} after entry {}, at level {}, {} h {} min old.\n{} keys in {} bytes, and {} scripts.\nSound: its checksum is correct.\n",
         saved.cluster,
@@ -46,85 +80,5 @@ pub fn owner(disk: &dyn Disk) -> Option<Identity> {
 /// If a start would find that data is damaged or may be missing.
 pub fn damage(finding: &Finding) -> Option<String> {
     let row = finding.case().row();
-    let is_damage = row.outcome == Outcome::VoteOnHold
-        || matches!(row.case, Case::DamageCovered | Case::SnapshotDamaged);
-    is_damage.then(|| format!("{} ({})", row.situation.trim_end_matches('.'), row.id))
-}
-
-fn folder(path: &Path) -> Result<()> {
-    let (disk, name) = (DirectoryReader::open(path)?, path.display());
-    let in_use = disk.holder().map_or(String::new(), |holder| {
-        format!(", in use by {holder}, so it changes while it is read")
-    });
-    let survey = survey(&disk).with_context(|| format!("can't read {name}{in_use}"))?;
-    let owner = survey
-        .owner()
-        .with_context(|| format!("{name} has no log and no snapshot that names a server"))?;
-    let mut text = format!(
-        "{name}: {} of cluster {}{in_use}\n",
-        owner.node, owner.cluster
-    );
-    let next = Identity {
-        incarnation: Incarnation(owner.incarnation.0.saturating_add(1)),
-        ..owner
-    };
-    let recovered = recover(&disk, next, &Config::default())?;
-    let covered = recovered
-        .snapshot
-        .as_ref()
-        .map(|snapshot| snapshot.mark.position.index);
-    let last = recovered
-        .entries
-        .last()
-        .map(|entry| entry.position.index)
-        .or(covered)
-        .unwrap_or_default();
-    text += &format!(
-        "Term {}, committed up to entry {}, log up to entry {last}.\n\n",
-        recovered.hard_state.term, recovered.commit
-    );
-    let mut problems = Vec::from_iter(recovered.report.steps.iter().filter_map(damage));
-    for segment in &survey.segments {
-        let entries = segment
-            .entries
-            .map_or("no entries".into(), |(first, last)| {
-                format!("entries {first} to {last}")
-            });
-        text += &format!(
-            "{}: {entries}, {} bytes\n",
-            segment.info.name, segment.info.len
-        );
-        if let Ending::Damaged { offset, what } = segment.ending {
-            problems.push(format!(
-                "{}, from byte {offset} on: {what}",
-                segment.info.name
-            ));
-        }
-    }
-    for snapshot in survey
-        .snapshots
-        .iter()
-        .filter(|snapshot| !snapshot.info.name.ends_with(".tmp"))
-    {
-        match &snapshot.content {
-            Ok(file) => {
-                text += &format!(
-                    "{}: up to entry {}, {} bytes\n",
-                    snapshot.info.name, file.mark.position.index, snapshot.info.len
-                )
-            }
-            Err(error) => problems.push(format!("{}: {error}", snapshot.info.name)),
-        }
-    }
-    for file in &survey.quarantine {
-        text += &format!("{}: set aside, {} bytes\n", file.name, file.len);
-    }
-    print(&(text + "\n"));
-    ensure!(
-        problems.is_empty(),
-        "the folder is not sound:\n{}",
-        problems.join("\n")
-    );
-    print("Sound: every record and checksum is correct.\n");
-    Ok(())
+    is_damage(finding).then(|| format!("{} ({})", row.situation.trim_end_matches('.'), row.id))
 }

@@ -148,7 +148,7 @@ enum Command {
         target: Target,
     },
     /// Check a server's folder or a backup, and change nothing.
-    Inspect { path: PathBuf },
+    Inspect(inspect::Inspect),
     /// What the servers have recorded, with the setting `record_size`.
     Record {
         #[command(subcommand)]
@@ -403,7 +403,7 @@ fn run(command: Command, verbose: u8) -> Result<()> {
             from,
         } => restore::rescue(&folder, yes.then_some(&backup), &from.settings()?)?,
         Command::Import { source, target } => import::import(&source, &target)?,
-        Command::Inspect { path } => inspect::inspect(&path)?,
+        Command::Inspect(args) => inspect::inspect(&args)?,
         Command::Record {
             what: Recorded::Save { file, last, folder },
             target,

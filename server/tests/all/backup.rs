@@ -108,6 +108,14 @@ fn rescue_saves_the_one_folder_that_is_left() -> Result<()> {
         cluster.start_all().and(cluster.wait_until_whole())?;
         write(&cluster, 2, "new", 20).and(wait_for_keys(&cluster, 40))?;
 
+        let inspected = |path| -> Result<serde_json::Value> {
+            let mut inspect = program();
+            inspect.args(["inspect", "--json", "--verify"]).arg(path);
+            Ok(serde_json::from_str(&output(&mut inspect)?)?)
+        };
+        assert_eq!(inspected(&left)?["checks"][0]["damaged"], false);
+        assert_eq!(inspected(&file)?["keys"], 20);
+
         let segment = left.join("wal-00000001.log");
         fs::write(&segment, b"damage".repeat(100))?;
         refused(output(program().arg("inspect").arg(&left)), "not sound");

@@ -8,7 +8,8 @@ use std::time::SystemTime;
 
 use bytes::Bytes;
 use flotilla_core::storage::{
-    Config, Directory, Disk, DiskOp, HardState, Identity, LogEntry, Record, recover, save_snapshot,
+    Config, Directory, DirectoryReader, Disk, DiskOp, HardState, Identity, LogEntry, Record,
+    recover, save_snapshot,
 };
 use flotilla_core::types::{ClusterId, Incarnation, Index, NodeId, Position, Term};
 use serde_json::Value;
@@ -169,6 +170,20 @@ fn json_has_the_same_content() {
 }
 
 #[test]
+fn the_released_types_of_view_have_the_same_content() {
+    let place = data();
+    flip(&file(place.path(), "snapshot-", ".snap"), 3);
+    fs::write(place.path().join("notes.txt"), "mine").expect("room");
+    let (_, output) = inspect(place.path(), &["--json", "--verify"]);
+    let mut printed: Value = serde_json::from_slice(&output.stdout).expect("it is JSON");
+    let fields = printed.as_object_mut().expect("an object");
+    fields.retain(|name, _| !["directory", "inUseBy", "sound"].contains(&name.as_str()));
+    let disk = DirectoryReader::open(place.path()).expect("it is there");
+    let released = flotilla_core::view::inspect(&disk, true).expect("it can be read");
+    assert_eq!(serde_json::json!(released), printed);
+}
+
+#[test]
 fn a_damaged_record_is_printed_with_its_offset() {
     let place = data();
     let segment = file(place.path(), "wal-", ".log");
@@ -242,10 +257,10 @@ fn a_bad_snapshot_is_found_whether_it_is_needed_or_not() {
     }
     assert_eq!(text(place.path(), &["--verify"]).0, 0, "whole again");
 
-    // Recovery does not need the older one, so only the full check reads it.
+    // Recovery does not need the older one, but it is damage all the same.
     let older = file(place.path(), "snapshot-00000000000000000008-", ".snap");
     flip(&older, 3);
-    assert_eq!(text(place.path(), &[]).0, 0);
+    assert_eq!(text(place.path(), &[]).0, 1);
     let (code, printed) = text(place.path(), &["--verify"]);
     assert_eq!(code, 1, "{printed}");
     assert!(
