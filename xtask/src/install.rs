@@ -1,10 +1,13 @@
-//! Installs what the commands need besides Rust, Node.js and npm.
+//! Installs what the commands need besides the system's programs, which `system.rs` lists.
 
 use std::env;
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result};
 use xshell::{Cmd, Shell, cmd};
+
+use crate::site::NPM;
+use crate::system;
 
 const TOOLS: &str = "target/tools";
 
@@ -67,117 +70,36 @@ pub(crate) fn cargo_fuzz(sh: &Shell) -> Result<()> {
     Ok(())
 }
 
-pub(crate) struct Browser {
-    pub(crate) chromium: PathBuf,
-    pub(crate) driver: PathBuf,
-}
-
-/// Finds Chromium and its driver. On Debian, root gets them installed.
-pub(crate) fn browser(sh: &Shell) -> Result<Browser> {
-    let find = || {
-        let given = |name| env::var_os(name).map(PathBuf::from);
-        let names = ["chromium", "chromium-browser", "google-chrome"];
-        Some(Browser {
-            chromium: given("CHROMIUM_PATH").or_else(|| on_path(&names))?,
-            driver: given("CHROMEDRIVER").or_else(|| on_path(&["chromedriver"]))?,
-        })
-    };
-    if let Some(browser) = find() {
-        return Ok(browser);
-    }
-    packages(sh, &["chromium", "chromium-driver", "fonts-liberation"])?;
-    find().context(
-        "Chromium or ChromeDriver is missing. Install both (on Debian: chromium chromium-driver), \
-         or set CHROMIUM_PATH and CHROMEDRIVER to their files.",
-    )
-}
-
 /// Chromium for the page's tests. Its headless shell opens a page much sooner than the whole browser, which
 /// serves where there is none.
 pub(crate) fn page_browser(sh: &Shell) -> Result<PathBuf> {
     const SHELL: &str = "chromium-headless-shell";
-    let whole = browser(sh)?.chromium;
+    let whole = system::chromium()?;
     if env::var_os("CHROMIUM_PATH").is_some() {
         return Ok(whole);
     }
     if on_path(&[SHELL]).is_none()
-        && let Err(error) = packages(sh, &[SHELL])
+        && let Err(error) = system::install_as_root(sh, &[SHELL])
     {
         eprintln!("note: without {SHELL}, the page's tests take longer: {error}");
     }
     Ok(on_path(&[SHELL]).unwrap_or(whole))
 }
 
-/// Firefox, which runs some tests of the page, too. On Debian, root gets it installed.
-pub(crate) fn firefox(sh: &Shell) -> Result<PathBuf> {
-    let find = || {
-        let given = env::var_os("FIREFOX_PATH").map(PathBuf::from);
-        given.or_else(|| on_path(&["firefox-esr", "firefox"]))
-    };
-    if let Some(firefox) = find() {
-        return Ok(firefox);
-    }
-    packages(sh, &["firefox-esr"])?;
-    find().context(
-        "Firefox is missing. Install it (on Debian: firefox-esr), or set FIREFOX_PATH to its file.",
-    )
-}
-
-pub(crate) fn redis(sh: &Shell) -> Result<()> {
-    let names = ["redis-cli", "redis-benchmark", "redis-server"];
-    programs(sh, &names, &["redis-tools", "redis-server"])
-}
-
-/// The Redis clients that the tests of the server use, and the Redis that they compare it with.
+/// The Redis clients that the tests of the server use.
 pub(crate) fn redis_clients(sh: &Shell) -> Result<()> {
-    redis(sh)?;
-    let (wanted, folder) = ("server/tests/clients", "target/tools");
+    let (wanted, folder) = ("server/tests/clients", TOOLS);
     let python = format!("{folder}/python");
     let pip = format!("{python}/bin/pip");
-    let venv = || cmd!(sh, "python3 -m venv {python}").run();
-    if !sh.path_exists(&pip) && venv().is_err() {
-        // Debian has this part of Python in a package of its own.
-        packages(sh, &["python3-venv"])?;
-        venv()?;
+    if !sh.path_exists(&pip) {
+        cmd!(sh, "python3 -m venv {python}").run()?;
     }
     let install = ["install", "--quiet", "--requirement"];
     cmd!(sh, "{pip} {install...} {wanted}/requirements.txt").run()?;
     let node = format!("{folder}/node");
     sh.create_dir(&node)?;
     sh.copy_file(format!("{wanted}/package.json"), &node)?;
-    Ok(cmd!(sh, "npm install --no-audit --no-fund --prefix {node}").run()?)
-}
-
-/// What the server is measured beside.
-pub(crate) fn redis_and_etcd(sh: &Shell) -> Result<()> {
-    let names = ["redis-server", "redis-benchmark", "etcd"];
-    programs(sh, &names, &["redis-server", "redis-tools", "etcd-server"])
-}
-
-/// Checks that these programs are there. On Debian, root gets them installed.
-fn programs(sh: &Shell, names: &[&str], debian: &[&str]) -> Result<()> {
-    let missing = || names.iter().find(|name| on_path(&[name]).is_none());
-    if missing().is_some() {
-        packages(sh, debian)?;
-    }
-    if let Some(name) = missing() {
-        bail!(
-            "{name} is missing. Install it (on Debian: {})",
-            debian.join(" ")
-        );
-    }
-    Ok(())
-}
-
-/// Installs packages, if this is Debian and the user is root.
-fn packages(sh: &Shell, names: &[&str]) -> Result<()> {
-    if Path::new("/etc/debian_version").exists() && cmd!(sh, "id -u").quiet().read()? == "0" {
-        cmd!(sh, "apt-get update --quiet").run()?;
-        let install = cmd!(sh, "apt-get install --quiet --yes --no-install-recommends");
-        let install = install.args(names).env("DEBIAN_FRONTEND", "noninteractive");
-        install.run()?;
-    }
-    Ok(())
+    Ok(cmd!(sh, "{NPM} install --no-audit --no-fund --prefix {node}").run()?)
 }
 
 /// The first of these programs that there is.

@@ -4,6 +4,7 @@ mod install;
 mod interface;
 mod package;
 mod site;
+mod system;
 mod test;
 mod upgrade;
 
@@ -15,6 +16,7 @@ use anyhow::{Context, Result, bail, ensure};
 use pico_args::Arguments;
 use xshell::{Shell, cmd};
 
+use system::{C_COMPILER, CHROMIUM, ETCD, NODE, Need, REDIS};
 use test::BUILD;
 
 const USAGE: &str = "\
@@ -26,10 +28,11 @@ Usage: cargo xtask COMMAND
                     --port N is then the first server's
     --no-open       Print the address, open no browser
     --fast          Compile without optimizing: ready sooner, runs slower, checks assertions
-  test            Run every test
+  test            Run the lints and tests; `upgrade`, `package`, `soak` and `fuzz` are apart
     --quick         Only the lints and the tests that need no browser and no build for publishing
     --only STAGE    Run only this stage; repeat it for more than one: fmt, clippy, doc,
                     native, sweep, wasm-node, wasm-browser, wasm-size, page-check, page-e2e
+  packages        Print the Debian or Ubuntu packages that `test` needs and this machine lacks
   build           Write the site for publishing to dist/
 
   run FILE        Run a scenario file and print what happens
@@ -37,7 +40,8 @@ Usage: cargo xtask COMMAND
   mutants         Try random runs with each known bug until a check catches it
   long            Run one cluster for days of simulated time
   soak            Kill, pause and wipe real servers under load, and check every answer
-  upgrade         Replace the servers of release 0.1.0 one by one under load, and check every answer
+  upgrade         Replace the servers of releases 0.1.0 and 0.2.0 one by one under load, and
+                  check every answer. Also runs `interface`
   interface       Compare the public Rust interface of the libraries with release 0.2.0
   package         Package the server, install it outside the checkout, and try `flotilla dev`
   inspect DIR     Print what a server's data directory contains, without changing it
@@ -62,7 +66,8 @@ Usage: cargo xtask COMMAND
   bench page      Measure the page in a browser
     --minutes N     Watch its memory for N minutes (without it: 1)
     --only NAME     Run only the measurements with NAME in their title
-  fuzz [TARGET]   Give generated input to everything that reads bytes
+  fuzz [TARGET]   Give generated input to one or all of the targets in fuzz/fuzz_targets.
+                  None reads scripts, RDB files, backups or recordings
     --seconds N     Seconds for each target (without it: 30)
 
   bless           Record the expected results and the generated tables again
@@ -87,32 +92,37 @@ fn run() -> Result<()> {
     let mut args = Arguments::from_env();
     let command = args.subcommand()?.unwrap_or_default();
     let task: Task = match command.as_str() {
-        "run" | "sweep" | "mutants" | "long" | "inspect" | "check-history" | "grade" => {
-            return delegate("flotilla-tools", Some(command), args);
+        "run" | "inspect" | "check-history" | "grade" => {
+            return delegate("flotilla-tools", "quick", Some(command), args);
+        }
+        // These run for long, so the fastest code pays for its build.
+        "sweep" | "mutants" | "long" => {
+            return delegate("flotilla-tools", "release", Some(command), args);
         }
         "soak" => {
             match env::args().any(|arg| arg == "--sentinel") {
-                true => install::redis(&Shell::new()?)?,
+                true => require(&[&REDIS])?,
                 false => build_server()?,
             }
-            return delegate("flotilla-soak", None, args);
+            return delegate("flotilla-soak", "release", None, args);
         }
         "bench" => match args.subcommand()? {
             Some(what) if what == "server" || what == "trace" => {
-                install::redis_and_etcd(&Shell::new()?)?;
+                require(&[&C_COMPILER, &REDIS, &ETCD])?;
                 build_server()?;
-                return delegate("flotilla-bench", Some(what), args);
+                return delegate("flotilla-bench", "release", Some(what), args);
             }
             Some(what) if what == "types" => {
-                install::redis(&Shell::new()?)?;
+                require(&[&C_COMPILER, &REDIS])?;
                 build_server()?;
-                return delegate("flotilla-bench", Some(what), args);
+                return delegate("flotilla-bench", "release", Some(what), args);
             }
             Some(what) if what == "page" => {
                 let minutes: u32 = args.opt_value_from_str("--minutes")?.unwrap_or(1);
                 let only: Option<String> = args.opt_value_from_str("--only")?;
                 let grep = only.map(|name| format!("--grep={name}"));
                 Box::new(move |sh| {
+                    require(&[&C_COMPILER, &NODE, &CHROMIUM])?;
                     site::build(sh, "page")?;
                     build_server()?;
                     let bench = site::in_browser(sh, "bench")?;
@@ -128,7 +138,7 @@ fn run() -> Result<()> {
                 })
             }
             None => Box::new(bench),
-            other => return delegate("flotilla-bench", other, args),
+            other => return delegate("flotilla-bench", "release", other, args),
         },
         "play" => {
             let port = args.opt_value_from_str("--port")?;
@@ -139,8 +149,14 @@ fn run() -> Result<()> {
                 "play"
             };
             match args.contains("--real") {
-                true => Box::new(move |sh| site::play_real(sh, profile, port)),
-                false => Box::new(move |sh| site::play(sh, profile, port, open)),
+                true => Box::new(move |sh| {
+                    require(&[&C_COMPILER, &NODE])?;
+                    site::play_real(sh, profile, port)
+                }),
+                false => Box::new(move |sh| {
+                    require(&[&NODE])?;
+                    site::play(sh, profile, port, open)
+                }),
             }
         }
         "test" => {
@@ -148,7 +164,14 @@ fn run() -> Result<()> {
             let quick = args.contains("--quick");
             Box::new(move |sh| test::run(sh, &test::Plan { only, quick }))
         }
-        "build" => Box::new(|sh| site::build(sh, "page")),
+        "packages" => Box::new(|sh| {
+            system::print_missing(sh, &test::Plan::default().needs());
+            Ok(())
+        }),
+        "build" => Box::new(|sh| {
+            require(&[&NODE])?;
+            site::build(sh, "page")
+        }),
         "fuzz" => {
             let seconds: u32 = args.opt_value_from_str("--seconds")?.unwrap_or(30);
             let target: Option<String> = args.opt_free_from_str()?;
@@ -159,6 +182,7 @@ fn run() -> Result<()> {
         "package" => Box::new(package::run),
         "bless" => Box::new(bless),
         "shots" => Box::new(|sh| {
+            require(&[&NODE, &CHROMIUM])?;
             site::build(sh, "page")?;
             Ok(site::in_browser(sh, "shots")?.run()?)
         }),
@@ -181,8 +205,13 @@ fn run() -> Result<()> {
     task(&sh)
 }
 
+fn require(needs: &[&Need]) -> Result<()> {
+    system::require(&Shell::new()?, needs)
+}
+
 /// For a program that runs it.
 fn build_server() -> Result<()> {
+    require(&[&C_COMPILER])?;
     let build = ["build", "--release", "--locked", "--package", "flotilla"];
     let status = Command::new("cargo").args(build).status()?;
     ensure!(status.success(), "the server does not compile");
@@ -190,9 +219,11 @@ fn build_server() -> Result<()> {
 }
 
 /// Runs another program of the workspace in the caller's folder, and ends with its exit code.
-fn delegate(package: &str, command: Option<String>, args: Arguments) -> Result<()> {
+fn delegate(package: &str, profile: &str, command: Option<String>, args: Arguments) -> Result<()> {
+    require(&[&C_COMPILER])?;
     let status = Command::new("cargo")
-        .args(["run", "--release", "--locked", "--package", package, "--"])
+        .args(["run", "--locked", "--profile", profile])
+        .args(["--package", package, "--"])
         .args(command)
         .args(args.finish())
         .status()?;
@@ -206,7 +237,7 @@ fn help(_: &Shell) -> Result<()> {
 
 /// Builds everything first, so that the figures follow each other.
 fn bench(sh: &Shell) -> Result<()> {
-    install::redis_and_etcd(sh)?;
+    require(&[&C_COMPILER, &NODE, &CHROMIUM, &REDIS, &ETCD])?;
     site::build(sh, "page")?;
     build_server()?;
     let page = site::in_browser(sh, "bench")?;

@@ -9,6 +9,8 @@ use std::{env, io};
 use anyhow::{Context, Result, ensure};
 use xshell::{Shell, cmd};
 
+use crate::site::NPM;
+use crate::system::{self, Need};
 use crate::{install, site};
 
 /// Every native test uses the build of these options: other packages or features would compile the core again.
@@ -55,14 +57,14 @@ const STAGES: [Stage; 10] = [
     ("page-check", |sh, plan| {
         // The types are the same in every profile.
         site::bindings(sh, if plan.quick { "play" } else { "page" })?;
-        cmd!(sh, "npm --prefix www run check").run()?;
-        Ok(cmd!(sh, "npm --prefix www run lint").run()?)
+        cmd!(sh, "{NPM} --prefix www run check").run()?;
+        Ok(cmd!(sh, "{NPM} --prefix www run lint").run()?)
     }),
     ("page-e2e", |sh, _| {
         site::build(sh, "page")?;
         // Some tests record real servers.
         cmd!(sh, "cargo build {BUILD...} --test all").run()?;
-        let firefox = install::firefox(sh)?;
+        let firefox = system::firefox()?;
         let test = site::in_browser(sh, "test:e2e")?;
         Ok(test.env("FIREFOX_PATH", firefox).run()?)
     }),
@@ -74,6 +76,23 @@ const SLOW_STAGES: [&str; 3] = ["wasm-browser", "wasm-size", "page-e2e"];
 /// These run beside the native stages, much of which leaves a processor idle. Their output follows in their turn.
 const BACKGROUND_STAGES: [&[&str]; 2] = [&["wasm-node"], &["wasm-size", "page-check"]];
 
+/// The system's programs, each with the stages that need it.
+const NEEDS: [(&Need, &[&str]); 6] = [
+    (
+        &system::C_COMPILER,
+        &["clippy", "doc", "native", "sweep", "page-e2e"],
+    ),
+    (
+        &system::NODE,
+        &["native", "wasm-node", "wasm-size", "page-check", "page-e2e"],
+    ),
+    (&system::PYTHON, &["native"]),
+    (&system::REDIS, &["native"]),
+    (&system::CHROMIUM, &["wasm-browser", "page-e2e"]),
+    (&system::FIREFOX, &["page-e2e"]),
+];
+
+#[derive(Default)]
 pub(crate) struct Plan {
     /// Names of stages; empty for all.
     pub(crate) only: Vec<String>,
@@ -82,6 +101,12 @@ pub(crate) struct Plan {
 }
 
 impl Plan {
+    pub(crate) fn needs(&self) -> Vec<&'static Need> {
+        let is_run = |stages: &[&str]| stages.iter().any(|stage| self.has(stage));
+        let needed = NEEDS.into_iter().filter(|(_, stages)| is_run(stages));
+        needed.map(|(need, _)| need).collect()
+    }
+
     fn has(&self, stage: &str) -> bool {
         if self.only.is_empty() {
             return !(self.quick && SLOW_STAGES.contains(&stage));
@@ -99,6 +124,7 @@ pub(crate) fn run(sh: &Shell, plan: &Plan) -> Result<()> {
         );
     }
 
+    system::require(sh, &plan.needs())?;
     install::toolchain(sh)?;
     let mut background = Vec::new();
     for stages in BACKGROUND_STAGES {
@@ -127,12 +153,8 @@ pub(crate) fn run(sh: &Shell, plan: &Plan) -> Result<()> {
 }
 
 fn install_programs(sh: &Shell, plan: &Plan) -> Result<()> {
-    if plan.has("wasm-browser") || plan.has("page-e2e") {
-        install::browser(sh)?;
-    }
     if plan.has("page-e2e") {
         install::page_browser(sh)?;
-        install::firefox(sh)?;
     }
     if plan.has("native") {
         install::redis_clients(sh)?;
@@ -241,7 +263,7 @@ fn wasm_size(sh: &Shell) -> Result<()> {
 }
 
 fn wasm_browser(sh: &Shell) -> Result<()> {
-    let driver = install::browser(sh)?.driver;
+    let driver = system::chromedriver()?;
     let test = install::wasm_pack(sh)?.args(["--headless", "--chrome", "--chromedriver"]);
     // The limits, in seconds, are for a busy machine with two cores.
     let test = test.env("WASM_BINDGEN_TEST_TIMEOUT", "300");

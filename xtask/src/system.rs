@@ -1,0 +1,239 @@
+//! The programs that the commands need from the system. This is their only list: the workflows ask
+//! `cargo xtask packages`.
+
+use std::path::PathBuf;
+use std::{env, fs};
+
+use anyhow::{Context, Result, bail};
+use xshell::{Shell, cmd};
+
+use crate::install::on_path;
+use crate::site::NPM;
+
+pub(crate) struct Need {
+    name: &'static str,
+    /// Those of Debian.
+    packages: &'static [&'static str],
+    /// Ubuntu has its browsers only as snaps.
+    ubuntu_has_them: bool,
+    /// How to get it where there are no such packages.
+    elsewhere: &'static str,
+    is_there: fn(&Shell) -> bool,
+}
+
+/// For Lua, the allocator and TLS.
+pub(crate) const C_COMPILER: Need = Need {
+    name: "a C compiler",
+    packages: &["gcc", "libc6-dev"],
+    ubuntu_has_them: true,
+    elsewhere: "install GCC or Clang, or set CC",
+    // Rust itself needs Visual Studio's tools on Windows, and they are not on the path.
+    is_there: |_| cfg!(windows) || find("CC", &["cc"]).is_some(),
+};
+
+/// The Node.js of Debian 12 and of Ubuntu 24.04 is too old for Vite.
+pub(crate) const NODE: Need = Need {
+    name: "Node.js 20.19 or later, with npm",
+    packages: &[],
+    ubuntu_has_them: false,
+    elsewhere: "get it from nodejs.org",
+    is_there: |sh| {
+        let version = cmd!(sh, "node --version").read();
+        version.is_ok_and(|text| is_at_least(&text, [20, 19]))
+            && cmd!(sh, "{NPM} --version").read().is_ok()
+    },
+};
+
+/// For the Python clients of `server/tests/clients`.
+pub(crate) const PYTHON: Need = Need {
+    name: "Python 3.10 or later, with venv",
+    packages: &["python3-venv"],
+    ubuntu_has_them: true,
+    elsewhere: "get it from python.org",
+    is_there: |sh| {
+        // Debian's Python has `venv` without the package, but not `ensurepip`.
+        let script = "import ensurepip, platform; print(platform.python_version())";
+        let version = cmd!(sh, "python3 -c {script}").ignore_stderr().read();
+        version.is_ok_and(|text| is_at_least(&text, [3, 10]))
+    },
+};
+
+pub(crate) const REDIS: Need = Need {
+    name: "redis-server, redis-cli and redis-benchmark",
+    packages: &["redis-server", "redis-tools"],
+    ubuntu_has_them: true,
+    elsewhere: "install Redis",
+    is_there: |_| {
+        let names = ["redis-server", "redis-cli", "redis-benchmark"];
+        names.iter().all(|name| on_path(&[name]).is_some())
+    },
+};
+
+pub(crate) const ETCD: Need = Need {
+    name: "etcd",
+    packages: &["etcd-server"],
+    ubuntu_has_them: true,
+    elsewhere: "get it from etcd.io",
+    is_there: |_| on_path(&["etcd"]).is_some(),
+};
+
+pub(crate) const CHROMIUM: Need = Need {
+    name: "Chromium or Chrome, with ChromeDriver",
+    packages: &["chromium", "chromium-driver", "fonts-liberation"],
+    ubuntu_has_them: false,
+    elsewhere: "install both, or set CHROMIUM_PATH and CHROMEDRIVER to their files",
+    is_there: |_| chromium().is_ok() && chromedriver().is_ok(),
+};
+
+pub(crate) const FIREFOX: Need = Need {
+    name: "Firefox",
+    packages: &["firefox-esr"],
+    ubuntu_has_them: false,
+    elsewhere: "install it, or set FIREFOX_PATH to its file",
+    is_there: |_| firefox().is_ok(),
+};
+
+pub(crate) fn chromium() -> Result<PathBuf> {
+    let names = ["chromium", "chromium-browser", "google-chrome"];
+    find("CHROMIUM_PATH", &names).context("Chromium is missing")
+}
+
+pub(crate) fn chromedriver() -> Result<PathBuf> {
+    find("CHROMEDRIVER", &["chromedriver"]).context("ChromeDriver is missing")
+}
+
+pub(crate) fn firefox() -> Result<PathBuf> {
+    find("FIREFOX_PATH", &["firefox-esr", "firefox"]).context("Firefox is missing")
+}
+
+fn find(variable: &str, names: &[&str]) -> Option<PathBuf> {
+    let given = env::var_os(variable).map(PathBuf::from);
+    given.or_else(|| on_path(names))
+}
+
+/// Fails with all that is missing, and the one command that installs it. Root gets the packages installed.
+pub(crate) fn require(sh: &Shell, needs: &[&Need]) -> Result<()> {
+    let system = System::here();
+    let mut lacking = missing(sh, needs);
+    let names = system.packages(&lacking);
+    if !names.is_empty() && install_as_root(sh, &names)? {
+        lacking = missing(sh, needs);
+    }
+    if !lacking.is_empty() {
+        bail!(system.report(&lacking));
+    }
+    Ok(())
+}
+
+/// Prints the missing packages in one line, for `apt-get install`.
+pub(crate) fn print_missing(sh: &Shell, needs: &[&Need]) {
+    println!("{}", System::here().packages(&missing(sh, needs)).join(" "));
+}
+
+fn missing<'a>(sh: &Shell, needs: &[&'a Need]) -> Vec<&'a Need> {
+    let needs = needs.iter().copied();
+    needs.filter(|need| !(need.is_there)(sh)).collect()
+}
+
+/// Returns false for another user, or on a system without Debian's packages.
+pub(crate) fn install_as_root(sh: &Shell, packages: &[&str]) -> Result<bool> {
+    if System::here() == System::Other || cmd!(sh, "id -u").read()? != "0" {
+        return Ok(false);
+    }
+    cmd!(sh, "apt-get update --quiet").run()?;
+    let install = cmd!(sh, "apt-get install --quiet --yes --no-install-recommends");
+    let install = install.env("DEBIAN_FRONTEND", "noninteractive");
+    install.args(packages).run()?;
+    Ok(true)
+}
+
+/// Each includes the systems that are derived from it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum System {
+    Debian,
+    Ubuntu,
+    Other,
+}
+
+impl System {
+    fn here() -> System {
+        System::of(&fs::read_to_string("/etc/os-release").unwrap_or_default())
+    }
+
+    fn of(os_release: &str) -> System {
+        let is = |name| {
+            let mut lines = os_release.lines();
+            lines.any(|line| line.starts_with("ID") && line.contains(name))
+        };
+        if is("ubuntu") {
+            System::Ubuntu
+        } else if is("debian") {
+            System::Debian
+        } else {
+            System::Other
+        }
+    }
+
+    fn packages(self, needs: &[&Need]) -> Vec<&'static str> {
+        let is_packaged = |need: &&&Need| match self {
+            System::Debian => true,
+            System::Ubuntu => need.ubuntu_has_them,
+            System::Other => false,
+        };
+        let packaged = needs.iter().filter(is_packaged);
+        packaged.flat_map(|need| need.packages).copied().collect()
+    }
+
+    fn report(self, missing: &[&Need]) -> String {
+        let mut text = "this command needs programs that are missing:\n".to_owned();
+        for need in missing {
+            text += &match self.packages(&[need]).is_empty() {
+                true => format!("  - {}: {}\n", need.name, need.elsewhere),
+                false => format!("  - {}\n", need.name),
+            };
+        }
+        let packages = self.packages(missing).join(" ");
+        if !packages.is_empty() {
+            text += &format!(
+                "Install the packages with:\n  sudo apt-get update && sudo apt-get install {packages}\n"
+            );
+        }
+        text
+    }
+}
+
+/// `version` is like `v20.19.1` or `3.11.2`.
+fn is_at_least(version: &str, least: [u32; 2]) -> bool {
+    let numbers = version.trim_start_matches('v').split('.');
+    numbers.map_while(|it| it.parse::<u32>().ok()).ge(least)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{FIREFOX, NODE, PYTHON, REDIS, System, is_at_least};
+
+    #[test]
+    fn one_command_installs_all_that_the_system_has_packages_for() {
+        let report =
+            |os_release| System::of(os_release).report(&[&NODE, &PYTHON, &REDIS, &FIREFOX]);
+        let command = "apt-get install python3-venv redis-server redis-tools";
+        let debian = report("ID=debian");
+        assert!(debian.ends_with(&format!("{command} firefox-esr\n")));
+        assert!(debian.contains("nodejs.org"));
+        let ubuntu = report("ID=ubuntu\nID_LIKE=debian");
+        assert!(ubuntu.ends_with(&format!("{command}\n")));
+        assert!(ubuntu.contains("FIREFOX_PATH"));
+        let other = report("ID=fedora");
+        assert!(!other.contains("apt-get") && other.contains("install Redis"));
+    }
+
+    #[test]
+    fn versions_are_compared_by_their_numbers() {
+        for version in ["v20.19.0", "v22.1.0", "v100.0.0"] {
+            assert!(is_at_least(version, [20, 19]), "{version}");
+        }
+        for version in ["v20.9.0", "v18.20.4", "v8.0.0", ""] {
+            assert!(!is_at_least(version, [20, 19]), "{version}");
+        }
+    }
+}
