@@ -1,4 +1,4 @@
-name: Release the server
+name: Release the server and the tools
 
 on:
   push:
@@ -13,14 +13,19 @@ env:
 
 jobs:
   test:
-    runs-on: ubuntu-latest
+    # It comes with Node.js, Chrome, ChromeDriver and Firefox, and has Redis 7.0 like Debian 12.
+    runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@v5
       - name: The tag names the version in Cargo.toml
         run: grep --line-regexp --fixed-strings "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --target wasm32-unknown-unknown --component rustfmt,clippy
-      - run: sudo apt-get update && sudo apt-get install --yes python3-venv redis-tools
+      - name: Install the system packages that the tests need
+        run: |
+          cargo xtask packages > "$RUNNER_TEMP/packages"
+          sudo apt-get update
+          xargs sudo apt-get install --yes < "$RUNNER_TEMP/packages"
       - run: cargo xtask test
       # The tests have built the page.
       - uses: actions/upload-artifact@v4
@@ -29,37 +34,55 @@ jobs:
           path: dist
           if-no-files-found: error
 
+  interface:
+    runs-on: ubuntu-latest
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          # The release is a commit of the history.
+          fetch-depth: 0
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
+      - run: cargo xtask interface
+
   build:
-    needs: test
+    needs: [test, interface]
     strategy:
       matrix:
         include:
-          # An old Ubuntu, because a binary needs the glibc that it was built with (2.35) or a later one.
-          - { runner: ubuntu-22.04, target: x86_64-unknown-linux-gnu }
-          - { runner: ubuntu-22.04-arm, target: aarch64-unknown-linux-gnu }
+          # In a container of Ubuntu 22.04, because a binary needs the glibc that it was built with (2.35) or a later one.
+          - { runner: ubuntu-24.04, container: "buildpack-deps:jammy", target: x86_64-unknown-linux-gnu }
+          - { runner: ubuntu-24.04-arm, container: "buildpack-deps:jammy", target: aarch64-unknown-linux-gnu }
           - { runner: macos-15-intel, target: x86_64-apple-darwin }
           - { runner: macos-15, target: aarch64-apple-darwin }
     runs-on: ${{ matrix.runner }}
+    container: ${{ matrix.container }}
     timeout-minutes: 60
     env:
       TARGET: ${{ matrix.target }}
-      FLOTILLA_PAGE: ${{ github.workspace }}/dist
-      CARGO_PROFILE_RELEASE_DEBUG: "false"
       CARGO_PROFILE_RELEASE_STRIP: symbols
     steps:
       - uses: actions/checkout@v5
+      - name: Install rustup in the container
+        if: matrix.container
+        run: |
+          curl --proto '=https' --silent --show-error --fail https://sh.rustup.rs | sh -s -- -y --default-toolchain none
+          echo "$HOME/.cargo/bin" >> "$GITHUB_PATH"
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --target "$TARGET"
       - uses: actions/download-artifact@v5
         with:
           name: page
           path: dist
-      - run: cargo build --release --locked --package flotilla --bin flotilla --target "$TARGET"
-      - name: Start and pack the binary
+      # One at a time, or the server would get the known bugs, which are a feature that the tools switch on.
+      - run: FLOTILLA_PAGE="$PWD/dist" cargo build --release --locked --package flotilla --bin flotilla --target "$TARGET"
+      - run: cargo build --release --locked --package flotilla-tools --target "$TARGET"
+      - name: Start and pack the binaries
         run: |
           name="flotilla-$GITHUB_REF_NAME-$TARGET"
           mkdir "$name"
-          cp "target/$TARGET/release/flotilla" LICENSE-APACHE LICENSE-MIT "$name"
+          cp "target/$TARGET/release/flotilla" "target/$TARGET/release/flotilla-tools" LICENSE-APACHE LICENSE-MIT "$name"
           "$name/flotilla" --version
+          "$name/flotilla-tools" --version
           tar -czf "$name.tar.gz" "$name"
       - uses: actions/upload-artifact@v4
         with:

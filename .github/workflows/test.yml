@@ -15,14 +15,54 @@ env:
 
 jobs:
   test:
-    runs-on: ubuntu-latest
+    # It comes with Node.js, Chrome, ChromeDriver and Firefox, and has Redis 7.0 like Debian 12.
+    runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@v5
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --target wasm32-unknown-unknown --component rustfmt,clippy
-      - run: sudo apt-get update && sudo apt-get install --yes python3-venv redis-tools
+      - name: Install the system packages that the tests need
+        run: |
+          cargo xtask packages > "$RUNNER_TEMP/packages"
+          sudo apt-get update
+          xargs sudo apt-get install --yes < "$RUNNER_TEMP/packages"
       - run: cargo xtask test
 
+  interface:
+    runs-on: ubuntu-latest
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          # The release is a commit of the history.
+          fetch-depth: 0
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
+      - run: cargo xtask interface
+
+  play:
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [windows-latest, macos-latest]
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 45
+    defaults:
+      run:
+        shell: bash
+    steps:
+      - uses: actions/checkout@v5
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
+      - name: cargo xtask play builds the page and serves it
+        run: |
+          cargo xtask play --no-open --port 7878 > play.log 2>&1 &
+          trap 'cat play.log' EXIT
+          until curl --silent --fail --output /dev/null http://localhost:7878/; do
+            # Fails if the command has ended.
+            kill -0 $!
+            sleep 5
+          done
+
+  # Switch Pages on once: in the repository's Settings, under Pages, choose the source "GitHub Actions".
   publish:
     needs: test
     if: github.ref == 'refs/heads/main'
