@@ -27,7 +27,7 @@ use flotilla_raft::{CommitReason, Event as RaftEvent};
 use flotilla_replica::Event as ReplicaEvent;
 use flotilla_sim::{ClientEvent, SimEvent, SimEventKind};
 pub(crate) use flotilla_types::words::{count, ends, entries, entry, number, sentence};
-use flotilla_types::{Duration, Index, Instant, Position};
+use flotilla_types::{Duration, Instant};
 
 /// The longest caption: it is read at a glance, while the run goes on.
 pub const CAPTION_WORDS: usize = 14;
