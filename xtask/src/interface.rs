@@ -7,13 +7,11 @@
 use std::fs;
 use std::path::Path;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Result, ensure};
 use xshell::{Shell, cmd};
 
 use crate::install;
-
-const RELEASE: &str = "0.2.0";
-const COMMIT: &str = "cfbdb64d518338dde8bf1b4bcb8a0de9ce4b7b49";
+use crate::release::RELEASES;
 
 /// The libraries of the release.
 const PACKAGES: [&str; 14] = [
@@ -35,13 +33,8 @@ const PACKAGES: [&str; 14] = [
 
 pub(crate) fn run(sh: &Shell) -> Result<()> {
     let folder = sh.current_dir().join("target/interface");
-    let release = Shell::new()?;
-    release.change_dir(sh.create_dir(folder.join(RELEASE))?);
-    let archive = release.current_dir().join("source.tar");
-    cmd!(sh, "git archive --output {archive} {COMMIT}")
-        .run()
-        .with_context(|| format!("release {RELEASE} needs a clone with the whole history"))?;
-    cmd!(release, "tar -xf {archive}").run()?;
+    let [.., newest] = &RELEASES;
+    let (name, release) = (newest.name, newest.unpack(sh)?);
     let checker = install::semver_checks(sh)?;
 
     let (old, new) = (folder.join("released"), folder.join("current"));
@@ -63,10 +56,10 @@ pub(crate) fn run(sh: &Shell) -> Result<()> {
     }
     ensure!(
         broken.is_empty(),
-        "the interface of release {RELEASE} is not kept by {}; docs/contributing.md says where new things go",
+        "the interface of release {name} is not kept by {}; docs/contributing.md says where new things go",
         broken.join(", ")
     );
-    eprintln!("\nAll libraries keep the interface of release {RELEASE}.");
+    eprintln!("\nAll libraries keep the interface of release {name}.");
     Ok(())
 }
 

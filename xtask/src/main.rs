@@ -3,6 +3,7 @@
 mod install;
 mod interface;
 mod package;
+mod release;
 mod site;
 mod system;
 mod test;

@@ -1,0 +1,40 @@
+//! The releases, whose source comes from git.
+
+use anyhow::{Context, Result};
+use xshell::{Shell, cmd};
+
+pub(crate) struct Release {
+    pub(crate) name: &'static str,
+    commit: &'static str,
+    /// The highest that it can use.
+    pub(crate) level: u8,
+}
+
+/// Oldest first.
+pub(crate) const RELEASES: [Release; 2] = [
+    Release {
+        name: "0.1.0",
+        commit: "ef3943701106cf6f17bba79b3d8a5855ace9a0e2",
+        level: 1,
+    },
+    Release {
+        name: "0.2.0",
+        commit: "cfbdb64d518338dde8bf1b4bcb8a0de9ce4b7b49",
+        level: 2,
+    },
+];
+
+impl Release {
+    /// Unpacks its source below `target/released`, and returns a shell in that folder.
+    pub(crate) fn unpack(&self, sh: &Shell) -> Result<Shell> {
+        let Release { name, commit, .. } = self;
+        let inside = Shell::new()?;
+        inside.change_dir(sh.create_dir(format!("target/released/{name}"))?);
+        let archive = inside.current_dir().join("source.tar");
+        cmd!(sh, "git archive --output {archive} {commit}")
+            .run()
+            .with_context(|| format!("release {name} needs a clone with the whole history"))?;
+        cmd!(inside, "tar -xf {archive}").run()?;
+        Ok(inside)
+    }
+}
