@@ -82,6 +82,23 @@ test('a connection keeps its database and its transaction as the server does', (
   }
 });
 
+test('a command of level 3 says how to raise the level, which the prompt can do', async ({
+  page,
+}) => {
+  await open(page);
+  await drop(page, 'two.toml', `${SMALL}[clients]\ncount = 2\n`);
+  await expect(title(page)).toHaveText('Small');
+  await useRealSpeed(page);
+
+  await page.keyboard.press('Control+k');
+  await page.getByRole('combobox', { name: 'Find anything' }).fill('SWAPDB 0 1');
+  await page.keyboard.press('Enter');
+  await expect(replies(page).last()).toContainText('CONFIG SET level 3');
+  await type(page, 'CONFIG SET level 3', 'OK');
+  await type(page, 'SWAPDB 0 1', 'OK');
+  await expect(inputs(page).nth(2)).toHaveText('c1> CONFIG SET level 3');
+});
+
 test('commands go through the cluster, and are actions of the run', async ({ page }) => {
   await open(page);
   await drop(page, 'two.toml', `${SMALL}[clients]\ncount = 2\n`);

@@ -419,6 +419,11 @@ fn random_commands_get_the_replies_of_redis() -> Result<()> {
                 "{}",
                 row.name
             );
+            ensure!(
+                row.flags.contains(&Flag::DenyOom) == theirs[2].to_string().contains("denyoom"),
+                "{} has another flag `denyoom` in Redis",
+                row.name
+            );
             // These would mostly leave nothing to look at.
             let weight = if row.name.starts_with("flush") || row.name == "reset" {
                 1
