@@ -11,12 +11,12 @@ use std::alloc::System;
 static ALLOCATOR: Cap<System> = Cap::new(System, usize::MAX);
 
 /// With more in use, the core keeps less of what lies far back.
-const PLENTY: usize = 200 << 20;
+const LIMIT: usize = 200 << 20;
 
 /// Whether memory must be saved.
 #[cfg(feature = "playground")]
-pub(crate) fn is_plenty() -> bool {
-    ALLOCATOR.allocated() > PLENTY
+pub(crate) fn is_short() -> bool {
+    ALLOCATOR.allocated() > LIMIT
 }
 
 /// Call this before work. If the memory has grown since the last call, it allocates an eighth more,
@@ -36,7 +36,7 @@ pub(crate) fn make_room() {
     }
     let size = memory_size::<0>() * PAGE;
     // The allocator keeps what is freed here.
-    let room = MIN.max(size.min(PLENTY.saturating_sub(size)) / 8);
+    let room = MIN.max(size.min(LIMIT.saturating_sub(size)) / 8);
     drop(black_box(Vec::<u8>::with_capacity(room)));
     PAGES.store(memory_size::<0>(), Ordering::Relaxed);
 }

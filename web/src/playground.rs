@@ -377,7 +377,7 @@ impl Playground {
     /// Before work that takes memory.
     fn make_room(&mut self) {
         memory::make_room();
-        if memory::is_plenty() {
+        if memory::is_short() {
             self.0.save_memory();
         }
     }
