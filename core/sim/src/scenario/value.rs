@@ -1,7 +1,7 @@
 //! The values of a scenario, from a file or from the page.
 //!
-//! The crate `toml` parses a file. Its own `Value` also converts fractions and dates, which no scenario
-//! has, and would add 25 kB to the page's download.
+//! The crate `toml` parses a file. Unlike its own `Value`, this one keeps a fraction, a date or a number
+//! that is too large as it was written, so that the error can name the field and quote it.
 
 use core::fmt;
 use flotilla_types::SmallMap;

@@ -1,6 +1,6 @@
 //! The tree of a [`NumberMap`](super::NumberMap): each node branches on one hexadecimal digit.
 //!
-//! It does not know the type of the values. So a program has this code once, and not once for each type.
+//! It does not know the type of the values: `NumberMap` casts the vector of a leaf to it.
 
 use super::prefetch;
 use core::any::Any;

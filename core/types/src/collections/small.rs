@@ -7,8 +7,7 @@ use core::ops::{Bound, Index, Range, RangeBounds};
 use serde::de::{MapAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-/// An ordered map in one sorted vector. Each type of map needs its own copy of the code, and this
-/// code is a tenth of that of `BTreeMap`; but with thousands of items, changes take long.
+/// An ordered map in one sorted vector. A clone is one allocation, but with thousands of items, changes take long.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct SmallMap<K, V>(Vec<(K, V)>);
 
