@@ -1,3 +1,4 @@
+import { statSync } from 'node:fs';
 import { svelte } from '@sveltejs/vite-plugin-svelte';
 import { defineConfig } from 'vite';
 import { site, WORKER_ENTRY, withoutPolicy } from './offline/site.ts';
@@ -8,6 +9,7 @@ export default defineConfig({
   // The site works from any folder of any static file server.
   base: './',
   plugins: [svelte(), withoutPolicy(), site()],
+  define: { CORE_SIZE: statSync(new URL('src/wasm/flotilla_web_bg.wasm', import.meta.url)).size },
   build: {
     outDir: '../dist',
     emptyOutDir: true,

@@ -9,25 +9,16 @@ use serde::Serialize;
 use wasm_bindgen::UnwrapThrowExt;
 use wasm_bindgen::prelude::{JsError, JsValue, wasm_bindgen};
 
-#[cfg(feature = "playground")]
 mod exercise;
-#[cfg(feature = "search")]
 pub mod failure_search;
-#[cfg(feature = "playground")]
-mod lazy;
-#[cfg(feature = "search")]
 mod lists;
 mod memory;
-#[cfg(feature = "playground")]
 mod playground;
-#[cfg(feature = "playground")]
+mod released;
 mod rules;
-#[cfg(feature = "search")]
 mod scenarios;
 
-#[cfg(feature = "search")]
 pub use lists::*;
-#[cfg(feature = "playground")]
 pub use playground::*;
 
 /// Shows a panic of the core in the console.

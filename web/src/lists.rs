@@ -1,4 +1,4 @@
-//! Lists that never change. The build writes them to a file (`www/lists.js`), so the page's core need not have their code.
+//! Lists that are the same for every run.
 
 use crate::to_js;
 use flotilla_core::sim::Operation;

@@ -14,7 +14,6 @@ static ALLOCATOR: Cap<System> = Cap::new(System, usize::MAX);
 const LIMIT: usize = 200 << 20;
 
 /// Whether memory must be saved.
-#[cfg(feature = "playground")]
 pub(crate) fn is_short() -> bool {
     ALLOCATOR.allocated() > LIMIT
 }

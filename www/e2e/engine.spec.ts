@@ -2,7 +2,6 @@
 
 import { readFile } from 'node:fs/promises';
 import { test as bare, type Page } from '@playwright/test';
-import type { Session } from '../src/session/session.svelte';
 import { drop, expect, open, SMALL, server, step, stepUntil, test, time } from './cluster';
 
 /** Presses a key often, before the core can answer once. */
@@ -52,10 +51,10 @@ test('going far ahead shows its progress, and any other command interrupts it', 
 /** The real core, but the second action stops it, as a panic does. */
 async function breakTheSecondAction(page: Page): Promise<void> {
   const breaking = `
-    const instantiate = WebAssembly.instantiateStreaming;
+    const instantiate = WebAssembly.instantiate;
     let left = 1;
-    WebAssembly.instantiateStreaming = async (source, imports) => {
-      const { module, instance } = await instantiate(source, imports);
+    WebAssembly.instantiate = async (module, imports) => {
+      const instance = await instantiate(module, imports);
       const act = (...given) => {
         if (left-- > 0) return instance.exports.playground_act(...given);
         console.error('flotilla: panicked at raft: the commit index went back from 9 to 7');
@@ -156,42 +155,6 @@ bare('if the worker fails, the page says so at once', async ({ page }) => {
   await page.keyboard.press('ArrowRight');
   await expect.poll(() => step(page)).toBeGreaterThan(0);
 });
-
-bare(
-  "if the core's lazy part does not load, the page says so, and the run can continue",
-  async ({ page }) => {
-    const send = () =>
-      page.evaluate(() =>
-        (globalThis as unknown as { flotilla: Session }).flotilla.act({
-          do: 'redis',
-          client: 1,
-          command: 'RPUSH jobs a',
-        }),
-      );
-    await open(page);
-    await page.route('**/flotilla_lazy*', (route) => route.abort());
-    expect(await send()).toBe(false);
-    await expect(page.getByRole('alertdialog')).toContainText(
-      "Redis commands and recordings didn't load",
-    );
-    await page.unrouteAll();
-    await page.getByRole('button', { name: 'Continue from' }).click();
-    await expect(page.getByText('the last moment that was shown')).toBeVisible();
-    expect(await send()).toBe(true);
-  },
-);
-
-for (const [what, file] of [
-  ['the core', '**/*.wasm'],
-  ['the worker', '**/worker-*.js'],
-] as const) {
-  bare(`the page explains that ${what} does not load`, async ({ page }) => {
-    await page.route(file, (route) => route.abort());
-    await page.goto('./');
-    await expect(page.getByRole('heading', { name: "Flotilla can't start" })).toBeVisible();
-    await expect(page.getByRole('alertdialog')).toHaveCount(0);
-  });
-}
 
 test('only a page that plays asks for animation frames', async ({ page }) => {
   await open(page);

@@ -156,14 +156,7 @@ test('commands go through the cluster, and are actions of the run', async ({ pag
   await expect(replies(page)).toHaveText(sent);
 });
 
-test('the types load at their first use, and the cache card shows their members', async ({
-  page,
-}) => {
-  const loads: string[] = [];
-  page.on(
-    'request',
-    (request) => request.url().includes('flotilla_lazy') && loads.push(request.url()),
-  );
+test('commands of all types work, and the cache card shows their members', async ({ page }) => {
   await open(page);
   await drop(page, 'small.toml', SMALL.replace('flotilla = 1', 'flotilla = 2'));
   await expect(title(page)).toHaveText('Small');
@@ -173,10 +166,8 @@ test('the types load at their first use, and the cache card shows their members'
   await field(page).fill('zincr');
   await field(page).press('Tab');
   await expect(field(page)).toHaveValue('ZINCRBY ');
-  expect(loads).toEqual([]);
 
   await type(page, 'ZADD scores 0.1 ada', '(integer) 1');
-  expect(loads).toHaveLength(1);
   await type(page, 'ZINCRBY scores 0.2 ada', '"0.30000000000000004"');
   await type(page, 'RPUSH jobs <b>a</b> b c d e f g h i j k l m n o', '(integer) 15');
   await type(page, 'BRPOP jobs 0', '1) "jobs"\n2) "o"');

@@ -1,4 +1,4 @@
-/** Of the build: the preloading of the core, and the service worker with the list of all files. */
+/** Of the build: the preloading of the page's scripts, and the service worker with the list of all files. */
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -50,7 +50,7 @@ export function site(): Plugin {
       order: 'post',
       handler(_, { bundle = {} }) {
         const chunks = Object.values(bundle).filter((one) => one.type === 'chunk');
-        const page = chunks.find((one) => one.facadeModuleId?.endsWith(PAGE));
+        const page = chunks.find((one) => one.facadeModuleId?.replaceAll('\\', '/').endsWith(PAGE));
         if (page === undefined) throw new Error(`the build has no ${PAGE}`);
         return [page.fileName, ...page.imports].map((file) => ({
           tag: 'link',

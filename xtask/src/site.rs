@@ -1,12 +1,11 @@
 //! Builds the page: the core as wasm, its JavaScript bindings, and the site around them.
 
+use std::env;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::net::TcpListener;
 #[cfg(unix)]
 use std::os::unix::process::CommandExt;
-use std::path::Path;
 use std::process::{Child, Command};
-use std::{env, fs, thread};
 
 use anyhow::{Context, Result, ensure};
 use xshell::{Cmd, Shell, cmd};
@@ -19,38 +18,11 @@ pub(crate) const NPM: &str = if cfg!(windows) { "npm.cmd" } else { "npm" };
 const BINDINGS: &str = "www/src/wasm";
 const TARGET: &str = "wasm32-unknown-unknown";
 
-/// A compiled core, among the bindings that the page imports.
-pub(crate) struct Core {
-    package: &'static str,
-    feature: &'static str,
-    passes: &'static [&'static str],
-    /// Functions whose paths begin like one of these go into [`LAZY_PART`].
-    lazy: &'static [&'static str],
-}
+/// The name of the compiled core, and of its bindings.
+const CORE: &str = "flotilla_web";
 
-/// The page loads it when one of its functions is first called.
-pub(crate) const LAZY_PART: &str = "www/src/wasm/flotilla_lazy.wasm";
-
-/// The page loads the second only when a failure search begins.
-pub(crate) const CORES: [Core; 2] = [
-    Core {
-        package: "flotilla-web",
-        feature: "playground",
-        passes: &WASM_PASSES,
-        lazy: &[
-            "flotilla_redis::",
-            "flotilla_cache::collection::Collection",
-            "flotilla_replica::recording",
-            "flotilla_sim::recorded::file",
-        ],
-    },
-    Core {
-        package: "flotilla-search",
-        feature: "search",
-        passes: &["-O1"],
-        lazy: &[],
-    },
-];
+/// For all WebAssembly of the site together, in bytes with gzip at level 9.
+const MAX_WASM_SIZE: u64 = 2_000_000;
 
 /// What rustc's wasm target uses by default, and what `.cargo/config.toml` adds.
 const WASM_FEATURES: [&str; 9] = [
@@ -65,26 +37,8 @@ const WASM_FEATURES: [&str; 9] = [
     "--enable-simd",
 ];
 
-/// For `wasm-opt`. The aim is the size after gzip, which finds what functions share only if they stay whole
-/// and alike. Not `--gufa`: it assumes that it knows every function in the table, and the lazy part adds some.
-const WASM_PASSES: [&str; 14] = [
-    "--one-caller-inline-max-function-size=0",
-    "--skip-pass=merge-similar-functions",
-    "--skip-pass=local-cse",
-    "--skip-pass=memory-packing",
-    // The first kB of memory is the far end of the stack.
-    "--low-memory-unused",
-    "-Oz",
-    "--flatten",
-    "--rereloop",
-    "-Oz",
-    "-Oz",
-    "--dealign",
-    "--strip-producers",
-    "--strip-target-features",
-    // The instances of a generic function then follow each other.
-    "--reorder-functions-by-name",
-];
+/// For `wasm-opt`. The compiler has optimized the code, and this pass mostly makes it shorter.
+const WASM_OPT_LEVEL: &str = "-O1";
 
 /// Builds the site into `dist/`, with the core in a profile of Cargo: `page` for publishing.
 pub(crate) fn build(sh: &Shell, profile: &str) -> Result<()> {
@@ -132,101 +86,87 @@ pub(crate) fn play_real(sh: &Shell, profile: &str, port: Option<u16>) -> Result<
 pub(crate) fn bindings(sh: &Shell, profile: &str) -> Result<()> {
     install::toolchain(sh)?;
     // The core is compiled meanwhile: for much of that time it keeps only one processor busy.
-    let install = cmd!(
-        sh,
-        "{NPM} --prefix www install --no-save --no-audit --no-fund"
-    );
-    let install = start(install.env("PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD", "1"))
-        .context("install Node.js 20.19 or later, with npm, from nodejs.org")?;
+    let install = {
+        // With `--prefix`, some versions of npm on Windows install the current folder instead.
+        let _in_www = sh.push_dir("www");
+        let install = cmd!(sh, "{NPM} install --no-save --no-audit --no-fund");
+        start(install.env("PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD", "1"))
+    };
+    let install = install.context("install Node.js 20.19 or later, with npm, from nodejs.org")?;
     let bindgen = start(cmd!(sh, "cargo build --locked -p flotilla-bindgen"))?;
-    let compiled = CORES
-        .iter()
-        .try_for_each(|core| core.compile(sh, profile).run());
+    let options = ["--target", TARGET, "--profile", profile];
+    // Cargo skips link-time optimization if it also builds the `rlib`, which only the tests need.
+    let compiled = cmd!(
+        sh,
+        "cargo rustc --locked --crate-type=cdylib -p flotilla-web {options...}"
+    )
+    .run();
     for (command, mut child) in [install, bindgen] {
         ensure!(child.wait()?.success(), "`{command}` failed");
     }
     compiled?;
-    let root = &sh.current_dir();
-    thread::scope(|scope| {
-        let binding = CORES
-            .each_ref()
-            .map(|core| scope.spawn(move || core.bind(root, profile)));
-        binding
-            .into_iter()
-            .try_for_each(|thread| thread.join().expect("binding does not panic"))
-    })?;
-    Ok(cmd!(sh, "node www/lists.js").run()?)
+    bind(sh, profile)
 }
 
-impl Core {
-    fn name(&self) -> String {
-        self.package.replace('-', "_")
+/// Writes the bindings and the module that they load, unless they were made from the same compiled core.
+fn bind(sh: &Shell, profile: &str) -> Result<()> {
+    // This program is target/debug/xtask, wherever `target` is.
+    let program = env::current_exe()?;
+    let debug = program.parent().context("a program is in a folder")?;
+    let folder = if profile == "dev" { "debug" } else { profile };
+    let compiled = debug.join(format!("../{TARGET}/{folder}/{CORE}.wasm"));
+    let mut hash = DefaultHasher::new();
+    (sh.read_binary_file(&compiled)?, profile, WASM_OPT_LEVEL).hash(&mut hash);
+    let (hash, made_from) = (hash.finish().to_string(), format!("{BINDINGS}/.made-from"));
+    if sh.read_file(&made_from).is_ok_and(|found| found == hash) {
+        return Ok(());
     }
-
-    pub(crate) fn wasm(&self) -> String {
-        format!("{BINDINGS}/{}_bg.wasm", self.name())
-    }
-
-    fn compile<'a>(&self, sh: &'a Shell, profile: &str) -> Cmd<'a> {
-        let Core {
-            package, feature, ..
-        } = self;
-        let options = [
-            "--no-default-features",
-            "--features",
-            feature,
-            "--target",
-            TARGET,
-            "--profile",
-            profile,
-        ];
-        // Cargo skips link-time optimization if it also builds the `rlib`, which only the tests need.
+    sh.remove_path(BINDINGS)?;
+    let bindgen = debug.join(format!("flotilla-bindgen{}", env::consts::EXE_SUFFIX));
+    cmd!(sh, "{bindgen} {compiled} {BINDINGS}").run()?;
+    if profile == "page" {
+        let wasm_opt = "www/node_modules/binaryen/bin/wasm-opt";
+        let wasm = format!("{BINDINGS}/{CORE}_bg.wasm");
         cmd!(
             sh,
-            "cargo rustc --locked --crate-type=cdylib -p {package} {options...}"
+            "node {wasm_opt} {WASM_OPT_LEVEL} {WASM_FEATURES...} {wasm} -o {wasm}"
         )
+        .run()?;
     }
-
-    fn bind(&self, root: &Path, profile: &str) -> Result<()> {
-        let sh = Shell::new()?;
-        sh.change_dir(root);
-        // This program is target/debug/xtask, wherever `target` is.
-        let program = env::current_exe()?;
-        let debug = program.parent().context("a program is in a folder")?;
-        let folder = if profile == "dev" { "debug" } else { profile };
-        let compiled = debug.join(format!("../{TARGET}/{folder}/{}.wasm", self.name()));
-        let mut hash = DefaultHasher::new();
-        (fs::read(&compiled)?, profile, self.passes, self.lazy).hash(&mut hash);
-        let (hash, made_from) = (
-            hash.finish().to_string(),
-            format!("{BINDINGS}/.{}-made-from", self.feature),
-        );
-        if sh
-            .read_file(&made_from)
-            .is_ok_and(|made_from| made_from == hash)
-        {
-            return Ok(());
-        }
-        let (bindgen, lazy) = (debug.join("flotilla-bindgen"), self.lazy);
-        cmd!(sh, "{bindgen} {compiled} {BINDINGS} {lazy...}").run()?;
-        if profile == "page" {
-            optimize(&sh, &self.wasm(), self.passes)?;
-            if !lazy.is_empty() {
-                optimize(&sh, LAZY_PART, &["-O1"])?;
-            }
-        }
-        Ok(sh.write_file(made_from, hash)?)
-    }
+    write_released_names(sh)?;
+    Ok(sh.write_file(made_from, hash)?)
 }
 
-fn optimize(sh: &Shell, wasm: &str, passes: &[&str]) -> Result<()> {
-    let program = "www/node_modules/binaryen/bin/wasm-opt";
-    let files = [wasm, "-o", wasm];
-    Ok(cmd!(
-        sh,
-        "node {program} {passes...} {WASM_FEATURES...} {files...}"
-    )
-    .run()?)
+/// Programs for release 0.2.0 import the failure search and the lists from `flotilla_search`. The site doesn't.
+fn write_released_names(sh: &Shell) -> Result<()> {
+    let exports =
+        format!("export * from './{CORE}.js';\nexport {{ default }} from './{CORE}.js';\n");
+    for ending in ["js", "d.ts"] {
+        sh.write_file(format!("{BINDINGS}/flotilla_search.{ending}"), &exports)?;
+    }
+    let wasm = format!("{BINDINGS}/{CORE}_bg.wasm");
+    Ok(sh.copy_file(wasm, format!("{BINDINGS}/flotilla_search_bg.wasm"))?)
+}
+
+/// Builds the site for publishing, and fails if it has more WebAssembly than [`MAX_WASM_SIZE`].
+pub(crate) fn check_size(sh: &Shell) -> Result<()> {
+    build(sh, "page")?;
+    let gzip = "zlib.gzipSync(fs.readFileSync(process.argv[1]), { level: 9 }).length.toString()";
+    let mut size = 0;
+    for file in sh.read_dir("dist/assets")? {
+        if file.extension().is_some_and(|ending| ending == "wasm") {
+            size += cmd!(sh, "node --print {gzip} {file}")
+                .read()?
+                .parse::<u64>()?;
+        }
+    }
+    ensure!(size > 0, "dist/assets has no WebAssembly");
+    eprintln!("The WebAssembly has {size} bytes with gzip; the limit is {MAX_WASM_SIZE}.");
+    ensure!(
+        size <= MAX_WASM_SIZE,
+        "the WebAssembly is too large; docs/page.md says how to find what takes the space"
+    );
+    Ok(())
 }
 
 /// Starts a command and returns it with its text.

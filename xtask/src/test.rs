@@ -22,9 +22,6 @@ pub(crate) const BUILD: [&str; 4] = [
     "--all-features",
 ];
 
-/// In bytes, with gzip at level 9.
-const MAX_WASM_SIZE: u64 = 750_000;
-
 /// The sweep runs each of its seeds in every mode. The fixed ones begin at 0.
 const FIXED_SEEDS: u64 = 50;
 const FRESH_SEEDS: u64 = 10;
@@ -50,10 +47,7 @@ const STAGES: [Stage; 10] = [
         Ok(test.args(["--locked", "--test", "node"]).run()?)
     }),
     ("wasm-browser", |sh, _| wasm_browser(sh)),
-    ("wasm-size", |sh, _| {
-        site::bindings(sh, "page")?;
-        wasm_size(sh)
-    }),
+    ("wasm-size", |sh, _| site::check_size(sh)),
     ("page-check", |sh, plan| {
         // The types are the same in every profile.
         site::bindings(sh, if plan.quick { "play" } else { "page" })?;
@@ -246,20 +240,6 @@ fn sweep(sh: &Shell) -> Result<()> {
              `cargo xtask sweep --seeds {fresh}` repeats it"
         )
     })
-}
-
-fn wasm_size(sh: &Shell) -> Result<()> {
-    let gzip = "zlib.gzipSync(fs.readFileSync(process.argv[1]), { level: 9 }).length.toString()";
-    let cores = site::CORES.map(|core| core.wasm());
-    for wasm in cores.iter().map(String::as_str).chain([site::LAZY_PART]) {
-        let size: u64 = cmd!(sh, "node --print {gzip} {wasm}").read()?.parse()?;
-        eprintln!("{wasm} has {size} bytes with gzip; the limit is {MAX_WASM_SIZE}.");
-        ensure!(
-            size <= MAX_WASM_SIZE,
-            "the WebAssembly is too large; docs/performance.md says how to find what takes the space"
-        );
-    }
-    Ok(())
 }
 
 fn wasm_browser(sh: &Shell) -> Result<()> {

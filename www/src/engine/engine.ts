@@ -4,9 +4,12 @@
  */
 
 import type { LogsView, PageUpdate } from '../core/core';
+import { compiledCore } from '../core/download';
+import { errorText } from '../core/error-text';
 import type {
   Args,
   CoreAnswer,
+  CoreModule,
   CoreRequest,
   LibraryArgs,
   LibraryFunction,
@@ -79,6 +82,9 @@ export class Engine {
     };
     this.#worker.onmessageerror = () =>
       this.#stop('The core was lost', "Its answer can't be read.");
+    compiledCore
+      .then((module) => this.#worker.postMessage({ module } satisfies CoreModule))
+      .catch((error: unknown) => this.#stop("The core didn't load", errorText(error)));
   }
 
   get stopped(): boolean {

@@ -75,6 +75,11 @@ export type CoreRequest =
     };
 export type NumberedRequest = CoreRequest & { id: number };
 
+/** Comes once. Requests that come before it wait. */
+export interface CoreModule {
+  module: WebAssembly.Module;
+}
+
 /** Controls a `run` request. There is no answer. */
 export type RunControl =
   /** The page has drawn the last update, and wants the next one with these options. */

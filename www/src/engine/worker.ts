@@ -6,6 +6,7 @@ import { CorePanic, guard, LIBRARY, load, Playground } from '../core/core';
 import { errorText } from '../core/error-text';
 import type {
   CoreAnswer,
+  CoreModule,
   CoreRequest,
   Method,
   NumberedRequest,
@@ -141,13 +142,20 @@ function updateWithFile(on: Playground, result: unknown, options: UpdateOptions)
   return { ...next, scenarioFile: { toml, scenario, settings, exercise, recording } };
 }
 
-const loaded = load();
+let onModule: (module: WebAssembly.Module) => void;
+const loaded = new Promise<WebAssembly.Module>((resolve) => {
+  onModule = resolve;
+}).then(load);
 
 function send(message: CoreAnswer): void {
   postMessage(message);
 }
 
-self.onmessage = async ({ data }: MessageEvent<NumberedRequest | RunControl>) => {
+self.onmessage = async ({ data }: MessageEvent<CoreModule | NumberedRequest | RunControl>) => {
+  if ('module' in data) {
+    onModule(data.module);
+    return;
+  }
   if (!('id' in data)) {
     onControl(data);
     return;

@@ -22,6 +22,12 @@ export type Task =
   | { do: 'run'; toml: string }
   | { do: 'rule'; name: string; text: string; maxRuns: number };
 
+/** The only message to a worker. */
+export interface Assignment {
+  module: WebAssembly.Module;
+  task: Task;
+}
+
 export type Report =
   | { searched: SearchReport }
   | { shrinking: ShrinkView }

@@ -1,8 +1,7 @@
 /** Does one task of the failure search in a core of its own, until it is done or terminated. */
+import { FailureSearch, guard, load, RuleSearch, ScenarioRun, shrink } from '../core/core';
 import { errorText } from '../core/error-text';
-import { guard, keepPanicMessages } from '../core/panic';
-import init, { FailureSearch, RuleSearch, ScenarioRun, shrink } from '../wasm/flotilla_search.js';
-import type { Report, Task } from './protocol';
+import type { Assignment, Report, Task } from './protocol';
 
 /** Time between two reports, in milliseconds. */
 const REPORT_EVERY = 150;
@@ -59,15 +58,14 @@ function testRule({ name, text, maxRuns }: Task & { do: 'rule' }): void {
   send({ ruleTested: ruleSearch.report() });
 }
 
-self.onmessage = async ({ data }: MessageEvent<Task>) => {
+self.onmessage = async ({ data: { module, task } }: MessageEvent<Assignment>) => {
   try {
-    keepPanicMessages();
-    await init();
+    await load(module);
     guard(() => {
-      if (data.do === 'search') search(data);
-      else if (data.do === 'shrink') shrinkFailure(data);
-      else if (data.do === 'rule') testRule(data);
-      else run(data);
+      if (task.do === 'search') search(task);
+      else if (task.do === 'shrink') shrinkFailure(task);
+      else if (task.do === 'rule') testRule(task);
+      else run(task);
     });
   } catch (error) {
     send({ error: errorText(error) });

@@ -1,5 +1,7 @@
 /** Workers of the failure search. Each has a core of its own, so the page stays responsive. */
-import type { Report, SearchOptions, Task } from './protocol';
+import { compiledCore } from '../core/download';
+import { errorText } from '../core/error-text';
+import type { Assignment, Report, SearchOptions, Task } from './protocol';
 
 /** More workers are no faster: they wait for memory. */
 const MAX_WORKERS = 8;
@@ -28,16 +30,18 @@ export class Workers {
   start(task: Task): void {
     const worker = new Worker(new URL('./worker.ts', import.meta.url), { type: 'module' });
     this.#running.push(worker);
-    worker.onmessage = ({ data }: MessageEvent<Report>) => {
+    const report = (report: Report): void => {
       // A message can still arrive after its worker was terminated.
-      if (this.#running.includes(worker)) this.#onReport(data);
+      if (this.#running.includes(worker)) this.#onReport(report);
     };
+    worker.onmessage = ({ data }: MessageEvent<Report>) => report(data);
     worker.onerror = (event) => {
       event.preventDefault();
-      if (this.#running.includes(worker))
-        this.#onReport({ error: event.message || "a worker didn't load" });
+      report({ error: event.message || "a worker didn't load" });
     };
-    worker.postMessage(task);
+    compiledCore
+      .then((module) => worker.postMessage({ module, task } satisfies Assignment))
+      .catch((error: unknown) => report({ error: errorText(error) }));
   }
 
   stop(): void {

@@ -1,0 +1,46 @@
+/**
+ * Downloads the WebAssembly, and compiles it while it arrives. Every worker gets this one module.
+ * The download begins when this file is imported, which is before the rest of the page is there.
+ */
+import address from '../wasm/flotilla_web_bg.wasm?url';
+
+/** The size of the file in bytes, from the build. A host that compresses tells another one, or none. */
+declare const CORE_SIZE: number;
+
+let received = 0;
+const watchers = new Set<(part: number) => void>();
+const part = (): number => Math.min(1, received / CORE_SIZE);
+
+/** Tells which part of the file is there, from 0 to 1, now and after each piece. The result ends that. */
+export function watchDownload(watcher: (part: number) => void): () => void {
+  watchers.add(watcher);
+  watcher(part());
+  return () => watchers.delete(watcher);
+}
+
+async function count({ body }: Response): Promise<void> {
+  const reader = body?.getReader();
+  for (let piece = await reader?.read(); piece?.value; piece = await reader?.read()) {
+    received += piece.value.length;
+    for (const watcher of watchers) watcher(part());
+  }
+}
+
+async function compile(response: Response): Promise<WebAssembly.Module> {
+  // Browsers compile a stream only if it has this type, which some hosts don't know.
+  return response.headers.get('Content-Type') === 'application/wasm'
+    ? WebAssembly.compileStreaming(response)
+    : WebAssembly.compile(await response.arrayBuffer());
+}
+
+async function download(): Promise<WebAssembly.Module> {
+  const response = await fetch(address);
+  if (!response.ok) throw new Error(`The host answered ${response.status} for ${response.url}`);
+  // The compiler gets the response itself: only then does a browser keep the compiled code.
+  const [, module] = await Promise.all([count(response.clone()), compile(response)]);
+  return module;
+}
+
+export const compiledCore: Promise<WebAssembly.Module> = download();
+// The engine reports a failure, but it may come before there is an engine.
+compiledCore.catch(() => undefined);
