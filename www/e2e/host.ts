@@ -1,4 +1,8 @@
-/** A web server with a copy of the built site, which can be replaced while it runs. */
+/**
+ * A web server with a copy of the built site, which can be replaced while it runs. Like many static
+ * hosts, it compresses with gzip if it may, and sends no Content-Length.
+ */
+import { createHash } from 'node:crypto';
 import {
   cpSync,
   mkdtempSync,
@@ -8,10 +12,11 @@ import {
   rmSync,
   writeFileSync,
 } from 'node:fs';
-import { createServer, type Server } from 'node:http';
+import { createServer, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { extname, join, normalize } from 'node:path';
+import { gzipSync } from 'node:zlib';
 import { seal } from '../offline/site';
 
 const TYPES: Record<string, string> = {
@@ -29,6 +34,9 @@ export class Host {
   /** The paths that were requested. */
   readonly asked: string[] = [];
   readonly #server: Server;
+  /** By the digest of the file. Each is compressed once, so that a measurement does not wait for that. */
+  readonly #compressed = new Map<string, Buffer>();
+  #onHalfOfCore: ((response: ServerResponse, rest: Buffer) => void) | undefined;
 
   private constructor(readonly base: string) {
     cpSync(SITE, this.folder, { recursive: true });
@@ -37,8 +45,22 @@ export class Host {
       this.asked.push(path);
       const inner = path.startsWith(base) ? path.slice(base.length) : undefined;
       const file = inner === undefined ? undefined : this.#read(inner || 'index.html');
-      if (file === undefined) response.writeHead(404).end('Not found');
-      else response.writeHead(200, { 'Content-Type': file.type }).end(file.content);
+      if (file === undefined) {
+        response.writeHead(404).end('Not found');
+        return;
+      }
+      const gzip = request.headers['accept-encoding']?.includes('gzip') === true;
+      const content = gzip ? this.#compress(file.content) : file.content;
+      response.writeHead(200, {
+        'Content-Type': file.type,
+        ...(gzip && { 'Content-Encoding': 'gzip' }),
+      });
+      if (this.#onHalfOfCore && path.endsWith('.wasm')) {
+        const half = content.length >> 1;
+        response.write(content.subarray(0, half));
+        this.#onHalfOfCore(response, content.subarray(half));
+        this.#onHalfOfCore = undefined;
+      } else response.end(content);
     });
   }
 
@@ -68,10 +90,25 @@ export class Host {
     seal(this.folder);
   }
 
+  /** The next download of the WebAssembly stops in its middle. The result can end it, in two ways. */
+  holdHalfOfCore(): Promise<{ finish: () => void; breakOff: () => void }> {
+    return new Promise((resolve) => {
+      this.#onHalfOfCore = (response, rest) =>
+        resolve({ finish: () => response.end(rest), breakOff: () => response.destroy() });
+    });
+  }
+
   close(): void {
     this.#server.closeAllConnections();
     this.#server.close();
     rmSync(this.folder, { recursive: true });
+  }
+
+  #compress(content: Buffer): Buffer {
+    const key = createHash('sha1').update(content).digest('hex');
+    const compressed = this.#compressed.get(key) ?? gzipSync(content);
+    this.#compressed.set(key, compressed);
+    return compressed;
   }
 
   #read(inner: string): { content: Buffer; type: string } | undefined {

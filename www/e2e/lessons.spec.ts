@@ -75,6 +75,7 @@ test.describe('on the first visit', () => {
   test('another view closes the text beside the cluster', async ({ page }) => {
     await page.goto('./');
     await expect(first(page)).toBeVisible();
+    await isPlaying(page);
     await page.keyboard.press('v');
     await expect(first(page)).toHaveCount(0);
     await expect(page.getByRole('group', { name: 'View' })).toBeVisible();

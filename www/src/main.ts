@@ -1,3 +1,4 @@
+import './core/download';
 import './engine/start';
 import './style/tokens.css';
 import './style/base.css';
@@ -12,4 +13,10 @@ async function start(target: HTMLElement): Promise<void> {
 const target = document.getElementById('page');
 if (target === null) throw new Error('index.html has no element #page');
 // Otherwise browser.js has said what this browser lacks.
-if (!('unsupported' in document.documentElement.dataset)) await start(target);
+if (!('unsupported' in document.documentElement.dataset)) {
+  await start(target).catch((error: unknown) => {
+    const status = document.getElementById('starting');
+    if (status === null) throw error;
+    status.textContent = "Flotilla didn't load. Check your connection, and reload the page.";
+  });
+}

@@ -10,7 +10,9 @@ import { tickWhile } from '../session/frames.svelte';
 import { liveToken } from '../share/recordings';
 import Caption from '../stage/Caption.svelte';
 import Changes from '../stage/Changes.svelte';
+import Loading from '../stage/Loading.svelte';
 import Stage from '../stage/Stage.svelte';
+import StartFailed from '../stage/StartFailed.svelte';
 import ViewSwitch from '../stage/ViewSwitch.svelte';
 import WriteOffer from '../stage/WriteOffer.svelte';
 import LogStrip from '../time/LogStrip.svelte';
@@ -37,10 +39,17 @@ let startError = $state('');
 /** Menus, dialogs and tips, loaded after the first frame. */
 let Floating: Component | undefined = $state.raw();
 
+const isLoading = $derived(session.scenario === undefined);
+/** A visitor who has done nothing yet sees the first visit again. */
+const isFirstVisit = lessons.isFirstVisit && !liveToken(location.hash);
+/** The first card is there before its run, so that the cluster is drawn where it will stay. */
+let awaitsOffer = $state(isFirstVisit);
 const atHome = $derived(panel.shown === 'home');
 const open = $derived(panel.shown !== undefined);
 const inLesson = $derived(lessons.lesson !== undefined);
-const offersLesson = $derived(!inLesson && lessons.offered && !open && !presenting.isOn);
+const offersLesson = $derived(
+  !inLesson && (awaitsOffer || lessons.offered) && !open && !presenting.isOn,
+);
 /** On the first visit, two marks explain themselves, one after the other. */
 const MARKS = ['timer', 'entry'] as const;
 const MARK_TIME = 7000;
@@ -100,6 +109,8 @@ const covered = $derived.by(() => {
   };
 });
 
+const narrow = $derived(phone.current || covered.bottom > 0);
+
 let hasBegun = $state(false);
 tickWhile(() => hasBegun && session.playing, {
   resume(now) {
@@ -114,13 +125,12 @@ tickWhile(() => hasBegun && session.playing, {
 onMount(() => {
   Promise.all([session.library('scenarios'), scenarios.find()]).then(
     async ([builtIn, found]) => {
-      // A visitor who has done nothing yet sees the first visit again.
-      const first =
-        lessons.isFirstVisit && !liveToken(location.hash) ? () => lessons.openFirst() : undefined;
+      const first = isFirstVisit ? () => lessons.openFirst() : undefined;
       const savedRun = first ? undefined : found;
       await scenarios.begin(builtIn, savedRun, first);
       if (scenarios.continued) views.restore(savedRun?.view);
       void lessons.startPage(savedRun !== undefined);
+      awaitsOffer = false;
       await page.exercises.openAddress();
       hasBegun = true;
       await new Promise((shown) => requestAnimationFrame(() => setTimeout(shown)));
@@ -160,84 +170,76 @@ function release(event: MouseEvent): void {
   onclickcapture={release}
 />
 
-{#if startError !== ''}
-  <main class="alone">
-    <h1>Flotilla can't start</h1>
-    <p>Reload the page. Your browser must support WebAssembly.</p>
-    <pre>{startError}</pre>
-  </main>
-{:else if session.scenario === undefined}
-  <main class="alone"><p role="status" class="soft">Starting the cluster…</p></main>
+{#if presenting.isOn}
+  <PresentBar />
 {:else}
-  {#if presenting.isOn}
-    <PresentBar />
-  {:else}
-    <Header />
+  <Header />
+{/if}
+<main
+  aria-label="Cluster"
+  aria-busy={startError === '' && (isLoading || session.busy > 0)}
+  bind:clientHeight={height}
+  class:sheets={sheets.current}
+  style:--switch="{open || inLesson || flat.current ? 184 : 352}px"
+  style:--sheet="{sheetHeight}px"
+  style:--left="{covered.left}px"
+  style:--right="{covered.right}px"
+  style:--top="{phone.current && covered.bottom === 0 ? captionHeight : covered.top}px"
+  style:--bottom="{covered.bottom}px"
+>
+  {#if startError !== ''}
+    <StartFailed reason={startError} />
+  {:else if isLoading}
+    <Loading inset={covered} {narrow} {isFirstVisit} />
+  {:else if !atHome}
+    {#if views.shown === 'cluster'}
+      <Stage {page} inset={covered} {narrow} explains={explained === 'timer' && !open} />
+      <Changes />
+    {:else}
+      <div class="view">
+        <View />
+      </div>
+    {/if}
+    {#if (covered.bottom === 0 && !(flat.current && brief)) || aboveLesson || asks}
+      <div class="caption"><Caption /></div>
+    {/if}
+    {#if covered.bottom === 0 && !inLesson && !tool.fault && !presenting.isOn}
+      <WriteOffer />
+    {/if}
+    {#if !offersLesson &&
+      !presenting.isOn &&
+      !phone.current &&
+      covered.bottom === 0 &&
+      !brief &&
+      !(flat.current && (open || inLesson))}
+      <div class="switch"><ViewSwitch small={open || inLesson || flat.current} /></div>
+    {/if}
+    {#if inLesson}
+      <Lesson {brief} bind:height={lessonHeight} />
+    {/if}
   {/if}
-  <main
-    aria-label="Cluster"
-    aria-busy={session.busy > 0}
-    bind:clientHeight={height}
-    class:sheets={sheets.current}
-    style:--switch="{open || inLesson || flat.current ? 184 : 352}px"
-    style:--sheet="{sheetHeight}px"
-    style:--left="{covered.left}px"
-    style:--right="{covered.right}px"
-    style:--top="{phone.current && covered.bottom === 0 ? captionHeight : covered.top}px"
-    style:--bottom="{covered.bottom}px"
-  >
-    {#if !atHome}
-      {#if views.shown === 'cluster'}
-        <Stage
-          {page}
-          inset={covered}
-          narrow={phone.current || covered.bottom > 0}
-          explains={explained === 'timer' && !open}
-        />
-        <Changes />
-      {:else}
-        <div class="view">
-          <View />
-        </div>
-      {/if}
-      {#if (covered.bottom === 0 && !(flat.current && brief)) || aboveLesson || asks}
-        <div class="caption"><Caption /></div>
-      {/if}
-      {#if covered.bottom === 0 && !inLesson && !tool.fault && !presenting.isOn}
-        <WriteOffer />
-      {/if}
-      {#if !offersLesson &&
-        !presenting.isOn &&
-        !phone.current &&
-        covered.bottom === 0 &&
-        !brief &&
-        !(flat.current && (open || inLesson))}
-        <div class="switch"><ViewSwitch small={open || inLesson || flat.current} /></div>
-      {/if}
-      {#if inLesson}
-        <Lesson {brief} bind:height={lessonHeight} />
-      {:else if offersLesson}
-        <FirstCard bind:height={offerHeight} />
-      {/if}
+  {#if offersLesson && startError === ''}
+    <FirstCard bind:height={offerHeight} disabled={awaitsOffer} />
+  {/if}
+  {#if open && !isLoading}
+    <Panel bind:height={panelHeight} />
+  {/if}
+</main>
+<footer class:loading={isLoading}>
+  {#if !atHome}
+    {#if showsLogs}
+      <LogStrip explains={explained === 'entry'} />
     {/if}
-    {#if open}
-      <Panel bind:height={panelHeight} />
+    {#if !presenting.isOn}
+      <TimeBar />
     {/if}
-  </main>
-  <footer>
-    {#if !atHome}
-      {#if showsLogs}
-        <LogStrip explains={explained === 'entry'} />
-      {/if}
-      {#if !presenting.isOn}
-        <TimeBar />
-      {/if}
-    {/if}
-  </footer>
+  {/if}
+</footer>
+{#if !isLoading}
   <Summary />
-  {#if lessons.highlights.length > 0}
-    <Highlights />
-  {/if}
+{/if}
+{#if lessons.highlights.length > 0}
+  <Highlights />
 {/if}
 <DropAndPaste />
 {#if Floating}
@@ -296,15 +298,9 @@ footer {
   min-width: 0;
   padding: 12px 16px 14px;
 }
-.alone {
-  display: grid;
-  grid-row: 1 / 4;
-  place-content: center;
-  gap: 8px;
-  margin: 0;
-  background: none;
-  box-shadow: none;
-  text-align: center;
+/* It takes its room from the start, so that the stage keeps its size. */
+footer.loading {
+  visibility: hidden;
 }
 @media (max-width: 699px) {
   main {

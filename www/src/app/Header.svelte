@@ -16,6 +16,7 @@ import { getPage } from './page.svelte';
 const page = getPage();
 const { session, panel, lessons } = page;
 
+const isLoading = $derived(session.scenario === undefined);
 /** On phones, a lesson has its number only: there is no room for its name. */
 const title = $derived(phone.current ? page.title.replace(/^(Lesson \d+): .*/, '$1') : page.title);
 const alerts = $derived(session.nodes.reduce((sum, node) => sum + node.alerts.length, 0));
@@ -34,10 +35,11 @@ const status = $derived.by(() => {
 });
 </script>
 
-<header>
+<header class:loading={isLoading}>
   <button
     class="name"
     aria-label="Flotilla: lessons and scenarios"
+    disabled={isLoading}
     onclick={() => panel.toggle('home')}
   >
     <svg width="24" height="24" viewBox="0 0 24 24" aria-hidden="true">
@@ -108,7 +110,11 @@ header {
   min-width: 0;
   padding: 0 16px;
 }
+.loading > :not(.name) {
+  visibility: hidden;
+}
 .name {
+  color: var(--ink);
   gap: 10px;
   margin-left: -8px;
   padding: 0 8px;

@@ -7,6 +7,9 @@ export interface Point {
 /** The outline of a leader's crown, which stands on a circle that begins at y = 0. */
 export const CROWN = 'M-14-5L-17.5-18L-8-12L0-23L8-12L17.5-18L14-5Q0-9-14-5Z';
 
+/** The first visit and the first scenario have so many, so they are drawn while the core loads. */
+export const USUAL_SERVERS = 3;
+
 /** The stage, and how much of it a lesson (left) and a panel (right) cover, in pixels. */
 export interface StageArea {
   width: number;

@@ -2,8 +2,8 @@
 import Power from '@lucide/svelte/icons/power';
 import { getPage } from '../app/page.svelte';
 
-/** What a first visitor reads, beside a cluster that runs. */
-let { height = $bindable() }: { height: number } = $props();
+/** What a first visitor reads, beside the cluster, already while that loads. */
+let { height = $bindable(), disabled }: { height: number; disabled: boolean } = $props();
 const { lessons } = getPage();
 $effect(() => () => {
   height = 0;
@@ -17,10 +17,10 @@ $effect(() => () => {
     lesson 1: the other two carry on without losing anything.
   </p>
   <div class="row">
-    <button class="solid" onclick={() => lessons.crashTheLeader()}>
+    <button class="solid" {disabled} onclick={() => lessons.crashTheLeader()}>
       <Power /> Crash the leader
     </button>
-    <button class="quiet" onclick={() => lessons.beginFirst()}>Start the lessons</button>
+    <button class="quiet" {disabled} onclick={() => lessons.beginFirst()}>Start the lessons</button>
   </div>
 </section>
 

@@ -3,6 +3,7 @@ import { prefersReducedMotion } from 'svelte/motion';
 import { fly } from 'svelte/transition';
 import { getPage } from '../app/page.svelte';
 import type { LogRowKind, NodeView, LogRow as Row } from '../core/core';
+import { USUAL_SERVERS } from '../drawing/geometry';
 import { GAP, lastOf, logAxis, textWidth } from '../drawing/log-axis';
 import { roleText } from '../drawing/words';
 import Hatch from '../ui/Hatch.svelte';
@@ -69,6 +70,7 @@ const servers = $derived.by(() => {
 /** While time runs, rows come and go. The strip doesn't shrink then, so that the cluster stands still. */
 let tallest = 0;
 const height = $derived.by(() => {
+  if (count === 0) return RULER + USUAL_SERVERS * pitch;
   const needed = servers.reduce((sum, server) => sum + server.height, RULER);
   tallest = session.playing ? Math.max(tallest, needed) : needed;
   return tallest;

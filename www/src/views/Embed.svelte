@@ -6,14 +6,17 @@ import { onKey } from '../commands/keys';
 import { errorText } from '../core/error-text';
 import { formatTime } from '../drawing/words';
 import { tickWhile } from '../session/frames.svelte';
+import Loading from '../stage/Loading.svelte';
 import Problem from '../stage/Problem.svelte';
 import Stage from '../stage/Stage.svelte';
+import StartFailed from '../stage/StartFailed.svelte';
 import PlayButton from '../time/PlayButton.svelte';
 import View from './View.svelte';
 
 /** The small form of the page, for articles: the cluster, its time, and a link to the full page. */
 const page = setPage(new Page());
 const { session, scenarios, zoom } = page;
+const inset = { left: 0, right: 0, top: 0, bottom: 0 };
 let startError = $state('');
 
 tickWhile(() => session.playing, session);
@@ -42,13 +45,13 @@ function updateLink(event: Event & { currentTarget: HTMLAnchorElement }): void {
 
 <main aria-label="Cluster" aria-busy={session.busy > 0}>
   {#if startError !== ''}
-    <p class="alone">Flotilla can't start: {startError}</p>
+    <StartFailed reason={startError} />
   {:else if session.scenario === undefined}
-    <p class="alone" role="status">Starting the cluster…</p>
+    <Loading {inset} narrow />
   {:else}
     <h1 class="visually-hidden">{session.scenario.name}</h1>
     {#if page.views.shown === 'cluster'}
-      <Stage {page} inset={{ left: 0, right: 0, top: 0, bottom: 0 }} narrow />
+      <Stage {page} {inset} narrow />
     {:else}
       <div class="view"><View /></div>
     {/if}
@@ -104,9 +107,6 @@ main {
 /* Menus are for the full page. */
 .view :global([aria-haspopup="menu"]) {
   display: none;
-}
-.alone {
-  padding: 20px;
 }
 section {
   display: flex;

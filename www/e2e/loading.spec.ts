@@ -1,0 +1,121 @@
+/** While the WebAssembly arrives, the page draws the cluster and the progress. A failed download can be tried again. */
+import { readdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { test as bare, type Locator, type Page } from '@playwright/test';
+import { expect, test as quiet, server } from './cluster';
+import { Host } from './host';
+
+const withHost = {
+  // biome-ignore lint/correctness/noEmptyPattern: Playwright reads a fixture's needs from this pattern.
+  host: async ({}, use: (host: Host) => Promise<void>): Promise<void> => {
+    const host = await Host.open('/flotilla/');
+    await use(host);
+    host.close();
+  },
+};
+const test = quiet.extend<{ host: Host }>(withHost);
+/** The browser reports a failed download to the console. */
+const loud = bare.extend<{ host: Host }>(withHost);
+// The host compresses. It has a port of its own, so nothing is stored for it: each test is a first visit.
+test.use({ extraHTTPHeaders: {} });
+loud.use({ extraHTTPHeaders: {} });
+
+const progress = (page: Page): Locator => page.getByRole('progressbar', { name: 'Download' });
+
+/** Half of the compressed file is not exactly half of the file. */
+async function isAboutHalfDone(page: Page): Promise<void> {
+  await expect(progress(page)).toHaveAttribute('aria-valuenow', /^[456]\d$/);
+}
+
+/** The middle of each server or client, in pixels of the window. */
+const places = (drawn: Locator): Promise<number[][]> =>
+  drawn.evaluateAll((all: SVGGElement[]) =>
+    all.map((one) => {
+      const { e, f } = one.getScreenCTM() ?? new DOMMatrix();
+      return [Math.round(e), Math.round(f)];
+    }),
+  );
+
+const SECOND_VISIT = 'a desktop, without the first card';
+for (const [where, width, height, query] of [
+  ['a desktop', 1280, 800, ''],
+  ['a phone', 390, 844, ''],
+  ['a phone held sideways', 844, 390, ''],
+  [SECOND_VISIT, 1280, 800, ''],
+  ['an article', 700, 460, '?embed'],
+] as const) {
+  test(`the cluster loads where it will run: ${where}`, async ({ page, host }) => {
+    await page.setViewportSize({ width, height });
+    if (where === SECOND_VISIT) {
+      await page.addInitScript(() => localStorage.setItem('flotilla.lessons', '{"greeted":true}'));
+    }
+    const held = host.holdHalfOfCore();
+    const answer = page.waitForResponse(/\.wasm$/);
+    await page.goto(host.address + query);
+    const headers = (await answer).headers();
+    expect([headers['content-encoding'], headers['content-length']]).toEqual(['gzip', undefined]);
+    await isAboutHalfDone(page);
+    await expect(page.getByText('Loading the simulation')).toBeVisible();
+    await page.evaluate(async () => {
+      await document.fonts.ready;
+      await new Promise((drawn) => requestAnimationFrame(() => requestAnimationFrame(drawn)));
+    });
+    const loading = await places(page.locator('[data-coming-node], [data-coming-client]'));
+    expect(loading.length).toBeGreaterThan(3);
+
+    (await held).finish();
+    await expect(server(page, 1)).toBeVisible();
+    const running = await places(page.locator('[data-node], [data-client]'));
+    expect(running.sort()).toEqual(loading.sort());
+    await expect(progress(page)).toHaveCount(0);
+  });
+}
+
+test('a first visitor can read while the core loads, and act when it runs', async ({
+  page,
+  host,
+}) => {
+  const held = host.holdHalfOfCore();
+  await page.goto(host.address);
+  await expect(page.getByRole('heading', { name: 'Three servers, one cache.' })).toBeVisible();
+  const crash = page.getByRole('button', { name: 'Crash the leader' });
+  await expect(crash).toBeDisabled();
+  (await held).finish();
+  await crash.click();
+  await expect(page.getByRole('region', { name: 'Lesson' })).toBeVisible();
+});
+
+test('the site has one WebAssembly, and a host need not know its type', async ({ page, host }) => {
+  const files = readdirSync(join(host.folder, 'assets')).filter((name) => name.endsWith('.wasm'));
+  expect(files).toHaveLength(1);
+  const path = join(host.folder, 'assets', files.join());
+  await page.route('**/*.wasm', (route) => route.fulfill({ path, contentType: 'text/plain' }));
+  await page.goto(host.address);
+  await expect(server(page, 1)).toBeVisible();
+});
+
+for (const query of ['', '?embed']) {
+  loud(`a download that breaks off can be tried again: /${query}`, async ({ page, host }) => {
+    const held = host.holdHalfOfCore();
+    await page.goto(host.address + query);
+    await isAboutHalfDone(page);
+    (await held).breakOff();
+    await expect(page.getByRole('alert')).toContainText("The simulation didn't load");
+    await page.getByRole('button', { name: 'Try again' }).click();
+    await expect(server(page, 1)).toBeVisible();
+  });
+}
+
+for (const [what, file, says] of [
+  ['the core', /\.wasm$/, /The host answered 404 for http.*\.wasm/],
+  ['the worker', /^worker-/, "Its worker didn't load"],
+  ["the page's script", /^page-.*\.js$/, "Flotilla didn't load"],
+] as const) {
+  loud(`the page says that ${what} is missing`, async ({ page, host }) => {
+    const assets = join(host.folder, 'assets');
+    for (const name of readdirSync(assets)) if (file.test(name)) rmSync(join(assets, name));
+    await page.goto(host.address);
+    await expect(page.getByText(says)).toBeVisible();
+    await expect(page.getByRole('alertdialog')).toHaveCount(0);
+  });
+}
