@@ -138,7 +138,7 @@ test('time to the first live cluster', async ({ browser }) => {
 
 test('cold start at 10 Mbit/s', async ({ browser }) => {
   const host = await Host.open('/');
-  const visits: { drawn: number; moved: number }[] = [];
+  const visits: { drawn: number; arrived: number; moved: number }[] = [];
   for (let visit = 0; visit <= 5; visit += 1) {
     // A first visitor: nothing is cached or stored, and the cluster plays by itself.
     const storageState = { cookies: [], origins: [] };
@@ -159,7 +159,10 @@ test('cold start at 10 Mbit/s', async ({ browser }) => {
         if (document.querySelector('[data-coming-node], [data-node]')) drawn ??= performance.now();
         const place = document.querySelector('.message')?.getAttribute('transform');
         if (before && place && place !== before) {
-          Object.assign(window, { start: { drawn, moved: performance.now() } });
+          const files = performance.getEntriesByType('resource');
+          const core = files.find(({ name }) => name.endsWith('.wasm'));
+          const arrived = core && core.startTime + core.duration;
+          Object.assign(window, { start: { drawn, arrived, moved: performance.now() } });
         } else requestAnimationFrame(look);
         before = place;
       };
@@ -174,6 +177,7 @@ test('cold start at 10 Mbit/s', async ({ browser }) => {
   host.close();
   for (const [what, times, aim] of [
     ['drawing', visits.map(({ drawn }) => drawn), 1_000],
+    ['end of the download', visits.map(({ arrived }) => arrived), 2_000],
     ['first moving message', visits.map(({ moved }) => moved), 2_500],
   ] as const) {
     const found = `${ms(median(times))} (slowest of 5: ${ms(most(times))})`;

@@ -55,7 +55,8 @@ export function site(): Plugin {
         return [page.fileName, ...page.imports].map((file) => ({
           tag: 'link',
           attrs: { rel: 'modulepreload', crossorigin: true, href: `./${file}` },
-          injectTo: 'head' as const,
+          // After browser.js: until that has arrived, the download of the core can't begin.
+          injectTo: 'body' as const,
         }));
       },
     },

@@ -123,9 +123,9 @@ tickWhile(() => hasBegun && session.playing, {
 });
 
 onMount(() => {
+  const first = isFirstVisit ? lessons.prepareFirst() : undefined;
   Promise.all([session.library('scenarios'), scenarios.find()]).then(
     async ([builtIn, found]) => {
-      const first = isFirstVisit ? () => lessons.openFirst() : undefined;
       const savedRun = first ? undefined : found;
       await scenarios.begin(builtIn, savedRun, first);
       if (scenarios.continued) views.restore(savedRun?.view);

@@ -125,9 +125,12 @@ export class Lessons {
     return !asks && !this.memory.greeted && this.memory.done.length === 0;
   }
 
-  /** Opens the scenario of the first lesson, without the lesson. */
-  async openFirst(): Promise<boolean> {
-    return this.#session.open(scenarioText('lesson-crash'), { time: 650_000, step: undefined });
+  /** Downloads the scenario of the first lesson beside the core. The result opens it, without the lesson. */
+  prepareFirst(): () => Promise<boolean> {
+    const text = scenarioText('lesson-crash');
+    // `open` reports a failure.
+    text.catch(() => undefined);
+    return () => this.#session.open(text, { time: 650_000, step: undefined });
   }
 
   #offerFirst(): void {
