@@ -84,7 +84,13 @@ fn describe(workspace: &Shell, folder: &Path, to: &Path) -> Result<()> {
 }
 
 fn features(workspace: &Shell, package: &str) -> Result<Vec<String>> {
-    let options = ["--locked", "--all-features", "--depth=0", "--format={f}"];
+    let options = [
+        "--locked",
+        "--all-features",
+        "--edges=normal",
+        "--depth=0",
+        "--format={f}",
+    ];
     let names = cmd!(workspace, "cargo tree {options...} --package {package}").read()?;
     let names = names.trim().split_terminator(',');
     Ok(names.map(str::to_owned).collect())
