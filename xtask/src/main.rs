@@ -50,7 +50,7 @@ Usage: cargo xtask COMMAND
                   Say whether a history of any key-value store is linearizable
   grade EXERCISE FOLDER
                   Replay the students' answers to an exercise, and print their points
-  bench           Print the figures at the top of docs/performance.md
+  bench           Measure what a write costs, the simulation and the page
   bench consensus Measure consensus beside raft-rs
   bench reads     Measure each kind of read
   bench simulation
