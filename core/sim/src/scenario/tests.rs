@@ -166,7 +166,7 @@ fn syntax_errors_show_their_place() {
         ],
         &expect![[r#"
             nothing
-                the scenario has no version, so add the line `flotilla = 2`
+                the scenario has no version, so add the line `flotilla = 3`
             a cut file
                 can't read the scenario: line 2, column 16: invalid basic string, expected `"`
                   | name = "cut off
@@ -192,14 +192,14 @@ fn other_versions_are_refused() {
     check(
         &[
             ("no version", "name = \"no version\"".into()),
-            ("a later one", "flotilla = 3\nunknown = true".into()),
+            ("a later one", "flotilla = 4\nunknown = true".into()),
             ("a text", "flotilla = \"one\"".into()),
         ],
         &expect![[r#"
             no version
-                the scenario has no version, so add the line `flotilla = 2`
+                the scenario has no version, so add the line `flotilla = 3`
             a later one
-                the scenario has version 3, but this build reads versions 1 to 2: use a newer Flotilla
+                the scenario has version 4, but this build reads versions 1 to 3: use a newer Flotilla
             a text
                 can't read the scenario: line 1, column 1: `flotilla` is "one", but must be a whole number
                   | flotilla = "one"
