@@ -24,6 +24,7 @@ mod scenario;
 mod series;
 mod server;
 mod time;
+mod transcript;
 
 pub use cache::{
     CacheEntryView, CacheRowView, CacheView, CollectionView, HitsView, ItemView, ModelView,
@@ -66,6 +67,7 @@ pub use server::{
 pub use time::{
     BranchComparison, BranchView, OwnAction, SearchResult, ServerDifference, ServerState, SideView,
 };
+pub use transcript::{Awaited, TranscriptLine, TranscriptView};
 
 /// Declares types for the page: camel case in JSON, and a TypeScript declaration if asked for.
 macro_rules! border {
