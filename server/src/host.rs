@@ -10,29 +10,32 @@ pub mod model;
 mod operations;
 mod orders;
 pub mod serve;
-mod sockets;
 pub(crate) mod timed;
+mod waiting;
 
 use crate::clients::registry::Registry;
-use crate::clients::session::Session;
 use crate::cluster::peer::{Connection, Frame, Link, Traffic};
 use crate::cluster::repeater::Repeater;
 use crate::host::disk::DiskThreads;
 use crate::host::model::ModelThread;
-pub use inbox::{Asker, Event, Events, FromSocket, Inbox, Inquiry, ToSocket, inbox};
+pub use inbox::{Answer, Asker, Event, Events, Inbox, Inquiry, inbox};
 use operations::Operations;
+pub use waiting::Interest;
+use waiting::{Waiter, Waiting};
 
 use crate::operators::log;
 
 use crate::host::timed::{Clock, TimedReplica, calendar};
-use flotilla_client::Connections;
+use flotilla_client::Calls;
 use flotilla_raft::Message;
 use flotilla_replica::{
     DiskQueue, Effects, Envelope, Input, Inputs, OperatorCommand, Outcome, Request, Response,
     StopError,
 };
 
-use flotilla_types::{ClusterId, Duration, Incarnation, Instant, Level, NodeId};
+use flotilla_types::{
+    CalendarTime, ClusterId, Duration, Incarnation, Index, Instant, Level, NodeId,
+};
 use std::collections::BTreeMap;
 use std::pin::pin;
 use std::sync::Arc;
@@ -78,7 +81,8 @@ pub struct Host {
     operations: Operations,
     /// For the next step of the replica.
     inputs: Inputs,
-    connections: Connections<Session>,
+    calls: Calls<Waiter>,
+    waiting: Waiting,
     /// The connections to other servers.
     peers: BTreeMap<(NodeId, Traffic), Link>,
     /// The newest connection over which another server passes on requests. Their answers go back
@@ -96,13 +100,14 @@ impl Host {
         core: TimedReplica,
         clock: Clock,
         (disk, threads): (DiskThreads, Threads),
-        connections: Connections<Session>,
+        calls: Calls<Waiter>,
         clients: Arc<Registry>,
         operations: Operations,
     ) -> Host {
         Host {
             cluster,
             node: core.replica().id(),
+            waiting: Waiting::new(core.replica().id()),
             core,
             clock,
             disk,
@@ -110,7 +115,7 @@ impl Host {
             clients,
             operations,
             inputs: Inputs::default(),
-            connections,
+            calls,
             peers: BTreeMap::new(),
             askers: BTreeMap::new(),
             ends_by: None,
@@ -138,8 +143,8 @@ impl Host {
             let count = tokio::select! {
                 biased;
                 events = events.next() => {
-                    let count = events.len();
-                    events.into_iter().for_each(|event| self.on_event(event));
+                    let (now, count) = ((self.core.now(), calendar()), events.len());
+                    events.into_iter().for_each(|event| self.on_event(now, event));
                     count
                 }
                 () = &mut timer => 0,
@@ -155,7 +160,11 @@ impl Host {
     }
 
     fn deadline(&self, replica: Option<Instant>) -> Instant {
-        let due = replica.into_iter().chain(self.connections.deadline()).min();
+        let others = [self.calls.deadline(), self.waiting.waits.deadline()];
+        let due = replica
+            .into_iter()
+            .chain(others.into_iter().flatten())
+            .min();
         // The repeater must see that the loop runs.
         let latest = self.core.now() + self.core.replica().config().raft.heartbeat_interval;
         due.map_or(latest, |due| due.min(latest))
@@ -169,6 +178,9 @@ impl Host {
             .sample(now, || self.clients.counts.commands_processed());
         if replica_due.is_some_and(|due| due <= now) {
             self.inputs.push(Input::Deadline);
+        }
+        if self.calls.deadline().is_some_and(|due| due <= now) {
+            self.calls.on_deadline(now);
         }
     }
 
@@ -198,15 +210,23 @@ impl Host {
         }
         let now = self.core.now();
         let ends_by = *self.ends_by.get_or_insert(now + LAST_CALLS);
-        (self.connections.are_idle() || now >= ends_by).then_some(End::ShutDown)
+        (self.calls.are_idle() || now >= ends_by).then_some(End::ShutDown)
     }
 
-    fn on_event(&mut self, event: Event) {
+    fn on_event(&mut self, now: (Instant, CalendarTime), event: Event) {
         match event {
-            Event::Socket(id, news) => self.on_socket(id, news),
-            Event::Reply(command, reply) => self.connections.reply(command, &reply),
-            Event::Monitored(id, line) => self.connections.push(id, line),
-            Event::Killed(id) => self.connections.kill(id),
+            Event::Asked {
+                asked,
+                after,
+                answers,
+            } => {
+                // After the replica has shut down, the connection is about to close.
+                if self.ends_by.is_none() {
+                    self.calls
+                        .ask_after(after, now, asked, Waiter::Connection(answers));
+                }
+            }
+            Event::Interest(interest, answers) => self.on_interest(*interest, answers),
             Event::Inquiry(inquiry, asker) => self.on_inquiry(inquiry, asker),
             Event::Observe(probe, answer) => drop(answer.send(self.observed(probe))),
             Event::Note(from, note) => self.on_note(from, note),
@@ -230,13 +250,12 @@ impl Host {
                 }
             }
             Event::Response { from, response } => {
-                self.connections
-                    .on_response(self.core.now(), from, response);
+                self.calls.on_response(self.core.now(), from, response);
             }
             Event::Disconnected { to, traffic } => {
                 self.peers.remove(&(to, traffic));
                 match traffic {
-                    Traffic::Requests => self.connections.on_disconnected(self.core.now(), to),
+                    Traffic::Requests => self.calls.on_disconnected(self.core.now(), to),
                     Traffic::Messages => warn!("lost the connection to {to}"),
                 }
             }
@@ -257,7 +276,7 @@ impl Host {
                 self.askers.retain(|_, (known, _)| *known != connection);
             }
             Event::ShutDown => {
-                self.connections.shut_down();
+                self.end_waiting();
                 self.inputs.push(Input::Operator(OperatorCommand::ShutDown));
             }
         }
@@ -283,11 +302,8 @@ impl Host {
     /// Lets the replica handle its inputs, and carries out the effects until there are none.
     fn carry_out(&mut self) {
         loop {
-            self.connections
-                .advance(self.core.now(), calendar(), self.core.replica());
-            let requests = self.connections.take_requests();
-            let has_asked = !requests.is_empty();
-            for (to, request) in requests {
+            self.calls.send(self.core.now());
+            for (to, request) in self.calls.take_requests() {
                 self.pass_on(to, request);
             }
             if !self.inputs.is_empty(self.core.replica()) {
@@ -295,7 +311,7 @@ impl Host {
                 self.follow_replica();
                 self.note_turn();
             } else if self.core.effects == Effects::default() {
-                match has_asked {
+                match self.pass_answers() {
                     true => continue,
                     false => break,
                 }
@@ -338,13 +354,9 @@ impl Host {
             // Keeps the buffers.
             self.core.effects = effects;
         }
-        self.pass_output();
         self.answer_order();
         self.begin_backups();
-        self.connections
-            .take_events()
-            .iter()
-            .for_each(log::client_event);
+        self.calls.take_events().iter().for_each(log::client_event);
         let askers = self.askers.values_mut().map(|(_, link)| link);
         self.peers.values_mut().chain(askers).for_each(Link::flush);
         self.note_turn();
@@ -353,9 +365,14 @@ impl Host {
     }
 
     fn follow_replica(&mut self) {
-        let notices = self.core.take_notices();
-        self.connections
-            .follow(self.core.now(), self.core.replica(), &notices);
+        self.pass_notices();
+        let replica = self.core.replica();
+        self.calls.follow(self.core.now(), replica);
+        let has_entries = replica.raft().log().last().index > Index::ZERO;
+        self.clients.follow(
+            has_entries.then(|| replica.level()),
+            replica.cache().config(),
+        );
     }
 
     fn note_turn(&self) {
@@ -384,12 +401,12 @@ impl Host {
         let now = self.core.now();
         match self.peers.get_mut(&(to, Traffic::Requests)) {
             Some(link) if !link.knows_level_two() && request.body.level() > Level::ONE => {
-                self.connections.on_too_old(now, to, &request);
+                self.calls.on_too_old(now, to, &request);
             }
             Some(link) if link.has_room() => {
                 link.send(&Frame::Request(request));
             }
-            _ => self.connections.on_unreachable(now, to, &request),
+            _ => self.calls.on_unreachable(now, to, &request),
         }
     }
 
@@ -399,8 +416,7 @@ impl Host {
             u64::from(matches!(response.outcome, Outcome::Read { .. }));
         let asker = NodeId(response.client.0);
         if asker == self.node {
-            self.connections
-                .on_response(self.core.now(), self.node, response);
+            self.calls.on_response(self.core.now(), self.node, response);
         } else if let Some((_, link)) = self.askers.get_mut(&asker) {
             // If it gets lost, the client asks again.
             let _ = link.send(&Frame::Response(response));

@@ -426,8 +426,7 @@ impl Serialize for Answer {
 
 impl Answer {
     /// Bytes of what its reads found.
-    #[must_use]
-    pub fn found_bytes(&self) -> u64 {
+    pub(super) fn found_bytes(&self) -> u64 {
         match self {
             Answer::Found(found) => found.size(),
             Answer::Reply(reply) => reply.len() as u64,

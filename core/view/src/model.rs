@@ -24,7 +24,6 @@ mod scenario;
 mod series;
 mod server;
 mod time;
-mod transcript;
 
 pub use cache::{
     CacheEntryView, CacheRowView, CacheView, CollectionView, HitsView, ItemView, ModelView,
@@ -67,7 +66,6 @@ pub use server::{
 pub use time::{
     BranchComparison, BranchView, OwnAction, SearchResult, ServerDifference, ServerState, SideView,
 };
-pub use transcript::{Awaited, TranscriptLine, TranscriptView};
 
 /// Declares types for the page: camel case in JSON, and a TypeScript declaration if asked for.
 macro_rules! border {

@@ -4,7 +4,7 @@
 //! the screen, `event_log.rs` keeps events and marks, `search.rs` goes to the next event of a kind,
 //! `actions.rs` takes actions back, `branches.rs` keeps other histories of the run, `comparison.rs`
 //! compares two of them, `recovery.rs` has logs and recoveries, `exercise.rs` a student's task,
-//! `transcript.rs` a client's prompt, and `checks.rs` has checks, clients' requests and known bugs.
+//! and `checks.rs` has checks, clients' requests and known bugs.
 
 use super::causes::{self, RunObserver};
 use super::diagram::{Diagram, WindowQuery};
@@ -36,7 +36,6 @@ mod recovery;
 mod search;
 #[cfg(test)]
 mod tests;
-pub(super) mod transcript;
 
 use branches::{Branches, name_for};
 use checked_run::CheckedRun;

@@ -2,17 +2,17 @@
 
 use super::budget::Budget;
 use super::slowlog::Slowlog;
+use crate::host::Answer;
 use crate::host::timed::calendar;
-use crate::host::{Event, Inbox, ToSocket};
 use crate::operators::stats::Histogram;
 use crate::security::passwords::Passwords;
 use bytes::Bytes;
-use flotilla_cache::RedisCommand;
-use flotilla_client::{ConnectionId, ConnectionState};
+use flotilla_cache::{Config, NamedSettings, RedisCommand, Refusal};
 use flotilla_redis::{COMMANDS, Command, Error, Outcome, Value, Version, integer, quoted};
+use flotilla_types::Level;
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
+use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 use tokio::sync::mpsc::UnboundedSender;
@@ -25,9 +25,12 @@ pub struct Registry {
     pub slowlog: Slowlog,
     pub passwords: Passwords,
     pub counts: Counts,
-    pub inbox: Inbox,
-    clients: Mutex<BTreeMap<ConnectionId, Arc<Client>>>,
-    monitors: Mutex<BTreeMap<ConnectionId, Arc<Client>>>,
+    /// The newest, as long as the server does not know.
+    level: AtomicU8,
+    /// As this server has applied them.
+    settings: Mutex<Config>,
+    clients: Mutex<BTreeMap<i64, Arc<Client>>>,
+    monitors: Mutex<BTreeMap<i64, Arc<Client>>>,
     has_monitors: AtomicBool,
 }
 
@@ -69,10 +72,10 @@ impl Counter {
 /// A connection, as the others see it.
 #[derive(Debug)]
 pub struct Client {
-    pub id: ConnectionId,
+    pub id: i64,
     pub address: SocketAddr,
     connected: Instant,
-    pub socket: UnboundedSender<ToSocket>,
+    pub answers: UnboundedSender<Answer>,
     details: Mutex<Details>,
 }
 
@@ -80,13 +83,15 @@ pub struct Client {
 pub struct Details {
     pub name: String,
     pub library: [String; 2],
-    pub state: ConnectionState,
-    /// With that of its socket.
+    pub database: u8,
+    pub version: Version,
+    /// The commands in its open transaction.
+    pub queued: Option<usize>,
+    pub is_blocked: bool,
+    /// By scope.
+    pub subscriptions: [usize; 3],
     pub memory: usize,
-    /// The name of its latest command.
-    pub latest: &'static str,
-    /// When its latest command came.
-    pub active_at: Instant,
+    pub latest: (&'static str, Instant),
 }
 
 pub fn lock<T>(shared: &Mutex<T>) -> MutexGuard<'_, T> {
@@ -101,7 +106,7 @@ impl Client {
     }
 
     pub fn is_subscribed(&self) -> bool {
-        self.details().state.subscriptions != [0; 3]
+        self.details().subscriptions != [0; 3]
     }
 }
 
@@ -117,7 +122,6 @@ impl Registry {
         maxclients: u64,
         budget: Arc<Budget>,
         passwords: Passwords,
-        inbox: Inbox,
     ) -> Arc<Registry> {
         let commands = COMMANDS.iter().map(|_| CommandCounts::default()).collect();
         Arc::new(Registry {
@@ -130,11 +134,40 @@ impl Registry {
                 commands,
                 ..Counts::default()
             },
-            inbox,
+            level: Level::NEWEST.number().into(),
+            settings: Mutex::default(),
             clients: Mutex::default(),
             monitors: Mutex::default(),
             has_monitors: false.into(),
         })
+    }
+
+    /// After each step of the replica. `level` is `None` as long as its log is empty.
+    pub fn follow(&self, level: Option<Level>, settings: &Config) {
+        self.level
+            .store(level.unwrap_or(Level::NEWEST).number(), Relaxed);
+        lock(&self.settings).clone_from(settings);
+    }
+
+    fn level(&self) -> Level {
+        Level::new(self.level.load(Relaxed)).expect("it is the number of a level")
+    }
+
+    pub fn is_level_one(&self) -> bool {
+        self.level() == Level::ONE
+    }
+
+    pub fn settings(&self) -> (Level, NamedSettings) {
+        (self.level(), lock(&self.settings).named())
+    }
+
+    /// For the keys of a wait and the names of subscriptions, which this server handles before the cluster can refuse.
+    pub fn check_count(&self, count: usize) -> Result<(), Refusal> {
+        let (given, limit) = (count as u64, lock(&self.settings).batch_operations);
+        match given > limit {
+            true => Err(Refusal::TooMany { given, limit }),
+            false => Ok(()),
+        }
     }
 
     pub fn connections(&self) -> usize {
@@ -143,24 +176,27 @@ impl Registry {
 
     pub fn add(
         &self,
-        id: ConnectionId,
+        id: i64,
         address: SocketAddr,
-        socket: UnboundedSender<ToSocket>,
+        answers: UnboundedSender<Answer>,
     ) -> Arc<Client> {
         let connected = Instant::now();
         let details = Mutex::new(Details {
             name: String::new(),
             library: Default::default(),
-            state: ConnectionState::default(),
+            database: 0,
+            version: Version::Resp2,
+            queued: None,
+            is_blocked: false,
+            subscriptions: [0; 3],
             memory: 0,
-            latest: "NULL",
-            active_at: connected,
+            latest: ("NULL", connected),
         });
         let client = Arc::new(Client {
             id,
             address,
             connected,
-            socket,
+            answers,
             details,
         });
         self.counts.connections.add(1);
@@ -204,8 +240,9 @@ impl Registry {
             );
         }
         let line = Value::Status(line.into()).encoded(Version::Resp2);
-        for monitor in lock(&self.monitors).keys() {
-            self.inbox.send(Event::Monitored(*monitor, line.clone()));
+        for monitor in lock(&self.monitors).values() {
+            // Its client may have left.
+            let _ = monitor.answers.send(Answer::Monitored(line.clone()));
         }
     }
 
@@ -243,18 +280,13 @@ impl Registry {
         let Details {
             name,
             library: [library, release],
-            state:
-                ConnectionState {
-                    database,
-                    version,
-                    queued,
-                    is_blocked,
-                    subscriptions: [channels, patterns, shards],
-                    ..
-                },
+            database,
+            version,
+            queued,
+            is_blocked,
+            subscriptions: [channels, patterns, shards],
             memory,
-            latest: command,
-            active_at: at,
+            latest: (command, at),
         } = &*client.details();
         let flags = [
             (monitors, 'O'),
@@ -267,7 +299,7 @@ impl Registry {
             "id={} addr={} laddr={} name={name} age={} idle={} flags={} db={database} sub={channels} psub={patterns} ssub={shards} multi={} \
              qbuf=0 qbuf-free=0 argv-mem=0 obl=0 oll=0 omem=0 tot-mem={memory} cmd={command} user=default resp={} \
              lib-name={library} lib-ver={release}\n",
-            client.id.0,
+            client.id,
             client.address,
             self.address,
             client.connected.elapsed().as_secs(),
@@ -294,7 +326,7 @@ impl Registry {
                     .iter()
                     .map(|id| integer(id))
                     .collect::<Result<std::collections::BTreeSet<_>, _>>()?;
-                clients.retain(|client| ids.contains(&client.id.0));
+                clients.retain(|client| ids.contains(&client.id));
             }
             _ => return Err(Error::syntax()),
         }
@@ -322,7 +354,7 @@ impl Registry {
                     ) {
                         (b"ID", id) => {
                             let id = integer(id)?;
-                            clients.retain(|client| client.id.0 == id);
+                            clients.retain(|client| client.id == id);
                         }
                         (b"MAXAGE", age) => {
                             let age = integer(age)?;
@@ -350,7 +382,7 @@ impl Registry {
         clients.retain(|client| !spares_asker || client.id != asker.id);
         for client in &clients {
             self.remove(client);
-            self.inbox.send(Event::Killed(client.id));
+            let _ = client.answers.send(Answer::Killed);
         }
         match (args.len(), clients.len()) {
             (1, 0) => Err(Error::new("No such client")),

@@ -1,7 +1,6 @@
 //! The actions of a scenario.
 
 use super::TimeSpan;
-use super::connection_action::ConnectionAction;
 use super::described::{
     self, Field, FieldError, FieldKind, FieldValue, Row, Unread, Verb, Written, described, table,
 };
@@ -241,7 +240,6 @@ static VERBS: LazyLock<Vec<Verb>> = LazyLock::new(|| {
         verb.fields.insert(0, client);
         verb
     }));
-    verbs.extend(ConnectionAction::verbs());
     verbs
 });
 
@@ -277,9 +275,6 @@ impl Action {
             })?;
             return Ok(Action::Ask { client, operation });
         }
-        if ConnectionAction::VARIANTS.contains(&row.verb) {
-            return ConnectionAction::read(row).map(Action::from);
-        }
         let known: Vec<&str> = VERBS.iter().map(|verb| verb.name).collect();
         if !known.contains(&row.verb) {
             return Err(row.unknown_verb(&known));
@@ -289,9 +284,6 @@ impl Action {
 
     /// The fields of its row. A request and its client share one.
     pub(super) fn written(&self) -> Written {
-        if let Some(action) = ConnectionAction::of(self) {
-            return action.written();
-        }
         let mut fields = vec![("do", self.verb().into())];
         if let Action::Ask { client, operation } = self {
             fields.push(("client", Value::Integer(client.0.into())));
@@ -308,7 +300,7 @@ impl Action {
         let Action::Ask { operation, .. } = self else {
             return self.into();
         };
-        ConnectionAction::of(self).map_or(operation.into(), |action| action.into())
+        operation.into()
     }
 
     /// A crash after which the disk's settings decide what survives.
@@ -326,9 +318,6 @@ impl Action {
         }
         if let Action::Write { keys, .. } | Action::Read { keys, .. } = self {
             return *keys;
-        }
-        if let Some(action) = ConnectionAction::of(self) {
-            return action.operations();
         }
         u64::from(matches!(self, Action::Ask { .. }))
     }

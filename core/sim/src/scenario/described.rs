@@ -3,7 +3,6 @@
 //! and the documents use it too.
 
 use super::action::ReadPath;
-use super::connection_action::Application;
 use super::value::{Table, Value};
 use super::workload::{Distribution, Gaps};
 use crate::network::MessageId;
@@ -201,14 +200,7 @@ macro_rules! choices {
     )*};
 }
 
-choices!(
-    ReadPath,
-    ServiceMode,
-    PolicyKind,
-    Gaps,
-    Distribution,
-    Application
-);
+choices!(ReadPath, ServiceMode, PolicyKind, Gaps, Distribution);
 
 impl<T: FieldValue> FieldValue for Option<T> {
     const KIND: FieldKind = T::KIND;

@@ -167,10 +167,7 @@ impl Action {
                 operation,
             } => {
                 client(*id)?;
-                match super::ConnectionAction::of(self) {
-                    Some(action) => client(action.client()).and_then(|()| action.validate(nodes)),
-                    None => operation.validate(nodes),
-                }
+                operation.validate(nodes)
             }
             Action::ConfigureCache {
                 policy,

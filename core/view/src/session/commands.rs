@@ -9,32 +9,12 @@ use std::sync::Arc;
 /// Of the newest commands, at least so many are kept.
 const KEPT: usize = 500_000;
 
+/// With their steps, in order.
 #[derive(Debug, Default)]
-pub(super) struct Commands {
-    /// With their steps, in order.
-    newest: Vec<(u64, Arc<Operation>)>,
-    /// The step of the first Redis command that went to the cluster.
-    first: Option<u64>,
-}
-
-/// Whether a client sends a Redis command to the cluster in this step.
-pub(super) fn sends_command(step: &Step) -> bool {
-    fn is_command(operation: &Operation) -> bool {
-        match operation {
-            Operation::Batch { operations } => operations.iter().any(is_command),
-            other => matches!(other, Operation::Redis { .. }),
-        }
-    }
-    step.events.iter().any(|event| {
-        matches!(&event.kind, SimEventKind::Client(ClientEvent::Invoked(it)) if is_command(it))
-    })
-}
+pub(super) struct Commands(Vec<(u64, Arc<Operation>)>);
 
 impl Commands {
     pub(super) fn observe(&mut self, step: &Step) {
-        if self.first.is_none() && sends_command(step) {
-            self.first = Some(step.number);
-        }
         for event in &step.events {
             if let SimEventKind::Client(ClientEvent::Invoked(operation)) = &event.kind
                 && matches!(
@@ -42,18 +22,17 @@ impl Commands {
                     Operation::Redis { .. } | Operation::Batch { .. }
                 )
             {
-                self.newest.push((step.number, Arc::clone(operation)));
+                self.0.push((step.number, Arc::clone(operation)));
             }
         }
-        if self.newest.len() > 2 * KEPT {
-            self.newest.drain(..KEPT);
+        if self.0.len() > 2 * KEPT {
+            self.0.drain(..KEPT);
         }
     }
 
     pub(super) fn forget_after(&mut self, step: u64) {
-        self.first.take_if(|first| *first > step);
-        self.newest
-            .truncate(self.newest.partition_point(|(known, _)| *known <= step));
+        self.0
+            .truncate(self.0.partition_point(|(known, _)| *known <= step));
     }
 }
 
@@ -72,13 +51,6 @@ pub(super) fn redis_keys(operation: &Operation) -> Vec<String> {
 }
 
 impl Session {
-    /// Whether a client has sent a Redis command until the moment shown. No check judges their replies.
-    #[must_use]
-    pub fn has_redis_commands(&self) -> bool {
-        let shown = self.timeline.world().steps();
-        self.log.commands.first.is_some_and(|first| first <= shown)
-    }
-
     /// The newest Redis commands on a key, at most `max`.
     #[must_use]
     pub fn commands_on(&self, key: &str, max: usize) -> Vec<CommandView> {
@@ -93,7 +65,7 @@ impl Session {
         let found = self
             .log
             .commands
-            .newest
+            .0
             .iter()
             .rev()
             .filter(|(_, operation)| names(operation));
