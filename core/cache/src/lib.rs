@@ -12,7 +12,6 @@ mod collection;
 mod command;
 mod config;
 pub mod eviction;
-mod frozen;
 mod key_index;
 mod level;
 pub mod model;
@@ -37,7 +36,6 @@ pub use command::{
     ReadCount, RedisCommand, Sequence, SessionId, StampedCommand, TimeToLive, Victim,
 };
 pub use config::{Config, PolicyKind};
-pub use frozen::FrozenContents;
 pub use key_index::HashSecret;
 pub use level::{Calendar, Founding, NamedSettings, Restarted};
 pub use notice::Notice;
