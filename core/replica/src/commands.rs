@@ -49,12 +49,11 @@ impl Replica {
         let interpreter = |keyspace: &mut Keyspace<'_>, command: &RedisCommand| {
             flotilla_redis::execute(keyspace, command, engine)
         };
-        let (applied, work) = self.cache.apply_with_bugs(
+        let (applied, work) = self.cache.apply_with_notices(
             index,
             stamped,
             Some(&interpreter),
             &mut self.notices.all,
-            self.member.mutants,
         );
         for removed in &applied.removed {
             match removed.why {

@@ -333,9 +333,9 @@ impl Session {
             actions: self.actions(),
             mutants: scenario
                 .mutants
-                .bugs()
+                .iter()
                 .filter(|_| !self.exercise.as_ref().is_some_and(OpenExercise::hides_bug))
-                .map(|bug| bug.name().into())
+                .map(|mutant| mutant.name().into())
                 .collect(),
             notice: scenario.notice.clone(),
         }

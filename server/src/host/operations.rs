@@ -10,18 +10,22 @@ use crate::operators::http::{Observed, Probe};
 use crate::operators::recorder::parts::Folder;
 use crate::operators::status::Status;
 use crate::operators::{alerts, info, metrics};
+use flotilla_raft::Standing;
 use flotilla_redis::Value;
-use flotilla_replica::{
-    Alert, AlertKey, DiskUsage, Event, Founders, NotReady, PeerReport, Readiness,
-};
-use flotilla_types::{Duration, Index, Instant, NodeId};
-use std::collections::BTreeMap;
+use flotilla_replica::{Alert, AlertKey, DiskUsage, Event};
+use flotilla_types::{Duration, Index, Instant, Level, NodeId};
+use std::collections::{BTreeMap, VecDeque};
 use std::path::PathBuf;
 use std::sync::Arc;
 use tracing::{info, warn};
 
+const REPORT_PAUSE: Duration = Duration::millis(500);
+
 /// A server whose latest report is older counts as unreachable.
 const REPORT_LIFE: Duration = Duration::secs(2);
+
+/// A server has caught up if it has applied what the leader had committed this many reports ago, or in its first one.
+const CATCH_UP_REPORTS: usize = 6;
 
 pub struct Operations {
     network: Arc<Network>,
@@ -31,7 +35,8 @@ pub struct Operations {
     /// See [`End::OtherFounders`](super::End::OtherFounders).
     pub other_founders: Option<u32>,
     reports: BTreeMap<NodeId, (Instant, Report)>,
-    readiness: Readiness,
+    /// From the latest reports of leaders, oldest first.
+    commits: VecDeque<u64>,
     next_report: Instant,
     disk: Option<DiskUsage>,
     alerts: BTreeMap<AlertKey, Alert>,
@@ -50,7 +55,7 @@ impl Operations {
             founders,
             other_founders: None,
             reports: BTreeMap::new(),
-            readiness: Readiness::default(),
+            commits: VecDeque::new(),
             next_report: Instant::ZERO,
             alerts: BTreeMap::new(),
             backups: Vec::new(),
@@ -154,11 +159,15 @@ impl Host {
         operations
             .network
             .learn(from, &report.address, &operations.inbox);
-        let peer = PeerReport::from(&report);
-        if let Some(other) = Founders::new(operations.founders).corrected_by(&peer, last) {
-            operations.other_founders = Some(other.count());
+        if last == Index::ZERO && report.last > 0 && report.founders != operations.founders {
+            operations.other_founders = Some(report.founders);
         }
-        operations.readiness.on_report(&peer);
+        if report.leader == Some(report.node) {
+            operations.commits.push_back(report.committed);
+            operations
+                .commits
+                .drain(..operations.commits.len().saturating_sub(CATCH_UP_REPORTS));
+        }
         operations.reports.insert(from, (self.core.now(), report));
     }
 
@@ -169,7 +178,7 @@ impl Host {
         }
         let operations = &mut self.operations;
         (operations.next_report, operations.disk) =
-            (now + PeerReport::PAUSE, folder::usage(&operations.dir));
+            (now + REPORT_PAUSE, folder::usage(&operations.dir));
         let raised = self.core.replica().alerts(now, operations.disk).into_iter();
         let raised = BTreeMap::from_iter(raised.map(|alert| (alert.key(), alert)));
         alerts::log_changes(&operations.alerts, &raised);
@@ -186,8 +195,27 @@ impl Host {
 
     fn not_ready(&self) -> Option<&'static str> {
         let (replica, now) = (self.core.replica(), self.core.now());
-        let why = self.operations.readiness.not_ready(replica, now);
-        why.map(NotReady::reason)
+        let metrics = replica.metrics(now);
+        // A leader of release 0.1.0 sends no reports.
+        let needed = self
+            .operations
+            .commits
+            .front()
+            .copied()
+            .or((replica.level() == Level::ONE).then_some(0));
+        let leads = metrics.leader == Some(self.node);
+        Some(match metrics.standing {
+            _ if self.ends_by.is_some() => "it shuts down",
+            Standing::NonMember => "it is not a member",
+            _ if metrics.leader.is_none() || metrics.leaderless_for.is_some() => "it has no leader",
+            Standing::VoteOnHold | Standing::Learner => "it is catching up",
+            _ if metrics.applied == Index::ZERO
+                || (!leads && needed.is_none_or(|needed| metrics.applied.0 < needed)) =>
+            {
+                "it is catching up"
+            }
+            Standing::Voter => return None,
+        })
     }
 
     fn report(&self) -> Report {

@@ -21,9 +21,9 @@ use crate::security::tls::Tls;
 use flotilla_cache::HashSecret;
 use flotilla_client::{Calls, Client, Config as ClientConfig};
 use flotilla_raft::EventLevel;
-use flotilla_replica::{ClientId, Config, Founders, Replica, StartError};
+use flotilla_replica::{ClientId, Config, Replica, StartError};
 use flotilla_storage::{Directory, DirectoryError, DiskError, DiskOp, Identity, RecoveryError};
-use flotilla_types::{Duration, Incarnation, Level, Rng};
+use flotilla_types::{Duration, Incarnation, Level, NodeId, Rng};
 use std::collections::BTreeMap;
 use std::io;
 use std::net::SocketAddr;
@@ -341,7 +341,7 @@ pub(crate) fn start(settings: &Settings, founders: u32, clock: Clock) -> Start {
         cluster: settings.cluster,
         node: settings.node,
         incarnation: incarnation.max(Incarnation(Incarnation::FIRST.0 + 1)),
-        voters: Founders::new(founders).voters(),
+        voters: (1..=founders).map(NodeId).collect(),
         seed: crate::random(),
         at: clock.now(),
         events: match tracing::enabled!(tracing::Level::TRACE) {

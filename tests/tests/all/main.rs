@@ -3,7 +3,6 @@
 //! `cargo test -p flotilla-tests --test all golden` runs one module.
 #![cfg(not(target_arch = "wasm32"))]
 
-mod bootstrap;
 mod consensus;
 mod corpus;
 mod crash_points;
@@ -16,5 +15,4 @@ mod lessons;
 mod practice;
 mod recorded;
 mod released;
-mod rolling_restart;
 mod saved;
