@@ -1,7 +1,7 @@
 //! Redis clients. Start with `connection.rs`.
 //!
-//! A command about data goes to the cluster as it came: `flotilla_redis` has its meaning. Here are the commands
-//! about a connection or this server (`session.rs`, `transaction.rs`, `config.rs`, `registry.rs`, `slowlog.rs`).
+//! `connection.rs` reads and writes a socket. The core's `Connections` has all rules between commands and replies, and
+//! leaves the commands about this server to `session.rs`, `config.rs`, `registry.rs` and `slowlog.rs`.
 
 pub(crate) mod budget;
 mod config;
@@ -9,8 +9,6 @@ pub(crate) mod connection;
 pub mod level_one;
 pub(crate) mod listener;
 pub(crate) mod registry;
-mod request;
 pub mod resp;
-mod session;
+pub(crate) mod session;
 mod slowlog;
-mod transaction;

@@ -10,32 +10,29 @@ pub mod model;
 mod operations;
 mod orders;
 pub mod serve;
+mod sockets;
 pub(crate) mod timed;
-mod waiting;
 
 use crate::clients::registry::Registry;
+use crate::clients::session::Session;
 use crate::cluster::peer::{Connection, Frame, Link, Traffic};
 use crate::cluster::repeater::Repeater;
 use crate::host::disk::DiskThreads;
 use crate::host::model::ModelThread;
-pub use inbox::{Answer, Asker, Event, Events, Inbox, Inquiry, inbox};
+pub use inbox::{Asker, Event, Events, FromSocket, Inbox, Inquiry, ToSocket, inbox};
 use operations::Operations;
-pub use waiting::Interest;
-use waiting::{Waiter, Waiting};
 
 use crate::operators::log;
 
 use crate::host::timed::{Clock, TimedReplica, calendar};
-use flotilla_client::Calls;
+use flotilla_client::Connections;
 use flotilla_raft::Message;
 use flotilla_replica::{
     DiskQueue, Effects, Envelope, Input, Inputs, OperatorCommand, Outcome, Request, Response,
     StopError,
 };
 
-use flotilla_types::{
-    CalendarTime, ClusterId, Duration, Incarnation, Index, Instant, Level, NodeId,
-};
+use flotilla_types::{ClusterId, Duration, Incarnation, Instant, Level, NodeId};
 use std::collections::BTreeMap;
 use std::pin::pin;
 use std::sync::Arc;
@@ -81,8 +78,7 @@ pub struct Host {
     operations: Operations,
     /// For the next step of the replica.
     inputs: Inputs,
-    calls: Calls<Waiter>,
-    waiting: Waiting,
+    connections: Connections<Session>,
     /// The connections to other servers.
     peers: BTreeMap<(NodeId, Traffic), Link>,
     /// The newest connection over which another server passes on requests. Their answers go back
@@ -100,14 +96,13 @@ impl Host {
         core: TimedReplica,
         clock: Clock,
         (disk, threads): (DiskThreads, Threads),
-        calls: Calls<Waiter>,
+        connections: Connections<Session>,
         clients: Arc<Registry>,
         operations: Operations,
     ) -> Host {
         Host {
             cluster,
             node: core.replica().id(),
-            waiting: Waiting::new(core.replica().id()),
             core,
             clock,
             disk,
@@ -115,7 +110,7 @@ impl Host {
             clients,
             operations,
             inputs: Inputs::default(),
-            calls,
+            connections,
             peers: BTreeMap::new(),
             askers: BTreeMap::new(),
             ends_by: None,
@@ -143,8 +138,8 @@ impl Host {
             let count = tokio::select! {
                 biased;
                 events = events.next() => {
-                    let (now, count) = ((self.core.now(), calendar()), events.len());
-                    events.into_iter().for_each(|event| self.on_event(now, event));
+                    let count = events.len();
+                    events.into_iter().for_each(|event| self.on_event(event));
                     count
                 }
                 () = &mut timer => 0,
@@ -160,11 +155,7 @@ impl Host {
     }
 
     fn deadline(&self, replica: Option<Instant>) -> Instant {
-        let others = [self.calls.deadline(), self.waiting.waits.deadline()];
-        let due = replica
-            .into_iter()
-            .chain(others.into_iter().flatten())
-            .min();
+        let due = replica.into_iter().chain(self.connections.deadline()).min();
         // The repeater must see that the loop runs.
         let latest = self.core.now() + self.core.replica().config().raft.heartbeat_interval;
         due.map_or(latest, |due| due.min(latest))
@@ -178,9 +169,6 @@ impl Host {
             .sample(now, || self.clients.counts.commands_processed());
         if replica_due.is_some_and(|due| due <= now) {
             self.inputs.push(Input::Deadline);
-        }
-        if self.calls.deadline().is_some_and(|due| due <= now) {
-            self.calls.on_deadline(now);
         }
     }
 
@@ -210,23 +198,15 @@ impl Host {
         }
         let now = self.core.now();
         let ends_by = *self.ends_by.get_or_insert(now + LAST_CALLS);
-        (self.calls.are_idle() || now >= ends_by).then_some(End::ShutDown)
+        (self.connections.are_idle() || now >= ends_by).then_some(End::ShutDown)
     }
 
-    fn on_event(&mut self, now: (Instant, CalendarTime), event: Event) {
+    fn on_event(&mut self, event: Event) {
         match event {
-            Event::Asked {
-                asked,
-                after,
-                answers,
-            } => {
-                // After the replica has shut down, the connection is about to close.
-                if self.ends_by.is_none() {
-                    self.calls
-                        .ask_after(after, now, asked, Waiter::Connection(answers));
-                }
-            }
-            Event::Interest(interest, answers) => self.on_interest(*interest, answers),
+            Event::Socket(id, news) => self.on_socket(id, news),
+            Event::Reply(command, reply) => self.connections.reply(command, &reply),
+            Event::Monitored(id, line) => self.connections.push(id, line),
+            Event::Killed(id) => self.connections.kill(id),
             Event::Inquiry(inquiry, asker) => self.on_inquiry(inquiry, asker),
             Event::Observe(probe, answer) => drop(answer.send(self.observed(probe))),
             Event::Note(from, note) => self.on_note(from, note),
@@ -250,12 +230,13 @@ impl Host {
                 }
             }
             Event::Response { from, response } => {
-                self.calls.on_response(self.core.now(), from, response);
+                self.connections
+                    .on_response(self.core.now(), from, response);
             }
             Event::Disconnected { to, traffic } => {
                 self.peers.remove(&(to, traffic));
                 match traffic {
-                    Traffic::Requests => self.calls.on_disconnected(self.core.now(), to),
+                    Traffic::Requests => self.connections.on_disconnected(self.core.now(), to),
                     Traffic::Messages => warn!("lost the connection to {to}"),
                 }
             }
@@ -276,7 +257,7 @@ impl Host {
                 self.askers.retain(|_, (known, _)| *known != connection);
             }
             Event::ShutDown => {
-                self.end_waiting();
+                self.connections.shut_down();
                 self.inputs.push(Input::Operator(OperatorCommand::ShutDown));
             }
         }
@@ -302,8 +283,11 @@ impl Host {
     /// Lets the replica handle its inputs, and carries out the effects until there are none.
     fn carry_out(&mut self) {
         loop {
-            self.calls.send(self.core.now());
-            for (to, request) in self.calls.take_requests() {
+            self.connections
+                .advance(self.core.now(), calendar(), self.core.replica());
+            let requests = self.connections.take_requests();
+            let has_asked = !requests.is_empty();
+            for (to, request) in requests {
                 self.pass_on(to, request);
             }
             if !self.inputs.is_empty(self.core.replica()) {
@@ -311,7 +295,7 @@ impl Host {
                 self.follow_replica();
                 self.note_turn();
             } else if self.core.effects == Effects::default() {
-                match self.pass_answers() {
+                match has_asked {
                     true => continue,
                     false => break,
                 }
@@ -354,9 +338,13 @@ impl Host {
             // Keeps the buffers.
             self.core.effects = effects;
         }
+        self.pass_output();
         self.answer_order();
         self.begin_backups();
-        self.calls.take_events().iter().for_each(log::client_event);
+        self.connections
+            .take_events()
+            .iter()
+            .for_each(log::client_event);
         let askers = self.askers.values_mut().map(|(_, link)| link);
         self.peers.values_mut().chain(askers).for_each(Link::flush);
         self.note_turn();
@@ -365,14 +353,9 @@ impl Host {
     }
 
     fn follow_replica(&mut self) {
-        self.pass_notices();
-        let replica = self.core.replica();
-        self.calls.follow(self.core.now(), replica);
-        let has_entries = replica.raft().log().last().index > Index::ZERO;
-        self.clients.follow(
-            has_entries.then(|| replica.level()),
-            replica.cache().config(),
-        );
+        let notices = self.core.take_notices();
+        self.connections
+            .follow(self.core.now(), self.core.replica(), &notices);
     }
 
     fn note_turn(&self) {
@@ -401,12 +384,12 @@ impl Host {
         let now = self.core.now();
         match self.peers.get_mut(&(to, Traffic::Requests)) {
             Some(link) if !link.knows_level_two() && request.body.level() > Level::ONE => {
-                self.calls.on_too_old(now, to, &request);
+                self.connections.on_too_old(now, to, &request);
             }
             Some(link) if link.has_room() => {
                 link.send(&Frame::Request(request));
             }
-            _ => self.calls.on_unreachable(now, to, &request),
+            _ => self.connections.on_unreachable(now, to, &request),
         }
     }
 
@@ -416,7 +399,8 @@ impl Host {
             u64::from(matches!(response.outcome, Outcome::Read { .. }));
         let asker = NodeId(response.client.0);
         if asker == self.node {
-            self.calls.on_response(self.core.now(), self.node, response);
+            self.connections
+                .on_response(self.core.now(), self.node, response);
         } else if let Some((_, link)) = self.askers.get_mut(&asker) {
             // If it gets lost, the client asks again.
             let _ = link.send(&Frame::Response(response));

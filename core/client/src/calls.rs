@@ -301,6 +301,10 @@ impl<W> Calls<W> {
         std::mem::take(&mut self.output.requests)
     }
 
+    pub(crate) fn has_answers(&self) -> bool {
+        !self.answers.is_empty()
+    }
+
     pub fn take_answers(&mut self) -> Vec<Answered<W>> {
         std::mem::take(&mut self.answers)
     }

@@ -17,11 +17,14 @@
 //! order, so a program that needs an order must wait for each answer.
 //!
 //! The client knows nothing of networks, keys or workloads. Start with `call.rs`, then `machine.rs`
-//! and `in_flight.rs`. With [`Calls`], the connections of a server share one client. [`Waits`] and
-//! [`Subscribers`] ask through it for those that wait in a blocking command or for messages.
+//! and `in_flight.rs`.
+//!
+//! [`Connections`] serves Redis clients with one such client. Its parts are [`Calls`], which combines
+//! their questions, and [`Waits`] and [`Subscribers`] for those that wait in a blocking command or for messages.
 
 mod call;
 mod calls;
+mod connections;
 mod in_flight;
 mod machine;
 mod subscribers;
@@ -31,6 +34,11 @@ mod waits;
 
 pub use call::{Call, CallError, CallId, CallResult, Config, Event, Output, Reply, RetryReason};
 pub use calls::{Answered, Answers, Asked, Calls, ReadKind};
+pub use connections::{
+    Caller, Closing, CommandNumber, ConnectionHost, ConnectionId, ConnectionOutput,
+    ConnectionState, Connections, ConnectionsConfig, Finished, Handled, Sent, Translated,
+    transaction_undone,
+};
 pub use machine::Client;
 pub use subscribers::{Delivery, Subscribed, SubscriberTicket, Subscribers, Subscribing};
 pub use waits::{WaitQuestion, WaitTicket, Waits};

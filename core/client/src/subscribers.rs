@@ -19,7 +19,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 const SUBSCRIPTION_BYTES: usize = 128;
 
 /// `W` says who gets a delivery.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Subscribers<W> {
     server: NodeId,
     /// Those with a subscription or a pending change.
@@ -35,7 +35,7 @@ pub struct Subscribers<W> {
     deliveries: Vec<(W, Delivery)>,
 }
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Subscriber<W> {
     waiter: W,
     /// Of its first subscription.
@@ -313,6 +313,10 @@ impl<W: Clone> Subscribers<W> {
                 .into_iter()
                 .for_each(|it| self.tidy(Change::End(it)));
         }
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.all.is_empty()
     }
 
     pub fn take_questions(&mut self) -> Vec<SubscriberTicket> {

@@ -20,7 +20,7 @@ use queues::{Claim, Key, Queues};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// `W` says who gets a reply. Call [`Waits::advance`] after any other function.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Waits<W> {
     /// Their numbers count up, so the oldest is first.
     all: BTreeMap<u64, Wait<W>>,
@@ -35,7 +35,7 @@ pub struct Waits<W> {
     ended: Vec<(W, Answers, Index)>,
 }
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Wait<W> {
     waiter: W,
     connection: i64,
@@ -73,14 +73,14 @@ enum Known {
     Empty,
 }
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 enum Due {
     Look(u64),
     Release(Claim),
 }
 
 /// For [`Calls::ask_after`](crate::Calls::ask_after). The ticket comes back with the answer.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct WaitQuestion {
     pub asked: Asked,
@@ -284,6 +284,10 @@ impl<W> Waits<W> {
     #[must_use]
     pub fn deadline(&self) -> Option<Instant> {
         self.timeouts.first().map(|(at, _)| *at)
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.all.is_empty()
     }
 
     pub fn take_questions(&mut self) -> Vec<WaitQuestion> {

@@ -5,7 +5,7 @@ use super::log_time::LogTimeConfig;
 use super::model_service::ModelConfig;
 use super::read_digest::DigestConfig;
 use flotilla_types::{
-    ClusterId, ConfigError, Incarnation, Level, Mutants, NodeId, Settings, settings,
+    ClusterId, ConfigError, Duration, Incarnation, Level, Mutants, NodeId, Settings, settings,
 };
 use serde::{Deserialize, Serialize};
 
@@ -47,6 +47,49 @@ settings! {
 }
 
 impl Config {
+    /// The defaults of real servers. Those of [`Config::default`] suit a simulation in which every file and message is
+    /// looked at.
+    #[must_use]
+    pub fn for_servers() -> Config {
+        let mut config = Config {
+            level: Level::NEWEST,
+            ..Config::default()
+        };
+        // After one of three servers was killed, the others answer again within one election timeout.
+        config.raft.break_ties = true;
+        config.raft.heartbeat_interval = Duration::millis(25);
+        config.raft.election_timeout_min = Duration::millis(100);
+        config.raft.election_timeout_max = Duration::millis(200);
+        config.raft.clock_jump_bound = Duration::millis(50);
+        config.raft.append_bytes = 512 << 10;
+        config.raft.append_entries = 1_024;
+        config.raft.inflight_bytes = 2 << 20;
+        // A follower that writes could do nothing with more. So requests gather, and leave together.
+        config.raft.inflight_appends = 1;
+        config.raft.snapshot_chunk_bytes = 256 << 10;
+        config.raft.snapshot_bytes_per_second = 256 << 20;
+        config.raft.trailing_entries = 1_000_000;
+        config.raft.memory_bytes = 8 << 20;
+        // With these two, the folder stays below 5 times its largest snapshot plus 600 MB.
+        config.storage.segment_bytes = 32 << 20;
+        config.snapshot.log_bytes = 80 << 20;
+        config.snapshot.entries = 100_000;
+        // A few thousand small keys, which take a few milliseconds.
+        config.snapshot.piece_bytes = 256 << 10;
+        config.snapshot.sync_bytes = 16 << 20;
+        config.raft.apply_bytes = 16 << 10;
+        config.cache.capacity_bytes = 1 << 30;
+        config.cache.key_bytes = 64 << 10;
+        config.cache.value_bytes = 1 << 20;
+        config.cache.ttl_max = Duration::secs(3_660 * 86_400);
+        // More would keep a server busy for longer than an election timeout.
+        config.cache.batch_operations = 10_000;
+        config.cache.batch_bytes = 8 << 20;
+        config.cache.found_bytes = 16 << 20;
+        config.cache.sessions = 10_000;
+        config
+    }
+
     /// By their names in files.
     pub fn tables(&mut self) -> [(&'static str, &mut dyn Settings); 8] {
         [

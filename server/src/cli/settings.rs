@@ -15,6 +15,7 @@ use crate::security::passwords::Right;
 pub(crate) use addresses::listening;
 pub use addresses::loopback;
 use addresses::{Address, own_place};
+use flotilla_client::ConnectionsConfig;
 use flotilla_replica::{Config, Consistency};
 use flotilla_types::{ClusterId, ConfigError, Duration, Level, NodeId};
 use std::collections::BTreeMap;
@@ -146,46 +147,10 @@ pub const OWN: &[(&str, &str)] = &[
     ),
 ];
 
-/// The core's defaults suit a simulation, where every file and message is looked at.
+/// See [`Config::for_servers`].
 #[must_use]
 pub fn core_defaults() -> Config {
-    let mut config = Config {
-        level: Level::NEWEST,
-        ..Config::default()
-    };
-    // After one of three servers was killed, the others answer again within one election timeout.
-    config.raft.break_ties = true;
-    config.raft.heartbeat_interval = Duration::millis(25);
-    config.raft.election_timeout_min = Duration::millis(100);
-    config.raft.election_timeout_max = Duration::millis(200);
-    config.raft.clock_jump_bound = Duration::millis(50);
-    config.raft.append_bytes = 512 << 10;
-    config.raft.append_entries = 1_024;
-    config.raft.inflight_bytes = 2 << 20;
-    // A follower that writes could do nothing with more. So requests gather, and leave together.
-    config.raft.inflight_appends = 1;
-    config.raft.snapshot_chunk_bytes = 256 << 10;
-    config.raft.snapshot_bytes_per_second = 256 << 20;
-    config.raft.trailing_entries = 1_000_000;
-    config.raft.memory_bytes = 8 << 20;
-    // With these two, the folder stays below 5 times its largest snapshot plus 600 MB.
-    config.storage.segment_bytes = 32 << 20;
-    config.snapshot.log_bytes = 80 << 20;
-    config.snapshot.entries = 100_000;
-    // A few thousand small keys, which take a few milliseconds.
-    config.snapshot.piece_bytes = 256 << 10;
-    config.snapshot.sync_bytes = 16 << 20;
-    config.raft.apply_bytes = 16 << 10;
-    config.cache.capacity_bytes = 1 << 30;
-    config.cache.key_bytes = 64 << 10;
-    config.cache.value_bytes = 1 << 20;
-    config.cache.ttl_max = Duration::secs(3_660 * 86_400);
-    // More would keep a server busy for longer than an election timeout.
-    config.cache.batch_operations = 10_000;
-    config.cache.batch_bytes = 8 << 20;
-    config.cache.found_bytes = 16 << 20;
-    config.cache.sessions = 10_000;
-    config
+    Config::for_servers()
 }
 
 /// An error that says where the wrong setting is.
@@ -390,14 +355,18 @@ impl Given {
             }
         })?;
         // Below the 5 s after which redis-py gives up, and may send the command again.
-        let request_timeout = self.optional("request_timeout", Duration::secs(4), |text| {
-            let given = units::duration(text)
-                .parse()
-                .map_err(|_| Duration::FORMAT.to_owned())?;
-            let accepted = Duration::millis(10)..=Duration::secs(3_600);
-            let fits = accepted.contains(&given).then_some(given);
-            fits.ok_or_else(|| "between 10ms and 3600s".into())
-        })?;
+        let request_timeout = self.optional(
+            "request_timeout",
+            ConnectionsConfig::REQUEST_TIMEOUT,
+            |text| {
+                let given = units::duration(text)
+                    .parse()
+                    .map_err(|_| Duration::FORMAT.to_owned())?;
+                let accepted = Duration::millis(10)..=Duration::secs(3_600);
+                let fits = accepted.contains(&given).then_some(given);
+                fits.ok_or_else(|| "between 10ms and 3600s".into())
+            },
+        )?;
         let level = self.optional("level", Level::NEWEST, |text| {
             let level = text.parse().ok().and_then(Level::new);
             level.ok_or_else(|| format!("between 1 and {}", Level::NEWEST))

@@ -2,7 +2,7 @@
 //!
 //! Above half of the limit, connections that use much begin no more commands. Above the limit, the largest is closed.
 
-use crate::host::Answer;
+use crate::host::ToSocket;
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -19,7 +19,7 @@ pub struct Budget {
     limit: usize,
     total: AtomicUsize,
     /// The bytes of each connection that is not being closed.
-    shares: Mutex<BTreeMap<i64, (usize, UnboundedSender<Answer>)>>,
+    shares: Mutex<BTreeMap<i64, (usize, UnboundedSender<ToSocket>)>>,
 }
 
 /// What one connection uses.
@@ -39,9 +39,9 @@ impl Budget {
         })
     }
 
-    /// The connection gets [`Answer::TooLarge`] if it must be closed.
-    pub fn share(self: &Arc<Budget>, id: i64, answers: UnboundedSender<Answer>) -> Share {
-        self.shares().insert(id, (0, answers));
+    /// The connection gets [`ToSocket::TooLarge`] if it must be closed.
+    pub fn share(self: &Arc<Budget>, id: i64, socket: UnboundedSender<ToSocket>) -> Share {
+        self.shares().insert(id, (0, socket));
         Share {
             budget: Arc::clone(self),
             id,
@@ -57,16 +57,16 @@ impl Budget {
         self.limit
     }
 
-    fn shares(&self) -> MutexGuard<'_, BTreeMap<i64, (usize, UnboundedSender<Answer>)>> {
+    fn shares(&self) -> MutexGuard<'_, BTreeMap<i64, (usize, UnboundedSender<ToSocket>)>> {
         self.shares
             .lock()
             .expect("nothing panics while it holds the lock")
     }
 
-    fn remove(&self, id: i64) -> Option<UnboundedSender<Answer>> {
-        let (bytes, answers) = self.shares().remove(&id)?;
+    fn remove(&self, id: i64) -> Option<UnboundedSender<ToSocket>> {
+        let (bytes, socket) = self.shares().remove(&id)?;
         self.total.fetch_sub(bytes, Ordering::Relaxed);
-        Some(answers)
+        Some(socket)
     }
 
     fn close_largest(&self) {
@@ -75,9 +75,9 @@ impl Budget {
             .iter()
             .max_by_key(|(_, (bytes, _))| *bytes)
             .map(|(id, _)| *id);
-        if let Some(answers) = largest.and_then(|id| self.remove(id)) {
+        if let Some(socket) = largest.and_then(|id| self.remove(id)) {
             // Its client may have left.
-            let _ = answers.send(Answer::TooLarge);
+            let _ = socket.send(ToSocket::TooLarge);
         }
     }
 }
@@ -121,18 +121,18 @@ impl Drop for Share {
 
 #[cfg(test)]
 mod tests {
-    use super::{Answer, Budget};
+    use super::{Budget, ToSocket};
 
     #[test]
     fn the_largest_is_closed_first_whoever_grows() {
         let budget = Budget::new(100 << 20);
-        let (answers, mut received) = tokio::sync::mpsc::unbounded_channel();
-        let mut shares = [1, 2, 3].map(|id| budget.share(id, answers.clone()));
+        let (socket, mut received) = tokio::sync::mpsc::unbounded_channel();
+        let mut shares = [1, 2, 3].map(|id| budget.share(id, socket.clone()));
         for (share, megabytes) in shares.iter_mut().zip([30, 60, 20]) {
             share.set(megabytes << 20);
         }
         assert_eq!(budget.shares().keys().collect::<Vec<_>>(), [&1, &3]);
-        assert!(matches!(received.try_recv(), Ok(Answer::TooLarge)));
+        assert!(matches!(received.try_recv(), Ok(ToSocket::TooLarge)));
         shares[1].set(70 << 20);
         assert_eq!(budget.used(), 50 << 20);
         drop(shares);

@@ -1,12 +1,10 @@
 //! CONFIG: the settings of the cache and the level, which the cluster replicates, and some of this server.
 
 use super::registry::Registry;
-use super::request::{Purpose, Request};
-use super::session::Begun;
-
 use crate::cli::settings::{REDIS_NAMES, from_redis};
 use bytes::Bytes;
-use flotilla_cache::{Config, DATABASES, NamedSettings, Operation, Query};
+use flotilla_cache::{Config, DATABASES, NamedSettings, Operation};
+use flotilla_client::Handled;
 use flotilla_redis::{Error, Value, integer, matches, quoted};
 use flotilla_types::{ConfigError, Level};
 use std::sync::LazyLock;
@@ -24,22 +22,18 @@ static REPLICATED: LazyLock<Vec<String>> = LazyLock::new(|| {
     cache.chain([LEVEL.into()]).chain(of_redis).collect()
 });
 
-pub fn config(args: &[Bytes], registry: &Registry) -> Result<Begun, Error> {
+pub fn config(args: &[Bytes], registry: &Registry) -> Result<Handled, Error> {
     match (&args[0].to_ascii_uppercase()[..], &args[1..]) {
         (b"GET", patterns) if REPLICATED.iter().any(|name| is_asked(patterns, name)) => {
-            Ok(Request::read(
-                Operation::Read(Query::Settings),
-                Purpose::Settings(patterns.to_vec()),
-            )
-            .into())
+            Ok(Handled::Settings(patterns.to_vec()))
         }
-        (b"GET", patterns @ [_, ..]) => Ok(reply(patterns, registry, None).into()),
+        (b"GET", patterns @ [_, ..]) => Ok(Handled::Reply(reply(patterns, registry, None))),
         (b"SET", pairs) => match pairs.as_chunks() {
             ([[name, value]], []) if registry.slowlog.has_setting(name) => {
                 registry.slowlog.set(name, integer(value)?);
-                Ok(Value::OK.into())
+                Ok(Handled::Reply(Value::OK))
             }
-            (pairs @ [_, ..], []) => Ok(Request::write(change(pairs)?, Purpose::Reply).into()),
+            (pairs @ [_, ..], []) => change(pairs).map(Handled::Configure),
             _ => Err(Error::arity("config|set")),
         },
         _ => Err(Error::subcommand("config", &args[0])),
@@ -107,14 +101,6 @@ fn change(pairs: &[[Bytes; 2]]) -> Result<Operation, Error> {
     }
     Config::default().with(&changes)?;
     Ok(Operation::Configure(changes))
-}
-
-/// An older leader takes a request for a level that it lacks for one to change a setting.
-pub fn leader_too_old() -> Value {
-    Error::new(
-        "the level stays, because the leader runs an older release: upgrade all servers first",
-    )
-    .into()
 }
 
 fn raise(level: &str, settings: usize) -> Result<Operation, Error> {

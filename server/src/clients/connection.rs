@@ -1,25 +1,16 @@
-//! Connections of Redis clients.
-//!
-//! A client may send many commands before it reads a reply. They take effect in their order,
-//! whatever happens to the cluster meanwhile: a connection asks one question at a time, and the
-//! commands that arrive before its answer form the next one.
+//! The socket of a Redis client: it passes commands on to the loop, writes what comes back, and bounds the memory of both.
 
-mod asking;
 mod output;
-mod waiting;
 
 use super::budget::Share;
-use super::registry::Registry;
-use super::request::{Request, Words};
+use super::registry::{Client, Registry};
 use super::resp::Parser;
-use super::session::{Begun, Session};
-use crate::host::{Answer, Asker, Event, Inbox, Inquiry, Interest};
+use super::session::Session;
+use crate::host::{Event, FromSocket, ToSocket};
 use crate::security::tls::{Reader, Writer};
 use bytes::{Buf, Bytes, BytesMut};
-use flotilla_cache::{Answer as CacheAnswer, Operation};
-
-use flotilla_redis::{Error, Value, Version, find};
-use flotilla_types::Index;
+use flotilla_client::{Closing, ConnectionId, ConnectionState, Sent};
+use flotilla_redis::{Error, Value, Version};
 use output::Output;
 use std::collections::VecDeque;
 use std::future::ready;
@@ -28,7 +19,6 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
-
 use tokio::sync::mpsc;
 use tokio::time::{sleep_until, timeout};
 use tracing::warn;
@@ -47,10 +37,9 @@ const READ_BYTES: usize = 16 << 10;
 /// the client might not get the reason.
 pub const LAST_WORDS: Duration = Duration::from_secs(1);
 
-/// Until a client has given a password, it gets this much time, this much memory and this many attempts.
+/// Until a client has given a password, it gets this much time and this much memory.
 pub const STRANGER_TIME: Duration = Duration::from_secs(10);
 const STRANGER_BYTES: usize = 64 << 10;
-const STRANGER_ATTEMPTS: u32 = 5;
 
 /// Returns how many bytes it took. With TLS they may wait, so without any it flushes those.
 async fn send(to: &mut Writer, output: &mut Output) -> io::Result<usize> {
@@ -65,7 +54,6 @@ async fn send(to: &mut Writer, output: &mut Output) -> io::Result<usize> {
 #[derive(Clone, Copy)]
 enum Timer {
     Stranger,
-    Ask,
     Unread,
 }
 
@@ -92,101 +80,78 @@ pub async fn say_why(
 }
 
 pub struct Connection {
-    session: Session,
-    inbox: Inbox,
-    received: mpsc::UnboundedReceiver<Answer>,
+    registry: Arc<Registry>,
+    client: Arc<Client>,
+    from_loop: mpsc::UnboundedReceiver<ToSocket>,
     input: BytesMut,
     parser: Parser,
-    /// Commands without a sent reply, oldest first. The first one has the number `first`.
-    slots: VecDeque<Slot>,
-    first: u64,
-    /// The commands that the cluster answers now.
-    asked: VecDeque<Waiting>,
-    /// Those that it answers next.
-    waiting: VecDeque<Waiting>,
-    held: Option<waiting::Held>,
-    /// A command that was read while changes of subscriptions were held.
-    next: Option<Vec<Bytes>>,
-    /// Messages, and the replies before them. They are sent before those in `slots`.
-    pushed: VecDeque<Bytes>,
-    /// How many commands have no reply yet.
-    under_way: usize,
+    /// The bytes of each command that the loop has not replied to, oldest first.
+    under_way: VecDeque<usize>,
     command_bytes: usize,
+    /// The pieces of replies and messages that wait for `output`.
+    replies: VecDeque<Bytes>,
     reply_bytes: usize,
-    /// The next commands depend on an answer.
-    is_paused: bool,
-    /// When WAIT asks again.
-    asks_at: Option<Instant>,
-    /// The cluster has said that it is at level 1, before this server knew.
-    was_too_new: bool,
-    /// When the latest input or answer came.
-    now: Instant,
     output: Output,
     /// What the buffer of `output` holds, sent or not.
     output_bytes: usize,
     share: Share,
-    /// The entry of its latest write.
-    written: Index,
-    /// The latest command was the last one.
-    closing: bool,
-    /// By CLIENT KILL. It gets the replies that its socket takes at once.
-    is_killed: bool,
+    /// As the loop has told it last.
+    state: ConnectionState,
+    is_stranger: bool,
+    /// When the latest input or reply came.
+    now: Instant,
+    /// The client has closed its sending side, and may still wait for replies.
+    has_input_ended: bool,
+    /// The rest of the input is no command.
+    is_input_invalid: bool,
+    closing: Option<Closing>,
     /// The budget has chosen it to be closed.
     is_too_large: bool,
-    /// A subscriber would miss messages. It gets the earlier ones that its socket takes at once.
-    is_cut_off: bool,
 }
 
-struct Slot {
-    version: Version,
-    /// Of the command, or of its reply once there is one.
-    bytes: usize,
-    reply: Option<Bytes>,
-    /// The pieces that follow it.
-    rest: Vec<Bytes>,
-    /// Until it has a reply, for the statistics.
-    command: Option<Words>,
-    began: Instant,
-}
-
-struct Waiting {
-    slot: u64,
-    request: Request,
+impl Drop for Connection {
+    fn drop(&mut self) {
+        self.registry.remove(&self.client);
+        self.tell(FromSocket::Closed);
+    }
 }
 
 impl Connection {
-    pub fn new(id: i64, address: SocketAddr, inbox: Inbox, registry: &Arc<Registry>) -> Connection {
-        let (answers, received) = mpsc::unbounded_channel();
-        let share = registry.budget.share(id, answers.clone());
-        Connection {
-            session: Session::new(Arc::clone(registry), registry.add(id, address, answers)),
-            inbox,
-            received,
+    pub fn new(id: ConnectionId, address: SocketAddr, registry: &Arc<Registry>) -> Connection {
+        let (socket, from_loop) = mpsc::unbounded_channel();
+        let share = registry.budget.share(id.0, socket.clone());
+        let client = registry.add(id, address, socket);
+        let session = Session::new(Arc::clone(registry), Arc::clone(&client));
+        let connection = Connection {
+            registry: Arc::clone(registry),
+            client,
+            from_loop,
             input: BytesMut::new(),
             parser: Parser::default(),
-            slots: VecDeque::new(),
-            first: 0,
-            asked: VecDeque::new(),
-            waiting: VecDeque::new(),
-            held: None,
-            next: None,
-            pushed: VecDeque::new(),
-            under_way: 0,
+            under_way: VecDeque::new(),
             command_bytes: 0,
+            replies: VecDeque::new(),
             reply_bytes: 0,
-            is_paused: false,
-            asks_at: None,
-            was_too_new: false,
-            now: Instant::now(),
             output: Output::default(),
             output_bytes: 0,
             share,
-            written: Index::ZERO,
-            closing: false,
-            is_killed: false,
+            state: ConnectionState::default(),
+            is_stranger: session.is_stranger(),
+            now: Instant::now(),
+            has_input_ended: false,
+            is_input_invalid: false,
+            closing: None,
             is_too_large: false,
-            is_cut_off: false,
-        }
+        };
+        connection.tell(FromSocket::Opened(session.into()));
+        connection
+    }
+
+    fn tell(&self, news: FromSocket) {
+        // The channel closes with the server.
+        self.registry
+            .inbox
+            .send(Event::Socket(self.client.id, news));
     }
 
     /// `is_buffered`: with TLS.
@@ -195,14 +160,14 @@ impl Connection {
         mut socket: (Reader, Writer),
         is_buffered: bool,
     ) -> io::Result<()> {
-        let address = self.session.client.address;
+        let address = self.client.address;
         let Some(why) = self.exchange(&mut socket, is_buffered).await? else {
             return timeout(LAST_WORDS, socket.1.shutdown()).await?;
         };
         warn!("closed the connection of the client at {address}: {why}");
         // From here on, its memory is not counted.
         let unsent = self.output.remaining();
-        let is_short = unsent <= READ_BYTES && self.pushed.is_empty();
+        let is_short = unsent <= READ_BYTES && self.replies.is_empty();
         let rest = is_short.then(|| self.output.copy_to_bytes(unsent));
         drop(self);
         match rest {
@@ -222,30 +187,25 @@ impl Connection {
             if self.is_too_large {
                 return Ok(Some(self.share.why_closed()));
             }
-            self.begin_commands();
-            self.ask_next();
-            self.write_replies();
-            let is_stranger = self.session.right.is_none();
+            let has_more = self.pass_commands();
+            self.fill_output();
+            let is_stranger = self.is_stranger;
             if !is_stranger {
                 known_at = self.now;
-            } else if self.input.len().max(self.parser.wanted())
-                + self.parser.memory()
-                + self.reply_bytes
-                > STRANGER_BYTES
-            {
+            } else if self.under_way.is_empty() && self.stranger_bytes() > STRANGER_BYTES {
                 return Ok(Some(format!(
                     "before AUTH, at most {STRANGER_BYTES} bytes are accepted"
                 )));
             }
-            if self.is_killed
-                || (self.closing && self.slots.is_empty() && self.output.is_empty() && !must_flush)
-            {
+            let takes_no_more = self.has_input_ended || self.is_input_invalid;
+            let is_done = self.closing == Some(Closing::Finished)
+                || (takes_no_more && !has_more && self.under_way.is_empty());
+            if is_done && self.output.is_empty() && !must_flush {
                 return Ok(None);
             }
             // A client that leaves while it waits must be noticed.
-            let reads = self.can_begin()
-                || (self.is_blocked() && !self.closing)
-                || (self.asks_at.is_some() && !self.closing && self.input.len() < READ_BYTES);
+            let reads = !self.has_input_ended
+                && ((self.has_room() && !self.is_input_invalid) || self.state.is_blocked);
             if reads {
                 self.fit_input();
             }
@@ -254,7 +214,6 @@ impl Connection {
                 && !self.output.is_empty();
             let timers = [
                 is_stranger.then(|| (known_at + STRANGER_TIME, Timer::Stranger)),
-                self.asks_at.map(|at| (at, Timer::Ask)),
                 is_unread.then(|| (Instant::now() + UNREAD_TIMEOUT, Timer::Unread)),
             ];
             let first = timers.into_iter().flatten().min_by_key(|(at, _)| *at);
@@ -262,7 +221,6 @@ impl Connection {
                 biased;
                 Some(timer) = expired(first), if first.is_some() => match timer {
                     Timer::Stranger => return Ok(Some(format!("it has given no password within {STRANGER_TIME:?}"))),
-                    Timer::Ask => self.asks_at = None,
                     Timer::Unread => {
                         return Ok(Some(format!("it has read no replies for {UNREAD_TIMEOUT:?}, and {} bytes wait", self.reply_bytes)));
                     }
@@ -270,47 +228,46 @@ impl Connection {
                 written = send(to, &mut self.output), if must_flush || !self.output.is_empty() => {
                     let written = written?;
                     must_flush = is_buffered && written > 0;
-                    self.session.registry.counts.output_bytes.add(written as u64);
+                    self.registry.counts.output_bytes.add(written as u64);
                 }
-                () = ready(()), if self.is_cut_off => return Ok(None),
-                Some(answer) = self.received.recv() => {
+                // It gets the replies that its socket takes at once.
+                () = ready(()), if self.closing.is_some_and(|how| how != Closing::Finished) => return Ok(None),
+                Some(news) = self.from_loop.recv() => {
                     self.now = Instant::now();
-                    self.on_answer(answer);
-                    while let Ok(answer) = self.received.try_recv() {
-                        self.on_answer(answer);
+                    self.on_news(news);
+                    while let Ok(news) = self.from_loop.try_recv() {
+                        self.on_news(news);
                     }
                 }
                 read = from.read_buf(&mut self.input), if reads => {
-                    // After the end, the client may still wait for replies.
                     let read = read?;
-                    self.closing |= read == 0;
+                    if read == 0 {
+                        self.has_input_ended = true;
+                        self.tell(FromSocket::InputEnded);
+                    }
                     self.now = Instant::now();
-                    self.session.registry.counts.input_bytes.add(read as u64);
+                    self.registry.counts.input_bytes.add(read as u64);
                 }
             }
         }
     }
 
-    fn can_begin(&self) -> bool {
-        !self.closing
-            && (!self.is_paused || self.takes_changes())
-            && self.under_way < MAX_COMMANDS
+    /// For another command. A stranger has one at a time, because it may be the password.
+    fn has_room(&self) -> bool {
+        let is_busy = !self.under_way.is_empty() || !self.output.is_empty();
+        self.closing.is_none()
+            && self.under_way.len() < if self.is_stranger { 1 } else { MAX_COMMANDS }
             && self.command_bytes < MAX_COMMAND_BYTES
             && self.reply_bytes < MAX_REPLY_BYTES
-            && !(self.share.is_tight() && (!self.slots.is_empty() || !self.output.is_empty()))
+            && !(self.share.is_tight() && is_busy)
+    }
+
+    fn stranger_bytes(&self) -> usize {
+        self.input.len().max(self.parser.wanted()) + self.parser.memory() + self.reply_bytes
     }
 
     fn memory(&self) -> usize {
-        let unfinished = self.input.capacity()
-            + self.parser.memory()
-            + self
-                .next
-                .iter()
-                .flatten()
-                .map(|word| size_of::<Bytes>() + word.len())
-                .sum::<usize>()
-            + self.session.transaction.memory()
-            + self.session.subscribed.bytes;
+        let unfinished = self.input.capacity() + self.parser.memory() + self.state.memory;
         unfinished + self.command_bytes + self.reply_bytes + self.output_bytes
     }
 
@@ -328,183 +285,73 @@ impl Connection {
         }
     }
 
-    /// Reads the commands in the input until one has to wait.
-    fn begin_commands(&mut self) {
-        let mut latest = None;
-        while self.can_begin() {
-            let next = self.next.take().map(|words| Ok(Some(words)));
-            match next.unwrap_or_else(|| self.parser.next(&mut self.input)) {
-                Ok(Some(words)) if self.is_paused && !waiting::changes_subscriptions(&words) => {
-                    self.next = Some(words);
+    /// Passes on the commands in the input, as far as there is room. Returns whether more may be there.
+    fn pass_commands(&mut self) -> bool {
+        let (mut commands, mut invalid) = (Vec::new(), None);
+        let mut has_more = !self.is_input_invalid;
+        while has_more && self.has_room() {
+            match self.parser.next(&mut self.input) {
+                Ok(Some(words)) if !is_http(&words[0]) => {
+                    let bytes = words.iter().map(|word| size_of::<Bytes>() + word.len());
+                    let bytes = bytes.sum();
+                    self.under_way.push_back(bytes);
+                    self.command_bytes += bytes;
+                    commands.push(words);
                 }
-                Ok(Some(words)) if is_http(&words[0]) => {
+                Ok(Some(_)) => {
                     warn!(
                         "closed a connection that sent an HTTP request. A web page may have made a browser send it"
                     );
-                    self.closing = true;
+                    (has_more, self.is_input_invalid) = (false, true);
                 }
-                Ok(Some(words)) => latest = self.begin(words).or(latest),
-                Ok(None) => break,
+                Ok(None) => has_more = false,
                 Err(error) => {
-                    self.closing = true;
-                    self.refuse(Error::new(format_args!("Protocol error: {error}")));
+                    self.under_way.push_back(0);
+                    invalid = Some(Error::new(format_args!("Protocol error: {error}")));
+                    (has_more, self.is_input_invalid) = (false, true);
                 }
             }
         }
-        if let Some(name) = latest {
-            self.session.publish((name, self.now), self.memory());
+        if !commands.is_empty() {
+            self.tell(FromSocket::Commands(commands));
+            let mut details = self.client.details();
+            (details.memory, details.active_at) = (self.memory(), self.now);
         }
+        if let Some(error) = invalid {
+            self.tell(FromSocket::Invalid(error));
+        }
+        has_more
     }
 
-    /// Returns the name of the command, if there is such a one.
-    fn begin(&mut self, words: Vec<Bytes>) -> Option<&'static str> {
-        let row = find(&words).map_err(|error| match words[0].eq_ignore_ascii_case(b"EXEC") {
-            true => {
-                self.session.transaction = Default::default();
-                self.refuse(Error(format!(
-                    "EXECABORT Transaction discarded because of: {}",
-                    error.0
-                )));
-            }
-            false => self.refuse(error),
-        });
-        let row = row.ok()?;
-        let command = self.session.command(words);
-        let (words, bytes) = (
-            Arc::clone(&command.words),
-            command.size() + command.words.len() * size_of::<Bytes>(),
-        );
-        let begun = self
-            .session
-            .begin(row, command)
-            .unwrap_or_else(|error| Begun::Reply(error.into()));
-        let bytes = match &begun {
-            Begun::Request(Request {
-                operation: batch @ Operation::Batch(all),
-                ..
-            }) => batch.size() as usize + all.len() * size_of::<Operation>(),
-            _ => bytes,
+    fn on_news(&mut self, news: ToSocket) {
+        let ToSocket::Output {
+            output,
+            is_stranger,
+        } = news
+        else {
+            self.is_too_large = true;
+            return;
         };
-        let slot = self.open(Some((row, words)), bytes);
-        match begun {
-            Begun::Reply(reply) => self.finish_with(slot, &reply),
-            Begun::Request(request) if matches!(&request.operation, Operation::Batch(all) if all.is_empty()) =>
-            {
-                self.answered(Waiting { slot, request }, CacheAnswer::Batch(Vec::new()));
+        (self.state, self.closing, self.is_stranger) = (output.state, output.closing, is_stranger);
+        for sent in output.sent {
+            if matches!(sent, Sent::Reply(_)) {
+                self.command_bytes -= self.under_way.pop_front().unwrap_or(0);
             }
-            Begun::Request(request) => {
-                self.is_paused = request.pauses();
-                self.waiting.push_back(Waiting { slot, request });
-            }
-            Begun::Inquiry(mut inquiry) => {
-                if let Inquiry::Backup(entry) = &mut inquiry {
-                    *entry = self.written;
-                }
-                // The channel closes with the server.
-                self.inbox.send(Event::Inquiry(
-                    inquiry,
-                    Asker {
-                        slot,
-                        answers: self.session.client.answers.clone(),
-                    },
-                ));
-            }
-            Begun::Interest(interest) => self.hold(slot, *interest),
-            Begun::Reset(subscriber) => {
-                subscriber
-                    .into_iter()
-                    .for_each(|it| self.tell(Interest::Unsubscribe(it)));
-                self.finish_with(slot, &Value::status("RESET"));
-            }
-            Begun::Quit => {
-                self.closing = true;
-                self.finish_with(slot, &Value::OK);
-            }
+            let piece = sent.into_bytes();
+            self.reply_bytes += size_of::<Bytes>() + piece.len();
+            self.replies.push_back(piece);
         }
-        if self.session.wrong_passwords >= STRANGER_ATTEMPTS
-            && !std::mem::replace(&mut self.closing, true)
-        {
-            warn!(
-                "closed the connection of the client at {}: it gave {STRANGER_ATTEMPTS} wrong passwords",
-                self.session.client.address
-            );
-        }
-        Some(row.name)
     }
 
-    fn refuse(&mut self, error: Error) {
-        self.session.transaction.refused();
-        let slot = self.open(None, 0);
-        self.finish_with(slot, &error.into());
-    }
-
-    /// Adds a command without a reply. Returns its number.
-    fn open(&mut self, command: Option<Words>, bytes: usize) -> u64 {
-        self.under_way += 1;
-        self.command_bytes += bytes;
-        self.slots.push_back(Slot {
-            version: self.session.version,
-            bytes,
-            reply: None,
-            rest: Vec::new(),
-            command,
-            began: self.now,
-        });
-        self.first + self.slots.len() as u64 - 1
-    }
-
-    fn version(&self, slot: u64) -> Version {
-        self.slots[(slot - self.first) as usize].version
-    }
-
-    fn finish_with(&mut self, slot: u64, reply: &Value) {
-        self.finish(slot, reply.encoded(self.version(slot)));
-    }
-
-    fn finish_in_pieces(&mut self, slot: u64, mut pieces: Vec<Bytes>) {
-        let first = pieces
-            .drain(..pieces.len().min(1))
-            .next()
-            .unwrap_or_default();
-        self.slots[(slot - self.first) as usize].rest = pieces;
-        self.finish(slot, first);
-    }
-
-    fn finish(&mut self, slot: u64, reply: Bytes) {
-        let (
-            slot,
-            Session {
-                registry, client, ..
-            },
-        ) = (&mut self.slots[(slot - self.first) as usize], &self.session);
-        if let Some((row, words)) = slot.command.take() {
-            registry.finished(client, (row, &words), &reply, self.now - slot.began);
-        }
-        if reply.starts_with(b"-") {
-            registry.counts.errors.add(1);
-        }
-        self.under_way -= 1;
-        self.command_bytes -= slot.bytes;
-        slot.bytes =
-            size_of::<Slot>() + reply.len() + slot.rest.iter().map(Bytes::len).sum::<usize>();
-        self.reply_bytes += slot.bytes;
-        slot.reply = Some(reply);
-    }
-
-    fn write_replies(&mut self) {
+    fn fill_output(&mut self) {
         if !self.output.is_empty() {
             return;
         }
-        if !self.pushed.is_empty() {
-            return self.write_pushed();
-        }
-        let ready = self.slots.iter().take_while(|slot| slot.reply.is_some());
-        let (count, bytes) = Output::fitting(ready.map(|slot| slot.bytes - size_of::<Slot>()));
-        let slots = self.slots.drain(..count);
-        let pieces = slots.flat_map(|slot| slot.reply.into_iter().chain(slot.rest));
-        self.output.extend(pieces, bytes);
-        self.first += count as u64;
-        self.reply_bytes -= bytes + count * size_of::<Slot>();
+        let (count, bytes) = Output::fitting(self.replies.iter().map(Bytes::len));
+        self.output.extend(self.replies.drain(..count), bytes);
+        self.replies
+            .shrink_to(2 * self.replies.len() + MAX_COMMANDS);
+        self.reply_bytes -= bytes + count * size_of::<Bytes>();
         self.output_bytes = bytes;
     }
 }

@@ -3,8 +3,8 @@
 use super::connection::{Connection, LAST_WORDS, STRANGER_TIME, say_why};
 use super::registry::Registry;
 use crate::accept;
-use crate::host::Inbox;
 use crate::security::tls::{self, Caller, Tls};
+use flotilla_client::ConnectionId;
 use std::io::{self, Read as _, Write as _};
 use std::sync::Arc;
 use tokio::net::{TcpListener, TcpStream};
@@ -12,12 +12,7 @@ use tokio::sync::Semaphore;
 use tokio::time::timeout;
 use tracing::debug;
 
-pub async fn accept(
-    listener: TcpListener,
-    tls: Option<Arc<Tls>>,
-    inbox: Inbox,
-    registry: Arc<Registry>,
-) {
+pub async fn accept(listener: TcpListener, tls: Option<Arc<Tls>>, registry: Arc<Registry>) {
     let places = Arc::new(Semaphore::new(registry.maxclients as usize));
     for id in 1.. {
         let (socket, address) = accept::next(&listener, "a client").await;
@@ -26,7 +21,7 @@ pub async fn accept(
             refuse(socket);
             continue;
         };
-        let connection = Connection::new(id, address, inbox.clone(), &registry);
+        let connection = Connection::new(ConnectionId(id), address, &registry);
         let tls = tls.clone();
         tokio::spawn(async move {
             if let Err(error) = serve(connection, socket, tls.as_deref()).await {

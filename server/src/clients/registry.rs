@@ -2,17 +2,17 @@
 
 use super::budget::Budget;
 use super::slowlog::Slowlog;
-use crate::host::Answer;
 use crate::host::timed::calendar;
+use crate::host::{Event, Inbox, ToSocket};
 use crate::operators::stats::Histogram;
 use crate::security::passwords::Passwords;
 use bytes::Bytes;
-use flotilla_cache::{Config, NamedSettings, RedisCommand, Refusal};
+use flotilla_cache::RedisCommand;
+use flotilla_client::{ConnectionId, ConnectionState};
 use flotilla_redis::{COMMANDS, Command, Error, Outcome, Value, Version, integer, quoted};
-use flotilla_types::Level;
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
-use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU64, Ordering::Relaxed};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 use tokio::sync::mpsc::UnboundedSender;
@@ -25,12 +25,9 @@ pub struct Registry {
     pub slowlog: Slowlog,
     pub passwords: Passwords,
     pub counts: Counts,
-    /// The newest, as long as the server does not know.
-    level: AtomicU8,
-    /// As this server has applied them.
-    settings: Mutex<Config>,
-    clients: Mutex<BTreeMap<i64, Arc<Client>>>,
-    monitors: Mutex<BTreeMap<i64, Arc<Client>>>,
+    pub inbox: Inbox,
+    clients: Mutex<BTreeMap<ConnectionId, Arc<Client>>>,
+    monitors: Mutex<BTreeMap<ConnectionId, Arc<Client>>>,
     has_monitors: AtomicBool,
 }
 
@@ -72,10 +69,10 @@ impl Counter {
 /// A connection, as the others see it.
 #[derive(Debug)]
 pub struct Client {
-    pub id: i64,
+    pub id: ConnectionId,
     pub address: SocketAddr,
     connected: Instant,
-    pub answers: UnboundedSender<Answer>,
+    pub socket: UnboundedSender<ToSocket>,
     details: Mutex<Details>,
 }
 
@@ -83,15 +80,13 @@ pub struct Client {
 pub struct Details {
     pub name: String,
     pub library: [String; 2],
-    pub database: u8,
-    pub version: Version,
-    /// The commands in its open transaction.
-    pub queued: Option<usize>,
-    pub is_blocked: bool,
-    /// By scope.
-    pub subscriptions: [usize; 3],
+    pub state: ConnectionState,
+    /// With that of its socket.
     pub memory: usize,
-    pub latest: (&'static str, Instant),
+    /// The name of its latest command.
+    pub latest: &'static str,
+    /// When its latest command came.
+    pub active_at: Instant,
 }
 
 pub fn lock<T>(shared: &Mutex<T>) -> MutexGuard<'_, T> {
@@ -106,7 +101,7 @@ impl Client {
     }
 
     pub fn is_subscribed(&self) -> bool {
-        self.details().subscriptions != [0; 3]
+        self.details().state.subscriptions != [0; 3]
     }
 }
 
@@ -122,6 +117,7 @@ impl Registry {
         maxclients: u64,
         budget: Arc<Budget>,
         passwords: Passwords,
+        inbox: Inbox,
     ) -> Arc<Registry> {
         let commands = COMMANDS.iter().map(|_| CommandCounts::default()).collect();
         Arc::new(Registry {
@@ -134,40 +130,11 @@ impl Registry {
                 commands,
                 ..Counts::default()
             },
-            level: Level::NEWEST.number().into(),
-            settings: Mutex::default(),
+            inbox,
             clients: Mutex::default(),
             monitors: Mutex::default(),
             has_monitors: false.into(),
         })
-    }
-
-    /// After each step of the replica. `level` is `None` as long as its log is empty.
-    pub fn follow(&self, level: Option<Level>, settings: &Config) {
-        self.level
-            .store(level.unwrap_or(Level::NEWEST).number(), Relaxed);
-        lock(&self.settings).clone_from(settings);
-    }
-
-    fn level(&self) -> Level {
-        Level::new(self.level.load(Relaxed)).expect("it is the number of a level")
-    }
-
-    pub fn is_level_one(&self) -> bool {
-        self.level() == Level::ONE
-    }
-
-    pub fn settings(&self) -> (Level, NamedSettings) {
-        (self.level(), lock(&self.settings).named())
-    }
-
-    /// For the keys of a wait and the names of subscriptions, which this server handles before the cluster can refuse.
-    pub fn check_count(&self, count: usize) -> Result<(), Refusal> {
-        let (given, limit) = (count as u64, lock(&self.settings).batch_operations);
-        match given > limit {
-            true => Err(Refusal::TooMany { given, limit }),
-            false => Ok(()),
-        }
     }
 
     pub fn connections(&self) -> usize {
@@ -176,27 +143,24 @@ impl Registry {
 
     pub fn add(
         &self,
-        id: i64,
+        id: ConnectionId,
         address: SocketAddr,
-        answers: UnboundedSender<Answer>,
+        socket: UnboundedSender<ToSocket>,
     ) -> Arc<Client> {
         let connected = Instant::now();
         let details = Mutex::new(Details {
             name: String::new(),
             library: Default::default(),
-            database: 0,
-            version: Version::Resp2,
-            queued: None,
-            is_blocked: false,
-            subscriptions: [0; 3],
+            state: ConnectionState::default(),
             memory: 0,
-            latest: ("NULL", connected),
+            latest: "NULL",
+            active_at: connected,
         });
         let client = Arc::new(Client {
             id,
             address,
             connected,
-            answers,
+            socket,
             details,
         });
         self.counts.connections.add(1);
@@ -240,9 +204,8 @@ impl Registry {
             );
         }
         let line = Value::Status(line.into()).encoded(Version::Resp2);
-        for monitor in lock(&self.monitors).values() {
-            // Its client may have left.
-            let _ = monitor.answers.send(Answer::Monitored(line.clone()));
+        for monitor in lock(&self.monitors).keys() {
+            self.inbox.send(Event::Monitored(*monitor, line.clone()));
         }
     }
 
@@ -280,13 +243,18 @@ impl Registry {
         let Details {
             name,
             library: [library, release],
-            database,
-            version,
-            queued,
-            is_blocked,
-            subscriptions: [channels, patterns, shards],
+            state:
+                ConnectionState {
+                    database,
+                    version,
+                    queued,
+                    is_blocked,
+                    subscriptions: [channels, patterns, shards],
+                    ..
+                },
             memory,
-            latest: (command, at),
+            latest: command,
+            active_at: at,
         } = &*client.details();
         let flags = [
             (monitors, 'O'),
@@ -299,7 +267,7 @@ impl Registry {
             "id={} addr={} laddr={} name={name} age={} idle={} flags={} db={database} sub={channels} psub={patterns} ssub={shards} multi={} \
              qbuf=0 qbuf-free=0 argv-mem=0 obl=0 oll=0 omem=0 tot-mem={memory} cmd={command} user=default resp={} \
              lib-name={library} lib-ver={release}\n",
-            client.id,
+            client.id.0,
             client.address,
             self.address,
             client.connected.elapsed().as_secs(),
@@ -326,7 +294,7 @@ impl Registry {
                     .iter()
                     .map(|id| integer(id))
                     .collect::<Result<std::collections::BTreeSet<_>, _>>()?;
-                clients.retain(|client| ids.contains(&client.id));
+                clients.retain(|client| ids.contains(&client.id.0));
             }
             _ => return Err(Error::syntax()),
         }
@@ -354,7 +322,7 @@ impl Registry {
                     ) {
                         (b"ID", id) => {
                             let id = integer(id)?;
-                            clients.retain(|client| client.id == id);
+                            clients.retain(|client| client.id.0 == id);
                         }
                         (b"MAXAGE", age) => {
                             let age = integer(age)?;
@@ -382,7 +350,7 @@ impl Registry {
         clients.retain(|client| !spares_asker || client.id != asker.id);
         for client in &clients {
             self.remove(client);
-            let _ = client.answers.send(Answer::Killed);
+            self.inbox.send(Event::Killed(client.id));
         }
         match (args.len(), clients.len()) {
             (1, 0) => Err(Error::new("No such client")),

@@ -1,13 +1,12 @@
-//! What the tasks and threads of a server send to its loop, and what connections get back.
+//! What the tasks and threads of a server send to its loop, and what sockets get back.
 
-use super::Interest;
+use crate::clients::session::Session;
 use crate::cluster::note::{Note, Order};
 use crate::cluster::peer::{Connection, Link, Traffic};
-use crate::operators::backup::Backup;
 use crate::operators::http::{Observed, Probe};
 use bytes::Bytes;
-use flotilla_client::{Answers, Asked, Delivery};
-use flotilla_redis::Value;
+use flotilla_client::{CommandNumber, ConnectionId, ConnectionOutput};
+use flotilla_redis::{Error, Value};
 use flotilla_replica::{Envelope, ModelResponse, ReadError, Request, Response, WriteId};
 use flotilla_storage::DiskError;
 use flotilla_types::{Duration, Index, NodeId};
@@ -16,6 +15,9 @@ use tokio::sync::oneshot;
 
 /// How many requests to take into one step.
 const MAX_REQUESTS: usize = 1_024;
+/// The same for the commands in them. One more event may exceed it.
+const MAX_COMMANDS: usize = 4_096;
+
 /// Where the tasks of this server send their events. Messages between servers and reports of the
 /// disk never wait behind the requests of clients.
 #[derive(Clone, Debug)]
@@ -44,10 +46,7 @@ impl Inbox {
     /// Returns false if the server has stopped.
     pub fn send(&self, event: Event) -> bool {
         let queue = match event {
-            Event::Asked { .. }
-            | Event::Interest(..)
-            | Event::Inquiry(..)
-            | Event::Request { .. } => &self.requests,
+            Event::Socket(..) | Event::Inquiry(..) | Event::Request { .. } => &self.requests,
             _ => &self.urgent,
         };
         queue.send(event).is_ok()
@@ -55,12 +54,6 @@ impl Inbox {
 }
 
 impl Events {
-    #[cfg(test)]
-    pub fn try_next(&mut self) -> Option<Event> {
-        let urgent = self.urgent.try_recv().ok();
-        urgent.or_else(|| self.requests.try_recv().ok())
-    }
-
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.urgent.is_empty() && self.requests.is_empty()
@@ -75,23 +68,31 @@ impl Events {
         };
         let mut all: Vec<Event> = first.into_iter().collect();
         all.extend(std::iter::from_fn(|| self.urgent.try_recv().ok()));
-        all.extend(std::iter::from_fn(|| self.requests.try_recv().ok()).take(MAX_REQUESTS));
+        let (mut requests, mut commands) = (0, 0);
+        while requests < MAX_REQUESTS
+            && commands < MAX_COMMANDS
+            && let Ok(event) = self.requests.try_recv()
+        {
+            requests += 1;
+            if let Event::Socket(_, FromSocket::Commands(more)) = &event {
+                commands += more.len();
+            }
+            all.push(event);
+        }
         all
     }
 }
 
 #[derive(Debug)]
 pub enum Event {
-    /// A Redis client asks the cluster.
-    Asked {
-        asked: Asked,
-        /// The entry of its latest write.
-        after: Index,
-        answers: UnboundedSender<Answer>,
-    },
-    Interest(Box<Interest>, UnboundedSender<Answer>),
+    Socket(ConnectionId, FromSocket),
     /// A Redis client asks about this server.
     Inquiry(Inquiry, Asker),
+    /// To an [`Inquiry`].
+    Reply(CommandNumber, Value),
+    /// A line for MONITOR.
+    Monitored(ConnectionId, Bytes),
+    Killed(ConnectionId),
     /// For metrics or a probe.
     Observe(Probe, oneshot::Sender<Observed>),
     Note(NodeId, Note),
@@ -134,20 +135,25 @@ pub enum Event {
     ShutDown,
 }
 
-/// For a connection of a Redis client.
+/// What the socket of a Redis client tells the loop.
 #[derive(Debug)]
-pub enum Answer {
-    /// With the entry of the writes.
-    Cluster(Answers, Index),
-    /// The same for a blocking command. It has no answer if its client has left.
-    Unblocked(Answers, Index),
-    Subscriber(Delivery),
-    /// To an [`Inquiry`], for the command with this number.
-    Reply(u64, Value),
-    Backup(u64, Box<Backup>),
-    /// A line for MONITOR.
-    Monitored(Bytes),
-    Killed,
+pub enum FromSocket {
+    Opened(Box<Session>),
+    Commands(Vec<Vec<Bytes>>),
+    /// The rest of the input is no command.
+    Invalid(Error),
+    InputEnded,
+    Closed,
+}
+
+/// What the socket of a Redis client is told.
+#[derive(Debug)]
+pub enum ToSocket {
+    Output {
+        output: ConnectionOutput,
+        /// It still has to give a password.
+        is_stranger: bool,
+    },
     /// The clients exceed their budget, and this one needs most.
     TooLarge,
 }
@@ -163,20 +169,17 @@ pub enum Inquiry {
     Backup(Index),
     /// With the arguments of `FLOTILLA RECORD`.
     Record(Vec<Bytes>),
-    /// Ends the blocking command of a connection: with this reply, or as by its timeout.
-    Unblock(i64, Option<Value>),
 }
 
 /// The command of a connection that waits for an answer.
 #[derive(Debug)]
 pub struct Asker {
-    pub slot: u64,
-    pub answers: UnboundedSender<Answer>,
+    pub command: CommandNumber,
+    pub inbox: Inbox,
 }
 
 impl Asker {
-    pub fn reply(self, reply: Value) {
-        // Its client may have left.
-        let _ = self.answers.send(Answer::Reply(self.slot, reply));
+    pub fn reply(&self, reply: Value) {
+        self.inbox.send(Event::Reply(self.command, reply));
     }
 }

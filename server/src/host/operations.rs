@@ -1,7 +1,7 @@
 //! The loop's work for operators: reports between servers, alerts, readiness and backups.
 
 use super::orders::Orders;
-use super::{Answer, Asker, Host, Inbox, Inquiry, folder};
+use super::{Asker, Host, Inbox, Inquiry, folder};
 use crate::cluster::network::Network;
 use crate::cluster::note::{Note, Report};
 use crate::cluster::peer::Traffic;
@@ -98,9 +98,6 @@ impl Host {
                     asker.reply(folder.command(&args).unwrap_or_else(Value::from))
                 });
             }
-            Inquiry::Unblock(connection, reply) => {
-                asker.reply(self.waiting.waits.unblock(connection, reply).into());
-            }
             Inquiry::Order(order) => self.on_order(order, asker),
             Inquiry::Backup(entry) => self.operations.backups.push((entry, asker)),
         }
@@ -108,15 +105,18 @@ impl Host {
 
     pub(super) fn begin_backups(&mut self) {
         let replica = self.core.replica();
-        let due = self.operations.backups.extract_if(.., |(entry, asker)| {
-            *entry <= replica.applied().index || asker.answers.is_closed()
-        });
-        for (_, asker) in due {
+        self.operations.backups.retain(|(entry, asker)| {
+            let Some(session) = self.connections.host_mut(asker.command.connection()) else {
+                return false;
+            };
+            if *entry > replica.applied().index {
+                return true;
+            }
             let backup = Backup::new(self.cluster, replica.applied().index, replica.cache());
-            let _ = asker
-                .answers
-                .send(Answer::Backup(asker.slot, backup.into()));
-        }
+            asker.reply(Value::Integer(backup.bytes as i64));
+            session.backup = Some(backup.into());
+            false
+        });
     }
 
     pub(super) fn on_connected(&mut self, to: NodeId) {
@@ -184,7 +184,6 @@ impl Host {
         alerts::log_changes(&operations.alerts, &raised);
         operations.alerts = raised;
         operations.orders.give_up(now);
-        self.review_waiting();
         let note = Note::Report(self.report().into());
         let links = self
             .peers

@@ -7,6 +7,7 @@ use crate::cli::settings::Settings;
 use crate::clients::budget::Budget;
 use crate::clients::listener;
 use crate::clients::registry::Registry;
+use crate::clients::session::Session;
 use crate::cluster::bootstrap::is_new_cluster;
 use crate::cluster::network::Network;
 use crate::cluster::repeater::Repeater;
@@ -19,11 +20,11 @@ use crate::operators::record::{Recorder, Start};
 use crate::operators::recorder::FlightRecorder;
 use crate::security::tls::Tls;
 use flotilla_cache::HashSecret;
-use flotilla_client::{Calls, Client, Config as ClientConfig};
+use flotilla_client::{Connections, ConnectionsConfig};
 use flotilla_raft::EventLevel;
-use flotilla_replica::{ClientId, Config, Replica, StartError};
+use flotilla_replica::{Config, Replica, StartError};
 use flotilla_storage::{Directory, DirectoryError, DiskError, DiskOp, Identity, RecoveryError};
-use flotilla_types::{Duration, Incarnation, Level, NodeId, Rng};
+use flotilla_types::{Incarnation, Level, NodeId, Rng};
 use std::collections::BTreeMap;
 use std::io;
 use std::net::SocketAddr;
@@ -249,11 +250,7 @@ async fn run(
     let replica = TimedReplica::start(&start, &disk, (clock, recorder, flight_recorder));
     let replica = replica.map_err(ServeError::Start)?;
     warn_of_ignored(settings, replica.replica());
-    let calls = Calls::new(
-        client(settings),
-        settings.core.cache.clone(),
-        settings.reads,
-    );
+    let connections = connections(settings);
 
     let disk = DiskThreads::start(disk, &inbox, settings.core.storage.segment_bytes)?;
 
@@ -263,11 +260,11 @@ async fn run(
         accept::room_for_clients(settings.maxclients, servers),
         Budget::new(settings.maxmemory_clients as usize),
         settings.passwords.clone(),
+        inbox.clone(),
     );
     tokio::spawn(listener::accept(
         clients,
         tls.filter(|_| settings.tls_clients),
-        inbox.clone(),
         Arc::clone(&registry),
     ));
     let interval =
@@ -292,7 +289,7 @@ async fn run(
         replica,
         clock,
         (disk, threads),
-        calls,
+        connections,
         registry,
         operations,
     );
@@ -352,23 +349,9 @@ pub(crate) fn start(settings: &Settings, founders: u32, clock: Clock) -> Start {
     }
 }
 
-/// The client that asks the cluster for all of this server's connections. It has the server's number.
-fn client(settings: &Settings) -> Client {
-    let cache = &settings.core.cache;
-    let config = ClientConfig {
-        window: cache.answers.min(WINDOW) as u32,
-        timeout: Duration::secs(1),
-        deadline: settings.request_timeout,
-        backoff_min: Duration::millis(5),
-        backoff_max: Duration::millis(100),
-        keep_alive: Duration(cache.session_timeout.0 / 3),
-    };
-    let servers = settings.servers.len() as u32;
-    let rng = Rng::new(crate::random());
-    // Half of all numbers, so that no run reaches the last one.
-    let first = crate::random() >> 1;
-    Client::new(ClientId(settings.node.0), config, servers, rng).with_first_request(first)
+fn connections(settings: &Settings) -> Connections<Session> {
+    let (servers, limits) = (settings.servers.len() as u32, settings.core.cache.clone());
+    let mut config = ConnectionsConfig::new(settings.node, servers, limits);
+    (config.reads, config.request_timeout) = (settings.reads, settings.request_timeout);
+    Connections::new(&config, Rng::new(crate::random()))
 }
-
-/// How many requests may be in flight. Questions that come meanwhile form the next ones.
-const WINDOW: u64 = 16;

@@ -116,7 +116,9 @@ fn clients(info: &mut Info<'_>) {
     info.add("connected_clients", info.clients.connections());
     info.add("maxclients", info.clients.maxclients);
     let all = info.clients.all();
-    let blocked = all.iter().filter(|client| client.details().is_blocked);
+    let blocked = all
+        .iter()
+        .filter(|client| client.details().state.is_blocked);
     info.add("blocked_clients", blocked.count());
     let subscribed = all.iter().filter(|client| client.is_subscribed());
     info.add("pubsub_clients", subscribed.count());

@@ -15,13 +15,13 @@ pub(super) struct Key {
 #[derive(Clone, Debug)]
 pub(super) struct Claim(Key, usize);
 
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Queues {
     all: BTreeMap<Key, Queue>,
     changed: BTreeSet<Key>,
 }
 
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 struct Queue {
     /// The numbers of the waits; for a stream, in the order of the ids that they have seen.
     waits: BTreeSet<(StreamId, u64)>,

@@ -2,10 +2,9 @@
 
 use super::options::{Clock, Filter, Unit};
 use super::{Answer, Found, VersionedValue};
-use crate::clients::request::{error_of, undone};
 use crate::clients::resp::Reply;
 use flotilla_cache::Description;
-use flotilla_client::CallError;
+use flotilla_client::{CallError, transaction_undone};
 use flotilla_redis::Error;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -168,7 +167,7 @@ fn transaction(watched: usize, commands: &[(Part, Then)], answer: Answer) -> Rep
                 Reply::Error(why) => why,
                 other => format!("{other:?}"),
             };
-            return Reply::Error(undone(failed, &why).0);
+            return Reply::Error(transaction_undone(failed, &why).0);
         }
         other => return Then::Plain.reply(other),
     };
@@ -199,5 +198,5 @@ fn command_at(commands: &[(Part, Then)], mut operation: usize) -> usize {
 /// The reply if the cluster gave no answer.
 #[must_use]
 pub fn of_error(error: CallError) -> Reply {
-    Reply::Error(error_of(error).0)
+    Reply::Error(Error::from(error).0)
 }

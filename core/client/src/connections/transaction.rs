@@ -1,6 +1,6 @@
 //! MULTI, EXEC and WATCH of one connection. A transaction is one batch in the log.
 
-use super::request::{Purpose, Request, Words, undone};
+use super::question::{Purpose, Question, Words, transaction_undone};
 use bytes::Bytes;
 use flotilla_cache::{Operation, RedisCommand, Seen};
 use flotilla_redis::{Command, Error, Run, ServerCommand, Value, database};
@@ -12,8 +12,8 @@ const MAX_BYTES: usize = 32 << 20;
 /// For a watched key or a word.
 const ITEM_MEMORY: usize = 128;
 
-#[derive(Debug, Default)]
-pub struct Transaction {
+#[derive(Clone, Debug, Default)]
+pub(super) struct Transaction {
     /// Set between MULTI and EXEC.
     open: Option<Queued>,
     /// By database and key.
@@ -23,7 +23,7 @@ pub struct Transaction {
     failure: Option<Error>,
 }
 
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 struct Queued {
     /// See [`Purpose::Exec`].
     commands: Vec<Option<Words>>,
@@ -100,7 +100,7 @@ impl Transaction {
                 Some(Ok(database)) => queued.database = Some(database),
                 Some(Err(error)) => drop(
                     self.failure
-                        .get_or_insert(undone(queued.commands.len() + 1, &error.0)),
+                        .get_or_insert(transaction_undone(queued.commands.len() + 1, &error.0)),
                 ),
                 None => {}
             }
@@ -113,8 +113,8 @@ impl Transaction {
         Ok(Value::status("QUEUED"))
     }
 
-    /// Ends the transaction. The batch may be empty.
-    pub fn execute(&mut self) -> Result<Request, Error> {
+    /// Ends the transaction, for the EXEC with this number. The batch may be empty.
+    pub fn execute(&mut self, number: u64) -> Result<Question, Error> {
         let Transaction {
             open,
             watched,
@@ -131,7 +131,11 @@ impl Transaction {
                 seen,
             });
         let batch = Operation::Batch(unchanged.chain(queued.operations).collect());
-        Ok(Request::write(batch, Purpose::Exec(queued.commands)))
+        Ok(Question::write(
+            number,
+            batch,
+            Purpose::Exec(queued.commands),
+        ))
     }
 }
 

@@ -1,0 +1,432 @@
+//! The connections of Redis clients to one server: commands in; replies, requests and closings out.
+//!
+//! A client may send many commands before it reads a reply. They take effect in their order, whatever happens to
+//! the cluster meanwhile: a connection asks one question at a time, and the commands that arrive before its answer
+//! form the next one. [`Calls`] combines the questions of all connections into requests.
+//!
+//! It knows nothing of sockets, passwords or statistics: those belong to a [`ConnectionHost`]. Start with
+//! `connection.rs` (the order of commands and replies), then `commands.rs` and `asking.rs`.
+
+mod asking;
+mod commands;
+mod connection;
+mod host;
+mod question;
+#[cfg(test)]
+mod tests;
+mod transaction;
+mod waiting;
+
+pub use host::{
+    Caller, Closing, CommandNumber, ConnectionHost, ConnectionId, ConnectionOutput,
+    ConnectionState, Finished, Handled, Sent, Translated,
+};
+pub use question::transaction_undone;
+
+use crate::{
+    Answered, Asked, Calls, Client, Config, Event, SubscriberTicket, Subscribers, WaitTicket, Waits,
+};
+use bytes::Bytes;
+use connection::Connection;
+use flotilla_cache::Notice;
+use flotilla_raft::Standing;
+use flotilla_redis::{Error, Value};
+use flotilla_replica::{ClientId, Consistency, Replica, Request, Response};
+use flotilla_types::{CalendarTime, Duration, Index, Instant, Level, NodeId, Rng};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// How many requests may be in flight. Questions that come meanwhile form the next ones.
+const WINDOW: u64 = 16;
+
+/// How often it tests whether this server still follows the log.
+const REVIEW_PAUSE: Duration = Duration::millis(500);
+
+/// How one server's connections ask the cluster.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct ConnectionsConfig {
+    pub server: NodeId,
+    /// Its name in requests, by which answers find it.
+    pub client: ClientId,
+    /// How many servers there are at first.
+    pub servers: u32,
+    /// They hold until the replica has others.
+    pub limits: flotilla_cache::Config,
+    pub reads: Consistency,
+    /// After this time, a command gets CLUSTERDOWN or UNCERTAIN.
+    pub request_timeout: Duration,
+}
+
+impl ConnectionsConfig {
+    #[must_use]
+    pub fn new(server: NodeId, servers: u32, limits: flotilla_cache::Config) -> ConnectionsConfig {
+        ConnectionsConfig {
+            server,
+            client: ClientId(server.0),
+            servers,
+            limits,
+            reads: Consistency::Quorum,
+            request_timeout: ConnectionsConfig::REQUEST_TIMEOUT,
+        }
+    }
+
+    pub const REQUEST_TIMEOUT: Duration = Duration::secs(4);
+
+    fn of_client(&self) -> Config {
+        Config {
+            window: self.limits.answers.min(WINDOW) as u32,
+            timeout: Duration::secs(1),
+            deadline: self.request_timeout,
+            backoff_min: Duration::millis(5),
+            backoff_max: Duration::millis(100),
+            keep_alive: Duration(self.limits.session_timeout.0 / 3),
+        }
+    }
+}
+
+/// The host passes in what has happened, calls [`Connections::advance`], and takes the requests and the output.
+#[derive(Clone, Debug)]
+pub struct Connections<H> {
+    all: BTreeMap<ConnectionId, Box<Connection<H>>>,
+    shared: Shared,
+    /// Those that may have something to do.
+    touched: Vec<ConnectionId>,
+    output: Vec<ConnectionOutput>,
+    server: NodeId,
+    next_review: Instant,
+    /// A pop would take an element whose reply might not be sent.
+    is_shutting_down: bool,
+    has_neighbors: bool,
+}
+
+/// What all connections use.
+#[derive(Clone, Debug)]
+struct Shared {
+    calls: Calls<Waiter>,
+    waits: Waits<ConnectionId>,
+    subscribers: Subscribers<ConnectionId>,
+    /// When WAIT asks again.
+    timers: BTreeSet<(Instant, ConnectionId)>,
+    rng: Rng,
+    now: Instant,
+    calendar: CalendarTime,
+    /// The newest, as long as this server has no entries.
+    level: Level,
+    /// As this server has applied them.
+    limits: flotilla_cache::Config,
+    /// The replica has shut down, so the connections are about to close.
+    has_stopped: bool,
+}
+
+/// Who gets the answer to a question.
+#[derive(Clone, Debug)]
+enum Waiter {
+    Connection(ConnectionId),
+    Wait(Box<WaitTicket>),
+    Subscriber(Box<SubscriberTicket>),
+}
+
+impl Shared {
+    /// Even a stale read sees the entry `after`.
+    fn ask(&mut self, after: Index, asked: Asked, waiter: Waiter) {
+        self.calls
+            .ask_after(after, (self.now, self.calendar), asked, waiter);
+    }
+}
+
+/// What clients do.
+impl<H: ConnectionHost> Connections<H> {
+    /// Each run of a server needs another `rng`, so that no answer to an earlier run counts for it.
+    #[must_use]
+    pub fn new(config: &ConnectionsConfig, mut rng: Rng) -> Connections<H> {
+        let own = Rng::new(rng.below(u64::MAX));
+        // Every language can represent these numbers, and no run reaches the last one.
+        let client = Client::new(config.client, config.of_client(), config.servers, own)
+            .with_first_request(rng.between(1 << 32, 1 << 52));
+        Connections {
+            all: BTreeMap::new(),
+            shared: Shared {
+                calls: Calls::new(client, config.limits.clone(), config.reads),
+                waits: Waits::default(),
+                subscribers: Subscribers::new(config.server),
+                timers: BTreeSet::new(),
+                rng,
+                now: Instant::ZERO,
+                calendar: CalendarTime(0),
+                level: Level::NEWEST,
+                limits: config.limits.clone(),
+                has_stopped: false,
+            },
+            touched: Vec::new(),
+            output: Vec::new(),
+            server: config.server,
+            next_review: Instant::ZERO,
+            is_shutting_down: false,
+            has_neighbors: false,
+        }
+    }
+
+    /// `id` was not used before.
+    pub fn open(&mut self, id: ConnectionId, host: H) {
+        self.all.insert(id, Connection::new(id, host).into());
+    }
+
+    /// Each command has at least one word. The host bounds how many of them are without a reply.
+    pub fn receive(&mut self, id: ConnectionId, commands: Vec<Vec<Bytes>>) {
+        self.change(id, |one, _| {
+            one.received.extend(commands.into_iter().map(Ok));
+        });
+    }
+
+    /// What follows the commands so far is no command. The error is the last reply.
+    pub fn receive_invalid(&mut self, id: ConnectionId, error: Error) {
+        self.change(id, |one, _| one.received.push_back(Err(error)));
+    }
+
+    /// The client has closed its sending side, and may be gone. So no command waits for it any more.
+    pub fn end_input(&mut self, id: ConnectionId) {
+        self.change(id, Connection::end_input);
+    }
+
+    /// The host has closed the connection. Commands that have not begun never will.
+    pub fn remove(&mut self, id: ConnectionId) {
+        if let Some(mut one) = self.all.remove(&id) {
+            one.leave(&mut self.shared);
+        }
+    }
+
+    /// The host's reply to a command that it [handles later](Handled::Later).
+    pub fn reply(&mut self, command: CommandNumber, reply: &Value) {
+        self.change(command.connection, |one, shared| {
+            one.finish_with(command.number, reply, shared.now);
+        });
+    }
+
+    /// Sends what no command has asked for, after the replies to all commands that have begun.
+    pub fn push(&mut self, id: ConnectionId, encoded: Bytes) {
+        self.change(id, |one, shared| one.push(encoded, shared.now));
+    }
+
+    /// For CLIENT KILL.
+    pub fn kill(&mut self, id: ConnectionId) {
+        self.change(id, |one, shared| one.close(Closing::Killed, shared));
+    }
+
+    pub fn host_mut(&mut self, id: ConnectionId) -> Option<&mut H> {
+        Some(&mut self.all.get_mut(&id)?.host)
+    }
+
+    /// Does nothing if the connection is gone.
+    fn change(&mut self, id: ConnectionId, change: impl FnOnce(&mut Connection<H>, &mut Shared)) {
+        if let Some(one) = self.all.get_mut(&id) {
+            change(one, &mut self.shared);
+            if !std::mem::replace(&mut one.is_touched, true) {
+                self.touched.push(id);
+            }
+        }
+    }
+}
+
+/// What the cluster does.
+impl<H: ConnectionHost> Connections<H> {
+    /// After each step of this server's replica, with [its notices](Replica::take_notices).
+    pub fn follow(&mut self, now: Instant, replica: &Replica, notices: &[Notice]) {
+        let (shared, cache) = (&mut self.shared, replica.cache());
+        let session = shared.calls.client().session();
+        for notice in notices {
+            shared.waits.on_notice(notice, cache);
+            shared
+                .subscribers
+                .on_notice(notice, session, cache.subscriptions());
+        }
+        shared.calls.follow(now, replica);
+        if replica.raft().log().last().index > Index::ZERO {
+            shared.level = replica.level();
+        }
+        shared.limits.clone_from(cache.config());
+        shared.has_stopped = replica.has_shut_down();
+    }
+
+    pub fn on_response(&mut self, now: Instant, from: NodeId, response: Response) {
+        self.shared.calls.on_response(now, from, response);
+    }
+
+    /// See [`Calls::on_unreachable`].
+    pub fn on_unreachable(&mut self, now: Instant, server: NodeId, request: &Request) {
+        self.shared.calls.on_unreachable(now, server, request);
+    }
+
+    /// See [`Calls::on_too_old`].
+    pub fn on_too_old(&mut self, now: Instant, server: NodeId, request: &Request) {
+        self.shared.calls.on_too_old(now, server, request);
+    }
+
+    /// See [`Client::on_disconnected`].
+    pub fn on_disconnected(&mut self, now: Instant, server: NodeId) {
+        self.shared.calls.on_disconnected(now, server);
+    }
+
+    /// This server begins to shut down: its subscribers are closed, and no blocking command takes anything more.
+    pub fn shut_down(&mut self) {
+        self.is_shutting_down = true;
+        let session = self.shared.calls.client().session();
+        self.shared.subscribers.shut_down(session);
+    }
+
+    /// Whether other `Connections` follow the same replica. Their subscriptions look like those of an earlier run,
+    /// so all of them are left to end with their sessions.
+    pub fn set_neighbors(&mut self, has_neighbors: bool) {
+        self.has_neighbors = has_neighbors;
+    }
+
+    /// Does all that has become possible. `calendar` is what this server's calendar clock shows.
+    pub fn advance(&mut self, now: Instant, calendar: CalendarTime, replica: &Replica) {
+        (self.shared.now, self.shared.calendar) = (now, calendar);
+        self.on_time(replica);
+        loop {
+            self.pass_answers();
+            self.advance_touched();
+            self.advance_waiting(replica);
+            if self.touched.is_empty() {
+                // Only now, so that all questions share requests.
+                self.shared.calls.send(now);
+                if !self.shared.calls.has_answers() {
+                    return;
+                }
+            }
+        }
+    }
+
+    /// When the host must call [`Connections::advance`] at the latest.
+    #[must_use]
+    pub fn deadline(&self) -> Option<Instant> {
+        let shared = &self.shared;
+        let anyone_waits = !shared.waits.is_empty() || !shared.subscribers.is_empty();
+        let all = [
+            shared.calls.deadline(),
+            shared.waits.deadline(),
+            shared.timers.first().map(|(at, _)| *at),
+            anyone_waits.then_some(self.next_review),
+        ];
+        all.into_iter().flatten().min()
+    }
+
+    /// Requests to send to these servers.
+    pub fn take_requests(&mut self) -> Vec<(NodeId, Request)> {
+        self.shared.calls.take_requests()
+    }
+
+    pub fn take_output(&mut self) -> Vec<ConnectionOutput> {
+        std::mem::take(&mut self.output)
+    }
+
+    /// See [`Calls::take_events`].
+    pub fn take_events(&mut self) -> Vec<Event> {
+        self.shared.calls.take_events()
+    }
+
+    /// Whether the cluster has answered all questions.
+    #[must_use]
+    pub fn are_idle(&self) -> bool {
+        self.shared.calls.are_idle()
+    }
+
+    /// The client that asks for all connections.
+    #[must_use]
+    pub fn client(&self) -> &Client {
+        self.shared.calls.client()
+    }
+}
+
+impl<H: ConnectionHost> Connections<H> {
+    fn on_time(&mut self, replica: &Replica) {
+        let now = self.shared.now;
+        if self.shared.calls.deadline().is_some_and(|due| due <= now) {
+            self.shared.calls.on_deadline(now);
+        }
+        while let Some((_, id)) = self.shared.timers.first().filter(|(at, _)| *at <= now) {
+            let id = *id;
+            self.shared.timers.pop_first();
+            self.change(id, |one, _| one.is_resting = false);
+        }
+        if self.next_review <= now {
+            self.next_review = now + REVIEW_PAUSE;
+            self.review(replica);
+        }
+    }
+
+    /// Ends the waits and subscriptions of a server that follows no log, and else those that are left over.
+    fn review(&mut self, replica: &Replica) {
+        let (shared, cache) = (&mut self.shared, replica.cache());
+        let metrics = replica.metrics(shared.now);
+        // After that time, the others have ended its subscriptions.
+        let timeout = cache.config().session_timeout;
+        if metrics.standing == Standing::NonMember
+            || metrics.leaderless_for.is_some_and(|time| time > timeout)
+        {
+            shared.waits.cut_off();
+            return shared.subscribers.cut_off();
+        }
+        if self.has_neighbors {
+            return;
+        }
+        let was_removed = |node| {
+            metrics.leader == Some(self.server)
+                && replica.raft().membership().standing(node) == Standing::NonMember
+        };
+        let session = shared.calls.client().session();
+        shared
+            .subscribers
+            .end_former(session, cache.subscriptions(), was_removed);
+    }
+
+    fn pass_answers(&mut self) {
+        for answered in self.shared.calls.take_answers() {
+            let Answered {
+                waiter,
+                answers,
+                index,
+            } = answered;
+            match waiter {
+                Waiter::Connection(id) => {
+                    self.change(id, |one, shared| one.on_answers(answers, index, shared));
+                }
+                Waiter::Wait(ticket) => self.shared.waits.on_answer(*ticket, answers, index),
+                Waiter::Subscriber(ticket) => self.shared.subscribers.on_answer(*ticket, &answers),
+            }
+        }
+    }
+
+    fn advance_touched(&mut self) {
+        for id in self.touched.drain(..) {
+            if let Some(one) = self.all.get_mut(&id) {
+                one.is_touched = false;
+                self.output.extend(one.advance(&mut self.shared));
+            }
+        }
+    }
+
+    fn advance_waiting(&mut self, replica: &Replica) {
+        let shared = &mut self.shared;
+        shared
+            .waits
+            .advance(shared.now, replica.cache(), replica.applied().index);
+        for (id, answers, index) in self.shared.waits.take_ended() {
+            self.change(id, |one, shared| one.on_unblocked(answers, index, shared));
+        }
+        for (id, delivery) in self.shared.subscribers.take_deliveries() {
+            self.change(id, |one, shared| one.on_delivery(delivery, shared));
+        }
+        let shared = &mut self.shared;
+        for question in shared.waits.take_questions() {
+            if !self.is_shutting_down {
+                let waiter = Waiter::Wait(question.ticket.into());
+                shared.ask(question.after, question.asked, waiter);
+            }
+        }
+        for ticket in shared.subscribers.take_questions() {
+            let asked = ticket.asked();
+            shared.ask(Index::ZERO, asked, Waiter::Subscriber(ticket.into()));
+        }
+    }
+}

@@ -1,0 +1,203 @@
+//! How a connection asks the cluster: one question at a time, for as many commands as can go together.
+
+use super::connection::{Connection, Pause};
+use super::host::{ConnectionHost, Translated};
+use super::question::{Purpose, Question, plain};
+use super::{Shared, Waiter};
+use crate::{Answers, Asked, CallError, ReadKind};
+use bytes::Bytes;
+use flotilla_cache::{Answer, Found, Operation, Query, Refusal};
+use flotilla_redis::{Error, Value};
+use flotilla_types::{Duration, Index, Level};
+
+/// The most commands that the cluster answers at once.
+const MAX_ASKED: usize = 100;
+/// How often WAIT asks for the number of copies.
+const WAIT_PAUSE: Duration = Duration::millis(10);
+
+impl<H: ConnectionHost> Connection<H> {
+    pub(super) fn ask_next(&mut self, shared: &mut Shared) {
+        if self.asked > 0 || self.is_resting || shared.has_stopped {
+            return;
+        }
+        let Some(first) = self.questions.front_mut() else {
+            return;
+        };
+        if let Operation::Read(Query::Copies(entry)) = &mut first.operation {
+            *entry = self.written;
+        }
+        let next = self.questions.iter().take(MAX_ASKED);
+        let mut queries = next.clone().map_while(Question::query).peekable();
+        let asked = match queries.peek().map(ReadKind::of) {
+            None => {
+                // Reads between writes go through the log with them.
+                let last = next.clone().rposition(|question| question.writes);
+                self.asked = last.map_or(1, |last| last + 1);
+                let all = next.take(self.asked);
+                Asked::Write(all.map(|question| question.asked().clone()).collect())
+            }
+            Some(kind) => {
+                let most = if kind == ReadKind::Other {
+                    1
+                } else {
+                    MAX_ASKED
+                };
+                let alike = queries.take_while(|query| ReadKind::of(query) == kind);
+                let all = Vec::from_iter(alike.take(most));
+                self.asked = all.len();
+                Asked::Read(all)
+            }
+        };
+        shared.ask(self.written, asked, Waiter::Connection(self.id));
+    }
+
+    /// At level 1, lets the host translate the next questions. Returns whether that has answered one.
+    pub(super) fn translate(&mut self, shared: &mut Shared) -> bool {
+        if self.asked > 0 || !(std::mem::take(&mut self.was_too_new) || shared.level == Level::ONE)
+        {
+            return false;
+        }
+        let count = self.questions.len();
+        for mut question in std::mem::take(&mut self.questions) {
+            match self.translated(&question) {
+                Some(Translated::Answer(answer)) => {
+                    self.answered(question, answer, shared);
+                    continue;
+                }
+                Some(ask @ Translated::Ask { writes, .. }) => {
+                    (question.writes, question.translation) = (writes, Some(ask.into()));
+                }
+                None => {}
+            }
+            self.questions.push_back(question);
+        }
+        self.questions.len() < count
+    }
+
+    fn translated(&mut self, question: &Question) -> Option<Translated> {
+        let version = self.slot(question.number).version;
+        let is_new = question.translation.is_none();
+        is_new.then(|| self.host.translate(&question.operation, version))?
+    }
+
+    /// The cluster may answer only the first questions, if the answers are large. Then the rest is asked again.
+    pub(super) fn on_answers(&mut self, answers: Answers, index: Index, shared: &mut Shared) {
+        let asked = std::mem::take(&mut self.asked);
+        let answers = match answers {
+            Ok(answers) => answers,
+            Err(error) => return self.fail(asked, &error, shared),
+        };
+        if self.questions.front().is_some_and(|first| first.writes) {
+            self.written = self.written.max(index);
+        }
+        for answer in answers.into_iter().take(asked) {
+            let Some(question) = self.questions.pop_front() else {
+                return;
+            };
+            if self.must_ask_again(&question, &answer, shared) {
+                return self.questions.push_front(question);
+            }
+            let answer = question.answer(answer);
+            self.answered(question, answer, shared);
+        }
+    }
+
+    /// Such an answer is the only one that the cluster has given.
+    fn must_ask_again(
+        &mut self,
+        question: &Question,
+        answer: &Answer,
+        shared: &mut Shared,
+    ) -> bool {
+        match (&question.purpose, answer) {
+            (_, Answer::Refused(Refusal::Level { .. })) => {
+                self.was_too_new = self.translated(question).is_some();
+                self.was_too_new
+            }
+            (Purpose::Wait(wanted), Answer::Found(Found::Copies(copies))) => {
+                self.is_resting = *copies as i64 <= wanted.replicas
+                    && !self.has_input_ended
+                    && wanted.until.is_none_or(|until| shared.now < until);
+                if self.is_resting {
+                    shared.timers.insert((shared.now + WAIT_PAUSE, self.id));
+                }
+                self.is_resting
+            }
+            _ => false,
+        }
+    }
+
+    pub(super) fn answered(&mut self, question: Question, answer: Answer, shared: &mut Shared) {
+        if question.pauses() {
+            self.pause = Pause::None;
+        }
+        let number = question.number;
+        if let Answer::Found(Found::Replies(mut replies)) = answer {
+            return self.finish_in_pieces(number, replies.pop().unwrap_or_default(), shared.now);
+        }
+        let reply = self.reply(question, answer, shared);
+        self.finish(number, reply, shared.now);
+    }
+
+    fn fail(&mut self, asked: usize, error: &CallError, shared: &mut Shared) {
+        for question in Vec::from_iter(self.questions.drain(..asked)) {
+            let error = match question.writes {
+                true => error.clone(),
+                // A read that went through the log with writes has changed nothing.
+                false => CallError::DeadlineExceeded {
+                    may_have_been_applied: false,
+                },
+            };
+            let version = self.slot(question.number).version;
+            let reply = Value::from(Error::from(error)).encoded(version);
+            self.answered(question, Answer::Reply(reply), shared);
+        }
+    }
+
+    /// Encoded in the version that its command had.
+    fn reply(&mut self, question: Question, answer: Answer, shared: &mut Shared) -> Bytes {
+        let version = self.slot(question.number).version;
+        let reply = match (question.purpose, question.operation, answer) {
+            (
+                Purpose::Exec(commands),
+                Operation::Batch(all),
+                answer @ (Answer::Batch(_) | Answer::BatchNotDone { .. }),
+            ) => {
+                let watched = all.len() - commands.iter().filter(|own| own.is_none()).count();
+                return self.executed(question.number, &commands, watched, answer, shared);
+            }
+            (
+                Purpose::Watch,
+                Operation::Read(Query::Watch { database, keys }),
+                Answer::Found(Found::Watched(seen)),
+            ) => {
+                self.transaction.watch(database, &keys, seen);
+                Value::OK
+            }
+            (Purpose::Settings(patterns), _, Answer::Found(Found::Settings(level, settings))) => {
+                self.host.settings(&patterns, level, &settings)
+            }
+            // An older leader takes a request for a level that it lacks for one to change a setting.
+            (_, asked, Answer::Refused(Refusal::Setting(_) | Refusal::Level { .. }))
+                if asked.raises_to().is_some() =>
+            {
+                let why = "the level stays, because the leader runs an older release: upgrade all servers first";
+                Error::new(why).into()
+            }
+            (Purpose::Wait(wanted), _, Answer::Found(Found::Copies(copies))) => {
+                let (local, replicas) = (copies.min(1) as i64, copies.saturating_sub(1) as i64);
+                match wanted.names_local {
+                    true => Value::Array(vec![local.into(), replicas.into()]),
+                    false => replicas.into(),
+                }
+            }
+            (purpose, _, answer) => {
+                if matches!(purpose, Purpose::Watch) {
+                    self.transaction.watch_failed();
+                }
+                return plain(answer, version);
+            }
+        };
+        reply.encoded(version)
+    }
+}

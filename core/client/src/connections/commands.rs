@@ -1,0 +1,290 @@
+//! What a connection does with a command. One about data goes to the cluster as it came, and `flotilla_redis` has its
+//! meaning. Here are those about the connection: MULTI, WATCH, SELECT and WAIT.
+
+use super::Shared;
+use super::connection::{Connection, Pause};
+use super::host::{Caller, Closing, CommandNumber, ConnectionHost, Handled};
+use super::question::{Copies, Purpose, Question, Words, plain, transaction_undone};
+use super::transaction::Transaction;
+use super::waiting::{is_unblock, reply_to_subscriber, unblock};
+use bytes::Bytes;
+use flotilla_cache::{Answer, Operation, Query, RedisCommand};
+use flotilla_redis::{
+    Command, Error, Flag, Run, ServerCommand, Value, Version, blocking, database, integer,
+};
+use flotilla_types::{Duration, Index, Instant};
+use std::sync::Arc;
+
+/// What a command has led to.
+pub(super) enum Begun {
+    Reply(Value),
+    Ask(Question),
+    /// Its reply comes from the host, from a wait or from a change of subscriptions.
+    Later,
+}
+
+impl<H: ConnectionHost> Connection<H> {
+    pub(super) fn begin(&mut self, row: &'static Command, words: Vec<Bytes>, shared: &mut Shared) {
+        let mut command = RedisCommand::new(words);
+        (command.database, command.resp3) = (self.database, self.version == Version::Resp3);
+        let number = self.open(Some((row, Arc::clone(&command.words))), shared.now);
+        let begun = self.run(number, row, command, shared);
+        // HELLO and RESET reply in the version that they choose.
+        self.slot(number).version = self.version;
+        match begun {
+            Err(error) => self.finish_with(number, &error.into(), shared.now),
+            Ok(Begun::Reply(reply)) => self.finish_with(number, &reply, shared.now),
+            Ok(Begun::Ask(question)) if question.is_empty_batch() => {
+                self.answered(question, Answer::Batch(Vec::new()), shared);
+            }
+            Ok(Begun::Ask(question)) => {
+                if question.pauses() {
+                    self.pause = Pause::Answer;
+                }
+                self.questions.push_back(question);
+            }
+            Ok(Begun::Later) => {}
+        }
+    }
+
+    fn run(
+        &mut self,
+        number: u64,
+        row: &'static Command,
+        command: RedisCommand,
+        shared: &mut Shared,
+    ) -> Result<Begun, Error> {
+        self.host
+            .admit(row, &command)
+            .inspect_err(|_| self.transaction.refused())?;
+        if self.subscribed.bytes > 0
+            && self.version == Version::Resp2
+            && let Some(reply) = reply_to_subscriber(row, &command.words)
+        {
+            return reply.map(Begun::Reply);
+        }
+        if self.transaction.queued().is_some() && !acts_at_once(row) {
+            let added =
+                check_queued(row, &command.words).and_then(|()| self.transaction.add(row, command));
+            return added
+                .map(Begun::Reply)
+                .inspect_err(|_| self.transaction.refused());
+        }
+        if row.flags.contains(&Flag::Blocking)
+            && let Some(blocking) = blocking(&command.words).transpose()?
+        {
+            return self.block(number, command, blocking, shared);
+        }
+        let (read, write) = (Question::read, Question::write);
+        Ok(match row.run {
+            Run::Alone(function) => Begun::Reply(function(&command.words[1..])?),
+            Run::Server(own) => self.run_own(number, own, &command.words[1..], shared)?,
+            Run::Read(_) => Begun::Ask(read(number, Operation::Redis(command), Purpose::Reply)),
+            _ => Begun::Ask(write(number, Operation::Redis(command), Purpose::Reply)),
+        })
+    }
+
+    fn run_own(
+        &mut self,
+        number: u64,
+        command: ServerCommand,
+        args: &[Bytes],
+        shared: &mut Shared,
+    ) -> Result<Begun, Error> {
+        use ServerCommand::{Auth, Client, Config, Flotilla, Hello, Info, Monitor, Slowlog};
+        let is_open = self.transaction.queued().is_some();
+        match command {
+            Client if is_unblock(args) => return unblock(&args[1..], shared).map(Begun::Reply),
+            Auth | Client | Config | Flotilla | Hello | Info | Monitor | Slowlog => {
+                return self.run_in_host(number, command, args);
+            }
+            ServerCommand::Discard if !is_open => return Err(Error::new("DISCARD without MULTI")),
+            ServerCommand::Discard | ServerCommand::Unwatch => {
+                self.transaction = Transaction::default();
+            }
+            ServerCommand::Exec if !is_open => return Err(Error::new("EXEC without MULTI")),
+            ServerCommand::Exec => return self.transaction.execute(number).map(Begun::Ask),
+            ServerCommand::Multi if is_open => {
+                return Err(Error::new("MULTI calls can not be nested"));
+            }
+            ServerCommand::Multi => self.transaction.begin(),
+            ServerCommand::Quit => self.closing = Some(Closing::Finished),
+            ServerCommand::Reset => {
+                (self.version, self.database, self.transaction) = Default::default();
+                self.unsubscribe_all(shared);
+                self.host.reset();
+                return Ok(Begun::Reply(Value::status("RESET")));
+            }
+            ServerCommand::Subscribe(scope) | ServerCommand::Unsubscribe(scope) => {
+                let wanted = crate::Subscribing {
+                    adds: matches!(command, ServerCommand::Subscribe(_)),
+                    scope,
+                    names: args.into(),
+                };
+                return self.subscribe(number, wanted, shared);
+            }
+            ServerCommand::Select => self.database = database(&args[0])?,
+            ServerCommand::Wait | ServerCommand::WaitAof => {
+                return wait(number, args, shared.now).map(Begun::Ask);
+            }
+            ServerCommand::Watch if is_open => {
+                return Err(Error::new("WATCH inside MULTI is not allowed"));
+            }
+            ServerCommand::Watch => {
+                let watch = Operation::Read(Query::Watch {
+                    database: self.database,
+                    keys: args.to_vec(),
+                });
+                return Ok(Begun::Ask(Question::read(number, watch, Purpose::Watch)));
+            }
+        }
+        Ok(Begun::Reply(Value::OK))
+    }
+
+    fn run_in_host(
+        &mut self,
+        number: u64,
+        command: ServerCommand,
+        args: &[Bytes],
+    ) -> Result<Begun, Error> {
+        let mut caller = Caller {
+            command: CommandNumber {
+                connection: self.id,
+                number,
+            },
+            state: self.state(),
+            written: self.written,
+            version: self.version,
+            closes: false,
+        };
+        let handled = self.host.run(command, args, &mut caller);
+        self.version = caller.version;
+        if caller.closes {
+            self.closing = Some(Closing::Finished);
+        }
+        Ok(match handled? {
+            Handled::Reply(reply) => Begun::Reply(reply),
+            Handled::Later => Begun::Later,
+            Handled::Configure(change) => {
+                Begun::Ask(Question::write(number, change, Purpose::Reply))
+            }
+            Handled::Settings(patterns) => {
+                let settings = Operation::Read(Query::Settings);
+                let purpose = Purpose::Settings(patterns);
+                Begun::Ask(Question::read(number, settings, purpose))
+            }
+        })
+    }
+
+    /// The reply to EXEC. After the batch, the connection runs its own commands of the transaction.
+    pub(super) fn executed(
+        &mut self,
+        number: u64,
+        commands: &[Option<Words>],
+        watched: usize,
+        answer: Answer,
+        shared: &mut Shared,
+    ) -> Bytes {
+        let version = self.slot(number).version;
+        let mut answers = match answer {
+            Answer::BatchNotDone { at, .. } if (at as usize) < watched => {
+                return Value::NilArray.encoded(version);
+            }
+            Answer::BatchNotDone { at, answer } => {
+                let mut in_log = (1..).zip(commands).filter(|(_, own)| own.is_none());
+                let failed = in_log
+                    .nth(at as usize - watched)
+                    .map_or(0, |(place, _)| place);
+                let why = plain(*answer, version);
+                let why = String::from_utf8_lossy(&why[1..]);
+                return Value::from(transaction_undone(failed, why.trim_end())).encoded(version);
+            }
+            Answer::Batch(answers) => answers
+                .into_iter()
+                .filter(|answer| *answer != Answer::AsExpected),
+            other => return plain(other, version),
+        };
+        let mut reply = format!("*{}\r\n", commands.len()).into_bytes();
+        for own in commands {
+            reply.extend_from_slice(&match own {
+                Some((row, words)) => self.run_queued(number, row, words, shared).encoded(version),
+                None => answers.next().map_or_else(
+                    || Value::Nil.encoded(version),
+                    |answer| plain(answer, version),
+                ),
+            });
+        }
+        reply.into()
+    }
+
+    fn run_queued(
+        &mut self,
+        number: u64,
+        row: &Command,
+        words: &[Bytes],
+        shared: &mut Shared,
+    ) -> Value {
+        let Run::Server(command) = row.run else {
+            unreachable!("the others go through the log")
+        };
+        match self.run_own(number, command, &words[1..], shared) {
+            Ok(Begun::Reply(reply)) => reply,
+            Ok(Begun::Ask(Question {
+                purpose: Purpose::Settings(patterns),
+                ..
+            })) => self
+                .host
+                .settings(&patterns, shared.level, &shared.limits.named()),
+            Ok(Begun::Ask(_) | Begun::Later) => not_in_transaction().into(),
+            Err(error) => error.into(),
+        }
+    }
+}
+
+/// Also between MULTI and EXEC.
+fn acts_at_once(row: &Command) -> bool {
+    use ServerCommand::{Discard, Exec, Multi, Quit, Reset, Watch};
+    matches!(
+        row.run,
+        Run::Server(Discard | Exec | Multi | Quit | Reset | Watch)
+    )
+}
+
+fn not_in_transaction() -> Error {
+    Error::new("this command can't be part of a transaction")
+}
+
+/// Refuses what the connection can't answer alone and at once.
+fn check_queued(row: &Command, words: &[Bytes]) -> Result<(), Error> {
+    use ServerCommand::{
+        Client, Config, Flotilla, Hello, Info, Monitor, Subscribe, Unsubscribe, Wait, WaitAof,
+    };
+    match row.run {
+        Run::Server(Client) if is_unblock(&words[1..]) => Err(not_in_transaction()),
+        Run::Server(Config) if words[1].eq_ignore_ascii_case(b"GET") => Ok(()),
+        Run::Server(
+            Config | Flotilla | Hello | Info | Monitor | Subscribe(_) | Unsubscribe(_) | Wait
+            | WaitAof,
+        ) => Err(not_in_transaction()),
+        _ => Ok(()),
+    }
+}
+
+/// WAIT or WAITAOF. The connection fills in the entry, once its earlier commands are answered.
+fn wait(number: u64, args: &[Bytes], now: Instant) -> Result<Question, Error> {
+    let [local @ .., replicas, timeout] = args else {
+        return Err(Error::syntax());
+    };
+    if local.iter().any(|local| !matches!(&local[..], b"0" | b"1")) {
+        return Err(Error::new("value is out of range, must be 0 or 1"));
+    }
+    let timeout =
+        u64::try_from(integer(timeout)?).map_err(|_| Error::new("timeout is negative"))?;
+    let wanted = Copies {
+        replicas: integer(replicas)?,
+        until: (timeout > 0).then(|| now + Duration(timeout.saturating_mul(1_000))),
+        names_local: !local.is_empty(),
+    };
+    let copies = Operation::Read(Query::Copies(Index::ZERO));
+    Ok(Question::read(number, copies, Purpose::Wait(wanted)))
+}

@@ -1,0 +1,272 @@
+//! One connection: when its commands begin, and the order of its replies.
+
+use super::Shared;
+use super::host::{
+    Closing, ConnectionHost, ConnectionId, ConnectionOutput, ConnectionState, Finished, Sent,
+};
+use super::question::{Question, Words};
+use super::transaction::Transaction;
+use crate::Subscribed;
+use bytes::Bytes;
+use flotilla_redis::{Command, Error, Value, Version, find};
+use flotilla_types::{Index, Instant};
+use std::collections::VecDeque;
+
+#[derive(Clone, Debug)]
+pub(super) struct Connection<H> {
+    pub id: ConnectionId,
+    pub host: H,
+    pub version: Version,
+    pub database: u8,
+    pub transaction: Transaction,
+    /// Its number in the cluster, from its first SUBSCRIBE on.
+    pub subscriber: Option<u64>,
+    pub subscribed: Subscribed,
+    /// The entry of its latest write.
+    pub written: Index,
+
+    /// Commands that have not begun.
+    pub received: VecDeque<Result<Vec<Bytes>, Error>>,
+    pub pause: Pause,
+    /// Commands that have begun, and whose replies are not in `sent` yet. The first one has the number `first`.
+    slots: VecDeque<Slot>,
+    first: u64,
+    /// How many of them have no reply.
+    pub unanswered: usize,
+    /// Of the replies in `slots`.
+    reply_bytes: usize,
+    pub sent: Vec<Sent>,
+
+    /// For the cluster, oldest first.
+    pub questions: VecDeque<Question>,
+    /// How many of them it is answering.
+    pub asked: usize,
+    /// WAIT asks again later.
+    pub is_resting: bool,
+    /// The cluster has said that it is at level 1, before this server knew.
+    pub was_too_new: bool,
+
+    pub has_input_ended: bool,
+    /// No more commands begin.
+    pub closing: Option<Closing>,
+    /// The host was told of `closing`.
+    is_closed: bool,
+    /// What the host was told last.
+    told: ConnectionState,
+    pub is_touched: bool,
+}
+
+/// What the next commands wait for.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Pause {
+    None,
+    /// The answer to the last question, on which they depend.
+    Answer,
+    /// The end of the blocking command with this number.
+    Blocked(u64),
+    /// The changes of subscriptions with these numbers. Only further ones may follow them at once.
+    Subscribing(VecDeque<u64>),
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Slot {
+    /// That of the connection when the command came.
+    pub version: Version,
+    /// Until it has a reply.
+    command: Option<Words>,
+    pub began: Instant,
+    /// The last piece of its reply.
+    reply: Option<Sent>,
+    /// The pieces before that.
+    pieces: Vec<Bytes>,
+    bytes: usize,
+}
+
+impl<H: ConnectionHost> Connection<H> {
+    pub fn new(id: ConnectionId, host: H) -> Connection<H> {
+        Connection {
+            id,
+            host,
+            version: Version::Resp2,
+            database: 0,
+            transaction: Transaction::default(),
+            subscriber: None,
+            subscribed: Subscribed::default(),
+            written: Index::ZERO,
+            received: VecDeque::new(),
+            pause: Pause::None,
+            slots: VecDeque::new(),
+            first: 0,
+            unanswered: 0,
+            reply_bytes: 0,
+            sent: Vec::new(),
+            questions: VecDeque::new(),
+            asked: 0,
+            is_resting: false,
+            was_too_new: false,
+            has_input_ended: false,
+            closing: None,
+            is_closed: false,
+            told: ConnectionState::default(),
+            is_touched: false,
+        }
+    }
+
+    /// Begins the commands that can, and asks the cluster. Returns what is new for the host.
+    pub fn advance(&mut self, shared: &mut Shared) -> Option<ConnectionOutput> {
+        if self.is_closed {
+            return None;
+        }
+        if matches!(self.closing, None | Some(Closing::Finished)) {
+            self.begin_commands(shared);
+            while self.translate(shared) {
+                self.begin_commands(shared);
+            }
+            self.ask_next(shared);
+        }
+        self.release_replies();
+        let closing = self
+            .closing
+            .filter(|closing| *closing != Closing::Finished || self.slots.is_empty());
+        if closing.is_some() {
+            self.is_closed = true;
+            self.leave(shared);
+        }
+        let state = self.state();
+        let is_new = std::mem::replace(&mut self.told, state) != state;
+        (is_new || self.is_closed || !self.sent.is_empty()).then(|| ConnectionOutput {
+            connection: self.id,
+            sent: std::mem::take(&mut self.sent),
+            state,
+            closing,
+        })
+    }
+
+    pub fn state(&self) -> ConnectionState {
+        ConnectionState {
+            database: self.database,
+            version: self.version,
+            queued: self.transaction.queued(),
+            is_blocked: matches!(self.pause, Pause::Blocked(_)),
+            subscriptions: self.subscribed.counts,
+            memory: self.transaction.memory() + self.subscribed.bytes + self.reply_bytes,
+        }
+    }
+
+    pub fn close(&mut self, closing: Closing, shared: &mut Shared) {
+        self.closing = Some(closing);
+        self.leave(shared);
+    }
+
+    fn begin_commands(&mut self, shared: &mut Shared) {
+        while self.closing.is_none()
+            && matches!(self.pause, Pause::None | Pause::Subscribing(_))
+            && let Some(next) = self.received.front()
+        {
+            let row = next.as_deref().map_err(Error::clone).and_then(find);
+            if !self.may_begin(row.as_ref().ok().copied(), next.as_deref().unwrap_or(&[])) {
+                return;
+            }
+            match (self.received.pop_front(), row) {
+                (Some(Ok(words)), Ok(row)) => self.begin(row, words, shared),
+                (Some(Ok(words)), Err(error)) => self.refuse(&words, error, shared.now),
+                (Some(Err(error)), _) => {
+                    self.closing = Some(Closing::Finished);
+                    self.refuse(&[], error, shared.now);
+                }
+                (None, _) => {}
+            }
+        }
+    }
+
+    /// A blocking command and a change of subscriptions begin when all earlier commands have their replies.
+    fn may_begin(&self, row: Option<&Command>, words: &[Bytes]) -> bool {
+        match (&self.pause, row) {
+            (Pause::Subscribing(_), row) => row.is_some_and(super::waiting::changes_subscriptions),
+            (_, Some(row)) if self.unanswered > 0 && self.transaction.queued().is_none() => {
+                !super::waiting::waits(row, words)
+            }
+            _ => true,
+        }
+    }
+
+    /// The table has no command with these words.
+    fn refuse(&mut self, words: &[Bytes], mut error: Error, now: Instant) {
+        if words
+            .first()
+            .is_some_and(|name| name.eq_ignore_ascii_case(b"EXEC"))
+        {
+            self.transaction = Transaction::default();
+            error.0 = format!("EXECABORT Transaction discarded because of: {}", error.0);
+        }
+        self.transaction.refused();
+        let number = self.open(None, now);
+        self.finish_with(number, &error.into(), now);
+    }
+
+    /// Adds a command without a reply. Returns its number.
+    pub fn open(&mut self, command: Option<Words>, now: Instant) -> u64 {
+        self.unanswered += 1;
+        self.slots.push_back(Slot {
+            version: self.version,
+            command,
+            began: now,
+            reply: None,
+            pieces: Vec::new(),
+            bytes: 0,
+        });
+        self.first + self.slots.len() as u64 - 1
+    }
+
+    pub fn slot(&mut self, number: u64) -> &mut Slot {
+        &mut self.slots[(number - self.first) as usize]
+    }
+
+    pub fn push(&mut self, encoded: Bytes, now: Instant) {
+        let number = self.open(None, now);
+        self.fill(number, Vec::new(), Sent::Message(encoded), now);
+    }
+
+    pub fn finish_with(&mut self, number: u64, reply: &Value, now: Instant) {
+        let reply = reply.encoded(self.slot(number).version);
+        self.finish(number, reply, now);
+    }
+
+    pub fn finish(&mut self, number: u64, reply: Bytes, now: Instant) {
+        self.fill(number, Vec::new(), Sent::Reply(reply), now);
+    }
+
+    /// Without pieces, the command has no reply.
+    pub fn finish_in_pieces(&mut self, number: u64, mut pieces: Vec<Bytes>, now: Instant) {
+        let last = pieces.pop().map_or(Sent::Piece(Bytes::new()), Sent::Reply);
+        self.fill(number, pieces, last, now);
+    }
+
+    fn fill(&mut self, number: u64, pieces: Vec<Bytes>, last: Sent, now: Instant) {
+        let slot = &mut self.slots[(number - self.first) as usize];
+        let (Sent::Piece(end) | Sent::Reply(end) | Sent::Message(end)) = &last;
+        let command = slot.command.take();
+        self.host.finished(Finished {
+            command: command.as_ref().map(|(row, words)| (*row, &words[..])),
+            reply: pieces.first().unwrap_or(end),
+            took: now.since(slot.began),
+        });
+        slot.bytes = size_of::<Slot>() + end.len() + pieces.iter().map(Bytes::len).sum::<usize>();
+        (slot.pieces, slot.reply) = (pieces, Some(last));
+        self.reply_bytes += slot.bytes;
+        self.unanswered -= 1;
+    }
+
+    /// Moves the replies that wait for no earlier one into `sent`.
+    pub fn release_replies(&mut self) {
+        let ready = self.slots.iter().take_while(|slot| slot.reply.is_some());
+        let count = ready.count();
+        self.sent.reserve(count);
+        for slot in self.slots.drain(..count) {
+            self.reply_bytes -= slot.bytes;
+            self.sent.extend(slot.pieces.into_iter().map(Sent::Piece));
+            self.sent.extend(slot.reply);
+        }
+        self.first += count as u64;
+    }
+}

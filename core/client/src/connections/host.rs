@@ -1,0 +1,181 @@
+//! What a connection needs from its host, and what it gives to it.
+
+use bytes::Bytes;
+use flotilla_cache::{Answer, NamedSettings, Operation, RedisCommand};
+use flotilla_redis::{Command, Error, ServerCommand, Value, Version};
+use flotilla_types::{Duration, Index, Level};
+use std::sync::Arc;
+
+/// As CLIENT ID shows it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct ConnectionId(pub i64);
+
+/// The part of one connection that its host keeps: passwords, names and statistics.
+pub trait ConnectionHost {
+    /// Runs AUTH, CLIENT, CONFIG, FLOTILLA, HELLO, INFO, MONITOR or SLOWLOG. `args` are the words behind the name.
+    ///
+    /// # Errors
+    /// The reply, if the command fails.
+    fn run(
+        &mut self,
+        command: ServerCommand,
+        args: &[Bytes],
+        caller: &mut Caller,
+    ) -> Result<Handled, Error>;
+
+    /// The reply to a command that was [handled](Handled::Settings) with these patterns.
+    fn settings(&self, patterns: &[Bytes], level: Level, all: &NamedSettings) -> Value;
+
+    /// Before each command of the table.
+    ///
+    /// # Errors
+    /// The reply, if the client may not use it.
+    fn admit(&mut self, _row: &'static Command, _command: &RedisCommand) -> Result<(), Error> {
+        Ok(())
+    }
+
+    /// A command has got its reply.
+    fn finished(&mut self, _finished: Finished<'_>) {}
+
+    /// The client has sent RESET.
+    fn reset(&mut self) {}
+
+    /// What to ask in its place at level 1. With `None` it is asked as it is, and the cluster may refuse it.
+    fn translate(&self, _operation: &Operation, _version: Version) -> Option<Translated> {
+        None
+    }
+}
+
+/// The connection that has sent a command to its host.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Caller {
+    /// For [`Connections::reply`](super::Connections::reply).
+    pub command: CommandNumber,
+    pub state: ConnectionState,
+    /// The entry of its latest write.
+    pub written: Index,
+    /// The host may change it, for this reply and all later ones.
+    pub version: Version,
+    /// The host may set it. Then this command is the last one.
+    pub closes: bool,
+}
+
+/// One command of one connection.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct CommandNumber {
+    pub(super) connection: ConnectionId,
+    pub(super) number: u64,
+}
+
+impl CommandNumber {
+    #[must_use]
+    pub fn connection(self) -> ConnectionId {
+        self.connection
+    }
+}
+
+/// What is left to do for a command that the host has run. In a transaction, it has a reply or asks for settings.
+#[derive(Debug)]
+#[non_exhaustive]
+pub enum Handled {
+    Reply(Value),
+    /// The host will call [`Connections::reply`](super::Connections::reply). Later commands don't wait for that.
+    Later,
+    /// The cluster applies this change of its settings or its level.
+    Configure(Operation),
+    /// The cluster is asked for its settings, and [`ConnectionHost::settings`] gets them with these patterns.
+    Settings(Vec<Bytes>),
+}
+
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub struct Finished<'a> {
+    /// With its words. `None` if the table has no such command.
+    pub command: Option<(&'static Command, &'a [Bytes])>,
+    /// Its first piece.
+    pub reply: &'a [u8],
+    /// Without the time for which it was blocked.
+    pub took: Duration,
+}
+
+/// A command, or a transaction, in the operations of level 1.
+#[derive(Clone)]
+#[non_exhaustive]
+pub enum Translated {
+    /// The cluster need not be asked.
+    Answer(Answer),
+    Ask {
+        operation: Operation,
+        writes: bool,
+        /// Turns the answer to `operation` into the one that level 2 would have given.
+        answer: Arc<dyn Fn(Answer) -> Answer + Send + Sync + std::panic::RefUnwindSafe>,
+    },
+}
+
+impl std::fmt::Debug for Translated {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            Translated::Answer(answer) => answer.fmt(f),
+            Translated::Ask { operation, .. } => operation.fmt(f),
+        }
+    }
+}
+
+/// What has changed for one connection.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct ConnectionOutput {
+    pub connection: ConnectionId,
+    /// For its client, in this order.
+    pub sent: Vec<Sent>,
+    pub state: ConnectionState,
+    /// Nothing more follows. The host closes the connection, and [removes](super::Connections::remove) it.
+    pub closing: Option<Closing>,
+}
+
+/// Encoded bytes. A long reply is in pieces, which it shares with the cache.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Sent {
+    /// A piece of the next reply or message.
+    Piece(Bytes),
+    /// The reply to the oldest command that has none, or its last piece.
+    Reply(Bytes),
+    /// What no command has asked for, or its last piece.
+    Message(Bytes),
+}
+
+impl Sent {
+    #[must_use]
+    pub fn into_bytes(self) -> Bytes {
+        let (Sent::Piece(bytes) | Sent::Reply(bytes) | Sent::Message(bytes)) = self;
+        bytes
+    }
+}
+
+/// What CLIENT LIST shows of a connection.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ConnectionState {
+    pub database: u8,
+    pub version: Version,
+    /// The commands in its open transaction.
+    pub queued: Option<usize>,
+    pub is_blocked: bool,
+    /// By scope.
+    pub subscriptions: [usize; 3],
+    /// Bytes for its transaction, its subscriptions, and replies that wait for earlier ones.
+    pub memory: usize,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum Closing {
+    /// Its last command is done. The host sends all replies first.
+    Finished,
+    /// By CLIENT KILL. The host need not wait until the client has read its replies.
+    Killed,
+    /// The same for a subscriber that would miss messages, for this reason.
+    CutOff(&'static str),
+}

@@ -1,0 +1,141 @@
+//! What a connection asks the cluster for one command, and the reply if that fails.
+
+use super::host::Translated;
+use crate::CallError;
+use bytes::Bytes;
+use flotilla_cache::{Answer, Operation, Query};
+use flotilla_redis::{Command, Error, Value, Version};
+use flotilla_types::Instant;
+use std::sync::Arc;
+
+/// A command with its row of the table.
+pub(super) type Words = (&'static Command, Arc<[Bytes]>);
+
+#[derive(Clone, Debug)]
+pub(super) struct Question {
+    /// Of its command.
+    pub number: u64,
+    pub operation: Operation,
+    /// Otherwise it goes through the log only if writes of its connection are before and behind it.
+    pub writes: bool,
+    pub purpose: Purpose,
+    /// What is asked in its place at level 1.
+    pub translation: Option<Box<Translated>>,
+}
+
+/// What becomes of the answer.
+#[derive(Clone, Debug)]
+pub(super) enum Purpose {
+    /// It is the reply.
+    Reply,
+    Watch,
+    /// For each command of the transaction, its words if the connection runs it itself.
+    Exec(Vec<Option<Words>>),
+    /// The settings that match one of these patterns.
+    Settings(Vec<Bytes>),
+    Wait(Copies),
+}
+
+/// What WAIT or WAITAOF waits for.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Copies {
+    /// Besides one server, which stands for Redis's primary.
+    pub replicas: i64,
+    pub until: Option<Instant>,
+    pub names_local: bool,
+}
+
+impl Question {
+    pub fn write(number: u64, operation: Operation, purpose: Purpose) -> Question {
+        Question {
+            number,
+            operation,
+            writes: true,
+            purpose,
+            translation: None,
+        }
+    }
+
+    pub fn read(number: u64, operation: Operation, purpose: Purpose) -> Question {
+        Question {
+            writes: false,
+            ..Question::write(number, operation, purpose)
+        }
+    }
+
+    /// The cluster need not be asked.
+    pub fn is_empty_batch(&self) -> bool {
+        matches!(&self.operation, Operation::Batch(all) if all.is_empty())
+    }
+
+    /// Whether the next commands of the connection depend on its answer.
+    pub fn pauses(&self) -> bool {
+        match &self.purpose {
+            Purpose::Reply | Purpose::Settings(_) => false,
+            Purpose::Watch | Purpose::Wait(_) => true,
+            Purpose::Exec(commands) => commands.iter().any(Option::is_some),
+        }
+    }
+
+    /// As it goes into the log.
+    pub fn asked(&self) -> &Operation {
+        match self.translation.as_deref() {
+            Some(Translated::Ask { operation, .. }) => operation,
+            Some(Translated::Answer(_)) | None => &self.operation,
+        }
+    }
+
+    /// As it is asked outside the log. `None` if it writes.
+    pub fn query(&self) -> Option<Query> {
+        match self.asked() {
+            _ if self.writes => None,
+            Operation::Redis(command) => Some(Query::Redis(vec![command.clone()])),
+            Operation::Read(query) => Some(query.clone()),
+            _ => None,
+        }
+    }
+
+    /// The answer to `operation`, given the one to [`Question::asked`].
+    pub fn answer(&self, given: Answer) -> Answer {
+        match self.translation.as_deref() {
+            Some(Translated::Ask { answer, .. }) => answer(given),
+            Some(Translated::Answer(_)) | None => given,
+        }
+    }
+}
+
+/// The reply if the cluster gave no answer. CLUSTERDOWN says that the command had no effect, and never will.
+impl From<CallError> for Error {
+    fn from(error: CallError) -> Error {
+        match error {
+            CallError::Refused(refusal) => refusal.into(),
+            // Clients know this code, and some then send the command again.
+            CallError::DeadlineExceeded {
+                may_have_been_applied: false,
+            }
+            | CallError::ShutDown => Error(format!("CLUSTERDOWN {error}")),
+            CallError::DeadlineExceeded { .. } | CallError::SessionExpired { .. } => {
+                Error(format!("UNCERTAIN {error}"))
+            }
+        }
+    }
+}
+
+/// The reply to EXEC if a command has failed. `command` counts from 1.
+#[must_use]
+pub fn transaction_undone(command: usize, why: &str) -> Error {
+    Error(format!(
+        "EXECABORT command {command} failed, so Flotilla has undone the whole transaction: {why}"
+    ))
+}
+
+/// The reply that an answer is.
+pub(super) fn plain(answer: Answer, version: Version) -> Bytes {
+    let reply = match answer {
+        Answer::Reply(reply) => return reply,
+        Answer::Configured => Value::OK,
+        Answer::Refused(refusal) => Error::from(refusal).into(),
+        other => Error::new(format_args!("unexpected answer {other:?}")).into(),
+    };
+    reply.encoded(version)
+}

@@ -1,0 +1,228 @@
+//! One connection without a cluster: commands go in, questions and replies come out. Random runs test the rest.
+
+use super::{
+    Caller, ConnectionHost, ConnectionId, Connections, ConnectionsConfig, Handled, Translated,
+};
+use crate::{Answers, CallError};
+use bytes::Bytes;
+use flotilla_cache::{Answer, Config, Found, NamedSettings, Operation, Refusal, Seen};
+use flotilla_redis::{Error, ServerCommand, Value, Version, split_line};
+use flotilla_types::{Index, Level, NodeId, Rng};
+use std::sync::Arc;
+
+const ID: ConnectionId = ConnectionId(1);
+
+/// At level 1, it knows INCR.
+struct Host;
+
+impl ConnectionHost for Host {
+    fn run(&mut self, _: ServerCommand, _: &[Bytes], _: &mut Caller) -> Result<Handled, Error> {
+        Ok(Handled::Later)
+    }
+
+    fn settings(&self, _: &[Bytes], _: Level, _: &NamedSettings) -> Value {
+        Value::Nil
+    }
+
+    fn translate(&self, operation: &Operation, _: Version) -> Option<Translated> {
+        let key = operation.to_string().strip_prefix("INCR ")?.to_owned();
+        Some(Translated::Ask {
+            operation: Operation::Delete { key: key.into() },
+            writes: true,
+            answer: Arc::new(|_| Answer::Reply(":1\r\n".into())),
+        })
+    }
+}
+
+struct Client {
+    connections: Connections<Host>,
+    asks: Option<String>,
+    replies: Vec<u8>,
+}
+
+impl Client {
+    fn new() -> Client {
+        let config = ConnectionsConfig::new(NodeId(1), 1, Config::default());
+        let mut connections = Connections::new(&config, Rng::new(1));
+        connections.open(ID, Host);
+        Client {
+            connections,
+            asks: None,
+            replies: Vec::new(),
+        }
+    }
+
+    fn send(&mut self, input: &str) -> &mut Client {
+        let commands = input
+            .lines()
+            .map(|line| split_line(line.as_bytes()).expect("no quotes"));
+        self.connections.receive(ID, commands.collect());
+        let was_asking = self.connections.all[&ID].asked > 0;
+        self.connections.advance_touched();
+        let one = &self.connections.all[&ID];
+        if !was_asking && one.asked > 0 {
+            let all = one.questions.iter().take(one.asked);
+            let kind = if one.questions[0].writes {
+                "write"
+            } else {
+                "read"
+            };
+            let all = Vec::from_iter(all.map(|question| question.asked().to_string()));
+            self.asks = Some(format!("{kind} {}", all.join(", ")));
+        }
+        let sent = self
+            .connections
+            .take_output()
+            .into_iter()
+            .flat_map(|output| output.sent);
+        self.replies.extend(sent.flat_map(|sent| sent.into_bytes()));
+        self
+    }
+
+    /// What the connection has asked the cluster since the last call.
+    fn asks(&mut self) -> String {
+        self.asks.take().unwrap_or("nothing".into())
+    }
+
+    fn answer(&mut self, answers: Answers) -> &mut Client {
+        self.connections.change(ID, |one, shared| {
+            one.on_answers(answers, Index::ZERO, shared)
+        });
+        self.send("")
+    }
+
+    /// The replies since the last call.
+    fn replies(&mut self) -> String {
+        String::from_utf8_lossy(&std::mem::take(&mut self.replies)).replace("\r\n", " ")
+    }
+}
+
+fn replies(all: &str) -> Vec<Answer> {
+    all.split(", ")
+        .map(|one| Answer::Reply(format!("{one}\r\n").into()))
+        .collect()
+}
+
+fn not_done(at: u32, answer: Answer) -> Answers {
+    Ok(vec![Answer::BatchNotDone {
+        at,
+        answer: Box::new(answer),
+    }])
+}
+
+/// Whatever happens to the cluster between two questions, the second takes effect after the first.
+#[test]
+fn commands_that_arrive_before_an_answer_form_the_next_question() {
+    let mut client = Client::new();
+    client.send("GET a\nTTL b\nSET a 1\nGET a\nSELECT 1\nSET a 2\nPING\nGET a\n");
+    assert_eq!(client.asks(), "read GET a, TTL b");
+    assert_eq!(client.asks(), "nothing", "one question at a time");
+    client.send("GET b\n").answer(Ok(replies(":1, :2")));
+    // A read between writes goes through the log with them.
+    assert_eq!(client.asks(), "write SET a 1, GET a, SET a 2 in database 1");
+    client.answer(Ok(replies(":3, :4, :5")));
+    assert_eq!(
+        client.asks(),
+        "read GET a in database 1, GET b in database 1"
+    );
+    assert_eq!(client.replies(), ":1 :2 :3 :4 +OK :5 +PONG ");
+}
+
+#[test]
+fn what_was_not_answered_is_asked_again() {
+    let mut client = Client::new();
+    client.send("GET a\nGET b\nGET c\n").asks();
+    assert_eq!(client.answer(Ok(replies(":1"))).asks(), "read GET b, GET c");
+}
+
+#[test]
+fn a_transaction_is_one_batch_that_tests_the_watched_keys() {
+    let mut client = Client::new();
+    assert_eq!(
+        client
+            .send("WATCH k\nMULTI\nSET k 1\nSELECT 2\nDEL a\nEXEC\nGET k\n")
+            .asks(),
+        "read watch k"
+    );
+    client.answer(Ok(vec![Answer::Found(Found::Watched(vec![
+        Seen::Version(7),
+    ]))]));
+    assert_eq!(
+        client.asks(),
+        "write batch: expect no change of k; SET k 1; DEL a in database 2"
+    );
+    assert_eq!(client.replies(), "+OK +OK +QUEUED +QUEUED +QUEUED ");
+    client.answer(Ok(vec![Answer::Batch(
+        [vec![Answer::AsExpected], replies("+OK, :1")].concat(),
+    )]));
+    assert_eq!(
+        (&*client.replies(), &*client.asks()),
+        ("*3 +OK +OK :1 ", "read GET k in database 2")
+    );
+}
+
+#[test]
+fn a_transaction_fails_as_a_whole() {
+    let mut client = Client::new();
+    client.send("MULTI\nSELECT 1\nINCR k\nEXEC\n").asks();
+    client.replies();
+    let failed = client
+        .answer(not_done(0, replies("-ERR not an integer").remove(0)))
+        .replies();
+    assert_eq!(
+        failed,
+        "-EXECABORT command 2 failed, so Flotilla has undone the whole transaction: ERR not an integer "
+    );
+    for command in [
+        "FOO",
+        "GET",
+        "SELECT 16",
+        "INFO",
+        "HELLO",
+        "CONFIG SET level 2",
+    ] {
+        let refused = client
+            .send(&format!("MULTI\n{command}\nSET a 1\nEXEC\n"))
+            .replies();
+        assert!(refused.contains("-EXECABORT"), "{command}: {refused}");
+    }
+    assert_eq!(client.asks(), "nothing");
+    let nothing = client.send("MULTI\nEXEC\nEXEC\nDISCARD\nGET k\n").replies();
+    assert_eq!(
+        nothing,
+        "+OK *0 -ERR EXEC without MULTI -ERR DISCARD without MULTI "
+    );
+    assert_eq!(client.asks(), "read GET k");
+}
+
+#[test]
+fn only_a_write_that_was_sent_is_uncertain() {
+    let mut client = Client::new();
+    client.send("SET a 1\nGET a\nSET b 1\n");
+    let may_have_been_applied = true;
+    let replies = client
+        .answer(Err(CallError::DeadlineExceeded {
+            may_have_been_applied,
+        }))
+        .replies();
+    let codes = Vec::from_iter(replies.split(' ').filter(|word| word.starts_with('-')));
+    assert_eq!(codes, ["-UNCERTAIN", "-CLUSTERDOWN", "-UNCERTAIN"]);
+}
+
+#[test]
+fn a_server_that_does_not_know_the_level_tries_the_newest_first() {
+    let mut client = Client::new();
+    let too_new = || Ok(vec![Answer::Refused(Refusal::Level { needed: Level::TWO })]);
+    assert_eq!(
+        client.send("INCR k\nFLUSHALL\n").asks(),
+        "write INCR k, FLUSHALL"
+    );
+    assert_eq!(client.answer(too_new()).asks(), "write delete k, FLUSHALL");
+    let deleted = Answer::Deleted { existed: true };
+    assert_eq!(client.answer(Ok(vec![deleted])).asks(), "write FLUSHALL");
+    let replies = client.answer(too_new()).replies();
+    assert!(
+        replies.starts_with(":1 -ERR this needs level 2") && replies.contains("CONFIG SET level 2"),
+        "{replies}"
+    );
+}

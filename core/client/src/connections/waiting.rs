@@ -1,0 +1,198 @@
+//! The commands that wait: blocking ones and subscriptions. The rules are in [`Waits`](crate::Waits) and
+//! [`Subscribers`](crate::Subscribers).
+
+use super::commands::Begun;
+use super::connection::{Connection, Pause};
+use super::host::{Closing, ConnectionHost, Sent};
+use super::question::plain;
+use super::{Shared, Waiter};
+use crate::{Answers, Delivery, Subscribed, Subscribing};
+use bytes::Bytes;
+use flotilla_cache::{Answer, Found, RedisCommand, Refusal};
+use flotilla_redis::{
+    Blocking, Command, Error, Flag, Outcome, Run, ServerCommand, Value, Version, blocking, integer,
+};
+use flotilla_types::{Index, Instant};
+
+pub(super) fn changes_subscriptions(row: &Command) -> bool {
+    use ServerCommand::{Subscribe, Unsubscribe};
+    matches!(row.run, Run::Server(Subscribe(_) | Unsubscribe(_)))
+}
+
+pub(super) fn waits(row: &Command, words: &[Bytes]) -> bool {
+    changes_subscriptions(row) || row.flags.contains(&Flag::Blocking) && blocking(words).is_some()
+}
+
+/// For the keys of a wait and the names of subscriptions, which this server handles before the cluster can refuse.
+fn check_count(count: usize, shared: &Shared) -> Result<(), Refusal> {
+    let (given, limit) = (count as u64, shared.limits.batch_operations);
+    match given > limit {
+        true => Err(Refusal::TooMany { given, limit }),
+        false => Ok(()),
+    }
+}
+
+impl<H: ConnectionHost> Connection<H> {
+    pub(super) fn block(
+        &mut self,
+        number: u64,
+        command: RedisCommand,
+        blocking: Blocking,
+        shared: &mut Shared,
+    ) -> Result<Begun, Error> {
+        check_count(blocking.keys.len(), shared)?;
+        self.pause = Pause::Blocked(number);
+        let (connection, command) = ((self.id.0, self.written), (command, blocking));
+        shared.waits.begin(shared.now, connection, command, self.id);
+        if self.has_input_ended {
+            self.end_input(shared);
+        }
+        Ok(Begun::Later)
+    }
+
+    pub(super) fn end_input(&mut self, shared: &mut Shared) {
+        self.has_input_ended = true;
+        self.end_wait(shared);
+    }
+
+    /// Ends all that it waits for.
+    pub(super) fn leave(&mut self, shared: &mut Shared) {
+        self.end_wait(shared);
+        self.unsubscribe_all(shared);
+    }
+
+    fn end_wait(&mut self, shared: &mut Shared) {
+        if let Some(wait) = shared.waits.leave(self.id.0) {
+            let is_attempt = |waiter: &_| matches!(waiter, Waiter::Wait(it) if it.is_of(wait));
+            shared.calls.withdraw(is_attempt);
+        }
+    }
+
+    pub(super) fn on_unblocked(&mut self, answers: Answers, index: Index, shared: &mut Shared) {
+        let Pause::Blocked(number) = self.pause else {
+            return;
+        };
+        (self.pause, self.written) = (Pause::None, self.written.max(index));
+        let reply = match answers.map(|mut all| all.pop()) {
+            Ok(None) => Vec::new(),
+            Ok(Some(Answer::Found(Found::Replies(all)))) => all.concat(),
+            Ok(Some(answer)) => vec![plain(answer, self.version)],
+            Err(error) => vec![Value::from(Error::from(error)).encoded(self.version)],
+        };
+        if self.has_input_ended {
+            self.closing.get_or_insert(Closing::Finished);
+        }
+        // The wait is no slowness of the server.
+        self.slot(number).began = shared.now;
+        self.finish_in_pieces(number, reply, shared.now);
+    }
+
+    pub(super) fn subscribe(
+        &mut self,
+        number: u64,
+        wanted: Subscribing,
+        shared: &mut Shared,
+    ) -> Result<Begun, Error> {
+        check_count(wanted.names.len(), shared)?;
+        match &mut self.pause {
+            Pause::Subscribing(changes) => changes.push_back(number),
+            other => *other = Pause::Subscribing([number].into()),
+        }
+        let subscriber = self
+            .subscriber
+            .get_or_insert_with(|| shared.rng.below(u64::MAX));
+        shared.subscribers.change(*subscriber, wanted, self.id);
+        Ok(Begun::Later)
+    }
+
+    pub(super) fn unsubscribe_all(&mut self, shared: &mut Shared) {
+        self.subscribed = Subscribed::default();
+        if let Some(subscriber) = self.subscriber.take() {
+            shared.subscribers.leave(subscriber);
+        }
+    }
+
+    pub(super) fn on_delivery(&mut self, delivery: Delivery, shared: &mut Shared) {
+        let (version, now) = (self.version, shared.now);
+        match delivery {
+            // It was in flight at RESET, or when the connection was closed.
+            _ if self.subscriber.is_none() => {}
+            Delivery::Message(_) if self.closing.is_some() || self.has_input_ended => {}
+            // It follows the replies that are there, and does not wait for the others.
+            Delivery::Message(array) => {
+                self.release_replies();
+                let (kind, rest) = as_push(array, version);
+                self.sent.extend(kind.map(Sent::Piece));
+                self.sent.push(Sent::Message(rest));
+            }
+            Delivery::Changed(replies, subscribed) => {
+                self.subscribed = subscribed;
+                let arrays = replies
+                    .iter()
+                    .map(|it| as_push(it.encoded(version), version));
+                let pieces = arrays.flat_map(|(kind, rest)| kind.into_iter().chain([rest]));
+                self.finish_change(pieces.collect(), now);
+            }
+            Delivery::Refused(error) => {
+                self.finish_change(vec![Value::from(error).encoded(version)], now);
+            }
+            // Clients expect no error between messages.
+            Delivery::Closed(why) => {
+                self.subscriber = None;
+                self.closing = Some(Closing::CutOff(why));
+            }
+        }
+    }
+
+    fn finish_change(&mut self, reply: Vec<Bytes>, now: Instant) {
+        if let Pause::Subscribing(changes) = &mut self.pause
+            && let Some(number) = changes.pop_front()
+        {
+            if changes.is_empty() {
+                self.pause = Pause::None;
+            }
+            self.finish_in_pieces(number, reply, now);
+        }
+    }
+}
+
+/// RESP3 has a type of its own for messages, which differs from an array only in its first byte.
+fn as_push(array: Bytes, version: Version) -> (Option<Bytes>, Bytes) {
+    match version {
+        Version::Resp2 => (None, array),
+        Version::Resp3 => (Some(Bytes::from_static(b">")), array.slice(1..)),
+    }
+}
+
+/// RESP2 can't tell replies from messages, so a subscriber has few commands. `None` for those that run as usual.
+pub(super) fn reply_to_subscriber(row: &Command, words: &[Bytes]) -> Option<Outcome> {
+    use ServerCommand::{Quit, Reset, Subscribe, Unsubscribe};
+    match (row.run, row.name, &words[1..]) {
+        (Run::Server(Quit | Reset | Subscribe(_) | Unsubscribe(_)), ..)
+        | (_, "ping", [_, _, ..]) => None,
+        (_, "ping", text) => {
+            let words = ["pong".into(), text.first().cloned().unwrap_or_default()];
+            Some(Ok(words.into_iter().map(Value::Bulk).collect()))
+        }
+        (_, name, _) => Some(Err(Error::new(format_args!(
+            "Can't execute '{name}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context"
+        )))),
+    }
+}
+
+/// For the arguments of CLIENT.
+pub(super) fn is_unblock(args: &[Bytes]) -> bool {
+    args[0].eq_ignore_ascii_case(b"UNBLOCK")
+}
+
+pub(super) fn unblock(args: &[Bytes], shared: &mut Shared) -> Outcome {
+    let reply = match args {
+        [_] => None,
+        [_, how] if how.eq_ignore_ascii_case(b"TIMEOUT") => None,
+        [_, how] if how.eq_ignore_ascii_case(b"ERROR") => Some(Value::Error(
+            "UNBLOCKED client unblocked via CLIENT UNBLOCK".into(),
+        )),
+        _ => return Err(Error::subcommand("client", b"UNBLOCK")),
+    };
+    Ok(shared.waits.unblock(integer(&args[0])?, reply).into())
+}

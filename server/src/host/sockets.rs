@@ -1,0 +1,41 @@
+//! Passes between the sockets of Redis clients and the core's connections.
+
+use super::Host;
+use super::inbox::{FromSocket, ToSocket};
+use flotilla_client::{Closing, ConnectionId};
+use std::collections::BTreeMap;
+use tracing::warn;
+
+impl Host {
+    pub(super) fn on_socket(&mut self, id: ConnectionId, news: FromSocket) {
+        match news {
+            FromSocket::Opened(session) => self.connections.open(id, *session),
+            FromSocket::Commands(commands) => self.connections.receive(id, commands),
+            FromSocket::Invalid(error) => self.connections.receive_invalid(id, error),
+            FromSocket::InputEnded => self.connections.end_input(id),
+            FromSocket::Closed => self.connections.remove(id),
+        }
+    }
+
+    pub(super) fn pass_output(&mut self) {
+        let mut cut_off = BTreeMap::new();
+        for output in self.connections.take_output() {
+            let Some(session) = self.connections.host_mut(output.connection) else {
+                continue;
+            };
+            if let Some(Closing::CutOff(why)) = output.closing {
+                *cut_off.entry(why).or_insert(0) += 1;
+            }
+            session.publish(output.state);
+            let is_stranger = session.is_stranger();
+            // Its client may have left.
+            let _ = session.client.socket.send(ToSocket::Output {
+                output,
+                is_stranger,
+            });
+        }
+        for (why, count) in cut_off {
+            warn!("closed the connections of subscribers ({count}): {why}");
+        }
+    }
+}
