@@ -4,8 +4,8 @@
 use flotilla_cache::{Answer, Refusal};
 use flotilla_replica::{ClientId, Outcome, Response};
 use flotilla_sim::{
-    Address, Answered, ClientEvent, OperationResult, Payload, Place, SimEvent, SimEventKind, Step,
-    World,
+    Address, Answered, Client, ClientEvent, OperationResult, Payload, Place, SimEvent,
+    SimEventKind, Step, World,
 };
 use flotilla_types::{NumberMap, SmallMap};
 
@@ -38,7 +38,8 @@ impl Answers {
     /// Returns how many answers were compared, and what is wrong.
     pub(super) fn observe(&mut self, world: &World, step: &Step) -> (u64, Option<String>) {
         // Through a server, one answer may end several operations or none.
-        if world.scenario().clients.connections > 0 {
+        let has_connected = |client: &Client| world.has_connected(client.id());
+        if world.scenario().clients.connections > 0 || world.clients().iter().any(has_connected) {
             return (0, None);
         }
         let (mut arrived, mut result, mut wrong) = (None, None, None);

@@ -614,6 +614,12 @@ impl Client {
         sent.map_or(0, |sent| sent.attempts)
     }
 
+    /// Whether the request with this number is in flight.
+    #[must_use]
+    pub fn awaits(&self, request: u64) -> bool {
+        self.requests.contains_key(&request)
+    }
+
     /// Whether the shutdown is complete.
     #[must_use]
     pub fn has_shut_down(&self) -> bool {

@@ -3,7 +3,7 @@
 use super::client::Client;
 use super::network::MessageId;
 use super::node::{Node, Status};
-use super::scenario::{Action, Keep, Operation, Workload};
+use super::scenario::{Action, ConnectionAction, Keep, Operation, Workload};
 use super::step::{ActionRefusal, DuplicationReason, LossReason, Place, SimEventKind};
 use super::world::World;
 use flotilla_cache::Configure;
@@ -122,7 +122,10 @@ pub(super) fn act(world: &mut World, action: &Action) {
         Action::KeepImage { node, image } => world.keep_image(*node, image),
         Action::RestoreImage { node, image } => world.restore_image(*node, image),
         Action::RecreateCluster { except } => world.recreate_cluster(except),
-        Action::Ask { client, operation } => world.enqueue(*client, [operation.clone()]),
+        Action::Ask { client, operation } => match ConnectionAction::of(action) {
+            Some(action) => world.act_on_connection(action),
+            None => world.enqueue(*client, [operation.clone()]),
+        },
         Action::ConfigureCache {
             policy,
             capacity_bytes,

@@ -5,12 +5,13 @@
 
 mod protocol;
 mod result;
+pub(crate) mod shown;
 mod workload;
 
 use super::scenario::{Operation, Workload};
 use crate::Node;
 use flotilla_cache::SessionId;
-use flotilla_client::{CallId, CallResult};
+use flotilla_client::{CallError, CallId, CallResult};
 use flotilla_replica::{ClientId, Request, Response};
 use flotilla_types::{
     ConfigError, Duration, Instant, List, NodeId, Rng, Settings, SmallMap, earlier, settings,
@@ -141,6 +142,9 @@ impl Answers {
         }
     }
 }
+
+/// The calls that a client makes itself have lower numbers.
+const OWN_CALLS: u64 = 1 << 62;
 
 /// A workload skips its operations while so many wait.
 const MAX_QUEUED: usize = 10_000;
@@ -368,33 +372,23 @@ impl Client {
         out.requests.extend(output.requests);
         for event in output.events {
             match event {
-                flotilla_client::Event::Retried {
-                    call: _,
-                    attempt,
-                    to,
-                    why,
-                } => out.events.push(ClientEvent::Retried { attempt, to, why }),
-                flotilla_client::Event::SessionOpened(session) => {
-                    out.events.push(ClientEvent::SessionOpened(session));
-                }
-                flotilla_client::Event::SessionExpired(session) => {
-                    out.events.push(ClientEvent::SessionExpired(session));
-                }
                 flotilla_client::Event::Answered { call, result } => {
                     self.on_answer(now, (call, result), out)
                 }
+                other => out.events.extend(shown::event(other)),
             }
         }
     }
 
-    /// An operation of a recording, which this client does not send. [`Client::on_answer`] ends it.
+    /// An operation that a server asks for its connections. [`Client::show_answered`] ends it.
     pub(super) fn show_invoked(
         &mut self,
         now: Instant,
         operation: Operation,
         out: &mut ClientOutput,
     ) -> CallId {
-        let call = CallId(self.in_flight.last().map_or(1, |(last, _)| last.0 + 1));
+        let last = self.in_flight.last().map_or(0, |(last, _)| last.0);
+        let call = CallId(last.max(OWN_CALLS) + 1);
         let operation = Arc::new(operation);
         out.events
             .push(ClientEvent::Invoked(Arc::clone(&operation)));
@@ -409,7 +403,25 @@ impl Client {
         call
     }
 
-    pub(super) fn on_answer(
+    /// Operations without a result are given up.
+    pub(super) fn show_answered(
+        &mut self,
+        now: Instant,
+        calls: Vec<CallId>,
+        results: Vec<CallResult>,
+        may_have_been_applied: bool,
+        out: &mut ClientOutput,
+    ) {
+        let mut results = results.into_iter();
+        for call in calls {
+            let result = results.next().unwrap_or(Err(CallError::DeadlineExceeded {
+                may_have_been_applied,
+            }));
+            self.on_answer(now, (call, result), out);
+        }
+    }
+
+    fn on_answer(
         &mut self,
         now: Instant,
         (call, result): (CallId, CallResult),

@@ -4,8 +4,8 @@
 //! no invariants.
 //!
 //! Start with `scenario/` (what a run is made of) and `world.rs` (the order of events). The parts
-//! are `host.rs`, `network.rs`, `disk.rs` and `device.rs`, `clock.rs`, `input_queue.rs`, `client.rs` and
-//! `service.rs`. `actions.rs`, `faults.rs`, `operators.rs` and `timers.rs` carry out actions, and `step.rs`
+//! are `host.rs`, `network.rs`, `disk.rs` and `device.rs`, `clock.rs`, `input_queue.rs`, `client.rs`,
+//! `connections.rs` and `service.rs`. `actions.rs`, `faults.rs`, `operators.rs` and `timers.rs` carry out actions, and `step.rs`
 //! declares the events. `timeline.rs` goes back in time, `expect.rs` compares a run with its
 //! expectations, and `nemesis/` draws faults from a seed. In `recorded/`, a world repeats what a real cluster did.
 
@@ -15,6 +15,7 @@ mod branch;
 mod capacity;
 mod client;
 mod clock;
+mod connections;
 mod device;
 mod disk;
 mod distinct;
@@ -50,6 +51,7 @@ pub use client::{
     RetryReason,
 };
 pub use clock::Clock;
+pub use connections::{ClosedBy, ConnectionEvent, Traffic};
 pub use device::{Device, Progress};
 pub use disk::{
     CrashReport, DamageError, DiskImage, FileState, FileSurvival, LostData, NameChange, PieceState,
@@ -74,6 +76,7 @@ pub use scenario::{
     Scenario, ScenarioError, SyntaxError, TimedAction, VERSION, Verb, Workload, bounds,
 };
 pub use scenario::{Answer, Exercise, Question, Task, own_actions};
+pub use scenario::{Application, ConnectionAction};
 pub use service::{ModelService, ServiceConfig, ServiceMode};
 pub use start::LastStart;
 pub use step::{

@@ -9,9 +9,11 @@
 //! 2. An action that is due goes before everything else. So an action by hand happens right after
 //!    the step that the person sees.
 //! 3. Of all other events the earliest goes first. At equal times, scheduled events go first in the
-//!    order of their scheduling, then servers' timers by id, then clients' timers by id.
+//!    order of their scheduling, then servers' timers by id, then clients' timers by id, then those of
+//!    their connections.
 
 use super::client::{Client, ClientOutput};
+use super::connections::{ConnectionEvent, Served};
 use super::device::{Device, Progress};
 use super::distinct::DistinctCounter;
 use super::faults::SavedDisk;
@@ -44,6 +46,9 @@ pub struct World {
     pub(super) nodes: Vec<Node>,
     pub(super) network: Network,
     pub(super) clients: Vec<Client>,
+    /// The clients that have had a connection.
+    pub(super) served: SmallMap<ClientId, Arc<Served>>,
+    pub(super) connection_events: Vec<ConnectionEvent>,
     service: ModelService,
     hit_history: HitHistory,
     /// How many times an operator started a new cluster.
@@ -84,6 +89,7 @@ enum Next {
     Queue((Instant, u64)),
     Node(NodeId),
     Client(ClientId),
+    Connections(ClientId),
     Record,
 }
 
@@ -117,6 +123,8 @@ impl World {
                 Fingerprint::of(&(seed, "network")),
             ),
             clients: clients.collect(),
+            served: SmallMap::new(),
+            connection_events: Vec::new(),
             hit_history: HitHistory::new(scenario.end),
             service: ModelService::new(scenario.service.clone(), stream("model", 0)),
             recreations: 0,
@@ -150,8 +158,10 @@ impl World {
         self.now = time;
         self.steps += 1;
         self.events.reserve(USUAL_EVENTS);
+        self.connection_events.clear();
         let cause = self.handle(next)?;
         self.follow_servers();
+        self.serve_connections();
         self.update_alerts(time);
         let events = std::mem::take(&mut self.events);
         let mut step = Step {
@@ -161,6 +171,9 @@ impl World {
             events,
         };
         step.hash(&mut self.fingerprint);
+        for event in &self.connection_events {
+            event.hash(&mut self.fingerprint);
+        }
         if self.hides_bugs {
             step.events.retain(|event| !event.names_a_bug());
         }
@@ -199,6 +212,9 @@ impl World {
             }
             for client in &self.clients {
                 consider(client.deadline(), Next::Client(client.id()));
+            }
+            for (client, deadline) in self.connection_deadlines() {
+                consider(deadline, Next::Connections(client));
             }
         } else if let Some(at) = self.next_record() {
             consider(Some(at), Next::Record);
@@ -251,6 +267,8 @@ impl World {
             }),
             Next::Node(node) => Some(self.wake(node)),
             Next::Record => self.repeat_record(),
+            // They are served at the end of each step.
+            Next::Connections(client) => Some(Cause::ClientDeadline(client)),
             Next::Client(client) => {
                 self.with_client(client, |client, now, out| client.on_deadline(now, out));
                 Some(Cause::ClientDeadline(client))
@@ -363,9 +381,14 @@ impl World {
             Address::Client(_) | Address::Model => None,
         };
         // A client that goes through a server shares that server's links.
+        let of_connections = match &message.payload {
+            Payload::Request(request) => self.server_of_request(request.client, request.id),
+            Payload::Response(response) => self.server_of_request(response.client, response.id),
+            Payload::Peer(_) | Payload::Question(_) | Payload::Advice(_) => None,
+        };
         let machine = |address| match address {
-            Address::Client(id) => self.clients[id.0 as usize - 1]
-                .server()
+            Address::Client(id) => of_connections
+                .or(self.clients[id.0 as usize - 1].server())
                 .map_or(address, Address::Node),
             _ => address,
         };
@@ -417,9 +440,11 @@ impl World {
                 self.node_mut(node).inputs.push(Input::Request(request));
             }
             (Address::Node(node), Address::Client(client), Payload::Response(response)) => {
-                self.with_client(client, |client, now, out| {
-                    client.on_response(now, node, response, out);
-                });
+                if let Some(response) = self.pass_to_connections(node, response) {
+                    self.with_client(client, |client, now, out| {
+                        client.on_response(now, node, response, out);
+                    });
+                }
             }
             (_, Address::Node(node), Payload::Advice(response)) => {
                 self.node_mut(node).inputs.push(Input::Model(response));
@@ -550,7 +575,7 @@ impl World {
         self.carry_out_client(id, out);
     }
 
-    fn carry_out_client(&mut self, id: ClientId, out: ClientOutput) {
+    pub(super) fn carry_out_client(&mut self, id: ClientId, out: ClientOutput) {
         for event in out.events {
             self.record(Place::Client(id), SimEventKind::Client(event));
         }

@@ -109,7 +109,7 @@ impl Late {
         let mut clients = world
             .clients()
             .iter()
-            .filter(|client| client.server().is_none());
+            .filter(|client| client.server().is_none() && !world.has_connected(client.id()));
         let late =
             clients.find_map(|client| self.clients.get_mut(&client.id())?.late(world, client));
         late.or_else(|| {

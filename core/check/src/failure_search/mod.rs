@@ -6,6 +6,7 @@
 //! came across), then read this file and `shrink.rs`. The other files are
 //! checks that are too slow for the page.
 
+mod applications;
 mod clocks;
 mod commands;
 mod contents;
@@ -33,6 +34,7 @@ pub use shrink::{Counts, Shrinking};
 pub use verdict::{Failure, reasons_not_idle};
 
 use crate::Checker;
+use applications::Applications;
 use clocks::Clocks;
 use commands::Commands;
 use contents::Contents;
@@ -65,6 +67,7 @@ pub struct CheckedRun {
     /// Determines which checks may fail; `None` for a scenario from elsewhere.
     mode: Option<RunMode>,
     checker: Checker,
+    applications: Option<Applications>,
     clocks: Clocks,
     commands: Commands,
     contents: Contents,
@@ -142,6 +145,7 @@ impl CheckedRun {
     /// From `ends` on, nothing disturbs the cluster.
     fn of(run: Run, mode: Option<RunMode>, ends: Instant) -> CheckedRun {
         CheckedRun {
+            applications: Applications::of(mode),
             clocks: Clocks::default(),
             commands: Commands::default(),
             contents: Contents::of(run.world().scenario()),
@@ -246,6 +250,11 @@ impl CheckedRun {
     /// The name of the first check that fails of those that are too slow for the page, and what it saw.
     fn wrong(&mut self, step: &Step) -> Option<(&'static str, String)> {
         let (world, checker) = (self.run.world(), &self.checker);
+        if let Some(applications) = &mut self.applications
+            && let Err(wrong) = applications.observe(step.time, world.connection_events())
+        {
+            return Some(wrong);
+        }
         let is_survivable = self.mode.is_none_or(RunMode::is_survivable);
         let clocks_keep_bound = self.mode != Some(RunMode::ClocksBeyond);
         let is_calm = self.mode == Some(RunMode::Calm);
@@ -260,7 +269,7 @@ impl CheckedRun {
             ("Contents", self.contents.observe(world, step)),
             (
                 "Commands",
-                is_survivable
+                (is_survivable && self.applications.is_none())
                     .then(|| self.commands.observe(world, step))
                     .flatten(),
             ),

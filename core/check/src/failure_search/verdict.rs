@@ -129,6 +129,8 @@ pub fn reasons_not_idle(world: &World) -> Vec<String> {
                 "{id} waits for \"{operation}\" (sent {attempts} times, next to {}, {queued} more wait)",
                 client.target()
             ));
+        } else if world.runs_application(client.id()) {
+            why.push(format!("{} runs an application", client.id()));
         } else if client.queued() > 0 || client.has_workload() {
             why.push(format!(
                 "{} has {} requests to send",

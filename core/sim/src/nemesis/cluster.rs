@@ -1,7 +1,7 @@
 //! Draws the cluster, its settings, its workload and the kinds of faults from a seed.
 
 use super::mode::{FaultKind, RunMode};
-use super::{commands, pick, requests};
+use super::{commands, pick, requests, shipped};
 use crate::latency::Latency;
 use crate::scenario::{Action, Distribution, Expect, ReadPath, Scenario, TimedAction, Workload};
 use flotilla_cache::PolicyKind;
@@ -22,7 +22,11 @@ pub(super) fn draw(mode: RunMode, seed: u64, rng: &mut Rng) -> Drawn {
     let has = |kind| kinds.contains(&kind);
     let changes_members = kinds.iter().any(|kind| kind.changes_members());
     let nodes = pick(rng, &[1, 3, 3, 3, 3, 5, 5, 5, 4, 7]).unwrap_or(3);
-    let nodes: u32 = if mode == RunMode::Calm { 3 } else { nodes };
+    let nodes: u32 = match mode {
+        RunMode::Calm => 3,
+        RunMode::Shipped | RunMode::ShippedCalm if nodes != 1 && nodes != 4 => 3,
+        _ => nodes,
+    };
     let spare = match changes_members {
         true => rng.below(3) as u32,
         false => 0,
@@ -32,6 +36,18 @@ pub(super) fn draw(mode: RunMode, seed: u64, rng: &mut Rng) -> Drawn {
     scenario.about = format!("{}. Drawn from the seed.", mode.description());
     scenario.voters = (voters < nodes).then_some(voters);
     scenario.end = super::FAULTS_BEGIN + super::FAULTS_LAST + super::IDLE_WITHIN;
+    if mode.is_shipped() {
+        (scenario.expect.leader, scenario.expect.equal) = (true, true);
+        shipped::settings(mode, &kinds, &mut scenario, rng);
+        scenario.actions = shipped::applications(&scenario, rng);
+        return Drawn {
+            victims: victims(mode, &kinds, voters, rng),
+            scenario,
+            kinds,
+            lease_reads: false,
+            lacks_one: false,
+        };
+    }
     // A failed sync may cost a server its vote for a while, and members change.
     let may_lack_one = voters > 2 && !changes_members && !has(FaultKind::FailSyncs);
     let lacks_one =

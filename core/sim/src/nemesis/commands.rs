@@ -3,7 +3,7 @@
 use super::{RunMode, pick, requests};
 use crate::scenario::{Action, Operation, ReadPath};
 use crate::world::World;
-use flotilla_redis::{Command, Family, Run, commands_at, join_line, random_word};
+use flotilla_redis::{Command, Family, Flag, Run, commands_at, join_line, random_word};
 use flotilla_types::{Level, Rng};
 
 /// The time between two requests of a run with commands, in microseconds.
@@ -86,8 +86,18 @@ fn key(family: Family, rng: &mut Rng) -> String {
     format!("{}:{}", family.name(), rng.below(2))
 }
 
-fn command(rows: Rows, path: ReadPath, rng: &mut Rng) -> Operation {
-    let (row, has_types) = (row(rows, rng), rows.has_types);
+/// For a connection in database 1 or 2. It does not block.
+pub(crate) fn random_line(level: Level, rng: &mut Rng) -> String {
+    let has_types = true;
+    loop {
+        let row = row(Rows { level, has_types }, rng);
+        if !row.flags.contains(&Flag::Blocking) {
+            return line(row, has_types, rng);
+        }
+    }
+}
+
+fn line(row: &Command, has_types: bool, rng: &mut Rng) -> String {
     // A string in a type's key would stay there for long.
     let takes_types = has_types && (is_type(row.family) || row.family == Family::Generic);
     let words = row.random(rng, &mut |name, rng| match name {
@@ -97,13 +107,19 @@ fn command(rows: Rows, path: ReadPath, rng: &mut Rng) -> Operation {
         }
         _ => random_word(name, rng),
     });
+    join_line(words.iter().map(|word| &word[..]))
+}
+
+fn command(rows: Rows, path: ReadPath, rng: &mut Rng) -> Operation {
+    let row = row(rows, rng);
+    let command = line(row, rows.has_types, rng);
     let path = if matches!(row.run, Run::Read(_)) {
         path
     } else {
         ReadPath::default()
     };
     Operation::Redis {
-        command: join_line(words.iter().map(|word| &word[..])),
+        command,
         database: 1 + u32::from(rng.chance(100_000)),
         node: None,
         path,

@@ -10,7 +10,8 @@
 //! ISSTA 2012).
 //!
 //! Start with `mode.rs` (the faults of each mode) and `cluster.rs` (what is drawn before the run),
-//! then read this file. `requests.rs` and `commands.rs` draw extra requests, `operators.rs` what operators do, and `endurance.rs` is a run of days.
+//! then read this file. `requests.rs` and `commands.rs` draw extra requests, `operators.rs` what operators do,
+//! `shipped.rs` the runs of real servers and their clients, and `endurance.rs` is a run of days.
 
 mod cluster;
 mod commands;
@@ -21,7 +22,9 @@ mod operators;
 mod opportunity;
 mod requests;
 mod rule_run;
+mod shipped;
 
+pub(crate) use commands::random_line;
 pub use endurance::Endurance;
 pub(crate) use mode::named as mode_named;
 pub use mode::{FaultKind, RunMode};
@@ -121,8 +124,9 @@ impl FaultyRun {
         let ends = FAULTS_BEGIN + FAULTS_LAST;
         let nemesis = Nemesis {
             victims: drawn.victims,
-            // Mostly one fault at a time, sometimes many at once.
-            gap: 15_000 << rng.below(7),
+            // Mostly one fault at a time, sometimes many at once. Applications need time to get something done.
+            gap: (if mode.is_shipped() { 60_000 } else { 15_000 })
+                << rng.below(if mode.is_shipped() { 5 } else { 7 }),
             request_gap: if sends_commands {
                 commands::GAP
             } else {
@@ -131,12 +135,16 @@ impl FaultyRun {
             sends_commands,
             level: mode.highest_level(),
             next_fault: FAULTS_BEGIN,
-            next_request: FAULTS_BEGIN,
+            next_request: if mode.is_shipped() {
+                ends
+            } else {
+                FAULTS_BEGIN
+            },
             waiting: SmallSet::new(),
             undo: SmallMap::new(),
             undone: 0,
             lease_reads: drawn.lease_reads,
-            probes: true,
+            probes: !mode.is_shipped(),
             kinds: drawn.kinds,
             probe: None,
             ends,

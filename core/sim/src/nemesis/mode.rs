@@ -206,6 +206,10 @@ pub enum RunMode {
     ClocksBeyond,
     /// A storm in which clients send the newest commands, and the cluster rises to the newest level.
     Upgrade,
+    /// Servers have the settings of real ones, and serve applications over connections. Network, disks and servers fail.
+    Shipped,
+    /// The same without faults, so every command must get its reply soon.
+    ShippedCalm,
 }
 
 impl RunMode {
@@ -218,6 +222,8 @@ impl RunMode {
         RunMode::DisksBeyond,
         RunMode::ClocksBeyond,
         RunMode::Upgrade,
+        RunMode::Shipped,
+        RunMode::ShippedCalm,
     ];
 
     #[must_use]
@@ -231,6 +237,8 @@ impl RunMode {
             RunMode::DisksBeyond => "disks-beyond",
             RunMode::ClocksBeyond => "clocks-beyond",
             RunMode::Upgrade => "upgrade",
+            RunMode::Shipped => "shipped",
+            RunMode::ShippedCalm => "shipped-calm",
         }
     }
 
@@ -255,6 +263,12 @@ impl RunMode {
             }
             RunMode::ClocksBeyond => "Clocks drift beyond the bound that leases rely on",
             RunMode::Upgrade => "Everything fails while the cluster rises to the newest level",
+            RunMode::Shipped => {
+                "Servers with real settings serve Redis applications, and everything fails"
+            }
+            RunMode::ShippedCalm => {
+                "Servers with real settings serve Redis applications, and nothing fails"
+            }
         }
     }
 
@@ -265,10 +279,16 @@ impl RunMode {
         !matches!(self, RunMode::DisksBeyond | RunMode::ClocksBeyond)
     }
 
+    /// Whether servers are as they are shipped, and all clients use connections.
+    #[must_use]
+    pub fn is_shipped(self) -> bool {
+        matches!(self, RunMode::Shipped | RunMode::ShippedCalm)
+    }
+
     /// The highest level that its runs reach. A released mode keeps its runs, and so its level.
     pub(super) fn highest_level(self) -> Level {
         match self {
-            RunMode::Upgrade => Level::NEWEST,
+            RunMode::Upgrade | RunMode::Shipped | RunMode::ShippedCalm => Level::NEWEST,
             _ => Level::TWO,
         }
     }
@@ -276,7 +296,35 @@ impl RunMode {
     pub(super) fn fault_kinds(self) -> &'static [FaultKind] {
         use FaultKind as F;
         match self {
-            RunMode::Calm => &[],
+            RunMode::Calm | RunMode::ShippedCalm => &[],
+            RunMode::Shipped => &[
+                F::Crash,
+                F::CrashLeader,
+                F::CrashNewLeader,
+                F::Kill,
+                F::ShutDown,
+                F::Partition,
+                F::OneWay,
+                F::IsolateLeader,
+                F::MuteLeader,
+                F::IsolateOldLeader,
+                F::Drop,
+                F::DropSnapshotResponse,
+                F::Delay,
+                F::Duplicate,
+                F::SlowDisk,
+                F::DamageDisk,
+                F::Wipe,
+                F::Drift,
+                F::Snapshot,
+                F::NewerSnapshot,
+                F::Transfer,
+                F::Membership,
+                F::Pause,
+                F::LateAnswer,
+                F::AlternateLeaders,
+                F::WrongCalendar,
+            ],
             RunMode::FlakyNetwork => &[
                 F::Partition,
                 F::OneWay,

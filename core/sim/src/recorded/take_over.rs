@@ -62,6 +62,11 @@ impl World {
 
     /// A server that starts applies the recorded scripts of its log again.
     pub(crate) fn scripts(&self) -> Option<Arc<dyn ScriptEngine>> {
-        self.playback.as_ref()?.scripts.engine()
+        match &self.playback {
+            Some(playback) => playback.scripts.engine(),
+            // The scenarios of release 0.2.0 keep their replies.
+            None if self.scenario().server.level <= flotilla_types::Level::TWO => None,
+            None => Some(Arc::new(crate::connections::CallList)),
+        }
     }
 }

@@ -1,6 +1,7 @@
 //! The actions of a scenario.
 
 use super::TimeSpan;
+use super::connection_action::ConnectionAction;
 use super::described::{
     self, Field, FieldError, FieldKind, FieldValue, Row, Unread, Verb, Written, described, table,
 };
@@ -240,6 +241,7 @@ static VERBS: LazyLock<Vec<Verb>> = LazyLock::new(|| {
         verb.fields.insert(0, client);
         verb
     }));
+    verbs.extend(ConnectionAction::verbs());
     verbs
 });
 
@@ -275,6 +277,9 @@ impl Action {
             })?;
             return Ok(Action::Ask { client, operation });
         }
+        if ConnectionAction::VARIANTS.contains(&row.verb) {
+            return ConnectionAction::read(row).map(Action::from);
+        }
         let known: Vec<&str> = VERBS.iter().map(|verb| verb.name).collect();
         if !known.contains(&row.verb) {
             return Err(row.unknown_verb(&known));
@@ -284,6 +289,9 @@ impl Action {
 
     /// The fields of its row. A request and its client share one.
     pub(super) fn written(&self) -> Written {
+        if let Some(action) = ConnectionAction::of(self) {
+            return action.written();
+        }
         let mut fields = vec![("do", self.verb().into())];
         if let Action::Ask { client, operation } = self {
             fields.push(("client", Value::Integer(client.0.into())));
@@ -300,7 +308,7 @@ impl Action {
         let Action::Ask { operation, .. } = self else {
             return self.into();
         };
-        operation.into()
+        ConnectionAction::of(self).map_or(operation.into(), |action| action.into())
     }
 
     /// A crash after which the disk's settings decide what survives.
@@ -318,6 +326,9 @@ impl Action {
         }
         if let Action::Write { keys, .. } | Action::Read { keys, .. } = self {
             return *keys;
+        }
+        if let Some(action) = ConnectionAction::of(self) {
+            return action.operations();
         }
         u64::from(matches!(self, Action::Ask { .. }))
     }

@@ -3,6 +3,7 @@
 //! and the documents use it too.
 
 use super::action::ReadPath;
+use super::connection_action::Application;
 use super::value::{Table, Value};
 use super::workload::{Distribution, Gaps};
 use crate::network::MessageId;
@@ -200,7 +201,14 @@ macro_rules! choices {
     )*};
 }
 
-choices!(ReadPath, ServiceMode, PolicyKind, Gaps, Distribution);
+choices!(
+    ReadPath,
+    ServiceMode,
+    PolicyKind,
+    Gaps,
+    Distribution,
+    Application
+);
 
 impl<T: FieldValue> FieldValue for Option<T> {
     const KIND: FieldKind = T::KIND;

@@ -3,12 +3,13 @@
 //! A file can come from anywhere, so the parser bounds its length and every number before it uses
 //! them. Each error names the wrong value and what is accepted.
 //!
-//! Start with `model.rs` (what a scenario is). `action.rs`, `operation.rs` and `workload.rs`
-//! declare what can happen in it, and `validate.rs` checks that it is possible. `described.rs`
+//! Start with `model.rs` (what a scenario is). `action.rs`, `operation.rs`, `workload.rs` and
+//! `connection_action.rs` declare what can happen in it, and `validate.rs` checks that it is possible. `described.rs`
 //! reads these declarations for errors, forms and documents. `parse.rs` reads a file, `write.rs`
 //! writes it, and `tables.rs` finds settings by their paths. `exercise.rs` has what a teacher adds.
 
 mod action;
+mod connection_action;
 mod described;
 mod exercise;
 mod model;
@@ -36,6 +37,8 @@ mod typescript {
 }
 
 pub use action::{Action, Keep, ReadPath, TimedAction};
+pub(crate) use connection_action::MAX_CONNECTIONS;
+pub use connection_action::{Application, ConnectionAction};
 pub use described::{Field, FieldKind, Verb};
 pub use exercise::{Answer, Exercise, Question, Task, own_actions};
 pub use model::{DiskConfig, Expect, Scenario, bounds};

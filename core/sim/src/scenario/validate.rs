@@ -167,7 +167,10 @@ impl Action {
                 operation,
             } => {
                 client(*id)?;
-                operation.validate(nodes)
+                match super::ConnectionAction::of(self) {
+                    Some(action) => client(action.client()).and_then(|()| action.validate(nodes)),
+                    None => operation.validate(nodes),
+                }
             }
             Action::ConfigureCache {
                 policy,

@@ -1,0 +1,437 @@
+//! Turns the traffic of connections into operations: a command, a script or a transaction, each with its outcome.
+
+use core::fmt;
+use flotilla_replica::ClientId;
+use flotilla_sim::{ClosedBy, ConnectionEvent, Traffic};
+use flotilla_types::Instant;
+use std::collections::{BTreeMap, VecDeque};
+
+/// The number orders also what happens in one step.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Moment {
+    number: u64,
+    pub time: Instant,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) enum Reply {
+    #[default]
+    Nil,
+    Text(String),
+    Number(i64),
+    Error(String),
+    List(Vec<Reply>),
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Outcome {
+    /// It has no reply yet.
+    Open,
+    Done,
+    /// It has had no effect, and never will.
+    Refused,
+    /// It takes effect once or never, at any time.
+    Unknown,
+}
+
+/// Which check an operation belongs to.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Topic {
+    Lists,
+    Accounts,
+    Flags,
+    Jobs,
+    Messages,
+    Locks,
+    Scans,
+    Other,
+}
+
+const PREFIXES: [(&str, Topic); 7] = [
+    ("list:", Topic::Lists),
+    ("account:", Topic::Accounts),
+    ("flag:", Topic::Flags),
+    ("queue:", Topic::Jobs),
+    ("news", Topic::Messages),
+    ("lock:", Topic::Locks),
+    ("scan:", Topic::Scans),
+];
+
+#[derive(Clone, Debug)]
+pub(super) struct Call {
+    pub words: Vec<String>,
+    /// Nil unless its operation is done.
+    pub reply: Reply,
+}
+
+/// Its calls take effect together.
+#[derive(Clone, Debug)]
+pub(super) struct Op {
+    /// In the order in which they were sent.
+    pub id: usize,
+    pub client: ClientId,
+    /// No two connections of a run have the same.
+    pub connection: usize,
+    pub topic: Topic,
+    pub database: String,
+    pub calls: Vec<Call>,
+    /// For each command, how many calls it makes if it is a script.
+    commands: Vec<Option<usize>>,
+    pub is_transaction: bool,
+    /// If it only reads, it may see an old state.
+    pub may_be_stale: bool,
+    /// Of a transaction: the WATCH commands before it.
+    pub watches: Vec<usize>,
+    pub sent: Moment,
+    /// When it got its reply, or its connection ended.
+    pub ended: Option<Moment>,
+    pub outcome: Outcome,
+    /// Empty unless that was its reply.
+    pub error: String,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Connection {
+    id: usize,
+    has_stale_reads: bool,
+    database: String,
+    /// The commands since MULTI.
+    queued: Option<Vec<Vec<String>>>,
+    watches: Vec<usize>,
+    /// For each command without a reply, its operation. MULTI and what it queues have none.
+    pub pending: VecDeque<Option<usize>>,
+    /// When the oldest of them became the oldest.
+    pub since: Instant,
+}
+
+#[derive(Clone, Debug)]
+pub(super) enum News {
+    Sent(usize),
+    Ended(usize),
+    Message {
+        connection: usize,
+        text: String,
+    },
+    /// With the oldest operation that gets no reply.
+    Closed {
+        connection: usize,
+        by: ClosedBy,
+        unanswered: Option<usize>,
+    },
+    /// No command is without a reply.
+    Unasked(Reply),
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct History {
+    ops: Vec<Op>,
+    by_topic: BTreeMap<Topic, Vec<usize>>,
+    pub open: BTreeMap<(ClientId, u32), Connection>,
+    connections: usize,
+    events: u64,
+}
+
+impl Reply {
+    /// Of RESP2.
+    fn read(input: &mut &[u8]) -> Option<Reply> {
+        let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
+        let end = input.windows(2).position(|pair| pair == b"\r\n")?;
+        let (kind, line) = (input[0], text(input.get(1..end)?));
+        *input = &input[end + 2..];
+        Some(match (kind, line.parse::<i64>()) {
+            (b'+', _) => Reply::Text(line),
+            (b'-', _) => Reply::Error(line),
+            (b':', Ok(number)) => Reply::Number(number),
+            (b'$' | b'*', Ok(-1)) => Reply::Nil,
+            (b'$', Ok(length)) => Reply::Text(text(
+                input
+                    .split_off(..length as usize + 2)?
+                    .strip_suffix(b"\r\n")?,
+            )),
+            (b'*', Ok(count)) => Reply::List(
+                (0..count)
+                    .map(|_| Reply::read(input))
+                    .collect::<Option<_>>()?,
+            ),
+            _ => return None,
+        })
+    }
+
+    fn of(mut bytes: &[u8]) -> Reply {
+        Reply::read(&mut bytes).unwrap_or(Reply::Error("it is not RESP2".into()))
+    }
+
+    /// All texts in it, in their order.
+    pub fn texts(&self) -> Vec<&str> {
+        match self {
+            Reply::Text(text) => vec![text],
+            Reply::List(all) => all.iter().flat_map(Reply::texts).collect(),
+            Reply::Nil | Reply::Number(_) | Reply::Error(_) => Vec::new(),
+        }
+    }
+
+    fn into_list(self) -> Vec<Reply> {
+        match self {
+            Reply::List(all) => all,
+            _ => Vec::new(),
+        }
+    }
+}
+
+impl Call {
+    /// Empty if there is none.
+    pub fn word(&self, place: usize) -> &str {
+        self.words.get(place).map_or("", |word| word)
+    }
+
+    pub fn name(&self) -> &str {
+        self.word(0)
+    }
+
+    pub fn key(&self) -> &str {
+        self.word(1)
+    }
+
+    pub fn last_word(&self) -> &str {
+        self.word(self.words.len().saturating_sub(1))
+    }
+}
+
+impl Op {
+    pub fn is_done(&self) -> bool {
+        self.outcome == Outcome::Done
+    }
+
+    /// Whether it was done before `later` was sent, or before it on the same connection.
+    pub fn precedes(&self, later: &Op) -> bool {
+        let is_earlier = self.connection == later.connection && self.id < later.id;
+        self.is_done() && (is_earlier || self.ended.is_some_and(|ended| ended < later.sent))
+    }
+
+    /// Whether a read must show this write. Even a stale one shows those of its own connection.
+    pub fn shows_in(&self, read: &Op) -> bool {
+        self.precedes(read) && (!read.may_be_stale || self.connection == read.connection)
+    }
+
+    /// `None` while it is open.
+    pub fn ended_at(&self) -> Option<Instant> {
+        self.ended.map(|ended| ended.time)
+    }
+
+    pub fn calls_of<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a Call> {
+        self.calls.iter().filter(move |call| call.name() == name)
+    }
+
+    fn end(&mut self, reply: Reply, now: Moment) {
+        self.ended = Some(now);
+        let replies = match reply {
+            Reply::Error(error) => {
+                let is_unknown = error.starts_with("UNCERTAIN");
+                self.outcome = if is_unknown {
+                    Outcome::Unknown
+                } else {
+                    Outcome::Refused
+                };
+                self.error = error;
+                return;
+            }
+            // A watched key has changed, or DISCARD has ended it.
+            Reply::Nil | Reply::Text(_) if self.is_transaction => {
+                self.outcome = Outcome::Refused;
+                return;
+            }
+            all if self.is_transaction => all.into_list(),
+            one => vec![one],
+        };
+        let of_calls = self
+            .commands
+            .iter()
+            .zip(replies)
+            .flat_map(|(script, reply)| match script {
+                Some(_) => reply.into_list(),
+                None => vec![reply],
+            });
+        for (call, reply) in self.calls.iter_mut().zip(of_calls) {
+            call.reply = reply;
+        }
+        self.outcome = Outcome::Done;
+    }
+}
+
+impl fmt::Display for Op {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let calls = Vec::from_iter(self.calls.iter().map(|call| call.words.join(" ")));
+        let short = String::from_iter(calls.join("; ").chars().take(200));
+        write!(
+            f,
+            "\"{short}\", which {} sent at {},",
+            self.client, self.sent.time
+        )
+    }
+}
+
+impl core::ops::Index<usize> for History {
+    type Output = Op;
+
+    fn index(&self, id: usize) -> &Op {
+        &self.ops[id]
+    }
+}
+
+/// The calls of a command, and their number if it is a script.
+fn calls(words: Vec<String>) -> (Vec<Call>, Option<usize>) {
+    let call = |words| Call {
+        words,
+        reply: Reply::Nil,
+    };
+    let source = words.get(1).filter(|_| words[0] == "EVAL");
+    match source.and_then(|source| source.strip_prefix("calls:")) {
+        None => (vec![call(words)], None),
+        Some(list) => {
+            let all = list
+                .split(';')
+                .map(|line| line.split_whitespace().map(String::from).collect());
+            let all = Vec::from_iter(all.map(call));
+            let count = all.len();
+            (all, Some(count))
+        }
+    }
+}
+
+impl History {
+    /// Oldest first.
+    pub fn of(&self, topic: Topic) -> impl DoubleEndedIterator<Item = &Op> + Clone {
+        let ids = self.by_topic.get(&topic).into_iter().flatten();
+        ids.map(|id| &self.ops[*id])
+    }
+
+    /// Those that its connection has sent before it, newest first.
+    pub fn before<'a>(&'a self, op: &'a Op) -> impl Iterator<Item = &'a Op> {
+        let earlier = self.ops[..op.id].iter().rev();
+        earlier.filter(|other| other.connection == op.connection)
+    }
+
+    pub fn add(&mut self, time: Instant, event: &ConnectionEvent) -> Vec<News> {
+        self.events += 1;
+        let (number, key) = (self.events, (event.client, event.connection));
+        let now = Moment { number, time };
+        if let Traffic::Opened {
+            has_stale_reads, ..
+        } = event.traffic
+        {
+            self.connections += 1;
+            let opened = Connection {
+                id: self.connections,
+                has_stale_reads,
+                database: "0".into(),
+                ..Connection::default()
+            };
+            self.open.insert(key, opened);
+        }
+        let Some(open) = self.open.get_mut(&key) else {
+            return Vec::new();
+        };
+        let connection = open.id;
+        match &event.traffic {
+            Traffic::Sent(words) => {
+                let words = words
+                    .iter()
+                    .map(|word| String::from_utf8_lossy(word).into_owned());
+                let op = open.send(self.ops.len(), event.client, words.collect(), now);
+                let news = Vec::from_iter(op.iter().map(|op| News::Sent(op.id)));
+                if let Some(op) = op {
+                    self.by_topic.entry(op.topic).or_default().push(op.id);
+                    self.ops.push(op);
+                }
+                news
+            }
+            Traffic::Reply(bytes) => {
+                open.since = time;
+                match open.pending.pop_front() {
+                    None => vec![News::Unasked(Reply::of(bytes))],
+                    Some(None) => Vec::new(),
+                    Some(Some(id)) => {
+                        self.ops[id].end(Reply::of(bytes), now);
+                        vec![News::Ended(id)]
+                    }
+                }
+            }
+            Traffic::Message(bytes) => {
+                let text = Reply::of(bytes).texts().pop().unwrap_or_default().into();
+                vec![News::Message { connection, text }]
+            }
+            Traffic::Closed(by) => {
+                let ids = Vec::from_iter(open.pending.iter().flatten().copied());
+                self.open.remove(&key);
+                for id in &ids {
+                    (self.ops[*id].outcome, self.ops[*id].ended) = (Outcome::Unknown, Some(now));
+                }
+                let (by, unanswered) = (*by, ids.first().copied());
+                let ended = ids.into_iter().map(News::Ended);
+                ended
+                    .chain([News::Closed {
+                        connection,
+                        by,
+                        unanswered,
+                    }])
+                    .collect()
+            }
+            _ => Vec::new(),
+        }
+    }
+}
+
+impl Connection {
+    /// Returns the operation that the command completes.
+    fn send(&mut self, id: usize, client: ClientId, words: Vec<String>, now: Moment) -> Option<Op> {
+        if self.pending.is_empty() {
+            self.since = now.time;
+        }
+        self.pending.push_back(None);
+        let (commands, is_transaction) = match (&words[0][..], &mut self.queued) {
+            ("MULTI", _) => return self.queued.replace(Vec::new()).and(None),
+            ("EXEC" | "DISCARD", queued @ Some(_)) => (queued.take().unwrap_or_default(), true),
+            (_, Some(queued)) => {
+                queued.push(words);
+                return None;
+            }
+            (name, None) => {
+                match name {
+                    "SELECT" => self.database.clone_from(words.last()?),
+                    "WATCH" => self.watches.push(id),
+                    "UNWATCH" | "RESET" => self.watches.clear(),
+                    _ => {}
+                }
+                (vec![words], false)
+            }
+        };
+        *self.pending.back_mut()? = Some(id);
+        let (calls, commands): (Vec<_>, Vec<_>) = commands.into_iter().map(calls).unzip();
+        let calls = calls.concat();
+        let words = calls.iter().flat_map(|call| &call.words);
+        let topic_of = |word: &String| PREFIXES.iter().find(|(prefix, _)| word.starts_with(prefix));
+        Some(Op {
+            id,
+            client,
+            connection: self.id,
+            topic: words
+                .filter_map(topic_of)
+                .next()
+                .map_or(Topic::Other, |(_, topic)| *topic),
+            database: self.database.clone(),
+            may_be_stale: self.has_stale_reads && !is_transaction && commands == [None],
+            watches: if is_transaction {
+                std::mem::take(&mut self.watches)
+            } else {
+                Vec::new()
+            },
+            calls,
+            commands,
+            is_transaction,
+            sent: now,
+            ended: None,
+            outcome: Outcome::Open,
+            error: String::new(),
+        })
+    }
+}

@@ -1,0 +1,155 @@
+//! Appends of unique values: each list has one order, which agrees with real time. Nothing is there twice, nothing of
+//! what was refused, and all or nothing of a transaction or a script.
+
+use super::Judged;
+use super::history::{Call, History, Moment, Op, Outcome, Reply};
+use std::collections::BTreeMap;
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Lists {
+    /// By value, the operation that appends it and its list.
+    sent: BTreeMap<String, (usize, String)>,
+    /// By list and place, from 1.
+    values: BTreeMap<(String, usize), String>,
+    places: BTreeMap<String, usize>,
+    /// By list: the operations that have seen it, with its length after them.
+    lengths: BTreeMap<String, Vec<(usize, usize)>>,
+    /// When a client first saw a value of each operation that appends several.
+    seen: BTreeMap<usize, Moment>,
+}
+
+impl Lists {
+    pub(super) fn on_sent(&mut self, op: &Op) {
+        for call in op.calls_of("RPUSH") {
+            self.sent
+                .insert(call.last_word().into(), (op.id, call.key().into()));
+        }
+    }
+
+    pub(super) fn judge(&mut self, history: &History, op: &Op) -> Judged {
+        if op.outcome == Outcome::Refused
+            && let Some(call) = op
+                .calls_of("RPUSH")
+                .find(|it| self.places.contains_key(it.last_word()))
+        {
+            return Err(format!(
+                "{op} is refused, but {} has {}",
+                call.key(),
+                call.last_word()
+            ));
+        }
+        for call in op
+            .calls
+            .iter()
+            .filter(|it| op.is_done() && it.key().starts_with("list:"))
+        {
+            let (before, after) = match (call.name(), &call.reply) {
+                (_, Reply::List(all)) if op.database != "0" && all.is_empty() => continue,
+                _ if op.database != "0" => return Err(format!("{op} sees database 0")),
+                ("RPUSH", &Reply::Number(length @ 1..)) => {
+                    self.note(history, op, call, length as usize, call.last_word())?;
+                    (length as usize - 1, length as usize)
+                }
+                ("LLEN", &Reply::Number(length)) => (length as usize, length as usize),
+                ("LRANGE", Reply::List(all)) => {
+                    for (value, place) in call.reply.texts().into_iter().zip(1..) {
+                        self.note(history, op, call, place, value)?;
+                    }
+                    (all.len(), all.len())
+                }
+                (_, reply) => return Err(format!("{op} gets {reply:?}")),
+            };
+            self.judge_length(history, op, call, before)?;
+            self.lengths
+                .entry(call.key().into())
+                .or_default()
+                .push((op.id, after));
+        }
+        self.judge_wholeness(history, op)
+    }
+
+    /// The value is at this place of the call's list.
+    fn note(
+        &mut self,
+        history: &History,
+        op: &Op,
+        call: &Call,
+        place: usize,
+        value: &str,
+    ) -> Judged {
+        let list = call.key();
+        let seen = || format!("{op} finds {value} at place {place} of {list}");
+        let Some(writer) = self.sent.get(value).filter(|(_, to)| to == list) else {
+            return Err(format!("{}, and no client has sent that", seen()));
+        };
+        let writer = &history[writer.0];
+        if writer.outcome == Outcome::Refused {
+            return Err(format!("{}, but {writer} was refused", seen()));
+        }
+        if writer.connection == op.connection && writer.id > op.id {
+            return Err(format!("{}, which its connection has sent later", seen()));
+        }
+        match self.places.get(value) {
+            Some(known) if *known == place => return Ok(()),
+            Some(known) => return Err(format!("{}, which is also at place {known}", seen())),
+            None => self.places.insert(value.into(), place),
+        };
+        if writer.calls_of("RPUSH").count() > 1 {
+            self.seen
+                .entry(writer.id)
+                .or_insert(op.ended.unwrap_or_default());
+        }
+        match self.values.insert((list.into(), place), value.into()) {
+            Some(other) => Err(format!("{}, where {other} was", seen())),
+            None => Ok(()),
+        }
+    }
+
+    fn judge_length(&self, history: &History, op: &Op, call: &Call, found: usize) -> Judged {
+        let known = self.lengths.get(call.key()).map_or(&[][..], |known| known);
+        let is_stale = op.may_be_stale && call.name() != "RPUSH";
+        let contradicts = |(earlier, length): &&(usize, usize)| {
+            let earlier = &history[*earlier];
+            let wrote = || earlier.calls_of("RPUSH").next().is_some() && earlier.shows_in(op);
+            found < *length
+                && if is_stale {
+                    wrote()
+                } else {
+                    earlier.precedes(op)
+                }
+        };
+        let own = known
+            .last()
+            .filter(|(id, length)| *id == op.id && *length != found);
+        match own.or_else(|| known.iter().find(contradicts)) {
+            None => Ok(()),
+            Some((earlier, length)) => Err(format!(
+                "{op} finds {found} values in {}, after {} has left {length}",
+                call.key(),
+                history[*earlier]
+            )),
+        }
+    }
+
+    /// Once a value of a transaction or script was seen, the other ones are there too.
+    fn judge_wholeness(&self, history: &History, op: &Op) -> Judged {
+        let reads = op
+            .calls_of("LRANGE")
+            .filter(|_| op.is_done() && op.database == "0");
+        let reads = Vec::from_iter(reads.map(|call| (call.key(), call.reply.texts())));
+        if reads.is_empty() || op.may_be_stale {
+            return Ok(());
+        }
+        for (writer, seen) in self.seen.iter().filter(|(writer, _)| **writer != op.id) {
+            let has = |push: &Call| {
+                let read = reads.iter().find(|(list, _)| *list == push.key());
+                read.map(|(_, values)| values.contains(&push.last_word()))
+            };
+            let found = Vec::from_iter(history[*writer].calls_of("RPUSH").filter_map(has));
+            if found.contains(&false) && (*seen < op.sent || found.contains(&true)) {
+                return Err(format!("{op} sees only a part of {}", history[*writer]));
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,124 @@
+//! As long as its connection is open, a subscriber gets each message once, in order and without a gap.
+
+use super::history::{History, News, Op, Outcome};
+use super::{Judged, SOON};
+use flotilla_types::Instant;
+use std::collections::{BTreeMap, BTreeSet};
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Messages {
+    /// By text: the operation that publishes it, and its place among the calls.
+    published: BTreeMap<String, (usize, usize)>,
+    /// The operations whose messages a subscriber has got.
+    delivered: BTreeSet<usize>,
+    /// By connection, from the reply to SUBSCRIBE until that to RESET.
+    subscribers: BTreeMap<usize, Subscriber>,
+}
+
+#[derive(Clone, Debug, Default)]
+struct Subscriber {
+    received: BTreeSet<String>,
+    /// Messages that were sent during its subscription, and whether a later one has come first.
+    awaited: BTreeMap<String, bool>,
+}
+
+impl Messages {
+    pub(super) fn judge(&mut self, history: &History, news: &News) -> Judged {
+        match news {
+            News::Sent(op) => {
+                let calls = history[*op].calls.iter().enumerate();
+                for (place, call) in calls.filter(|(_, call)| call.name() == "PUBLISH") {
+                    self.published.insert(call.last_word().into(), (*op, place));
+                    for subscriber in self.subscribers.values_mut() {
+                        subscriber.awaited.insert(call.last_word().into(), false);
+                    }
+                }
+            }
+            News::Ended(op) => return self.on_ended(&history[*op]),
+            News::Message { connection, text } => {
+                return self.on_message(history, *connection, text);
+            }
+            News::Closed { connection, .. } => drop(self.subscribers.remove(connection)),
+            News::Unasked(_) => {}
+        }
+        Ok(())
+    }
+
+    fn on_ended(&mut self, op: &Op) -> Judged {
+        if op.outcome == Outcome::Refused && self.delivered.contains(&op.id) {
+            return Err(format!(
+                "{op} is refused, but a subscriber has got its message"
+            ));
+        }
+        for call in &op.calls {
+            match (call.name(), call.key()) {
+                ("SUBSCRIBE", "news") | ("PSUBSCRIBE", _) if op.is_done() => {
+                    self.subscribers.entry(op.connection).or_default();
+                }
+                ("RESET", _) => drop(self.subscribers.remove(&op.connection)),
+                ("PUBLISH", _) => {
+                    let text = call.last_word();
+                    for subscriber in self.subscribers.values_mut() {
+                        if !op.is_done() {
+                            subscriber.awaited.remove(text);
+                        } else if subscriber.awaited.get(text) == Some(&true) {
+                            return Err(format!(
+                                "{op} is done, but a subscriber has got a later message without it"
+                            ));
+                        }
+                    }
+                }
+                _ => {}
+            }
+        }
+        Ok(())
+    }
+
+    fn on_message(&mut self, history: &History, connection: usize, text: &str) -> Judged {
+        let (Some(subscriber), Some(&(op, place))) = (
+            self.subscribers.get_mut(&connection),
+            self.published.get(text),
+        ) else {
+            return Err(format!(
+                "a connection gets the message {text}, which it has not subscribed to"
+            ));
+        };
+        let op = &history[op];
+        self.delivered.insert(op.id);
+        if op.outcome == Outcome::Refused {
+            return Err(format!("a subscriber gets {text}, but {op} was refused"));
+        }
+        if !subscriber.received.insert(text.into()) {
+            return Err(format!("a subscriber gets {text} twice"));
+        }
+        if subscriber.awaited.remove(text) == Some(true) && op.is_done() {
+            return Err(format!("a subscriber gets {text} after a later message"));
+        }
+        for (missing, is_overtaken) in &mut subscriber.awaited {
+            let (earlier, at) = self.published[missing];
+            let earlier = &history[earlier];
+            let is_earlier =
+                earlier.connection == op.connection && (earlier.id, at) < (op.id, place);
+            *is_overtaken |= is_earlier || earlier.precedes(op);
+            if *is_overtaken && earlier.is_done() {
+                return Err(format!(
+                    "a subscriber gets {text} without the earlier {missing}"
+                ));
+            }
+        }
+        Ok(())
+    }
+
+    pub(super) fn look(&self, history: &History, now: Instant) -> Judged {
+        let mut awaited = self.subscribers.values().flat_map(|it| it.awaited.keys());
+        let is_late = |text: &&String| {
+            history[self.published[*text].0]
+                .ended_at()
+                .is_some_and(|at| at + SOON < now)
+        };
+        match awaited.find(is_late) {
+            Some(text) => Err(format!("a subscriber has not got {text} within {SOON}")),
+            None => Ok(()),
+        }
+    }
+}

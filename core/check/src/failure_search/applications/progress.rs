@@ -1,0 +1,66 @@
+//! Each command gets one reply. While nothing fails, it gets it soon, however many others are sent meanwhile.
+
+use super::history::{History, News, Op};
+use super::{Judged, SOON};
+use flotilla_sim::ClosedBy;
+use flotilla_types::Instant;
+
+/// Whether it may wait for an element. The keys `own:…` get theirs from the command before.
+fn may_block(history: &History, op: &Op) -> bool {
+    let is_pushed = || history.before(op).next().is_some_and(Op::is_done);
+    let blocks = op.calls.first().filter(|call| {
+        ["BL", "BR", "BZ"]
+            .iter()
+            .any(|it| call.name().starts_with(it))
+    });
+    blocks.is_some_and(|call| !(call.key().starts_with("own:") && is_pushed()))
+}
+
+pub(super) fn judge(history: &History, news: &News, is_calm: bool) -> Judged {
+    match *news {
+        News::Unasked(ref reply) => Err(format!("a client gets {reply:?}, and has asked nothing")),
+        News::Ended(op) => {
+            let (op, error) = (&history[op], &history[op].error);
+            let is_down = ["CLUSTERDOWN", "UNCERTAIN"]
+                .iter()
+                .any(|code| error.starts_with(code));
+            match is_calm && is_down
+                || error.contains("unexpected answer")
+                || error.contains("not RESP2")
+            {
+                true => Err(format!("{op} gets {error}")),
+                false => Ok(()),
+            }
+        }
+        News::Closed {
+            by: ClosedBy::Server,
+            unanswered: Some(op),
+            ..
+        } if !may_block(history, &history[op]) => Err(format!(
+            "the server closes the connection, and {} gets no reply",
+            history[op]
+        )),
+        News::Closed {
+            by: ClosedBy::CutOff(why),
+            ..
+        } if is_calm => Err(format!("a subscriber is closed: {why}")),
+        _ => Ok(()),
+    }
+}
+
+pub(super) fn look(history: &History, now: Instant) -> Judged {
+    for connection in history.open.values().filter(|it| it.since + SOON < now) {
+        let oldest = connection
+            .pending
+            .iter()
+            .flatten()
+            .next()
+            .map(|op| &history[*op]);
+        if let Some(op) = oldest.filter(|op| !may_block(history, op)) {
+            return Err(format!(
+                "{op} has no reply after {SOON}, and nothing has failed"
+            ));
+        }
+    }
+    Ok(())
+}

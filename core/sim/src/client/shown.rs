@@ -1,0 +1,118 @@
+//! The requests of a server's connections, as operations of a client. Recordings and simulated connections show them.
+
+use super::ClientEvent;
+use crate::scenario::{Operation, ReadPath};
+use bytes::Bytes;
+use flotilla_cache::{Answer, Command, Found, Query, RedisCommand};
+use flotilla_client::{CallError, CallResult, Event, Reply};
+use flotilla_replica::{Consistency, Outcome, RequestBody};
+
+/// The rest of a longer word is not shown.
+const WORD_BYTES: usize = 256;
+
+/// `None` for an answer.
+pub(crate) fn event(event: Event) -> Option<ClientEvent> {
+    match event {
+        Event::Retried {
+            attempt, to, why, ..
+        } => Some(ClientEvent::Retried { attempt, to, why }),
+        Event::SessionOpened(session) => Some(ClientEvent::SessionOpened(session)),
+        Event::SessionExpired(session) => Some(ClientEvent::SessionExpired(session)),
+        Event::Answered { .. } => None,
+    }
+}
+
+pub(crate) fn operations(body: &RequestBody) -> Vec<Operation> {
+    use flotilla_cache::Operation::{Read, Series};
+    match body {
+        RequestBody::Command(Command::Apply(apply)) => match &apply.operation {
+            Series(all) => all.iter().map(operation).collect(),
+            one => vec![operation(one)],
+        },
+        RequestBody::Command(_) => Vec::new(),
+        RequestBody::Read {
+            query: Query::Redis(commands),
+            consistency,
+        } => {
+            let path = match consistency {
+                Consistency::Quorum => ReadPath::Quorum,
+                Consistency::Lease => ReadPath::Lease,
+                Consistency::Stale => ReadPath::Stale,
+            };
+            commands
+                .iter()
+                .map(|command| redis(command, path))
+                .collect()
+        }
+        RequestBody::Read { query, .. } => vec![operation(&Read(query.clone()))],
+    }
+}
+
+/// What is no Redis command, as at level 1, is shown in words, and not checked.
+fn operation(of: &flotilla_cache::Operation) -> Operation {
+    match of {
+        flotilla_cache::Operation::Redis(command) => redis(command, ReadPath::Quorum),
+        flotilla_cache::Operation::Batch(all) => Operation::Batch {
+            operations: all.iter().map(operation).collect(),
+        },
+        other => Operation::Redis {
+            command: other.to_string(),
+            database: 0,
+            node: None,
+            path: ReadPath::Quorum,
+        },
+    }
+}
+
+fn redis(command: &RedisCommand, path: ReadPath) -> Operation {
+    let words = command
+        .words
+        .iter()
+        .map(|word| &word[..word.len().min(WORD_BYTES)]);
+    Operation::Redis {
+        command: flotilla_redis::join_line(words),
+        database: command.database.into(),
+        node: None,
+        path,
+    }
+}
+
+/// One for each operation, or for the first ones. `None` if the client must ask again.
+pub(crate) fn results(outcome: Outcome) -> Option<Vec<CallResult>> {
+    let (index, answers) = match outcome {
+        Outcome::Applied {
+            index,
+            answer: Answer::Series(all),
+        } => (index, all),
+        Outcome::Applied { index, answer } => (index, vec![answer]),
+        Outcome::Read {
+            index,
+            found: Found::Replies(all),
+            ..
+        } => (
+            index,
+            all.iter()
+                .map(|pieces| Answer::Reply(Bytes::from(pieces.concat())))
+                .collect(),
+        ),
+        Outcome::Read {
+            index,
+            found,
+            staleness,
+        } => {
+            return Some(vec![Ok(Reply::Found {
+                index,
+                found,
+                staleness,
+            })]);
+        }
+        Outcome::Refused(refusal) => return Some(vec![Err(CallError::Refused(refusal))]),
+        Outcome::NotLeader { .. } | Outcome::Busy(_) | Outcome::Unknown => return None,
+    };
+    Some(
+        answers
+            .into_iter()
+            .map(|answer| Ok(Reply::Applied { index, answer }))
+            .collect(),
+    )
+}

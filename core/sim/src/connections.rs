@@ -1,0 +1,185 @@
+//! The connections of simulated Redis clients. The server's side is [`flotilla_client::Connections`], as in a real one.
+//!
+//! All connections of a client end at one server. They run on its machine: they share its clock, its links and its
+//! pauses, and end with its process. Their requests to the cluster have the client's name.
+//!
+//! Start with `served.rs` (one client and its server). `applications.rs` decides what to send, `scripts.rs` stands
+//! in for Lua, and `host.rs` for the rest of a real server.
+
+mod applications;
+mod host;
+mod scripts;
+mod served;
+#[cfg(test)]
+mod tests;
+
+pub(crate) use scripts::CallList;
+pub(crate) use served::Served;
+
+use crate::client::ClientOutput;
+use crate::node::Status;
+use crate::scenario::ConnectionAction;
+use crate::step::ActionRefusal;
+use crate::world::World;
+use bytes::Bytes;
+use flotilla_client::ConnectionState;
+use flotilla_replica::{ClientId, Response};
+use flotilla_types::{Fingerprint, Instant, NodeId, Rng, SmallMap};
+use std::sync::Arc;
+
+/// What a client has done or seen on one of its connections.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub struct ConnectionEvent {
+    pub client: ClientId,
+    /// As in actions. Those of applications are above 100. After [`Traffic::Closed`], a new connection may have it.
+    pub connection: u32,
+    pub traffic: Traffic,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum Traffic {
+    Opened {
+        server: NodeId,
+        has_stale_reads: bool,
+    },
+    /// The words of one command.
+    Sent(Vec<Bytes>),
+    /// To the oldest command that has none, in RESP2.
+    Reply(Bytes),
+    /// For a subscriber, in RESP2.
+    Message(Bytes),
+    /// The client has closed its sending side.
+    InputEnded,
+    Closed(ClosedBy),
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum ClosedBy {
+    Client,
+    /// After its last command.
+    Server,
+    /// The server has cut off a subscriber that would miss messages, for this reason.
+    CutOff(&'static str),
+    /// The server's process has ended.
+    ServerDown,
+}
+
+impl World {
+    /// Those of the latest step.
+    #[must_use]
+    pub fn connection_events(&self) -> &[ConnectionEvent] {
+        &self.connection_events
+    }
+
+    /// The server at which this client's connections end. `None` if it has never had one, or that server is down.
+    #[must_use]
+    pub fn server_of(&self, client: ClientId) -> Option<NodeId> {
+        self.served.get(&client)?.server()
+    }
+
+    /// Whether the client has ever had a connection.
+    #[must_use]
+    pub fn has_connected(&self, client: ClientId) -> bool {
+        self.served.contains_key(&client)
+    }
+
+    /// `None` if it is not open.
+    #[must_use]
+    pub fn connection(&self, client: ClientId, connection: u32) -> Option<ConnectionState> {
+        self.served.get(&client)?.state(connection)
+    }
+
+    #[must_use]
+    pub fn runs_application(&self, client: ClientId) -> bool {
+        self.served
+            .get(&client)
+            .is_some_and(|it| it.runs_application())
+    }
+
+    pub(crate) fn act_on_connection(&mut self, action: ConnectionAction) {
+        let (client, now) = (action.client(), self.now());
+        let rng = Rng::new(Fingerprint::of(&(
+            self.scenario().seed,
+            "connections",
+            client,
+        )));
+        let served = self
+            .served
+            .get_or_insert_with(client, || Served::new(client, rng).into());
+        let events = &mut self.connection_events;
+        if let Err(node) = Arc::make_mut(served).act(now, action, &self.nodes, events) {
+            self.refuse(ActionRefusal::IsDown { node });
+        }
+    }
+
+    /// The server whose links a request of this client, or the answer to it, takes.
+    pub(crate) fn server_of_request(&self, client: ClientId, request: u64) -> Option<NodeId> {
+        let served = self.served.get(&client)?;
+        // A client that goes through a server by `clients.connections` has high numbers too.
+        let is_own = self.scenario().clients.connections > 0 && !served.has_asked(request);
+        served.server_of_request(request).filter(|_| !is_own)
+    }
+
+    /// Returns the response if it is not for the client's connections.
+    pub(crate) fn pass_to_connections(
+        &mut self,
+        from: NodeId,
+        response: Response,
+    ) -> Option<Response> {
+        if self
+            .server_of_request(response.client, response.id)
+            .is_none()
+        {
+            return Some(response);
+        }
+        Arc::make_mut(self.served.get_mut(&response.client)?).on_response(from, response);
+        None
+    }
+
+    pub(crate) fn connection_deadlines(&self) -> impl Iterator<Item = (ClientId, Option<Instant>)> {
+        let all = self.served.iter();
+        all.map(|(client, served)| (*client, served.deadline(&self.nodes)))
+    }
+
+    /// At the end of each step.
+    pub(crate) fn serve_connections(&mut self) {
+        if self.served.is_empty() {
+            return;
+        }
+        let now = self.now();
+        let is_due = |served: &Served| served.is_due(now, &self.nodes);
+        let due = self.served.iter().filter(|(_, served)| is_due(served));
+        let mut notices = SmallMap::new();
+        for client in Vec::from_iter(due.map(|(client, _)| *client)) {
+            let server = self.server_of(client);
+            let neighbors = self
+                .served
+                .values()
+                .filter(|other| other.server() == server);
+            let has_neighbors = neighbors.count() > 1;
+            let mut take_notices = |nodes: &mut [crate::Node], server: NodeId| {
+                let taken = notices.get_or_insert_with(server, || {
+                    match &mut nodes[server.0 as usize - 1].status {
+                        Status::Up(replica) => Arc::make_mut(replica).take_notices(),
+                        Status::Down | Status::Failed(_) => Vec::new(),
+                    }
+                });
+                taken.clone()
+            };
+            let Some(served) = self.served.get_mut(&client).map(Arc::make_mut) else {
+                continue;
+            };
+            let events = &mut self.connection_events;
+            served.follow_servers(now, &self.nodes, events);
+            let notices = served.server().map(|it| take_notices(&mut self.nodes, it));
+            let mut out = ClientOutput::default();
+            let notices = notices.unwrap_or_default();
+            served.advance(now, &self.nodes, &notices, has_neighbors, events);
+            served.show(now, &mut self.clients[client.0 as usize - 1], &mut out);
+            self.carry_out_client(client, out);
+        }
+    }
+}

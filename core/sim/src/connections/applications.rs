@@ -1,0 +1,274 @@
+//! What the connections of an application send. Each runs a [`Program`]: it sends a pipeline, waits for all replies,
+//! rests, and decides on the next one.
+//!
+//! Programs don't judge their replies. They only name keys and values so that the checks can, by the traffic alone.
+
+mod jobs;
+mod lists;
+mod others;
+mod transfers;
+
+use crate::scenario::{Application, ConnectionAction};
+use flotilla_redis::Value;
+use flotilla_types::{Duration, Instant, Rng};
+
+/// How often a program tries its last reads.
+const LAST_ATTEMPTS: u32 = 3;
+/// After its connection has ended, a program waits at least this long.
+const RECONNECT: Duration = Duration::millis(20);
+
+#[derive(Clone, Debug)]
+pub(super) struct Program {
+    application: Application,
+    draw: Draw,
+    until: Instant,
+    pause: Duration,
+    burst: Option<Duration>,
+    /// What it remembers from its latest pipeline.
+    memory: Memory,
+    /// To that pipeline, so far.
+    replies: Vec<Value>,
+    awaited: usize,
+    /// While it awaits replies, when it closes the connection.
+    wakes_at: Option<Instant>,
+    rest: Option<Duration>,
+    last_attempts: u32,
+}
+
+/// What a program needs to make up commands.
+#[derive(Clone, Debug)]
+struct Draw {
+    rng: Rng,
+    /// No other program has it.
+    name: String,
+    /// Among the programs of its application and client, from 0.
+    place: u32,
+    values: u64,
+    now: Instant,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+enum Memory {
+    #[default]
+    Nothing,
+    /// It has watched and read these accounts.
+    Accounts(usize, usize),
+    /// It has watched and read this key.
+    Watched(String),
+    /// It has tried to take this lock with this value.
+    Tried(String, String),
+    /// It has watched and read this lock, which it took with this value.
+    Releasing(String, String),
+    /// The words before the cursor of a scan that is under way.
+    Scanning(&'static str),
+    Subscribed,
+}
+
+/// A pipeline.
+#[derive(Clone, Debug, Default)]
+struct Turn {
+    lines: Vec<String>,
+    memory: Memory,
+    /// It closes its sending side at once.
+    ends_input: bool,
+    /// It closes the connection if it has not got all replies by then.
+    patience: Option<Duration>,
+    /// A command may block for ever, so it closes the connection when its time is over.
+    blocks: bool,
+    /// How long it rests after the replies, instead of its usual pause.
+    rest: Option<Duration>,
+}
+
+pub(super) enum Move {
+    Send {
+        lines: Vec<String>,
+        ends_input: bool,
+    },
+    Rest,
+    Close,
+    /// It closes its connection for good.
+    End,
+}
+
+impl Turn {
+    fn of(lines: impl IntoIterator<Item = impl Into<String>>) -> Turn {
+        Turn {
+            lines: lines.into_iter().map(Into::into).collect(),
+            ..Turn::default()
+        }
+    }
+
+    fn remembering(self, memory: Memory) -> Turn {
+        Turn { memory, ..self }
+    }
+}
+
+fn transaction(lines: impl IntoIterator<Item = String>) -> Vec<String> {
+    let all = ["MULTI".into()].into_iter().chain(lines);
+    all.chain(["EXEC".into()]).collect()
+}
+
+/// For [`CallList`](super::CallList).
+fn script(calls: &[String]) -> String {
+    format!("EVAL 'calls: {}' 0", calls.join("; "))
+}
+
+fn is_error(reply: &Value) -> bool {
+    matches!(reply, Value::Error(_))
+}
+
+impl Draw {
+    /// One that no program has drawn before. The numbers of one program count up.
+    fn value(&mut self) -> String {
+        self.values += 1;
+        format!("{}:{}", self.name, self.values)
+    }
+
+    fn percent(&mut self, chance: u32) -> bool {
+        self.rng.chance(chance * 10_000)
+    }
+
+    fn one_of<T: Copy, const N: usize>(&mut self, all: [T; N]) -> T {
+        all[self.rng.below(N as u64) as usize]
+    }
+
+    fn millis(&mut self, least: u64, most: u64) -> Duration {
+        Duration::micros(self.rng.between(1_000 * least, 1_000 * most))
+    }
+}
+
+impl Program {
+    /// `None` if the action runs no application. `number` is that of its connection.
+    pub(super) fn new(
+        now: Instant,
+        action: &ConnectionAction,
+        number: u32,
+        place: u32,
+        mut rng: Rng,
+    ) -> Option<Program> {
+        let &ConnectionAction::RunApplication {
+            client,
+            application,
+            duration,
+            pause,
+            burst,
+            ..
+        } = action
+        else {
+            return None;
+        };
+        Some(Program {
+            application,
+            until: now + duration,
+            pause,
+            burst,
+            memory: Memory::Nothing,
+            replies: Vec::new(),
+            awaited: 0,
+            wakes_at: Some(now + Duration(rng.below(pause.0))),
+            rest: None,
+            last_attempts: 0,
+            draw: Draw {
+                rng,
+                name: format!("{client}.{number}"),
+                place,
+                values: 0,
+                now,
+            },
+        })
+    }
+
+    pub(super) fn wakes_at(&self) -> Option<Instant> {
+        self.wakes_at
+    }
+
+    pub(super) fn on_reply(&mut self, now: Instant, reply: &[u8]) {
+        self.replies
+            .push(Value::decode(&mut &reply[..]).unwrap_or(Value::Nil));
+        self.awaited = self.awaited.saturating_sub(1);
+        if self.awaited == 0 {
+            let usual = Duration(self.draw.rng.below(self.pause.0));
+            self.wakes_at = Some(now + self.rest.unwrap_or(usual));
+        }
+    }
+
+    /// Also if it could not connect.
+    pub(super) fn on_closed(&mut self, now: Instant) {
+        (self.memory, self.awaited) = (Memory::Nothing, 0);
+        self.replies.clear();
+        self.wakes_at = Some(now + RECONNECT + Duration(self.draw.rng.below(self.pause.0)));
+    }
+
+    pub(super) fn wake(&mut self, now: Instant) -> Move {
+        self.draw.now = now;
+        let (memory, replies) = (
+            std::mem::take(&mut self.memory),
+            std::mem::take(&mut self.replies),
+        );
+        let turn = if self.awaited > 0 {
+            return Move::Close;
+        } else if now >= self.until {
+            let has_read =
+                self.last_attempts > 0 && !replies.is_empty() && !replies.iter().any(is_error);
+            self.last_attempts += 1;
+            let lines = self.last_reads();
+            if has_read || lines.is_empty() || self.last_attempts > LAST_ATTEMPTS {
+                return Move::End;
+            }
+            Turn::of(["UNWATCH".into()].into_iter().chain(lines))
+        } else if let Some(end) = self
+            .silent_until(now)
+            .filter(|_| !self.is_under_way(&memory))
+        {
+            self.wakes_at = Some(end + Duration(self.draw.rng.below(self.pause.0)));
+            return Move::Rest;
+        } else {
+            self.turn(memory, &replies)
+        };
+        if turn.lines.is_empty() {
+            return Move::Close;
+        }
+        let gives_up = turn.patience.map(|patience| now + patience);
+        self.wakes_at = gives_up.or(turn.blocks.then_some(self.until));
+        (self.memory, self.awaited, self.rest) = (turn.memory, turn.lines.len(), turn.rest);
+        let (lines, ends_input) = (turn.lines, turn.ends_input);
+        Move::Send { lines, ends_input }
+    }
+
+    fn silent_until(&self, now: Instant) -> Option<Instant> {
+        let burst = self.burst?.0;
+        (now.0 / burst % 2 == 1).then_some(Instant((now.0 / burst + 1) * burst))
+    }
+
+    /// Workers go on waiting for jobs while all others are silent.
+    fn is_under_way(&self, memory: &Memory) -> bool {
+        *memory != Memory::Nothing
+            || self.application == Application::Jobs && jobs::is_worker(&self.draw)
+    }
+
+    /// Without lines, it closes its connection and opens another one.
+    fn turn(&mut self, memory: Memory, replies: &[Value]) -> Turn {
+        let draw = &mut self.draw;
+        match self.application {
+            Application::Lists => lists::turn(draw),
+            Application::Transfers => transfers::turn(draw, memory, replies),
+            Application::Jobs => jobs::turn(draw),
+            Application::Messages => others::messages(draw, &memory),
+            Application::Locks => others::locks(draw, memory, replies),
+            Application::Scans => others::scans(draw, &memory, replies),
+            Application::Load => others::load(draw),
+            Application::Commands => others::commands(draw),
+        }
+    }
+
+    /// They show what the cluster has kept.
+    fn last_reads(&self) -> Vec<String> {
+        match self.application {
+            _ if self.draw.place > 0 => Vec::new(),
+            Application::Lists => lists::read_all(self.until),
+            Application::Transfers => transfers::audit(),
+            Application::Jobs => jobs::audit(),
+            _ => Vec::new(),
+        }
+    }
+}

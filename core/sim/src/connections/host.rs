@@ -1,0 +1,71 @@
+//! What a simulated server does with the commands that a real one answers outside the core.
+
+use bytes::Bytes;
+use flotilla_cache::{NamedSettings, Operation};
+use flotilla_client::{Caller, ConnectionHost, Handled};
+use flotilla_redis::{Error, ServerCommand, Value, matches, quoted};
+use flotilla_types::Level;
+
+/// It knows CONFIG GET and CONFIG SET for the level and for the settings of the cache.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Host;
+
+const LEVEL: &str = "level";
+const TABLE: &str = "cache.";
+
+fn needs_server() -> Error {
+    Error::new("this command needs the real server. Start one with \"flotilla dev\"")
+}
+
+fn change(name: &str, value: String) -> Result<Operation, Error> {
+    if let Some(name) = name.strip_prefix(TABLE) {
+        let changes = vec![(name.into(), value)];
+        flotilla_cache::Config::default().with(&changes)?;
+        return Ok(Operation::Configure(changes));
+    }
+    let level = value.parse().ok().and_then(Level::new);
+    match level.filter(|level| name == LEVEL && *level > Level::ONE) {
+        Some(level) => Ok(Operation::raise_to(level)),
+        None => Err(Error::new(format_args!(
+            "a simulated server can set `{LEVEL}` to a number from 2 to {}, and the settings that `CONFIG GET {TABLE}*` lists",
+            Level::NEWEST
+        ))),
+    }
+}
+
+impl ConnectionHost for Host {
+    fn run(
+        &mut self,
+        command: ServerCommand,
+        args: &[Bytes],
+        _: &mut Caller,
+    ) -> Result<Handled, Error> {
+        let is = |word: &Bytes, verb: &[u8]| word.eq_ignore_ascii_case(verb);
+        match (command, args) {
+            (ServerCommand::Config, [verb, patterns @ ..]) if is(verb, b"GET") => {
+                Ok(Handled::Settings(patterns.to_vec()))
+            }
+            (ServerCommand::Config, [verb, name, value]) if is(verb, b"SET") => {
+                change(&quoted(name).to_ascii_lowercase(), quoted(value)).map(Handled::Configure)
+            }
+            _ => Err(needs_server()),
+        }
+    }
+
+    fn settings(&self, patterns: &[Bytes], level: Level, all: &NamedSettings) -> Value {
+        let of_cache = all
+            .iter()
+            .map(|(name, value)| (format!("{TABLE}{name}"), value.clone()));
+        let is_asked = |name: &str| {
+            let mut patterns = patterns.iter();
+            patterns.any(|pattern| matches(&pattern.to_ascii_lowercase(), name.as_bytes()))
+        };
+        let all = of_cache.chain([(LEVEL.into(), level.to_string())]);
+        let asked = all.filter(|(name, _)| is_asked(name));
+        Value::Map(
+            asked
+                .map(|(name, value)| (Value::text(name), Value::text(value)))
+                .collect(),
+        )
+    }
+}

@@ -1,0 +1,497 @@
+//! One client's connections, and the part of its server that serves them.
+
+use super::applications::{Move, Program};
+use super::host::Host;
+use super::{ClosedBy, ConnectionEvent, Traffic};
+use crate::client::{Client, ClientOutput, shown};
+use crate::node::Node;
+use crate::scenario::{ConnectionAction, MAX_CONNECTIONS, ReadPath};
+use bytes::Bytes;
+use flotilla_cache::Notice;
+use flotilla_client::{
+    CallId, Closing, ConnectionId, ConnectionOutput, ConnectionState, Connections,
+    ConnectionsConfig, Event, Sent,
+};
+use flotilla_redis::split_line;
+use flotilla_replica::{ClientId, Consistency, Response};
+use flotilla_types::{Instant, NodeId, Rng, SmallMap};
+
+/// [`Connections`] numbers its requests from here on, and a client that asks by itself from 1.
+const FIRST_REQUEST: u64 = 1 << 32;
+
+#[derive(Clone, Debug)]
+pub(crate) struct Served {
+    client: ClientId,
+    rng: Rng,
+    /// The server that it waits for if that is down. Otherwise it takes the next one.
+    wanted: Option<NodeId>,
+    /// The server that it has had last.
+    latest: Option<NodeId>,
+    reads: Consistency,
+    serving: Option<Serving>,
+    /// Of each server that runs, its run.
+    runs: Vec<Option<u64>>,
+    /// By their numbers, which are those of their connections too.
+    programs: SmallMap<u32, Program>,
+    last_program: u32,
+    /// By request, the operations that the client shows for it.
+    shown: SmallMap<u64, Vec<CallId>>,
+    /// Those that the client has not shown yet.
+    responses: Vec<Response>,
+}
+
+/// It ends with the server's process.
+#[derive(Clone, Debug)]
+struct Serving {
+    server: NodeId,
+    run: u64,
+    connections: Connections<Host>,
+    sockets: SmallMap<u32, Socket>,
+    last_socket: i64,
+    /// What has come for the server, which may be paused.
+    inputs: Vec<Input>,
+    /// See [`Node::changes`].
+    followed: Option<u64>,
+    /// By the server's clock.
+    deadline: Option<Instant>,
+}
+
+/// The client's end of a connection.
+#[derive(Clone, Debug)]
+struct Socket {
+    id: ConnectionId,
+    /// The pieces of the next reply.
+    pieces: Vec<u8>,
+    unanswered: usize,
+    has_ended: bool,
+    state: ConnectionState,
+}
+
+#[derive(Clone, Debug)]
+enum Input {
+    Commands(ConnectionId, Vec<Vec<Bytes>>),
+    Ended(ConnectionId),
+    Closed(ConnectionId),
+    Response(NodeId, Response),
+    Disconnected(NodeId),
+}
+
+fn run_of(node: &Node) -> Option<u64> {
+    node.replica().map(|_| node.runs())
+}
+
+fn node_of(nodes: &[Node], server: NodeId) -> &Node {
+    &nodes[server.0 as usize - 1]
+}
+
+impl Served {
+    pub(super) fn new(client: ClientId, rng: Rng) -> Served {
+        Served {
+            client,
+            rng,
+            wanted: None,
+            latest: None,
+            reads: Consistency::Quorum,
+            serving: None,
+            runs: Vec::new(),
+            programs: SmallMap::new(),
+            last_program: MAX_CONNECTIONS,
+            shown: SmallMap::new(),
+            responses: Vec::new(),
+        }
+    }
+
+    pub(super) fn server(&self) -> Option<NodeId> {
+        self.serving.as_ref().map(|serving| serving.server)
+    }
+
+    pub(super) fn server_of_request(&self, request: u64) -> Option<NodeId> {
+        self.latest.filter(|_| request >= FIRST_REQUEST)
+    }
+
+    pub(super) fn has_asked(&self, request: u64) -> bool {
+        self.shown.contains_key(&request)
+    }
+
+    pub(super) fn state(&self, connection: u32) -> Option<ConnectionState> {
+        Some(self.serving.as_ref()?.sockets.get(&connection)?.state)
+    }
+
+    pub(super) fn runs_application(&self) -> bool {
+        !self.programs.is_empty()
+    }
+
+    /// The error names a server that is down, and is needed.
+    pub(super) fn act(
+        &mut self,
+        now: Instant,
+        action: ConnectionAction,
+        nodes: &[Node],
+        events: &mut Vec<ConnectionEvent>,
+    ) -> Result<(), NodeId> {
+        match action {
+            ConnectionAction::Send {
+                lines,
+                connection,
+                node,
+                ..
+            } => {
+                if self.serving.is_none() && !self.runs_application() {
+                    self.wanted = node;
+                }
+                self.connect(nodes)?;
+                self.send(connection, &lines, events);
+            }
+            ConnectionAction::Close {
+                connection,
+                only_sending: true,
+                ..
+            } => self.end_input(connection, events),
+            ConnectionAction::Close { connection, .. } => {
+                self.close(now, connection, ClosedBy::Client, events);
+            }
+            ConnectionAction::RunApplication {
+                connections,
+                node,
+                path,
+                ..
+            } => {
+                if self.serving.is_none() {
+                    (self.wanted, self.reads) = (node, consistency(path));
+                }
+                for place in 0..connections {
+                    self.last_program += 1;
+                    let rng = Rng::new(self.rng.below(u64::MAX));
+                    let program = Program::new(now, &action, self.last_program, place, rng);
+                    self.programs
+                        .extend(program.map(|it| (self.last_program, it)));
+                }
+            }
+        }
+        Ok(())
+    }
+
+    pub(super) fn on_response(&mut self, from: NodeId, response: Response) {
+        if let Some(serving) = &mut self.serving {
+            serving.inputs.push(Input::Response(from, response));
+        }
+    }
+
+    /// In simulated time.
+    pub(super) fn deadline(&self, nodes: &[Node]) -> Option<Instant> {
+        let of_server = self.serving.as_ref().and_then(|serving| {
+            let node = node_of(nodes, serving.server);
+            let due = serving.deadline.filter(|_| !node.input_queue().is_paused());
+            Some(node.clock().when(due?))
+        });
+        let of_programs = self.programs.values().filter_map(Program::wakes_at);
+        of_programs.chain(of_server).min()
+    }
+
+    pub(super) fn is_due(&self, now: Instant, nodes: &[Node]) -> bool {
+        let has_news = |serving: &Serving| {
+            let node = node_of(nodes, serving.server);
+            serving.followed != Some(node.changes())
+                || !serving.inputs.is_empty() && !node.input_queue().is_paused()
+        };
+        self.serving.as_ref().is_some_and(has_news)
+            || !nodes.iter().map(run_of).eq(self.runs.iter().copied())
+            || self.deadline(nodes).is_some_and(|due| due <= now)
+    }
+
+    /// Notices which servers have ended, and lets the programs act.
+    pub(super) fn follow_servers(
+        &mut self,
+        now: Instant,
+        nodes: &[Node],
+        events: &mut Vec<ConnectionEvent>,
+    ) {
+        self.runs.resize(nodes.len(), None);
+        for (node, known) in nodes.iter().zip(&mut self.runs) {
+            let before = std::mem::replace(known, run_of(node));
+            if let Some(serving) = &mut self.serving
+                && before.is_some_and(|run| Some(run) != *known)
+            {
+                serving.inputs.push(Input::Disconnected(node.id()));
+            }
+        }
+        if let Some(serving) = &self.serving
+            && run_of(node_of(nodes, serving.server)) != Some(serving.run)
+        {
+            for number in Vec::from_iter(serving.sockets.keys().copied()) {
+                self.close(now, number, ClosedBy::ServerDown, events);
+            }
+            self.serving = None;
+        }
+        let is_awake = |program: &Program| program.wakes_at().is_some_and(|at| at <= now);
+        let awake = self.programs.iter().filter(|(_, it)| is_awake(it));
+        for number in Vec::from_iter(awake.map(|(number, _)| *number)) {
+            self.wake(now, number, nodes, events);
+        }
+    }
+
+    fn wake(
+        &mut self,
+        now: Instant,
+        number: u32,
+        nodes: &[Node],
+        events: &mut Vec<ConnectionEvent>,
+    ) {
+        let Some(next) = self.programs.get_mut(&number).map(|it| it.wake(now)) else {
+            return;
+        };
+        match next {
+            Move::Send { .. } if self.connect(nodes).is_err() => {
+                if let Some(program) = self.programs.get_mut(&number) {
+                    program.on_closed(now);
+                }
+            }
+            Move::Send { lines, ends_input } => {
+                self.send(number, &lines, events);
+                if ends_input {
+                    self.end_input(number, events);
+                }
+            }
+            Move::Close => self.close(now, number, ClosedBy::Client, events),
+            Move::End => {
+                self.close(now, number, ClosedBy::Client, events);
+                self.programs.remove(&number);
+            }
+            Move::Rest => {}
+        }
+    }
+
+    fn connect(&mut self, nodes: &[Node]) -> Result<(), NodeId> {
+        if self.serving.is_some() {
+            return Ok(());
+        }
+        let first = self.latest.map_or(self.client.0 - 1, |latest| latest.0) as usize;
+        let next = nodes.iter().cycle().skip(first).take(nodes.len());
+        let mut allowed = next.filter(|node| self.wanted.is_none_or(|it| it == node.id()));
+        let Some((node, replica)) = allowed.find_map(|node| Some((node, node.replica()?))) else {
+            return Err(self.wanted.unwrap_or(nodes[first % nodes.len()].id()));
+        };
+        let limits = replica.config().cache.clone();
+        let mut config = ConnectionsConfig::new(node.id(), nodes.len() as u32, limits);
+        (config.client, config.reads) = (self.client, self.reads);
+        self.latest = Some(node.id());
+        self.serving = Some(Serving {
+            server: node.id(),
+            run: node.runs(),
+            connections: Connections::new(&config, Rng::new(self.rng.below(u64::MAX))),
+            sockets: SmallMap::new(),
+            last_socket: 0,
+            inputs: Vec::new(),
+            followed: None,
+            deadline: None,
+        });
+        Ok(())
+    }
+
+    fn event(&self, connection: u32, traffic: Traffic) -> ConnectionEvent {
+        ConnectionEvent {
+            client: self.client,
+            connection,
+            traffic,
+        }
+    }
+
+    /// After its input has ended, a connection sends nothing.
+    fn send(&mut self, number: u32, lines: &[String], events: &mut Vec<ConnectionEvent>) {
+        let Some(serving) = &mut self.serving else {
+            return;
+        };
+        let mut traffic = Vec::new();
+        let socket = serving.sockets.get_or_insert_with(number, || {
+            serving.last_socket += 1;
+            let id = ConnectionId(serving.last_socket);
+            serving.connections.open(id, Host);
+            traffic.push(Traffic::Opened {
+                server: serving.server,
+                has_stale_reads: self.reads == Consistency::Stale,
+            });
+            Socket {
+                id,
+                pieces: Vec::new(),
+                unanswered: 0,
+                has_ended: false,
+                state: ConnectionState::default(),
+            }
+        });
+        if socket.has_ended {
+            return;
+        }
+        let commands = lines.iter().filter_map(|line| split_line(line.as_bytes()));
+        let commands = Vec::from_iter(commands.filter(|words| !words.is_empty()));
+        traffic.extend(commands.iter().cloned().map(Traffic::Sent));
+        socket.unanswered += commands.len();
+        serving.inputs.push(Input::Commands(socket.id, commands));
+        events.extend(traffic.into_iter().map(|it| self.event(number, it)));
+    }
+
+    fn end_input(&mut self, number: u32, events: &mut Vec<ConnectionEvent>) {
+        if let Some(serving) = &mut self.serving
+            && let Some(socket) = serving.sockets.get_mut(&number)
+            && !std::mem::replace(&mut socket.has_ended, true)
+        {
+            serving.inputs.push(Input::Ended(socket.id));
+            events.push(self.event(number, Traffic::InputEnded));
+        }
+    }
+
+    fn close(
+        &mut self,
+        now: Instant,
+        number: u32,
+        by: ClosedBy,
+        events: &mut Vec<ConnectionEvent>,
+    ) {
+        if let Some(serving) = &mut self.serving
+            && let Some(socket) = serving.sockets.remove(&number)
+        {
+            serving.inputs.push(Input::Closed(socket.id));
+            events.push(self.event(number, Traffic::Closed(by)));
+        }
+        if let Some(program) = self.programs.get_mut(&number) {
+            program.on_closed(now);
+        }
+    }
+
+    /// Lets the server do all that it can, as the loop of a real one does. `notices` are those of its replica.
+    pub(super) fn advance(
+        &mut self,
+        now: Instant,
+        nodes: &[Node],
+        notices: &[Notice],
+        has_neighbors: bool,
+        events: &mut Vec<ConnectionEvent>,
+    ) {
+        let Some(serving) = &mut self.serving else {
+            return;
+        };
+        let (node, connections) = (node_of(nodes, serving.server), &mut serving.connections);
+        let Some(replica) = node.replica() else {
+            return;
+        };
+        let own_time = node.clock().at(now);
+        if serving.followed.replace(node.changes()) != Some(node.changes()) {
+            connections.follow(own_time, replica, notices);
+        }
+        if node.input_queue().is_paused() {
+            return;
+        }
+        for input in serving.inputs.drain(..) {
+            match input {
+                Input::Commands(id, commands) => connections.receive(id, commands),
+                Input::Ended(id) => connections.end_input(id),
+                Input::Closed(id) => connections.remove(id),
+                Input::Disconnected(server) => connections.on_disconnected(own_time, server),
+                Input::Response(from, response) => {
+                    self.responses.push(response.clone());
+                    connections.on_response(own_time, from, response);
+                }
+            }
+        }
+        if replica.is_shutting_down() {
+            connections.shut_down();
+        }
+        connections.set_neighbors(has_neighbors);
+        connections.advance(own_time, node.setup.calendar(now), replica);
+        serving.deadline = connections.deadline();
+        for output in connections.take_output() {
+            self.receive(now, output, events);
+        }
+        let sockets = self.serving.iter().flat_map(|it| it.sockets.iter());
+        let done = sockets.filter(|(_, socket)| socket.has_ended && socket.unanswered == 0);
+        for number in Vec::from_iter(done.map(|(number, _)| *number)) {
+            self.close(now, number, ClosedBy::Server, events);
+        }
+    }
+
+    fn receive(
+        &mut self,
+        now: Instant,
+        output: ConnectionOutput,
+        events: &mut Vec<ConnectionEvent>,
+    ) {
+        let Some(sockets) = self.serving.as_mut().map(|it| &mut it.sockets) else {
+            return;
+        };
+        let number = sockets.iter().find(|(_, it)| it.id == output.connection);
+        let number = number.map_or(0, |(number, _)| *number);
+        let Some(socket) = sockets.get_mut(&number) else {
+            return;
+        };
+        socket.state = output.state;
+        for sent in output.sent {
+            let whole = match &sent {
+                Sent::Reply(_) => Traffic::Reply,
+                Sent::Message(_) => Traffic::Message,
+                _ => {
+                    socket.pieces.extend(sent.into_bytes());
+                    continue;
+                }
+            };
+            socket.pieces.extend(sent.into_bytes());
+            let traffic = whole(std::mem::take(&mut socket.pieces).into());
+            if let Traffic::Reply(reply) = &traffic {
+                socket.unanswered -= 1;
+                if let Some(program) = self.programs.get_mut(&number) {
+                    program.on_reply(now, reply);
+                }
+            }
+            events.push(ConnectionEvent {
+                client: self.client,
+                connection: number,
+                traffic,
+            });
+        }
+        match output.closing {
+            Some(Closing::CutOff(why)) => self.close(now, number, ClosedBy::CutOff(why), events),
+            Some(_) => self.close(now, number, ClosedBy::Server, events),
+            None => {}
+        }
+    }
+
+    /// Sends the server's requests. The client shows what they ask as its operations, as in a recording.
+    pub(super) fn show(&mut self, now: Instant, client: &mut Client, out: &mut ClientOutput) {
+        for response in self.responses.drain(..) {
+            if let Some(results) = shown::results(response.outcome)
+                && let Some(calls) = self.shown.remove(&response.id)
+            {
+                client.show_answered(now, calls, results, false, out);
+            }
+        }
+        let connections = self.serving.as_mut().map(|it| &mut it.connections);
+        let is_awaited = |id: u64| {
+            connections
+                .as_ref()
+                .is_some_and(|it| it.client().awaits(id))
+        };
+        for id in Vec::from_iter(self.shown.keys().copied().filter(|id| !is_awaited(*id))) {
+            let calls = self.shown.remove(&id).unwrap_or_default();
+            client.show_answered(now, calls, Vec::new(), true, out);
+        }
+        let Some(connections) = connections else {
+            return;
+        };
+        let events = connections.take_events().into_iter();
+        out.events
+            .extend(events.filter_map(|event: Event| shown::event(event)));
+        for (to, request) in connections.take_requests() {
+            self.shown.get_or_insert_with(request.id, || {
+                let operations = shown::operations(&request.body).into_iter();
+                Vec::from_iter(operations.map(|one| client.show_invoked(now, one, out)))
+            });
+            out.requests.push((to, request));
+        }
+    }
+}
+
+fn consistency(path: ReadPath) -> Consistency {
+    match path {
+        ReadPath::Quorum | ReadPath::Log => Consistency::Quorum,
+        ReadPath::Lease => Consistency::Lease,
+        ReadPath::Stale => Consistency::Stale,
+    }
+}

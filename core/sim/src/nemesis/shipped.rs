@@ -1,0 +1,122 @@
+//! Draws a cluster as the server is shipped, and the applications of its clients. Client 2 connects to server 2.
+
+use super::mode::{FaultKind, RunMode};
+use super::pick;
+use crate::latency::Latency;
+use crate::scenario::{Application, ConnectionAction, ReadPath, Scenario, TimedAction};
+use flotilla_cache::PolicyKind;
+use flotilla_replica::{ClientId, Config};
+use flotilla_types::{Duration, Instant, NodeId, Rng};
+
+/// The last reads come after all faults are undone.
+const APPLICATIONS_LAST: Duration = Duration(super::FAULTS_LAST.0 + 1_200_000);
+const APPLICATIONS_BEGIN: Instant = Instant(300_000);
+
+/// Each run changes few of the server's settings, if any.
+pub(super) fn settings(mode: RunMode, kinds: &[FaultKind], scenario: &mut Scenario, rng: &mut Rng) {
+    scenario.server = Config::for_servers();
+    scenario.clients.count = scenario.nodes;
+    scenario.disk.snapshots_in_files = true;
+    scenario.disk.sync_latency =
+        Latency::Uniform(Duration::micros(200), Duration::millis(rng.between(1, 8)));
+    let network = &mut scenario.network;
+    network.gather = Duration::micros(rng.between(50, 1_000));
+    network.latency = Latency::Uniform(Duration::micros(100), Duration::millis(rng.between(1, 5)));
+    network.client_latency = network.latency.clone();
+    if mode == RunMode::Shipped && rng.chance(400_000) {
+        network.loss_ppm = pick(rng, &[0, 2_000, 20_000]).unwrap_or(0);
+        network.duplication_ppm = pick(rng, &[0, 50_000]).unwrap_or(0);
+        network.reordering_ppm = pick(rng, &[0, 100_000]).unwrap_or(0);
+    }
+    let server = &mut scenario.server;
+    let has_snapshots = kinds.contains(&FaultKind::NewerSnapshot) || rng.chance(600_000);
+    if has_snapshots {
+        server.snapshot.entries = rng.between(100, 600);
+        server.raft.trailing_entries = rng.below(100);
+        server.snapshot.piece_bytes = 4_096 << rng.below(6);
+    }
+    let cache = &mut server.cache;
+    if rng.chance(500_000) {
+        // The window of a server's requests.
+        cache.answers = rng.between(1, 3);
+    }
+    if rng.chance(400_000) {
+        cache.batch_operations = rng.between(10, 16);
+    }
+    if rng.chance(200_000) {
+        cache.answer_bytes = rng.between(100, 2_000);
+    }
+    if rng.chance(200_000) {
+        cache.expired_per_entry = rng.between(1, 3);
+    }
+    if mode == RunMode::Shipped && rng.chance(300_000) {
+        cache.session_timeout = Duration::millis(rng.between(600, 3_000));
+    }
+    if rng.chance(400_000) {
+        cache.maxmemory = rng.between(60_000, 120_000);
+    }
+    if rng.chance(850_000) {
+        cache.policy = PolicyKind::NoEviction;
+    }
+}
+
+pub(super) fn applications(scenario: &Scenario, rng: &mut Rng) -> Vec<TimedAction> {
+    let paths = [
+        ReadPath::Quorum,
+        ReadPath::Quorum,
+        ReadPath::Lease,
+        ReadPath::Stale,
+    ];
+    let path = pick(rng, &paths).unwrap_or_default();
+    let suits = |application: &Application| match application {
+        Application::Messages | Application::Load | Application::Commands => true,
+        // Under WATCH, a stale read may be older than what WATCH has seen.
+        Application::Transfers | Application::Locks if path == ReadPath::Stale => false,
+        _ => scenario.server.cache.policy == PolicyKind::NoEviction,
+    };
+    let all = Vec::from_iter(Application::ALL.iter().copied().filter(suits));
+    let mut drawn = Vec::from_iter((0..3).filter_map(|_| pick(rng, &all)));
+    drawn.extend((scenario.server.cache.maxmemory > 0).then_some(Application::Load));
+    let drawn = all
+        .into_iter()
+        .filter(|application| drawn.contains(application));
+    let burst = rng
+        .chance(500_000)
+        .then(|| Duration::millis(rng.between(300, 1_600)));
+    let mut actions = Vec::new();
+    for application in Vec::from_iter(drawn) {
+        let pause = Duration::millis(u64::from(scenario.nodes) * rng.between(20, 80));
+        let loaded = NodeId(rng.between(1, scenario.nodes.into()) as u32);
+        for node in (1..=scenario.nodes).map(NodeId) {
+            let (mut at, mut duration) = (APPLICATIONS_BEGIN, APPLICATIONS_LAST);
+            let mut run = |connections, at, duration| {
+                let action = ConnectionAction::RunApplication {
+                    client: ClientId(node.0),
+                    application,
+                    duration,
+                    connections,
+                    node: Some(node),
+                    path,
+                    pause,
+                    burst,
+                };
+                let action = action.into();
+                actions.push(TimedAction { at, action });
+            };
+            match application {
+                Application::Load if node != loaded => {}
+                Application::Load => {
+                    run(1, at, duration);
+                    // More than a small window takes, and for longer than any request should wait.
+                    at = Instant(rng.between(1, 8) * 1_000_000);
+                    duration = Duration::millis(1_200);
+                    run(6, at, duration);
+                }
+                Application::Jobs => run(rng.between(2, 5) as u32, at, duration),
+                _ => run(rng.between(2, 3) as u32, at, duration),
+            }
+        }
+    }
+    flotilla_types::sort_by_key(&mut actions, |timed| timed.at);
+    actions
+}
