@@ -426,7 +426,8 @@ impl Serialize for Answer {
 
 impl Answer {
     /// Bytes of what its reads found.
-    pub(super) fn found_bytes(&self) -> u64 {
+    #[must_use]
+    pub fn found_bytes(&self) -> u64 {
         match self {
             Answer::Found(found) => found.size(),
             Answer::Reply(reply) => reply.len() as u64,

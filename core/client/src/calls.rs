@@ -22,6 +22,10 @@ const MAX_TOGETHER: usize = 100;
 /// The same for the bytes of the operations.
 const MAX_TOGETHER_BYTES: u64 = 512 << 10;
 
+/// The cluster keeps an answer until a later write acknowledges it. After one of this size, a write follows soon.
+const RELEASED_BYTES: u64 = 4 << 10;
+const RELEASE_AFTER: Duration = Duration::millis(500);
+
 /// What a connection asks at once. It is not empty, and reads are of one [`ReadKind`]. Each [`Query::Redis`]
 /// has one command, and gets an [`Answer::Reply`], or [`Found::Replies`] if its reply is in pieces.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -61,6 +65,12 @@ pub struct Calls<W> {
     too_large: VecDeque<Question<Operation, W>>,
     reads: SmallMap<ReadKind, VecDeque<Question<Query, W>>>,
     in_flight: SmallMap<CallId, InFlight<W>>,
+    /// The most operations in a series. It falls when one has ended early, because the rest is sent again.
+    series_length: usize,
+    /// See [`RELEASED_BYTES`].
+    release_at: Option<Instant>,
+    /// See [`Calls::as_in_old_scenarios`].
+    is_old: bool,
     output: Output,
     events: Vec<Event>,
     answers: Vec<Answered<W>>,
@@ -100,10 +110,22 @@ impl<W> Calls<W> {
             too_large: VecDeque::new(),
             reads: SmallMap::new(),
             in_flight: SmallMap::new(),
+            series_length: MAX_TOGETHER,
+            release_at: None,
+            is_old: false,
             output: Output::default(),
             events: Vec::new(),
             answers: Vec::new(),
         }
+    }
+
+    /// Scenarios with `clients.connections` keep their history: writes go before all reads, series have their full
+    /// length, and no write is sent only to acknowledge an answer.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn as_in_old_scenarios(mut self) -> Calls<W> {
+        self.is_old = true;
+        self
     }
 
     /// `calendar` is what this server's calendar clock shows.
@@ -178,7 +200,7 @@ impl<W> Calls<W> {
             && self.leader.replace(leader) != Some(leader)
         {
             self.client.on_leader(now, leader, &mut self.output);
-            self.take_client_events();
+            self.take_client_events(now);
         }
     }
 
@@ -196,17 +218,33 @@ impl<W> Calls<W> {
 
     /// Sends the questions that have arrived, as far as the client's window allows.
     pub fn send(&mut self, now: Instant) {
-        while self.client.has_room()
-            && (self.send_limits(now) || self.send_writes(now) || self.send_reads(now))
-        {
-            self.take_client_events();
+        while self.client.has_room() && (self.send_limits(now) || self.send_oldest(now)) {
+            self.take_client_events(now);
+        }
+    }
+
+    /// So no kind of question starves another. Returns false if none waits.
+    fn send_oldest(&mut self, now: Instant) -> bool {
+        let fronts = self.reads.iter();
+        let mut reads = fronts.filter_map(|(kind, all)| Some((all.front()?.since, *kind)));
+        let read = if self.is_old {
+            reads.next()
+        } else {
+            reads.min()
+        };
+        match (self.writes.front(), read) {
+            (Some(write), Some((since, kind))) if since <= write.since && !self.is_old => {
+                self.send_reads(now, kind)
+            }
+            (None, Some((_, kind))) => self.send_reads(now, kind),
+            _ => self.send_writes(now),
         }
     }
 
     pub fn on_response(&mut self, now: Instant, from: NodeId, response: Response) {
         self.client
             .on_response(now, from, response, &mut self.output);
-        self.take_client_events();
+        self.take_client_events(now);
     }
 
     /// The request was not sent, because there is no connection to that server.
@@ -245,7 +283,7 @@ impl<W> Calls<W> {
     /// See [`Client::on_disconnected`].
     pub fn on_disconnected(&mut self, now: Instant, server: NodeId) {
         self.client.on_disconnected(now, server, &mut self.output);
-        self.take_client_events();
+        self.take_client_events(now);
     }
 
     /// Whether everything was answered.
@@ -272,12 +310,15 @@ impl<W> Calls<W> {
         let gives_up = self
             .oldest_waiting()
             .map(|since| since + self.client.config().deadline);
-        earlier(gives_up, self.client.deadline())
+        earlier(earlier(gives_up, self.release_at), self.client.deadline())
     }
 
     pub fn on_deadline(&mut self, now: Instant) {
         self.client.on_deadline(now, &mut self.output);
-        self.take_client_events();
+        if self.release_at.take_if(|at| *at <= now).is_some() {
+            self.release(now);
+        }
+        self.take_client_events(now);
         let deadline = self.client.config().deadline;
         let is_late = |since: Instant| since + deadline <= now;
         let mut late = Vec::new();
@@ -327,14 +368,14 @@ impl<W> Calls<W> {
         });
     }
 
-    fn take_client_events(&mut self) {
+    fn take_client_events(&mut self, now: Instant) {
         for event in std::mem::take(&mut self.output.events) {
             let Event::Answered { call, result } = event else {
                 self.events.push(event);
                 continue;
             };
             match self.in_flight.remove(&call) {
-                Some(InFlight::Writes(waiters)) => self.written(waiters, result),
+                Some(InFlight::Writes(waiters)) => self.written(now, waiters, result),
                 Some(InFlight::Reads(questions)) => self.read(questions, result),
                 Some(InFlight::Limits(questions)) => self.limits_read(questions, result),
                 None => {}

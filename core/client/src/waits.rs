@@ -51,6 +51,8 @@ struct Wait<W> {
     /// Its time is over, or its client has left.
     is_late: bool,
     has_left: bool,
+    /// Its client has closed its sending side. If it finds nothing, it has no reply.
+    is_last_try: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -155,6 +157,7 @@ impl<W> Waits<W> {
             known: Known::NotAsked,
             is_late: false,
             has_left: false,
+            is_last_try: false,
         };
         self.all.insert(number, wait);
         self.numbers.insert(connection, number);
@@ -176,6 +179,24 @@ impl<W> Waits<W> {
         }
         self.end(number, Ok(Vec::new()), Index::ZERO);
         None
+    }
+
+    /// The client sends nothing more, and may be gone. As in Redis, a wait that has just begun still takes what is there.
+    /// Returns false if the cluster has said that there was nothing: then the client [leaves](Waits::leave).
+    pub(crate) fn try_once(&mut self, connection: i64) -> bool {
+        let Some(&number) = self.numbers.get(&connection) else {
+            return false;
+        };
+        let Some(wait) = self
+            .all
+            .get_mut(&number)
+            .filter(|it| it.known != Known::Empty)
+        else {
+            return false;
+        };
+        (wait.is_late, wait.is_last_try) = (true, true);
+        self.defer(Index::ZERO, Due::Look(number));
+        true
     }
 
     /// For CLIENT UNBLOCK: with this reply, or as by its timeout. False if it does not wait, or may have taken something.
@@ -241,6 +262,9 @@ impl<W> Waits<W> {
                 (wait.phase, wait.known) = (Phase::Paused, Known::Empty);
                 match wait.is_late || wait.has_left {
                     true => self.end_with(number, None),
+                    // A push may follow the pop in its entry.
+                    false if wait.blocking.pops => self.defer(index, Due::Look(number)),
+                    // A read may miss a key that has expired, and that only a later entry removes.
                     false => self.defer(index.next(), Due::Look(number)),
                 }
             }
@@ -424,7 +448,7 @@ impl<W> Waits<W> {
         let wait = &self.all[&number];
         let reply = reply.as_ref().unwrap_or(&Value::NilArray);
         let reply = Answer::Reply(reply.encoded(Version::of(&wait.command)));
-        let answers = Vec::from_iter((!wait.has_left).then_some(reply));
+        let answers = Vec::from_iter((!wait.has_left && !wait.is_last_try).then_some(reply));
         self.end(number, Ok(answers), Index::ZERO);
     }
 

@@ -69,10 +69,10 @@ impl<W> Calls<W> {
         }
     }
 
-    /// Returns false if no reads wait.
-    pub(super) fn send_reads(&mut self, now: Instant) -> bool {
+    /// Returns false if no such reads wait.
+    pub(super) fn send_reads(&mut self, now: Instant, kind: ReadKind) -> bool {
         let most = self.most_together();
-        let Some((kind, mut waiting)) = self.reads.pop_first() else {
+        let Some(mut waiting) = self.reads.remove(&kind) else {
             return false;
         };
         let (mut together, mut keys, mut oldest) = (Vec::new(), 0, now);

@@ -1,11 +1,18 @@
 //! Writes that wait together become a series.
 
-use super::{Calls, InFlight, MAX_TOGETHER_BYTES, Question, answers};
+use super::{
+    Calls, InFlight, MAX_TOGETHER, MAX_TOGETHER_BYTES, Question, RELEASE_AFTER, RELEASED_BYTES,
+    answers,
+};
 use crate::{Call, CallError, CallResult, Reply};
-use flotilla_cache::{Found, Operation, Query, RedisCommand, Refusal};
+use flotilla_cache::{Answer, Found, Operation, Query, RedisCommand, Refusal};
 use flotilla_redis::operation_level;
 use flotilla_replica::Consistency;
 use flotilla_types::{Index, Instant, Level};
+
+fn ping() -> Operation {
+    Operation::Redis(RedisCommand::new(vec!["PING".into()]))
+}
 
 impl<W> Calls<W> {
     /// The cache checks its limits again, but only once the request is in the log of every server.
@@ -26,7 +33,7 @@ impl<W> Calls<W> {
             };
         }
         parts.truncate(bad.unwrap_or(parts.len()));
-        parts.truncate(self.fitting(parts, (0, 0)).max(1));
+        parts.truncate(self.fitting(parts, (0, 0)).clamp(1, self.series_length));
         self.writes.push_back(question);
     }
 
@@ -55,7 +62,8 @@ impl<W> Calls<W> {
         let (mut all, mut waiters) = (Vec::new(), Vec::new());
         let (mut oldest, mut count, mut bytes) = (now, 0, 0);
         while let Some(next) = self.writes.front() {
-            let fits = self.fitting(&next.parts, (count, bytes)) == next.parts.len();
+            let fits = self.fitting(&next.parts, (count, bytes)) == next.parts.len()
+                && all.len() + next.parts.len() <= self.series_length;
             if !fits && !all.is_empty() {
                 break;
             }
@@ -84,14 +92,41 @@ impl<W> Calls<W> {
         true
     }
 
-    pub(super) fn written(&mut self, waiters: Vec<(usize, W)>, result: CallResult) {
-        let is_series = waiters.iter().map(|(count, _)| count).sum::<usize>() > 1;
+    /// Sends a write that only acknowledges the answers so far.
+    pub(super) fn release(&mut self, now: Instant) {
+        let id = self.client.call(now, Call::Write(ping()), &mut self.output);
+        self.in_flight.insert(id, InFlight::Writes(Vec::new()));
+    }
+
+    /// `sent` operations have got these answers.
+    fn adapt(&mut self, now: Instant, sent: usize, answers: &[Answer]) {
+        if (1..sent).contains(&answers.len()) {
+            self.series_length = answers.len();
+        } else if answers.len() >= self.series_length {
+            self.series_length = MAX_TOGETHER.min(2 * self.series_length);
+        }
+        if self.level > Level::ONE
+            && answers.iter().map(Answer::found_bytes).sum::<u64>() >= RELEASED_BYTES
+        {
+            self.release_at = Some(now + RELEASE_AFTER);
+        }
+    }
+
+    pub(super) fn written(&mut self, now: Instant, waiters: Vec<(usize, W)>, result: CallResult) {
+        let sent = waiters.iter().map(|(count, _)| count).sum::<usize>();
+        let (is_series, is_applied) = (sent > 1, result.is_ok());
         let (answers, index) = match result {
             Err(CallError::Refused(refusal)) if is_series && self.lower_limit(&refusal) => {
                 (Ok(Vec::new()), Index::ZERO)
             }
             result => answers(result),
         };
+        if let Ok(answers) = &answers
+            && is_applied
+            && !self.is_old
+        {
+            self.adapt(now, sent, answers);
+        }
         let mut answers = answers.map(Vec::into_iter);
         for (count, waiter) in waiters {
             // A series may end early. Then the rest was not executed.
@@ -106,7 +141,7 @@ impl<W> Calls<W> {
     /// Replaces the writes of these waiters by PING, in all that is sent from now on. A copy that was sent before
     /// may still be applied instead, and then they get its answers.
     pub fn withdraw(&mut self, is_withdrawn: impl Fn(&W) -> bool) {
-        let ping = Operation::Redis(RedisCommand::new(vec!["PING".into()]));
+        let ping = ping();
         for question in self.writes.iter_mut().chain(&mut self.too_large) {
             if is_withdrawn(&question.waiter) {
                 question.parts.fill(ping.clone());

@@ -52,7 +52,9 @@ impl<H: ConnectionHost> Connection<H> {
 
     pub(super) fn end_input(&mut self, shared: &mut Shared) {
         self.has_input_ended = true;
-        self.end_wait(shared);
+        if !shared.waits.try_once(self.id.0) {
+            self.end_wait(shared);
+        }
     }
 
     /// Ends all that it waits for.
@@ -79,7 +81,8 @@ impl<H: ConnectionHost> Connection<H> {
             Ok(Some(answer)) => vec![plain(answer, self.version)],
             Err(error) => vec![Value::from(Error::from(error)).encoded(self.version)],
         };
-        if self.has_input_ended {
+        // Later replies would be taken for its own.
+        if reply.is_empty() {
             self.closing.get_or_insert(Closing::Finished);
         }
         // The wait is no slowness of the server.

@@ -40,7 +40,8 @@ impl Protocol {
                 client,
                 flotilla_cache::Config::default(),
                 Consistency::Quorum,
-            ),
+            )
+            .as_in_old_scenarios(),
             config: config.clone(),
             rng,
             server: None,
@@ -176,7 +177,8 @@ impl Through {
             client.with_first_request(first_request),
             limits,
             Consistency::Quorum,
-        );
+        )
+        .as_in_old_scenarios();
         self.server = Some((node.id(), node.runs()));
     }
 

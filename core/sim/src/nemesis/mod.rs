@@ -262,7 +262,10 @@ impl Nemesis {
                 1 => self.undo_everything(world),
                 _ => {
                     let restarts = restarts(world).filter(|action| !self.restarts_lacking(action));
-                    restarts.chain(requests::last_writes(world)).collect()
+                    // Applications have last reads of their own.
+                    let writes =
+                        requests::last_writes(world).filter(|write| !is_connected(world, write));
+                    restarts.chain(writes).collect()
                 }
             };
         }
@@ -427,6 +430,10 @@ pub fn all_faults_undone(world: &World) -> bool {
     });
     let spared = world.nodes().len() - touched.len();
     left.is_empty() && 2 * spared > world.nodes().len()
+}
+
+fn is_connected(world: &World, action: &Action) -> bool {
+    matches!(action, Action::Ask { client, .. } if world.has_connected(*client))
 }
 
 fn restarted(actions: &[Action]) -> Option<NodeId> {

@@ -408,7 +408,12 @@ impl Connection {
         *self.pending.back_mut()? = Some(id);
         let (calls, commands): (Vec<_>, Vec<_>) = commands.into_iter().map(calls).unzip();
         let calls = calls.concat();
-        let words = calls.iter().flat_map(|call| &call.words);
+        // Random commands have keys of all names.
+        let is_random = ["1", "2"].contains(&&self.database[..]);
+        let words = calls
+            .iter()
+            .flat_map(|call| &call.words)
+            .filter(|_| !is_random);
         let topic_of = |word: &String| PREFIXES.iter().find(|(prefix, _)| word.starts_with(prefix));
         Some(Op {
             id,
