@@ -475,6 +475,10 @@ const MOST_METADATA: usize = 32;
 /// The same for each of their operations.
 const OPERATION_METADATA: usize = 24;
 
+/// From level 3 on, this byte may follow an encoded [`Command::Advance`]. Servers then compare their contents at that
+/// entry. For the cache it changes nothing.
+const COMPARISON_TAG: u8 = b'c';
+
 impl StampedCommand {
     /// A command without a stamp: no time passes, and no reads are counted.
     #[must_use]
@@ -503,6 +507,23 @@ impl StampedCommand {
         bytes.into()
     }
 
+    /// The payload of an entry at which servers compare their [contents](crate::FrozenContents). It needs level 3.
+    ///
+    /// # Panics
+    /// The command is not [`Command::Advance`].
+    #[must_use]
+    pub fn encode_comparison(&self) -> Bytes {
+        assert_eq!(self.command, Command::Advance);
+        [&self.encode()[..], &[COMPARISON_TAG]].concat().into()
+    }
+
+    /// Whether [`StampedCommand::encode_comparison`] wrote the payload that this was decoded from.
+    #[must_use]
+    pub fn is_comparison(&self, payload: &[u8]) -> bool {
+        // Without the tag, it ends with the number of its variant.
+        matches!(self.command, Command::Advance) && payload.last() == Some(&COMPARISON_TAG)
+    }
+
     /// Reads what [`StampedCommand::encode`] wrote.
     ///
     /// # Errors
@@ -514,6 +535,7 @@ impl StampedCommand {
         };
         let is_whole = match &mut stamped.command {
             Command::Found(founding) => founding.read_suffix(rest).is_some(),
+            Command::Advance => matches!(rest, [] | [COMPARISON_TAG]),
             _ => rest.is_empty(),
         };
         is_whole.then_some(stamped).ok_or(error)

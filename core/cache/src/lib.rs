@@ -12,6 +12,7 @@ mod collection;
 mod command;
 mod config;
 pub mod eviction;
+mod frozen;
 mod key_index;
 mod level;
 pub mod model;
@@ -36,6 +37,7 @@ pub use command::{
     ReadCount, RedisCommand, Sequence, SessionId, StampedCommand, TimeToLive, Victim,
 };
 pub use config::{Config, PolicyKind};
+pub use frozen::FrozenContents;
 pub use key_index::HashSecret;
 pub use level::{Calendar, Founding, NamedSettings, Restarted};
 pub use notice::Notice;

@@ -10,7 +10,7 @@ use super::pacing::RECORD_BYTES;
 use super::server::Replica;
 use flotilla_cache::{Command, Operation, Removed, SessionId, StampedCommand};
 use flotilla_raft::{Entry, EventLevel, Payload, Role};
-use flotilla_types::{Index, Instant, Position};
+use flotilla_types::{Index, Instant, Level, Position};
 use std::sync::Arc;
 
 /// What an operation counts as at least, in bytes. See [`flotilla_raft::Config::apply_bytes`].
@@ -50,6 +50,7 @@ impl Replica {
             self.applied.index
         );
         let (origin, proposed) = self.proposals.applied(term, index).unzip();
+        let mut is_comparison = false;
         let stamped = match &entry.payload {
             Payload::Noop | Payload::Membership(_) => None,
             Payload::Command(bytes) => {
@@ -58,6 +59,7 @@ impl Replica {
                     self.failed = Some(StopError::UnknownCommand { index });
                     return 0;
                 };
+                is_comparison = stamped.is_comparison(bytes);
                 Some(stamped)
             }
         };
@@ -90,6 +92,10 @@ impl Replica {
         let (applied, work) = self.apply_to_cache(index, &stamped);
         self.digest.add_effects(&applied, level);
         self.apply_beside_cache(index, &stamped.command, out);
+        self.bound_frozen_contents(out);
+        if is_comparison && level >= Level::THREE {
+            self.freeze_contents(out);
+        }
         if self.cache.level() > level {
             let level = self.cache.level();
             out.events.push(Event::LevelReached { level, index });

@@ -3,6 +3,8 @@
 //! The leader names the index, collects the digests, and tells each server that differs. Only a server
 //! with the right entries and other results than a majority can be repaired: it sets its data aside and
 //! takes that majority's snapshot. In all other cases a person must decide, so the server stops.
+//!
+//! The digests of `content_comparison.rs` are judged in the same way.
 
 use super::applied_digest::AppliedDigest;
 use super::error::StopError;
@@ -49,6 +51,13 @@ pub(super) struct Digests {
 
 encoded_as!(Digests => format::Digests { index, of, undecided, told });
 
+/// What digests are about.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Subject {
+    Results,
+    Contents,
+}
+
 /// What the leader tells a server about its digest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum Verdict {
@@ -71,12 +80,27 @@ impl Comparison {
         }
     }
 
+    pub(super) fn prepares_repair(&self) -> bool {
+        self.snapshot_wanted.is_some()
+    }
+
     pub(super) fn take_new(&mut self) -> Option<(Index, AppliedDigest)> {
         self.own.filter(|_| std::mem::take(&mut self.is_new))
     }
 }
 
 impl Digests {
+    /// Begins with the leader's own digest: a repair copies the leader's data, so without it there is no verdict.
+    /// These digests wait for missing ones without a limit.
+    pub(super) fn beginning_with(leader: NodeId, own: Option<(Index, AppliedDigest)>) -> Digests {
+        let mut digests = Digests::default();
+        if let Some((index, digest)) = own {
+            digests.index = index;
+            digests.of.insert(leader, digest);
+        }
+        digests
+    }
+
     pub(super) fn begin_round(&mut self, index: Index, voters: Voters<'_>) {
         if self.majority(voters).is_some() {
             self.undecided = 0;
@@ -128,8 +152,8 @@ impl Digests {
 
 impl Replica {
     /// The leader tells the servers that differ, itself last.
-    pub(super) fn judge_digests(&mut self, now: Instant, out: &mut Effects) {
-        let (id, digests) = (self.member.node, &self.status.digests);
+    pub(super) fn judge_digests(&mut self, now: Instant, subject: Subject, out: &mut Effects) {
+        let (id, digests) = (self.member.node, &*self.status.digests_of(subject));
         let mut verdicts = digests.verdicts(self.raft.membership().quorum());
         let own = verdicts.extract_if(.., |(node, _)| *node == id).next();
         let index = digests.index;
@@ -151,22 +175,25 @@ impl Replica {
                     index,
                 });
             }
-            self.status.digests.told.push(node);
-            let digest = self.status.digests.of[&node];
+            let digests = self.status.digests_of(subject);
+            digests.told.push(node);
+            let digest = digests.of[&node];
             self.ask_status(now, node, Some((index, digest, verdict)));
         }
         if let Some((_, verdict)) = own {
-            self.on_verdict((index, self.status.digests.of[&id], verdict), out);
+            let digest = self.status.digests_of(subject).of[&id];
+            self.on_verdict((index, digest, verdict), out);
         }
     }
 
-    /// Ignores a verdict on anything but the newest digest of this run.
+    /// Ignores a verdict on anything but the newest digests of this run.
     pub(super) fn on_verdict(
         &mut self,
         (index, digest, verdict): (Index, AppliedDigest, Verdict),
         out: &mut Effects,
     ) {
-        if self.comparison.own != Some((index, digest)) || self.member.mutants.any() {
+        let own = [self.comparison.own, self.contents.own];
+        if !own.contains(&Some((index, digest))) || self.member.mutants.any() {
             return;
         }
         match verdict {

@@ -1,12 +1,12 @@
 //! A running replica in a checkpoint of a recording, as release 0.2.0 encodes it: by position. These types never
 //! change. Each type that a field names is public and closed, or is encoded as one of these. The head of a
-//! snapshot has [`Founded`] too.
+//! snapshot has [`Founded`] too. What level 3 adds is in [`LevelThree`].
 
 use crate::{AppliedDigest, ClientId, Request};
 use crate::{
-    calendar, commands, comparison, damaged_snapshot, founding, log_clock, log_queue, log_time,
-    model_service, observations, pacing, read_digest, requests, snapshot_queue, status,
-    term_history,
+    calendar, commands, comparison, content_comparison, damaged_snapshot, follower_time, founding,
+    log_clock, log_queue, log_time, model_service, observations, pacing, read_digest, requests,
+    snapshot_queue, status, term_history,
 };
 use flotilla_cache::eviction::{Feedback, Sample};
 use flotilla_cache::{Candidate, Command, EntryId, NamedSettings, Query, StampedCommand};
@@ -48,6 +48,31 @@ pub(crate) struct Replica {
     pub(crate) snapshot_at: Index,
     pub(crate) snapshot_refusals: damaged_snapshot::Refusals,
     pub(crate) observations: observations::Observations,
+}
+
+/// From level 3 on, it stands between [`Replica`] and the snapshot.
+#[derive(Default, Serialize, Deserialize)]
+pub(crate) struct LevelThree {
+    pub(crate) contents: content_comparison::ContentComparison,
+    pub(crate) content_digests: comparison::Digests,
+    pub(crate) follower_time: follower_time::FollowerTime,
+    pub(crate) commit_waits_since: Option<Instant>,
+}
+
+#[derive(Serialize, Deserialize)]
+pub(crate) struct ContentComparison {
+    pub(crate) round: Index,
+    pub(crate) own: Option<(Index, AppliedDigest)>,
+    pub(crate) is_restored: bool,
+    pub(crate) idle_since: Option<Instant>,
+    pub(crate) is_wanted: bool,
+}
+
+#[derive(Serialize, Deserialize)]
+pub(crate) struct FollowerTime {
+    pub(crate) asked: Option<Instant>,
+    pub(crate) measured: Option<(Instant, Instant)>,
+    pub(crate) clock: Option<log_clock::LogClock>,
 }
 
 #[derive(Serialize, Deserialize)]

@@ -4,7 +4,7 @@
 //! effects) and `server.rs` (the order in which a step works). Then `serving.rs` (client requests), `applying.rs`, `commands.rs`,
 //! `log_queue.rs` and `snapshot_queue.rs` (writes to disk), `snapshots.rs` and `shutdown.rs`.
 //! Level 2 adds `founding.rs`, and `status.rs` with what follows from it: `calendar.rs`,
-//! `replicated_settings.rs` and `comparison.rs`.
+//! `replicated_settings.rs` and `comparison.rs`. Level 3 adds `content_comparison.rs` and `follower_time.rs`.
 //! `observations.rs`, `metrics.rs` and `alerts.rs` only report; they never change what the server
 //! does. [`recording`] has the format in which a host keeps all that a replica got.
 
@@ -17,9 +17,11 @@ mod codec;
 mod commands;
 mod comparison;
 mod config;
+mod content_comparison;
 mod damaged_snapshot;
 mod error;
 mod event;
+mod follower_time;
 mod format;
 mod founding;
 mod inputs;
@@ -49,6 +51,8 @@ mod status;
 mod term_history;
 #[cfg(test)]
 mod test_bench;
+#[cfg(test)]
+mod test_cluster;
 
 pub use alerts::{Alert, AlertKey, AlertKind, DiskUsage, QuorumCount, Severity};
 pub use alerts_config::AlertsConfig;

@@ -9,7 +9,11 @@ use super::io::{DiskQueue, Effects, Write, WriteId};
 use super::server::Replica;
 use flotilla_raft::Standing;
 use flotilla_storage::{DiskOp, Record, Wal};
-use flotilla_types::{Index, Instant, Position, encoded_as};
+use flotilla_types::{Duration, Index, Instant, Level, Position, encoded_as};
+
+/// From level 3 on, the commit index waits this long for a write that takes it along, and then gets one of its own.
+/// The rest of a second is for the sync.
+const COMMIT_WAITS: Duration = Duration::millis(750);
 
 #[derive(Clone, Debug)]
 pub(super) struct LogQueue {
@@ -26,6 +30,8 @@ pub(super) struct LogQueue {
     written: u64,
     /// The commit index in the newest write.
     commit_recorded: Index,
+    /// Since when the commit index has been higher than that. Always `None` below level 3.
+    pub(super) commit_waits_since: Option<Instant>,
     /// The consensus record that names the newest snapshot, until it is durable.
     snapshot_record: Option<(u64, Position)>,
     /// Whether the last write was empty. Its mark proves that everything before it was durable, so
@@ -35,7 +41,7 @@ pub(super) struct LogQueue {
 
 encoded_as! {
     LogQueue => format::LogQueue { wal, queue, queued_bytes, other_ops, inflight, written,
-        commit_recorded, snapshot_record, sealed }
+        commit_recorded, snapshot_record, sealed } without { commit_waits_since }
 }
 
 impl LogQueue {
@@ -48,6 +54,7 @@ impl LogQueue {
             inflight: None,
             written: 0,
             commit_recorded: commit,
+            commit_waits_since: None,
             snapshot_record: None,
             sealed: false,
         }
@@ -107,10 +114,7 @@ impl LogQueue {
         }
         let mut ops = std::mem::take(&mut self.other_ops);
         if !self.queue.is_empty() {
-            if commit > self.commit_recorded {
-                self.queue.push(Record::Commit(commit));
-                self.commit_recorded = commit;
-            }
+            self.record_commit(commit);
             ops.extend(self.wal.append(&self.queue));
             self.queue.clear();
             self.queued_bytes = 0;
@@ -124,12 +128,22 @@ impl LogQueue {
         out.writes.push(Write { id, ops });
     }
 
-    /// Returns true once everything is durable, including the last commit index and a final mark.
-    pub(super) fn close(&mut self, commit: Index) -> bool {
+    fn record_commit(&mut self, commit: Index) {
         if commit > self.commit_recorded {
             self.queue.push(Record::Commit(commit));
-            self.commit_recorded = commit;
+            (self.commit_recorded, self.commit_waits_since) = (commit, None);
         }
+    }
+
+    /// When the commit index gets a write of its own. `None` while the log has another write.
+    pub(super) fn commit_due(&self) -> Option<Instant> {
+        let since = self.commit_waits_since.filter(|_| self.pending() == 0)?;
+        Some(since + COMMIT_WAITS)
+    }
+
+    /// Returns true once everything is durable, including the last commit index and a final mark.
+    pub(super) fn close(&mut self, commit: Index) -> bool {
+        self.record_commit(commit);
         let quiet = self.pending() == 0 && self.other_ops.is_empty();
         if quiet && !self.sealed {
             self.sealed = true;
@@ -160,6 +174,22 @@ impl LogQueue {
 }
 
 impl Replica {
+    /// After a restart, a server defends only the entries that its disk calls committed. Without this, it would give
+    /// up the last write before a silence to a majority that has lost it.
+    pub(super) fn record_commit_if_idle(&mut self, now: Instant) {
+        let commit = self.raft.commit();
+        if commit <= self.log_queue.commit_recorded || self.level() < Level::THREE {
+            return;
+        }
+        let queue = &mut self.log_queue;
+        // The clock may have jumped back.
+        queue.commit_waits_since = Some(queue.commit_waits_since.map_or(now, |it| it.min(now)));
+        if queue.commit_due().is_some_and(|due| due <= now) {
+            queue.record_commit(commit);
+            queue.sealed = false;
+        }
+    }
+
     /// The cluster has everything that a voter could contribute, so files that were set aside can
     /// go.
     pub(super) fn trim_quarantine(&mut self, now: Instant, out: &mut Effects) {

@@ -71,10 +71,23 @@ impl TimeAdvance {
 }
 
 impl Replica {
-    /// The log time that this server would add to an entry now.
+    /// The log time by which this server answers reads now. A leader that has heard from a majority adds the same to
+    /// its entries.
     #[must_use]
     pub fn log_time(&self, now: Instant) -> LogTime {
-        let exact = self.exact_log_time(now).0;
+        let stamp = self.stamp_time(now);
+        match self.status.decides_time() {
+            true => stamp,
+            false => stamp.max(self.rounded(self.status.follower_time.estimate(now))),
+        }
+    }
+
+    /// The log time that this server would add to an entry now.
+    fn stamp_time(&self, now: Instant) -> LogTime {
+        self.rounded(self.exact_log_time(now))
+    }
+
+    fn rounded(&self, LogTime(exact): LogTime) -> LogTime {
         LogTime(exact - exact % self.config.log_time.resolution.as_micros())
     }
 
@@ -83,7 +96,7 @@ impl Replica {
         estimate.max(self.calendar_log_time(now).unwrap_or_default())
     }
 
-    fn follows_calendar(&self) -> bool {
+    pub(super) fn follows_calendar(&self) -> bool {
         self.calendar.is_some() && self.founded.is_some()
     }
 
@@ -110,7 +123,7 @@ impl Replica {
     /// Adds the log time and the digest of reads, which only the leader knows.
     pub(super) fn stamped(&mut self, now: Instant, command: Command) -> StampedCommand {
         StampedCommand {
-            time: self.log_time(now),
+            time: self.stamp_time(now),
             reads: self.read_digest.take_next(&self.config.digest),
             command,
         }
@@ -152,18 +165,26 @@ impl Replica {
         }
     }
 
-    /// Delays a read of a key that has expired by this server's clock, but not in the log. Returns
-    /// all other reads.
+    /// Delays a read of a key that has expired by this server's clock, but not in the log. A follower that does not
+    /// know the time passes every read on. Returns all other reads.
     pub(super) fn delay_if_expired(
         &mut self,
         now: Instant,
         (origin, query): (RequestOrigin, Query),
         out: &mut Effects,
     ) -> Option<(RequestOrigin, Query)> {
-        let mut until = self.log_time(now);
+        let mut until = self.stamp_time(now);
         if self.leads_in().is_none() && self.follows_calendar() {
             // A follower's estimate is late.
-            until = until + self.config.raft.election_timeout_min;
+            let mut lag = self.config.raft.election_timeout_min;
+            if self.measures_time() {
+                let Some(measured) = self.time_lag(now) else {
+                    self.redirect(origin, out);
+                    return None;
+                };
+                lag = lag.max(measured);
+            }
+            until = self.log_time(now) + lag;
         }
         if !self.expires_by(&query, until) {
             return Some((origin, query));

@@ -6,6 +6,7 @@ use super::codec;
 use super::commands::KeyStats;
 use super::comparison::Comparison;
 use super::config::{Config, Member};
+use super::content_comparison::ContentComparison;
 use super::damaged_snapshot::Refusals;
 use super::error::{StartError, StopError};
 use super::event::{BugEffect, Event, OperatorRefusal, SnapshotReason};
@@ -70,6 +71,7 @@ pub struct Replica {
     pub(super) calendar: Option<(CalendarTime, Instant)>,
     pub(super) status: Statuses,
     pub(super) comparison: Comparison,
+    pub(super) contents: ContentComparison,
     pub(super) has_more_to_apply: bool,
     /// Payload bytes of the entries since the last snapshot.
     pub(super) applied_bytes: u64,
@@ -144,6 +146,7 @@ impl Replica {
             Some(restored) => (Some(restored.snapshot), restored.state),
             None => (None, empty()),
         };
+        let contents = ContentComparison::restored(&state.cache);
         let mut applied = snapshot
             .as_ref()
             .map_or(Position::ZERO, |snapshot| snapshot.covers);
@@ -207,6 +210,7 @@ impl Replica {
             calendar: None,
             status: Statuses::default(),
             comparison: Comparison::default(),
+            contents,
             has_more_to_apply: false,
             applied_bytes: 0,
             snapshot_queue,
@@ -266,6 +270,7 @@ impl Replica {
         out: &mut Effects,
     ) {
         let mut inputs = inputs.into_iter().peekable();
+        let calendar_before = self.own_calendar(self.called_at);
         if let Some(Input::Calendar(time)) = inputs.next_if(|it| matches!(it, Input::Calendar(_))) {
             self.on_calendar(now, time);
         }
@@ -273,6 +278,7 @@ impl Replica {
             && let Some(first) = inputs.next()
         {
             if self.raft.observe_clock(now, &mut self.output) {
+                self.count_pause(now, calendar_before);
                 self.log_clock.jumped(self.called_at, now);
                 self.status.forget_time();
             }
@@ -332,6 +338,7 @@ impl Replica {
             self.ask_model_if_due(now, out);
             self.replace_refused_snapshot(now, out);
             self.process_output(now, out);
+            self.read_contents(now, out);
             self.process_status(now, out);
             self.assert_invariants();
         }
@@ -384,7 +391,8 @@ impl Replica {
         let late = self.model_client.deadline();
         let at_once = (self.has_more_to_apply || self.may_release()).then_some(self.called_at);
         let others = earlier(self.advance_at(self.called_at), earlier(late, at_once));
-        earlier(deadlines, others)
+        let background = earlier(self.log_queue.commit_due(), self.read_contents_at());
+        earlier(deadlines, earlier(others, background))
     }
 
     /// For teaching only: see [`Raft::set_election_timer`].
@@ -514,6 +522,7 @@ impl Replica {
         self.snapshot_if_due(out);
         self.trim_quarantine(now, out);
         self.advance_shutdown(now, out);
+        self.record_commit_if_idle(now);
         let (issued, commit) = (self.raft.records_issued(), self.raft.commit());
         if !self.delays_log() {
             self.log_queue.flush(issued, commit, out);

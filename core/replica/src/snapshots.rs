@@ -3,6 +3,7 @@
 use super::applied_digest::AppliedDigest;
 use super::codec::{self, CacheDecoder, SnapshotEncoder, SnapshotHead};
 use super::config::{Config, Member};
+use super::content_comparison::ContentComparison;
 use super::error::StartError;
 use super::event::{BugEffect, Event, SnapshotReason};
 use super::founding::Founded;
@@ -205,6 +206,8 @@ impl Replica {
             let before = std::mem::replace(&mut self.cache, state.cache);
             out.discarded.push(Discarded::new(before));
         }
+        self.contents.end_reading(out);
+        self.contents = ContentComparison::restored(&self.cache);
         self.note_skipped();
         self.digest = state.digest;
         self.founded = state.founded;

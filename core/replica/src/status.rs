@@ -8,7 +8,9 @@ mod raising;
 
 use super::applied_digest::AppliedDigest;
 use super::calendar::Reading;
-use super::comparison::{Digests, Verdict};
+use super::comparison::{Digests, Subject, Verdict};
+use super::content_comparison::ContentReport;
+use super::follower_time::FollowerTime;
 use super::format;
 use super::io::{Consistency, Effects, Request, RequestBody};
 use super::requests::RequestOrigin;
@@ -27,7 +29,7 @@ use std::sync::Arc;
 const INTERVAL: Duration = Duration::secs(1);
 
 /// An answer outlasts two lost rounds.
-const ANSWER_LASTS: Duration = Duration(3 * INTERVAL.0);
+pub(super) const ANSWER_LASTS: Duration = Duration(3 * INTERVAL.0);
 
 /// Further requests are refused, and their clients ask again.
 const MAX_HELD: usize = 10_000;
@@ -43,20 +45,29 @@ struct Question {
     /// all other questions and answers are those of release 0.2.0.
     #[serde(skip)]
     level: Option<Level>,
+    /// Returns [`Addition::asked`]. It follows the level, and such a question needs no answer.
+    #[serde(skip)]
+    echo: Option<Instant>,
 }
 
 impl Question {
     fn encode(&self, term: Term) -> Status {
-        match self.level {
-            None => status(term, self),
-            Some(level) => status(term, &(self, level)),
+        match (self.level, self.echo) {
+            (None, None) => status(term, self),
+            (Some(level), None) => status(term, &(self, level)),
+            (level, Some(echo)) => status(term, &(self, level.unwrap_or(Level::THREE), echo)),
         }
     }
 
     fn decode(content: &[u8]) -> Option<Question> {
         let (question, rest) = postcard::take_from_bytes(content).ok()?;
-        let level = postcard::from_bytes(rest).ok();
-        Some(Question { level, ..question })
+        let (level, rest) = postcard::take_from_bytes(rest).ok().unzip();
+        let echo = rest.and_then(|rest| postcard::from_bytes(rest).ok());
+        Some(Question {
+            level,
+            echo,
+            ..question
+        })
     }
 }
 
@@ -67,6 +78,14 @@ struct Report {
     answer: Option<Answer>,
     /// A sample of the reads that it has answered.
     reads: Vec<ReadCount>,
+}
+
+/// From level 3 on, it follows each report that has an answer.
+#[derive(Serialize, Deserialize)]
+struct Addition {
+    /// By the member's monotonic clock. See `follower_time.rs`.
+    asked: Option<Instant>,
+    contents: ContentReport,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -107,6 +126,7 @@ pub(super) struct Statuses {
     knew_time: bool,
     /// When this is applied, the server compares its settings with the cluster's.
     report_settings_at: Option<Index>,
+    pub(super) follower_time: FollowerTime,
     /// The term that this server leads. The rest is only for a leader.
     leads: Option<Term>,
     /// Counts the times that earlier answers became void.
@@ -121,12 +141,14 @@ pub(super) struct Statuses {
     /// Requests to raise the level, and when they fail.
     raising: Option<(Instant, Vec<Request>)>,
     pub(super) digests: Digests,
+    pub(super) content_digests: Digests,
     pub(super) calendars_disagree: bool,
 }
 
 encoded_as! {
     Statuses => format::Statuses { own_settings, knows_time, knew_time, report_settings_at, leads,
         period, next_round, heard, has_news, proposed, held, raising, digests, calendars_disagree }
+        without { follower_time, content_digests }
 }
 
 impl Statuses {
@@ -136,6 +158,19 @@ impl Statuses {
         self.heard.clear();
         self.knows_time = false;
         self.next_round = Instant::ZERO;
+        self.follower_time.forget_measurement();
+    }
+
+    /// Whether this server leads, and a majority has told it the time.
+    pub(super) fn decides_time(&self) -> bool {
+        self.leads.is_some() && self.knows_time
+    }
+
+    pub(super) fn digests_of(&mut self, subject: Subject) -> &mut Digests {
+        match subject {
+            Subject::Results => &mut self.digests,
+            Subject::Contents => &mut self.content_digests,
+        }
     }
 
     pub(super) fn reading(&self, node: NodeId) -> Option<Reading> {
@@ -212,6 +247,7 @@ impl Replica {
         if std::mem::replace(&mut self.status.leads, leads) != leads {
             self.status.forget_time();
             (self.status.digests, self.status.proposed) = Default::default();
+            self.status.content_digests = Digests::default();
         }
     }
 
@@ -235,8 +271,11 @@ impl Replica {
             Message::StatusResponse(status)
                 if is_current && Some(status.term) == self.status.leads =>
             {
-                if let Ok(report) = postcard::from_bytes(&status.content) {
+                if let Ok((report, rest)) = postcard::take_from_bytes(&status.content) {
                     self.on_report(now, from.node, report);
+                    if let Ok(addition) = postcard::from_bytes(rest) {
+                        self.on_addition(now, from.node, &addition);
+                    }
                 }
             }
             _ => {}
@@ -253,9 +292,17 @@ impl Replica {
         if let Some(verdict) = question.verdict {
             return self.on_verdict(verdict, out);
         }
+        if let Some((asked, (time, index))) = question.echo.zip(question.state) {
+            if self.measure_time(now, asked, time) {
+                self.learn_time(index);
+            }
+            return;
+        }
         if let Some((time, index)) = question.state {
             self.log_clock.set(time, now);
-            self.learn_time(index);
+            if !self.measures_time() {
+                self.learn_time(index);
+            }
             self.comparison.want(index);
             self.comparison.note(self.applied.index, self.digest);
         }
@@ -286,17 +333,27 @@ impl Replica {
                 .take_report((now, applied), pause, &self.config.digest),
         };
         if digest.is_some() || answer.is_some() || !reads.is_empty() {
-            let report = status(
-                term,
-                &Report {
-                    digest,
-                    answer,
-                    reads,
-                },
-            );
+            let adds = answer.is_some() && self.level() >= Level::THREE;
+            let report = Report {
+                digest,
+                answer,
+                reads,
+            };
+            let report = match adds {
+                true => status(term, &(report, self.addition(now))),
+                false => status(term, &report),
+            };
             self.output
                 .messages
                 .push((leader, Message::StatusResponse(report)));
+        }
+    }
+
+    fn addition(&mut self, now: Instant) -> Addition {
+        let measures = self.measures_time();
+        Addition {
+            asked: measures.then(|| self.status.follower_time.ask(now)),
+            contents: self.contents.report(self.applied.index),
         }
     }
 
@@ -360,6 +417,20 @@ impl Replica {
         self.status.has_news = true;
     }
 
+    fn on_addition(&mut self, now: Instant, from: NodeId, addition: &Addition) {
+        self.contents.hear(addition.contents);
+        if let Some(digest) = addition.contents.digest {
+            self.status.content_digests.add(from, digest);
+        }
+        if addition.asked.is_some() && self.status.knows_time {
+            let echo = Question {
+                echo: addition.asked,
+                ..self.question(now)
+            };
+            self.send_question(from, &echo);
+        }
+    }
+
     fn lead_status(&mut self, now: Instant, out: &mut Effects) {
         self.own_settings();
         self.advance_raise(now, out);
@@ -378,6 +449,9 @@ impl Replica {
         if self.status.proposed <= self.applied.index && std::mem::take(&mut self.status.has_news) {
             self.record_restarts(now);
             self.compare_calendars(now, out);
+            if self.status.proposed <= self.applied.index {
+                self.compare_contents_if_due(now);
+            }
         }
         for request in std::mem::take(&mut self.status.held) {
             self.on_request(now, request, out);
@@ -385,7 +459,10 @@ impl Replica {
         if let Some(digest) = self.comparison.take_new() {
             self.status.digests.add(self.member.node, digest);
         }
-        self.judge_digests(now, out);
+        self.judge_digests(now, Subject::Results, out);
+        if self.failed.is_none() && !self.comparison.has_diverged {
+            self.judge_digests(now, Subject::Contents, out);
+        }
     }
 
     /// The state must have the founding and the latest time, and a majority must have answered.
@@ -409,6 +486,10 @@ impl Replica {
             self.log_clock.set(self.exact_log_time(now), now);
             let (commit, voters) = (self.raft.commit(), self.raft.membership().quorum());
             self.status.digests.begin_round(commit, voters);
+            self.status.content_digests =
+                Digests::beginning_with(self.member.node, self.contents.own);
+            // The majority's time replaces what this server has estimated alone.
+            self.status.follower_time = FollowerTime::default();
             self.comparison.want(commit);
             self.comparison.note(self.applied.index, self.digest);
         }
@@ -425,24 +506,40 @@ impl Replica {
         member: NodeId,
         verdict: Option<(Index, AppliedDigest, Verdict)>,
     ) {
-        let state = (self.exact_log_time(now), self.status.digests.index);
         let question = Question {
+            verdict,
+            ..self.question(now)
+        };
+        self.send_question(member, &question);
+    }
+
+    fn question(&self, now: Instant) -> Question {
+        let state = (self.exact_log_time(now), self.status.digests.index);
+        Question {
             asked: Asked {
                 period: self.status.period,
                 at: now,
             },
             state: self.status.knows_time.then_some(state),
-            verdict,
+            verdict: None,
             level: self.highest_wanted().filter(|level| *level > Level::TWO),
-        };
+            echo: None,
+        }
+    }
+
+    fn send_question(&mut self, member: NodeId, question: &Question) {
         let question = Message::StatusRequest(question.encode(self.term()));
         self.output.messages.push((member, question));
     }
 
     /// If consensus refuses it, the next round finds the same reason again.
     pub(super) fn propose_own(&mut self, now: Instant, command: Command) {
-        let command = [self.stamped(now, command).encode()];
-        if let Ok(position) = self.raft.propose(now, &command, &mut self.output) {
+        let payload = self.stamped(now, command).encode();
+        self.propose_encoded(now, payload);
+    }
+
+    pub(super) fn propose_encoded(&mut self, now: Instant, payload: Bytes) {
+        if let Ok(position) = self.raft.propose(now, &[payload], &mut self.output) {
             self.status.proposed = position.index;
         }
     }

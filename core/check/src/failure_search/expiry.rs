@@ -1,9 +1,10 @@
-//! Compares log time at level 2 with true time: keys expire neither early nor late.
+//! Compares log time at level 2 with true time: keys expire neither early nor late. From level 3 on, that also
+//! holds for the time by which a follower answers reads.
 
 use flotilla_cache::Command;
 use flotilla_replica::{Event, Replica};
 use flotilla_sim::{Place, SimEventKind, Step, World};
-use flotilla_types::{Duration, Index, Instant, NodeId, SmallMap, SmallSet};
+use flotilla_types::{Duration, Index, Instant, Level, NodeId, SmallMap, SmallSet};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Expiry {
@@ -21,11 +22,11 @@ pub(super) struct Expiry {
 /// A host tells its replica of the calendar only if that has moved, and a step takes a microsecond.
 const PRECISION: Duration = Duration::millis(1);
 
-/// A leader uses a reading of another clock for this long.
+/// A server uses a reading of another clock for this long.
 const READING_LASTS: Duration = Duration::millis(3_100);
 
 impl Expiry {
-    /// Returns which entry has a wrong time.
+    /// Returns which entry or read has a wrong time.
     pub(super) fn observe(&mut self, world: &World, step: &Step) -> Option<String> {
         let bound = world.scenario().server.raft.clock_drift_ppm;
         for event in &step.events {
@@ -64,7 +65,40 @@ impl Expiry {
             }
         }
         let mut running = world.nodes().iter().filter_map(|node| node.replica());
-        running.find_map(|replica| self.wrong_entry(world, replica))
+        let wrong = running.find_map(|replica| self.wrong_entry(world, replica));
+        wrong.or_else(|| {
+            step.events
+                .iter()
+                .find_map(|event| match (event.place, &event.kind) {
+                    (
+                        Place::Node(node),
+                        SimEventKind::Replica(Event::ReadServed {
+                            staleness: None, ..
+                        }),
+                    ) => self.late_read(world, node),
+                    _ => None,
+                })
+        })
+    }
+
+    /// The server has answered a read that is not stale. If it follows, its time may be later than the leader's by a
+    /// round trip and by its drift.
+    fn late_read(&self, world: &World, node: NodeId) -> Option<String> {
+        let replica = world.node(node).replica()?;
+        let epoch = replica.cache().calendar()?.epoch;
+        let is_shifted = epoch.0 > 0 && !self.ahead.is_empty();
+        if replica.level() < Level::THREE
+            || replica.raft().leader().is_none_or(|leader| leader == node)
+            || self.is_unreliable
+            || is_shifted
+            || !self.behind.is_empty()
+        {
+            return None;
+        }
+        let time = replica.log_time(world.node(node).clock().at(world.now()));
+        let late = world.now().since(Instant((epoch + Duration(time.0)).0));
+        (late > self.tolerance(world) + reading_error(world))
+            .then(|| format!("{node} answers a read by a time that is {late} late"))
     }
 
     /// Looks at the requests that the server has proposed in this step.
@@ -103,7 +137,13 @@ impl Expiry {
         if self.ahead.is_empty() && self.behind.is_empty() {
             return exact;
         }
-        let drift = READING_LASTS.0 * 2 * config.raft.clock_drift_ppm / 1_000_000;
-        exact + config.raft.election_timeout_max + Duration(drift)
+        exact + reading_error(world)
     }
+}
+
+/// How late the time is that a server knows from another one: a round trip, and the drift since then.
+fn reading_error(world: &World) -> Duration {
+    let config = &world.scenario().server.raft;
+    let drift = READING_LASTS.0 * 2 * config.clock_drift_ppm / 1_000_000;
+    config.election_timeout_max + Duration(drift)
 }

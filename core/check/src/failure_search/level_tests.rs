@@ -1,8 +1,9 @@
-//! The same mistake at both levels: at level 1 a check fails or keys expire late, and at level 2 not.
+//! The same mistake at both levels: at level 1 a check fails or keys expire late, and at level 2 not. The last tests
+//! are for what level 3 adds.
 
 use super::{CheckedRun, Verdict};
 use flotilla_replica::StopError;
-use flotilla_sim::{Failure, Scenario, Status, World};
+use flotilla_sim::{Failure, Place, Scenario, SimEventKind, Status, World};
 use flotilla_types::NodeId;
 use std::sync::Arc;
 
@@ -222,4 +223,70 @@ fn slow_disks_have_one_leader_also_beside_a_fast_one() {
             keys(&world)
         );
     }
+}
+
+/// Its sessions last, so no entry follows the last write.
+fn quiet(level: u8, actions: &str) -> Scenario {
+    let text = format!(
+        "flotilla = {level}\nname = 'n'\nseed = 3\nend = '15s'\nnodes = 3\nactions = [
+        {{ at = '500ms', do = 'transfer_leadership', to = 1 }}, {actions}]"
+    );
+    Scenario::parse(&text).unwrap_or_else(|error| panic!("{error}"))
+}
+
+/// Without checks. Also returns how many writes n1 has issued to its disk.
+fn quiet_end(level: u8, actions: &str) -> (World, usize) {
+    let scenario = Arc::new(quiet(level, actions));
+    let (mut world, mut writes) = (World::new(Arc::clone(&scenario)), 0);
+    while let Some(step) = world.step().filter(|step| step.time < scenario.end) {
+        let of_first = step.events.iter();
+        writes += of_first
+            .filter(|event| event.place == Place::Node(NodeId(1)))
+            .filter(|event| matches!(event.kind, SimEventKind::WriteIssued { .. }))
+            .count();
+    }
+    (world, writes)
+}
+
+#[test]
+fn a_server_keeps_the_last_write_that_it_acknowledged_against_a_majority_that_lacks_it() {
+    for (end, at) in [("kill", "5s"), ("crash", "3s")] {
+        let actions = format!(
+            "{{ at = '1s', do = 'put', client = 1, key = 'first', value = '1' }},
+            {{ at = '2s', do = 'keep_image', node = 2, image = 'old' }}, {{ at = '2s', do = 'isolate', node = 3 }},
+            {{ at = '2s', do = 'put', client = 1, key = 'last', value = '1' }},
+            {{ at = '{at}', do = '{end}', node = 1 }}, {{ at = '{at}', do = 'kill', node = 2 }},
+            {{ at = '6s', do = 'heal' }}, {{ at = '6s', do = 'restore_image', node = 2, image = 'old' }},
+            {{ at = '6s', do = 'restart', node = 2 }}, {{ at = '9s', do = 'restart', node = 1 }},"
+        );
+        assert_eq!(keys(&quiet_end(2, &actions).0), [Some(1); 3]);
+        let (world, _) = quiet_end(3, &actions);
+        assert!(
+            matches!(
+                world.node(NodeId(1)).status(),
+                Status::Failed(Failure::Conflict(_))
+            ),
+            "after a {end}: {:?}",
+            keys(&world)
+        );
+    }
+}
+
+#[test]
+fn the_commit_index_costs_one_sync_after_the_last_write_and_none_between_writes() {
+    let put =
+        |at| format!("{{ at = '{at}ms', do = 'put', client = 1, key = 'k', value = '{at}' }},");
+    let actions: String = (1..=20).map(|half| put(500 + half * 500)).collect();
+    assert_eq!(quiet_end(3, &actions).1, quiet_end(2, &actions).1 + 1);
+}
+
+#[test]
+fn a_follower_that_was_paused_answers_by_the_present_time() {
+    // The leader's later questions are lost, as when the buffers of a connection are full.
+    let actions = "{ at = '1s', do = 'put', client = 1, key = 'k', value = '1', ttl = '60s' },
+        { at = '3s', do = 'pause', node = 2 }, { at = '4100ms', do = 'cut', from = 1, to = 2 },
+        { at = '7s', do = 'heal' }, { at = '7s', do = 'resume', node = 2 },
+        { at = '7050ms', do = 'redis', client = 1, command = 'PTTL k', node = 2, path = 'quorum' },";
+    let verdict = CheckedRun::replay(quiet(3, actions), None).finish();
+    assert_eq!(verdict, Verdict::Passed);
 }

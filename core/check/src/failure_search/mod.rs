@@ -25,6 +25,7 @@ mod promises;
 mod reads;
 mod returns;
 mod shrink;
+mod snapshots;
 #[cfg(test)]
 mod tests;
 mod verdict;
@@ -53,6 +54,7 @@ use messages::Messages;
 use promises::Promises;
 use reads::Reads;
 use returns::Returns;
+use snapshots::Snapshots;
 use std::sync::Arc;
 
 /// Runs that become idle take far fewer steps than this.
@@ -72,6 +74,7 @@ pub struct CheckedRun {
     commands: Commands,
     contents: Contents,
     disks: Disks,
+    snapshots: Snapshots,
     expiry: Expiry,
     /// `None` if no operator will make a majority forget: it needs memory for each entry.
     histories: Option<Histories>,
@@ -153,6 +156,7 @@ impl CheckedRun {
             mode,
             checker: Checker::default(),
             disks: Disks::default(),
+            snapshots: Snapshots::default(),
             expiry: Expiry::default(),
             histories: (mode == Some(RunMode::DisksBeyond)).then(Histories::default),
             returns: Returns::default(),
@@ -274,6 +278,7 @@ impl CheckedRun {
                     .flatten(),
             ),
             ("Restart", self.disks.observe(world, step, checker)),
+            ("Snapshots", self.snapshots.observe(world, step, checker)),
             ("Promises", promises.filter(|_| is_survivable)),
             ("Messages", messages.filter(|_| clocks_keep_bound)),
             ("Leases", leases.filter(|_| clocks_keep_bound)),

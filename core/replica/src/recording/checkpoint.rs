@@ -1,14 +1,18 @@
 //! The whole state of a running replica: role, progress, timers, random generator, and all that waits.
 //!
 //! It is encoded through the types in each crate's `format.rs`, so private fields can change and recordings stay
-//! readable. To store more, a release needs a new format of recordings, and must still read this one.
+//! readable. A level that stores more does so behind a mark of its own, so the checkpoints of lower levels keep their
+//! bytes.
 
 use super::{encode, take};
 use crate::{Config, DiskQueue, Member, Replica, WriteId, format};
 use flotilla_cache::Cache;
 use flotilla_raft::Output;
-use flotilla_types::Mutants;
+use flotilla_types::{Level, Mutants};
 use std::sync::Arc;
+
+/// Precedes [`format::LevelThree`]. A snapshot begins with its format, and none has this one.
+const LEVEL_THREE: &[u8] = &[0, 0];
 
 macro_rules! checkpoint {
     ($($field:ident)+) => {
@@ -20,16 +24,26 @@ macro_rules! checkpoint {
                 self.has_checkpoint().then(|| {
                     let mut out = Vec::new();
                     encode(&format::Replica { $($field: Clone::clone(&self.$field),)+ }, &mut out);
+                    if self.level() >= Level::THREE {
+                        out.extend_from_slice(LEVEL_THREE);
+                        encode(&self.level_three(), &mut out);
+                    }
                     out.extend_from_slice(&self.cache.snapshot());
                     out
                 })
             }
 
-            pub(super) fn from_checkpoint(config: Arc<Config>, member: Member, mut bytes: &[u8]) -> Option<Replica> {
+            pub(crate) fn from_checkpoint(config: Arc<Config>, member: Member, mut bytes: &[u8]) -> Option<Replica> {
                 let stored: format::Replica = take(&mut bytes)?;
+                let mut added = format::LevelThree::default();
+                if let Some(rest) = bytes.strip_prefix(LEVEL_THREE) {
+                    bytes = rest;
+                    added = take(&mut bytes)?;
+                }
                 let mut replica = Replica {
                     $($field: stored.$field,)+
                     cache: Cache::restore(config.cache.clone(), bytes).ok()?,
+                    contents: added.contents,
                     scripts: None,
                     notices: Default::default(),
                     received_state: None,
@@ -40,6 +54,9 @@ macro_rules! checkpoint {
                     config: Arc::clone(&config),
                     member,
                 };
+                replica.status.content_digests = added.content_digests;
+                replica.status.follower_time = added.follower_time;
+                replica.log_queue.commit_waits_since = added.commit_waits_since;
                 replica.configure(config, Mutants::default());
                 Some(replica)
             }
@@ -54,11 +71,21 @@ checkpoint! {
 }
 
 impl Replica {
-    /// False while it writes or installs a snapshot, and once it stops.
+    fn level_three(&self) -> format::LevelThree {
+        format::LevelThree {
+            contents: self.contents.clone(),
+            content_digests: self.status.content_digests.clone(),
+            follower_time: self.status.follower_time.clone(),
+            commit_waits_since: self.log_queue.commit_waits_since,
+        }
+    }
+
+    /// False while it writes or installs a snapshot, while it reads its contents for a comparison, and once it stops.
     #[must_use]
     pub fn has_checkpoint(&self) -> bool {
         self.snapshot_queue.has_no_snapshot()
             && self.received_state.is_none()
+            && !self.contents.is_reading()
             && self.shutdown.is_none()
             && !self.has_stopped()
     }

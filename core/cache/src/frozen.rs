@@ -1,0 +1,299 @@
+//! A digest of what clients can learn from a cache, which is computed in parts while the cache goes on changing.
+//!
+//! Servers of different releases compare it, so its order and its encoding never change within a level. The order is
+//! that of the numbers and names which the log has given: neither a hash secret nor the shape of a tree matters.
+//!
+//! It leaves out the settings, to which a release may add, and the state of eviction. A server that differs in those
+//! gets other results from an entry before a client can see it, and the digest of results shows that.
+
+use super::command::{EntryId, SessionId};
+use super::scripts::{Rank, Scripts};
+use super::session::Sessions;
+use super::state::Cache;
+use super::store::{Entries, entries_after};
+use super::subscriptions::Subscriptions;
+use core::hash::Hasher;
+use flotilla_types::Fingerprint;
+
+/// What it costs to reach a key, an item or another row, as so many bytes.
+const ROW_WORK: u64 = 64;
+
+/// The keys, sessions, scripts and subscriptions of a cache at one entry. It shares them with that cache, so it keeps
+/// only what has been replaced since: see [`Cache::memory_written`].
+#[derive(Clone, Debug)]
+pub struct FrozenContents {
+    entries: Entries,
+    sessions: Sessions,
+    scripts: Scripts,
+    subscriptions: Subscriptions,
+    place: Place,
+    rows: Rows,
+}
+
+/// The next row to read.
+#[derive(Clone, Debug)]
+enum Place {
+    /// The keys after this entry.
+    Keys(EntryId),
+    /// The items of this entry, from this rank on.
+    Items(EntryId, usize),
+    Sessions(Option<SessionId>),
+    Scripts(Rank),
+    Subscriptions(Vec<u8>),
+    End,
+}
+
+#[derive(Clone, Debug, Default)]
+struct Rows {
+    digest: Fingerprint,
+    work: u64,
+}
+
+impl Rows {
+    /// `kind` and the lengths keep different rows from having the same bytes.
+    fn add(&mut self, kind: u8, numbers: &[u64], texts: &[&[u8]]) {
+        self.digest.write_u8(kind);
+        for number in numbers {
+            self.digest.write_u64(*number);
+        }
+        for text in texts {
+            self.digest.write_u64(text.len() as u64);
+            self.digest.write(text);
+            self.work += text.len() as u64;
+        }
+        self.work += ROW_WORK;
+    }
+}
+
+impl FrozenContents {
+    /// Reads nothing yet.
+    #[must_use]
+    pub fn of(cache: &Cache) -> FrozenContents {
+        let (state, mut rows) = (&cache.state, Rows::default());
+        rows.add(b'h', &[state.time.0, state.entries_created], &[]);
+        FrozenContents {
+            entries: state.store.entries.clone(),
+            sessions: state.sessions.clone(),
+            scripts: state.scripts.clone(),
+            subscriptions: state.subscriptions.clone(),
+            place: Place::Keys(EntryId(0)),
+            rows,
+        }
+    }
+
+    /// About the [work](FrozenContents::work) of reading all keys of this cache.
+    #[must_use]
+    pub fn work_for(cache: &Cache) -> u64 {
+        cache.bytes() + ROW_WORK * cache.len() as u64
+    }
+
+    /// The bytes that it has read, and 64 more for each row.
+    #[must_use]
+    pub fn work(&self) -> u64 {
+        self.rows.work
+    }
+
+    /// Reads on for this much [work](FrozenContents::work), and finishes the row that it is in. Returns the digest
+    /// once it has read everything.
+    pub fn read(&mut self, work: u64) -> Option<u64> {
+        let until = self.rows.work.saturating_add(work);
+        while self.rows.work < until {
+            self.place = match std::mem::replace(&mut self.place, Place::End) {
+                Place::Keys(last) => self.read_keys(last, until),
+                Place::Items(entry, rank) => self.read_items(entry, rank, until),
+                Place::Sessions(last) => self.read_session(last),
+                Place::Scripts(from) => self.read_script(from),
+                Place::Subscriptions(from) => self.read_subscription(from),
+                Place::End => return Some(self.rows.digest.finish()),
+            };
+        }
+        None
+    }
+
+    fn read_keys(&mut self, last: EntryId, until: u64) -> Place {
+        for (id, entry) in entries_after(&self.entries, last) {
+            let (database, expires) = (entry.database().into(), entry.expires);
+            let expiry = [expires.is_some().into(), expires.unwrap_or_default().0];
+            let numbers = [id.0, database, entry.version, expiry[0], expiry[1]];
+            self.rows.add(b'k', &numbers, &[entry.key(), entry.value()]);
+            if let Some(collection) = entry.collection() {
+                let (kind, last_id) = (collection.kind().name(), collection.last_id().name());
+                self.rows.add(b'c', &[], &[kind.as_bytes(), &last_id]);
+                return Place::Items(id, 0);
+            }
+            if self.rows.work >= until {
+                return Place::Keys(id);
+            }
+        }
+        Place::Sessions(None)
+    }
+
+    fn read_items(&mut self, id: EntryId, first: usize, until: u64) -> Place {
+        let collection = self.entries[id.0].collection();
+        let collection = collection.expect("only a collection has items");
+        for (item, rank) in collection.items(first..collection.len()).zip(first..) {
+            if self.rows.work >= until {
+                return Place::Items(id, rank);
+            }
+            self.rows.add(b'i', &[], &[item.name(), item.value()]);
+        }
+        Place::Keys(id)
+    }
+
+    fn read_session(&mut self, last: Option<SessionId>) -> Place {
+        let Some((id, session)) = self.sessions.after(last).next() else {
+            return Place::Scripts(Rank::default());
+        };
+        let encoded = postcard::to_stdvec(session).expect("every session can be encoded");
+        self.rows.add(b's', &[id.0], &[&encoded]);
+        Place::Sessions(Some(id))
+    }
+
+    fn read_script(&mut self, from: Rank) -> Place {
+        let Some(((is_loaded, number), name, source)) = self.scripts.first_from(from) else {
+            return Place::Subscriptions(Vec::new());
+        };
+        self.rows
+            .add(b'l', &[is_loaded.into(), number], &[name, source]);
+        Place::Scripts((is_loaded, number + 1))
+    }
+
+    fn read_subscription(&mut self, from: Vec<u8>) -> Place {
+        let Some((key, server)) = self.subscriptions.first_from(from) else {
+            return Place::End;
+        };
+        self.rows.add(b'u', &[server], &[key]);
+        Place::Subscriptions([key, &[0]].concat())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{FrozenContents, ROW_WORK};
+    use crate::{
+        Apply, Cache, Collection, Command, Config, EntryId, HashSecret, Kind, Operation, Scope,
+        Sequence, SessionId, StampedCommand, SubscriptionChange,
+    };
+    use flotilla_types::{Index, LogTime, NodeId};
+    use std::sync::Arc;
+
+    const SESSION: SessionId = SessionId(1);
+
+    fn put(cache: &mut Cache, number: u64, key: &'static str, value: &'static str) {
+        let (key, value) = (key.into(), value.into());
+        let apply = Command::Apply(Apply {
+            session: SESSION,
+            sequence: Sequence(number),
+            acknowledged: Sequence(number),
+            operation: Operation::Put {
+                key,
+                value,
+                ttl: None,
+            },
+        });
+        cache.apply(Index(number + 1), &StampedCommand::without_stamp(apply));
+    }
+
+    fn subscribe(cache: &mut Cache, name: &'static str) {
+        let change = SubscriptionChange::Add {
+            server: NodeId(1),
+            subscriber: 1,
+            scope: Scope::Channel,
+            names: vec![name.into()],
+        };
+        cache.state.subscriptions.change(SESSION, &change).unwrap();
+    }
+
+    /// Lets entry 2 have a hash with these fields.
+    fn set_hash(cache: &mut Cache, fields: impl Iterator<Item = u32>, value: &str) {
+        let mut hash = Collection::new(Kind::Hash);
+        for field in fields {
+            hash.put(&field.to_le_bytes(), value.as_bytes());
+        }
+        let store = &mut cache.state.store;
+        store.update(EntryId(2), |it| it.collection = Some(Arc::new(hash)));
+    }
+
+    fn filled(secret: HashSecret) -> Cache {
+        let mut cache = Cache::with_secret(Config::default(), secret);
+        let open = StampedCommand::without_stamp(Command::OpenSession);
+        cache.apply(Index(1), &open);
+        put(&mut cache, 1, "a", "1");
+        put(&mut cache, 2, "hash", "");
+        put(&mut cache, 3, "b", "2");
+        set_hash(&mut cache, 0..1_000, "v");
+        cache.state.scripts.keep(b"name", b"return 1", true);
+        subscribe(&mut cache, "news");
+        cache
+    }
+
+    fn digest(cache: &Cache) -> u64 {
+        FrozenContents::of(cache).read(u64::MAX).unwrap()
+    }
+
+    /// Servers of different releases compare it.
+    #[test]
+    fn the_digest_of_level_3_never_changes() {
+        assert_eq!(
+            digest(&filled(HashSecret::default())),
+            15_400_214_977_549_915_736
+        );
+    }
+
+    #[test]
+    fn it_depends_neither_on_the_secret_nor_on_the_shape_of_a_tree() {
+        let mut other = filled(HashSecret([1, 2]));
+        set_hash(&mut other, (0..1_000).rev(), "v");
+        assert_eq!(digest(&other), digest(&filled(HashSecret::default())));
+    }
+
+    #[test]
+    fn each_part_is_bounded_and_later_writes_do_not_count() {
+        let mut cache = filled(HashSecret::default());
+        let (whole, mut frozen) = (digest(&cache), FrozenContents::of(&cache));
+        put(&mut cache, 4, "b", "3");
+        set_hash(&mut cache, 0..1, "w");
+        let mut parts = 0;
+        let found = loop {
+            let before = frozen.work();
+            let found = frozen.read(500);
+            assert!(frozen.work() - before < 500 + 3 * ROW_WORK);
+            parts += 1;
+            if let Some(found) = found {
+                break found;
+            }
+        };
+        assert!(found == whole && parts > 100, "{parts}");
+    }
+
+    #[test]
+    fn each_kind_of_content_counts() {
+        let changes: [fn(&mut Cache); 9] = [
+            |_| {},
+            |cache| {
+                let store = &mut cache.state.store;
+                store.update(EntryId(3), |it| it.overwrite((b"3", it.version, None)));
+            },
+            |cache| {
+                cache.state.store.update(EntryId(1), |it| it.version += 1);
+            },
+            |cache| {
+                let store = &mut cache.state.store;
+                store.update(EntryId(1), |it| it.expires = Some(LogTime(0)));
+            },
+            |cache| set_hash(cache, 0..1_000, "w"),
+            |cache| set_hash(cache, 1..1_001, "v"),
+            |cache| assert!(cache.forget_answer(SESSION, Sequence(3))),
+            |cache| cache.state.scripts.keep(b"other", b"return 1", false),
+            |cache| subscribe(cache, "other"),
+        ];
+        let digests = changes.map(|change| {
+            let mut cache = filled(HashSecret::default());
+            change(&mut cache);
+            digest(&cache)
+        });
+        for (place, one) in digests.iter().enumerate() {
+            assert!(!digests[..place].contains(one), "change {place}");
+        }
+    }
+}

@@ -1,0 +1,191 @@
+//! From level 3 on, servers also compare what their caches contain. The digests of `applied_digest.rs` miss a value
+//! that was restored wrongly and is only read, because no entry's result depends on it.
+//!
+//! The leader begins a round with an entry. Each server freezes its contents where it applies that entry, and reads
+//! them over many steps. From then on, each of its answers to the leader has the digest. So the leader judges anew
+//! once a second, as in `comparison.rs`, and neither a lost message nor a new leader costs a round.
+
+use super::applied_digest::AppliedDigest;
+use super::format;
+use super::io::{Discarded, Effects};
+use super::server::Replica;
+use flotilla_cache::{Cache, Command, FrozenContents};
+use flotilla_types::{Duration, Index, Instant, Level, encoded_as};
+use serde::{Deserialize, Serialize};
+
+/// A server reads this much [work](FrozenContents::work) in each interval, which is 26 MB/s.
+const PART_WORK: u64 = 256 << 10;
+const PART_INTERVAL: Duration = Duration::millis(10);
+
+/// The frozen contents keep what writes replace. So the server also reads this many bytes for each one that is
+/// written, and is done before an eighth of its memory is replaced.
+const WORK_PER_WRITTEN: u64 = 8;
+const MAX_STEP_WORK: u64 = 8 << 20;
+
+/// What may be written during a round besides that eighth. Beyond it, the server gives the round up.
+const MEMORY_ALLOWED: u64 = 16 << 20;
+
+/// Between two rounds, at least, and as a multiple of the time that the reading takes.
+const PAUSE: (Duration, u64) = (Duration::secs(60), 10);
+
+/// The same if a server has restored a snapshot. Verdicts on the last round need two seconds.
+const PAUSE_AFTER_RESTORE: (Duration, u64) = (Duration::secs(3), 1);
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct ContentComparison {
+    /// The newest applied entry that began a round.
+    round: Index,
+    reading: Option<Box<Reading>>,
+    /// Of that round. Its `effects` are the digest of the contents.
+    pub(super) own: Option<(Index, AppliedDigest)>,
+    /// Whether the cache came from a snapshot, and was not read to its end since.
+    is_restored: bool,
+    /// Since when no round has kept this server busy. `None` before its first step at level 3.
+    idle_since: Option<Instant>,
+    /// For a leader: whether a member has restored a snapshot that the newest round did not read.
+    is_wanted: bool,
+}
+
+encoded_as! {
+    ContentComparison => format::ContentComparison { round, own, is_restored, idle_since, is_wanted }
+        without { reading }
+}
+
+#[derive(Clone, Debug)]
+struct Reading {
+    contents: FrozenContents,
+    /// [`AppliedDigest::entries`] at the round's entry. A server with other entries must not be repaired.
+    entries: u64,
+    /// [`Cache::memory_written`] at that entry, and the value at which the server gives up.
+    written_before: u64,
+    written_limit: u64,
+    /// When it last read a part.
+    read_at: Option<Instant>,
+}
+
+/// What a member adds to its answers.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub(super) struct ContentReport {
+    pub(super) digest: Option<(Index, AppliedDigest)>,
+    /// What it has applied, if it has restored a snapshot and needs a round.
+    unread_at: Option<Index>,
+}
+
+impl ContentComparison {
+    /// For a cache that came from a snapshot.
+    pub(super) fn restored(cache: &Cache) -> ContentComparison {
+        ContentComparison {
+            is_restored: cache.level() >= Level::THREE,
+            ..ContentComparison::default()
+        }
+    }
+
+    pub(super) fn is_reading(&self) -> bool {
+        self.reading.is_some()
+    }
+
+    pub(super) fn report(&self, applied: Index) -> ContentReport {
+        ContentReport {
+            digest: self.own,
+            unread_at: (self.is_restored && !self.is_reading()).then_some(applied),
+        }
+    }
+
+    /// A member that has not reached the newest round yet needs no further one.
+    pub(super) fn hear(&mut self, report: ContentReport) {
+        self.is_wanted |= report.unread_at.is_some_and(|at| at >= self.round);
+    }
+
+    /// The host frees what only the frozen contents still have.
+    pub(super) fn end_reading(&mut self, out: &mut Effects) {
+        out.discarded
+            .extend(self.reading.take().map(Discarded::new));
+    }
+}
+
+impl Reading {
+    /// The work that the writes so far ask for, and that is not done yet.
+    fn owed(&self, cache: &Cache) -> u64 {
+        let written = cache.memory_written().saturating_sub(self.written_before);
+        (written * WORK_PER_WRITTEN).saturating_sub(self.contents.work())
+    }
+}
+
+impl Replica {
+    /// The entry that was just applied begins a round.
+    pub(super) fn freeze_contents(&mut self, out: &mut Effects) {
+        let (cache, contents) = (&self.cache, &mut self.contents);
+        contents.end_reading(out);
+        (contents.round, contents.own, contents.is_wanted) = (self.applied.index, None, false);
+        let written_before = cache.memory_written();
+        contents.reading = Some(Box::new(Reading {
+            contents: FrozenContents::of(cache),
+            entries: self.digest.entries,
+            written_before,
+            written_limit: written_before + MEMORY_ALLOWED + cache.memory() / WORK_PER_WRITTEN,
+            read_at: None,
+        }));
+    }
+
+    /// Follows each entry, because one step may apply any number of them.
+    pub(super) fn bound_frozen_contents(&mut self, out: &mut Effects) {
+        let reading = self.contents.reading.as_ref();
+        if reading.is_some_and(|it| self.cache.memory_written() > it.written_limit) {
+            self.contents.end_reading(out);
+        }
+    }
+
+    /// When the next part is due.
+    pub(super) fn read_contents_at(&self) -> Option<Instant> {
+        let reading = self.contents.reading.as_ref()?;
+        let last = reading.read_at.filter(|_| reading.owed(&self.cache) == 0);
+        Some(last.map_or(self.called_at, |last| last + PART_INTERVAL))
+    }
+
+    pub(super) fn read_contents(&mut self, now: Instant, out: &mut Effects) {
+        if self.level() < Level::THREE {
+            return;
+        }
+        let contents = &mut self.contents;
+        // A repair needs the digests of the last round until its snapshot is written.
+        let is_busy = contents.is_reading() || self.comparison.prepares_repair();
+        let since = contents.idle_since.filter(|_| !is_busy);
+        contents.idle_since = Some(since.map_or(now, |since| since.min(now)));
+        let Some(reading) = &mut contents.reading else {
+            return;
+        };
+        let mut work = reading.owed(&self.cache).min(MAX_STEP_WORK);
+        if (reading.read_at).is_none_or(|last| !(last..last + PART_INTERVAL).contains(&now)) {
+            (reading.read_at, work) = (Some(now), work.max(PART_WORK));
+        }
+        if let Some(effects) = reading.contents.read(work) {
+            let entries = reading.entries;
+            contents.own = Some((contents.round, AppliedDigest { entries, effects }));
+            contents.is_restored = false;
+            contents.end_reading(out);
+        }
+    }
+
+    /// The leader begins a round only if entries were applied or a snapshot was restored since the last one, so an
+    /// idle cluster writes nothing.
+    pub(super) fn compare_contents_if_due(&mut self, now: Instant) {
+        let contents = &self.contents;
+        let (least, readings) = if contents.is_wanted || contents.is_restored {
+            PAUSE_AFTER_RESTORE
+        } else if self.applied.index > contents.round {
+            PAUSE
+        } else {
+            return;
+        };
+        let parts = FrozenContents::work_for(&self.cache) / PART_WORK;
+        let pause = least.max(Duration(readings * parts * PART_INTERVAL.0));
+        let is_due = (contents.idle_since).is_some_and(|since| now.since(since) >= pause);
+        if is_due && !contents.is_reading() && self.raft.membership().members().len() > 1 {
+            let entry = self.stamped(now, Command::Advance).encode_comparison();
+            self.propose_encoded(now, entry);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests;

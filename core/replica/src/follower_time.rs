@@ -1,0 +1,91 @@
+//! From level 3 on, a follower knows how late its estimate of log time can be.
+//!
+//! The time in a leader's question says nothing about how long the question was on its way, or waited while the
+//! follower was paused. So the follower adds a reading of its own clock to its answer, and the leader returns that at
+//! once with the log time. This time lies within the round trip. Without a recent and quick measurement, the follower
+//! answers only stale reads.
+//!
+//! No entry gets its time from here, so a follower's clocks can't let a key expire.
+
+use super::format;
+use super::log_clock::LogClock;
+use super::server::Replica;
+use super::status::ANSWER_LASTS;
+use flotilla_types::{CalendarTime, Duration, Instant, Level, LogTime, encoded_as};
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct FollowerTime {
+    /// The reading that the leader is to return.
+    asked: Option<Instant>,
+    /// When the newest round trip began and ended.
+    measured: Option<(Instant, Instant)>,
+    /// From the newest measurement, or from before a pause.
+    clock: Option<LogClock>,
+}
+
+encoded_as!(FollowerTime => format::FollowerTime { asked, measured, clock });
+
+impl FollowerTime {
+    /// The server can't know how long ago it has read its clock.
+    pub(super) fn forget_measurement(&mut self) {
+        (self.asked, self.measured) = (None, None);
+    }
+
+    pub(super) fn ask(&mut self, now: Instant) -> Instant {
+        *self.asked.insert(now)
+    }
+
+    pub(super) fn estimate(&self, now: Instant) -> LogTime {
+        self.clock.map_or(LogTime::ZERO, |it| it.estimate(now))
+    }
+}
+
+impl Replica {
+    pub(super) fn measures_time(&self) -> bool {
+        self.follows_calendar() && self.level() >= Level::THREE
+    }
+
+    /// The leader has returned the reading `asked`. Returns whether that tells the time.
+    pub(super) fn measure_time(&mut self, now: Instant, asked: Instant, time: LogTime) -> bool {
+        let own = &mut self.status.follower_time;
+        let is_quick = now.since(asked) <= self.config.raft.election_timeout_max;
+        if own.asked.take_if(|own| *own == asked).is_none() || !is_quick {
+            return false;
+        }
+        own.measured = Some((asked, now));
+        self.set_follower_clock(time, now);
+        true
+    }
+
+    fn set_follower_clock(&mut self, time: LogTime, at: Instant) {
+        let mut clock = LogClock::new(time, at);
+        clock.slow_down(self.config.raft.clock_drift_ppm);
+        self.status.follower_time.clock = Some(clock);
+    }
+
+    /// How much later the leader's log time can be than this follower's. `None` if it does not know.
+    pub(super) fn time_lag(&self, now: Instant) -> Option<Duration> {
+        let (asked, answered) = self.status.follower_time.measured?;
+        let age = now.since(asked);
+        // Its clock may be slow, and the estimate takes it to be fast.
+        let drift = 2 * age.0 * self.config.raft.clock_drift_ppm / 1_000_000;
+        (age <= ANSWER_LASTS).then(|| answered.since(asked) + Duration(drift))
+    }
+
+    /// The monotonic clock has jumped since the last step, when the calendar showed `before`. As far as the calendar
+    /// has moved too, that was a pause, and stale reads must count it even if no leader answers.
+    pub(super) fn count_pause(&mut self, now: Instant, before: Option<CalendarTime>) {
+        let calendars = before.zip(self.own_calendar(now));
+        let Some((before, calendar)) = calendars.filter(|_| self.measures_time()) else {
+            return;
+        };
+        let last = self.called_at;
+        let known = self.status.follower_time.estimate(last);
+        self.set_follower_clock(known.max(self.log_clock.estimate(last)), last);
+        let paused = now.since(last).min(calendar.since(before));
+        self.set_follower_clock(self.status.follower_time.estimate(last + paused), now);
+    }
+}
+
+#[cfg(test)]
+mod tests;
