@@ -3,7 +3,7 @@
 use crate::history::Reading;
 use clap::{Args, Parser, Subcommand, ValueEnum};
 use flotilla_core::sim::{Endurance, RunMode, bounds};
-use flotilla_core::types::{Duration, Mutant};
+use flotilla_core::types::{Duration, KnownBug};
 use std::num::NonZeroUsize;
 use std::ops::Range;
 use std::path::PathBuf;
@@ -105,8 +105,8 @@ pub struct SweepArgs {
 #[derive(Debug, Args)]
 pub struct MutantsArgs {
     /// Only these known bugs [default: all]
-    #[arg(value_name = "NAME", value_parser = mutant)]
-    pub names: Vec<Mutant>,
+    #[arg(value_name = "NAME", value_parser = known_bug)]
+    pub names: Vec<KnownBug>,
     /// Seeds to try with each kind of faults
     #[arg(long, value_name = "N", default_value_t = crate::mutants::SEEDS)]
     pub seeds: u64,
@@ -241,10 +241,9 @@ fn shard(text: &str) -> Result<Shard, String> {
     Ok(Shard { index, of })
 }
 
-fn mutant(name: &str) -> Result<Mutant, String> {
-    let known = Mutant::ALL.iter().find(|mutant| mutant.name() == name);
-    known.copied().ok_or_else(|| {
-        let all: Vec<&str> = Mutant::ALL.iter().map(|mutant| mutant.name()).collect();
+fn known_bug(name: &str) -> Result<KnownBug, String> {
+    KnownBug::named(name).ok_or_else(|| {
+        let all: Vec<&str> = KnownBug::ALL.iter().map(|bug| bug.name()).collect();
         format!(
             "there is no known bug `{name}`; choose from {}",
             all.join(", ")

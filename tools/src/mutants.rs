@@ -6,7 +6,7 @@ use anyhow::Result;
 use console::style;
 use flotilla_core::check::failure_search::Failure;
 use flotilla_core::sim::{RunMode, Scenario, World};
-use flotilla_core::types::{Mutant, Mutants};
+use flotilla_core::types::{KnownBug, Mutants};
 use flotilla_core::view::explain;
 use indicatif::ProgressBar;
 use serde_json::{Value, json};
@@ -25,6 +25,13 @@ struct Caught {
     job: Job,
     problem: Problem,
     named: Option<Named>,
+}
+
+impl Caught {
+    /// A failure counts only if an event shows that the bug has acted, unless the bug has no events.
+    fn counts_for(&self, bug: KnownBug) -> bool {
+        self.named.is_some() || !bug.has_events()
+    }
 }
 
 /// The last event before the failure that names the known bug.
@@ -62,26 +69,26 @@ impl Named {
     }
 }
 
-/// Returns false if a known bug was missed, or if no event of the failed run names it.
+/// Returns false if a known bug was missed, or if it has events and the failed run has none of them.
 pub fn run(args: &MutantsArgs) -> Result<bool> {
     pool::capture_panics();
     let mutants = match args.names.as_slice() {
-        [] => Mutant::ALL,
+        [] => KnownBug::ALL,
         some => some,
     };
     let jobs = jobs(args.seeds);
     let (mut missed, mut rows) = (0, Vec::new());
-    for mutant in mutants {
+    for bug in mutants {
         let bar = pool::bar(jobs.len() as u64, args.json);
-        bar.set_message(mutant.name());
-        let caught = search(*mutant, &jobs, args.jobs, &bar)?;
+        bar.set_message(bug.name());
+        let caught = search(*bug, &jobs, args.jobs, &bar)?;
         bar.finish_and_clear();
-        let named = caught.as_ref().and_then(|caught| caught.named.as_ref());
-        missed += usize::from(named.is_none());
+        let counts = caught.as_ref().is_some_and(|run| run.counts_for(*bug));
+        missed += usize::from(!counts);
         if args.json {
-            rows.push(as_json(*mutant, caught.as_ref()));
+            rows.push(as_json(*bug, caught.as_ref()));
         } else {
-            print(*mutant, caught.as_ref(), jobs.len());
+            print(*bug, caught.as_ref(), jobs.len());
         }
     }
     if args.json {
@@ -106,12 +113,12 @@ fn jobs(seeds: u64) -> Vec<Job> {
 
 /// The first of these runs that fails with a known bug.
 fn search(
-    mutant: Mutant,
+    bug: KnownBug,
     jobs: &[Job],
     threads: Option<NonZeroUsize>,
     bar: &ProgressBar,
 ) -> Result<Option<Caught>> {
-    let switched_on = Mutants::named(&[mutant.name().into()])?;
+    let switched_on = Mutants::named(&[bug.name().into()])?;
     let tally = pool::run(jobs, switched_on, threads, bar);
     Ok(tally.first.map(|(place, job, problem, scenario)| Caught {
         runs: place + 1,
@@ -121,8 +128,8 @@ fn search(
     }))
 }
 
-fn print(mutant: Mutant, caught: Option<&Caught>, tried: usize) {
-    let name = mutant.name();
+fn print(bug: KnownBug, caught: Option<&Caught>, tried: usize) {
+    let name = bug.name();
     match caught {
         Some(caught) => {
             println!(
@@ -137,6 +144,7 @@ fn print(mutant: Mutant, caught: Option<&Caught>, tried: usize) {
                     caption,
                     steps_before,
                 }) => println!("    {steps_before} steps before: {caption}"),
+                None if !bug.has_events() => {}
                 None => println!("{}", style("    no event names it").red()),
             }
         }
@@ -147,12 +155,12 @@ fn print(mutant: Mutant, caught: Option<&Caught>, tried: usize) {
     }
 }
 
-fn as_json(mutant: Mutant, caught: Option<&Caught>) -> Value {
+fn as_json(bug: KnownBug, caught: Option<&Caught>) -> Value {
     let named = caught.and_then(|caught| caught.named.as_ref());
     json!({
-        "mutant": mutant.name(),
-        "says": mutant.description(),
-        "source": mutant.source(),
+        "mutant": bug.name(),
+        "says": bug.description(),
+        "source": bug.source(),
         "runs": caught.map(|caught| caught.runs),
         "mode": caught.map(|caught| caught.job.mode.name()),
         "seed": caught.map(|caught| caught.job.seed),

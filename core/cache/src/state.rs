@@ -19,7 +19,7 @@ use core::cmp::Reverse;
 use core::hash::{Hash, Hasher};
 
 use flotilla_types::Level;
-use flotilla_types::{Duration, Fingerprint, Index, LogTime};
+use flotilla_types::{Duration, Fingerprint, Index, LogTime, Mutants};
 use serde::Serialize;
 
 /// Keys with their values, and the client sessions. Cloning is cheap: the maps share structure.
@@ -156,6 +156,18 @@ impl Cache {
         interpreter: Option<Interpreter<'_>>,
         notices: &mut Vec<Notice>,
     ) -> (Applied, u64) {
+        self.apply_with_bugs(index, stamped, interpreter, notices, Mutants::default())
+    }
+
+    /// Like [`Cache::apply_with_notices`], on a server that has these known bugs.
+    pub fn apply_with_bugs(
+        &mut self,
+        index: Index,
+        stamped: &StampedCommand,
+        interpreter: Option<Interpreter<'_>>,
+        notices: &mut Vec<Notice>,
+        mutants: Mutants,
+    ) -> (Applied, u64) {
         let mut work = 0;
         self.state.time = self.state.time.max(stamped.time);
         let mut out = Applied::none();
@@ -179,9 +191,14 @@ impl Cache {
                 self.state.end_subscriptions(*session, notices);
                 Answer::SessionClosed
             }
-            Command::Apply(apply) => {
-                self.apply_once(index, apply, interpreter, (&mut work, notices), &mut out)
-            }
+            Command::Apply(apply) => self.apply_once(
+                index,
+                apply,
+                interpreter,
+                mutants,
+                (&mut work, notices),
+                &mut out,
+            ),
             Command::Advance => Answer::Advanced,
             Command::Evict(chosen) => self.evict_chosen(chosen, &mut out),
             Command::Configure(change) => self.configure(*change, &mut out),
@@ -239,6 +256,7 @@ impl Cache {
         index: Index,
         apply: &Apply,
         interpreter: Option<Interpreter<'_>>,
+        mutants: Mutants,
         (work, notices): (&mut u64, &mut Vec<Notice>),
         out: &mut Applied,
     ) -> Answer {
@@ -277,6 +295,7 @@ impl Cache {
                             session,
                             notices,
                             interpreter,
+                            mutants,
                             work: 0,
                             work_limit: MAX_WORK,
                         };

@@ -49,11 +49,12 @@ impl Replica {
         let interpreter = |keyspace: &mut Keyspace<'_>, command: &RedisCommand| {
             flotilla_redis::execute(keyspace, command, engine)
         };
-        let (applied, work) = self.cache.apply_with_notices(
+        let (applied, work) = self.cache.apply_with_bugs(
             index,
             stamped,
             Some(&interpreter),
             &mut self.notices.all,
+            self.member.mutants,
         );
         for removed in &applied.removed {
             match removed.why {

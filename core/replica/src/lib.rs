@@ -7,11 +7,14 @@
 //! `replicated_settings.rs` and `comparison.rs`. Level 3 adds `content_comparison.rs` and `follower_time.rs`.
 //! `observations.rs`, `metrics.rs` and `alerts.rs` only report; they never change what the server
 //! does. [`recording`] has the format in which a host keeps all that a replica got.
+//! A host asks `bootstrap.rs` whether it may found a cluster, `readiness.rs` whether its server is
+//! ready, and `member_order.rs` whether the members may change.
 
 mod alerts;
 mod alerts_config;
 mod applied_digest;
 mod applying;
+mod bootstrap;
 mod calendar;
 mod codec;
 mod commands;
@@ -30,6 +33,7 @@ mod log_clock;
 mod log_queue;
 mod log_time;
 mod long_log;
+mod member_order;
 pub mod metric;
 mod metrics;
 mod model_service;
@@ -37,7 +41,9 @@ mod mutants;
 mod notices;
 mod observations;
 mod pacing;
+mod peer_report;
 mod read_digest;
+mod readiness;
 pub mod recording;
 mod replicated_settings;
 mod requests;
@@ -57,6 +63,7 @@ mod test_cluster;
 pub use alerts::{Alert, AlertKey, AlertKind, DiskUsage, QuorumCount, Severity};
 pub use alerts_config::AlertsConfig;
 pub use applied_digest::AppliedDigest;
+pub use bootstrap::{Bootstrap, Founders};
 pub use commands::KeyStats;
 pub use config::{Config, Member, SnapshotConfig};
 pub use error::{StartError, StopError};
@@ -68,8 +75,11 @@ pub use io::{
     RequestBody, Response, Score, Scored, Staleness, Write, WriteId,
 };
 pub use log_time::LogTimeConfig;
+pub use member_order::{MemberOrder, OrderRefusal};
 pub use metrics::{FollowerMetrics, Metrics, RoleKind, Sent};
 pub use model_service::{AnswerFlaw, ModelConfig, ModelState};
+pub use peer_report::PeerReport;
 pub use read_digest::DigestConfig;
+pub use readiness::{NotReady, Readiness};
 pub use restore::restore_disk;
 pub use server::Replica;

@@ -1,4 +1,4 @@
-//! The code of known bugs that a person can switch on (see [`Mutant`]).
+//! The code of known bugs that a person can switch on (see [`KnownBug`]).
 
 use super::codec;
 use super::config::{Config, Member};
@@ -7,11 +7,16 @@ use super::io::{DiskQueue, Effects};
 use super::requests::RequestOrigin;
 use super::server::Replica;
 use super::snapshots::{RestoredSnapshot, restore};
-use flotilla_cache::{Answer, Applied, Cache, Command, Execution, Query, StampedCommand};
+use flotilla_cache::{
+    Answer, Applied, Cache, Command, Execution, Operation, Query, StampedCommand,
+};
 use flotilla_raft::Role;
 use flotilla_storage::{Disk, DiskOp, is_snapshot_file};
-use flotilla_types::{Index, Instant, Mutant, Rope};
+use flotilla_types::{Index, Instant, KnownBug, Mutant, Rope};
 use std::borrow::Cow;
+
+#[cfg(test)]
+mod tests;
 
 /// The state of a server that trusts the newest snapshot on its disk without checking its owner or
 /// the log.
@@ -65,6 +70,13 @@ pub(super) fn remove_syncs(out: &mut Effects) {
     }
 }
 
+fn has_redis_commands(operation: &Operation) -> bool {
+    match operation {
+        Operation::Batch(all) | Operation::Series(all) => all.iter().any(has_redis_commands),
+        other => matches!(other, Operation::Redis(_)),
+    }
+}
+
 impl Replica {
     pub(super) fn has_mutant(&self, mutant: Mutant) -> bool {
         self.member.mutants.has(mutant)
@@ -105,6 +117,12 @@ impl Replica {
         {
             let effect = BugEffect::AppliedAgain { index };
             out.events.push(Event::KnownBug { mutant, effect });
+        }
+        if let Command::Apply(apply) = &stamped.command
+            && self.member.mutants.is_on(KnownBug::CommandRunsTwice)
+            && has_redis_commands(&apply.operation)
+        {
+            self.cache.forget_answer(apply.session, apply.sequence);
         }
         stamped
     }

@@ -22,7 +22,7 @@ pub use error::{ConfigError, check_range, nearest};
 pub use fingerprint::Fingerprint;
 pub use ids::{Address, ClusterId, Incarnation, Index, NodeId, Position, Term};
 pub use level::Level;
-pub use mutants::{Mutant, Mutants, Subject};
+pub use mutants::{KnownBug, Mutant, Mutants, Subject};
 pub use rng::Rng;
 pub use rope::Rope;
 pub use rules::{Expression, ExpressionError, RuleKind, Rules};

@@ -1,7 +1,7 @@
 //! Known bugs of replicated servers, as switches.
 //!
 //! Tests and the page switch them on (feature `mutants`) to show why a rule exists, and that the
-//! checks notice when it is broken. In other builds [`Mutants::has`] is always false, and the
+//! checks notice when it is broken. In other builds [`Mutants::is_on`] is always false, and the
 //! compiler removes the code for them.
 
 use super::error::ConfigError;
@@ -20,45 +20,68 @@ pub enum Subject {
 }
 
 /// For each known bug: its subject, its name in scenario files, what a server does wrong, and a
-/// source.
-macro_rules! mutants {
-    ($($mutant:ident: $subject:ident, $name:literal, $description:literal, $source:literal;)+) => {
-        /// A known bug.
+/// source. Those before `[later]` are also cases of the closed [`Mutant`].
+macro_rules! known_bugs {
+    (
+        $($bug:ident: $subject:ident, $name:literal, $description:literal, $source:literal;)+
+        [later] $($later:tt)*
+    ) => {
+        /// The known bugs that release 0.2.0 has, which events can name. [`KnownBug`] has all.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
         #[serde(rename_all = "kebab-case")]
         pub enum Mutant {
-            $(#[doc = $description] $mutant,)+
+            $(#[doc = $description] $bug,)+
         }
 
         impl Mutant {
-            pub const ALL: &[Mutant] = &[$(Mutant::$mutant),+];
+            pub const ALL: &[Mutant] = &[$(Mutant::$bug),+];
+        }
+
+        impl From<Mutant> for KnownBug {
+            #[inline]
+            fn from(mutant: Mutant) -> KnownBug {
+                match mutant { $(Mutant::$bug => KnownBug::$bug,)+ }
+            }
+        }
+
+        known_bugs! { $($bug: $subject, $name, $description, $source;)+ $($later)* }
+    };
+    ($($bug:ident: $subject:ident, $name:literal, $description:literal, $source:literal;)+) => {
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+        #[non_exhaustive]
+        pub enum KnownBug {
+            $(#[doc = $description] $bug,)+
+        }
+
+        impl KnownBug {
+            pub const ALL: &[KnownBug] = &[$(KnownBug::$bug),+];
 
             /// Its name in scenario files.
             #[must_use]
             pub fn name(self) -> &'static str {
-                match self { $(Mutant::$mutant => $name,)+ }
+                match self { $(KnownBug::$bug => $name,)+ }
             }
 
             #[must_use]
             pub fn subject(self) -> Subject {
-                match self { $(Mutant::$mutant => Subject::$subject,)+ }
+                match self { $(KnownBug::$bug => Subject::$subject,)+ }
             }
 
             #[must_use]
             pub fn description(self) -> &'static str {
-                match self { $(Mutant::$mutant => $description,)+ }
+                match self { $(KnownBug::$bug => $description,)+ }
             }
 
             /// Where it happened, or who warns of it.
             #[must_use]
             pub fn source(self) -> &'static str {
-                match self { $(Mutant::$mutant => $source,)+ }
+                match self { $(KnownBug::$bug => $source,)+ }
             }
         }
     };
 }
 
-mutants! {
+known_bugs! {
     RecoveryIgnoresIdentity: Storage, "recovery-ignores-identity",
         "A server trusts the newest snapshot on its disk, even one from another cluster, and skips all entries up to its index.",
         "openraft issue 1892; hashicorp/raft issue 395; docs/storage.md";
@@ -182,6 +205,56 @@ mutants! {
     AnswerToEarlierRun: Reads, "answer-to-earlier-run",
         "A follower that has restarted takes the leader's answer to a read of its earlier run for that of a new read.",
         "etcd/raft, documentation of ReadIndex: the context of each read must be unique";
+    [later]
+    CommandRunsTwice: Cache, "command-runs-twice",
+        "A server runs the Redis commands of a repeated request again, instead of sending the first answer.",
+        "Dissertation, section 6.3: linearizable semantics";
+    TransactionNotUndone: Cache, "transaction-not-undone",
+        "When a Redis command of a transaction fails, a server keeps what the earlier commands wrote, but reports that nothing changed.",
+        "docs/commands.md: a failed command undoes its transaction";
+    WatchIsBlind: Cache, "watch-is-blind",
+        "A server executes a transaction although a key that its client watches has changed.",
+        "Redis documentation, Transactions: optimistic locking using check-and-set";
+}
+
+// Each has one bit of `Mutants::switched_on`.
+const _: () = assert!(KnownBug::ALL.len() <= u64::BITS as usize);
+
+impl KnownBug {
+    #[must_use]
+    pub fn named(name: &str) -> Option<KnownBug> {
+        KnownBug::ALL.iter().copied().find(|bug| bug.name() == name)
+    }
+
+    /// Whether an event names it when it acts. The events for that are closed, and hold a [`Mutant`].
+    #[must_use]
+    pub fn has_events(self) -> bool {
+        Mutant::ALL.iter().any(|mutant| self == (*mutant).into())
+    }
+}
+
+impl Mutant {
+    /// Its name in scenario files.
+    #[must_use]
+    pub fn name(self) -> &'static str {
+        KnownBug::from(self).name()
+    }
+
+    #[must_use]
+    pub fn subject(self) -> Subject {
+        KnownBug::from(self).subject()
+    }
+
+    #[must_use]
+    pub fn description(self) -> &'static str {
+        KnownBug::from(self).description()
+    }
+
+    /// Where it happened, or who warns of it.
+    #[must_use]
+    pub fn source(self) -> &'static str {
+        KnownBug::from(self).source()
+    }
 }
 
 /// The known bugs that are switched on, and the rules that a reader has replaced.
@@ -201,26 +274,25 @@ impl Mutants {
     pub fn named(names: &[String]) -> Result<Mutants, ConfigError> {
         let mut mutants = Mutants::default();
         for name in names {
-            let known = Mutant::ALL.iter().find(|mutant| mutant.name() == name);
-            let Some(mutant) = known else {
-                let all: Vec<&str> = Mutant::ALL.iter().map(|mutant| mutant.name()).collect();
+            let Some(bug) = KnownBug::named(name) else {
+                let all: Vec<&str> = KnownBug::ALL.iter().map(|bug| bug.name()).collect();
                 let accepted = format!("any of {}", all.join(", "));
                 return Err(ConfigError::new("mutants", format!("\"{name}\""), accepted));
             };
-            mutants.switch_on(*mutant)?;
+            mutants.switch_on(bug)?;
         }
         Ok(mutants)
     }
 
     #[cfg(feature = "mutants")]
-    fn switch_on(&mut self, mutant: Mutant) -> Result<(), ConfigError> {
-        self.switched_on |= 1 << mutant as u64;
+    fn switch_on(&mut self, bug: KnownBug) -> Result<(), ConfigError> {
+        self.switched_on |= 1 << bug as u64;
         Ok(())
     }
 
     #[cfg(not(feature = "mutants"))]
-    fn switch_on(&mut self, mutant: Mutant) -> Result<(), ConfigError> {
-        Err(ConfigError::new("mutants", mutant.name(), NOT_BUILT_IN))
+    fn switch_on(&mut self, bug: KnownBug) -> Result<(), ConfigError> {
+        Err(ConfigError::new("mutants", bug.name(), NOT_BUILT_IN))
     }
 
     /// The same known bugs with these rules.
@@ -266,16 +338,30 @@ impl Mutants {
     #[cfg(feature = "mutants")]
     #[must_use]
     #[inline]
-    pub fn has(self, mutant: Mutant) -> bool {
-        self.switched_on & (1 << mutant as u64) != 0
+    pub fn is_on(&self, bug: KnownBug) -> bool {
+        self.switched_on & (1 << bug as u64) != 0
     }
 
     #[cfg(not(feature = "mutants"))]
     #[must_use]
-    pub fn has(self, _mutant: Mutant) -> bool {
+    #[inline]
+    pub fn is_on(&self, _bug: KnownBug) -> bool {
         false
     }
 
+    #[must_use]
+    #[inline]
+    pub fn has(self, mutant: Mutant) -> bool {
+        self.is_on(mutant.into())
+    }
+
+    /// The known bugs that are on.
+    pub fn bugs(self) -> impl Iterator<Item = KnownBug> {
+        let all = KnownBug::ALL.iter().copied();
+        all.filter(move |bug| self.is_on(*bug))
+    }
+
+    /// The part of [`Mutants::bugs`] that release 0.2.0 has.
     pub fn iter(self) -> impl Iterator<Item = Mutant> {
         Mutant::ALL
             .iter()
@@ -286,7 +372,7 @@ impl Mutants {
 
 #[cfg(test)]
 mod tests {
-    use super::{Mutant, Mutants};
+    use super::{KnownBug, Mutant, Mutants};
 
     #[test]
     fn an_unknown_name_is_rejected_with_the_known_ones() {
@@ -297,11 +383,24 @@ mod tests {
 
     #[test]
     fn named_bugs_are_switched_on_if_built_in() {
-        let names: Vec<String> = Mutant::ALL.iter().map(|m| m.name().into()).collect();
+        let names: Vec<String> = KnownBug::ALL.iter().map(|m| m.name().into()).collect();
         match Mutants::named(&names) {
-            Ok(mutants) => assert!(mutants.iter().eq(Mutant::ALL.iter().copied())),
+            Ok(mutants) => {
+                assert!(mutants.bugs().eq(KnownBug::ALL.iter().copied()));
+                assert!(mutants.iter().eq(Mutant::ALL.iter().copied()));
+            }
             Err(error) => assert!(error.to_string().contains("feature"), "{error}"),
         }
-        assert_eq!(Mutants::default().iter().count(), 0);
+        assert_eq!(Mutants::default().bugs().count(), 0);
+    }
+
+    /// The number is the bug's bit, which fingerprints contain.
+    #[test]
+    fn a_released_bug_has_the_same_number_in_both_lists() {
+        for &mutant in Mutant::ALL {
+            assert_eq!(KnownBug::from(mutant) as u64, mutant as u64);
+        }
+        let with_events = KnownBug::ALL.iter().filter(|bug| bug.has_events());
+        assert_eq!((Mutant::ALL.len(), with_events.count()), (41, 41));
     }
 }

@@ -1,7 +1,16 @@
-//! Numbers, entries and errors as parts of sentences, for the page and for `inspect`.
+//! Numbers, entries and errors as parts of sentences, for the page, the server and `inspect`.
 
-use crate::{Index, Position};
+use crate::{Index, NodeId, Position};
 use core::fmt::Display;
+
+/// `n1, n2 and n3`.
+pub fn list(nodes: &[NodeId]) -> String {
+    match Vec::from_iter(nodes.iter().map(NodeId::to_string)).split_last() {
+        None => "none".into(),
+        Some((only, [])) => only.clone(),
+        Some((last, others)) => format!("{} and {last}", others.join(", ")),
+    }
+}
 
 /// `two`, `12`.
 pub fn number(n: u64) -> String {

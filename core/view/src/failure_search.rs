@@ -13,18 +13,18 @@ use flotilla_check::failure_search::{
     CheckedRun, Counts, Coverage, CoverageMark, Failure, Shrinking, Verdict,
 };
 use flotilla_sim::{Observer, RunMode, Scenario, ScenarioError, World, bounds};
-use flotilla_types::{ConfigError, Instant, Mutant, Mutants, Subject};
+use flotilla_types::{ConfigError, Instant, KnownBug, Mutants, Subject};
 use std::sync::Arc;
 
 #[must_use]
 pub fn mutants() -> Vec<MutantInfo> {
-    let info = |mutant: &Mutant| MutantInfo {
-        name: mutant.name().into(),
-        subject: subject(mutant.subject()).into(),
-        description: mutant.description().into(),
-        source: mutant.source().into(),
+    let info = |bug: &KnownBug| MutantInfo {
+        name: bug.name().into(),
+        subject: subject(bug.subject()).into(),
+        description: bug.description().into(),
+        source: bug.source().into(),
     };
-    Mutant::ALL.iter().map(info).collect()
+    KnownBug::ALL.iter().map(info).collect()
 }
 
 fn subject(subject: Subject) -> &'static str {
@@ -376,7 +376,7 @@ mod tests {
         assert!(small.runs <= 60 && small.found.size.actions < whole.size.actions);
         assert_eq!(small.found.check, whole.check);
         let scenario = Scenario::parse(&small.found.toml).expect("it can be read");
-        assert_eq!(scenario.mutants.iter().count(), 1);
+        assert_eq!(scenario.mutants.bugs().count(), 1);
         let mut run = ScenarioRun::new(&small.found.toml).expect("it can be read");
         let report = run.work(u64::MAX);
         let broken = report.broken.expect("it is a failing scenario");

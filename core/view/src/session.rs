@@ -333,9 +333,9 @@ impl Session {
             actions: self.actions(),
             mutants: scenario
                 .mutants
-                .iter()
+                .bugs()
                 .filter(|_| !self.exercise.as_ref().is_some_and(OpenExercise::hides_bug))
-                .map(|mutant| mutant.name().into())
+                .map(|bug| bug.name().into())
                 .collect(),
             notice: scenario.notice.clone(),
         }

@@ -2,6 +2,8 @@
 //! ignores a note that it can't read, and takes a missing field for empty.
 
 use super::peer::{Frame, Link};
+use flotilla_replica::PeerReport;
+use flotilla_types::Index;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -63,6 +65,17 @@ pub struct AlertReport {
     pub name: String,
     pub severity: String,
     pub text: String,
+}
+
+impl From<&Report> for PeerReport {
+    fn from(report: &Report) -> PeerReport {
+        let mut peer = PeerReport::default();
+        peer.last = Index(report.last);
+        peer.commit = Index(report.committed);
+        peer.leads = report.leader == Some(report.node);
+        peer.founders = report.founders;
+        peer
+    }
 }
 
 impl Note {

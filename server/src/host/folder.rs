@@ -2,22 +2,13 @@
 
 use super::serve::ServeError;
 use crate::cli::settings::Settings;
-use flotilla_replica::DiskUsage;
-use flotilla_storage::{Directory, Disk, DiskError, is_snapshot_file, segment_sequence};
+use flotilla_replica::{Bootstrap, DiskUsage, Founders};
+use flotilla_storage::{Directory, Disk, DiskError};
 use std::fs;
 use std::path::Path;
 
-/// Has the number of servers that founded the cluster. Until a log or a snapshot says otherwise, they are its members.
-/// With another number, servers would disagree on what a majority is. So the first start decides.
+/// Has the number of [`Founders`].
 const FOUNDERS: &str = "servers";
-
-fn is_data(name: &str) -> bool {
-    segment_sequence(name).is_some()
-        || is_snapshot_file(name)
-        || name.contains(".quarantine")
-        || name.starts_with("superseded")
-        || name.starts_with("diverged")
-}
 
 fn names(dir: &Path) -> impl Iterator<Item = String> + use<> {
     fs::read_dir(dir)
@@ -27,9 +18,8 @@ fn names(dir: &Path) -> impl Iterator<Item = String> + use<> {
         .map(|file| file.file_name().to_string_lossy().into())
 }
 
-/// Files like `.keep` are none.
 pub fn has_data(dir: &Path) -> bool {
-    names(dir).any(|name| is_data(&name))
+    names(dir).any(|name| Bootstrap::is_data(&name))
 }
 
 /// Opens the folder of a server that has no data yet.
@@ -50,7 +40,7 @@ pub fn founders(settings: &Settings, disk: &mut Directory) -> Result<u32, ServeE
         set_founders(disk, given as u32)?;
     }
     match read_founders(disk) {
-        Ok(count) if count as usize <= given => Ok(count),
+        Ok(count) if Founders::new(count).are_among(given) => Ok(count),
         found => Err(ServeError::OtherCount {
             path: settings.dir.clone(),
             found: found.map_or_else(|text| format!("{text:?}"), |count| count.to_string()),
@@ -64,11 +54,7 @@ pub fn read_founders(disk: &dyn Disk) -> Result<u32, String> {
     let found = String::from_utf8_lossy(&disk.read(FOUNDERS).unwrap_or_default())
         .trim()
         .to_owned();
-    found
-        .parse()
-        .ok()
-        .filter(|count| (1..=1_000).contains(count))
-        .ok_or(found)
+    Founders::parse(&found).map(Founders::count).ok_or(found)
 }
 
 /// A crash leaves the whole file or the former one.
@@ -85,7 +71,7 @@ pub fn set_founders(disk: &mut Directory, count: u32) -> Result<(), DiskError> {
 #[cfg(unix)]
 pub fn make_private(dir: &Path) {
     use std::os::unix::fs::PermissionsExt as _;
-    for name in names(dir).filter(|name| is_data(name) || name == ".old") {
+    for name in names(dir).filter(|name| Bootstrap::is_data(name) || name == ".old") {
         let _ = fs::set_permissions(dir.join(name), fs::Permissions::from_mode(0o600));
     }
 }

@@ -10,22 +10,18 @@ use crate::operators::http::{Observed, Probe};
 use crate::operators::recorder::parts::Folder;
 use crate::operators::status::Status;
 use crate::operators::{alerts, info, metrics};
-use flotilla_raft::Standing;
 use flotilla_redis::Value;
-use flotilla_replica::{Alert, AlertKey, DiskUsage, Event};
-use flotilla_types::{Duration, Index, Instant, Level, NodeId};
-use std::collections::{BTreeMap, VecDeque};
+use flotilla_replica::{
+    Alert, AlertKey, DiskUsage, Event, Founders, NotReady, PeerReport, Readiness,
+};
+use flotilla_types::{Duration, Index, Instant, NodeId};
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
 use tracing::{info, warn};
 
-const REPORT_PAUSE: Duration = Duration::millis(500);
-
 /// A server whose latest report is older counts as unreachable.
 const REPORT_LIFE: Duration = Duration::secs(2);
-
-/// A server has caught up if it has applied what the leader had committed this many reports ago, or in its first one.
-const CATCH_UP_REPORTS: usize = 6;
 
 pub struct Operations {
     network: Arc<Network>,
@@ -35,8 +31,7 @@ pub struct Operations {
     /// See [`End::OtherFounders`](super::End::OtherFounders).
     pub other_founders: Option<u32>,
     reports: BTreeMap<NodeId, (Instant, Report)>,
-    /// From the latest reports of leaders, oldest first.
-    commits: VecDeque<u64>,
+    readiness: Readiness,
     next_report: Instant,
     disk: Option<DiskUsage>,
     alerts: BTreeMap<AlertKey, Alert>,
@@ -55,7 +50,7 @@ impl Operations {
             founders,
             other_founders: None,
             reports: BTreeMap::new(),
-            commits: VecDeque::new(),
+            readiness: Readiness::default(),
             next_report: Instant::ZERO,
             alerts: BTreeMap::new(),
             backups: Vec::new(),
@@ -159,15 +154,11 @@ impl Host {
         operations
             .network
             .learn(from, &report.address, &operations.inbox);
-        if last == Index::ZERO && report.last > 0 && report.founders != operations.founders {
-            operations.other_founders = Some(report.founders);
+        let peer = PeerReport::from(&report);
+        if let Some(other) = Founders::new(operations.founders).corrected_by(&peer, last) {
+            operations.other_founders = Some(other.count());
         }
-        if report.leader == Some(report.node) {
-            operations.commits.push_back(report.committed);
-            operations
-                .commits
-                .drain(..operations.commits.len().saturating_sub(CATCH_UP_REPORTS));
-        }
+        operations.readiness.on_report(&peer);
         operations.reports.insert(from, (self.core.now(), report));
     }
 
@@ -178,7 +169,7 @@ impl Host {
         }
         let operations = &mut self.operations;
         (operations.next_report, operations.disk) =
-            (now + REPORT_PAUSE, folder::usage(&operations.dir));
+            (now + PeerReport::PAUSE, folder::usage(&operations.dir));
         let raised = self.core.replica().alerts(now, operations.disk).into_iter();
         let raised = BTreeMap::from_iter(raised.map(|alert| (alert.key(), alert)));
         alerts::log_changes(&operations.alerts, &raised);
@@ -194,27 +185,8 @@ impl Host {
 
     fn not_ready(&self) -> Option<&'static str> {
         let (replica, now) = (self.core.replica(), self.core.now());
-        let metrics = replica.metrics(now);
-        // A leader of release 0.1.0 sends no reports.
-        let needed = self
-            .operations
-            .commits
-            .front()
-            .copied()
-            .or((replica.level() == Level::ONE).then_some(0));
-        let leads = metrics.leader == Some(self.node);
-        Some(match metrics.standing {
-            _ if self.ends_by.is_some() => "it shuts down",
-            Standing::NonMember => "it is not a member",
-            _ if metrics.leader.is_none() || metrics.leaderless_for.is_some() => "it has no leader",
-            Standing::VoteOnHold | Standing::Learner => "it is catching up",
-            _ if metrics.applied == Index::ZERO
-                || (!leads && needed.is_none_or(|needed| metrics.applied.0 < needed)) =>
-            {
-                "it is catching up"
-            }
-            Standing::Voter => return None,
-        })
+        let why = self.operations.readiness.not_ready(replica, now);
+        why.map(NotReady::reason)
     }
 
     fn report(&self) -> Report {

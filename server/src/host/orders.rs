@@ -2,11 +2,10 @@
 
 use super::{Asker, Host};
 use crate::cluster::note::{Note, Order};
-use crate::operators::log::list;
-use flotilla_raft::{MembershipChange, Role};
+use flotilla_raft::MembershipChange;
 use flotilla_redis::{Error, Value};
-use flotilla_replica::{Input, OperatorCommand};
-use flotilla_types::{Duration, Instant, Level, NodeId};
+use flotilla_replica::{Input, MemberOrder, OperatorCommand, OrderRefusal};
+use flotilla_types::{Duration, Instant, NodeId};
 use std::collections::BTreeMap;
 
 const PATIENCE: Duration = Duration::secs(3);
@@ -96,7 +95,8 @@ impl Host {
             Order::Transfer(to) => Ok(OperatorCommand::TransferLeadership { to: to.map(NodeId) }),
             Order::Change { add, remove } => self
                 .change(&add, &remove)
-                .map(OperatorCommand::ChangeMembership),
+                .map(OperatorCommand::ChangeMembership)
+                .map_err(|refusal| refusal.to_string()),
         };
         match command {
             Ok(command) => {
@@ -122,71 +122,12 @@ impl Host {
         }
     }
 
-    /// The error says why the change would be wrong.
-    fn change(&self, add: &[u32], remove: &[u32]) -> Result<MembershipChange, String> {
-        let (replica, now) = (self.core.replica(), self.core.now());
-        let (raft, members) = (replica.raft(), replica.raft().membership());
-        let Role::Leader(leader) = raft.role() else {
-            return Err("this server no longer leads: try again".into());
-        };
-        if replica.level() == Level::ONE {
-            return Err(
-                "members change only from level 2 on: upgrade all servers, then use CONFIG SET level 2"
-                    .into(),
-            );
-        }
-        let mut voters = members
-            .wanted
-            .as_ref()
-            .map_or(&members.voters, |wanted| &wanted.voters)
-            .clone();
-        for node in remove.iter().copied().map(NodeId) {
-            let place = voters.iter().position(|voter| *voter == node);
-            voters.remove(place.ok_or_else(|| {
-                format!(
-                    "{node} is no member; the members are {}",
-                    list(&members.members())
-                )
-            })?);
-        }
-        for node in add.iter().copied().map(NodeId) {
-            if voters.contains(&node) {
-                return Err(format!("{node} is a member already"));
-            }
-            if !members.retired.contains(&node) && self.operations.report_of(node, now).is_none() {
-                return Err(format!(
-                    "{node} has not connected. Start it first, with `servers` that list all members and itself"
-                ));
-            }
-            voters.push(node);
-        }
-        // The core lets new voters catch up first.
-        let (on_hold, silence) = (
-            raft.votes_on_hold(),
-            replica.config().alerts.follower_silence,
-        );
-        let answers = |node: NodeId| {
-            leader
-                .progress
-                .iter()
-                .any(|known| known.node == node && now.since(known.heard_at) < silence)
-        };
-        let is_missing = |node: &NodeId| {
-            *node != self.node
-                && members.is_voter(*node)
-                && (on_hold.contains(node) || !answers(*node))
-        };
-        let missing = Vec::from_iter(voters.iter().copied().filter(is_missing));
-        if !voters.is_empty() && 2 * missing.len() >= voters.len() {
-            return Err(format!(
-                "the members would be {}, and without {} they have no majority. Start or remove what is down first",
-                list(&voters),
-                list(&missing)
-            ));
-        }
-        Ok(MembershipChange {
-            voters,
-            learners: Vec::new(),
-        })
+    fn change(&self, add: &[u32], remove: &[u32]) -> Result<MembershipChange, OrderRefusal> {
+        let (now, mut order) = (self.core.now(), MemberOrder::default());
+        order.add = add.iter().copied().map(NodeId).collect();
+        order.remove = remove.iter().copied().map(NodeId).collect();
+        let is_connected = |node: &NodeId| self.operations.report_of(*node, now).is_some();
+        order.connected = order.add.iter().copied().filter(is_connected).collect();
+        self.core.replica().plan_change(now, &order)
     }
 }

@@ -22,9 +22,9 @@ use crate::security::tls::Tls;
 use flotilla_cache::HashSecret;
 use flotilla_client::{Connections, ConnectionsConfig};
 use flotilla_raft::EventLevel;
-use flotilla_replica::{Config, Replica, StartError};
+use flotilla_replica::{Config, Founders, Replica, StartError};
 use flotilla_storage::{Directory, DirectoryError, DiskError, DiskOp, Identity, RecoveryError};
-use flotilla_types::{Incarnation, Level, NodeId, Rng};
+use flotilla_types::{Incarnation, Level, Rng};
 use std::collections::BTreeMap;
 use std::io;
 use std::net::SocketAddr;
@@ -338,7 +338,7 @@ pub(crate) fn start(settings: &Settings, founders: u32, clock: Clock) -> Start {
         cluster: settings.cluster,
         node: settings.node,
         incarnation: incarnation.max(Incarnation(Incarnation::FIRST.0 + 1)),
-        voters: (1..=founders).map(NodeId).collect(),
+        voters: Founders::new(founders).voters(),
         seed: crate::random(),
         at: clock.now(),
         events: match tracing::enabled!(tracing::Level::TRACE) {

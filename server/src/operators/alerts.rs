@@ -1,9 +1,9 @@
 //! The core's alerts in an operator's words. `docs/operations.md` says what to do about each.
 
-use super::log::list;
 use crate::cluster::note::AlertReport;
 use flotilla_replica::{Alert, AlertKey, AlertKind, Severity};
 use flotilla_types::Duration;
+use flotilla_types::words::list;
 use std::collections::BTreeMap;
 use tracing::{error, info, warn};
 

@@ -4,7 +4,8 @@ use flotilla_client::Event as ClientEvent;
 use flotilla_raft::{Event as RaftEvent, FollowReason};
 use flotilla_replica::Event;
 use flotilla_storage::Finding;
-use flotilla_types::{ClusterId, Duration, NodeId};
+use flotilla_types::words::list;
+use flotilla_types::{ClusterId, Duration};
 use tracing::{debug, error, info, trace, warn};
 
 /// `cluster` is the id in this server's settings.
@@ -150,14 +151,5 @@ pub fn client_event(event: &ClientEvent) {
         ClientEvent::SessionOpened(session) => debug!(%session, "session opened"),
         ClientEvent::SessionExpired(session) => info!(%session, "session expired"),
         other => trace!("{other:?}"),
-    }
-}
-
-/// `n1, n2 and n3`.
-pub fn list(nodes: &[NodeId]) -> String {
-    match Vec::from_iter(nodes.iter().map(NodeId::to_string)).split_last() {
-        None => "none".into(),
-        Some((only, [])) => only.clone(),
-        Some((last, others)) => format!("{} and {last}", others.join(", ")),
     }
 }

@@ -3,6 +3,7 @@
 //! `cargo test -p flotilla-tests --test all golden` runs one module.
 #![cfg(not(target_arch = "wasm32"))]
 
+mod bootstrap;
 mod consensus;
 mod corpus;
 mod crash_points;
@@ -15,4 +16,5 @@ mod lessons;
 mod practice;
 mod recorded;
 mod released;
+mod rolling_restart;
 mod saved;

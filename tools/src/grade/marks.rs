@@ -150,7 +150,7 @@ impl Teacher {
         let changed = [
             ("seed", theirs.seed != ours.seed),
             ("settings", settings(theirs) != settings(ours)),
-            ("known bugs", !theirs.mutants.iter().eq(ours.mutants.iter())),
+            ("known bugs", !theirs.mutants.bugs().eq(ours.mutants.bugs())),
             (
                 "rules",
                 self.with_their_rule(theirs)

@@ -3,7 +3,7 @@ use crate::pool::{self, Job};
 use anyhow::Result;
 use expect_test::expect_file;
 use flotilla_core::check::failure_search::CheckedRun;
-use flotilla_core::types::{Mutant, Mutants};
+use flotilla_core::types::{KnownBug, Mutants};
 use indicatif::ProgressBar;
 use std::fmt::Write;
 use std::{env, fs};
@@ -11,10 +11,10 @@ use std::{env, fs};
 /// In each line a known bug, and the mode and seed of a run that catches it.
 const STORED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/seeds/known-bugs.txt");
 
-/// The first of these runs that fails, and in which an event names the bug.
-fn catching(mutant: Mutant, mut jobs: &[Job]) -> Result<Option<Job>> {
-    while let Some(caught) = search(mutant, jobs, None, &ProgressBar::hidden())? {
-        if caught.named.is_some() {
+/// The first of these runs that fails, and that counts for the bug.
+fn catching(bug: KnownBug, mut jobs: &[Job]) -> Result<Option<Job>> {
+    while let Some(caught) = search(bug, jobs, None, &ProgressBar::hidden())? {
+        if caught.counts_for(bug) {
             return Ok(Some(caught.job));
         }
         let is_caught = |job: &Job| (job.mode, job.seed) == (caught.job.mode, caught.job.seed);
@@ -31,15 +31,15 @@ fn catching(mutant: Mutant, mut jobs: &[Job]) -> Result<Option<Job>> {
 fn every_known_bug_is_caught_by_its_stored_seed() -> Result<()> {
     let stored = fs::read_to_string(STORED)?;
     let (mut lines, mut missed) = (String::new(), Vec::new());
-    for &mutant in Mutant::ALL {
-        let name = mutant.name();
+    for &bug in KnownBug::ALL {
+        let name = bug.name();
         let run = stored
             .lines()
             .find_map(|line| line.strip_prefix(name)?.strip_prefix(' '));
         let job: Option<Job> = run.map(str::parse).transpose()?;
-        let mut caught = catching(mutant, job.as_slice())?;
+        let mut caught = catching(bug, job.as_slice())?;
         if caught.is_none() && env::var_os("UPDATE_EXPECT").is_some() {
-            caught = catching(mutant, &jobs(SEEDS))?;
+            caught = catching(bug, &jobs(SEEDS))?;
         }
         let Some(Job { mode, seed }) = caught else {
             missed.push(name);

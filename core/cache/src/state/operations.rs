@@ -5,7 +5,7 @@ use super::{Applied, State};
 use crate::store::Entry;
 use crate::{Answer, Condition, Config, Expiry, Notice, Operation, Refusal, SessionId};
 use bytes::Bytes;
-use flotilla_types::Index;
+use flotilla_types::{Index, KnownBug, Mutants};
 
 /// `Err` if the operation changed nothing; a batch then fails as a whole.
 pub(super) type Executed = Result<Answer, Answer>;
@@ -17,6 +17,7 @@ pub(super) struct Applying<'a> {
     pub(super) session: SessionId,
     pub(super) notices: &'a mut Vec<Notice>,
     pub(super) interpreter: Option<Interpreter<'a>>,
+    pub(super) mutants: Mutants,
     /// Of its Redis commands so far.
     pub(super) work: u64,
     /// Where the work of the present command or transaction must end.
@@ -44,6 +45,9 @@ impl State {
             }),
             Operation::Redis(command) => self.interpret(applying, command, out),
             Operation::Subscriptions(change) => self.change_subscriptions(applying, change),
+            Operation::Unchanged { .. } if applying.mutants.is_on(KnownBug::WatchIsBlind) => {
+                Ok(Answer::AsExpected)
+            }
             Operation::Unchanged {
                 database,
                 key,
@@ -181,11 +185,13 @@ impl State {
             {
                 Ok(answer) => answers.push(answer),
                 Err(answer) => {
-                    if let Some(copy) = copy {
-                        *self = copy;
+                    if !(has_commands && applying.mutants.is_on(KnownBug::TransactionNotUndone)) {
+                        if let Some(copy) = copy {
+                            *self = copy;
+                        }
+                        out.removed.truncate(removed);
+                        applying.notices.truncate(notices);
                     }
-                    out.removed.truncate(removed);
-                    applying.notices.truncate(notices);
                     let answer = Box::new(answer);
                     return Err(Answer::BatchNotDone { at, answer });
                 }

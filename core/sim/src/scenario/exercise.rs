@@ -11,7 +11,7 @@ use super::syntax::SyntaxError;
 use super::validate::{check_text, check_totals};
 use super::value::{self, Table, Value};
 use super::write::add_table;
-use flotilla_types::{ConfigError, Duration, Instant, Mutant, RuleKind, check_range, nearest};
+use flotilla_types::{ConfigError, Duration, Instant, KnownBug, RuleKind, check_range, nearest};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
 /// The tables of a file that belong to its exercise.
@@ -232,7 +232,7 @@ impl Task {
         for verb in &self.allow {
             check_name("allow", verb, "an action", &verbs)?;
         }
-        let bugs: Vec<&str> = Mutant::ALL.iter().map(|bug| bug.name()).collect();
+        let bugs: Vec<&str> = KnownBug::ALL.iter().map(|bug| bug.name()).collect();
         for bug in &self.bugs {
             check_name("bugs", bug, "a known bug", &bugs)?;
         }
@@ -255,7 +255,7 @@ impl Task {
     /// The bug that a student has to name.
     #[must_use]
     pub fn hidden_bug(&self, scenario: &Scenario) -> Option<&'static str> {
-        let mut on = scenario.mutants.iter();
+        let mut on = scenario.mutants.bugs();
         let bug = on.next()?.name();
         (on.next().is_none() && self.bugs.iter().any(|one| one == bug)).then_some(bug)
     }

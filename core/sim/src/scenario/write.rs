@@ -25,7 +25,7 @@ impl Scenario {
         if let Some(voters) = self.voters {
             let _ = writeln!(text, "voters = {voters}");
         }
-        let mutants: Vec<String> = self.mutants.iter().map(|m| quoted(m.name())).collect();
+        let mutants: Vec<String> = self.mutants.bugs().map(|m| quoted(m.name())).collect();
         if !mutants.is_empty() {
             let _ = writeln!(text, "mutants = [{}]", mutants.join(", "));
         }

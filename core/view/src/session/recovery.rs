@@ -3,7 +3,7 @@
 use super::{Session, prompt};
 use crate::model::LogsView;
 use crate::recovery;
-use flotilla_types::{ConfigError, Instant, Mutant, Mutants};
+use flotilla_types::{ConfigError, Instant, KnownBug, Mutants};
 use serde::Deserialize;
 
 /// What ends a run early.
@@ -68,9 +68,9 @@ impl Session {
     /// This build has no known bugs.
     pub fn trust_snapshots(&mut self, trust: bool) -> Result<String, ConfigError> {
         self.check_not_fixed("the choice of known bugs")?;
-        let bug = Mutant::RecoveryIgnoresIdentity;
+        let bug = KnownBug::RecoveryIgnoresIdentity;
         let mut branch = self.timeline.branch();
-        let others = branch.scenario().mutants.iter().filter(|one| *one != bug);
+        let others = branch.scenario().mutants.bugs().filter(|one| *one != bug);
         let names = others
             .chain(trust.then_some(bug))
             .map(|one| one.name().into());

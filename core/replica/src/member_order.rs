@@ -1,0 +1,195 @@
+//! An operator's order to add and remove members, and why a leader refuses one.
+//!
+//! Raft accepts every change that is safe. These rules also refuse one that would leave the cluster without a majority.
+
+use super::server::Replica;
+use flotilla_raft::quorum::Voters;
+use flotilla_raft::{MembershipChange, Role};
+use flotilla_types::words::list;
+use flotilla_types::{Instant, Level, NodeId};
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct MemberOrder {
+    pub add: Vec<NodeId>,
+    pub remove: Vec<NodeId>,
+    /// Those to add from which the host has a recent report. Raft knows nothing of them yet.
+    pub connected: Vec<NodeId>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum OrderRefusal {
+    #[error("this server no longer leads: try again")]
+    NotLeader,
+    #[error(
+        "members change only from level 2 on: upgrade all servers, then use CONFIG SET level 2"
+    )]
+    LevelOne,
+    #[error("{node} is no member; the members are {}", list(.members))]
+    NoMember { node: NodeId, members: Vec<NodeId> },
+    #[error("{node} is a member already")]
+    AlreadyMember { node: NodeId },
+    #[error(
+        "{node} has not connected. Start it first, with `servers` that list all members and itself"
+    )]
+    NotConnected { node: NodeId },
+    #[error(
+        "the members would be {}, and without {} they have no majority. Start or remove what is down first",
+        list(.voters),
+        list(.missing)
+    )]
+    NoMajority {
+        voters: Vec<NodeId>,
+        missing: Vec<NodeId>,
+    },
+}
+
+impl Replica {
+    /// The change to pass to [`OperatorCommand::ChangeMembership`](crate::OperatorCommand::ChangeMembership), which
+    /// Raft may still refuse.
+    ///
+    /// # Errors
+    /// Why the change would be wrong.
+    pub fn plan_change(
+        &self,
+        now: Instant,
+        order: &MemberOrder,
+    ) -> Result<MembershipChange, OrderRefusal> {
+        let Role::Leader(leader) = self.raft.role() else {
+            return Err(OrderRefusal::NotLeader);
+        };
+        if self.level() == Level::ONE {
+            return Err(OrderRefusal::LevelOne);
+        }
+        let voters = self.voters_after(order)?;
+        let (on_hold, silence) = (
+            self.raft.votes_on_hold(),
+            self.config.alerts.follower_silence,
+        );
+        let answers = |node: NodeId| {
+            let mut followers = leader.progress.iter();
+            followers.any(|known| known.node == node && now.since(known.heard_at) < silence)
+        };
+        // Raft lets new voters catch up first.
+        let is_missing = |node: &NodeId| {
+            *node != self.id()
+                && self.raft.membership().is_voter(*node)
+                && (on_hold.contains(node) || !answers(*node))
+        };
+        let quorum = Voters {
+            incoming: &voters,
+            outgoing: &[],
+        };
+        // Raft has its own refusal for a cluster without voters.
+        if !voters.is_empty() && !quorum.is_quorum(|node| !is_missing(&node)) {
+            let missing = voters.iter().copied().filter(is_missing).collect();
+            return Err(OrderRefusal::NoMajority { voters, missing });
+        }
+        Ok(MembershipChange {
+            voters,
+            learners: Vec::new(),
+        })
+    }
+
+    fn voters_after(&self, order: &MemberOrder) -> Result<Vec<NodeId>, OrderRefusal> {
+        let membership = self.raft.membership();
+        let wanted = membership.wanted.as_ref().map(|wanted| &wanted.voters);
+        let mut voters = wanted.unwrap_or(&membership.voters).clone();
+        for &node in &order.remove {
+            let Some(place) = voters.iter().position(|voter| *voter == node) else {
+                let members = membership.members();
+                return Err(OrderRefusal::NoMember { node, members });
+            };
+            voters.remove(place);
+        }
+        for &node in &order.add {
+            if voters.contains(&node) {
+                return Err(OrderRefusal::AlreadyMember { node });
+            }
+            // Raft refuses a former member, with the better reason.
+            if !membership.retired.contains(&node) && !order.connected.contains(&node) {
+                return Err(OrderRefusal::NotConnected { node });
+            }
+            voters.push(node);
+        }
+        Ok(voters)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{MemberOrder, OrderRefusal};
+    use crate::Input;
+    use crate::test_bench::TestBench;
+    use flotilla_types::words::list;
+    use flotilla_types::{CalendarTime, Duration, Level, NodeId};
+
+    /// It leads n1 to n3.
+    fn leader(level: Level) -> TestBench {
+        let mut bench = TestBench::new(3, |config| config.level = level);
+        bench.step(Input::Calendar(CalendarTime(1)));
+        bench.wait(Duration::secs(1));
+        bench
+    }
+
+    /// Of the servers that are no members, only n4 runs.
+    fn plan(bench: &TestBench, add: &[u32], remove: &[u32]) -> String {
+        let nodes = |numbers: &[u32]| numbers.iter().copied().map(NodeId).collect();
+        let order = MemberOrder {
+            add: nodes(add),
+            remove: nodes(remove),
+            connected: nodes(&[4]),
+        };
+        match bench.replica.plan_change(bench.now, &order) {
+            Ok(change) => list(&change.voters),
+            Err(refusal) => refusal.to_string(),
+        }
+    }
+
+    #[test]
+    fn only_a_leader_above_level_one_changes_the_members() {
+        let follower = TestBench::new(3, |_| {});
+        assert_eq!(
+            plan(&follower, &[4], &[]),
+            OrderRefusal::NotLeader.to_string()
+        );
+        assert_eq!(
+            plan(&leader(Level::ONE), &[4], &[]),
+            OrderRefusal::LevelOne.to_string()
+        );
+        assert_eq!(plan(&leader(Level::TWO), &[4], &[2]), "n1, n3 and n4");
+    }
+
+    #[test]
+    fn only_members_are_removed_and_only_running_servers_are_added() {
+        let bench = leader(Level::NEWEST);
+        assert_eq!(
+            plan(&bench, &[], &[4]),
+            "n4 is no member; the members are n1, n2 and n3"
+        );
+        assert_eq!(plan(&bench, &[3], &[]), "n3 is a member already");
+        assert!(plan(&bench, &[5], &[]).starts_with("n5 has not connected"));
+    }
+
+    #[test]
+    fn a_change_must_leave_a_majority_that_answers_and_may_vote() {
+        let (mut silent, mut wiped) = (leader(Level::NEWEST), leader(Level::NEWEST));
+        assert_eq!(plan(&silent, &[], &[2]), "n1 and n3");
+        silent.only_these_respond(&[2]);
+        silent.wait(silent.replica.config().alerts.follower_silence);
+        // Without n2, the leader can't commit the entry that restores the vote.
+        wiped.with_lost_data = vec![NodeId(3)];
+        wiped.only_these_respond(&[3]);
+        wiped.wait(Duration::millis(100));
+        for bench in [silent, wiped] {
+            assert_eq!(
+                plan(&bench, &[], &[2]),
+                "the members would be n1 and n3, and without n3 they have no majority. Start or remove what is down first"
+            );
+            assert_eq!(plan(&bench, &[], &[3]), "n1 and n2");
+            assert_eq!(plan(&bench, &[4], &[2]), "n1, n3 and n4");
+            assert_eq!(plan(&bench, &[], &[1, 2, 3]), "none");
+        }
+    }
+}

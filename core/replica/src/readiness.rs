@@ -1,0 +1,156 @@
+//! Whether a server is ready: clients can use it, and a rolling restart may go on to the next server.
+
+use super::peer_report::PeerReport;
+use super::server::Replica;
+use flotilla_raft::Standing;
+use flotilla_types::{Index, Instant, Level};
+use std::collections::VecDeque;
+
+/// A server has caught up if it has applied what the leader had committed this many reports ago, or in its first one.
+const CATCH_UP_REPORTS: usize = 6;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum NotReady {
+    /// It has no replica yet: see [`Bootstrap`](crate::Bootstrap).
+    Bootstraps,
+    ShutsDown,
+    NoMember,
+    NoLeader,
+    CatchesUp,
+}
+
+impl NotReady {
+    /// For operators.
+    #[must_use]
+    pub fn reason(self) -> &'static str {
+        match self {
+            NotReady::Bootstraps => "it waits for the other servers",
+            NotReady::ShutsDown => "it shuts down",
+            NotReady::NoMember => "it is not a member",
+            NotReady::NoLeader => "it has no leader",
+            NotReady::CatchesUp => "it is catching up",
+        }
+    }
+}
+
+/// A host begins each run of its server with the default.
+#[derive(Clone, Debug, Default)]
+pub struct Readiness {
+    /// From the latest reports of leaders, oldest first.
+    commits: VecDeque<Index>,
+}
+
+impl Readiness {
+    pub fn on_report(&mut self, report: &PeerReport) {
+        if report.leads {
+            self.commits.push_back(report.commit);
+            self.commits
+                .drain(..self.commits.len().saturating_sub(CATCH_UP_REPORTS));
+        }
+    }
+
+    /// `None` if the server is ready.
+    #[must_use]
+    pub fn not_ready(&self, replica: &Replica, now: Instant) -> Option<NotReady> {
+        let metrics = replica.metrics(now);
+        // A leader of release 0.1.0 sends no reports.
+        let without_reports = (replica.level() == Level::ONE).then_some(Index::ZERO);
+        let needed = self.commits.front().copied().or(without_reports);
+        let leads = metrics.leader == Some(replica.id());
+        let has_caught_up = metrics.applied > Index::ZERO
+            && (leads || needed.is_some_and(|needed| metrics.applied >= needed));
+        match metrics.standing {
+            _ if replica.has_shut_down() => Some(NotReady::ShutsDown),
+            Standing::NonMember => Some(NotReady::NoMember),
+            _ if metrics.leader.is_none() || metrics.leaderless_for.is_some() => {
+                Some(NotReady::NoLeader)
+            }
+            Standing::Voter if has_caught_up => None,
+            Standing::Voter | Standing::VoteOnHold | Standing::Learner => Some(NotReady::CatchesUp),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{CATCH_UP_REPORTS, NotReady, PeerReport, Readiness};
+    use crate::test_bench::{CLUSTER, TestBench};
+    use crate::{Envelope, Input, OperatorCommand};
+    use flotilla_raft::{AppendRequest, Entry, Message, Payload};
+    use flotilla_types::{Duration, Incarnation, Index, NodeId, Position, Term};
+
+    /// At level 1. It has applied the first entry of n2.
+    fn follower() -> TestBench {
+        let mut bench = TestBench::new(3, |_| {});
+        bench.only_these_respond(&[]);
+        let entry = Entry {
+            position: Position::new(Term(1), Index(1)),
+            payload: Payload::Noop,
+        };
+        bench.step(Input::Message(Envelope {
+            cluster: CLUSTER,
+            from: NodeId(2),
+            from_incarnation: Incarnation::FIRST,
+            to: NodeId(1),
+            to_incarnation: Incarnation::FIRST,
+            message: Message::AppendRequest(AppendRequest {
+                term: Term(1),
+                previous: Position::ZERO,
+                entries: vec![entry],
+                to_read: 0,
+                commit: Index(1),
+                round: 0,
+            }),
+        }));
+        bench
+    }
+
+    fn of_leader(commit: u64) -> PeerReport {
+        PeerReport {
+            commit: Index(commit),
+            leads: true,
+            ..PeerReport::default()
+        }
+    }
+
+    #[test]
+    fn a_follower_is_ready_while_it_has_what_the_leader_committed_some_reports_ago() {
+        let (bench, mut readiness) = (follower(), Readiness::default());
+        let mut after = |report| {
+            readiness.on_report(&report);
+            readiness.not_ready(&bench.replica, bench.now)
+        };
+        let of_follower = PeerReport {
+            leads: false,
+            ..of_leader(2)
+        };
+        assert_eq!(after(of_follower), None, "at level 1 no report is needed");
+        assert_eq!(after(of_leader(1)), None);
+        for _ in 1..CATCH_UP_REPORTS {
+            assert_eq!(after(of_leader(2)), None);
+        }
+        assert_eq!(after(of_leader(2)), Some(NotReady::CatchesUp));
+    }
+
+    #[test]
+    fn a_server_is_ready_only_between_an_election_and_its_shutdown() {
+        let not_ready =
+            |bench: &TestBench| Readiness::default().not_ready(&bench.replica, bench.now);
+        let mut bench = TestBench::new(1, |_| {});
+        assert_eq!(not_ready(&bench), Some(NotReady::NoLeader));
+        bench.wait(Duration::secs(1));
+        assert_eq!(not_ready(&bench), None);
+        bench.step(Input::Operator(OperatorCommand::ShutDown));
+        bench.wait(Duration::secs(1));
+        assert_eq!(not_ready(&bench), Some(NotReady::ShutsDown));
+
+        let mut deserted = follower();
+        deserted.wait(Duration::secs(1));
+        assert_eq!(not_ready(&deserted), Some(NotReady::NoLeader));
+        assert_eq!(
+            not_ready(&TestBench::new(0, |_| {})),
+            Some(NotReady::NoMember)
+        );
+    }
+}
