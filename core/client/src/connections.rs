@@ -359,6 +359,9 @@ impl<H: ConnectionHost> Connections<H> {
     fn review(&mut self, replica: &Replica) {
         let (shared, cache) = (&mut self.shared, replica.cache());
         let metrics = replica.metrics(shared.now);
+        shared
+            .waits
+            .set_servers(replica.raft().membership().members().len());
         // After that time, the others have ended its subscriptions.
         let timeout = cache.config().session_timeout;
         if metrics.standing == Standing::NonMember

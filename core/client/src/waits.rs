@@ -10,14 +10,22 @@
 mod queues;
 #[cfg(test)]
 mod tests;
+mod turns;
 
 use crate::{Answers, Asked, CallError};
 use bytes::Bytes;
 use flotilla_cache::{Answer, Cache, Found, Notice, Operation, Query, RedisCommand, StreamId};
 use flotilla_redis::{Blocking, Value, Version};
-use flotilla_types::{Index, Instant};
+use flotilla_types::{Index, Instant, earlier};
 use queues::{Claim, Key, Queues};
 use std::collections::{BTreeMap, BTreeSet};
+use turns::Turns;
+
+/// No server has applied this entry, so a read that must see it is never a stale one.
+const NEVER_STALE: Index = Index(u64::MAX);
+
+/// A nil, a count and a status are shorter.
+const SHORT_REPLY: usize = 16;
 
 /// `W` says who gets a reply. Call [`Waits::advance`] after any other function.
 #[derive(Clone, Debug)]
@@ -28,6 +36,7 @@ pub struct Waits<W> {
     /// By connection.
     numbers: BTreeMap<i64, u64>,
     queues: Queues,
+    turns: Turns,
     timeouts: BTreeSet<(Instant, u64)>,
     /// What is done once an entry is applied.
     due: BTreeMap<Index, Vec<Due>>,
@@ -53,6 +62,8 @@ struct Wait<W> {
     has_left: bool,
     /// Its client has closed its sending side. If it finds nothing, it has no reply.
     is_last_try: bool,
+    /// When a push has last led to an attempt.
+    woken: Option<Instant>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -79,6 +90,8 @@ enum Known {
 enum Due {
     Look(u64),
     Release(Claim),
+    /// A wait that was woken at this time has got its element.
+    Served(Key, Instant),
 }
 
 /// For [`Calls::ask_after`](crate::Calls::ask_after). The ticket comes back with the answer.
@@ -119,6 +132,7 @@ impl<W> Default for Waits<W> {
             begun: 0,
             numbers: BTreeMap::new(),
             queues: Queues::default(),
+            turns: Turns::default(),
             timeouts: BTreeSet::new(),
             due: BTreeMap::new(),
             questions: Vec::new(),
@@ -158,6 +172,7 @@ impl<W> Waits<W> {
             is_late: false,
             has_left: false,
             is_last_try: false,
+            woken: None,
         };
         self.all.insert(number, wait);
         self.numbers.insert(connection, number);
@@ -275,6 +290,12 @@ impl<W> Waits<W> {
                     false => self.attempt(number, None),
                 }
             }
+            (Purpose::Attempt(Some(claim)), _) if answers.is_ok() => {
+                if let Some(woken) = wait.woken {
+                    self.defer(index, Due::Served(claim.0, woken));
+                }
+                self.end(number, answers, index);
+            }
             (Purpose::Exists | Purpose::Attempt(_), _) => self.end(number, answers, index),
         }
     }
@@ -286,14 +307,17 @@ impl<W> Waits<W> {
             for one in due.remove() {
                 match one {
                     Due::Release(claim) => self.queues.release(claim),
+                    Due::Served(key, woken) => self.turns.on_served(now, &key, now.since(woken)),
                     Due::Look(number) => looked.push(number),
                 }
             }
         }
         looked.iter().for_each(|number| self.look(*number, cache));
+        while let Some(key) = self.turns.next_expired(now) {
+            self.queues.look_again(key);
+        }
         while let Some((number, key)) = self.queues.next_ready(cache) {
-            let claim = self.queues.claim(key, self.all[&number].blocking.count);
-            self.attempt(number, Some(claim));
+            self.wake(now, number, key, cache);
         }
         while let Some((_, number)) = self.timeouts.first().filter(|(at, _)| *at <= now) {
             looked.push(*number);
@@ -307,7 +331,15 @@ impl<W> Waits<W> {
 
     #[must_use]
     pub fn deadline(&self) -> Option<Instant> {
-        self.timeouts.first().map(|(at, _)| *at)
+        earlier(
+            self.timeouts.first().map(|(at, _)| *at),
+            self.turns.deadline(),
+        )
+    }
+
+    /// With more than one, it lets the others have [their turns](turns).
+    pub(crate) fn set_servers(&mut self, count: usize) {
+        self.turns.other_servers = count.saturating_sub(1);
     }
 
     pub(crate) fn is_empty(&self) -> bool {
@@ -357,6 +389,22 @@ impl<W> Waits<W> {
         }
     }
 
+    /// The wait can succeed at this key. One that has only just begun takes what is there at once.
+    fn wake(&mut self, now: Instant, number: u64, key: Key, cache: &Cache) {
+        let wait = self
+            .all
+            .get_mut(&number)
+            .expect("a queued wait has not ended");
+        let has_slept = wait.blocking.pops && wait.known != Known::NotAsked && !wait.is_late;
+        let elements = self.queues.unclaimed(&key, cache).filter(|_| has_slept);
+        if elements.is_some_and(|elements| self.turns.leave(now, &key, elements)) {
+            return self.queues.skip(&key);
+        }
+        wait.woken = has_slept.then_some(now);
+        let claim = self.queues.claim(key, wait.blocking.count);
+        self.attempt(number, Some(claim));
+    }
+
     /// Asks the cluster about a new wait that has found nothing here, and ends one whose time is over.
     fn confirm(&mut self, number: u64, cache: &Cache, applied: Index) {
         let Some(wait) = self.all.get(&number).filter(|it| it.phase != Phase::Trying) else {
@@ -379,9 +427,11 @@ impl<W> Waits<W> {
         wait.known = Known::Asked;
         let keys = wait.blocking.keys.iter().cloned();
         let exists = wait.query(["EXISTS".into()].into_iter().chain(keys).collect());
-        // No server has applied that entry, so the read is never a stale one.
-        let after = Index(u64::MAX);
-        self.ask((number, Purpose::Exists), Asked::Read(vec![exists]), after);
+        self.ask(
+            (number, Purpose::Exists),
+            Asked::Read(vec![exists]),
+            NEVER_STALE,
+        );
     }
 
     fn attempt(&mut self, number: u64, claim: Option<Claim>) {
@@ -488,7 +538,7 @@ impl<W> Wait<W> {
 /// A reply with an element may be long, and is not decoded.
 fn short_reply(answer: &Answer) -> Option<Value> {
     match answer {
-        Answer::Reply(reply) if reply.len() < 16 => Value::decode(&mut &reply[..]),
+        Answer::Reply(reply) if reply.len() < SHORT_REPLY => Value::decode(&mut &reply[..]),
         _ => None,
     }
 }

@@ -229,6 +229,13 @@ impl Replica {
                 consistency: Consistency::Stale,
                 ..
             } => self.status.knew_time,
+            // A change of members in this step may have made another majority necessary.
+            _ if leads
+                && self.level() >= Level::THREE
+                && self.raft.membership_index() > self.raft.commit() =>
+            {
+                self.status.knows_time && self.may_know_time(now)
+            }
             _ => self.status.knows_time,
         };
         if knows_time || (self.calendar.is_none() && self.founded.is_some()) {

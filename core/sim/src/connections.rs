@@ -10,10 +10,8 @@ mod applications;
 mod host;
 mod scripts;
 mod served;
-#[cfg(test)]
-mod tests;
 
-pub(crate) use scripts::CallList;
+pub use scripts::CallList;
 pub(crate) use served::Served;
 
 use crate::client::ClientOutput;

@@ -51,7 +51,7 @@ pub use client::{
     RetryReason,
 };
 pub use clock::Clock;
-pub use connections::{ClosedBy, ConnectionEvent, Traffic};
+pub use connections::{CallList, ClosedBy, ConnectionEvent, Traffic};
 pub use device::{Device, Progress};
 pub use disk::{
     CrashReport, DamageError, DiskImage, FileState, FileSurvival, LostData, NameChange, PieceState,

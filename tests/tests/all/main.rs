@@ -4,6 +4,7 @@
 #![cfg(not(target_arch = "wasm32"))]
 
 mod bootstrap;
+mod connections;
 mod consensus;
 mod corpus;
 mod crash_points;

@@ -86,7 +86,8 @@ impl Applications {
                     Topic::Jobs => named("Jobs", self.jobs.judge(history, op, is_calm))?,
                     Topic::Locks => named("Locks", locks::judge(history, op, is_calm))?,
                     Topic::Scans => named("Scans", self.scans.judge(history, op))?,
-                    Topic::Flags | Topic::Messages | Topic::Other => {}
+                    Topic::Shares if is_calm => named("Shares", progress::judge_shares(history))?,
+                    Topic::Shares | Topic::Flags | Topic::Messages | Topic::Other => {}
                 }
             }
             _ => {}

@@ -163,7 +163,7 @@ impl CheckedRun {
             late: Late::default(),
             leases: Leases::default(),
             log_times: LogTimes::default(),
-            promises: Promises::default(),
+            promises: Promises::of(mode),
             messages: Messages::default(),
             reads: Reads::default(),
             coverage: Coverage::default(),

@@ -7,7 +7,7 @@ use super::disks::{covered, recovered};
 use crate::Checker;
 use flotilla_raft::{AppendOutcome, Fit, Message, Role, SnapshotOutcome};
 use flotilla_replica::{Envelope, Event};
-use flotilla_sim::{Address, Payload, Place, SimEventKind, Step, Survivors, World};
+use flotilla_sim::{Address, Payload, Place, RunMode, SimEventKind, Step, Survivors, World};
 use flotilla_storage::Recovered;
 use flotilla_types::{NodeId, Position, SmallMap, SmallSet, Term};
 
@@ -18,6 +18,8 @@ pub(super) struct Promises {
     kept: SmallMap<NodeId, Promise>,
     /// Servers that have overwritten entries since all of their log was last stored.
     overwrote: SmallSet<NodeId>,
+    /// A log that has grown by fewer entries is not recovered again.
+    unchecked_entries: u64,
 }
 
 /// What a message says about its sender.
@@ -30,6 +32,18 @@ struct Promise {
 }
 
 impl Promises {
+    /// Servers as they are shipped keep long logs. Recovering one for each entry would take most of a run's time.
+    pub(super) fn of(mode: Option<RunMode>) -> Promises {
+        Promises {
+            unchecked_entries: if mode.is_some_and(RunMode::is_shipped) {
+                100
+            } else {
+                0
+            },
+            ..Promises::default()
+        }
+    }
+
     /// Returns which promise is not kept.
     pub(super) fn observe(
         &mut self,
@@ -111,7 +125,9 @@ impl Promises {
         checker: &Checker,
     ) -> Option<String> {
         let kept = self.kept.get_or_default(node);
-        if promise.is_part_of(kept) || checker.is_disk_damaged(node) {
+        let mut trusted = *kept;
+        trusted.stored.index.0 += self.unchecked_entries;
+        if promise.is_part_of(&trusted) || checker.is_disk_damaged(node) {
             return None;
         }
         let mut disk = world.node(node).device().disk().clone();

@@ -6,10 +6,10 @@
 use super::log_time::command;
 use crate::Checker;
 use flotilla_cache::{
-    Cache, Command, Config, Keyspace, Operation, RedisCommand, SnapshotReader, StampedCommand,
+    Cache, Command, Config, Keyspace, RedisCommand, SnapshotReader, StampedCommand,
 };
 use flotilla_replica::{Event, Replica};
-use flotilla_sim::{Node, Place, SimEventKind, Step, World};
+use flotilla_sim::{CallList, Node, Place, SimEventKind, Step, World};
 use flotilla_storage::{Disk, open_snapshot};
 use flotilla_types::{Index, Level, NodeId, Position, SmallMap};
 
@@ -70,17 +70,14 @@ impl Snapshots {
 }
 
 impl Source {
-    /// `None` if the entries after `covers` can't be applied here: they have left the log, or need a script engine.
+    /// `None` if the entries after `covers` have left the log.
     fn of(replica: &Replica, covers: Index) -> Option<Source> {
         let mut later = Vec::new();
         for index in (covers.0 + 1..=replica.applied().index.0).map(Index) {
             later.extend(command(replica.raft().log().get(index)?).map(|it| (index, it)));
         }
-        let needs_engine = later.iter().any(
-            |(_, stamped)| matches!(&stamped.command, Command::Apply(it) if has_script(&it.operation)),
-        );
         let cache = replica.cache().clone();
-        (!needs_engine).then_some(Source { cache, later })
+        Some(Source { cache, later })
     }
 
     fn differs_from_file(&self, node: &Node, covers: Position) -> Option<String> {
@@ -114,23 +111,12 @@ impl Source {
         }
         let mut cache = reader.finish()?;
         let interpreter = |keyspace: &mut Keyspace<'_>, command: &RedisCommand| {
-            flotilla_redis::execute(keyspace, command, None)
+            flotilla_redis::execute(keyspace, command, Some(&CallList))
         };
         for (index, stamped) in &self.later {
             cache.apply_with(*index, stamped, Some(&interpreter));
         }
         Ok(cache)
-    }
-}
-
-fn has_script(operation: &Operation) -> bool {
-    match operation {
-        Operation::Batch(all) | Operation::Series(all) => all.iter().any(has_script),
-        Operation::Redis(command) => command.words.first().is_some_and(|name| {
-            let name = name.to_ascii_lowercase();
-            name.starts_with(b"eval") || name == b"script"
-        }),
-        _ => false,
     }
 }
 

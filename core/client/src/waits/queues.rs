@@ -4,7 +4,7 @@ use bytes::Bytes;
 use flotilla_cache::{Cache, Collection, EntryId, Kind, StreamId};
 use std::collections::{BTreeMap, BTreeSet};
 
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) struct Key {
     database: u8,
     kind: Kind,
@@ -13,7 +13,15 @@ pub(super) struct Key {
 
 /// The elements that an attempt will take if it succeeds.
 #[derive(Clone, Debug)]
-pub(super) struct Claim(Key, usize);
+pub(super) struct Claim(pub(super) Key, usize);
+
+/// The elements of a key that no attempt has claimed.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Unclaimed {
+    pub(super) count: usize,
+    /// Of the key.
+    pub(super) version: u64,
+}
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Queues {
@@ -114,7 +122,25 @@ impl Queues {
         self.changed.extend(self.all.keys().cloned());
     }
 
-    /// A wait that can succeed, and the key at which. It stays the next one until it is removed.
+    pub(super) fn look_again(&mut self, key: Key) {
+        self.changed.insert(key);
+    }
+
+    /// Its waits are not ready until it changes.
+    pub(super) fn skip(&mut self, key: &Key) {
+        self.changed.remove(key);
+    }
+
+    pub(super) fn unclaimed(&self, key: &Key, cache: &Cache) -> Option<Unclaimed> {
+        let entry = cache.get_in(key.database, &key.name)?;
+        let claimed = self.all.get(key)?.claimed;
+        Some(Unclaimed {
+            count: entry.collection()?.len().checked_sub(claimed)?,
+            version: entry.version,
+        })
+    }
+
+    /// A wait that can succeed, and the key at which. It stays the next one until it is removed or skipped.
     pub(super) fn next_ready(&mut self, cache: &Cache) -> Option<(u64, Key)> {
         loop {
             let key = self.changed.first()?;

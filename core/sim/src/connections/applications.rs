@@ -244,6 +244,7 @@ impl Program {
     fn is_under_way(&self, memory: &Memory) -> bool {
         *memory != Memory::Nothing
             || self.application == Application::Jobs && jobs::is_worker(&self.draw)
+            || self.application == Application::Workers
     }
 
     /// Without lines, it closes its connection and opens another one.
@@ -253,6 +254,7 @@ impl Program {
             Application::Lists => lists::turn(draw),
             Application::Transfers => transfers::turn(draw, memory, replies),
             Application::Jobs => jobs::turn(draw),
+            Application::Workers => jobs::one_after_the_other(draw),
             Application::Messages => others::messages(draw, &memory),
             Application::Locks => others::locks(draw, memory, replies),
             Application::Scans => others::scans(draw, &memory, replies),

@@ -5,7 +5,7 @@ use flotilla_redis::{Script, ScriptContext, ScriptEngine, ScriptError, Stopped, 
 
 /// It runs scripts like `calls: RPUSH a 1; LOOP 5000; LLEN a`, and returns the replies. `LOOP` only counts as work.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct CallList;
+pub struct CallList;
 
 fn calls(source: &[u8]) -> Result<Vec<Vec<Bytes>>, ScriptError> {
     let Some(list) = source.trim_ascii_start().strip_prefix(b"calls:") else {

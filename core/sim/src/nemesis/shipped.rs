@@ -60,7 +60,7 @@ pub(super) fn settings(mode: RunMode, kinds: &[FaultKind], scenario: &mut Scenar
     }
 }
 
-pub(super) fn applications(scenario: &Scenario, rng: &mut Rng) -> Vec<TimedAction> {
+pub(super) fn applications(mode: RunMode, scenario: &Scenario, rng: &mut Rng) -> Vec<TimedAction> {
     let paths = [
         ReadPath::Quorum,
         ReadPath::Quorum,
@@ -70,6 +70,8 @@ pub(super) fn applications(scenario: &Scenario, rng: &mut Rng) -> Vec<TimedActio
     let path = pick(rng, &paths).unwrap_or_default();
     let suits = |application: &Application| match application {
         Application::Messages | Application::Load | Application::Commands => true,
+        // Only a run without faults promises each worker its share.
+        Application::Workers => mode == RunMode::ShippedCalm,
         // Under WATCH, a stale read may be older than what WATCH has seen.
         Application::Transfers | Application::Locks if path == ReadPath::Stale => false,
         _ => scenario.server.cache.policy == PolicyKind::NoEviction,
@@ -112,6 +114,7 @@ pub(super) fn applications(scenario: &Scenario, rng: &mut Rng) -> Vec<TimedActio
                     duration = Duration::millis(1_200);
                     run(6, at, duration);
                 }
+                Application::Workers => run(1 + u32::from(node == loaded), at, duration),
                 Application::Jobs => run(rng.between(2, 5) as u32, at, duration),
                 _ => run(rng.between(2, 3) as u32, at, duration),
             }

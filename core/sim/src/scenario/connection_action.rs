@@ -79,6 +79,8 @@ pub enum Application {
     Transfers,
     /// Pushes unique jobs, and takes them with blocking commands.
     Jobs,
+    /// Waits for jobs with its first connection. Its other ones push jobs one after the other.
+    Workers,
     /// Publishes numbered messages, and subscribes to them.
     Messages,
     /// Takes locks that expire, and looks at them.

@@ -41,17 +41,19 @@ pub(super) enum Topic {
     Accounts,
     Flags,
     Jobs,
+    Shares,
     Messages,
     Locks,
     Scans,
     Other,
 }
 
-const PREFIXES: [(&str, Topic); 7] = [
+const PREFIXES: [(&str, Topic); 8] = [
     ("list:", Topic::Lists),
     ("account:", Topic::Accounts),
     ("flag:", Topic::Flags),
     ("queue:", Topic::Jobs),
+    ("shared", Topic::Shares),
     ("news", Topic::Messages),
     ("lock:", Topic::Locks),
     ("scan:", Topic::Scans),

@@ -1,9 +1,14 @@
-//! Each command gets one reply. While nothing fails, it gets it soon, however many others are sent meanwhile.
+//! Each command gets one reply. While nothing fails, it gets it soon, however many others are sent meanwhile, and
+//! each idle worker gets a share of the jobs.
 
-use super::history::{History, News, Op};
+use super::history::{History, News, Op, Topic};
 use super::{Judged, SOON};
 use flotilla_sim::ClosedBy;
 use flotilla_types::Instant;
+use std::collections::BTreeMap;
+
+/// Of so many jobs, each idle worker gets at least a tenth.
+const SHARED_JOBS: usize = 150;
 
 /// Whether it may wait for an element. The keys `own:…` get theirs from the command before.
 fn may_block(history: &History, op: &Op) -> bool {
@@ -63,4 +68,24 @@ pub(super) fn look(history: &History, now: Instant) -> Judged {
         }
     }
     Ok(())
+}
+
+pub(super) fn judge_shares(history: &History) -> Judged {
+    let mut shares = BTreeMap::new();
+    for pop in history
+        .of(Topic::Shares)
+        .filter(|op| op.calls[0].name() == "BLPOP")
+    {
+        *shares.entry(pop.client).or_insert(0) += usize::from(pop.is_done());
+    }
+    let all: usize = shares.values().sum();
+    match shares
+        .iter()
+        .find(|(_, own)| all >= SHARED_JOBS && **own * 10 < all)
+    {
+        Some((client, own)) => Err(format!(
+            "the idle worker of {client} has got {own} of {all} jobs"
+        )),
+        None => Ok(()),
+    }
 }

@@ -66,3 +66,18 @@ fn take(draw: &mut Draw) -> Turn {
         ..turn
     }
 }
+
+/// All workers are idle when the next job comes to the key `shared`.
+pub(super) fn one_after_the_other(draw: &mut Draw) -> Turn {
+    match draw.place {
+        0 => Turn {
+            blocks: true,
+            rest: Some(draw.millis(0, 1)),
+            ..Turn::of(["BLPOP shared 0"])
+        },
+        _ => Turn {
+            rest: Some(draw.millis(30, 50)),
+            ..Turn::of([format!("RPUSH shared {}", draw.value())])
+        },
+    }
+}

@@ -1,0 +1,104 @@
+//! Servers take turns at a key for which clients of several of them wait.
+//!
+//! The leader learns of a push first, so its pop would always win. Therefore a server that has served a sleeping client
+//! leaves the next elements to the others, one for each server that seems to have such a client. If an element is still
+//! there after a short time, the server takes it, and counts one server less.
+//!
+//! Waiting is not in the log. So a server finds the others by leaving one more element now and then. Nothing is left
+//! while a key has more elements than the others are due, so a busy queue is never slowed.
+
+use super::queues::{Key, Unclaimed};
+use flotilla_types::{Duration, Fingerprint, Instant};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// How many keys it remembers. A key replaces the one that has its place.
+const PLACES: u64 = 4_096;
+
+/// After so many of its own turns, it leaves one more element. The number doubles each time that was in vain.
+const TRIAL_GAP_MIN: u32 = 4;
+const TRIAL_GAP_MAX: u32 = 128;
+
+/// An element is left for twice as long as the last pop took, within these bounds.
+const LEFT_FOR_MIN: Duration = Duration::millis(3);
+const LEFT_FOR_MAX: Duration = Duration::millis(200);
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Turns {
+    /// The members of the cluster besides this server.
+    pub(super) other_servers: usize,
+    by_place: BTreeMap<u64, Turn>,
+    /// When elements that were left may be taken.
+    timers: BTreeSet<(Instant, Key)>,
+}
+
+#[derive(Clone, Debug, Default)]
+struct Turn {
+    /// The fingerprint of its key.
+    key: u64,
+    /// How many other servers seem to wait.
+    others: usize,
+    /// How many elements they are still due.
+    due: usize,
+    /// The version of the key whose elements were left last, and until when.
+    left: Option<(u64, Instant)>,
+    left_for: Duration,
+    trial_gap: u32,
+    since_trial: u32,
+}
+
+impl Turns {
+    /// Whether the elements are left to other servers for now.
+    pub(super) fn leave(&mut self, now: Instant, key: &Key, elements: Unclaimed) -> bool {
+        let print = Fingerprint::of(key);
+        let turn = self.by_place.get_mut(&(print % PLACES));
+        let Some(turn) = turn.filter(|turn| turn.key == print) else {
+            return false;
+        };
+        match turn.left {
+            Some((version, until)) if version == elements.version => return now < until,
+            _ if elements.count > turn.due => turn.left = None,
+            _ => {
+                turn.due -= elements.count;
+                turn.left = Some((elements.version, now + turn.left_for));
+                self.timers.insert((now + turn.left_for, key.clone()));
+            }
+        }
+        turn.left.is_some()
+    }
+
+    /// A client that had slept has got an element, by a pop that `took` so long.
+    pub(super) fn on_served(&mut self, now: Instant, key: &Key, took: Duration) {
+        let key = Fingerprint::of(key);
+        let turn = self.by_place.entry(key % PLACES).or_default();
+        if turn.key != key {
+            *turn = Turn {
+                key,
+                trial_gap: TRIAL_GAP_MIN,
+                ..Turn::default()
+            };
+        }
+        turn.since_trial += 1;
+        let was_left_in_vain = turn.left.take_if(|(_, until)| *until <= now).is_some();
+        if was_left_in_vain {
+            turn.others = turn.others.saturating_sub(1);
+            (turn.trial_gap, turn.since_trial) = (TRIAL_GAP_MAX.min(2 * turn.trial_gap), 0);
+        } else if turn.others >= self.other_servers {
+            (turn.others, turn.since_trial) = (self.other_servers, 0);
+            turn.trial_gap = TRIAL_GAP_MIN;
+        } else if turn.since_trial >= turn.trial_gap {
+            (turn.others, turn.since_trial) = (turn.others + 1, 0);
+        }
+        turn.due = turn.others;
+        turn.left_for = (took + took).clamp(LEFT_FOR_MIN, LEFT_FOR_MAX);
+    }
+
+    pub(super) fn deadline(&self) -> Option<Instant> {
+        self.timers.first().map(|(at, _)| *at)
+    }
+
+    /// A key whose elements were left long enough.
+    pub(super) fn next_expired(&mut self, now: Instant) -> Option<Key> {
+        self.deadline().filter(|at| *at <= now)?;
+        self.timers.pop_first().map(|(_, key)| key)
+    }
+}
