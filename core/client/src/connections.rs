@@ -31,7 +31,7 @@ use connection::Connection;
 use flotilla_cache::Notice;
 use flotilla_raft::Standing;
 use flotilla_redis::{Error, Value};
-use flotilla_replica::{ClientId, Consistency, Replica, Request, Response};
+use flotilla_replica::{ClientId, Consistency, Outcome, Replica, Request, Response};
 use flotilla_types::{CalendarTime, Duration, Index, Instant, Level, NodeId, Rng};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -93,6 +93,7 @@ pub struct Connections<H> {
     touched: Vec<ConnectionId>,
     output: Vec<ConnectionOutput>,
     server: NodeId,
+    leader: Option<NodeId>,
     next_review: Instant,
     /// A pop would take an element whose reply might not be sent.
     is_shutting_down: bool,
@@ -107,6 +108,8 @@ struct Shared {
     subscribers: Subscribers<ConnectionId>,
     /// When WAIT asks again.
     timers: BTreeSet<(Instant, ConnectionId)>,
+    /// Those whose blocking command may still take something, although their input has ended.
+    last_tries: BTreeSet<ConnectionId>,
     rng: Rng,
     now: Instant,
     calendar: CalendarTime,
@@ -150,6 +153,7 @@ impl<H: ConnectionHost> Connections<H> {
                 waits: Waits::default(),
                 subscribers: Subscribers::new(config.server),
                 timers: BTreeSet::new(),
+                last_tries: BTreeSet::new(),
                 rng,
                 now: Instant::ZERO,
                 calendar: CalendarTime(0),
@@ -160,6 +164,7 @@ impl<H: ConnectionHost> Connections<H> {
             touched: Vec::new(),
             output: Vec::new(),
             server: config.server,
+            leader: None,
             next_review: Instant::ZERO,
             is_shutting_down: false,
             has_neighbors: false,
@@ -183,7 +188,7 @@ impl<H: ConnectionHost> Connections<H> {
         self.change(id, |one, _| one.received.push_back(Err(error)));
     }
 
-    /// The client has closed its sending side, and may be gone. So no command waits for it any more.
+    /// The client has closed its sending side, and may be gone. Its commands still run, but none waits.
     pub fn end_input(&mut self, id: ConnectionId) {
         self.change(id, Connection::end_input);
     }
@@ -231,6 +236,10 @@ impl<H: ConnectionHost> Connections<H> {
 impl<H: ConnectionHost> Connections<H> {
     /// After each step of this server's replica, with [its notices](Replica::take_notices).
     pub fn follow(&mut self, now: Instant, replica: &Replica, notices: &[Notice]) {
+        let leader = replica.raft().leader();
+        if std::mem::replace(&mut self.leader, leader) != leader || leader.is_none() {
+            self.end_last_tries();
+        }
         let (shared, cache) = (&mut self.shared, replica.cache());
         let session = shared.calls.client().session();
         for notice in notices {
@@ -248,11 +257,15 @@ impl<H: ConnectionHost> Connections<H> {
     }
 
     pub fn on_response(&mut self, now: Instant, from: NodeId, response: Response) {
+        if response.outcome == (Outcome::NotLeader { leader: None }) {
+            self.end_last_tries();
+        }
         self.shared.calls.on_response(now, from, response);
     }
 
     /// See [`Calls::on_unreachable`].
     pub fn on_unreachable(&mut self, now: Instant, server: NodeId, request: &Request) {
+        self.end_last_tries();
         self.shared.calls.on_unreachable(now, server, request);
     }
 
@@ -266,7 +279,7 @@ impl<H: ConnectionHost> Connections<H> {
         self.shared.calls.on_disconnected(now, server);
     }
 
-    /// This server begins to shut down: its subscribers are closed, and no blocking command takes anything more.
+    /// This server begins to shut down: its subscribers are closed, and blocking commands take nothing.
     pub fn shut_down(&mut self) {
         self.is_shutting_down = true;
         let session = self.shared.calls.client().session();
@@ -339,6 +352,13 @@ impl<H: ConnectionHost> Connections<H> {
 }
 
 impl<H: ConnectionHost> Connections<H> {
+    /// A client that has closed its sending side may be gone. So its pop does not wait for a leader.
+    fn end_last_tries(&mut self) {
+        while let Some(id) = self.shared.last_tries.pop_first() {
+            self.change(id, Connection::end_wait);
+        }
+    }
+
     fn on_time(&mut self, replica: &Replica) {
         let now = self.shared.now;
         if self.shared.calls.deadline().is_some_and(|due| due <= now) {

@@ -23,7 +23,7 @@ use tokio::sync::mpsc;
 use tokio::time::{sleep_until, timeout};
 use tracing::warn;
 
-/// How many commands of one connection may be under way, and how many bytes they may have. One more
+/// How many commands of one connection may be without a reply, and how many bytes they may have. One more
 /// may exceed the bytes.
 const MAX_COMMANDS: usize = 1_024;
 const MAX_COMMAND_BYTES: usize = 32 << 20;
@@ -86,7 +86,7 @@ pub struct Connection {
     input: BytesMut,
     parser: Parser,
     /// The bytes of each command that the loop has not replied to, oldest first.
-    under_way: VecDeque<usize>,
+    unanswered: VecDeque<usize>,
     command_bytes: usize,
     /// The pieces of replies and messages that wait for `output`.
     replies: VecDeque<Bytes>,
@@ -128,7 +128,7 @@ impl Connection {
             from_loop,
             input: BytesMut::new(),
             parser: Parser::default(),
-            under_way: VecDeque::new(),
+            unanswered: VecDeque::new(),
             command_bytes: 0,
             replies: VecDeque::new(),
             reply_bytes: 0,
@@ -192,14 +192,14 @@ impl Connection {
             let is_stranger = self.is_stranger;
             if !is_stranger {
                 known_at = self.now;
-            } else if self.under_way.is_empty() && self.stranger_bytes() > STRANGER_BYTES {
+            } else if self.unanswered.is_empty() && self.stranger_bytes() > STRANGER_BYTES {
                 return Ok(Some(format!(
                     "before AUTH, at most {STRANGER_BYTES} bytes are accepted"
                 )));
             }
             let takes_no_more = self.has_input_ended || self.is_input_invalid;
             let is_done = self.closing == Some(Closing::Finished)
-                || (takes_no_more && !has_more && self.under_way.is_empty());
+                || (takes_no_more && !has_more && self.unanswered.is_empty());
             if is_done && self.output.is_empty() && !must_flush {
                 return Ok(None);
             }
@@ -254,9 +254,9 @@ impl Connection {
 
     /// For another command. A stranger has one at a time, because it may be the password.
     fn has_room(&self) -> bool {
-        let is_busy = !self.under_way.is_empty() || !self.output.is_empty();
+        let is_busy = !self.unanswered.is_empty() || !self.output.is_empty();
         self.closing.is_none()
-            && self.under_way.len() < if self.is_stranger { 1 } else { MAX_COMMANDS }
+            && self.unanswered.len() < if self.is_stranger { 1 } else { MAX_COMMANDS }
             && self.command_bytes < MAX_COMMAND_BYTES
             && self.reply_bytes < MAX_REPLY_BYTES
             && !(self.share.is_tight() && is_busy)
@@ -294,7 +294,7 @@ impl Connection {
                 Ok(Some(words)) if !is_http(&words[0]) => {
                     let bytes = words.iter().map(|word| size_of::<Bytes>() + word.len());
                     let bytes = bytes.sum();
-                    self.under_way.push_back(bytes);
+                    self.unanswered.push_back(bytes);
                     self.command_bytes += bytes;
                     commands.push(words);
                 }
@@ -306,7 +306,7 @@ impl Connection {
                 }
                 Ok(None) => has_more = false,
                 Err(error) => {
-                    self.under_way.push_back(0);
+                    self.unanswered.push_back(0);
                     invalid = Some(Error::new(format_args!("Protocol error: {error}")));
                     (has_more, self.is_input_invalid) = (false, true);
                 }
@@ -335,7 +335,7 @@ impl Connection {
         (self.state, self.closing, self.is_stranger) = (output.state, output.closing, is_stranger);
         for sent in output.sent {
             if matches!(sent, Sent::Reply(_)) {
-                self.command_bytes -= self.under_way.pop_front().unwrap_or(0);
+                self.command_bytes -= self.unanswered.pop_front().unwrap_or(0);
             }
             let piece = sent.into_bytes();
             self.reply_bytes += size_of::<Bytes>() + piece.len();

@@ -238,3 +238,15 @@ fn waits_and_subscriptions_outlast_the_leader_and_end_with_their_server() {
     assert!(run.time_of(2, "job").is_some() && run.time_of(2, "hello").is_some());
     assert_eq!(run.replies(3), [":1", ":1"]);
 }
+
+#[test]
+fn a_client_that_closes_its_sending_side_takes_nothing_after_an_election() {
+    let run = run(&[
+        send(1_000, (2, 1), &["RPUSH jobs a"]),
+        "{ at = '2s', do = 'isolate', node = 1 },".into(),
+        send(2_010, (2, 1), &["BLPOP jobs 0"]),
+        "{ at = '2020ms', do = 'close', client = 2, only_sending = true },".into(),
+        send(4_000, (3, 1), &["LLEN jobs"]),
+    ]);
+    assert_eq!([run.replies(2), run.replies(3)], [[":1"]; 2]);
+}

@@ -47,7 +47,7 @@ pub(super) struct Connection<H> {
     pub was_too_new: bool,
 
     pub has_input_ended: bool,
-    /// No more commands begin.
+    /// No further command begins.
     pub closing: Option<Closing>,
     /// The host was told of `closing`.
     is_closed: bool,

@@ -52,7 +52,9 @@ impl<H: ConnectionHost> Connection<H> {
 
     pub(super) fn end_input(&mut self, shared: &mut Shared) {
         self.has_input_ended = true;
-        if !shared.waits.try_once(self.id.0) {
+        if shared.waits.try_once(self.id.0) {
+            shared.last_tries.insert(self.id);
+        } else {
             self.end_wait(shared);
         }
     }
@@ -63,7 +65,8 @@ impl<H: ConnectionHost> Connection<H> {
         self.unsubscribe_all(shared);
     }
 
-    fn end_wait(&mut self, shared: &mut Shared) {
+    pub(super) fn end_wait(&mut self, shared: &mut Shared) {
+        shared.last_tries.remove(&self.id);
         if let Some(wait) = shared.waits.leave(self.id.0) {
             let is_attempt = |waiter: &_| matches!(waiter, Waiter::Wait(it) if it.is_of(wait));
             shared.calls.withdraw(is_attempt);
