@@ -11,6 +11,7 @@ mod host;
 mod scripts;
 mod served;
 
+pub(crate) use applications::WAITERS;
 pub use scripts::CallList;
 pub(crate) use served::Served;
 

@@ -601,9 +601,14 @@ impl World {
         self.scenario = scenario;
     }
 
-    /// Appends an action. Its time must not have passed.
+    /// Adds an action behind those of its time. That time must not have passed.
     pub(super) fn add_action(&mut self, action: TimedAction) {
-        Arc::make_mut(&mut self.scenario).actions.push(action);
+        let actions = &mut Arc::make_mut(&mut self.scenario).actions;
+        let later = actions[self.next_action..]
+            .iter()
+            .rev()
+            .take_while(|it| it.at > action.at);
+        actions.insert(actions.len() - later.count(), action);
     }
 
     /// Discards the actions that are done. The future of the run does not change.

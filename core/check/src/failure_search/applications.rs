@@ -3,6 +3,7 @@
 //!
 //! `history.rs` turns the traffic into operations. Each other file is one check, which knows its keys by their names.
 
+mod dialogues;
 mod history;
 mod jobs;
 mod lists;
@@ -13,6 +14,7 @@ mod scans;
 #[cfg(test)]
 mod tests;
 mod transfers;
+mod wakeups;
 
 use flotilla_sim::{ConnectionEvent, RunMode};
 use flotilla_types::{Duration, Instant};
@@ -20,6 +22,9 @@ use history::{History, News, Topic};
 
 /// While nothing fails, all that can happen does so within this time.
 const SOON: Duration = Duration::millis(600);
+
+/// The same after the last fault is undone: servers start, catch up, and repeat lost requests.
+const AFTER_FAULTS: Duration = Duration::secs(8);
 
 /// What a check has seen that must not be.
 type Judged = Result<(), String>;
@@ -29,11 +34,14 @@ pub(super) struct Applications {
     /// Nothing fails.
     is_calm: bool,
     history: History,
+    dialogues: dialogues::Dialogues,
     lists: lists::Lists,
     jobs: jobs::Jobs,
     messages: messages::Messages,
     scans: scans::Scans,
     next_look: Instant,
+    /// The latest look at which a fault was not undone.
+    faulty_at: Instant,
 }
 
 fn named(name: &'static str, judged: Judged) -> Result<(), (&'static str, String)> {
@@ -55,17 +63,30 @@ impl Applications {
         &mut self,
         now: Instant,
         events: &[ConnectionEvent],
+        are_faults_undone: impl Fn() -> bool,
     ) -> Result<(), (&'static str, String)> {
         for event in events {
+            if let Some(judged) = self.dialogues.judge(event, self.is_calm) {
+                named("Dialogues", judged)?;
+                continue;
+            }
             for news in self.history.add(now, event) {
                 self.judge(&news)?;
             }
         }
-        if self.is_calm && self.next_look <= now {
-            self.next_look = now + Duration(SOON.0 / 4);
+        if now < self.next_look {
+            return Ok(());
+        }
+        self.next_look = now + Duration(SOON.0 / 4);
+        if self.is_calm {
+            named("Sleeping", wakeups::look(&self.history, now, SOON))?;
             named("Overtaken", progress::look(&self.history, now))?;
             named("Sleeping", self.jobs.look(&self.history, now))?;
             named("Numbered messages", self.messages.look(&self.history, now))?;
+        } else if !are_faults_undone() {
+            self.faulty_at = now;
+        } else if self.faulty_at + AFTER_FAULTS < now {
+            named("Sleeping", wakeups::look(&self.history, now, AFTER_FAULTS))?;
         }
         Ok(())
     }
@@ -73,7 +94,10 @@ impl Applications {
     fn judge(&mut self, news: &News) -> Result<(), (&'static str, String)> {
         let (history, is_calm) = (&self.history, self.is_calm);
         named("Replies", progress::judge(history, news, is_calm))?;
-        named("Numbered messages", self.messages.judge(history, news))?;
+        named(
+            "Numbered messages",
+            self.messages.judge(history, news, is_calm),
+        )?;
         match *news {
             News::Sent(op) if history[op].topic == Topic::Lists => self.lists.on_sent(&history[op]),
             News::Sent(op) if history[op].topic == Topic::Jobs => self.jobs.on_sent(&history[op]),
@@ -87,7 +111,11 @@ impl Applications {
                     Topic::Locks => named("Locks", locks::judge(history, op, is_calm))?,
                     Topic::Scans => named("Scans", self.scans.judge(history, op))?,
                     Topic::Shares if is_calm => named("Shares", progress::judge_shares(history))?,
-                    Topic::Shares | Topic::Flags | Topic::Messages | Topic::Other => {}
+                    Topic::Shares
+                    | Topic::Wakeups
+                    | Topic::Flags
+                    | Topic::Messages
+                    | Topic::Other => {}
                 }
             }
             _ => {}

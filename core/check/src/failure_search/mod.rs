@@ -11,6 +11,7 @@ mod clocks;
 mod commands;
 mod contents;
 mod coverage;
+mod departures;
 mod disks;
 mod expiry;
 mod folders;
@@ -39,6 +40,7 @@ use applications::Applications;
 use clocks::Clocks;
 use commands::Commands;
 use contents::Contents;
+use departures::Departures;
 use disks::Disks;
 use expiry::Expiry;
 use flotilla_replica::Event;
@@ -73,6 +75,7 @@ pub struct CheckedRun {
     clocks: Clocks,
     commands: Commands,
     contents: Contents,
+    departures: Departures,
     disks: Disks,
     snapshots: Snapshots,
     expiry: Expiry,
@@ -155,6 +158,7 @@ impl CheckedRun {
             run,
             mode,
             checker: Checker::default(),
+            departures: Departures::default(),
             disks: Disks::default(),
             snapshots: Snapshots::default(),
             expiry: Expiry::default(),
@@ -255,7 +259,9 @@ impl CheckedRun {
     fn wrong(&mut self, step: &Step) -> Option<(&'static str, String)> {
         let (world, checker) = (self.run.world(), &self.checker);
         if let Some(applications) = &mut self.applications
-            && let Err(wrong) = applications.observe(step.time, world.connection_events())
+            && let Err(wrong) = applications.observe(step.time, world.connection_events(), || {
+                flotilla_sim::all_faults_undone(world)
+            })
         {
             return Some(wrong);
         }
@@ -277,6 +283,7 @@ impl CheckedRun {
                     .then(|| self.commands.observe(world, step))
                     .flatten(),
             ),
+            ("Departures", self.departures.observe(world, step)),
             ("Restart", self.disks.observe(world, step, checker)),
             ("Snapshots", self.snapshots.observe(world, step, checker)),
             ("Promises", promises.filter(|_| is_survivable)),

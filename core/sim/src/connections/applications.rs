@@ -3,13 +3,18 @@
 //!
 //! Programs don't judge their replies. They only name keys and values so that the checks can, by the traffic alone.
 
+mod dialogues;
 mod jobs;
 mod lists;
 mod others;
 mod transfers;
+mod wakeups;
+
+pub(crate) use wakeups::WAITERS;
 
 use crate::scenario::{Application, ConnectionAction};
 use flotilla_redis::Value;
+use flotilla_replica::ClientId;
 use flotilla_types::{Duration, Instant, Rng};
 
 /// How often a program tries its last reads.
@@ -39,6 +44,7 @@ pub(super) struct Program {
 #[derive(Clone, Debug)]
 struct Draw {
     rng: Rng,
+    client: ClientId,
     /// No other program has it.
     name: String,
     /// Among the programs of its application and client, from 0.
@@ -59,9 +65,11 @@ enum Memory {
     Tried(String, String),
     /// It has watched and read this lock, which it took with this value.
     Releasing(String, String),
-    /// The words before the cursor of a scan that is under way.
+    /// The words before the cursor of an unfinished scan.
     Scanning(&'static str),
     Subscribed,
+    /// The rest of a dialogue.
+    Unsent(Vec<String>),
 }
 
 /// A pipeline.
@@ -170,6 +178,7 @@ impl Program {
             last_attempts: 0,
             draw: Draw {
                 rng,
+                client,
                 name: format!("{client}.{number}"),
                 place,
                 values: 0,
@@ -216,14 +225,13 @@ impl Program {
                 return Move::End;
             }
             Turn::of(["UNWATCH".into()].into_iter().chain(lines))
-        } else if let Some(end) = self
-            .silent_until(now)
-            .filter(|_| !self.is_under_way(&memory))
-        {
+        } else if let Some(end) = self.silent_until(now).filter(|_| !self.is_busy(&memory)) {
             self.wakes_at = Some(end + Duration(self.draw.rng.below(self.pause.0)));
             return Move::Rest;
+        } else if let Some(turn) = self.turn(memory, &replies) {
+            turn
         } else {
-            self.turn(memory, &replies)
+            return Move::End;
         };
         if turn.lines.is_empty() {
             return Move::Close;
@@ -241,16 +249,16 @@ impl Program {
     }
 
     /// Workers go on waiting for jobs while all others are silent.
-    fn is_under_way(&self, memory: &Memory) -> bool {
+    fn is_busy(&self, memory: &Memory) -> bool {
         *memory != Memory::Nothing
             || self.application == Application::Jobs && jobs::is_worker(&self.draw)
             || self.application == Application::Workers
     }
 
-    /// Without lines, it closes its connection and opens another one.
-    fn turn(&mut self, memory: Memory, replies: &[Value]) -> Turn {
+    /// Without lines, it closes its connection and opens another one. `None` if it has nothing left to do.
+    fn turn(&mut self, memory: Memory, replies: &[Value]) -> Option<Turn> {
         let draw = &mut self.draw;
-        match self.application {
+        Some(match self.application {
             Application::Lists => lists::turn(draw),
             Application::Transfers => transfers::turn(draw, memory, replies),
             Application::Jobs => jobs::turn(draw),
@@ -260,7 +268,9 @@ impl Program {
             Application::Scans => others::scans(draw, &memory, replies),
             Application::Load => others::load(draw),
             Application::Commands => others::commands(draw),
-        }
+            Application::Wakeups => wakeups::turn(draw, replies)?,
+            Application::Dialogues => dialogues::turn(draw, memory),
+        })
     }
 
     /// They show what the cluster has kept.

@@ -14,7 +14,7 @@ use flotilla_client::{
 };
 use flotilla_redis::split_line;
 use flotilla_replica::{ClientId, Consistency, Response};
-use flotilla_types::{Instant, NodeId, Rng, SmallMap};
+use flotilla_types::{Duration, Instant, NodeId, Rng, SmallMap};
 
 /// [`Connections`] numbers its requests from here on, and a client that asks by itself from 1.
 const FIRST_REQUEST: u64 = 1 << 32;
@@ -28,6 +28,7 @@ pub(crate) struct Served {
     /// The server that it has had last.
     latest: Option<NodeId>,
     reads: Consistency,
+    request_timeout: Duration,
     serving: Option<Serving>,
     /// Of each server that runs, its run.
     runs: Vec<Option<u64>>,
@@ -92,6 +93,7 @@ impl Served {
             wanted: None,
             latest: None,
             reads: Consistency::Quorum,
+            request_timeout: ConnectionsConfig::REQUEST_TIMEOUT,
             serving: None,
             runs: Vec::new(),
             programs: SmallMap::new(),
@@ -154,10 +156,12 @@ impl Served {
                 connections,
                 node,
                 path,
+                timeout,
                 ..
             } => {
                 if self.serving.is_none() {
                     (self.wanted, self.reads) = (node, consistency(path));
+                    self.request_timeout = timeout;
                 }
                 for place in 0..connections {
                     self.last_program += 1;
@@ -274,6 +278,7 @@ impl Served {
         let limits = replica.config().cache.clone();
         let mut config = ConnectionsConfig::new(node.id(), nodes.len() as u32, limits);
         (config.client, config.reads) = (self.client, self.reads);
+        config.request_timeout = self.request_timeout;
         self.latest = Some(node.id());
         self.serving = Some(Serving {
             server: node.id(),

@@ -39,7 +39,7 @@ pub(super) fn draw(mode: RunMode, seed: u64, rng: &mut Rng) -> Drawn {
     if mode.is_shipped() {
         (scenario.expect.leader, scenario.expect.equal) = (true, true);
         shipped::settings(mode, &kinds, &mut scenario, rng);
-        scenario.actions = shipped::applications(mode, &scenario, rng);
+        scenario.actions = shipped::applications(mode, &kinds, &scenario, rng);
         return Drawn {
             victims: victims(mode, &kinds, voters, rng),
             scenario,

@@ -2,14 +2,18 @@
 
 use super::mode::{FaultKind, RunMode};
 use super::pick;
+use crate::connections::WAITERS;
 use crate::latency::Latency;
 use crate::scenario::{Application, ConnectionAction, ReadPath, Scenario, TimedAction};
 use flotilla_cache::PolicyKind;
+use flotilla_client::ConnectionsConfig;
 use flotilla_replica::{ClientId, Config};
 use flotilla_types::{Duration, Instant, NodeId, Rng};
 
 /// The last reads come after all faults are undone.
 const APPLICATIONS_LAST: Duration = Duration(super::FAULTS_LAST.0 + 1_200_000);
+/// Long enough for a check to tell a missed wakeup from a late one.
+const WAKEUPS_LAST: Duration = Duration::secs(25);
 const APPLICATIONS_BEGIN: Instant = Instant(300_000);
 
 /// Each run changes few of the server's settings, if any.
@@ -60,7 +64,12 @@ pub(super) fn settings(mode: RunMode, kinds: &[FaultKind], scenario: &mut Scenar
     }
 }
 
-pub(super) fn applications(mode: RunMode, scenario: &Scenario, rng: &mut Rng) -> Vec<TimedAction> {
+pub(super) fn applications(
+    mode: RunMode,
+    kinds: &[FaultKind],
+    scenario: &Scenario,
+    rng: &mut Rng,
+) -> Vec<TimedAction> {
     let paths = [
         ReadPath::Quorum,
         ReadPath::Quorum,
@@ -71,20 +80,31 @@ pub(super) fn applications(mode: RunMode, scenario: &Scenario, rng: &mut Rng) ->
     let suits = |application: &Application| match application {
         Application::Messages | Application::Load | Application::Commands => true,
         // Only a run without faults promises each worker its share.
-        Application::Workers => mode == RunMode::ShippedCalm,
+        Application::Workers if mode != RunMode::ShippedCalm => false,
+        // A wrong calendar may decide the time while another server is down.
+        Application::Locks if kinds.contains(&FaultKind::WrongCalendar) => false,
+        // A server that does not learn of its removal ends its waits only after a minute.
+        Application::Wakeups if kinds.iter().any(|kind| kind.changes_members()) => false,
         // Under WATCH, a stale read may be older than what WATCH has seen.
         Application::Transfers | Application::Locks if path == ReadPath::Stale => false,
         _ => scenario.server.cache.policy == PolicyKind::NoEviction,
     };
     let all = Vec::from_iter(Application::ALL.iter().copied().filter(suits));
-    let mut drawn = Vec::from_iter((0..3).filter_map(|_| pick(rng, &all)));
+    let mut drawn = Vec::from_iter((0..4).filter_map(|_| pick(rng, &all)));
     drawn.extend((scenario.server.cache.maxmemory > 0).then_some(Application::Load));
+    // It costs little, and needs a fault at the right moment.
+    drawn.extend((mode == RunMode::Shipped).then_some(Application::Wakeups));
     let drawn = all
         .into_iter()
         .filter(|application| drawn.contains(application));
     let burst = rng
         .chance(500_000)
         .then(|| Duration::millis(rng.between(300, 1_600)));
+    // Few faults last as long as the usual timeout.
+    let timeout = match mode == RunMode::Shipped && rng.chance(500_000) {
+        true => Duration::millis(rng.between(100, 1_500)),
+        false => ConnectionsConfig::REQUEST_TIMEOUT,
+    };
     let mut actions = Vec::new();
     for application in Vec::from_iter(drawn) {
         let pause = Duration::millis(u64::from(scenario.nodes) * rng.between(20, 80));
@@ -99,6 +119,7 @@ pub(super) fn applications(mode: RunMode, scenario: &Scenario, rng: &mut Rng) ->
                     connections,
                     node: Some(node),
                     path,
+                    timeout,
                     pause,
                     burst,
                 };
@@ -115,6 +136,7 @@ pub(super) fn applications(mode: RunMode, scenario: &Scenario, rng: &mut Rng) ->
                     run(6, at, duration);
                 }
                 Application::Workers => run(1 + u32::from(node == loaded), at, duration),
+                Application::Wakeups => run(1 + WAITERS, at, WAKEUPS_LAST),
                 Application::Jobs => run(rng.between(2, 5) as u32, at, duration),
                 _ => run(rng.between(2, 3) as u32, at, duration),
             }

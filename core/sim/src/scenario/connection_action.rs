@@ -10,6 +10,7 @@ use super::model::bounds;
 use super::operation::Operation;
 use super::validate::check_text;
 use super::value::{self, Value};
+use flotilla_client::ConnectionsConfig;
 use flotilla_redis::split_line;
 use flotilla_replica::ClientId;
 use flotilla_types::{ConfigError, Duration, NodeId, check_range};
@@ -56,6 +57,8 @@ described! {
             node: Option<NodeId> = None,
             /// How its server answers reads, if the client has none yet. `log` counts as `quorum`.
             path: ReadPath = ReadPath::default(),
+            /// Its server's `request_timeout`, if the client has no server yet; 4 s if left out.
+            timeout: TimeSpan = ConnectionsConfig::REQUEST_TIMEOUT,
             /// The longest pause between a reply and the next command; 50 ms if left out.
             pause: TimeSpan = Duration::millis(50),
             /// It alternately works and is silent for this long, counted from the start of the run.
@@ -81,6 +84,10 @@ pub enum Application {
     Jobs,
     /// Waits for jobs with its first connection. Its other ones push jobs one after the other.
     Workers,
+    /// Writes one element to each of six keys with its first connection. Its other ones wait for those of another client.
+    Wakeups,
+    /// Sends commands whose replies are known, because no other connection uses their keys.
+    Dialogues,
     /// Publishes numbered messages, and subscribes to them.
     Messages,
     /// Takes locks that expire, and looks at them.
@@ -179,11 +186,13 @@ impl ConnectionAction {
                 node,
                 pause,
                 burst,
+                timeout,
                 ..
             } => {
                 let least = Duration::millis(1);
                 check_range("connections", *connections, 1, MAX_CONNECTIONS)?;
                 check_range("duration", *duration, least, bounds::END)?;
+                check_range("timeout", *timeout, least, bounds::END)?;
                 check_range("pause", *pause, least, bounds::END)?;
                 check_range("burst", burst.unwrap_or(least), least, bounds::END)?;
                 server(node)

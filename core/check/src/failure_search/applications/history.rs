@@ -42,18 +42,22 @@ pub(super) enum Topic {
     Flags,
     Jobs,
     Shares,
+    Wakeups,
     Messages,
     Locks,
     Scans,
     Other,
 }
 
-const PREFIXES: [(&str, Topic); 8] = [
+const RANDOM_DATABASES: [&str; 2] = ["1", "2"];
+
+const PREFIXES: [(&str, Topic); 9] = [
     ("list:", Topic::Lists),
     ("account:", Topic::Accounts),
     ("flag:", Topic::Flags),
     ("queue:", Topic::Jobs),
     ("shared", Topic::Shares),
+    ("once:", Topic::Wakeups),
     ("news", Topic::Messages),
     ("lock:", Topic::Locks),
     ("scan:", Topic::Scans),
@@ -117,6 +121,7 @@ pub(super) enum News {
     /// With the oldest operation that gets no reply.
     Closed {
         connection: usize,
+        at: Instant,
         by: ClosedBy,
         unanswered: Option<usize>,
     },
@@ -159,7 +164,7 @@ impl Reply {
         })
     }
 
-    fn of(mut bytes: &[u8]) -> Reply {
+    pub fn of(mut bytes: &[u8]) -> Reply {
         Reply::read(&mut bytes).unwrap_or(Reply::Error("it is not RESP2".into()))
     }
 
@@ -194,12 +199,21 @@ impl Call {
         self.word(1)
     }
 
+    pub fn blocks(&self) -> bool {
+        let begins = |prefix: &&str| self.name().starts_with(prefix);
+        ["BL", "BR", "BZ", "XREAD"].iter().any(begins)
+    }
+
     pub fn last_word(&self) -> &str {
         self.word(self.words.len().saturating_sub(1))
     }
 }
 
 impl Op {
+    pub fn is_random(&self) -> bool {
+        RANDOM_DATABASES.contains(&&self.database[..])
+    }
+
     pub fn is_done(&self) -> bool {
         self.outcome == Outcome::Done
     }
@@ -373,6 +387,7 @@ impl History {
                 ended
                     .chain([News::Closed {
                         connection,
+                        at: time,
                         by,
                         unanswered,
                     }])
@@ -411,7 +426,7 @@ impl Connection {
         let (calls, commands): (Vec<_>, Vec<_>) = commands.into_iter().map(calls).unzip();
         let calls = calls.concat();
         // Random commands have keys of all names.
-        let is_random = ["1", "2"].contains(&&self.database[..]);
+        let is_random = RANDOM_DATABASES.contains(&&self.database[..]);
         let words = calls
             .iter()
             .flat_map(|call| &call.words)

@@ -86,6 +86,14 @@ pub(super) fn judge(history: &History, op: &Op, is_calm: bool) -> Judged {
         ("GET", Reply::Text(value)) => (Duration::ZERO, Some(value)),
         ("PTTL", &Reply::Number(left @ 0..)) => (Duration::millis(left as u64), None),
         ("PTTL", Reply::Number(-1)) => return Err(format!("{op} finds a lock that never expires")),
+        ("GET", Reply::Nil) | ("PTTL", Reply::Number(-2)) => {
+            let mut holders = lock
+                .takers()
+                .filter(|it| it.precedes(op) && lock.free_from(it) > ended);
+            return holders.next().map_or(Ok(()), |holder| {
+                Err(format!("{op} finds no lock, but {holder} holds it"))
+            });
+        }
         _ => return Ok(()),
     };
     let mut takers = lock

@@ -1,6 +1,7 @@
-//! As long as its connection is open, a subscriber gets each message once, in order and without a gap.
+//! As long as its connection is open, a subscriber gets each message once, in order and without a gap. PUBLISH
+//! counts it for that long.
 
-use super::history::{History, News, Op, Outcome};
+use super::history::{Call, History, News, Op, Outcome, Reply};
 use super::{Judged, SOON};
 use flotilla_types::Instant;
 use std::collections::{BTreeMap, BTreeSet};
@@ -13,6 +14,11 @@ pub(super) struct Messages {
     delivered: BTreeSet<usize>,
     /// By connection, from the reply to SUBSCRIBE until that to RESET.
     subscribers: BTreeMap<usize, Subscriber>,
+    /// The connections that have sent SUBSCRIBE, and when earlier subscriptions ended.
+    subscribing: BTreeSet<usize>,
+    ended: Vec<Instant>,
+    /// By text, how many subscribers have got it.
+    receivers: BTreeMap<String, i64>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -22,10 +28,20 @@ struct Subscriber {
     awaited: BTreeMap<String, bool>,
 }
 
+fn subscribes(call: &Call) -> bool {
+    matches!(
+        (call.name(), call.key()),
+        ("SUBSCRIBE", "news") | ("PSUBSCRIBE", _)
+    )
+}
+
 impl Messages {
-    pub(super) fn judge(&mut self, history: &History, news: &News) -> Judged {
+    pub(super) fn judge(&mut self, history: &History, news: &News, is_calm: bool) -> Judged {
         match news {
             News::Sent(op) => {
+                if history[*op].calls.iter().any(subscribes) {
+                    self.subscribing.insert(history[*op].connection);
+                }
                 let calls = history[*op].calls.iter().enumerate();
                 for (place, call) in calls.filter(|(_, call)| call.name() == "PUBLISH") {
                     self.published.insert(call.last_word().into(), (*op, place));
@@ -34,29 +50,52 @@ impl Messages {
                     }
                 }
             }
-            News::Ended(op) => return self.on_ended(&history[*op]),
+            News::Ended(op) => return self.on_ended(&history[*op], is_calm),
             News::Message { connection, text } => {
                 return self.on_message(history, *connection, text);
             }
-            News::Closed { connection, .. } => drop(self.subscribers.remove(connection)),
+            News::Closed { connection, at, .. } => self.end(*connection, *at),
             News::Unasked(_) => {}
         }
         Ok(())
     }
 
-    fn on_ended(&mut self, op: &Op) -> Judged {
+    fn end(&mut self, connection: usize, now: Instant) {
+        self.subscribers.remove(&connection);
+        self.ended
+            .extend(self.subscribing.remove(&connection).then_some(now));
+    }
+
+    /// The subscribers of a server that has failed may count for long.
+    fn judge_count(&self, op: &Op, call: &Call, is_calm: bool) -> Judged {
+        let Reply::Number(count) = call.reply else {
+            return Ok(());
+        };
+        let least = self.receivers.get(call.last_word()).copied().unwrap_or(0);
+        let recent = self.ended.iter().filter(|at| **at + SOON > op.sent.time);
+        let most = (self.subscribing.len() + recent.count()) as i64;
+        match count < least || is_calm && count > most {
+            true => Err(format!(
+                "{op} counts {count} subscribers, and there are {least} to {most}"
+            )),
+            false => Ok(()),
+        }
+    }
+
+    fn on_ended(&mut self, op: &Op, is_calm: bool) -> Judged {
         if op.outcome == Outcome::Refused && self.delivered.contains(&op.id) {
             return Err(format!(
                 "{op} is refused, but a subscriber has got its message"
             ));
         }
         for call in &op.calls {
-            match (call.name(), call.key()) {
-                ("SUBSCRIBE", "news") | ("PSUBSCRIBE", _) if op.is_done() => {
+            match call.name() {
+                _ if subscribes(call) && op.is_done() => {
                     self.subscribers.entry(op.connection).or_default();
                 }
-                ("RESET", _) => drop(self.subscribers.remove(&op.connection)),
-                ("PUBLISH", _) => {
+                "RESET" => self.end(op.connection, op.sent.time),
+                "PUBLISH" => {
+                    self.judge_count(op, call, is_calm)?;
                     let text = call.last_word();
                     for subscriber in self.subscribers.values_mut() {
                         if !op.is_done() {
@@ -106,7 +145,8 @@ impl Messages {
                 ));
             }
         }
-        Ok(())
+        *self.receivers.entry(text.into()).or_default() += 1;
+        self.judge_count(op, &op.calls[place], false)
     }
 
     pub(super) fn look(&self, history: &History, now: Instant) -> Judged {

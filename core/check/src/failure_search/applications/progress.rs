@@ -1,47 +1,69 @@
 //! Each command gets one reply. While nothing fails, it gets it soon, however many others are sent meanwhile, and
 //! each idle worker gets a share of the jobs.
 
-use super::history::{History, News, Op, Topic};
+use super::history::{History, News, Op, Reply, Topic};
 use super::{Judged, SOON};
 use flotilla_sim::ClosedBy;
-use flotilla_types::Instant;
+use flotilla_types::{Duration, Instant};
 use std::collections::BTreeMap;
 
 /// Of so many jobs, each idle worker gets at least a tenth.
 const SHARED_JOBS: usize = 150;
 
-/// Whether it may wait for an element. The keys `own:…` get theirs from the command before.
-fn may_block(history: &History, op: &Op) -> bool {
+/// Whether it may wait. The keys `own:…` get their element from the command before, so only a fault lets their pop wait.
+fn may_block(history: &History, op: &Op, is_calm: bool) -> bool {
     let is_pushed = || history.before(op).next().is_some_and(Op::is_done);
-    let blocks = op.calls.first().filter(|call| {
-        ["BL", "BR", "BZ"]
-            .iter()
-            .any(|it| call.name().starts_with(it))
-    });
-    blocks.is_some_and(|call| !(call.key().starts_with("own:") && is_pushed()))
+    let blocks = op.calls.first().filter(|call| call.blocks());
+    blocks.is_some_and(|call| !(is_calm && call.key().starts_with("own:") && is_pushed()))
+}
+
+/// Whether an application's command may fail so.
+fn is_expected(op: &Op, is_calm: bool) -> bool {
+    let has = |words: &[&str]| words.iter().any(|word| op.error.contains(word));
+    if has(&["CLUSTERDOWN", "UNCERTAIN"]) {
+        !is_calm
+    } else if op.is_random() {
+        !has(&["unexpected answer", "not RESP2"])
+    } else {
+        has(&["OOM", "EXECABORT", "units of work", "no such key"])
+    }
+}
+
+fn judge_reply(op: &Op, is_calm: bool) -> Judged {
+    if !op.error.is_empty() && !is_expected(op, is_calm) {
+        return Err(format!("{op} gets {}", op.error));
+    }
+    let [call] = &op.calls[..] else {
+        return Ok(());
+    };
+    if call.name() != "PING" && call.reply.texts() == ["PONG"] {
+        return Err(format!("{op} gets the reply of another command"));
+    }
+    if op.is_done() && call.blocks() && call.reply == Reply::Nil && !op.is_random() {
+        let timeout = if call.name() == "BLMPOP" {
+            call.key()
+        } else {
+            call.last_word()
+        };
+        let seconds: f64 = timeout.parse().unwrap_or(0.0);
+        // A server's clock may be fast.
+        let earliest = op.sent.time + Duration((seconds * 980_000.0) as u64);
+        if seconds == 0.0 || op.ended_at() < Some(earliest) {
+            return Err(format!("{op} gets nil before its timeout"));
+        }
+    }
+    Ok(())
 }
 
 pub(super) fn judge(history: &History, news: &News, is_calm: bool) -> Judged {
     match *news {
         News::Unasked(ref reply) => Err(format!("a client gets {reply:?}, and has asked nothing")),
-        News::Ended(op) => {
-            let (op, error) = (&history[op], &history[op].error);
-            let is_down = ["CLUSTERDOWN", "UNCERTAIN"]
-                .iter()
-                .any(|code| error.starts_with(code));
-            match is_calm && is_down
-                || error.contains("unexpected answer")
-                || error.contains("not RESP2")
-            {
-                true => Err(format!("{op} gets {error}")),
-                false => Ok(()),
-            }
-        }
+        News::Ended(op) => judge_reply(&history[op], is_calm),
         News::Closed {
             by: ClosedBy::Server,
             unanswered: Some(op),
             ..
-        } if !may_block(history, &history[op]) => Err(format!(
+        } if !may_block(history, &history[op], is_calm) => Err(format!(
             "the server closes the connection, and {} gets no reply",
             history[op]
         )),
@@ -61,7 +83,7 @@ pub(super) fn look(history: &History, now: Instant) -> Judged {
             .flatten()
             .next()
             .map(|op| &history[*op]);
-        if let Some(op) = oldest.filter(|op| !may_block(history, op)) {
+        if let Some(op) = oldest.filter(|op| !may_block(history, op, true)) {
             return Err(format!(
                 "{op} has no reply after {SOON}, and nothing has failed"
             ));

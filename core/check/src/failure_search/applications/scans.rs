@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 #[derive(Clone, Debug, Default)]
 pub(super) struct Scans {
     /// By connection: the operation with which its scan began, and what that has listed since.
-    under_way: BTreeMap<usize, (usize, BTreeSet<String>)>,
+    unfinished: BTreeMap<usize, (usize, BTreeSet<String>)>,
 }
 
 /// The collection that a call is about. Empty for the keys of the database.
@@ -26,11 +26,11 @@ impl Scans {
             return Ok(());
         }
         if call.word(if call.name() == "SCAN" { 1 } else { 2 }) == "0" {
-            self.under_way
+            self.unfinished
                 .insert(op.connection, (op.id, BTreeSet::new()));
         }
         let (texts, Some((first, listed))) =
-            (call.reply.texts(), self.under_way.get_mut(&op.connection))
+            (call.reply.texts(), self.unfinished.get_mut(&op.connection))
         else {
             return Ok(());
         };

@@ -12,7 +12,7 @@ pub(super) fn messages(draw: &mut Draw, memory: &Memory) -> Turn {
         return Turn::of(match draw.rng.below(6) {
             0 => transaction([one, other]),
             1 => vec![script(&[one]), other],
-            // It is undone, so nobody may get the message.
+            // It is undone, so no subscriber may get the message.
             2 => [transaction([one, "LSET absent 0 x".into()]), vec![other]].concat(),
             _ => vec![one, other],
         });

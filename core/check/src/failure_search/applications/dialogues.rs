@@ -1,0 +1,89 @@
+//! A connection that has announced its next replies, with `ECHO expect:…`, gets exactly those.
+
+use super::Judged;
+use super::history::Reply;
+use flotilla_replica::ClientId;
+use flotilla_sim::{ClosedBy, ConnectionEvent, Traffic};
+use std::collections::{BTreeMap, VecDeque};
+
+const ANNOUNCEMENT: &str = "ECHO expect:";
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Dialogues {
+    open: BTreeMap<(ClientId, u32), Dialogue>,
+}
+
+#[derive(Clone, Debug, Default)]
+struct Dialogue {
+    unanswered: VecDeque<String>,
+    answered: Vec<String>,
+    expected: VecDeque<String>,
+}
+
+/// As `dialogues.txt` writes it.
+fn short(reply: &Reply) -> String {
+    match reply {
+        Reply::Nil => "nil".into(),
+        Reply::Text(text) => text.clone(),
+        Reply::Number(number) => number.to_string(),
+        Reply::Error(error) => error.split(' ').take(1).collect(),
+        Reply::List(all) => format!("[{}]", Vec::from_iter(all.iter().map(short)).join(" ")),
+    }
+}
+
+impl Dialogues {
+    /// `None` if the event is not part of a dialogue.
+    pub(super) fn judge(&mut self, event: &ConnectionEvent, is_calm: bool) -> Option<Judged> {
+        let key = (event.client, event.connection);
+        match &event.traffic {
+            Traffic::Sent(words) if words[0] == "ECHO" || self.open.contains_key(&key) => {
+                let line = String::from_utf8_lossy(&words.join(&b' ')).into_owned();
+                if line.starts_with(ANNOUNCEMENT) {
+                    self.open.entry(key).or_default();
+                }
+                self.open.get_mut(&key)?.unanswered.push_back(line);
+                Some(Ok(()))
+            }
+            Traffic::Reply(bytes) => {
+                Some(self.open.get_mut(&key)?.judge(&Reply::of(bytes), is_calm))
+            }
+            Traffic::Closed(by) => {
+                self.open.remove(&key)?;
+                (*by == ClosedBy::Server).then(|| {
+                    Err(format!(
+                        "the server closes a connection of {}",
+                        event.client
+                    ))
+                })
+            }
+            _ => None,
+        }
+    }
+}
+
+impl Dialogue {
+    fn judge(&mut self, reply: &Reply, is_calm: bool) -> Judged {
+        let line = self.unanswered.pop_front().unwrap_or_default();
+        if let Some(all) = line.strip_prefix(ANNOUNCEMENT) {
+            (self.expected, self.answered) =
+                (all.split('|').map(String::from).collect(), Vec::new());
+            return Ok(());
+        }
+        self.answered.push(line);
+        let found = short(reply);
+        let is_full = matches!(reply, Reply::Error(error) if error.contains("OOM"));
+        if is_full || !is_calm && ["CLUSTERDOWN", "UNCERTAIN"].contains(&&found[..]) {
+            self.expected.clear();
+        }
+        let is_met = |expected: &String| {
+            *expected == found || expected == "+" && matches!(reply, Reply::Number(1..))
+        };
+        match self.expected.pop_front().filter(|it| !is_met(it)) {
+            None => Ok(()),
+            Some(expected) => Err(format!(
+                "\"{}\" ends with {reply:?}, and not with {expected}",
+                self.answered.join("; ")
+            )),
+        }
+    }
+}

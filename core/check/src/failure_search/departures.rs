@@ -1,0 +1,68 @@
+//! A server sends no pop for a client that has left. Clients can't tell such a pop from one that the network has
+//! delayed, so this check reads the requests. It knows the pops of the keys `own:…`, each of which has only one.
+
+use bytes::Bytes;
+use flotilla_cache::{Command, Operation};
+use flotilla_replica::{ClientId, RequestBody};
+use flotilla_sim::{ClosedBy, Payload, SimEventKind, Step, Traffic, World};
+use std::collections::{BTreeMap, BTreeSet};
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Departures {
+    /// By connection, the key of its latest pop.
+    popped: BTreeMap<(ClientId, u32), Bytes>,
+    /// The keys of those that have left.
+    left: BTreeSet<Bytes>,
+}
+
+fn own_key(words: &[Bytes]) -> Option<&Bytes> {
+    words
+        .get(1)
+        .filter(|key| words[0] == "BLPOP" && key.starts_with(b"own:"))
+}
+
+impl Departures {
+    /// Returns which pop should not have been sent.
+    pub(super) fn observe(&mut self, world: &World, step: &Step) -> Option<String> {
+        for event in step.events.iter().filter(|_| !self.left.is_empty()) {
+            if let SimEventKind::Sent { message, .. } = &event.kind
+                && let Some(Payload::Request(request)) =
+                    world.network().get(*message).map(|it| &it.payload)
+                && let RequestBody::Command(Command::Apply(apply)) = &request.body
+                && let Some(pop) = self.late_pop(&apply.operation)
+            {
+                return Some(format!(
+                    "the server of {} sends \"{pop}\" after its client has left",
+                    request.client
+                ));
+            }
+        }
+        for event in world.connection_events() {
+            let connection = (event.client, event.connection);
+            match &event.traffic {
+                Traffic::Sent(words) => self
+                    .popped
+                    .extend(own_key(words).map(|key| (connection, key.clone()))),
+                Traffic::Closed(ClosedBy::Client) => {
+                    let server = world.server_of(event.client).map(|it| world.node(it));
+                    let is_seen = server.is_some_and(|it| !it.input_queue().is_paused());
+                    self.left
+                        .extend(self.popped.remove(&connection).filter(|_| is_seen));
+                }
+                _ => {}
+            }
+        }
+        None
+    }
+
+    fn late_pop<'a>(&self, operation: &'a Operation) -> Option<&'a Operation> {
+        match operation {
+            Operation::Series(all) => all.iter().find_map(|one| self.late_pop(one)),
+            Operation::Redis(command) => self
+                .left
+                .contains(own_key(&command.words)?)
+                .then_some(operation),
+            _ => None,
+        }
+    }
+}

@@ -1,0 +1,40 @@
+//! Dialogues on keys that no other connection uses, so each reply is known beforehand. The first command tells the
+//! check which ones to expect.
+
+use super::{Draw, Memory, Turn};
+
+const DIALOGUES: &str = include_str!("dialogues.txt");
+
+pub(super) fn turn(draw: &mut Draw, memory: Memory) -> Turn {
+    let mut lines = match memory {
+        Memory::Unsent(lines) => lines,
+        _ => dialogue(draw),
+    };
+    let unsent = lines.split_off(draw.one_of([1, 3, usize::MAX, usize::MAX]).min(lines.len()));
+    if unsent.is_empty() {
+        return Turn::of(lines);
+    }
+    Turn {
+        rest: Some(draw.millis(0, 2)),
+        ..Turn::of(lines).remembering(Memory::Unsent(unsent))
+    }
+}
+
+fn dialogue(draw: &mut Draw) -> Vec<String> {
+    let all = Vec::from_iter(
+        DIALOGUES
+            .lines()
+            .filter(|it| !it.is_empty() && !it.starts_with('#')),
+    );
+    let drawn = all[draw.rng.below(all.len() as u64) as usize];
+    let prefix = format!("{}:", draw.value());
+    let whole = format!("{drawn} | RESET > RESET").replace('@', &prefix);
+    let (commands, replies): (Vec<_>, Vec<_>) = whole
+        .split(" | ")
+        .filter_map(|it| it.split_once(" > "))
+        .unzip();
+    let mut lines = vec![format!("ECHO 'expect:{}'", replies.join("|"))];
+    lines.extend(commands.into_iter().map(String::from));
+    lines.push(format!("DEL {prefix}a {prefix}b"));
+    lines
+}

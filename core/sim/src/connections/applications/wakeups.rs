@@ -1,0 +1,53 @@
+//! Each key `once:…` gets one element, from another client than the one that waits for it. No later write makes up for
+//! a wakeup that was missed.
+
+use super::{Draw, Turn, script, transaction};
+use flotilla_redis::Value;
+
+/// Besides the first connection, which writes.
+pub(crate) const WAITERS: u32 = 6;
+
+/// `None` when it is done.
+pub(super) fn turn(draw: &mut Draw, replies: &[Value]) -> Option<Turn> {
+    match draw.place {
+        0 => write(draw),
+        _ if matches!(replies, [_, Value::Array(_)]) => None,
+        place => {
+            let key = format!("once:{}:{place}", draw.client.0);
+            let wait = match place % 3 {
+                0 => format!("BLPOP absent {key} 0"),
+                1 => format!("BZPOPMIN {key} absent 0"),
+                _ => format!("XREAD BLOCK 0 STREAMS {key} 0"),
+            };
+            Some(Turn {
+                blocks: true,
+                ..Turn::of([select(place), wait])
+            })
+        }
+    }
+}
+
+fn select(place: u32) -> String {
+    format!("SELECT {}", place % 2 * 3)
+}
+
+fn write(draw: &mut Draw) -> Option<Turn> {
+    let other = format!("renamed:{}", draw.value());
+    let place = Some(draw.values as u32).filter(|place| *place <= WAITERS)?;
+    let key = format!("once:{}:{place}", draw.client.0 % 3 + 1);
+    let add = |key: &str| match place % 3 {
+        0 => format!("RPUSH {key} x"),
+        1 => format!("ZADD {key} 1 x"),
+        _ => format!("XADD {key} * f x"),
+    };
+    let lines = match draw.rng.below(5) {
+        0 => vec![script(&[add(&key)])],
+        1 => transaction([add(&key)]),
+        2 => vec![add(&other), format!("RENAME {other} {key}")],
+        _ => vec![add(&key)],
+    };
+    Some(Turn {
+        rest: Some(draw.millis(500, 3_000)),
+        ..Turn::of([select(place)].into_iter().chain(lines))
+    })
+}
