@@ -97,7 +97,8 @@ impl TestCluster {
             ..Config::default()
         };
         config.cache.capacity_bytes = 1 << 30;
-        config.cache.value_bytes = 32 << 20;
+        config.cache.value_bytes = 16 << 20;
+        config.cache.batch_bytes = 32 << 20;
         config.cache.session_timeout = Duration::secs(86_400);
         let mut cluster = TestCluster {
             now: Instant::ZERO,

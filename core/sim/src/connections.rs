@@ -36,6 +36,17 @@ pub struct ConnectionEvent {
     pub traffic: Traffic,
 }
 
+impl ConnectionEvent {
+    #[must_use]
+    pub fn new(client: ClientId, connection: u32, traffic: Traffic) -> ConnectionEvent {
+        ConnectionEvent {
+            client,
+            connection,
+            traffic,
+        }
+    }
+}
+
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum Traffic {

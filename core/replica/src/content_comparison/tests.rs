@@ -179,7 +179,8 @@ fn a_server_gives_a_round_up_rather_than_keep_too_much() {
     let mut cluster = cluster(3);
     fill(&mut cluster, 250);
     cluster.wait_until(|cluster| work(cluster, 1).is_some_and(|work| work < MAX_STEP_WORK));
-    cluster.write(&["SETRANGE", "large", "25000000", "x"]);
+    let large = "x".repeat(11 << 20);
+    cluster.write(&["MSET", "a", &large, "b", &large]);
     assert_eq!(work(&cluster, 1), None);
     cluster.wait(SETTLED);
     assert_eq!(cluster.replica(1).contents.own, None);

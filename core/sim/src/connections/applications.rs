@@ -252,7 +252,10 @@ impl Program {
     fn is_busy(&self, memory: &Memory) -> bool {
         *memory != Memory::Nothing
             || self.application == Application::Jobs && jobs::is_worker(&self.draw)
-            || self.application == Application::Workers
+            || matches!(
+                self.application,
+                Application::Workers | Application::Wakeups
+            )
     }
 
     /// Without lines, it closes its connection and opens another one. `None` if it has nothing left to do.

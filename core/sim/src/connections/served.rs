@@ -294,11 +294,7 @@ impl Served {
     }
 
     fn event(&self, connection: u32, traffic: Traffic) -> ConnectionEvent {
-        ConnectionEvent {
-            client: self.client,
-            connection,
-            traffic,
-        }
+        ConnectionEvent::new(self.client, connection, traffic)
     }
 
     /// After its input has ended, a connection sends nothing.
@@ -445,11 +441,7 @@ impl Served {
                     program.on_reply(now, reply);
                 }
             }
-            events.push(ConnectionEvent {
-                client: self.client,
-                connection: number,
-                traffic,
-            });
+            events.push(ConnectionEvent::new(self.client, number, traffic));
         }
         match output.closing {
             Some(Closing::CutOff(why)) => self.close(now, number, ClosedBy::CutOff(why), events),

@@ -137,7 +137,9 @@ pub(super) fn applications(
                 }
                 Application::Workers => run(1 + u32::from(node == loaded), at, duration),
                 Application::Wakeups => run(1 + WAITERS, at, WAKEUPS_LAST),
-                Application::Jobs => run(rng.between(2, 5) as u32, at, duration),
+                Application::Jobs | Application::Messages => {
+                    run(rng.between(2, 5) as u32, at, duration)
+                }
                 _ => run(rng.between(2, 3) as u32, at, duration),
             }
         }

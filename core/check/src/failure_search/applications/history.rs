@@ -51,7 +51,7 @@ pub(super) enum Topic {
 
 const RANDOM_DATABASES: [&str; 2] = ["1", "2"];
 
-const PREFIXES: [(&str, Topic); 9] = [
+pub(super) const PREFIXES: [(&str, Topic); 9] = [
     ("list:", Topic::Lists),
     ("account:", Topic::Accounts),
     ("flag:", Topic::Flags),

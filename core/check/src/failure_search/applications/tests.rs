@@ -1,1 +1,113 @@
-//! tests
+//! Each check gets a short history that is right, and the same one with one wrong reply.
+
+use super::Applications;
+use super::history::PREFIXES;
+use crate::failure_search::CheckedRun;
+use flotilla_redis::split_line;
+use flotilla_replica::ClientId;
+use flotilla_sim::{ConnectionEvent, RunMode, Traffic};
+use flotilla_types::{Duration, Instant, Mutants, NodeId};
+use std::collections::BTreeSet;
+
+/// Each part is `wait`, or a client with a command (`1 GET k`), its reply (`> :1`) or both, or with a message (`1 ! +m`).
+/// Returns the check that fails.
+fn failure(history: &str) -> Option<&'static str> {
+    let mut checks = Applications::of(Some(RunMode::ShippedCalm))?;
+    let (mut now, mut known) = (Instant::ZERO, BTreeSet::new());
+    let encoded = |reply: &str| format!("{}\r\n", reply.trim().replace(' ', "\r\n")).into();
+    history.split(", ").find_map(|part| {
+        now = now + Duration::millis(if part == "wait" { 1_000 } else { 1 });
+        let (client, rest) = part.split_once(' ').unwrap_or(("1", ""));
+        let (command, reply) = rest.split_once(['>', '!']).unwrap_or((rest, ""));
+        let opened = Traffic::Opened {
+            server: NodeId(1),
+            has_stale_reads: false,
+        };
+        let kind = if rest.contains('!') {
+            Traffic::Message
+        } else {
+            Traffic::Reply
+        };
+        let traffic = [
+            known.insert(client).then_some(opened),
+            split_line(command.as_bytes())
+                .filter(|words| !words.is_empty())
+                .map(Traffic::Sent),
+            (!reply.is_empty()).then(|| kind(encoded(reply))),
+        ];
+        let client = ClientId(client.parse().expect("a number"));
+        let events = traffic
+            .into_iter()
+            .flatten()
+            .map(|it| ConnectionEvent::new(client, 1, it));
+        checks
+            .observe(now, &Vec::from_iter(events), || true)
+            .err()
+            .map(|(name, _)| name)
+    })
+}
+
+#[test]
+fn each_check_tells_a_wrong_history_from_a_right_one() {
+    let undone =
+        "1 MULTI > +OK, 1 RPUSH list:a x > +QUEUED, 1 EXEC > -EXECABORT, 2 LRANGE list:a 0 -1 > {}";
+    let watched = "1 WATCH flag:a > +OK, 2 SET flag:a 1 > +OK, 1 MULTI > +OK, 1 EXEC > {}";
+    let audit = format!(
+        "1 EVAL 'calls: {}' 0 > *6 +1 +0 +0 +0 +0 {{}}",
+        ["GET account:a"; 6].join(";")
+    );
+    let published = "1 SUBSCRIBE news > +OK, 2 PUBLISH news a > :1, 2 PUBLISH news b > :1, {}";
+    let shared = format!(
+        "2 BLPOP shared 0{{}}{}",
+        ", 1 BLPOP shared 0 > +job".repeat(150)
+    );
+    #[rustfmt::skip]
+    let cases = [
+        ("Appends", "1 RPUSH list:a x > :1, 2 LRANGE list:a 0 -1 > {}", "*1 +x", "*2 +x +x"),
+        ("Appends", "1 RPUSH list:a x > :1, 2 LLEN list:a > {}", ":1", ":0"),
+        ("Appends", undone, "*0", "*1 +x"),
+        ("Watch", watched, "*-1", "*0"),
+        ("Total", &audit, "+-1", "+0"),
+        ("Jobs", "1 RPUSH queue:a x > :1, 1 LPOP queue:a > +x, 2 LPOP queue:a > {}", "$-1", "+x"),
+        ("Jobs", "1 RPUSH queue:moved x > :1, 2 BLMOVE queue:moved queue:taken, 1 LRANGE queue:taken 0 -1 > {}", "*1 +x", "*0"),
+        ("Numbered messages", published, "1 ! +a, 1 ! +b", "1 ! +b"),
+        ("Numbered messages", published, "1 ! +a", "1 ! +a, 1 ! +a"),
+        ("Numbered messages", "1 SUBSCRIBE news > +OK, 2 PUBLISH news a > {}, 1 ! +a", ":1", ":0"),
+        ("Locks", "1 SET lock:200 a NX > +OK, 2 SET lock:200 b NX > {}", "$-1", "+OK"),
+        ("Locks", "1 SET lock:200 a NX > +OK, wait, 2 GET lock:200 > {}", "$-1", "+a"),
+        ("Locks", "1 SET lock:200 a NX > +OK, 2 GET lock:200 > {}", "+a", "$-1"),
+        ("Scans", "1 SET scan:kept:a x > +OK, 2 SCAN 0 MATCH scan:* > *2 +0 {}", "*1 +scan:kept:a", "*0"),
+        ("Overtaken", "1 GET k{}, wait", " > +v", ""),
+        ("Sleeping", "1 BLPOP queue:a 0, 2 RPUSH queue:a x > :1, {}wait", "1 > +x, ", ""),
+        ("Sleeping", "1 BLPOP once:a 0, 2 RPUSH once:a x > :1, {}wait", "1 > +x, ", ""),
+        ("Shares", &shared, &" > +job, 2 BLPOP shared 0".repeat(20), ""),
+        ("Replies", "1 BLPOP k 0.5, {}1 > *-1", "wait, ", ""),
+        ("Replies", "1 SET k v > {}", "-OOM", "-CLUSTERDOWN"),
+        ("Dialogues", "1 ECHO expect:1|2 > +, 1 INCR k > :1, 1 INCR k > {}", ":2", ":3"),
+    ];
+    for (check, history, right, wrong) in cases {
+        assert_eq!(failure(&history.replace("{}", right)), None, "{history}");
+        assert_eq!(
+            failure(&history.replace("{}", wrong)),
+            Some(check),
+            "{history}"
+        );
+    }
+}
+
+/// A check knows its keys by their names, and would pass if an application gave them others.
+#[test]
+fn random_runs_complete_operations_for_every_check() {
+    let mut missing = Vec::from(PREFIXES.map(|(_, topic)| topic));
+    for seed in 0..20 {
+        let mut run = CheckedRun::in_mode(RunMode::ShippedCalm, seed, Mutants::default());
+        assert_eq!(run.run(2_000), None);
+        let history = &run
+            .applications
+            .as_ref()
+            .expect("the mode has them")
+            .history;
+        missing.retain(|topic| !history.of(*topic).any(|op| op.is_done()));
+    }
+    assert_eq!(missing, []);
+}

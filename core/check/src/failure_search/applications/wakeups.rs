@@ -15,8 +15,9 @@ pub(super) fn look(history: &History, now: Instant, longest: Duration) -> Judged
         .of(Topic::Wakeups)
         .partition(|op| op.calls[0].blocks());
     for wait in waits.iter().filter(|it| it.outcome == Outcome::Open) {
-        let may_have_taken =
-            |other: &&Op| key(other) == key(wait) && other.outcome == Outcome::Unknown;
+        let may_have_taken = |other: &&Op| {
+            key(other) == key(wait) && matches!(other.outcome, Outcome::Done | Outcome::Unknown)
+        };
         let is_old = |write: &&&Op| {
             let since = write
                 .ended_at()
