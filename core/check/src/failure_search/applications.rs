@@ -16,9 +16,11 @@ mod tests;
 mod transfers;
 mod wakeups;
 
-use flotilla_sim::{ConnectionEvent, RunMode};
+use flotilla_replica::ClientId;
+use flotilla_sim::{ConnectionEvent, RunMode, World, all_faults_undone};
 use flotilla_types::{Duration, Instant};
 use history::{History, News, Topic};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// While nothing fails, all that can happen does so within this time.
 const SOON: Duration = Duration::millis(600);
@@ -40,12 +42,22 @@ pub(super) struct Applications {
     messages: messages::Messages,
     scans: scans::Scans,
     next_look: Instant,
-    /// The latest look at which a fault was not undone.
-    faulty_at: Instant,
+    /// The latest look at which a client was not [served](is_served).
+    faulty_at: BTreeMap<ClientId, Instant>,
 }
 
 fn named(name: &'static str, judged: Judged) -> Result<(), (&'static str, String)> {
     judged.map_err(|seen| (name, seen))
+}
+
+/// Whether all faults are undone, and the client's server is a member. One that was removed may not know it.
+pub(super) fn is_served(world: &World, client: ClientId) -> bool {
+    let leader = world
+        .leader()
+        .and_then(|leader| world.node(leader).replica());
+    let both = leader.zip(world.server_of(client));
+    both.is_some_and(|(leader, own)| leader.raft().membership().members().contains(&own))
+        && all_faults_undone(world)
 }
 
 impl Applications {
@@ -63,7 +75,7 @@ impl Applications {
         &mut self,
         now: Instant,
         events: &[ConnectionEvent],
-        are_faults_undone: impl Fn() -> bool,
+        is_served: impl Fn(ClientId) -> bool,
     ) -> Result<(), (&'static str, String)> {
         for event in events {
             if let Some(judged) = self.dialogues.judge(event, self.is_calm) {
@@ -79,14 +91,24 @@ impl Applications {
         }
         self.next_look = now + Duration(SOON.0 / 4);
         if self.is_calm {
-            named("Sleeping", wakeups::look(&self.history, now, SOON))?;
+            named(
+                "Sleeping",
+                wakeups::look(&self.history, |_, since| since + SOON < now),
+            )?;
             named("Overtaken", progress::look(&self.history, now))?;
             named("Sleeping", self.jobs.look(&self.history, now))?;
             named("Numbered messages", self.messages.look(&self.history, now))?;
-        } else if !are_faults_undone() {
-            self.faulty_at = now;
-        } else if self.faulty_at + AFTER_FAULTS < now {
-            named("Sleeping", wakeups::look(&self.history, now, AFTER_FAULTS))?;
+        } else {
+            let (history, faulty_at) = (&self.history, &mut self.faulty_at);
+            for client in BTreeSet::from_iter(history.open.keys().map(|(client, _)| *client)) {
+                if !is_served(client) {
+                    faulty_at.insert(client, now);
+                }
+            }
+            let is_late = |client, since: Instant| {
+                since.max(faulty_at.get(&client).copied().unwrap_or_default()) + AFTER_FAULTS < now
+            };
+            named("Sleeping", wakeups::look(history, is_late))?;
         }
         Ok(())
     }

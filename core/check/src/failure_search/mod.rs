@@ -259,9 +259,10 @@ impl CheckedRun {
     fn wrong(&mut self, step: &Step) -> Option<(&'static str, String)> {
         let (world, checker) = (self.run.world(), &self.checker);
         if let Some(applications) = &mut self.applications
-            && let Err(wrong) = applications.observe(step.time, world.connection_events(), || {
-                flotilla_sim::all_faults_undone(world)
-            })
+            && let Err(wrong) =
+                applications.observe(step.time, world.connection_events(), |client| {
+                    applications::is_served(world, client)
+                })
         {
             return Some(wrong);
         }

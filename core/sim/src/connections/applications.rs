@@ -21,6 +21,8 @@ use flotilla_types::{Duration, Instant, Rng};
 const LAST_ATTEMPTS: u32 = 3;
 /// After its connection has ended, a program waits at least this long.
 const RECONNECT: Duration = Duration::millis(20);
+/// At a server that gets no entries, a change of subscriptions has no reply for as long as a session lasts.
+const SUBSCRIBER_WAITS: Duration = Duration::secs(10);
 
 #[derive(Clone, Debug)]
 pub(super) struct Program {
@@ -236,7 +238,11 @@ impl Program {
         if turn.lines.is_empty() {
             return Move::Close;
         }
-        let gives_up = turn.patience.map(|patience| now + patience);
+        let subscribes = turn.lines.iter().any(|line| line.contains("SUBSCRIBE"));
+        let gives_up = turn
+            .patience
+            .or(subscribes.then_some(SUBSCRIBER_WAITS))
+            .map(|patience| now + patience);
         self.wakes_at = gives_up.or(turn.blocks.then_some(self.until));
         (self.memory, self.awaited, self.rest) = (turn.memory, turn.lines.len(), turn.rest);
         let (lines, ends_input) = (turn.lines, turn.ends_input);

@@ -4,7 +4,7 @@ use super::mode::{FaultKind, RunMode};
 use super::pick;
 use crate::connections::WAITERS;
 use crate::latency::Latency;
-use crate::scenario::{Application, ConnectionAction, ReadPath, Scenario, TimedAction};
+use crate::scenario::{Action, Application, ConnectionAction, ReadPath, Scenario, TimedAction};
 use flotilla_cache::PolicyKind;
 use flotilla_client::ConnectionsConfig;
 use flotilla_replica::{ClientId, Config};
@@ -27,16 +27,16 @@ pub(super) fn settings(mode: RunMode, kinds: &[FaultKind], scenario: &mut Scenar
     network.gather = Duration::micros(rng.between(50, 1_000));
     network.latency = Latency::Uniform(Duration::micros(100), Duration::millis(rng.between(1, 5)));
     network.client_latency = network.latency.clone();
-    if mode == RunMode::Shipped && rng.chance(400_000) {
-        network.loss_ppm = pick(rng, &[0, 2_000, 20_000]).unwrap_or(0);
+    if mode == RunMode::Shipped && rng.chance(500_000) {
+        network.loss_ppm = pick(rng, &[2_000, 10_000, 30_000]).unwrap_or(0);
         network.duplication_ppm = pick(rng, &[0, 50_000]).unwrap_or(0);
         network.reordering_ppm = pick(rng, &[0, 100_000]).unwrap_or(0);
     }
     let server = &mut scenario.server;
     let has_snapshots = kinds.contains(&FaultKind::NewerSnapshot) || rng.chance(600_000);
     if has_snapshots {
-        server.snapshot.entries = rng.between(100, 600);
-        server.raft.trailing_entries = rng.below(100);
+        server.snapshot.entries = 40 << rng.below(5);
+        server.raft.trailing_entries = rng.below(10);
         server.snapshot.piece_bytes = 4_096 << rng.below(6);
     }
     let cache = &mut server.cache;
@@ -53,8 +53,8 @@ pub(super) fn settings(mode: RunMode, kinds: &[FaultKind], scenario: &mut Scenar
     if rng.chance(200_000) {
         cache.expired_per_entry = rng.between(1, 3);
     }
-    if mode == RunMode::Shipped && rng.chance(300_000) {
-        cache.session_timeout = Duration::millis(rng.between(600, 3_000));
+    if mode == RunMode::Shipped && rng.chance(400_000) {
+        cache.session_timeout = Duration::millis(rng.between(600, 2_000));
     }
     if rng.chance(400_000) {
         cache.maxmemory = rng.between(60_000, 120_000);
@@ -83,8 +83,6 @@ pub(super) fn applications(
         Application::Workers if mode != RunMode::ShippedCalm => false,
         // A wrong calendar may decide the time while another server is down.
         Application::Locks if kinds.contains(&FaultKind::WrongCalendar) => false,
-        // A server that does not learn of its removal ends its waits only after a minute.
-        Application::Wakeups if kinds.iter().any(|kind| kind.changes_members()) => false,
         // Under WATCH, a stale read may be older than what WATCH has seen.
         Application::Transfers | Application::Locks if path == ReadPath::Stale => false,
         _ => scenario.server.cache.policy == PolicyKind::NoEviction,
@@ -137,13 +135,42 @@ pub(super) fn applications(
                 }
                 Application::Workers => run(1 + u32::from(node == loaded), at, duration),
                 Application::Wakeups => run(1 + WAITERS, at, WAKEUPS_LAST),
-                Application::Jobs | Application::Messages => {
+                Application::Jobs | Application::Lists | Application::Messages => {
                     run(rng.between(2, 5) as u32, at, duration)
                 }
                 _ => run(rng.between(2, 3) as u32, at, duration),
             }
         }
     }
+    if mode == RunMode::Shipped && rng.chance(800_000) {
+        actions.extend(absence(scenario, rng));
+    }
     flotilla_types::sort_by_key(&mut actions, |timed| timed.at);
     actions
+}
+
+/// A server keeps its clients, and is away for so long that it may need a snapshot or lose its session. Most random
+/// faults are shorter.
+fn absence(scenario: &Scenario, rng: &mut Rng) -> Vec<TimedAction> {
+    let node = NodeId(rng.between(1, scenario.nodes.into()) as u32);
+    let from = Instant(rng.between(1_000_000, 6_000_000));
+    let until = from + Duration::millis(rng.between(1_500, 4_000));
+    let both = match rng.chance(700_000) {
+        true => [
+            (from, Action::Pause { node }),
+            (until, Action::Resume { node }),
+        ],
+        false => [(from, Action::Isolate { node }), (until, Action::Heal {})],
+    };
+    let needs_snapshot = rng.chance(600_000);
+    let others = (1..=scenario.nodes)
+        .map(NodeId)
+        .filter(|other| needs_snapshot && *other != node);
+    let snapshots =
+        others.map(|node| (until - Duration::millis(200), Action::TakeSnapshot { node }));
+    Vec::from_iter(
+        snapshots
+            .chain(both)
+            .map(|(at, action)| TimedAction { at, action }),
+    )
 }

@@ -48,13 +48,9 @@ impl Dialogues {
                 Some(self.open.get_mut(&key)?.judge(&Reply::of(bytes), is_calm))
             }
             Traffic::Closed(by) => {
-                self.open.remove(&key)?;
-                (*by == ClosedBy::Server).then(|| {
-                    Err(format!(
-                        "the server closes a connection of {}",
-                        event.client
-                    ))
-                })
+                let line = self.open.remove(&key)?.unanswered.pop_front()?;
+                (is_calm || *by == ClosedBy::Server)
+                    .then(|| Err(format!("\"{line}\" gets no reply")))
             }
             _ => None,
         }

@@ -41,7 +41,7 @@ fn failure(history: &str) -> Option<&'static str> {
             .flatten()
             .map(|it| ConnectionEvent::new(client, 1, it));
         checks
-            .observe(now, &Vec::from_iter(events), || true)
+            .observe(now, &Vec::from_iter(events), |_| true)
             .err()
             .map(|(name, _)| name)
     })

@@ -2,15 +2,16 @@
 
 use super::Judged;
 use super::history::{History, Op, Outcome, Topic};
-use flotilla_types::{Duration, Instant};
+use flotilla_replica::ClientId;
+use flotilla_types::Instant;
 
 fn key(op: &Op) -> Option<&String> {
     let mut words = op.calls.iter().flat_map(|call| &call.words);
     words.find(|word| word.starts_with("once:"))
 }
 
-/// An element is there for at most `longest`.
-pub(super) fn look(history: &History, now: Instant, longest: Duration) -> Judged {
+/// `is_late` says whether a client should have got an element that it could have had since this time.
+pub(super) fn look(history: &History, is_late: impl Fn(ClientId, Instant) -> bool) -> Judged {
     let (waits, writes): (Vec<_>, Vec<_>) = history
         .of(Topic::Wakeups)
         .partition(|op| op.calls[0].blocks());
@@ -22,7 +23,7 @@ pub(super) fn look(history: &History, now: Instant, longest: Duration) -> Judged
             let since = write
                 .ended_at()
                 .filter(|_| write.is_done() && key(write) == key(wait));
-            since.is_some_and(|since| since.max(wait.sent.time) + longest < now)
+            since.is_some_and(|since| is_late(wait.client, since.max(wait.sent.time)))
         };
         if let Some(write) = writes.iter().find(is_old)
             && !waits.iter().any(may_have_taken)

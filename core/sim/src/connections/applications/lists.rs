@@ -23,15 +23,15 @@ pub(super) fn read_all(until: Instant) -> Vec<String> {
 pub(super) fn turn(draw: &mut Draw) -> Turn {
     let length = draw.one_of([1, 1, 1, 2, 3, 8]);
     let mut turn = Turn::of(Vec::from_iter((0..length).flat_map(|_| step(draw))));
-    if draw.percent(20) {
+    if draw.percent(40) {
         // The pop finds its element.
         let (own, value) = (format!("own:{}", draw.value()), draw.value());
         turn.lines
             .extend([format!("RPUSH {own} {value}"), format!("BLPOP {own} 0")]);
         turn.lines.extend(step(draw));
         // The client closes its sending side, as `redis-cli --pipe` does, or leaves at any moment.
-        turn.ends_input = draw.percent(20);
-        turn.patience = (!turn.ends_input).then(|| draw.millis(0, 80));
+        turn.ends_input = draw.percent(10);
+        turn.patience = (!turn.ends_input).then(|| draw.millis(0, 200));
     } else if draw.percent(3) {
         turn.patience = Some(draw.millis(0, 10));
     }
