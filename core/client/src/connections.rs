@@ -304,6 +304,10 @@ impl<H: ConnectionHost> Connections<H> {
                 // Only now, so that all questions share requests.
                 self.shared.calls.send(now);
                 if !self.shared.calls.has_answers() {
+                    debug_assert!(
+                        !(self.are_idle() && self.shared.waits.has_only_claims()),
+                        "a claim has outlasted its attempt"
+                    );
                     return;
                 }
             }

@@ -346,6 +346,11 @@ impl<W> Waits<W> {
         self.all.is_empty()
     }
 
+    /// Whether elements are claimed that no wait and no entry will release.
+    pub(crate) fn has_only_claims(&self) -> bool {
+        self.all.is_empty() && self.due.is_empty() && !self.queues.is_empty()
+    }
+
     pub fn take_questions(&mut self) -> Vec<WaitQuestion> {
         std::mem::take(&mut self.questions)
     }

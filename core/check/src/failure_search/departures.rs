@@ -4,7 +4,7 @@
 use bytes::Bytes;
 use flotilla_cache::{Command, Operation};
 use flotilla_replica::{ClientId, RequestBody};
-use flotilla_sim::{ClosedBy, Payload, SimEventKind, Step, Traffic, World};
+use flotilla_sim::{Action, ClosedBy, IDLE_WITHIN, Payload, SimEventKind, Step, Traffic, World};
 use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Clone, Debug, Default)]
@@ -19,6 +19,42 @@ fn own_key(words: &[Bytes]) -> Option<&Bytes> {
     words
         .get(1)
         .filter(|key| words[0] == "BLPOP" && key.starts_with(b"own:"))
+}
+
+/// After the applications have ended, a server that serves connections has no subscriptions left. One that was cut off
+/// for as long as a session lasts, was no member or has lost data leaves them to its session.
+pub(super) fn left_subscriptions(world: &World) -> Option<String> {
+    let (scenario, cache) = (
+        world.scenario(),
+        world.node(world.leader()?).replica()?.cache(),
+    );
+    let mut actions = scenario.actions.iter();
+    if cache.config().session_timeout < IDLE_WITHIN
+        || scenario.voters.is_some()
+        || actions.any(|it| {
+            matches!(
+                it.action,
+                Action::ChangeMembership { .. }
+                    | Action::WipeDisk { .. }
+                    | Action::Corrupt { .. }
+                    | Action::Tear { .. }
+                    | Action::RemoveFile { .. }
+            )
+        })
+    {
+        return None;
+    }
+    let serves = |server| {
+        world
+            .clients()
+            .iter()
+            .any(|it| world.server_of(it.id()) == Some(server))
+    };
+    let (_, server) = cache
+        .subscriptions()
+        .sessions()
+        .find(|(_, server)| serves(*server))?;
+    Some(format!("{server} has subscriptions"))
 }
 
 impl Departures {

@@ -201,6 +201,9 @@ impl CheckedRun {
                 .as_ref()
                 .and_then(|it| it.unnoticed(self.world()));
             let mut why = reasons_not_idle(self.world());
+            if self.applications.is_some() {
+                why.extend(departures::left_subscriptions(self.world()));
+            }
             let survivable = self.mode.is_none_or(RunMode::is_survivable);
             let end = self.world().scenario().end;
             let over = self.idle_test_at >= end || self.run.next_time().is_none();

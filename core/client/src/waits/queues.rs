@@ -122,6 +122,10 @@ impl Queues {
         self.changed.extend(self.all.keys().cloned());
     }
 
+    pub(super) fn is_empty(&self) -> bool {
+        self.all.is_empty()
+    }
+
     pub(super) fn look_again(&mut self, key: Key) {
         self.changed.insert(key);
     }
