@@ -126,7 +126,8 @@ impl World {
     }
 
     /// The server whose links a request of this client, or the answer to it, takes.
-    pub(crate) fn server_of_request(&self, client: ClientId, request: u64) -> Option<NodeId> {
+    #[must_use]
+    pub fn server_of_request(&self, client: ClientId, request: u64) -> Option<NodeId> {
         let served = self.served.get(&client)?;
         // A client that goes through a server by `clients.connections` has high numbers too.
         let is_own = self.scenario().clients.connections > 0 && !served.has_asked(request);

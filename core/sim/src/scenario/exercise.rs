@@ -4,6 +4,7 @@
 
 use super::TimeSpan;
 use super::action::{Action, TimedAction};
+use super::connection_action::ConnectionAction;
 use super::described::{FieldError, Row, Written, described, shorten, table};
 use super::model::{Expect, Scenario, bounds};
 use super::parse::ScenarioError;
@@ -11,6 +12,7 @@ use super::syntax::SyntaxError;
 use super::validate::{check_text, check_totals};
 use super::value::{self, Table, Value};
 use super::write::add_table;
+use flotilla_redis::{Run, ServerCommand, find, split_line};
 use flotilla_types::{ConfigError, Duration, Instant, KnownBug, RuleKind, check_range, nearest};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
@@ -260,10 +262,24 @@ impl Task {
         (on.next().is_none() && self.bugs.iter().any(|one| one == bug)).then_some(bug)
     }
 
+    /// The page's prompt makes the actions `send` and `close`. An exercise of release 0.2.0 allows its lines by other
+    /// names.
+    fn allows(&self, action: &Action) -> bool {
+        let has = |verb: &str| self.allow.iter().any(|allowed| allowed == verb);
+        has(action.verb())
+            || match ConnectionAction::of(action) {
+                Some(ConnectionAction::Send { lines, .. }) => {
+                    lines.iter().all(|line| has(verb_of_line(line)))
+                }
+                Some(ConnectionAction::Close { .. }) => has("send") || has("redis"),
+                _ => false,
+            }
+    }
+
     /// # Errors
     /// A student may not do this, or not at this time.
     pub fn check_action(&self, at: Instant, action: &Action) -> Result<(), ConfigError> {
-        if !self.allow.iter().any(|verb| verb == action.verb()) {
+        if !self.allows(action) {
             let accepted = match self.allow.is_empty() {
                 true => "left out: this exercise allows no actions".into(),
                 false => format!("one that this exercise allows: {}", self.allow.join(", ")),
@@ -346,6 +362,20 @@ impl Question {
             )),
             _ => Ok(()),
         }
+    }
+}
+
+/// The action that does the same without a connection.
+fn verb_of_line(line: &str) -> &'static str {
+    use ServerCommand::{Config, Discard, Exec, Multi, Unwatch, Watch};
+    let words = split_line(line.to_ascii_lowercase().as_bytes()).unwrap_or_default();
+    let row = words.first().and_then(|_| find(&words).ok());
+    match row.map(|row| row.run) {
+        Some(Run::Server(Multi | Exec | Discard)) => "batch",
+        Some(Run::Server(Watch | Unwatch)) => "watch",
+        Some(Run::Server(Config)) if words[1..] == ["set", "level", "2"] => "raise_level",
+        Some(Run::Server(Config)) => "set_setting",
+        _ => "redis",
     }
 }
 
