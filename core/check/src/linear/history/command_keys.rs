@@ -34,6 +34,11 @@ impl CommandKeys {
         let Some(row) = words.first().and_then(|_| find(&words).ok()) else {
             return;
         };
+        // A script can write keys that it doesn't name, in any database.
+        if matches!(row.name, "eval" | "evalsha") {
+            self.is_all = true;
+            return;
+        }
         let reaches_first = match row.name {
             "flushall" => true,
             "swapdb" => words[1..].iter().any(|word| word == "0"),
