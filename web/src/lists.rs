@@ -36,6 +36,11 @@ pub fn redis_commands() -> Result<JsValue, JsError> {
     to_js(&view::redis_commands())
 }
 
+#[wasm_bindgen(js_name = realServerCommands, unchecked_return_type = "string[]")]
+pub fn real_server_commands() -> Result<JsValue, JsError> {
+    to_js(&view::real_server_commands())
+}
+
 /// The checks, in the order of `Frame.checks`.
 #[wasm_bindgen(unchecked_return_type = "CheckInfo[]")]
 pub fn checks() -> Result<JsValue, JsError> {

@@ -13,7 +13,8 @@ use wasm_bindgen::prelude::{JsError, JsValue, wasm_bindgen};
 /// TypeScript's view of `sim::Action`: the types of actions and operations are generated, and a
 /// request names its client beside them.
 #[wasm_bindgen(typescript_custom_section)]
-const ACTION: &str = "export type Action = WorldAction | ({ client: ClientId } & Operation);";
+const ACTION: &str =
+    "export type Action = WorldAction | ConnectionAction | ({ client: ClientId } & Operation);";
 
 #[wasm_bindgen]
 pub struct Playground(pub(crate) Session);
@@ -21,6 +22,12 @@ pub struct Playground(pub(crate) Session);
 #[wasm_bindgen(js_name = commandWords)]
 pub fn command_words(line: &str) -> Result<Vec<String>, JsError> {
     flotilla_core::view::command_words(line).map_err(|text| JsError::new(&text))
+}
+
+#[wasm_bindgen(js_name = canSend)]
+#[must_use]
+pub fn can_send(line: &str) -> bool {
+    flotilla_core::view::can_send(line)
 }
 
 /// Adds an action to a scenario file without running it. The page uses this to save what made the
@@ -261,6 +268,28 @@ impl Playground {
     #[wasm_bindgen(unchecked_return_type = "PromptView")]
     pub fn prompt(&self, client: u32) -> Result<JsValue, JsError> {
         to_js(&self.0.prompt(client))
+    }
+
+    #[wasm_bindgen(unchecked_return_type = "TranscriptLine[]")]
+    pub fn transcript(&self, client: u32) -> Result<JsValue, JsError> {
+        to_js(&self.0.transcript(client))
+    }
+
+    /// A `ConnectionsView` as JSON text.
+    pub fn connections(&self) -> Result<String, JsError> {
+        Ok(serde_json::to_string(&self.0.connections())?)
+    }
+
+    #[wasm_bindgen(js_name = hasApplications)]
+    #[must_use]
+    pub fn has_applications(&self) -> bool {
+        self.0.has_applications()
+    }
+
+    #[wasm_bindgen(js_name = comparesRedisCommands)]
+    #[must_use]
+    pub fn compares_redis_commands(&self) -> bool {
+        self.0.compares_redis_commands()
     }
 
     #[wasm_bindgen(unchecked_return_type = "ComparisonView")]

@@ -82,6 +82,7 @@ test('a client sends a Redis command, and shows the reply', async ({ page }) => 
   await goTo(page, 500_000);
   await fasten(page, 16);
   await page.keyboard.press('Shift+1');
+  await panel(page).getByRole('button', { name: 'Request', exact: true }).click();
   await panel(page).getByRole('combobox', { name: 'Operation' }).selectOption('Redis command');
   await panel(page).getByRole('textbox', { name: 'Command' }).fill('INCRBY visits 4711');
   await panel(page).getByRole('button', { name: 'Send', exact: true }).click();

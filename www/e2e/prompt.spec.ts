@@ -1,7 +1,5 @@
 /** A client's prompt. */
 import type { Page } from '@playwright/test';
-import type { RedisCommandInfo } from '../src/core/core';
-import { Connection } from '../src/prompt/connection';
 import { replyText } from '../src/prompt/reply';
 import {
   accessible,
@@ -9,25 +7,38 @@ import {
   drop,
   expect,
   fits,
+  goTo,
   leader,
   open,
+  openLesson,
   panel,
   play,
+  present,
   SMALL,
   settled,
   test,
   title,
 } from './cluster';
 
-declare const flotilla: { speed: number; toml: () => string };
+declare const flotilla: {
+  speed: number;
+  toml: () => string;
+  act: (action: object) => Promise<boolean>;
+};
 
 const field = (page: Page) => page.getByRole('textbox', { name: 'Command' });
 const replies = (page: Page) => page.locator('[data-reply]');
 const inputs = (page: Page) => page.locator('[data-input]');
+const waiting = (page: Page) => page.locator('[data-waiting]');
+const client = (page: Page, id: number) => page.locator(`[data-client="${id}"]`);
+const button = (page: Page, name: string) => panel(page).getByRole('button', { name });
 
-async function type(page: Page, line: string, reply: string | RegExp): Promise<void> {
+async function enter(page: Page, line: string): Promise<void> {
   await field(page).fill(line);
   await field(page).press('Enter');
+}
+async function type(page: Page, line: string, reply: string | RegExp): Promise<void> {
+  await enter(page, line);
   await expect(inputs(page).last()).toContainText(line);
   await expect(panel(page).locator('.line').last().locator('[data-reply]')).toHaveText(reply);
 }
@@ -40,6 +51,7 @@ test('replies are printed as by redis-cli', () => {
   for (const [reply, text] of [
     ['+OK\r\n', 'OK'],
     [':-3\r\n', '(integer) -3'],
+    [':1\r\n:2\r\n', '(integer) 1\n(integer) 2'],
     ['$-1\r\n', '(nil)'],
     ['*-1\r\n', '(nil)'],
     ['*0\r\n', '(empty array)'],
@@ -51,71 +63,119 @@ test('replies are printed as by redis-cli', () => {
   expect(replyText(`*10\r\n${'+A\r\n'.repeat(10)}`)).toMatch(/^ 1\) A\n[\s\S]*\n10\) A$/);
 });
 
-test('a connection keeps its database and its transaction as the server does', () => {
-  const connection = new Connection();
-  for (const [line, outcome] of [
-    ['exec', '(error) ERR EXEC without MULTI'],
-    ['select 16', '(error) ERR DB index is out of range'],
-    ['select 2', 'OK'],
-    ['multi', 'OK'],
-    ['exec', '(empty array)'],
-    ['multi', 'OK'],
-    ['info', '(error) INFO needs the real server. Start one with "flotilla dev".'],
-    ['exec', '(error) EXECABORT Transaction discarded because of previous errors.'],
-    ['multi', 'OK'],
-    ['incr a', 'QUEUED'],
-    ['discard', 'OK'],
-    ['multi', 'OK'],
-    ['multi', '(error) ERR MULTI calls can not be nested'],
-    ['incr b', 'QUEUED'],
-    ['exec', { do: 'batch', operations: [{ do: 'redis', command: 'incr b', database: 2 }] }],
-  ] as const) {
-    const [name = '', ...args] = line.split(' ');
-    const row: RedisCommandInfo = {
-      name,
-      syntax: '',
-      summary: '',
-      blocks: false,
-      runs: name === 'incr' ? 'cache' : 'connection',
-    };
-    expect(Object.values(connection.run(row, args, line)), line).toEqual([outcome]);
-  }
-});
-
-test('a command of level 3 says how to raise the level, which the prompt can do', async ({
-  page,
-}) => {
+async function openSmall(page: Page, level: number): Promise<void> {
   await open(page);
-  await drop(page, 'two.toml', `${SMALL}[clients]\ncount = 2\n`);
+  const file = SMALL.replace('flotilla = 1', `flotilla = ${level}`);
+  await drop(page, 'two.toml', `${file}[clients]\ncount = 2\n`);
   await expect(title(page)).toHaveText('Small');
+  await goTo(page, 1_000_000);
   await useRealSpeed(page);
+}
 
-  await page.keyboard.press('Control+k');
-  await page.getByRole('combobox', { name: 'Find anything' }).fill('SWAPDB 0 1');
-  await page.keyboard.press('Enter');
+test('at level 1 the prompt asks before it raises the level', async ({ page }) => {
+  await openSmall(page, 1);
+  await client(page, 1).click();
+  await button(page, 'Command').click();
+  await enter(page, 'SET a 1');
+  await expect(waiting(page)).toContainText('Send CONFIG SET level 2 first?');
+  await button(page, 'Cancel').click();
+  expect(await page.evaluate(() => flotilla.toml())).not.toContain('do = ');
+
+  await enter(page, 'SWAPDB 0 1');
+  await button(page, 'Raise the level').click();
+  await expect(inputs(page)).toHaveText(['c1> CONFIG SET level 2', 'c1> SWAPDB 0 1']);
   await expect(replies(page).last()).toContainText('CONFIG SET level 3');
   await type(page, 'CONFIG SET level 3', 'OK');
   await type(page, 'SWAPDB 0 1', 'OK');
-  await expect(inputs(page).nth(2)).toHaveText('c1> CONFIG SET level 3');
+});
+
+test('the lesson on replication follows a typed SET', async ({ page }) => {
+  await openLesson(page, 'replication');
+  await page.keyboard.press(':');
+  await enter(page, 'SET fruit pear');
+  const lesson = page.locator('[data-lesson]');
+  for (const step of ['2', '3', '4', '5']) {
+    await lesson.getByRole('button', { name: 'Next' }).click();
+    await expect(lesson).toHaveAttribute('data-step', step);
+    await settled(page);
+    await play(page, 'Play').click();
+  }
+  await expect(inputs(page)).toHaveText(['c1> SET fruit pear']);
+  await expect(replies(page)).toHaveText(['OK']);
+});
+
+test('a client waits and listens, and its connection ends with its server', async ({ page }) => {
+  await openSmall(page, 3);
+  await client(page, 2).click();
+  await type(page, 'PING', 'PONG');
+  await client(page, 1).click();
+  await enter(page, 'BLPOP jobs 0');
+  await expect(waiting(page)).toContainText('Waits at n1 for an element');
+  await expect(client(page, 1)).toContainText(/waits\s*BLPOP jobs 0/);
+  await expect(play(page, 'Play')).toBeVisible();
+  await expect(present(page)).toHaveText('c1 finds no element, and waits for one.');
+  await enter(page, 'SUBSCRIBE news');
+
+  await expect(leader(page)).toHaveAttribute('data-node', '2');
+  await page.evaluate(() => flotilla.act({ do: 'crash', node: 2 }));
+  await client(page, 2).click();
+  await expect(panel(page)).toContainText('n2 is down, so the connection was closed.');
+  await type(page, 'RPUSH jobs mail', '(integer) 1');
+  await expect(client(page, 1)).toContainText('listens');
+  await expect(play(page, 'Play')).toBeVisible();
+  await type(page, 'PUBLISH news hello', /integer/);
+  await client(page, 1).click();
+  await expect(replies(page)).toContainText(['"mail"', '"subscribe"', '"hello"']);
+  await button(page, 'Stop listening').click();
+  await expect(page.locator('[data-label]')).toHaveText('c1>');
+});
+
+test('a line that waits for a reply is not sent at an earlier moment', async ({ page }) => {
+  await openSmall(page, 3);
+  await client(page, 1).click();
+  await enter(page, 'BLPOP jobs 0');
+  await expect(waiting(page)).toContainText('for an element');
+  await enter(page, 'SET late 1');
+  await expect(page.locator('[data-ahead]')).toHaveText('SET late 1');
+  await field(page).blur();
+  await goTo(page, 900_000);
+  await type(page, 'GET late', '(nil)');
+  await expect(inputs(page)).toHaveText(['c1> GET late']);
+  await page.getByRole('button', { name: 'Go back' }).click();
+  await expect(inputs(page)).toHaveCount(0);
+  await goTo(page, 2_000_000);
+  await expect(inputs(page)).toHaveText(['c1> BLPOP jobs 0']);
+});
+
+test('a run with applications opens with its text, and says what is not checked', async ({
+  page,
+}) => {
+  await open(page);
+  const file = `${SMALL.replace('flotilla = 1', 'flotilla = 3')}about = "Two workers get one job."
+actions = [{ at = "1s", do = "run_application", client = 1, application = "jobs", duration = "1s" }]`;
+  await drop(page, 'jobs.toml', file);
+  await expect(panel(page)).toContainText('Two workers get one job.');
+  const status = page.locator('[data-status]');
+  await expect(status).toHaveText('All checks pass');
+  await goTo(page, 2_000_000);
+  await expect(status).toHaveText('Checks pass, replies not checked');
+  await status.click();
+  await expect(panel(page)).toContainText('The replies of Redis commands are not checked');
 });
 
 test('commands go through the cluster, and are actions of the run', async ({ page }) => {
-  await open(page);
-  await drop(page, 'two.toml', `${SMALL}[clients]\ncount = 2\n`);
-  await expect(title(page)).toHaveText('Small');
-  await useRealSpeed(page);
-
+  await openSmall(page, 3);
   await page.keyboard.press('Control+k');
   await page.getByRole('combobox', { name: 'Find anything' }).fill('SET foo "<b>a b</b>"');
   await page.keyboard.press('Enter');
-  await expect(inputs(page)).toHaveText(['c1> CONFIG SET level 2', 'c1> SET foo "<b>a b</b>"']);
-  await expect(replies(page)).toHaveText(['OK', 'OK']);
+  await expect(inputs(page)).toHaveText(['c1> SET foo "<b>a b</b>"']);
+  await expect(replies(page)).toHaveText(['OK']);
   await expect(play(page, 'Play')).toBeVisible();
   await expect(field(page)).toBeFocused();
 
   await panel(page).getByRole('button', { name: 'Why?' }).last().click();
   await expect(panel(page)).toContainText(
-    /n2 answered c1.*n1 stored entry.*n2 sent entry.*c1 asked: SET foo/,
+    /n2 answered c1.*n[13] stored entry.*n2 sent entry.*c1 asked: SET foo/,
   );
   await panel(page).getByRole('button', { name: 'Back' }).click();
 
@@ -128,7 +188,7 @@ test('commands go through the cluster, and are actions of the run', async ({ pag
   await field(page).press('ArrowUp');
   await expect(field(page)).toHaveValue('SET foo "<b>a b</b>"');
   await type(page, 'GET', "(error) ERR wrong number of arguments for 'get' command");
-  await type(page, 'EVAL "return 1" 0', /Scripts need the real server/);
+  await type(page, 'EVAL "return 1" 0', /Lua needs the real server/);
 
   await type(page, 'WATCH n', 'OK');
   await type(page, 'MULTI', 'OK');
@@ -145,9 +205,7 @@ test('commands go through the cluster, and are actions of the run', async ({ pag
   await expect(play(page, 'Play')).toBeVisible();
   await accessible(page, 'prompt', '[data-panel]');
 
-  const sent = (await replies(page).allTextContents()).filter(
-    (text) => !text.startsWith('(error)'),
-  );
+  const sent = await replies(page).allTextContents();
   await drop(page, 'again.toml', (await page.evaluate(() => flotilla.toml())).replace('60s', '3s'));
   await page.locator('[data-client="1"]').click();
   await expect(replies(page)).toHaveCount(0);
@@ -157,12 +215,8 @@ test('commands go through the cluster, and are actions of the run', async ({ pag
 });
 
 test('commands of all types work, and the cache card shows their members', async ({ page }) => {
-  await open(page);
-  await drop(page, 'small.toml', SMALL.replace('flotilla = 1', 'flotilla = 2'));
-  await expect(title(page)).toHaveText('Small');
-  await useRealSpeed(page);
-  await page.locator('[data-client="1"]').click();
-  await panel(page).getByRole('button', { name: 'Command', exact: true }).click();
+  await openSmall(page, 2);
+  await client(page, 1).click();
   await field(page).fill('zincr');
   await field(page).press('Tab');
   await expect(field(page)).toHaveValue('ZINCRBY ');
@@ -171,9 +225,10 @@ test('commands of all types work, and the cache card shows their members', async
   await type(page, 'ZINCRBY scores 0.2 ada', '"0.30000000000000004"');
   await type(page, 'RPUSH jobs <b>a</b> b c d e f g h i j k l m n o', '(integer) 15');
   await type(page, 'BRPOP jobs 0', '1) "jobs"\n2) "o"');
-  await type(page, 'BLPOP none 0', '(nil)');
-  await expect(panel(page).getByText('A real server can wait')).toHaveCount(1);
-  await type(page, 'SUBSCRIBE news', /SUBSCRIBE needs the real server/);
+  await enter(page, 'BLPOP none 30');
+  await expect(waiting(page)).toContainText('for an element');
+  await button(page, 'Skip').click();
+  await expect(replies(page).last()).toHaveText('(nil)');
   await type(page, 'PUBLISH news hello', '(integer) 0');
   await type(page, 'HSET jobs a 1', /WRONGTYPE/);
   await type(page, 'XADD events 5-1 done a', '"5-1"');
@@ -202,19 +257,14 @@ test.describe('on a phone, at the first visit', () => {
     storageState: { cookies: [], origins: [] },
   });
 
-  test('a command needs no other level, and a busy client can skip to its reply', async ({
-    page,
-  }) => {
+  test('a command needs no other level, and a busy client sends it at once', async ({ page }) => {
     await open(page);
     await page.locator('[data-client="1"]').tap();
-    await panel(page).getByRole('button', { name: 'Command' }).tap();
     await panel(page).getByRole('button', { name: 'INCR visits' }).tap();
-    await expect(page.locator('[data-waiting]')).toHaveText(/c1 has \d+ requests to send/);
-    await panel(page).getByRole('button', { name: 'Skip' }).tap();
     await expect(replies(page)).toHaveText(['(integer) 1']);
     await settled(page);
     await useRealSpeed(page);
-    await type(page, 'GET key-3', '"v3"');
+    await type(page, 'GET visits', '"1"');
     await expect(replies(page).last()).toBeInViewport({ ratio: 1 });
     await expect(field(page)).toBeInViewport({ ratio: 1 });
     await fits(page);

@@ -166,6 +166,7 @@ test('on a phone, the speed, the legend and why a read gets no answer can be fou
   await command(page, 'New cluster of three servers');
   await command(page, 'Isolate n3');
   await page.locator('[data-client="2"]').click();
+  await page.getByRole('button', { name: 'Request', exact: true }).click();
   await page.getByRole('combobox', { name: 'Operation' }).selectOption('Get');
   await page.getByRole('textbox', { name: 'Key' }).fill('fruit');
   await page.getByRole('combobox', { name: 'Server to ask' }).selectOption('n3');

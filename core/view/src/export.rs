@@ -71,7 +71,7 @@ pub(super) fn json_lines(
     {
         let observer = replay.observer();
         let links = causes::links(timeline, observer, &step);
-        for (place, (event, sim_event)) in views(&step).zip(&step.events).enumerate() {
+        for (place, event) in views(&step).enumerate() {
             let led_to = links.iter();
             let led_to = led_to.filter(|link| link.event.is_none_or(|about| about <= place));
             let line = Line {
@@ -84,7 +84,10 @@ pub(super) fn json_lines(
                 caption: &event.caption,
                 reason: event.reason.as_deref(),
                 rule: event.rule.as_ref(),
-                message: message_of(&sim_event.kind)
+                message: step
+                    .events
+                    .get(place)
+                    .and_then(|event| message_of(&event.kind))
                     .and_then(|message| observer.open_causes.message(message))
                     .map(MessageLine::from),
                 causes: led_to.map(|link| link.step).collect(),

@@ -12,9 +12,12 @@ pub(super) fn of(what: &SimEventKind) -> Option<Facts> {
             (!operation.writes()).then_some(Facts::Read)
         }
         SimEventKind::Client(ClientEvent::Answered(answered)) => match &answered.result {
-            OperationResult::Applied { answer, .. } => match *answer {
+            OperationResult::Applied { answer, index } => match *answer {
                 Answer::Written { version } => Some(Facts::Written { version }),
                 Answer::Counted { value, .. } => Some(Facts::Counted { value }),
+                Answer::Reply(ref reply) if answered.operation.redis_command()?.name == "set" => {
+                    (reply[..] == *b"+OK\r\n").then_some(Facts::Written { version: *index })
+                }
                 Answer::Reply(ref reply) if answered.operation.redis_command()?.name == "get" => {
                     let value = match Value::decode(&mut &reply[..])? {
                         Value::Bulk(value) => Some(text(&value)),

@@ -189,7 +189,11 @@ fn failure_view(
     mut scenario: Scenario,
 ) -> FailureView {
     scenario.name = format!("{} {seed}", mode.name());
-    scenario.about = format!("{} {seed}: {failure}", mode.name());
+    let description = match failure {
+        Failure::Wrong { name, at, seen } => format!("The check \"{name}\" fails at {at}: {seen}."),
+        other => other.to_string(),
+    };
+    scenario.about = format!("{} {seed}: {description}", mode.name());
     if failure.step().is_some() {
         scenario.expect.broken = vec![failure.name().into()];
         (scenario.expect.leader, scenario.expect.equal) = (false, false);
@@ -198,7 +202,7 @@ fn failure_view(
         mode: mode.name().into(),
         seed,
         check: failure.name().into(),
-        description: failure.to_string(),
+        description,
         step: failure.step(),
         time: failure.time().map(|time| time.0),
         size: size(Counts::of(&scenario)),
@@ -305,9 +309,11 @@ impl ScenarioRun {
 
 #[cfg(test)]
 mod tests {
-    use super::{FailureSearch, ScenarioRun, Shard, shrink};
-    use crate::FailureView;
-    use flotilla_sim::Scenario;
+    use super::{FailureSearch, ScenarioRun, Shard, failure_view, shrink};
+    use crate::{FailureView, Session};
+    use flotilla_check::failure_search::{CheckedRun, Failure};
+    use flotilla_sim::{RunMode, Scenario};
+    use flotilla_types::{Instant, Mutants};
 
     const ONLY: Shard = Shard { index: 0, count: 1 };
 
@@ -385,6 +391,36 @@ mod tests {
             (small.found.check, small.found.step)
         );
         assert!(report.over);
+    }
+
+    #[test]
+    fn a_wrong_reply_is_told_with_its_check_and_its_run_opens() {
+        for mode in [RunMode::Shipped, RunMode::ShippedCalm] {
+            let run = CheckedRun::in_mode(mode, 1, Mutants::default());
+            let scenario = Scenario::clone(run.world().scenario());
+            let failure = Failure::Wrong {
+                name: "Jobs",
+                at: Instant(2_000_000),
+                seen: "two workers got job 7".into(),
+            };
+            let found = failure_view((mode, 1), &failure, scenario.clone());
+            assert!(
+                found
+                    .description
+                    .starts_with("The check \"Jobs\" fails at 2")
+            );
+            assert_eq!((found.time, found.step), (Some(2_000_000), None));
+
+            let mut session = Session::parse(&found.toml).expect("it can be read");
+            session.run_until(Instant(2_000_000), u64::MAX);
+            let mut searched = Session::new(scenario);
+            searched.run_until(Instant(2_000_000), u64::MAX);
+            assert_eq!(session.fingerprint(), searched.fingerprint());
+            assert!(session.has_applications());
+            let actions = session.scenario().actions.into_iter();
+            let mut texts = actions.flat_map(|action| [action.label, action.sentence]);
+            assert_eq!(texts.find(|text| text.contains('{')), None);
+        }
     }
 
     #[test]

@@ -46,4 +46,5 @@ pub use rules::{RuleSearch, rule_error, rule_infos};
 pub use session::checks::checks;
 pub use session::exercise::goals;
 pub use session::prompt::{command_words, redis_commands};
-pub use session::{EventFilter, Look, Session, Stops};
+pub use session::transcript::{can_send, real_server_commands};
+pub use session::{EventFilter, Look, Session, Stops, sends_command};

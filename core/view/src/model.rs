@@ -24,6 +24,7 @@ mod scenario;
 mod series;
 mod server;
 mod time;
+mod transcript;
 
 pub use cache::{
     CacheEntryView, CacheRowView, CacheView, CollectionView, HitsView, ItemView, ModelView,
@@ -65,6 +66,9 @@ pub use server::{
 };
 pub use time::{
     BranchComparison, BranchView, OwnAction, SearchResult, ServerDifference, ServerState, SideView,
+};
+pub use transcript::{
+    Awaited, ConnectionsView, ForwardedMessage, OpenCommand, PromptState, TranscriptLine,
 };
 
 /// Declares types for the page: camel case in JSON, and a TypeScript declaration if asked for.

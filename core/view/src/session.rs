@@ -4,7 +4,8 @@
 //! the screen, `event_log.rs` keeps events and marks, `search.rs` goes to the next event of a kind,
 //! `actions.rs` takes actions back, `branches.rs` keeps other histories of the run, `comparison.rs`
 //! compares two of them, `recovery.rs` has logs and recoveries, `exercise.rs` a student's task,
-//! and `checks.rs` has checks, clients' requests and known bugs.
+//! `connections.rs` the clients' connections, `transcript.rs` a client's prompt, and
+//! `checks.rs` has checks, clients' requests and known bugs.
 
 use super::causes::{self, RunObserver};
 use super::diagram::{Diagram, WindowQuery};
@@ -26,6 +27,7 @@ mod checked_run;
 pub(super) mod checks;
 mod commands;
 mod comparison;
+mod connections;
 mod event_log;
 pub(super) mod exercise;
 pub(super) mod idle;
@@ -36,9 +38,11 @@ mod recovery;
 mod search;
 #[cfg(test)]
 mod tests;
+pub(super) mod transcript;
 
 use branches::{Branches, name_for};
 use checked_run::CheckedRun;
+pub use commands::sends_command;
 use comparison::Comparison;
 use event_log::{EventLog, Recorded};
 pub(super) use event_log::{event_id, marker, views};

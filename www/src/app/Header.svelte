@@ -7,7 +7,7 @@ import Search from '@lucide/svelte/icons/search';
 import Share from '@lucide/svelte/icons/share';
 import TriangleAlert from '@lucide/svelte/icons/triangle-alert';
 import { moreMenu, runMenu } from '../commands/menus';
-import { unmetExpectations } from '../drawing/checks';
+import { passText, unmetExpectations } from '../drawing/checks';
 import { formatCount } from '../drawing/words';
 import { search } from '../failure-search/search.svelte';
 import { phone } from '../ui/phone';
@@ -31,7 +31,7 @@ const status = $derived.by(() => {
   if (alerts > 0) return { says: formatCount(alerts, 'alert'), look: 'warn' };
   if (search.busy)
     return { says: `Searching (${formatCount(search.tally.runs, 'run')})`, look: 'soft' };
-  return { says: 'All checks pass', look: 'good' };
+  return { says: passText(session.connections?.hasRedisCommands === true), look: 'good' };
 });
 </script>
 

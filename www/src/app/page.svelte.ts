@@ -114,6 +114,7 @@ export class Page {
         diagram.reset();
         zoom.reset();
         panel.closeOfRun();
+        if (session.opened > 0) void this.#tellOfApplications();
       });
     });
     $effect(() => {
@@ -129,6 +130,13 @@ export class Page {
       untrack(() => focus.refresh());
     });
     this.exercises.follow();
+  }
+
+  /** No check of the page sees what went wrong for an application: only the text of its scenario says that. */
+  async #tellOfApplications(): Promise<void> {
+    const { session, panel } = this;
+    const isTold = (await session.ask('hasApplications')) && session.scenario?.about;
+    if (isTold && panel.shown === undefined) panel.open('about');
   }
 
   #recordingTitle(): string | undefined {

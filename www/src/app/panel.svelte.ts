@@ -51,8 +51,8 @@ export class Panel {
   section: Section | undefined = $state();
   /** The entry that was clicked in the logs; the section Log shows it. */
   entry: number | undefined = $state();
-  /** What a client's card shows. */
-  clientTab: 'request' | 'command' | 'workload' = $state('request');
+  /** What a client's card shows, once the reader has chosen. */
+  clientTab: 'request' | 'command' | 'workload' | undefined = $state();
   readonly shown = $derived(this.#open.at(-1));
   readonly isWide = $derived(this.section !== undefined || WIDE.includes(this.shown));
   readonly hasEarlier = $derived(this.#open.length > 1 || this.section !== undefined);

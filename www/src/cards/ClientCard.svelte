@@ -13,11 +13,16 @@ let { client }: { client: ClientView } = $props();
 const { session, panel, lessons } = getPage();
 
 const TABS = [
-  ['request', 'Request'],
   ['command', 'Command'],
+  ['request', 'Request'],
   ['workload', 'Workload'],
 ] as const;
 
+/** Lessons and exercises ask for requests. A recording and a cluster at level 1 take no command. */
+const prefersRequests = $derived(
+  lessons.lesson || session.exercise || session.isReplay || session.connections?.level === 1,
+);
+const shown = $derived(panel.clientTab ?? (prefersRequests ? 'request' : 'command'));
 const lastWritten = $derived(
   session.details
     .flatMap(({ cache }) => (cache?.lastWritten ? [cache.lastWritten] : []))
@@ -54,7 +59,8 @@ $effect(() => {
 
 <PanelHeader title="c{client.id}" about={client.paused ? 'client, paused' : 'client'}>
   {#snippet beside()}
-    {#if client.session !== undefined && !client.paused}
+    <!-- It doesn't stop a connection. -->
+    {#if client.session !== undefined && !client.paused && shown !== 'command' && !session.isReplay}
       <button
         class="quiet"
         data-tip="It stops until the cluster has closed its session, then it resumes"
@@ -67,16 +73,16 @@ $effect(() => {
 </PanelHeader>
 <div class="choice" role="group" aria-label="What the client does">
   {#each TABS as [tab, name] (tab)}
-    <button aria-pressed={panel.clientTab === tab} onclick={() => (panel.clientTab = tab)}>
+    <button aria-pressed={shown === tab} onclick={() => (panel.clientTab = tab)}>
       {name}
     </button>
   {/each}
 </div>
-{#if panel.clientTab === 'command'}
-  <Prompt {client} {reason} />
+{#if shown === 'command'}
+  <Prompt {client} />
 {:else}
   <PanelBody label="c{client.id}">
-    {#if panel.clientTab === 'workload'}
+    {#if shown === 'workload'}
       <Workload />
     {:else}
       {#await session.library('requests') then verbs}

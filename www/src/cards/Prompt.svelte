@@ -3,17 +3,24 @@ import CornerDownLeft from '@lucide/svelte/icons/corner-down-left';
 import { untrack } from 'svelte';
 import { getPage } from '../app/page.svelte';
 import type { ClientView } from '../core/core';
-import { formatCount } from '../drawing/words';
-import { commandOf, completions, NO_WAITING, needsServer, runsHere, usage } from '../prompt/help';
+import { commandOf, completions, needsServer, usage } from '../prompt/help';
 import { touch } from '../ui/phone';
+import PromptWait from './PromptWait.svelte';
 
 /** A line that takes commands as `redis-cli` does, below the replies to earlier ones. */
-let { client, reason }: { client: ClientView; reason: string | undefined } = $props();
+let { client }: { client: ClientView } = $props();
 const page = getPage();
 const { session, prompt } = page;
 const id = $props.id();
 
-const EXAMPLES = ['SET color blue', 'GET color', 'INCR visits', 'RPUSH jobs a b c', 'HELP'];
+const EXAMPLES = [
+  'SET color blue',
+  'GET color',
+  'INCR visits',
+  'BLPOP jobs 0',
+  'RPUSH jobs a b c',
+  'HELP',
+];
 const MAX_COMPLETIONS = 12;
 
 let text = $state('');
@@ -28,25 +35,17 @@ const lines = $derived(terminal?.lines ?? []);
 const ahead = $derived(terminal?.ahead ?? []);
 const row = $derived(commandOf(prompt.commands, text));
 const names = $derived(completions(prompt.commands, text).slice(0, MAX_COMPLETIONS));
-const waitsFor = $derived.by(() => {
-  if (client.paused) return `c${client.id} is paused.`;
-  if (reason) return `Attempt ${client.attempts}: ${reason}.`;
-  if (client.queued > 0)
-    return `c${client.id} has ${formatCount(client.queued, 'request')} to send.`;
-  return client.attempts > 1
-    ? `Attempt ${client.attempts}: no reply yet.`
-    : 'Waiting for the reply.';
-});
 
-/** While time runs, only an answer changes the lines. */
-const moment = $derived(session.playing ? `answer ${client.answered}` : session.step);
+const changedAt = $derived(terminal?.state?.changedAt);
 const number = $derived(client.id);
 $effect(() => {
-  void [moment, session.run, session.scenario?.actions, terminal];
+  void [changedAt, session.run, session.scenario?.actions, terminal];
   untrack(() => void prompt.open(number).read());
 });
 /** The newest line stays in view. */
-const end = $derived([lines.length, lines.at(-1)?.output, ahead.length].join());
+const end = $derived(
+  [lines.length, lines.at(-1)?.step, lines.at(-1)?.output, ahead.length, changedAt].join(),
+);
 let listHeight = $state(0);
 $effect(() => {
   void [end, listHeight];
@@ -99,51 +98,48 @@ function ready(input: HTMLInputElement): () => void {
     bind:this={list}
     bind:clientHeight={listHeight}
   >
-    {#each lines as { label, input, output, exchange }, place (place)}
+    {#each lines as { label, input, output, isError, note, event, took, waits }, place (place)}
       <div class="line">
-        <pre data-input><span class="soft">{label}</span> <b>{input}</b></pre>
-        {#if output === undefined}
-          <p class="soft small" data-waiting>{waitsFor}</p>
-          <button
-            class="quiet"
-            data-tip="Goes to the reply at once"
-            onclick={() => prompt.skip(client.id)}
-          >
-            Skip
-          </button>
-        {:else}
-          <pre class:bad={output.startsWith('(error)')} data-reply>{output}</pre>
-          {#if exchange && output === '(nil)' && commandOf(prompt.commands, input)?.blocks}
-            <p class="soft small">{NO_WAITING}</p>
-          {/if}
+        {#if input !== undefined}
+          <pre data-input><span class="soft">{label}</span> <b>{input}</b></pre>
         {/if}
-        {#if exchange}
+        {#if output !== undefined}
+          <pre class:bad={isError} data-reply>{output}</pre>
+        {:else if note !== undefined}
+          <p class="soft small" data-note>{note}</p>
+        {:else if waits && !terminal?.state?.open}
+          <p class="soft small">Waiting for the reply.</p>
+        {/if}
+        {#if event !== undefined}
+          {@const time = took === undefined ? '' : `The reply took ${Math.round(took / 1000)} ms. `}
           <button
             class="quiet"
-            data-tip="The reply took {Math.round(
-              exchange.took / 1000,
-            )} ms. See the servers that it passed"
-            onclick={() => page.why(exchange.event)}
+            data-tip="{time}See the servers that it passed"
+            onclick={() => page.why(event)}
           >
             Why?
           </button>
         {/if}
       </div>
-    {:else}
+    {/each}
+    {#if lines.length + ahead.length === 0}
       <p class="soft small">Type a Redis command, or try one:</p>
       <div class="examples">
         {#each EXAMPLES as example (example)}
           <button class="quiet mono" onclick={() => send(example)}>{example}</button>
         {/each}
       </div>
-    {/each}
-    {#each ahead as line, place (place)}
+    {/if}
+    {#if terminal}
+      <PromptWait {terminal} />
+    {/if}
+    {#each ahead.slice(terminal?.asksForLevel ? 1 : 0) as line, place (place)}
       <pre class="soft" data-ahead>{line}</pre>
     {/each}
   </div>
   <div class="help soft small" {id} data-help>
     {#if row}
-      <p><b>{runsHere(row) ? `${row.summary}.` : needsServer(row)}</b></p>
+      <p><b>{row.runsHere ? `${row.summary}.` : needsServer(row)}</b></p>
       <code>{usage(row)}</code>
     {:else if names.length > 0}
       <div class="names">
@@ -151,7 +147,7 @@ function ready(input: HTMLInputElement): () => void {
           <button class="quiet mono" tabindex="-1" onclick={() => complete(name)}>{name}</button>
         {/each}
       </div>
-    {:else if !touch.current && lines.length === 0}
+    {:else if !touch.current && lines.length + ahead.length === 0}
       <p>Tab completes. Arrow up repeats.</p>
     {/if}
   </div>

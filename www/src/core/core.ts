@@ -3,6 +3,7 @@
  * from here.
  */
 import init, {
+  canSend,
   checks,
   commandWords,
   coverage,
@@ -10,6 +11,7 @@ import init, {
   modes,
   mutants,
   Playground,
+  realServerCommands,
   redisCommands,
   requests,
   ruleError,
@@ -30,6 +32,7 @@ export const LIBRARY = {
   scenarios,
   requests,
   redisCommands,
+  realServerCommands,
   checks,
   mutants,
   modes,
@@ -39,6 +42,7 @@ export const LIBRARY = {
   freshSeed,
   withAction,
   commandWords,
+  canSend,
   ruleError,
 };
 export type Library = typeof LIBRARY;

@@ -35,6 +35,10 @@ export const unmetExpectations = (run: {
   expectations: readonly Expectation[];
 }): Expectation[] => (run.changedByHand ? [] : run.expectations.filter((one) => !one.met));
 
+/** The verdict if no check has failed. */
+export const passText = (hasRedisCommands: boolean): string =>
+  hasRedisCommands ? 'Checks pass, replies not checked' : 'All checks pass';
+
 const STANDING_TEXTS: Record<Standing, string> = {
   nothing: 'nothing to check yet',
   holds: 'passes',

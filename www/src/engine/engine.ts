@@ -3,7 +3,7 @@
  * If the core panics, or its worker fails or falls silent, the page needs another engine.
  */
 
-import type { LogsView, PageUpdate } from '../core/core';
+import type { ConnectionsView, LogsView, PageUpdate } from '../core/core';
 import { compiledCore } from '../core/download';
 import { errorText } from '../core/error-text';
 import type {
@@ -209,7 +209,12 @@ export class Engine {
   }
 }
 
-function parse<T>({ update, logs, ...rest }: RawUpdate<T>): Update<T> {
-  const parsed = logs === undefined ? undefined : (JSON.parse(logs) as LogsView);
-  return { ...rest, ...(JSON.parse(update) as PageUpdate), logs: parsed };
+function parse<T>({ update, logs, connections, ...rest }: RawUpdate<T>): Update<T> {
+  return {
+    ...rest,
+    ...(JSON.parse(update) as PageUpdate),
+    logs: logs === undefined ? undefined : (JSON.parse(logs) as LogsView),
+    connections:
+      connections === undefined ? undefined : (JSON.parse(connections) as ConnectionsView),
+  };
 }

@@ -3,6 +3,7 @@
  * its answer. The methods are those of the core's `Playground`, by name: a new one needs nothing here.
  */
 import type {
+  ConnectionsView,
   ExerciseView,
   Library,
   LogsView,
@@ -93,6 +94,8 @@ export interface RawUpdate<T = unknown> {
   update: string;
   /** `LogsView` as JSON. Absent if it is the same as in the last update. */
   logs?: string;
+  /** The same for `ConnectionsView`. */
+  connections?: string;
   /** Absent if it is the same as in the last update. */
   scenarioFile?: {
     toml: string;
@@ -104,8 +107,8 @@ export interface RawUpdate<T = unknown> {
 }
 
 /** What the page shows after a method was called. */
-export type Update<T = unknown> = Omit<RawUpdate<T>, 'update' | 'logs'> &
-  PageUpdate & { logs: LogsView | undefined };
+export type Update<T = unknown> = Omit<RawUpdate<T>, 'update' | 'logs' | 'connections'> &
+  PageUpdate & { logs: LogsView | undefined; connections: ConnectionsView | undefined };
 
 export type CoreAnswer =
   /** The core is loaded. */

@@ -30,6 +30,7 @@ let playground: Playground | undefined;
 /** The scenario file that the page has. */
 let sentToml = '';
 let sentLogs = '';
+let sentConnections = '';
 
 /** The `run` request that is being answered. */
 let currentRun: { options: UpdateOptions; drawn: boolean; halted: boolean } | undefined;
@@ -50,6 +51,7 @@ function answer(request: Exclude<CoreRequest, { do: 'run' }>): unknown {
       playground = next;
       sentToml = '';
       sentLogs = '';
+      sentConnections = '';
       return updateWithFile(next, undefined, request.options);
     }
     case 'ask':
@@ -124,11 +126,12 @@ function call(on: Playground, method: Method, args: readonly unknown[]): unknown
 
 function update(on: Playground, result: unknown, options: UpdateOptions): RawUpdate {
   const { servers, message, server, newestOnly } = options;
-  const next = { result, update: on.update(servers, message, server, newestOnly) };
-  const logs = on.logs();
-  if (logs === sentLogs) return next;
-  sentLogs = logs;
-  return { ...next, logs };
+  const next: RawUpdate = { result, update: on.update(servers, message, server, newestOnly) };
+  const [logs, connections] = [on.logs(), on.connections()];
+  if (logs !== sentLogs) next.logs = logs;
+  if (connections !== sentConnections) next.connections = connections;
+  [sentLogs, sentConnections] = [logs, connections];
+  return next;
 }
 
 /** Adds the scenario file if it has changed. */

@@ -11,6 +11,9 @@ const WORDS: Readonly<Record<string, string>> = {
   duplicate: 'duplicate a message',
   deliver: 'deliver a message now',
   redis: 'send a Redis command',
+  send: 'send a Redis command',
+  close: 'close a connection',
+  run_application: 'run an application',
   slow_server: 'slow down a server',
   slow_disk: 'slow down a disk',
   transfer_leadership: 'hand over leadership',
@@ -20,7 +23,7 @@ const WORDS: Readonly<Record<string, string>> = {
 };
 
 export const verbList = (verbs: readonly string[]): string =>
-  [...new Set(verbs)].map((verb) => WORDS[verb] ?? verb.replaceAll('_', ' ')).join(', ');
+  [...new Set(verbs.map((verb) => WORDS[verb] ?? verb.replaceAll('_', ' ')))].join(', ');
 
 /** A teacher allows an action together with those that undo it. */
 export const VERB_GROUPS: readonly { name: string; verbs: readonly string[] }[] = [

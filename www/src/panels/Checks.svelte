@@ -109,6 +109,15 @@ let opened = $state<string>();
       <p>Found: {one.found}</p>
     </section>
   {/each}
+  {#if session.connections?.hasRedisCommands}
+    <section class="note" aria-label="Not checked">
+      <b>The replies of Redis commands are not checked</b>
+      <p>
+        Neither are the answers to other requests on their keys. The checks below do cover their log
+        entries. Find a failure also checks the replies, in its own runs.
+      </p>
+    </section>
+  {/if}
   {#if alerts.length > 0}
     <section aria-label="Alerts">
       <h3>{formatCount(alerts.length, 'alert')}</h3>

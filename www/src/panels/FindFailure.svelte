@@ -36,7 +36,7 @@ async function start(): Promise<void> {
   search.start({ modes: selectedModes, mutants: [...bugs], firstSeed }, open);
 }
 $effect(() => {
-  if (search.busy) progress?.scrollIntoView();
+  if (search.phase !== 'idle' && search.bug === undefined) progress?.scrollIntoView();
 });
 </script>
 

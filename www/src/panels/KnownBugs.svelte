@@ -58,8 +58,8 @@ function findRun(name: string): void {
 <PanelBody label="Known bugs">
   {#if on.length === 0}
     <p class="soft">
-      Well-known mistakes in Raft. Switch one on to run this scenario with it, or find a run that
-      shows it.
+      Well-known mistakes in Raft and in caches. Switch one on to run this scenario with it, or find
+      a run that shows it.
     </p>
   {:else}
     <div class="verdict" role="status">
@@ -73,6 +73,12 @@ function findRun(name: string): void {
         <button class="quiet" onclick={() => void session.goTo(broken.time, broken.step)}>
           Show the failure
         </button>
+      {:else if search.found && search.found.toml === session.toml()}
+        <p>{search.found.description}</p>
+      {:else if trial.report?.over && session.connections?.hasRedisCommands}
+        <p>
+          No check fails in this scenario, but only a search checks the replies of Redis commands.
+        </p>
       {:else if trial.report?.over}
         <p>This scenario doesn't trigger the bug. Search for one that does.</p>
       {:else}

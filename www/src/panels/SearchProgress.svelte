@@ -9,6 +9,8 @@ export const FAULT_NAMES: Record<string, string> = {
   'disks-beyond': 'Total disk loss',
   'clocks-beyond': 'Clocks too far off',
   upgrade: 'An upgrade',
+  shipped: 'Everything, with Redis clients',
+  'shipped-calm': 'None, with Redis clients',
 };
 </script>
 

@@ -1,16 +1,14 @@
 /** Completion and help, from the core's table of commands. */
 import type { RedisCommandInfo } from '../core/core';
 
-type Table = readonly RedisCommandInfo[];
-
-/** Of the commands about a connection, those that the prompt has. */
-const OF_PROMPT = ['multi', 'exec', 'discard', 'watch', 'unwatch', 'select'];
-
-export const runsHere = ({ name, runs }: RedisCommandInfo): boolean =>
-  runs === 'cache' || OF_PROMPT.includes(name);
+export interface CommandRow extends RedisCommandInfo {
+  /** Whether a simulated server has it. */
+  runsHere: boolean;
+}
+type Table = readonly CommandRow[];
 
 /** The row of the line's first word. */
-export function commandOf(table: Table, line: string): RedisCommandInfo | undefined {
+export function commandOf(table: Table, line: string): CommandRow | undefined {
   const name = line.trim().split(/\s/, 1)[0]?.toLowerCase();
   return table.find((row) => row.name === name);
 }
@@ -20,7 +18,7 @@ export function completions(table: Table, line: string): string[] {
   const begun = /^\s*(?:help\s+)?(\S+)$/i.exec(line)?.[1]?.toLowerCase();
   if (begun === undefined) return [];
   return table
-    .filter((row) => runsHere(row) && row.name.startsWith(begun))
+    .filter((row) => row.runsHere && row.name.startsWith(begun))
     .map(({ name }) => name.toUpperCase())
     .sort((a, b) => a.length - b.length);
 }
@@ -31,19 +29,14 @@ export const usage = ({ name, syntax }: RedisCommandInfo): string =>
 export const needsServer = ({ name, runs }: RedisCommandInfo): string =>
   `${runs === 'script' ? 'Scripts need' : `${name.toUpperCase()} needs`} the real server. Start one with "flotilla dev".`;
 
-export const NO_WAITING = 'Here it replies at once. A real server can wait for an element.';
-
 /** What HELP prints; `topic` may be empty. */
 export function helpText(table: Table, topic: string): string {
   if (topic === '') {
-    const names = table.filter(runsHere).map(({ name }) => name.toUpperCase());
+    const names = table.filter((row) => row.runsHere).map(({ name }) => name.toUpperCase());
     return `${names.sort().join(' ')}\nType HELP and a name to see its arguments.`;
   }
   const row = commandOf(table, topic);
   if (row === undefined) return `There is no command ${topic}. Type HELP for a list.`;
-  const limits = [
-    ...(runsHere(row) ? [] : [needsServer(row)]),
-    ...(row.blocks ? [NO_WAITING] : []),
-  ];
+  const limits = row.runsHere ? [] : [needsServer(row)];
   return [usage(row), `${row.summary}.`, ...limits].join('\n');
 }

@@ -16,7 +16,7 @@ const quoted = (bytes: string): string =>
 const utf8 = (bytes: string): string =>
   new TextDecoder().decode(Uint8Array.from(bytes, (byte) => byte.charCodeAt(0)));
 
-/** `reply` is one value of RESP2, with a character for each byte. */
+/** `reply` has values of RESP2, with a character for each byte. */
 export function replyText(reply: string): string {
   let at = 0;
   function lines(): string[] {
@@ -38,11 +38,7 @@ export function replyText(reply: string): string {
       return item.map((line, row) => (row === 0 ? number : ' '.repeat(number.length)) + line);
     });
   }
-  return lines().join('\n');
+  const values: string[][] = [];
+  while (at < reply.length) values.push(lines());
+  return values.flat().join('\n');
 }
-
-/** A word as it must be typed. */
-export const typedWord = (word: string): string =>
-  /^[^\s"']+$/.test(word)
-    ? word
-    : `"${word.replace(/["\\\n\r\t]/g, (sign) => ESCAPES[sign] ?? sign)}"`;

@@ -4,7 +4,7 @@ import type { Page } from '../app/page.svelte';
 import type { SearchResult } from '../commands/search';
 import { commandOf } from './help';
 
-/** Opens the prompt of the selected client, or else of one that would send a command at once. */
+/** Opens the prompt of the selected client, or else of one that does nothing else. */
 export function openPrompt({ session, panel }: Page, client = promptClient(session)): void {
   if (client === undefined) return;
   panel.clientTab = 'command';

@@ -7,6 +7,8 @@ export class Branches {
   list: readonly BranchView[] = $state.raw([]);
   /** The current branch and another one, at the moment at which they were compared. */
   comparison: BranchComparison | undefined = $state.raw();
+  /** Whether either of them has Redis commands, whose replies no check judges. */
+  comparesRedisCommands = $state(false);
   /** The branch that was just left, by an action in the past. */
   readonly left = $derived.by(() => this.list.find((branch) => branch.name === this.session.left));
 
@@ -66,6 +68,7 @@ export class Branches {
   async compare(id: number): Promise<void> {
     this.comparison = undefined;
     if (!(await this.session.way('compare', id))) return;
+    this.comparesRedisCommands = await this.session.ask('comparesRedisCommands');
     this.comparison = await this.session.ask('branchComparison');
   }
 }

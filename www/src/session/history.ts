@@ -52,7 +52,7 @@ export function updateMarkers(known: readonly Marker[], frame: Frame): readonly 
 const RANK = { story: 2, detail: 1, trace: 0 } as const;
 
 /** Shown while time runs, besides key events. */
-const ALSO_SHOWN = new Set(['asks', 'committed', 'answered']);
+const ALSO_SHOWN = new Set(['asks', 'committed', 'answered', 'connection']);
 
 /** They follow from another event of the same step, which says more. */
 const CONSEQUENCES = ['alert', 'recovered', 'restarted'];

@@ -9,6 +9,7 @@ import type {
   ActionView,
   CheckState,
   ClientView,
+  ConnectionsView,
   CutView,
   ExerciseView,
   Expectation,
@@ -134,6 +135,7 @@ export class Session {
   /** The rows of the log strip, and the servers' recoveries. */
   logs: LogsView | undefined = $state.raw();
   clients: readonly ClientView[] = $state.raw([]);
+  connections: ConnectionsView | undefined = $state.raw();
   service: ServiceView | undefined = $state.raw();
   /** Hits and misses of reads, over time. */
   found: HitsView | undefined = $state.raw();
@@ -158,6 +160,8 @@ export class Session {
   stops: Omit<Stops, 'message'> = { recovery: false };
   /** The same for the replies to this client's commands. */
   awaitedClient: number | undefined;
+  /** Until this moment, time runs no faster than by default. */
+  slowUntil = 0;
   /** The moment that a run in progress leads to. */
   target: number | undefined = $state();
   notice = $state('');
@@ -696,7 +700,7 @@ export class Session {
 
   /** Runs as far as simulated time should be by now. At the highest speed, runs until it is halted. */
   async #play(now: number): Promise<void> {
-    const { speed } = this;
+    const speed = this.time < this.slowUntil ? Math.min(this.speed, DEFAULT_SPEED) : this.speed;
     const unlimited = !Number.isFinite(speed);
     const haltIfChanged = (): void => {
       if (!this.playing || (unlimited && this.speed !== speed)) this.#engine.halt();
@@ -848,7 +852,7 @@ export class Session {
     return { servers: due ? 1 : 0, server, message, newestOnly: true };
   }
 
-  #show({ frame, logs, details, message, scenarioFile }: Update): void {
+  #show({ frame, logs, connections, details, message, scenarioFile }: Update): void {
     if (scenarioFile !== undefined) {
       setCalendar(scenarioFile.recording?.began);
       this.recording = scenarioFile.recording;
@@ -867,6 +871,7 @@ export class Session {
     this.nodes = mergeById(this.nodes, frame.nodes);
     this.logs = logs ?? this.logs;
     this.clients = mergeById(this.clients, frame.clients);
+    this.connections = connections ?? this.connections;
     this.service = frame.service;
     this.found = frame.hits;
     this.messages = updateMessages(this.messages, frame);

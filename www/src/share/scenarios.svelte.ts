@@ -104,7 +104,7 @@ export class Scenarios {
 
   /** Opens a cluster on which nothing happens by itself. Returns whether it could be opened. */
   async openNewCluster(servers: number): Promise<boolean> {
-    const file = `flotilla = 2
+    const file = `flotilla = 3
 name = "${servers} servers"
 about = "A new cluster of ${servers} servers with two clients."
 seed = 1

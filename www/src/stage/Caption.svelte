@@ -2,6 +2,7 @@
 import { getPage } from '../app/page.svelte';
 import type { EventView } from '../core/core';
 import { formatTime, lastCommitted, leadersText, withoutPadding } from '../drawing/words';
+import { promptCaption } from '../prompt/caption';
 import { isOutdated } from '../session/history';
 import { RUN_CLOSED, STARTED_AT } from '../session/session.svelte';
 import { phone, touch } from '../ui/phone';
@@ -73,7 +74,8 @@ const asked = (): EventView | undefined =>
   session.moving && performance.now() - shownAt < REACTION_TIME ? (former ?? event) : event;
 /** Instead of an event that has long passed: how the cluster stands. */
 const summary = $derived.by(() => {
-  if (!session.playing || session.speed < FAST || recovery.view) return undefined;
+  if (!session.playing || session.speed < FAST || session.time < session.slowUntil || recovery.view)
+    return undefined;
   const commit = lastCommitted(session.nodes);
   const committed = commit > 0 ? ` Entry ${commit} is committed.` : '';
   return `${leadersText(session.nodes)}${committed}`;
@@ -93,7 +95,8 @@ const sentence = $derived.by(() => {
   const isUsual = event?.kind === 'recovered' || event?.kind === 'restarted';
   const hidden = isUsual && offered?.steps.step === event?.step ? offered?.steps : undefined;
   const phase = recovery.phase ?? (hidden?.isKeyEvent ? hidden.phases[1] : undefined);
-  return phase?.caption ?? event?.caption ?? '';
+  const ofPrompt = event && promptCaption(session.connections?.prompts ?? [], event);
+  return phase?.caption ?? ofPrompt ?? event?.caption ?? '';
 });
 const actor = $derived(/^[nc]\d+/.exec(sentence)?.[0] ?? '');
 const rest = $derived(withoutPadding(sentence.slice(actor.length)));

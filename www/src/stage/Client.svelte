@@ -1,11 +1,12 @@
 <script lang="ts">
-import type { ClientView } from '../core/core';
+import type { ClientView, PromptState } from '../core/core';
 import type { Point } from '../drawing/geometry';
-import { withoutValue } from '../drawing/words';
+import { shorten, withoutValue } from '../drawing/words';
 import { press } from '../ui/press';
 
 interface Props {
   client: ClientView;
+  prompt: PromptState | undefined;
   at: Point;
   size: 'full' | 'name' | 'dot';
   selected: boolean;
@@ -16,11 +17,20 @@ interface Props {
   tabindex: 0 | -1;
   onclick: () => void;
 }
-let { client, at, size, selected, asks, requestAt, tabindex, onclick }: Props = $props();
+let { client, prompt, at, size, selected, asks, requestAt, tabindex, onclick }: Props = $props();
 
 const Y = { above: -39, stacked: -39, beside: 5, below: 48 } as const;
-const request = $derived(withoutValue(client.current ?? ''));
+const command = $derived(prompt?.open?.input);
+const awaited = $derived(command ?? client.current);
+const request = $derived(
+  command ? shorten(command, requestAt === 'above' ? 16 : 12) : withoutValue(client.current ?? ''),
+);
 const repeats = $derived(client.current != null && client.attempts > 1);
+const word = $derived.by((): string => {
+  if (prompt?.open && prompt.open.waitsFor !== 'reply') return 'waits';
+  if (prompt?.isSubscribed) return 'listens';
+  return repeats ? `try ${client.attempts}` : 'client';
+});
 /** On phones, the server that is asked has a line of its own. */
 const lines = $derived(
   requestAt === 'beside' || requestAt === 'stacked' ? request.split(/ (?=from n\d)/) : [request],
@@ -30,11 +40,11 @@ const lines = $derived(
 <g
   class="client {size}"
   class:selected
-  class:waits={client.current != null}
+  class:waits={awaited != null}
   transform="translate({at.x} {at.y})"
   role="button"
   {tabindex}
-  aria-label="c{client.id}, client{client.current ? `, waiting for: ${client.current}` : ''}"
+  aria-label="c{client.id}, client{awaited ? `, waiting for: ${awaited}` : ''}"
   aria-pressed={selected}
   data-client={client.id}
   {onclick}
@@ -44,12 +54,12 @@ const lines = $derived(
     <rect class="focus" x="-40" y="-31" width="80" height="62" rx="20" />
     <rect class="box" x="-32" y="-23" width="64" height="46" rx="13" />
     <text class="name" y="-0.5">c{client.id}</text>
-    <text class="word" y="14.5">{repeats ? `try ${client.attempts}` : 'client'}</text>
+    <text class="word" y="14.5">{word}</text>
     <text
       class="over doing {requestAt}"
       y={Y[requestAt] - (lines.length - 1) * (requestAt === 'stacked' ? 16 : 8)}
     >
-      {#each lines as line, at (line)}
+      {#each lines as line, at (at)}
         <tspan x={requestAt === 'beside' ? 50 : 0} dy={at * 16}>{line}</tspan>
       {/each}
     </text>

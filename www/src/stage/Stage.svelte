@@ -12,7 +12,7 @@ import {
   serverMenu,
   stageMenu,
 } from '../commands/menus';
-import type { MessageView } from '../core/core';
+import type { ClientView, MessageView, PromptState } from '../core/core';
 import {
   around,
   layoutStage,
@@ -164,7 +164,7 @@ function findRoute(from: string, to: string): Route | undefined {
   return routeAround(a, b, others, stage);
 }
 /** Routes depend only on the layout and on cuts, so each is computed once. */
-const routeOf = $derived.by(() => {
+const routeBetween = $derived.by(() => {
   const known = new Map<string, Route | undefined>();
   void [stage, cutLinks, showsNotes];
   return ({ from, to }: Pick<MessageView, 'from' | 'to'>): Route | undefined => {
@@ -173,6 +173,20 @@ const routeOf = $derived.by(() => {
     return known.get(key);
   };
 });
+
+const forwarded = $derived(new Map(session.connections?.forwarded.map((one) => [one.id, one])));
+const routeOf = (message: MessageView): Route | undefined =>
+  routeBetween(forwarded.get(message.id) ?? message);
+const promptOf = (id: number): PromptState | undefined =>
+  session.connections?.prompts.find(({ client }) => client === id);
+/** To the server of its connection, or else the way of its request. */
+function clientRoute({ id, current, lastAnswer, target }: ClientView): Route | undefined {
+  const [name, prompt] = [`c${id}`, promptOf(id)];
+  if (prompt?.server) return routeBetween({ from: name, to: `n${prompt.server}` });
+  if (!(current ?? (!prompt && lastAnswer))) return undefined;
+  const sent = session.messages.find(({ from, to }) => from === name || to === name);
+  return routeBetween(sent ?? { from: name, to: `n${target}` });
+}
 
 const selected = $derived(session.selected);
 const selectedMessage = $derived(selected && 'message' in selected ? selected.message : undefined);
@@ -407,10 +421,8 @@ function onkeydown(event: KeyboardEvent): void {
         heals={gesture.stroke?.effect.heals ?? false}
       />
       {#if stage.clientSize === 'full'}
-        {#each clients.filter((one) => one.current ?? one.lastAnswer) as client (client.id)}
-          {@const name = `c${client.id}`}
-          {@const sent = session.messages.find(({ from, to }) => from === name || to === name)}
-          {@const route = routeOf(sent ?? { from: name, to: `n${client.target}` })}
+        {#each clients as client (client.id)}
+          {@const route = clientRoute(client)}
           {#if route}
             <path class="route" d={routePath(route)} />
           {/if}
@@ -447,6 +459,7 @@ function onkeydown(event: KeyboardEvent): void {
         {#if here}
           <Client
             {client}
+            prompt={promptOf(client.id)}
             at={here}
             size={stage.clientSize}
             selected={selected !== undefined &&

@@ -1,9 +1,9 @@
 //! What an action does, in words, before it is done. Whether it is possible turns out at its time.
 
 use super::cache::{command_text, key_count};
-use super::{count, faults, list, quote, span, world};
+use super::{Explanation, count, detail, faults, list, quote, span, story, world};
 use flotilla_cache::{Command, Configure};
-use flotilla_sim::{Action, Place, SimEventKind};
+use flotilla_sim::{Action, Application, ConnectionAction, Place, SimEventKind};
 use flotilla_types::{Duration, NodeId};
 
 /// For the timeline: `n3 crashed`.
@@ -57,9 +57,10 @@ pub(crate) fn label(action: &Action) -> String {
         | Action::MistypeCluster { node }
         | Action::CorrectCluster { node } => format!("{node}'s settings changed"),
         Action::Init { node } => format!("{node} made new"),
-        Action::Ask { client, operation } => {
-            format!("{client}'s request: {}", quote(operation.to_string(), 6).0)
-        }
+        Action::Ask { client, operation } => match ConnectionAction::of(action) {
+            Some(action) => connection_label(&action),
+            None => format!("{client}'s request: {}", quote(operation.to_string(), 6).0),
+        },
     }
 }
 
@@ -180,7 +181,100 @@ pub(crate) fn sentence(action: &Action) -> String {
             format!("The cluster's id is corrected in {node}'s settings.")
         }
         Action::Init { node } => caption(*node, &SimEventKind::Initialized),
-        Action::Ask { client, operation } => format!("{client} asks: {operation}"),
+        Action::Ask { client, operation } => match ConnectionAction::of(action) {
+            Some(action) => connection_sentence(&action),
+            None => format!("{client} asks: {operation}"),
+        },
+    }
+}
+
+fn connection_label(action: &ConnectionAction) -> String {
+    let client = action.client();
+    match action {
+        ConnectionAction::Send { lines, .. } => {
+            format!("{client} sent: {}", quote(lines.join("; "), 6).0)
+        }
+        ConnectionAction::Close {
+            only_sending: true, ..
+        } => format!("{client} stopped sending"),
+        ConnectionAction::Close { .. } => format!("{client} closed a connection"),
+        ConnectionAction::RunApplication { application, .. } => {
+            format!("{client} started an application: {}", application.name())
+        }
+        _ => format!("{client} used a connection"),
+    }
+}
+
+fn connection_sentence(action: &ConnectionAction) -> String {
+    let client = action.client();
+    let named = |connection: &u32| match connection {
+        1 => "its connection".into(),
+        _ => format!("its connection {connection}"),
+    };
+    match action {
+        ConnectionAction::Send {
+            lines,
+            connection: 1,
+            ..
+        } => {
+            format!("{client} sends: {}", lines.join("; "))
+        }
+        ConnectionAction::Send {
+            lines, connection, ..
+        } => {
+            format!(
+                "{client} sends on {}: {}",
+                named(connection),
+                lines.join("; ")
+            )
+        }
+        ConnectionAction::Close {
+            connection,
+            only_sending: true,
+            ..
+        } => {
+            format!(
+                "{client} stops sending on {}, but still reads.",
+                named(connection)
+            )
+        }
+        ConnectionAction::Close { connection, .. } => {
+            format!("{client} closes {}.", named(connection))
+        }
+        ConnectionAction::RunApplication {
+            application,
+            duration,
+            connections,
+            ..
+        } => {
+            let connections = count(u64::from(*connections), "connection", "connections");
+            let (does, duration) = (work(*application), span(*duration));
+            format!("{client} {does} for {duration}, on {connections}.")
+        }
+        _ => format!("{client} uses a connection."),
+    }
+}
+
+fn work(application: Application) -> &'static str {
+    match application {
+        Application::Lists => "appends to lists",
+        Application::Transfers => "moves amounts between keys",
+        Application::Jobs => "pushes and takes jobs",
+        Application::Messages => "publishes and subscribes",
+        Application::Locks => "takes locks",
+        Application::Scans => "adds and scans keys",
+        Application::Load => "writes without a pause",
+        Application::Commands => "sends random commands",
+        _ => "runs an application",
+    }
+}
+
+/// The action as an event.
+pub(crate) fn explain(action: &ConnectionAction) -> Explanation {
+    let (caption, whole) = quote(connection_sentence(action), super::CAPTION_WORDS);
+    match action {
+        ConnectionAction::RunApplication { .. } => story("application", caption, whole),
+        _ => detail("connection", caption, whole),
     }
 }
 
@@ -234,6 +328,31 @@ mod tests {
                 "do = \"put\", client = 1, key = \"k\", value = \"a b c d\"",
                 "c1's request: set k to a b …",
                 "c1 asks: set k to a b c d",
+            ),
+            (
+                r#"do = "send", client = 1, lines = ["MULTI", "SET a 1", "GET a", "EXEC"]"#,
+                "c1 sent: MULTI; SET a 1; GET …",
+                "c1 sends: MULTI; SET a 1; GET a; EXEC",
+            ),
+            (
+                r#"do = "send", client = 1, connection = 2, lines = ["PING"]"#,
+                "c1 sent: PING",
+                "c1 sends on its connection 2: PING",
+            ),
+            (
+                r#"do = "close", client = 1"#,
+                "c1 closed a connection",
+                "c1 closes its connection.",
+            ),
+            (
+                r#"do = "close", client = 1, only_sending = true"#,
+                "c1 stopped sending",
+                "c1 stops sending on its connection, but still reads.",
+            ),
+            (
+                r#"do = "run_application", client = 1, application = "jobs", duration = "2s", connections = 3"#,
+                "c1 started an application: jobs",
+                "c1 pushes and takes jobs for 2 s, on three connections.",
             ),
         ];
         for (row, short, long) in table {

@@ -59,7 +59,7 @@ pub(crate) fn found_text(found: &Found) -> String {
 }
 
 /// The reply to any Redis command, or its beginning.
-fn reply_text(mut reply: &[u8]) -> String {
+pub(crate) fn reply_text(mut reply: &[u8]) -> String {
     match Value::decode(&mut reply) {
         Some(Value::Error(error)) => error,
         Some(Value::Array(all)) if all.len() > 4 => format!("a list of {}", all.len()),

@@ -12,6 +12,7 @@ mod known_bugs;
 mod leases;
 pub(crate) mod membership;
 mod operators;
+pub(crate) mod prompt;
 mod recording;
 pub(crate) mod recovery;
 mod rejoin;

@@ -37,7 +37,7 @@ border! {
         /// Where it runs.
         #[cfg_attr(feature = "typescript", tsify(type = "'cache' | 'script' | 'connection'"))]
         pub runs: &'static str,
-        /// Whether a real server may wait before it replies. A simulated client gets the reply of one attempt.
+        /// Whether it may wait on a connection. The action `redis` gets the reply of one attempt.
         pub blocks: bool,
     }
 }

@@ -6,7 +6,7 @@
 use super::Session;
 use crate::explain::ms;
 use crate::model::BranchView;
-use flotilla_sim::{Branch, Cause, Place, Step};
+use flotilla_sim::{Branch, Cause, ConnectionAction, Place, Step};
 use flotilla_types::{ConfigError, Instant, sort_by_key};
 
 /// Besides the current one. The oldest is deleted first.
@@ -126,7 +126,8 @@ pub(super) fn name_for(step: &Step) -> String {
         return at;
     };
     let verb = action.verb().replace('_', " ");
-    match step.events.first().map(|first| first.place) {
+    let client = ConnectionAction::of(action).map(|action| Place::Client(action.client()));
+    match client.or(step.events.first().map(|first| first.place)) {
         Some(place @ (Place::Node(_) | Place::Client(_))) => format!("{place} {verb} at {at}"),
         Some(Place::World | Place::Model) | None => format!("{verb} at {at}"),
     }

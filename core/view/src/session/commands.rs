@@ -9,12 +9,33 @@ use std::sync::Arc;
 /// Of the newest commands, at least so many are kept.
 const KEPT: usize = 500_000;
 
-/// With their steps, in order.
 #[derive(Debug, Default)]
-pub(super) struct Commands(Vec<(u64, Arc<Operation>)>);
+pub(super) struct Commands {
+    /// With their steps, in order.
+    newest: Vec<(u64, Arc<Operation>)>,
+    /// The step of the first Redis command that went to the cluster.
+    first: Option<u64>,
+}
+
+/// Whether a client sends a Redis command to the cluster in this step. The checker doesn't judge its reply.
+#[must_use]
+pub fn sends_command(step: &Step) -> bool {
+    fn is_command(operation: &Operation) -> bool {
+        match operation {
+            Operation::Batch { operations } => operations.iter().any(is_command),
+            other => matches!(other, Operation::Redis { .. }),
+        }
+    }
+    step.events.iter().any(|event| {
+        matches!(&event.kind, SimEventKind::Client(ClientEvent::Invoked(it)) if is_command(it))
+    })
+}
 
 impl Commands {
     pub(super) fn observe(&mut self, step: &Step) {
+        if self.first.is_none() && sends_command(step) {
+            self.first = Some(step.number);
+        }
         for event in &step.events {
             if let SimEventKind::Client(ClientEvent::Invoked(operation)) = &event.kind
                 && matches!(
@@ -22,17 +43,18 @@ impl Commands {
                     Operation::Redis { .. } | Operation::Batch { .. }
                 )
             {
-                self.0.push((step.number, Arc::clone(operation)));
+                self.newest.push((step.number, Arc::clone(operation)));
             }
         }
-        if self.0.len() > 2 * KEPT {
-            self.0.drain(..KEPT);
+        if self.newest.len() > 2 * KEPT {
+            self.newest.drain(..KEPT);
         }
     }
 
     pub(super) fn forget_after(&mut self, step: u64) {
-        self.0
-            .truncate(self.0.partition_point(|(known, _)| *known <= step));
+        self.first.take_if(|first| *first > step);
+        self.newest
+            .truncate(self.newest.partition_point(|(known, _)| *known <= step));
     }
 }
 
@@ -51,6 +73,11 @@ pub(super) fn redis_keys(operation: &Operation) -> Vec<String> {
 }
 
 impl Session {
+    pub(super) fn has_redis_commands(&self) -> bool {
+        let shown = self.timeline.world().steps();
+        self.log.commands.first.is_some_and(|first| first <= shown)
+    }
+
     /// The newest Redis commands on a key, at most `max`.
     #[must_use]
     pub fn commands_on(&self, key: &str, max: usize) -> Vec<CommandView> {
@@ -65,7 +92,7 @@ impl Session {
         let found = self
             .log
             .commands
-            .0
+            .newest
             .iter()
             .rev()
             .filter(|(_, operation)| names(operation));

@@ -1,7 +1,7 @@
 //! Two branches of a run side by side: where they start to differ, why, and what follows from it.
 
 use super::branches::Label;
-use super::{Session, checks, views};
+use super::{Session, checks, commands, views};
 use crate::causes::RunObserver;
 use crate::explain::actions;
 use crate::model::{
@@ -41,6 +41,8 @@ struct Side {
     events: Vec<EventView>,
     /// Checks that had failed before the branch point.
     violations: usize,
+    /// Whether a client has sent a Redis command since.
+    has_commands: bool,
 }
 
 impl Side {
@@ -55,6 +57,7 @@ impl Side {
             checker,
             actions: actions.collect(),
             events: Vec::new(),
+            has_commands: false,
         }
     }
 
@@ -71,6 +74,7 @@ impl Side {
     }
 
     fn record(&mut self, step: &Step) {
+        self.has_commands |= commands::sends_command(step);
         if self.events.len() < MAX_COMPARED {
             let matters = |event: &EventView| !matches!(event.weight, Weight::Trace);
             self.events.extend(views(step).filter(matters));
@@ -129,6 +133,13 @@ impl Side {
 }
 
 impl Session {
+    /// Whether either of the compared branches has Redis commands after the branch point. No check judges their replies.
+    #[must_use]
+    pub fn compares_redis_commands(&self) -> bool {
+        let mut sides = self.comparison.iter().flat_map(|it| &it.sides);
+        sides.any(|side| side.has_commands)
+    }
+
     /// Compares the current branch with another at the moment shown. If that is not after the branch
     /// point, nothing differs yet, so they are compared at the latest moment simulated on either.
     /// Simulates at most `max_steps` steps of each in this call, and returns whether the comparison is

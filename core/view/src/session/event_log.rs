@@ -5,13 +5,16 @@ use super::CheckedRun;
 use super::commands::Commands;
 use super::prompt::Exchanges;
 use super::search::is_fault;
+use super::transcript::Transcripts;
 use crate::causes::RunObserver;
-use crate::explain::{alerts, explain, weight};
+use crate::explain::{Explanation, actions, alerts, explain, weight};
 use crate::model::{EventView, Marker, MarkerKind, Weight};
 use crate::{facts, recovery};
 use flotilla_raft::{CommitReason, Event as RaftEvent};
 use flotilla_replica::Event as ReplicaEvent;
-use flotilla_sim::{Action, Cause, Place, SimEvent, SimEventKind, Step, Timeline, World};
+use flotilla_sim::{
+    Action, Cause, ConnectionAction, Place, SimEvent, SimEventKind, Step, Timeline, World,
+};
 use flotilla_types::{Index, Instant};
 
 const MAX_EVENTS: usize = 4_000;
@@ -26,6 +29,7 @@ pub(super) struct EventLog {
     pub(super) checks: CheckedRun,
     pub(super) commands: Commands,
     pub(super) exchanges: Exchanges,
+    pub(super) transcripts: Transcripts,
     /// Without those of single messages.
     pub(super) faults: Vec<Recorded>,
     /// The newest step whose events are here.
@@ -39,7 +43,30 @@ pub(super) struct Recorded {
     pub time: Instant,
     /// In the step.
     place: usize,
-    event: SimEvent,
+    event: Happened,
+}
+
+#[derive(Clone, Debug)]
+enum Happened {
+    Event(SimEvent),
+    /// See [`untold`].
+    Action(Box<ConnectionAction>),
+}
+
+/// The simulation has no event for an action of a connection, only for the requests that it leads to. So the action
+/// itself is told, as the last event of its step.
+fn untold(step: &Step) -> Option<Recorded> {
+    let Cause::Action(action) = &step.cause else {
+        return None;
+    };
+    let action = ConnectionAction::of(action)?;
+    let is_told = matches!(action, ConnectionAction::Send { .. }) && !step.events.is_empty();
+    (!is_told).then(|| Recorded {
+        step: step.number,
+        time: step.time,
+        place: step.events.len(),
+        event: Happened::Action(action.into()),
+    })
 }
 
 impl Recorded {
@@ -53,16 +80,24 @@ impl Recorded {
     ) -> impl Iterator<Item = Recorded> + 'a {
         let events = step.events.iter().enumerate();
         let events = events.filter(move |(_, event)| wanted(event));
-        events.map(|(place, event)| Recorded {
+        let events = events.map(|(place, event)| Recorded {
             step: step.number,
             time: step.time,
             place,
-            event: event.clone(),
-        })
+            event: Happened::Event(event.clone()),
+        });
+        events.chain(untold(step))
     }
 
     pub fn view(&self) -> EventView {
-        view((self.step, self.time), self.place, &self.event)
+        let at = (self.step, self.time);
+        match &self.event {
+            Happened::Event(event) => view(at, self.place, event),
+            Happened::Action(action) => {
+                let client = Place::Client(action.client());
+                told(at, self.place, client, actions::explain(action))
+            }
+        }
     }
 }
 
@@ -95,20 +130,22 @@ impl EventLog {
             self.markers.push(Marker {
                 time: step.time.0,
                 kind: MarkerKind::Request,
-                label: "request".into(),
+                label: ConnectionAction::of(action)
+                    .map_or("request".into(), |_| actions::label(action)),
                 node: None,
                 term: None,
             });
         }
         self.commands.observe(step);
         self.exchanges.observe(step);
+        self.transcripts.observe(world, step);
         let is_marked = |event: &SimEvent| is_fault(&event.kind) && !is_about_message(&event.kind);
         if let Some(place) = step.events.iter().position(is_marked) {
             self.faults.push(Recorded {
                 step: step.number,
                 time: step.time,
                 place,
-                event: step.events[place].clone(),
+                event: Happened::Event(step.events[place].clone()),
             });
         }
         self.checks.observe(world, step);
@@ -124,12 +161,16 @@ impl EventLog {
 
     /// The newest event up to `step` by which a leader committed the entry.
     pub(super) fn commit_of(&self, entry: Index, step: u64) -> Option<u64> {
-        let by_majority = |recorded: &&Recorded| match &recorded.event.kind {
-            SimEventKind::Replica(ReplicaEvent::Raft(RaftEvent::CommitAdvanced {
-                from,
-                to,
-                why: CommitReason::Quorum { .. },
-            })) => *from < entry && entry <= *to,
+        let by_majority = |recorded: &&Recorded| match &recorded.event {
+            Happened::Event(SimEvent {
+                kind:
+                    SimEventKind::Replica(ReplicaEvent::Raft(RaftEvent::CommitAdvanced {
+                        from,
+                        to,
+                        why: CommitReason::Quorum { .. },
+                    })),
+                ..
+            }) => *from < entry && entry <= *to,
             _ => false,
         };
         let past = self.events.partition_point(|event| event.step <= step);
@@ -144,6 +185,7 @@ impl EventLog {
         self.markers.retain(|marker| marker.time <= time.0);
         self.commands.forget_after(step);
         self.exchanges.forget_after(step);
+        self.transcripts.forget_after(step);
         self.faults.retain(|fault| fault.step <= step);
         self.recorded = self.recorded.min(step);
         self.checks.forget_after(timeline, step);
@@ -171,22 +213,34 @@ pub(super) fn event_place(id: u64) -> Option<(u64, usize)> {
 
 pub(crate) fn views(step: &Step) -> impl Iterator<Item = EventView> + '_ {
     let events = step.events.iter().enumerate();
-    events.map(|(place, event)| view((step.number, step.time), place, event))
+    let events = events.map(|(place, event)| view((step.number, step.time), place, event));
+    events.chain(untold(step).map(|action| action.view()))
 }
 
-fn view((step, time): (u64, Instant), place: usize, event: &SimEvent) -> EventView {
-    let explanation = explain(event);
+fn view(at: (u64, Instant), place: usize, event: &SimEvent) -> EventView {
+    EventView {
+        facts: facts::of(&event.kind),
+        ..told(at, place, event.place, explain(event))
+    }
+}
+
+fn told(
+    (step, time): (u64, Instant),
+    place: usize,
+    actor: Place,
+    explanation: Explanation,
+) -> EventView {
     EventView {
         id: event_id(step, place),
         step,
         time: time.0,
-        place: event.place.to_string(),
+        place: actor.to_string(),
         kind: explanation.kind.into(),
         weight: explanation.weight,
         caption: explanation.caption,
         reason: explanation.reason,
         rule: explanation.rule,
-        facts: facts::of(&event.kind),
+        facts: None,
     }
 }
 

@@ -1,6 +1,6 @@
-//! What a client's prompt shows: the Redis commands among the actions, with their replies.
+//! The Redis commands that a client was told to send without a connection, with their replies.
 //!
-//! The state of the connection (database, open transaction) is the page's, as it is the server's for a real client.
+//! `transcript.rs` shows them in the client's prompt, between those on its connection.
 
 use super::{Session, event_id};
 use crate::model::{ExchangeView, PromptView, RedisCommandInfo};
@@ -8,8 +8,8 @@ use flotilla_cache::{Answer, Found, Seen};
 use flotilla_redis::{COMMANDS, Error, Flag, Run, Value, Version, find, split_line};
 use flotilla_replica::ClientId;
 use flotilla_sim::{
-    Action, Answered, Cause, ClientEvent, Node, Operation, OperationResult, Place, SimEvent,
-    SimEventKind, Step,
+    Action, Answered, Cause, ClientEvent, ConnectionAction, Node, Operation, OperationResult,
+    Place, SimEvent, SimEventKind, Step,
 };
 use std::sync::Arc;
 
@@ -34,6 +34,7 @@ impl Exchanges {
         if let Cause::Action(action) = &step.cause
             && let Action::Ask { client, operation } = &**action
             && is_command(operation)
+            && ConnectionAction::of(action).is_none()
         {
             self.0.push(Exchange {
                 step: step.number,
@@ -61,6 +62,17 @@ impl Exchanges {
         }
     }
 
+    /// The latest step up to `step` in which the client sent a command or got its reply; 0 if there is none.
+    pub(super) fn changed_at(&self, client: ClientId, step: u64) -> u64 {
+        let latest = |one: &Exchange| one.answered_by(step).unwrap_or(one.step);
+        self.until(client, step).map(latest).max().unwrap_or(0)
+    }
+
+    fn until(&self, client: ClientId, step: u64) -> impl Iterator<Item = &Exchange> {
+        let all = self.0.iter();
+        all.filter(move |one| one.client == client && one.step <= step)
+    }
+
     pub(super) fn forget_after(&mut self, step: u64) {
         self.0.retain_mut(|exchange| {
             exchange.answered.take_if(|(at, ..)| *at > step);
@@ -83,7 +95,7 @@ fn is_command(operation: &Operation) -> bool {
 }
 
 /// If a client gets the reply to a command by this event.
-pub(super) fn reply_in(event: &SimEvent) -> Option<(ClientId, &Arc<Answered>)> {
+fn reply_in(event: &SimEvent) -> Option<(ClientId, &Arc<Answered>)> {
     match (event.place, &event.kind) {
         (Place::Client(client), SimEventKind::Client(ClientEvent::Answered(answered))) => {
             is_command(&answered.operation).then_some((client, answered))
@@ -106,16 +118,42 @@ impl Session {
                 exchanges.insert(0, exchange.view(world.steps()));
             }
         }
-        let replicas = world.nodes().iter().filter_map(Node::replica);
-        let level = replicas.map(|replica| replica.level().number()).max();
         PromptView {
-            level: level.unwrap_or(0),
+            level: self.level(),
             exchanges,
         }
+    }
+
+    /// The highest level that a running server knows of; 0 if none runs.
+    pub(super) fn level(&self) -> u8 {
+        let nodes = self.timeline.world().nodes().iter();
+        let levels = nodes.filter_map(|node| Some(Node::replica(node)?.level().number()));
+        levels.max().unwrap_or(0)
+    }
+
+    /// Whether the client gets a reply or a message in the step shown, begins to wait, or loses its connection.
+    pub(super) fn is_reply(&self, client: ClientId, step: &Step) -> bool {
+        let is_answered = || {
+            step.events
+                .iter()
+                .filter_map(reply_in)
+                .any(|(to, _)| to == client)
+        };
+        if !self.timeline.world().has_connected(client) {
+            return is_answered();
+        }
+        // The requests of a connection are answered too, and not each of them ends a command.
+        self.log.transcripts.changes_in(client, step.number)
+            || is_answered() && self.log.exchanges.changed_at(client, step.number) == step.number
     }
 }
 
 impl Exchange {
+    fn answered_by(&self, step: u64) -> Option<u64> {
+        let (at, ..) = self.answered.as_ref()?;
+        (*at <= step).then_some(*at)
+    }
+
     fn view(&self, shown: u64) -> ExchangeView {
         let mut view = ExchangeView {
             step: self.step,

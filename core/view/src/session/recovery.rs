@@ -1,8 +1,9 @@
 //! What the page needs to show disks and recoveries.
 
-use super::{Session, prompt};
+use super::Session;
 use crate::model::LogsView;
 use crate::recovery;
+use flotilla_replica::ClientId;
 use flotilla_types::{ConfigError, Instant, KnownBug, Mutants};
 use serde::Deserialize;
 
@@ -19,7 +20,7 @@ pub struct Stops {
     /// The recovery of this server is over.
     #[cfg_attr(feature = "typescript", tsify(optional))]
     pub caught_up: Option<u32>,
-    /// This client gets the reply to a Redis command.
+    /// This client gets the reply to a Redis command, or something else changes at its prompt.
     #[cfg_attr(feature = "typescript", tsify(optional))]
     pub reply: Option<u32>,
 }
@@ -43,8 +44,10 @@ impl Session {
             let Some(step) = self.next_step() else {
                 return true;
             };
-            let mut replies = step.events.iter().filter_map(prompt::reply_in);
-            if replies.any(|(client, _)| stops.reply == Some(client.0)) {
+            if stops
+                .reply
+                .is_some_and(|id| self.is_reply(ClientId(id), &step))
+            {
                 return true;
             }
             let recovers = || recovery::key_server(self.timeline.world(), &step).is_some();

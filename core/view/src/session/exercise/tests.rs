@@ -40,6 +40,38 @@ fn met(session: &Session) -> Vec<bool> {
 }
 
 #[test]
+fn an_exercise_allows_a_line_at_the_prompt_by_the_action_that_it_was_in_an_earlier_release() {
+    for (allow, line, is_allowed) in [
+        ("redis", "SET a 1", true),
+        ("redis", "SELECT 1", true),
+        ("redis", "MULTI", false),
+        ("batch", "MULTI", true),
+        ("redis", "WATCH a", false),
+        ("redis", "CONFIG SET cache.maxmemory 1", false),
+        ("raise_level", "config set level 2", true),
+        ("send", "CONFIG SET cache.maxmemory 1", true),
+        ("crash", "SET a 1", false),
+    ] {
+        let tables = TABLES.replace("\"crash\"", &format!("{allow:?}"));
+        let mut session = open(&format!("{SCENARIO}{tables}"), 1_000);
+        let mut answered = file(&session);
+        answered.answer.predictions = vec!["n2".into()];
+        session.answer_exercise(answered).expect("short");
+        let send = flotilla_sim::ConnectionAction::Send {
+            client: flotilla_replica::ClientId(1),
+            lines: vec![line.into()],
+            connection: 1,
+            node: None,
+        };
+        assert_eq!(
+            session.act(send.into()).is_ok(),
+            is_allowed,
+            "{allow}: {line}"
+        );
+    }
+}
+
+#[test]
 fn a_saved_answer_opens_with_the_students_actions_and_without_the_right_answers() {
     let mut session = open(&format!("{SCENARIO}{TABLES}"), 1_000);
     let mut answered = file(&session);

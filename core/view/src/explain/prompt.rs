@@ -1,0 +1,26 @@
+//! What happens at a prompt, as its client sees it. Events tell the server's requests instead: EXISTS for a BLPOP.
+
+use super::cache::reply_text;
+use super::{CAPTION_WORDS, end, quote};
+use flotilla_replica::ClientId;
+
+pub(crate) fn sends(client: ClientId, input: &str) -> String {
+    quote(format!("{client} sends: {input}"), CAPTION_WORDS).0
+}
+
+pub(crate) fn waits(client: ClientId) -> String {
+    format!("{client} finds no element, and waits for one.")
+}
+
+pub(crate) fn reply(client: ClientId, encoded: &[u8]) -> String {
+    gets(client, "its reply", encoded)
+}
+
+pub(crate) fn message(client: ClientId, encoded: &[u8]) -> String {
+    gets(client, "a message", encoded)
+}
+
+fn gets(client: ClientId, what: &str, encoded: &[u8]) -> String {
+    let text = format!("{client} gets {what}: {}", reply_text(encoded));
+    end(quote(text, CAPTION_WORDS).0)
+}

@@ -1,0 +1,88 @@
+//! The clients' connections, and their prompts: what each has sent on its first connection, and what it has got.
+
+use super::border;
+use serde::Serialize;
+
+border! {
+    #[non_exhaustive]
+    pub struct ConnectionsView {
+        /// The highest level that a running server knows of, and at least the scenario's.
+        pub level: u8,
+        /// Whether a client has sent a Redis command until the moment shown. No check judges their replies.
+        pub has_redis_commands: bool,
+        /// Of the clients that have connected or sent a command.
+        pub prompts: Vec<PromptState>,
+        pub forwarded: Vec<ForwardedMessage>,
+    }
+
+    /// A request or an answer in flight. It has a client's name, but travels between that client's server and another.
+    #[non_exhaustive]
+    pub struct ForwardedMessage {
+        pub id: u64,
+        pub from: String,
+        pub to: String,
+    }
+
+    #[non_exhaustive]
+    pub struct PromptState {
+        pub client: u32,
+        /// What stands before the next line: `c1[2](TX)>`.
+        pub label: String,
+        /// Where its connections end, while the prompt or an application has one.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub server: Option<u32>,
+        pub is_subscribed: bool,
+        /// Its oldest command without a reply.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub open: Option<OpenCommand>,
+        /// Whether a reply or a message may be on its way. Otherwise only a timeout or another action brings one.
+        pub expects_more: bool,
+        /// The latest step that has changed the lines; 0 if there are none.
+        pub changed_at: u64,
+        /// What the client has sent or got in that step.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub caption: Option<String>,
+    }
+
+    #[non_exhaustive]
+    pub struct OpenCommand {
+        pub input: String,
+        pub sent: u64,
+        pub waits_for: Awaited,
+    }
+
+    #[derive(Copy)]
+    #[non_exhaustive]
+    pub enum Awaited {
+        Reply,
+        /// A blocking command has found nothing, and waits without a timeout.
+        Element,
+        ElementOrTimeout,
+    }
+
+    /// A command with its reply, a message for a subscriber, or a note about the connection.
+    #[derive(Default)]
+    #[non_exhaustive]
+    pub struct TranscriptLine {
+        /// It is there from this step on.
+        pub step: u64,
+        /// Empty without an input.
+        pub label: String,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub input: Option<String>,
+        /// Values in RESP2, with one character for each byte. SUBSCRIBE gets one for each channel.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub output: Option<String>,
+        /// In whole sentences.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub note: Option<String>,
+        /// Whether a reply can still come.
+        pub waits: bool,
+        /// The event that brought the output, if that came from the cluster.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub event: Option<u64>,
+        /// From the command to its reply.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub took: Option<u64>,
+    }
+}

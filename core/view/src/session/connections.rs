@@ -1,0 +1,45 @@
+//! What the page draws of the clients' connections.
+
+use super::Session;
+use crate::model::{ConnectionsView, ForwardedMessage};
+use flotilla_sim::{Address, ConnectionAction, InFlight, Payload, World};
+
+impl Session {
+    /// At the moment shown.
+    #[must_use]
+    pub fn connections(&self) -> ConnectionsView {
+        let world = self.timeline.world();
+        let prompts = world.clients().iter().map(|it| self.prompt_state(it.id()));
+        let messages = world.network().in_flight();
+        ConnectionsView {
+            level: self.level().max(world.scenario().server.level.number()),
+            has_redis_commands: self.has_redis_commands(),
+            prompts: prompts
+                .filter(|it| it.changed_at > 0 || it.server.is_some())
+                .collect(),
+            forwarded: messages.filter_map(|it| forwarded(world, it)).collect(),
+        }
+    }
+
+    /// Whether the scenario starts an application at any time. Only the failure search judges what that sees.
+    #[must_use]
+    pub fn has_applications(&self) -> bool {
+        let actions = self.timeline.world().scenario().actions.iter();
+        let mut actions = actions.filter_map(|timed| ConnectionAction::of(&timed.action));
+        actions.any(|action| matches!(action, ConnectionAction::RunApplication { .. }))
+    }
+}
+
+fn forwarded(world: &World, message: &InFlight) -> Option<ForwardedMessage> {
+    let server = |client, id| world.server_of_request(client, id).map(Address::Node);
+    let (from, to) = match &message.payload {
+        Payload::Request(request) => (server(request.client, request.id)?, message.to),
+        Payload::Response(response) => (message.from, server(response.client, response.id)?),
+        _ => return None,
+    };
+    (from != to).then(|| ForwardedMessage {
+        id: message.id.0,
+        from: from.to_string(),
+        to: to.to_string(),
+    })
+}

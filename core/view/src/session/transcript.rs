@@ -1,0 +1,491 @@
+//! What a client's prompt shows: the traffic on its first connection, as of the moment shown.
+//!
+//! It knows no rule of a connection; the simulated server has them. `exchanges.rs` adds the commands that a client was
+//! told to send without a connection.
+
+mod exchanges;
+#[cfg(test)]
+mod tests;
+
+use super::{Session, event_id};
+use crate::explain::prompt as words;
+use crate::model::{Awaited, OpenCommand, PromptState, TranscriptLine};
+use bytes::Bytes;
+use flotilla_client::ConnectionState;
+use flotilla_redis::{COMMANDS, Run, ServerCommand, blocking, split_line};
+use flotilla_replica::{ClientId, Event as ReplicaEvent};
+use flotilla_sim::{
+    Cause, ClientEvent, ClosedBy, ConnectionAction, Node, Operation, Place, SimEvent, SimEventKind,
+    Step, Traffic, World,
+};
+use flotilla_types::{Duration, Index, Instant, NodeId, sort_by_key};
+use std::collections::BTreeMap;
+
+/// The number of a prompt's connection among those of its client.
+const PROMPT: u32 = 1;
+/// Of one client, so many lines are shown.
+const SHOWN: usize = 100;
+/// Of its newest lines, at least so many are kept. Nothing else bounds the messages of a subscriber.
+const KEPT: usize = 20_000;
+/// After another prompt's reply, a client that listens may get something within this time,
+const SOON: Duration = Duration::millis(50);
+/// or within this, if its server has not applied that entry yet.
+const LATE: Duration = Duration::millis(1_000);
+
+#[derive(Debug, Default)]
+pub(super) struct Transcripts(BTreeMap<ClientId, Transcript>);
+
+/// In the order of their steps.
+#[derive(Debug, Default)]
+struct Transcript(Vec<Line>);
+
+#[derive(Debug)]
+struct Line {
+    step: u64,
+    what: What,
+}
+
+#[derive(Debug)]
+enum What {
+    Command(Command),
+    Message(Output),
+    Opened(NodeId),
+    Closed(String),
+    /// No server took this line.
+    NotSent(String),
+}
+
+#[derive(Debug)]
+struct Command {
+    input: String,
+    sent: Instant,
+    /// Of the connection, when it was sent.
+    state: ConnectionState,
+    /// Of a blocking command: from which step on how many of its requests to the cluster are open.
+    requests: Vec<(u64, u32)>,
+    /// The step in which a blocking command first found nothing.
+    slept: Option<u64>,
+    /// The step of its reply, or that in which its connection was closed.
+    ended: Option<(u64, Option<Reply>)>,
+}
+
+#[derive(Debug)]
+struct Reply {
+    output: Output,
+    time: Instant,
+    /// Of the connection, after the reply.
+    state: ConnectionState,
+    /// The newest entry that any server had applied.
+    applied: Index,
+}
+
+#[derive(Debug)]
+struct Output {
+    encoded: Bytes,
+    event: Option<u64>,
+}
+
+impl Transcripts {
+    /// `world` is the state after the step.
+    pub(super) fn observe(&mut self, world: &World, step: &Step) {
+        let mut inputs = Vec::new().into_iter();
+        let mut sender = None;
+        if let Cause::Action(action) = &step.cause
+            && let Some(ConnectionAction::Send {
+                client,
+                lines,
+                connection: PROMPT,
+                ..
+            }) = ConnectionAction::of(action)
+        {
+            (sender, inputs) = (Some(client), lines.into_iter());
+        }
+        for event in world.connection_events() {
+            if event.connection == PROMPT {
+                let transcript = self.0.entry(event.client).or_default();
+                transcript.add((world, step), event.client, &event.traffic, &mut inputs);
+            }
+        }
+        if let Some(client) = sender {
+            let lines = inputs.map(|input| Line {
+                step: step.number,
+                what: What::NotSent(input),
+            });
+            self.0.entry(client).or_default().0.extend(lines);
+        }
+        for (client, transcript) in &mut self.0 {
+            transcript.follow_wait(world, step, *client);
+        }
+    }
+
+    pub(super) fn forget_after(&mut self, step: u64) {
+        for Transcript(lines) in self.0.values_mut() {
+            lines.truncate(lines.partition_point(|line| line.step <= step));
+            for command in lines.iter_mut().filter_map(Line::command_mut) {
+                command.requests.retain(|(at, _)| *at <= step);
+                command.slept.take_if(|at| *at > step);
+                command.ended.take_if(|(at, _)| *at > step);
+            }
+        }
+    }
+
+    /// Whether a line of this client changes in this step.
+    pub(super) fn changes_in(&self, client: ClientId, step: u64) -> bool {
+        changed_at(self.until(client, step), step) == step
+    }
+
+    fn until(&self, client: ClientId, step: u64) -> &[Line] {
+        let lines = self.0.get(&client).map_or(&[][..], |it| &it.0);
+        &lines[..lines.partition_point(|line| line.step <= step)]
+    }
+
+    /// Whether a reply at another prompt may still lead to something for a client that listens at `server`.
+    fn may_reach(&self, (client, server): (ClientId, &Node), step: u64, now: Instant) -> bool {
+        let applied = server.replica().map(|replica| replica.applied().index);
+        let others = self.0.keys().filter(|other| **other != client);
+        let mut replies = others.filter_map(|other| {
+            commands(self.until(*other, step)).find_map(|command| command.reply(step))
+        });
+        replies.any(|reply| {
+            let is_behind = applied < Some(reply.applied);
+            now.since(reply.time) < if is_behind { LATE } else { SOON }
+        })
+    }
+}
+
+impl Transcript {
+    fn add(
+        &mut self,
+        (world, step): (&World, &Step),
+        client: ClientId,
+        traffic: &Traffic,
+        inputs: &mut impl Iterator<Item = String>,
+    ) {
+        let what = match traffic {
+            Traffic::Opened { server, .. } => What::Opened(*server),
+            Traffic::Sent(_) => What::Command(Command {
+                input: inputs.next().unwrap_or_default(),
+                sent: step.time,
+                state: self.state(),
+                requests: Vec::new(),
+                slept: None,
+                ended: None,
+            }),
+            Traffic::Reply(encoded) => {
+                let replicas = world.nodes().iter().filter_map(Node::replica);
+                let applied = replicas.map(|replica| replica.applied().index).max();
+                let reply = Reply {
+                    output: Output::new(encoded, step, client),
+                    time: step.time,
+                    state: world.connection(client, PROMPT).unwrap_or_default(),
+                    applied: applied.unwrap_or(Index::ZERO),
+                };
+                if let Some(oldest) = self.open_commands().last() {
+                    oldest.ended = Some((step.number, Some(reply)));
+                }
+                return;
+            }
+            Traffic::Message(encoded) => What::Message(Output::new(encoded, step, client)),
+            Traffic::Closed(by) => {
+                let note = self.closed(client, *by, step.number);
+                for command in self.open_commands() {
+                    command.ended = Some((step.number, None));
+                }
+                What::Closed(note)
+            }
+            _ => return,
+        };
+        let step = step.number;
+        self.0.push(Line { step, what });
+        if self.0.len() > 2 * KEPT {
+            self.0.drain(..KEPT);
+        }
+    }
+
+    /// Those without a reply, newest first.
+    fn open_commands(&mut self) -> impl Iterator<Item = &mut Command> {
+        let all = self.0.iter_mut().rev().filter_map(Line::command_mut);
+        all.take_while(|command| command.ended.is_none())
+    }
+
+    /// Of the connection, after its latest reply.
+    fn state(&self) -> ConnectionState {
+        let mut lines = self.0.iter().rev();
+        let state = lines.find_map(|line| match &line.what {
+            What::Command(command) => Some(command.reply(u64::MAX)?.state),
+            What::Opened(_) => Some(ConnectionState::default()),
+            What::Message(_) | What::Closed(_) | What::NotSent(_) => None,
+        });
+        state.unwrap_or_default()
+    }
+
+    fn closed(&self, client: ClientId, by: ClosedBy, step: u64) -> String {
+        let server = self.0.iter().rev().find_map(|line| match line.what {
+            What::Opened(server) => Some(server.to_string()),
+            _ => None,
+        });
+        let server = server.unwrap_or("The server".into());
+        let what = match by {
+            ClosedBy::Client => format!("{client} closed the connection."),
+            ClosedBy::ServerDown => format!("{server} is down, so the connection was closed."),
+            ClosedBy::CutOff(why) => format!("{server} closed the connection: {why}."),
+            _ => format!("{server} closed the connection."),
+        };
+        let doubt = match waiting(&self.0, step).is_some_and(|it| !it.sleeps(step)) {
+            true => " The last command may or may not have run.",
+            false => "",
+        };
+        format!("{what}{doubt} The next command connects again.")
+    }
+
+    /// A connection is also blocked while its server tries to take an element. It sleeps once that has failed.
+    fn follow_wait(&mut self, world: &World, step: &Step, client: ClientId) {
+        let state = world.connection(client, PROMPT);
+        if !state.is_some_and(|state| state.is_blocked) {
+            return;
+        }
+        let Some(command) = self.open_commands().last() else {
+            return;
+        };
+        let before = command.open_requests(step.number);
+        let events = step.events.iter();
+        let open = events.fold(before, |open, event| match client_event(event, client) {
+            Some(ClientEvent::Invoked(operation)) if is_redis(operation) => open + 1,
+            Some(ClientEvent::Answered(it)) if is_redis(&it.operation) => open.saturating_sub(1),
+            _ => open,
+        });
+        if open != before {
+            command.requests.push((step.number, open));
+        }
+        if open == 0 {
+            command.slept.get_or_insert(step.number);
+        }
+    }
+}
+
+fn client_event(event: &SimEvent, client: ClientId) -> Option<&ClientEvent> {
+    match &event.kind {
+        SimEventKind::Client(what) if event.place == Place::Client(client) => Some(what),
+        _ => None,
+    }
+}
+
+fn is_redis(operation: &Operation) -> bool {
+    matches!(operation, Operation::Redis { .. })
+}
+
+/// Newest first.
+fn commands(lines: &[Line]) -> impl Iterator<Item = &Command> {
+    lines.iter().rev().filter_map(|line| match &line.what {
+        What::Command(command) => Some(command),
+        _ => None,
+    })
+}
+
+/// The oldest command that has no reply after this step.
+fn waiting(lines: &[Line], step: u64) -> Option<&Command> {
+    commands(lines).take_while(|it| it.waits(step)).last()
+}
+
+fn changed_at(lines: &[Line], step: u64) -> u64 {
+    let mut ends = commands(lines).filter_map(|command| Some(command.ended.as_ref()?.0));
+    let slept = waiting(lines, step).and_then(|command| command.slept);
+    let changes = [
+        lines.last().map(|line| line.step),
+        ends.find(|at| *at <= step),
+        slept.filter(|at| *at <= step),
+    ];
+    changes.into_iter().flatten().max().unwrap_or(0)
+}
+
+/// What the client sends or gets in this step.
+fn caption(client: ClientId, lines: &[Line], step: u64) -> Option<String> {
+    lines
+        .iter()
+        .rev()
+        .take(SHOWN)
+        .find_map(|line| match &line.what {
+            What::Command(Command {
+                ended: Some((at, Some(reply))),
+                ..
+            }) if *at == step => Some(words::reply(client, &reply.output.encoded)),
+            What::Command(command) if command.slept == Some(step) => Some(words::waits(client)),
+            _ if line.step != step => None,
+            What::Command(command) => Some(words::sends(client, &command.input)),
+            What::Message(output) => Some(words::message(client, &output.encoded)),
+            What::Opened(_) | What::Closed(_) | What::NotSent(_) => None,
+        })
+}
+
+fn label(client: ClientId, database: u32, mode: &str) -> String {
+    match database {
+        0 => format!("{client}{mode}>"),
+        _ => format!("{client}[{database}]{mode}>"),
+    }
+}
+
+fn label_of(client: ClientId, state: ConnectionState) -> String {
+    let mode = match state.queued {
+        Some(_) => "(TX)",
+        None if is_subscribed(state) => "(subscribed)",
+        None => "",
+    };
+    label(client, state.database.into(), mode)
+}
+
+fn is_subscribed(state: ConnectionState) -> bool {
+    state.subscriptions.iter().any(|count| *count > 0)
+}
+
+impl Command {
+    fn reply(&self, step: u64) -> Option<&Reply> {
+        let (_, reply) = self.ended.as_ref().filter(|(at, _)| *at <= step)?;
+        reply.as_ref()
+    }
+
+    fn waits(&self, step: u64) -> bool {
+        self.ended.as_ref().is_none_or(|(at, _)| *at > step)
+    }
+
+    fn open_requests(&self, step: u64) -> u32 {
+        let latest = self.requests.iter().rfind(|(at, _)| *at <= step);
+        latest.map_or(0, |(_, open)| *open)
+    }
+
+    fn sleeps(&self, step: u64) -> bool {
+        self.slept.is_some_and(|at| at <= step) && self.open_requests(step) == 0
+    }
+
+    fn awaited(&self, step: u64) -> Awaited {
+        if self.slept.is_none_or(|at| at > step) {
+            return Awaited::Reply;
+        }
+        let words = split_line(self.input.as_bytes()).unwrap_or_default();
+        match blocking(&words) {
+            Some(Ok(blocking)) if blocking.timeout.is_some() => Awaited::ElementOrTimeout,
+            _ => Awaited::Element,
+        }
+    }
+}
+
+impl Output {
+    /// A reply comes with the cluster's answer, and a message with the entry that has published it.
+    fn new(encoded: &Bytes, step: &Step, client: ClientId) -> Output {
+        let is_answer =
+            |it: &SimEvent| matches!(client_event(it, client), Some(ClientEvent::Answered(_)));
+        let is_applied =
+            |it: &SimEvent| matches!(it.kind, SimEventKind::Replica(ReplicaEvent::Applied { .. }));
+        let place = step.events.iter().rposition(is_answer);
+        let place = place.or_else(|| step.events.iter().rposition(is_applied));
+        Output {
+            encoded: encoded.clone(),
+            event: place.map(|place| event_id(step.number, place)),
+        }
+    }
+
+    fn show(&self, line: &mut TranscriptLine) {
+        line.output = Some(self.encoded.iter().copied().map(char::from).collect());
+        line.event = self.event;
+    }
+}
+
+impl Line {
+    fn command_mut(&mut self) -> Option<&mut Command> {
+        match &mut self.what {
+            What::Command(command) => Some(command),
+            _ => None,
+        }
+    }
+
+    fn view(&self, client: ClientId, step: u64) -> TranscriptLine {
+        let mut line = TranscriptLine {
+            step: self.step,
+            ..TranscriptLine::default()
+        };
+        match &self.what {
+            What::Command(command) => {
+                line.label = label_of(client, command.state);
+                (line.input, line.waits) = (Some(command.input.clone()), command.waits(step));
+                if let Some(reply) = command.reply(step) {
+                    reply.output.show(&mut line);
+                    line.took = Some(reply.time.since(command.sent).0);
+                }
+            }
+            What::Message(output) => output.show(&mut line),
+            What::Opened(server) => line.note = Some(format!("Connected to {server}.")),
+            What::Closed(note) => line.note = Some(note.clone()),
+            What::NotSent(input) => {
+                (line.label, line.input) = (label(client, 0, ""), Some(input.clone()));
+                line.note = Some("Not sent: the server is down.".into());
+            }
+        }
+        line
+    }
+}
+
+impl Session {
+    /// The newest lines of a client's prompt until the moment shown, oldest first.
+    #[must_use]
+    pub fn transcript(&self, client: u32) -> Vec<TranscriptLine> {
+        let (step, id) = (self.timeline.world().steps(), ClientId(client));
+        let asked = self.prompt(client).exchanges.into_iter();
+        let mut lines = Vec::from_iter(asked.flat_map(|one| exchanges::lines(id, one)));
+        let own = self.log.transcripts.until(id, step);
+        let newest = &own[own.len().saturating_sub(SHOWN)..];
+        lines.extend(newest.iter().map(|line| line.view(id, step)));
+        sort_by_key(&mut lines, |line| line.step);
+        lines
+    }
+
+    pub(super) fn prompt_state(&self, id: ClientId) -> PromptState {
+        let world = self.timeline.world();
+        let (step, transcripts) = (world.steps(), &self.log.transcripts);
+        let own = transcripts.until(id, step);
+        let state = world.connection(id, PROMPT);
+        let server = world
+            .server_of(id)
+            .filter(|_| state.is_some() || world.runs_application(id));
+        let state = state.unwrap_or_default();
+
+        let command = waiting(own, step);
+        let is_busy = command.is_some_and(|command| !command.sleeps(step));
+        let listens_at = server.filter(|_| command.is_some() || is_subscribed(state));
+        let now = self.timeline.cursor();
+        let may_hear = |server| transcripts.may_reach((id, world.node(server)), step, now);
+        let changed_at = changed_at(own, step).max(self.log.exchanges.changed_at(id, step));
+        PromptState {
+            client: id.0,
+            label: label_of(id, state),
+            server: server.map(|server| server.0),
+            is_subscribed: is_subscribed(state),
+            open: command.map(|command| OpenCommand {
+                input: command.input.clone(),
+                sent: command.sent.0,
+                waits_for: command.awaited(step),
+            }),
+            expects_more: is_busy || listens_at.is_some_and(may_hear),
+            changed_at,
+            caption: caption(id, own, changed_at),
+        }
+    }
+}
+
+/// Whether a line has words, and all its quotes are closed. A server replies to every such line.
+#[must_use]
+pub fn can_send(line: &str) -> bool {
+    split_line(line.as_bytes()).is_some_and(|words| !words.is_empty())
+}
+
+/// The names of the commands that a simulated server refuses, because they need Lua or are about a real server.
+#[must_use]
+pub fn real_server_commands() -> Vec<&'static str> {
+    use ServerCommand::{Auth, Client, Flotilla, Hello, Info, Monitor, Slowlog};
+    let rows = COMMANDS.iter().filter(|row| {
+        matches!(
+            row.run,
+            Run::Script(_)
+                | Run::Server(Auth | Client | Flotilla | Hello | Info | Monitor | Slowlog)
+        )
+    });
+    rows.map(|row| row.name).collect()
+}

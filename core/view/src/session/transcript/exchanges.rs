@@ -1,0 +1,56 @@
+//! The actions `redis`, `watch` and `batch` as lines of a prompt. The prompt of release 0.2.0 made them.
+
+use super::label;
+use crate::model::{ExchangeView, TranscriptLine};
+use flotilla_redis::join_line;
+use flotilla_replica::ClientId;
+use flotilla_sim::Operation;
+
+/// A batch is shown as the transaction that makes it.
+pub(super) fn lines(client: ClientId, exchange: ExchangeView) -> Vec<TranscriptLine> {
+    let database = database(&exchange.operation);
+    let line = |mode: &str, input: String, output: &str| TranscriptLine {
+        step: exchange.step,
+        label: label(client, database, mode),
+        input: Some(input),
+        output: (!output.is_empty()).then(|| output.into()),
+        waits: output.is_empty(),
+        ..TranscriptLine::default()
+    };
+    let (mut lines, mut mode) = (Vec::new(), "");
+    if let Operation::Batch { operations } = &exchange.operation {
+        lines.push(line(mode, "MULTI".into(), "+OK\r\n"));
+        mode = "(TX)";
+        let queued = operations.iter().filter(|one| super::is_redis(one));
+        lines.extend(queued.map(|one| line(mode, input(one), "+QUEUED\r\n")));
+    }
+    let mut last = line(mode, input(&exchange.operation), &exchange.reply);
+    if !last.waits {
+        (last.event, last.took) = (Some(exchange.event), Some(exchange.took));
+    }
+    lines.push(last);
+    lines
+}
+
+fn input(operation: &Operation) -> String {
+    match operation {
+        Operation::Redis { command, .. } => command.clone(),
+        Operation::Watch { of, .. } => {
+            format!("WATCH {}", join_line(of.iter().map(String::as_bytes)))
+        }
+        Operation::Batch { .. } => "EXEC".into(),
+        Operation::SetSetting { name, value } => format!("CONFIG SET {name} {value}"),
+        Operation::RaiseLevel {} => "CONFIG SET level 2".into(),
+        other => other.to_string(),
+    }
+}
+
+fn database(operation: &Operation) -> u32 {
+    match operation {
+        Operation::Redis { database, .. }
+        | Operation::Watch { database, .. }
+        | Operation::Unchanged { database, .. } => *database,
+        Operation::Batch { operations } => operations.last().map_or(0, database),
+        _ => 0,
+    }
+}

@@ -1,0 +1,113 @@
+/**
+ * The prompt of one client in one run. Each line is an action on the client's connection, and the core tells what came
+ * of it, so both follow the timeline. As in a terminal, a line that is typed while the client waits is sent after the reply.
+ */
+import type { PromptState, TranscriptLine } from '../core/core';
+import type { Session } from '../session/session.svelte';
+import { type CommandRow, commandOf, helpText } from './help';
+import { replyText } from './reply';
+
+const MAX_OWN_LINES = 200;
+export const RAISE_LEVEL = 'CONFIG SET level 2';
+
+/** Its output is as `redis-cli` prints it. */
+export interface Line extends TranscriptLine {
+  isError: boolean;
+}
+
+function printed(line: TranscriptLine): Line {
+  const { output } = line;
+  if (output === undefined) return { ...line, isError: false };
+  return { ...line, output: replyText(output), isError: output.startsWith('-') };
+}
+
+export class Terminal {
+  /** Lines that were typed, and are not sent yet. */
+  ahead: readonly string[] = $state.raw([]);
+  #transcript: readonly Line[] = $state.raw([]);
+  /** Lines that went to no server. */
+  #own: readonly Line[] = $state.raw([]);
+  /** CLEAR hides the lines up to this step. */
+  #clearedAt = $state(-1);
+  /** The step of the line that was sent last. */
+  #sentAt = 0;
+
+  constructor(
+    private readonly session: Session,
+    readonly client: number,
+    private readonly table: () => readonly CommandRow[],
+  ) {}
+
+  // No `$derived`: it would end with the card that opened this prompt.
+  get state(): PromptState | undefined {
+    return this.session.connections?.prompts.find(({ client }) => client === this.client);
+  }
+
+  get label(): string {
+    return this.state?.label ?? `c${this.client}>`;
+  }
+
+  get lines(): Line[] {
+    return [...this.#transcript.filter(({ step }) => step > this.#clearedAt), ...this.#own]
+      .filter(({ step }) => step <= this.session.step)
+      .sort((a, b) => a.step - b.step);
+  }
+
+  /** The next line waits until the reader agrees to raise the level. */
+  get asksForLevel(): boolean {
+    const row = commandOf(this.table(), this.ahead[0] ?? '');
+    const { connections, isReplay } = this.session;
+    const needsLevel = row?.runsHere === true && row.name !== 'config';
+    return needsLevel && connections?.level === 1 && !isReplay && !this.state?.open;
+  }
+
+  get canAdvance(): boolean {
+    return this.ahead.length > 0 && !this.state?.open && !this.asksForLevel;
+  }
+
+  async read(): Promise<void> {
+    this.#transcript = (await this.session.ask('transcript', this.client)).map(printed);
+  }
+
+  type(lines: readonly string[]): void {
+    // A new line is another answer to the question.
+    this.ahead = [...(this.asksForLevel ? [] : this.ahead), ...lines];
+    this.#sentAt = Math.min(this.#sentAt, this.session.step);
+  }
+
+  /** Lines were typed to follow a command, not for an earlier moment or another branch. */
+  dropOutdated(): void {
+    const { step, branches } = this.session;
+    if (this.ahead.length > 0 && (step < this.#sentAt || branches.switching)) this.ahead = [];
+  }
+
+  /** Runs the next typed line. */
+  async advance(): Promise<void> {
+    const { session, label, client } = this;
+    const { step } = session;
+    const [input = '', ...later] = this.ahead;
+    this.ahead = later;
+    this.#own = this.#own.filter((line) => line.step <= step);
+    this.#clearedAt = Math.min(this.#clearedAt, step);
+    const print = (what: Partial<Line>): void => {
+      const line: Line = { step, label, input, waits: false, isError: false, ...what };
+      this.#own = [...this.#own, line].slice(-MAX_OWN_LINES);
+    };
+    const help = /^(?:help|\?)(?:\s+(.*))?$/i.exec(input);
+    if (help) print({ output: helpText(this.table(), help[1] ?? '') });
+    else if (input.toLowerCase() === 'clear') [this.#own, this.#clearedAt] = [[], step];
+    else if (!(await session.library('canSend', input)))
+      print({ output: 'Invalid argument(s)', isError: true });
+    else if (await session.act({ do: 'send', client, lines: [input] })) this.#sentAt = session.step;
+    else {
+      this.ahead = [];
+      print({ note: `Not sent: ${session.notice || session.problem?.text}` });
+    }
+  }
+
+  /** As Ctrl-C in `redis-cli`. */
+  async close(): Promise<void> {
+    this.ahead = [];
+    await this.session.act({ do: 'close', client: this.client });
+  }
+}
