@@ -5,7 +5,7 @@ use crate::file;
 use anyhow::{Context, Result};
 use flotilla_core::check::{self, Check, Checker};
 use flotilla_core::sim::{Scenario, Timeline};
-use flotilla_core::view::{Weight, explain};
+use flotilla_core::view::{Weight, explain, sends_command};
 
 /// Returns false if an expectation was not met or a check failed.
 pub fn run(args: &RunArgs) -> Result<bool> {
@@ -24,7 +24,9 @@ pub fn run(args: &RunArgs) -> Result<bool> {
     }
     let end = scenario.end;
     let mut timeline = Timeline::new(scenario, Checker::default());
+    let mut has_commands = false;
     timeline.run_until(end, u64::MAX, &mut |_, step| {
+        has_commands |= sends_command(step);
         let explanation = step.events.iter().map(explain);
         for explanation in explanation.filter(|explanation| explanation.weight <= min_weight) {
             println!("{} {}", step.time, explanation.caption);
@@ -60,6 +62,9 @@ pub fn run(args: &RunArgs) -> Result<bool> {
             "{result}: {name} at step {step}: {} ({times} times)",
             first.seen
         );
+    }
+    if has_commands {
+        println!("not checked: the replies of Redis commands");
     }
     println!("fingerprint {:016x}", world.fingerprint());
     Ok(unexpected.is_empty() && expectations.iter().all(|one| one.met))

@@ -144,7 +144,9 @@ fn shrunk(args: &SweepArgs, tally: &Tally) -> Result<Found> {
 
 fn at(outcome: &pool::Outcome) -> Option<(Instant, u64)> {
     match &outcome.problem {
-        Some(Problem::Failure(failure)) => failure.time().zip(failure.step()),
+        Some(Problem::Failure(failure)) => {
+            Some((failure.time()?, failure.step().unwrap_or(outcome.steps)))
+        }
         _ => None,
     }
 }

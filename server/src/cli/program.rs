@@ -517,9 +517,10 @@ fn replay(file: &Path) -> Result<()> {
         anyhow!("{error}. Release {release} recorded its {steps} steps, and this is {own}")
     })?;
     print(&format!(
-        "{steps} steps had the same effects as in the recording. {} has applied entry {}.\n",
+        "{steps} steps had the same effects as in the recording. {} has applied entry {}.\n{}",
         replica.id(),
-        replica.applied()
+        replica.applied(),
+        record::NOT_CHECKED
     ));
     Ok(())
 }

@@ -286,6 +286,10 @@ fn collect(
     Ok((said, has_older))
 }
 
+/// The last line of a replay. A wrong reply is repeated like a right one.
+pub(super) const NOT_CHECKED: &str =
+    "Not checked: whether the replies of Redis commands were right.\n";
+
 /// Repeats all steps, up to the first difference or damage.
 pub fn replay(file: &[u8]) -> Result<String> {
     let (header, mut offset) = recording::header(file)?;
@@ -345,7 +349,7 @@ pub fn replay(file: &[u8]) -> Result<String> {
         )
     });
     Ok(format!(
-        "{steps} steps of cluster {} had the same effects as in the recording.\n{}",
+        "{steps} steps of cluster {} had the same effects as in the recording.\n{}{NOT_CHECKED}",
         header.cluster,
         String::from_iter(states)
     ))

@@ -124,7 +124,9 @@ fn the_recordings_have_the_same_effects() -> Result<()> {
     ] {
         let said = output(program().arg("replay").arg(released(name)))?;
         ensure!(
-            said.starts_with(steps) && said.contains("had the same effects"),
+            said.starts_with(steps)
+                && said.contains("had the same effects")
+                && said.contains("Not checked"),
             "{said}"
         );
     }
