@@ -13,7 +13,7 @@ import type {
   ServiceView,
   ViolationView,
 } from '../core/core';
-import type { Selected } from '../session/session.svelte';
+import type { Selected } from '../session/shown-run.svelte';
 
 /** The run at the moment shown. */
 export interface RunState {

@@ -1,7 +1,7 @@
 /** The branches of the run, and how two of them differ. The core keeps them. */
 import type { BranchComparison, BranchView } from '../core/core';
 import { errorText } from '../core/error-text';
-import type { Session } from './session.svelte';
+import type { Playback } from './playback.svelte';
 
 export class Branches {
   list: readonly BranchView[] = $state.raw([]);
@@ -15,7 +15,7 @@ export class Branches {
   /** Another branch is being opened: the moments shown on the way are not the visitor's. */
   switching = $state(false);
 
-  constructor(private readonly session: Session) {}
+  constructor(private readonly session: Playback) {}
 
   /** For another run. */
   reset(): void {

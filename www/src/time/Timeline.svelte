@@ -5,8 +5,8 @@ import type { Item } from '../commands/menus';
 import type { ActionView } from '../core/core';
 import type { Span } from '../drawing/time-axis';
 import { formatTime } from '../drawing/words';
+import { ACTION_WAITS } from '../session/actions.svelte';
 import { isRecovery } from '../session/recovery.svelte';
-import { ACTION_WAITS } from '../session/session.svelte';
 
 /**
  * The run as a line. A click goes to a moment, a drag of the position moves through time, and a drag from

@@ -1,0 +1,177 @@
+/** What is on the screen of a run. All of it comes from the core, update by update. */
+
+import type { FaultContext } from '../commands/faults';
+import type {
+  CheckState,
+  ClientView,
+  ConnectionsView,
+  CutView,
+  ExerciseView,
+  Expectation,
+  Frame,
+  HitsView,
+  LogsView,
+  Marker,
+  MessageDetail,
+  MessageView,
+  NodeDetail,
+  NodeView,
+  RecordingView,
+  ScenarioView,
+  ServiceView,
+  SettingsTable,
+  ViolationView,
+} from '../core/core';
+import { setCalendar } from '../drawing/time-of-day';
+import type { Update, UpdateOptions } from '../engine/protocol';
+import { currentEvent, EMPTY_HISTORY, type History, updateHistory, updateMarkers } from './history';
+import { updateMessages } from './messages';
+
+/** What has its card open. */
+export type Selected =
+  | { node: number }
+  | { message: number }
+  | { client: number }
+  | { model: true }
+  | undefined;
+/** More servers than a run can have. */
+export const ALL_SERVERS = 1_000;
+/** An opened server is read this often while time runs, in milliseconds. */
+const DETAIL_EVERY = 40;
+
+export class ShownRun {
+  scenario: ScenarioView | undefined = $state.raw();
+  settings: readonly SettingsTable[] = $state.raw([]);
+  /** Undefined unless the run began as the recording of a real cluster. */
+  recording: RecordingView | undefined = $state.raw();
+  exercise: ExerciseView | undefined = $state.raw();
+  time = $state(0);
+  step = $state(0);
+  headTime = $state(0);
+  endTime = $state(0);
+  /** Going to an earlier moment takes longer: to save memory, the core keeps fewer states of it. */
+  thinnedBefore: number | undefined = $state();
+  nodes: readonly NodeView[] = $state.raw([]);
+  /** The rows of the log strip, and the servers' recoveries. */
+  logs: LogsView | undefined = $state.raw();
+  clients: readonly ClientView[] = $state.raw([]);
+  connections: ConnectionsView | undefined = $state.raw();
+  service: ServiceView | undefined = $state.raw();
+  /** Hits and misses of reads, over time. */
+  found: HitsView | undefined = $state.raw();
+  messages: readonly MessageView[] = $state.raw([]);
+  cuts: readonly CutView[] = $state.raw([]);
+  history: History = $state.raw(EMPTY_HISTORY);
+  markers: readonly Marker[] = $state.raw([]);
+  violations: readonly ViolationView[] = $state.raw([]);
+  /** The result of each check, in the order of the catalogue. */
+  rules: readonly CheckState[] = $state.raw([]);
+  expectations: readonly Expectation[] = $state.raw([]);
+  /** Of all servers: logs, disks and so on. */
+  details: readonly NodeDetail[] = $state.raw([]);
+  message: MessageDetail | undefined = $state.raw();
+  selected: Selected = $state.raw();
+  playing = $state(false);
+  notice = $state('');
+  /** A search or a run to `target` is in progress. `cancel` ends it. */
+  underway = $state(false);
+  /** The moment that a search has reached. */
+  reached: number | undefined = $state();
+  /** The moment shown is what a real cluster did. */
+  readonly isReplay = $derived(
+    this.recording !== undefined &&
+      this.time < (this.recording.simulatedFrom ?? Number.POSITIVE_INFINITY),
+  );
+  readonly moving = $derived(this.playing || this.underway);
+  /** The last command led to a single step, not through time. */
+  protected atStep = $state(false);
+  readonly present = $derived(currentEvent(this.history, !this.atStep));
+  readonly selectedNode = $derived.by(() => {
+    const selected = this.selected;
+    if (selected === undefined || !('node' in selected)) return undefined;
+    return this.nodes.find((node) => node.id === selected.node);
+  });
+  readonly leader = $derived(
+    this.nodes
+      .filter((node) => node.status === 'up' && node.role === 'leader')
+      .reduce<NodeView | undefined>(
+        (best, node) => (best && best.term >= node.term ? best : node),
+        undefined,
+      ),
+  );
+  /** The scenario file of the moment shown. */
+  protected savedToml = '';
+  #detailsAt = 0;
+
+  /** What the faults need to know of a server. */
+  placeOf(node: NodeView): FaultContext {
+    const detail = this.details.find((known) => known.id === node.id);
+    return { node, detail, servers: this.nodes.length, cuts: this.cuts };
+  }
+
+  /** With `full`, the next update shows all details; otherwise time runs on, and most are left out. */
+  protected updateOptions(full = !this.moving): UpdateOptions {
+    const selected = this.selected;
+    const message = selected && 'message' in selected ? selected.message : undefined;
+    if (full) return { servers: ALL_SERVERS, message };
+    const server = selected && 'node' in selected ? selected.node : undefined;
+    // The other servers take turns, so that no frame has to draw them all.
+    const due = performance.now() - this.#detailsAt > DETAIL_EVERY;
+    if (due) this.#detailsAt = performance.now();
+    return { servers: due ? 1 : 0, server, message, newestOnly: true };
+  }
+
+  protected show({ frame, logs, connections, details, message, scenarioFile }: Update): void {
+    if (scenarioFile !== undefined) {
+      setCalendar(scenarioFile.recording?.began);
+      this.recording = scenarioFile.recording;
+      this.savedToml = scenarioFile.toml;
+      this.scenario = scenarioFile.scenario;
+      this.settings = scenarioFile.settings;
+      this.exercise = scenarioFile.exercise;
+    }
+    this.rules = frame.checks;
+    this.time = frame.time;
+    this.step = frame.step;
+    this.headTime = frame.headTime;
+    this.endTime = frame.endTime;
+    this.thinnedBefore = frame.thinnedBefore ?? undefined;
+    if (this.underway) this.reached = frame.searchedTo ?? frame.time;
+    this.nodes = mergeById(this.nodes, frame.nodes);
+    this.logs = logs ?? this.logs;
+    this.clients = mergeById(this.clients, frame.clients);
+    this.connections = connections ?? this.connections;
+    this.service = frame.service;
+    this.found = frame.hits;
+    this.messages = updateMessages(this.messages, frame);
+    if (frame.cuts.length > 0 || this.cuts.length > 0) this.cuts = frame.cuts;
+    this.history = updateHistory(this.history, frame);
+    this.markers = updateMarkers(this.markers, frame);
+    if (frame.violations.length !== this.violations.length) this.#onViolations(frame);
+    if (frame.expectations.length > 0 || this.expectations.length > 0)
+      this.expectations = frame.expectations;
+    this.details = mergeById(this.details, details);
+    const selected = this.selected;
+    const open = selected && 'message' in selected && message?.view.id === selected.message;
+    this.message = open ? message : undefined;
+  }
+
+  #onViolations(frame: Frame): void {
+    const hasNew = frame.violations.length > this.violations.length;
+    this.violations = frame.violations;
+    if (!hasNew || this.underway) return;
+    this.playing = false;
+    this.notice = `Check failed: ${frame.violations.at(-1)?.check}`;
+  }
+}
+
+/** Replaces what has changed; everything else stays the same object. */
+function mergeById<T extends { id: number }>(
+  known: readonly T[],
+  changed: readonly T[],
+): readonly T[] {
+  if (changed.length === 0) return known;
+  if (known.length === 0) return changed;
+  const byId = new Map(changed.map((view) => [view.id, view]));
+  return known.map((view) => byId.get(view.id) ?? view);
+}
