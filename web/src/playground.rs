@@ -96,6 +96,11 @@ impl Playground {
         to_js(&self.0.scenario())
     }
 
+    #[wasm_bindgen(js_name = actionFacts, unchecked_return_type = "ActionFacts[]")]
+    pub fn action_facts(&self) -> Result<JsValue, JsError> {
+        to_js(&self.0.action_facts())
+    }
+
     /// A `PageUpdate` as JSON text: a text crosses from a worker to the page faster than thousands
     /// of objects. `Look` of the core describes what it is given.
     pub fn update(

@@ -26,6 +26,7 @@ const snapshot = (last: number): LogRow['bars'] => [
     last,
     label: `snapshot to ${last}`,
     look: 'intact',
+    isSnapshot: true,
     percent: undefined,
     differs: false,
   },

@@ -48,14 +48,15 @@ pub use failure_search::{
 };
 pub use flotilla_sim::MessageKind;
 pub use logs::{
-    BarLook, BarView, EntriesLook, EntriesView, LogRow, LogRowKind, LogsView, ServerLog, Tone,
+    BarLook, BarView, EntriesLook, EntriesView, KeyRecovery, LogRow, LogRowKind, LogsView,
+    ServerLog, Tone,
 };
 pub use message::{Field, MessageDetail, MessageView};
 pub use prompt::{ExchangeView, PromptView, RedisCommandInfo};
 pub use recovery::{ComparedView, RecoveryPhase, RecoveryView};
 pub use rules::{RuleDecisionView, RuleError, RuleFailureView, RuleInfo, RuleReport};
 pub use scenario::{
-    ActionView, RecordingView, SavedTest, ScenarioInfo, ScenarioView, SettingChange,
+    ActionFacts, ActionView, RecordingView, SavedTest, ScenarioInfo, ScenarioView, SettingChange,
     SettingRefusal, SettingView, SettingsTable,
 };
 pub use series::{CellView, ChartView, ComparisonRow, ComparisonView, SeriesView};

@@ -35,9 +35,8 @@ export interface ViewNotice {
   run: () => void;
 }
 
-/** The id of a lesson and of its scenario, and the group of that. */
+/** The id of a lesson and of its scenario. The other scenarios about recovery are in its group. */
 const SNAPSHOT_STORY = 'another-life';
-const RECOVERY_SCENARIOS = 'Disks that forget';
 
 const LETTER_KEYS = 'flotilla.letter-keys';
 function storedLetterKeys(): string | null {
@@ -91,12 +90,14 @@ export class Page {
   );
 
   /** The scenario or the lesson is about recovery. By its name, so that a link to it counts, too. */
-  readonly isAboutRecovery = $derived(
-    this.lessons.lesson?.id === SNAPSHOT_STORY ||
-      this.scenarios.builtIn.some(
-        ({ group, name }) => group === RECOVERY_SCENARIOS && name === this.session.scenario?.name,
-      ),
-  );
+  readonly isAboutRecovery = $derived.by(() => {
+    if (this.lessons.lesson?.id === SNAPSHOT_STORY) return true;
+    const { builtIn } = this.scenarios;
+    const story = builtIn.find(({ id }) => id === SNAPSHOT_STORY);
+    return builtIn.some(
+      ({ group, name }) => group === story?.group && name === this.session.scenario?.name,
+    );
+  });
 
   constructor() {
     const { session, panel, focus, diagram, zoom, views, lessons } = this;

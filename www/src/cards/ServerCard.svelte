@@ -3,7 +3,7 @@ import Ellipsis from '@lucide/svelte/icons/ellipsis';
 import type { Component } from 'svelte';
 import { getPage } from '../app/page.svelte';
 import { SECTIONS, type Section } from '../app/panel.svelte';
-import { faultName, SERVER_FAULTS } from '../commands/faults';
+import { faultName, isIsolated, SERVER_FAULTS } from '../commands/faults';
 import { serverMenu } from '../commands/menus';
 import { SECTION_NAMES } from '../commands/search';
 import type { NodeDetail, NodeView } from '../core/core';
@@ -151,7 +151,7 @@ const rows = $derived(
             }}
           >
             <Icon />
-            {name === 'Heal its links' ? 'Heal' : name}
+            {fault.id === 'isolate' && isIsolated(faultContext) ? 'Heal' : name}
           </button>
         {/each}
         <button

@@ -3,6 +3,7 @@
  * its answer. The methods are those of the core's `Playground`, by name: a new one needs nothing here.
  */
 import type {
+  ActionFacts,
   ConnectionsView,
   ExerciseView,
   Library,
@@ -100,6 +101,7 @@ export interface RawUpdate<T = unknown> {
   scenarioFile?: {
     toml: string;
     scenario: ScenarioView;
+    actionFacts: ActionFacts[];
     settings: SettingsTable[];
     recording: RecordingView | undefined;
     exercise: ExerciseView | undefined;

@@ -142,7 +142,8 @@ function updateWithFile(on: Playground, result: unknown, options: UpdateOptions)
   sentToml = toml;
   const recording = on.recording() ?? undefined;
   const [scenario, settings, exercise] = [on.scenario(), on.settings(), on.exercise() ?? undefined];
-  return { ...next, scenarioFile: { toml, scenario, settings, exercise, recording } };
+  const actionFacts = on.actionFacts();
+  return { ...next, scenarioFile: { toml, scenario, actionFacts, settings, exercise, recording } };
 }
 
 let onModule: (module: WebAssembly.Module) => void;

@@ -39,7 +39,7 @@ const action = $derived.by(() => {
   if (time === undefined || (weight !== 'story' && kind !== 'asks')) return undefined;
   return session.scenario?.actions.findLast((one) => {
     const isNow = one.time <= time && one.time + ACTION_WAITS >= time;
-    return isNow && (place === 'world' || one.label.startsWith(`${place} `));
+    return isNow && (place === 'world' || session.actionFacts.get(one.id)?.place === place);
   });
 });
 const question = $derived(answer ? whyQuestion(answer.event.caption) : 'Why?');

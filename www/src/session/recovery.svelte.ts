@@ -5,7 +5,7 @@
 import { untrack } from 'svelte';
 import { prefersReducedMotion } from 'svelte/motion';
 import type { Panel } from '../app/panel.svelte';
-import type { LogRow, Marker, NodeView, RecoveryView } from '../core/core';
+import type { KeyRecovery, LogRow, NodeView, RecoveryView } from '../core/core';
 import { lastOf } from '../drawing/log-axis';
 import type { Session } from './session.svelte';
 
@@ -16,9 +16,6 @@ const PHASE_TIME = 3_000;
 const CATCH_UP_SPEED = 1 / 50;
 /** How long a server that doesn't catch up is waited for, in microseconds. */
 const MAX_WAIT = 10_000_000;
-
-export const isRecovery = ({ kind, label, node }: Marker): boolean =>
-  kind === 'disk' && label === `n${node} recovers`;
 
 export class RecoverySteps {
   readonly #session: Session;
@@ -131,11 +128,11 @@ export class RecoverySteps {
   /** Goes to the first recovery of the run that is a key event. */
   async showFirst(): Promise<void> {
     const session = this.#session;
-    const first = (): Marker | undefined => session.markers.find(isRecovery);
+    const first = (): KeyRecovery | undefined => session.logs?.keyRecoveries[0];
     const stops = { message: false, recovery: true };
     if (!first()) await this.#arrive(() => session.way('runUntilStop', session.endTime, stops));
-    const { node, time = 0 } = first() ?? {};
-    if (node != null) await this.show(node, time);
+    const found = first();
+    if (found) await this.show(found.server, found.time);
   }
 
   async #arrive(work: () => Promise<unknown>): Promise<void> {

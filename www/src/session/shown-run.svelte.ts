@@ -2,6 +2,7 @@
 
 import type { FaultContext } from '../commands/faults';
 import type {
+  ActionFacts,
   CheckState,
   ClientView,
   ConnectionsView,
@@ -41,6 +42,8 @@ const DETAIL_EVERY = 40;
 
 export class ShownRun {
   scenario: ScenarioView | undefined = $state.raw();
+  /** By the id of their action. */
+  actionFacts: ReadonlyMap<number, ActionFacts> = $state.raw(new Map());
   settings: readonly SettingsTable[] = $state.raw([]);
   /** Undefined unless the run began as the recording of a real cluster. */
   recording: RecordingView | undefined = $state.raw();
@@ -127,6 +130,7 @@ export class ShownRun {
       this.recording = scenarioFile.recording;
       this.savedToml = scenarioFile.toml;
       this.scenario = scenarioFile.scenario;
+      this.actionFacts = new Map(scenarioFile.actionFacts.map((facts) => [facts.id, facts]));
       this.settings = scenarioFile.settings;
       this.exercise = scenarioFile.exercise;
     }

@@ -22,9 +22,7 @@ const hasLog = $derived(rows.some(({ entries }) => entries.length > 0));
 const bar = $derived(bars.find(({ look }) => look !== 'intact') ?? (hasLog ? undefined : bars[0]));
 const last = $derived(bar?.last ?? Math.max(0, ...rows.map(lastOf)));
 const text = $derived(
-  last === 0
-    ? 'no entries'
-    : `${bar?.label.startsWith('snapshot') ? 'snapshot' : 'log'} to ${last}`,
+  last === 0 ? 'no entries' : `${bar?.isSnapshot ? 'snapshot' : 'log'} to ${last}`,
 );
 /** On the outer side if there is room, else on the inner one; undefined if it would cover something. */
 const x = $derived.by(() => {

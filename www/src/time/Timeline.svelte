@@ -2,11 +2,10 @@
 import { untrack } from 'svelte';
 import { getPage } from '../app/page.svelte';
 import type { Item } from '../commands/menus';
-import type { ActionView } from '../core/core';
+import type { ActionView, Marker } from '../core/core';
 import type { Span } from '../drawing/time-axis';
 import { formatTime } from '../drawing/words';
 import { ACTION_WAITS } from '../session/actions.svelte';
-import { isRecovery } from '../session/recovery.svelte';
 
 /**
  * The run as a line. A click goes to a moment, a drag of the position moves through time, and a drag from
@@ -51,14 +50,29 @@ const share = (time: number): number => Math.min(1, Math.max(0, (time - zoom.spa
 const percent = (time: number): string => `${(share(time) * 100).toFixed(3)}%`;
 const within = (time: number): boolean => time >= zoom.span.from && time <= zoom.span.to;
 
+/** The logs are new with most frames, and the marks must not be made again for that. */
+const recoveryCount = $derived(session.logs?.keyRecoveries.length);
+const recoveries = $derived.by(() => {
+  void [recoveryCount, session.markers];
+  return untrack(() => session.logs?.keyRecoveries ?? []);
+});
+const isRecovery = ({ kind, node, time }: Marker): boolean =>
+  kind === 'disk' && recoveries.some((one) => one.server === node && one.time === time);
+
+function leadsTo(
+  action: ActionView,
+  { kind, node, time }: Pick<Marker, 'kind' | 'node' | 'time'>,
+): boolean {
+  if (time < action.time || time > action.time + ACTION_WAITS) return false;
+  const facts = session.actionFacts.get(action.id);
+  return facts?.marker === kind && facts.place === (node == null ? 'world' : `n${node}`);
+}
+
 const marks = $derived.by((): Mark[] => {
   const actions = session.scenario?.actions ?? [];
   const events = session.markers.flatMap((marker): Omit<Mark, 'more'>[] => {
     if (marker.kind === 'request' || (marker.kind === 'alert' && !session.recording)) return [];
-    const own = actions.filter(
-      ({ time, label }) =>
-        time <= marker.time && time + ACTION_WAITS >= marker.time && label === marker.label,
-    );
+    const own = actions.filter((action) => leadsTo(action, marker));
     const failed = marker.kind === 'violation';
     const name = failed ? 'check failed' : marker.label;
     const isRealCrash = marker.kind === 'crash' && session.recording !== undefined;
@@ -89,7 +103,7 @@ const marks = $derived.by((): Mark[] => {
       const { name, weight } = mark;
       if (weight > before.weight) Object.assign(before, { name, weight });
       before.failed ||= mark.failed;
-      before.actions = [...before.actions, ...mark.actions];
+      before.actions = [...new Set([...before.actions, ...mark.actions])];
       before.more += 1;
     } else seen.push({ ...mark, more: 0 });
   }
@@ -223,16 +237,13 @@ function onclick(event: MouseEvent): void {
 }
 
 function recoveryAfter(action: ActionView): Item[] {
-  const { node, time = 0 } =
-    session.markers.find(
-      (marker) =>
-        isRecovery(marker) &&
-        action.label === `n${marker.node} restarted` &&
-        Math.abs(marker.time - action.time) <= ACTION_WAITS,
-    ) ?? {};
-  return node == null
-    ? []
-    : [{ name: 'Show the steps', run: () => page.recovery.show(node, time) }];
+  return recoveries
+    .filter(({ server, time }) => leadsTo(action, { kind: 'restart', node: server, time }))
+    .slice(0, 1)
+    .map(({ server, time }) => ({
+      name: 'Show the steps',
+      run: () => page.recovery.show(server, time),
+    }));
 }
 
 function release(): void {

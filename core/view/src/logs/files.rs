@@ -175,6 +175,7 @@ impl Files {
             };
             Some(BarView {
                 first: first.first,
+                is_snapshot: false,
                 ..BarView::new(Index(last.last), label, BarLook::Foreign)
             })
         });

@@ -37,6 +37,7 @@ impl Logs {
         LogsView {
             cluster: short_name(world.cluster()),
             servers: servers.collect(),
+            key_recoveries: Vec::new(),
         }
     }
 
@@ -91,6 +92,7 @@ impl BarView {
             last: last.0,
             label,
             look,
+            is_snapshot: look != BarLook::File,
             percent: None,
             differs: false,
         }

@@ -9,6 +9,14 @@ border! {
         /// The short name of the cluster: `7c02`.
         pub cluster: String,
         pub servers: Vec<ServerLog>,
+        /// The recoveries that are key events, in all that was played. Each has a mark on the timeline.
+        pub key_recoveries: Vec<KeyRecovery>,
+    }
+
+    #[non_exhaustive]
+    pub struct KeyRecovery {
+        pub server: u32,
+        pub time: u64,
     }
 
     #[non_exhaustive]
@@ -68,6 +76,7 @@ border! {
         /// `snapshot to 40`.
         pub label: String,
         pub look: BarLook,
+        pub is_snapshot: bool,
         /// How much has arrived of a snapshot in transfer.
         pub percent: Option<u64>,
         /// It is not what recovery expects.

@@ -1,6 +1,6 @@
 //! Scenarios, their settings, and runs saved as tests.
 
-use super::border;
+use super::{MarkerKind, border};
 use flotilla_sim::Expectation;
 use flotilla_types::Setting;
 use serde::{Deserialize, Serialize};
@@ -53,6 +53,17 @@ border! {
         pub sentence: String,
         /// It was done by hand since the run was opened.
         pub by_hand: bool,
+    }
+
+    /// What relates an action to its events and marks.
+    #[non_exhaustive]
+    pub struct ActionFacts {
+        pub id: u32,
+        /// The server or client that it is done to, as in events; else `world`.
+        pub place: String,
+        /// Of the mark that its event has on the timeline.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub marker: Option<MarkerKind>,
     }
 
     pub struct SavedTest {

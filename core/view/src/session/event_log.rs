@@ -8,7 +8,7 @@ use super::search::is_fault;
 use super::transcript::Transcripts;
 use crate::causes::RunObserver;
 use crate::explain::{Explanation, actions, alerts, explain, weight};
-use crate::model::{EventView, Marker, MarkerKind, Weight};
+use crate::model::{EventView, KeyRecovery, Marker, MarkerKind, Weight};
 use crate::{facts, recovery};
 use flotilla_raft::{CommitReason, Event as RaftEvent};
 use flotilla_replica::Event as ReplicaEvent;
@@ -26,6 +26,7 @@ pub(super) struct EventLog {
     /// Without messages, disk writes and the like.
     pub(super) events: Vec<Recorded>,
     pub(super) markers: Vec<Marker>,
+    pub(super) key_recoveries: Vec<KeyRecovery>,
     pub(super) checks: CheckedRun,
     pub(super) commands: Commands,
     pub(super) exchanges: Exchanges,
@@ -116,14 +117,19 @@ impl EventLog {
         }
         let markers = step.events.iter().filter_map(|event| marker(step, event));
         self.markers.extend(markers);
-        self.markers
-            .extend(recovery::key_server(world, step).map(|node| Marker {
+        if let Some(node) = recovery::key_server(world, step) {
+            self.key_recoveries.push(KeyRecovery {
+                server: node.0,
+                time: step.time.0,
+            });
+            self.markers.push(Marker {
                 time: step.time.0,
                 kind: MarkerKind::Disk,
                 label: format!("{node} recovers"),
                 node: Some(node.0),
                 term: None,
-            }));
+            });
+        }
         if let Cause::Action(action) = &step.cause
             && let Action::Ask { .. } = **action
         {
@@ -183,6 +189,7 @@ impl EventLog {
         let past = self.events.partition_point(|event| event.step <= step);
         self.events.truncate(past);
         self.markers.retain(|marker| marker.time <= time.0);
+        self.key_recoveries.retain(|one| one.time <= time.0);
         self.commands.forget_after(step);
         self.exchanges.forget_after(step);
         self.transcripts.forget_after(step);

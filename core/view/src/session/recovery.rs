@@ -28,7 +28,10 @@ pub struct Stops {
 impl Session {
     /// The rows of the log strip and the recoveries, at the moment shown.
     pub fn logs(&mut self) -> LogsView {
-        self.logs.view(self.timeline.world())
+        LogsView {
+            key_recoveries: self.log.key_recoveries.clone(),
+            ..self.logs.view(self.timeline.world())
+        }
     }
 
     /// Like [`Session::run_until`], but also done right after a step that `stops` names.

@@ -197,3 +197,29 @@ fn an_action_that_stays_where_it_is_starts_no_branch() {
     assert_eq!(session.branches().len(), 1);
     assert_eq!(session.timeline.cursor(), END);
 }
+
+#[test]
+fn the_facts_of_an_action_name_its_mark() {
+    let mut session = session();
+    let node = NodeId(3);
+    for action in [
+        Action::WipeDisk { node },
+        Action::Restart { node },
+        Action::Isolate { node },
+        Action::Heal {},
+        Action::Pause { node },
+    ] {
+        session.act(action).expect("possible");
+        let facts = session.action_facts().pop().expect("it was added");
+        let (markers, now) = (session.frame().markers, session.timeline.cursor().0);
+        let mark = markers
+            .into_iter()
+            .find(|it| it.time == now)
+            .expect("it has one");
+        let place = mark.node.map_or("world".into(), |id| format!("n{id}"));
+        assert_eq!((facts.place, facts.marker), (place, Some(mark.kind)));
+        session.run_until(Instant(now + 1_000), u64::MAX);
+    }
+    let recoveries = session.logs().key_recoveries.into_iter();
+    assert_eq!(Vec::from_iter(recoveries.map(|it| it.server)), [3]);
+}
