@@ -1,6 +1,7 @@
 <script lang="ts">
 import { type Component, onMount, untrack } from 'svelte';
 import { MediaQuery } from 'svelte/reactivity';
+import { COMMANDS } from '../commands/commands';
 import { onKey } from '../commands/keys';
 import { errorText } from '../core/error-text';
 import FirstCard from '../learn/FirstCard.svelte';
@@ -29,6 +30,12 @@ import Summary from './Summary.svelte';
 const page = setPage(new Page());
 const { session, scenarios, panel, views, lessons, tool, recovery, presenting } = page;
 recovery.follow(() => page.isAboutRecovery);
+// For the test that takes random actions.
+Object.assign(globalThis, {
+  flotillaCommands: new Map(
+    COMMANDS.map(({ id, run, isDisabled }) => [id, () => isDisabled?.(page) || run(page)]),
+  ),
+});
 const medium = new MediaQuery('max-width: 1099px');
 /** Lessons and panels lie at the bottom, below the cluster, instead of beside it. */
 const sheets = new MediaQuery(

@@ -1,18 +1,17 @@
 <script lang="ts">
-import type { Component } from 'svelte';
 import { cubicOut } from 'svelte/easing';
 import { fly } from 'svelte/transition';
+import PanelBody from '../ui/PanelBody.svelte';
+import PanelHeader from '../ui/PanelHeader.svelte';
 import SheetHandle from '../ui/SheetHandle.svelte';
 import { getPage } from './page.svelte';
-import type { PanelId } from './panel.svelte';
 
 let { height = $bindable() }: { height: number } = $props();
 
 /** What is open at the right: a card of what is selected, or a panel. Home takes the whole stage. */
 const { session, panel } = getPage();
 const shown = $derived(panel.shown);
-const load = async (id: PanelId): Promise<Component> =>
-  (await import('../panels/panels')).PANELS[id];
+const loading = import('../panels/panels');
 const still = matchMedia('(prefers-reduced-motion: reduce)').matches;
 let frame: HTMLElement | undefined = $state();
 let tall = $state(false);
@@ -30,6 +29,11 @@ $effect(() => {
   };
 });
 </script>
+
+{#snippet failure(text: string)}
+  <PanelHeader title="Can't show this panel" />
+  <PanelBody label="Error"><p role="alert">{text}</p></PanelBody>
+{/snippet}
 
 <aside
   class="panel"
@@ -50,12 +54,20 @@ $effect(() => {
     <SheetHandle bind:tall onclose={panel.close} />
   {/if}
   {#if shown}
-    {#await load(shown) then Shown}
-      {#key shown === 'settings' || shown === 'branches' ? session.opened : 0}
-        <Shown />
+    {#await loading then { PANELS }}
+      {@const Shown = PANELS[shown]}
+      {#key shown === 'settings' || shown === 'branches' ? `${shown} ${session.opened}` : shown}
+        <svelte:boundary onerror={(error) => reportError(error)}>
+          <Shown />
+          {#snippet failed()}
+            {@render failure(
+              'This is a bug in Flotilla. Your run is safe: close the panel to go on.',
+            )}
+          {/snippet}
+        </svelte:boundary>
       {/key}
     {:catch}
-      <p role="alert">This panel didn't load. Reload the page.</p>
+      {@render failure("This panel didn't load. Reload the page.")}
     {/await}
   {/if}
 </aside>

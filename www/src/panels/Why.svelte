@@ -63,7 +63,9 @@ const others = $derived(
           (node === undefined || one.place === `n${node}`),
       );
       return found && found.id !== event?.id ? [{ id: found.id, label }] : [];
-    }),
+    })
+    // One event can have several marks.
+    .filter(({ id }, place, all) => all.findIndex((one) => one.id === id) === place),
 );
 
 /** Then there is nothing left to explain. */
@@ -170,7 +172,7 @@ function takeBack(id: number): void {
                 <span class="soft small">{times} times since {formatTime(since)}</span>
               {/if}
               {#if cause.step === session.step}
-                {#each cause.leadsTo as reason (`${reason.effect} ${reason.sentence}`)}
+                {#each cause.leadsTo as reason, place (place)}
                   <span class="soft small" data-way={reason.kind}>{reason.sentence}</span>
                 {/each}
               {/if}
