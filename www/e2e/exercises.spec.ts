@@ -152,3 +152,23 @@ test('a student tests the given rule, sees it fail, and hands in another', async
   expect(answer).toContain('vote = "candidate_term > 1"');
   expect(answer).toContain('student = "Ben"');
 });
+
+test('Break something lists only what the exercise allows', async ({ page }) => {
+  await open(page, '?exercise=reorder-writes');
+  await expect(task(page)).toBeVisible();
+  await button(page, 'Break something').click();
+  await expect(page.getByRole('menuitem').locator('.name')).toHaveText([
+    'Crash',
+    'Pause',
+    'Isolate',
+    'Partition',
+    'Cut links',
+    'Heal network',
+  ]);
+});
+
+test('a teacher is warned of an exercise without a goal', async ({ page }) => {
+  await open(page);
+  await command(page, 'Make an exercise');
+  await expect(page.getByRole('region', { name: 'Hand out' })).toContainText('has no goal');
+});

@@ -6,6 +6,7 @@ import {
   drop,
   expect,
   open,
+  openLesson,
   present,
   SMALL,
   server,
@@ -39,7 +40,7 @@ test('Present enlarges the run, hides the controls, and turns from key event to 
   // A quick second press is not lost.
   await page.keyboard.press('PageDown');
   await page.keyboard.press('PageDown');
-  await expect(present(page)).toContainText('commits entr');
+  await expect(present(page)).toContainText('n1 crashes');
   await page.keyboard.press('PageUp');
   await page.keyboard.press('PageUp');
   await expect.poll(() => time(page)).toBe(election);
@@ -66,4 +67,28 @@ test('Present enlarges the run, hides the controls, and turns from key event to 
   await page.keyboard.press('Escape');
   await expect(page.getByRole('button', { name: 'Break something' })).toBeVisible();
   await expect.poll(() => height('[data-log]')).toBe(before[0]);
+});
+
+test('a lesson opens with the cluster, and Page Down goes through its steps', async ({ page }) => {
+  await page.goto('./?view=sequence&lesson=election');
+  const lesson = page.locator('[data-lesson]');
+  await expect(lesson).toBeVisible();
+  await expect(server(page, 1)).toBeVisible();
+  await command(page, 'Present');
+  await page.keyboard.press('PageDown');
+  await expect(lesson.getByRole('button', { name: 'Next' })).toBeVisible();
+  await page.keyboard.press('PageDown');
+  await expect(lesson).toHaveAttribute('data-step', '2');
+  await page.keyboard.press('PageUp');
+  await expect(lesson).toHaveAttribute('data-step', '1');
+});
+
+test('beside a panel, a lesson shows only its goal, and leaves the cluster its room', async ({
+  page,
+}) => {
+  await openLesson(page, 'replication');
+  await command(page, 'Present');
+  await page.keyboard.press('w');
+  await expect(page.locator('[data-why]')).toBeVisible();
+  await expect(page.locator('main')).toHaveCSS('--left', '0px');
 });

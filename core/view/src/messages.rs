@@ -68,7 +68,10 @@ fn peer_label(message: &Message) -> String {
         Message::AppendRequest(request) if request.entries.is_empty() => String::new(),
         Message::AppendRequest(request) => {
             let last = request.previous.index.0 + request.entries.len() as u64;
-            format!("append {last}")
+            match request.entries.len() {
+                1 => format!("append {last}"),
+                _ => format!("append {} to {last}", request.previous.index.next()),
+            }
         }
         Message::AppendResponse(response) => match &response.outcome {
             AppendOutcome::Accepted { matched } => format!("stored {matched}"),

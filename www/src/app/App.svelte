@@ -74,8 +74,8 @@ $effect(() => {
 $effect(() => {
   if (tool.fault && sheets.current) untrack(panel.close);
 });
-/** On medium and small screens, a panel leaves only space for the current goal of a lesson. */
-const brief = $derived(inLesson && open && medium.current);
+/** On medium and small screens and in Present, a panel leaves only space for the current goal of a lesson. */
+const brief = $derived(inLesson && open && (medium.current || presenting.isOn));
 /** On phones, the caption is above the view. */
 const CAPTION_HEIGHT = 68;
 const NOTICE_HEIGHT = 12;

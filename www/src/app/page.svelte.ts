@@ -54,14 +54,14 @@ export class Page {
   readonly panel = new Panel(this.session);
   readonly exercises = new Exercises(this);
   readonly recovery = new RecoverySteps(this.session, this.panel);
-  readonly rules = new OwnRules(this.session);
+  readonly rules = new OwnRules(this.session, this.panel);
   readonly views = new Views();
   readonly tool = new FaultTool(this.session, this.recovery);
   readonly zoom = new Zoom(this.session);
   readonly focus = new Focus(this.session);
   readonly diagram = new SequenceDiagram(this.session);
   readonly prompt = new Prompt(this.session);
-  readonly presenting = new Presenting(this.session, this.panel, this.recovery);
+  readonly presenting = new Presenting(this.session, this.panel, this.recovery, this.lessons);
   readonly theme = new ThemeChoice();
   readonly offline = new Offline();
 
@@ -121,6 +121,10 @@ export class Page {
     $effect(() => {
       void lessons.step;
       untrack(() => this.recovery.isOver && panel.back());
+    });
+    // A lesson's text is about the cluster. A link into the middle of one has a view of its own.
+    $effect(() => {
+      if (lessons.lesson && !lessons.isResumed) untrack(() => views.show('cluster'));
     });
     // The first visitor's card is about the cluster.
     $effect(() => {

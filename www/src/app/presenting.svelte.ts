@@ -1,6 +1,7 @@
 /** Present: the page for a projector. */
 import { untrack } from 'svelte';
 import { innerHeight, innerWidth } from 'svelte/reactivity/window';
+import type { Lessons } from '../lessons/lessons.svelte';
 import type { RecoverySteps } from '../session/recovery.svelte';
 import { seekNext, seekPrevious } from '../session/seek';
 import type { Session } from '../session/session.svelte';
@@ -19,6 +20,7 @@ export class Presenting {
     private readonly session: Session,
     private readonly panel: Panel,
     private readonly recovery: RecoverySteps,
+    private readonly lessons: Lessons,
   ) {
     $effect(() => {
       const fits = Math.min(
@@ -49,12 +51,21 @@ export class Presenting {
     } else if (document.fullscreenElement) void document.exitFullscreen();
   }
 
-  /** Goes to the next or previous key event. While the steps of a recovery are open, through those. */
+  /** Goes to the next or previous key event. While the steps of a recovery or a lesson are open, through those. */
   turn(forward: boolean): void {
     const { session, recovery } = this;
     this.#turns = this.#turns.then(async () => {
       if (this.panel.shown === 'recovery') await (forward ? recovery.forward() : recovery.back());
+      else if (this.lessons.lesson) await this.#turnLesson(forward);
       else await (forward ? seekNext : seekPrevious)(session, 'keyEvent');
     });
+  }
+
+  async #turnLesson(forward: boolean): Promise<void> {
+    const { lessons } = this;
+    const by = forward ? 1 : -1;
+    if (forward && !lessons.stepDone) {
+      if (!lessons.showing) await lessons.show();
+    } else if (lessons.lesson?.steps[(lessons.progress?.at ?? 0) + by]) await lessons.go(by);
   }
 }

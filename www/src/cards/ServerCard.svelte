@@ -211,14 +211,18 @@ const rows = $derived(
 .numbers {
   display: grid;
   grid-auto-flow: column;
-  grid-auto-columns: 1fr;
-  gap: 6px;
+  grid-auto-columns: auto;
+  gap: 8px;
+  margin-inline: -12px;
   font-size: 12px;
   text-align: center;
 }
 .numbers div {
   display: grid;
   align-content: start;
+}
+.numbers div:first-child {
+  white-space: nowrap;
 }
 dt {
   line-height: 1.25;

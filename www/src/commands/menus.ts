@@ -103,19 +103,46 @@ export function moreMenu(page: Page): MenuEntry[] {
   ];
 }
 
-export const breakMenu = (page: Page): MenuEntry[] => [
-  { heading: 'Servers' },
-  ...items(page, 'crash', 'kill', 'pause', 'slow', 'isolate', 'clock', 'disk'),
-  { heading: 'Elections' },
-  { ...item(page, 'align'), name: 'Align timers' },
-  { ...item(page, 'spread'), name: 'Spread timers' },
-  'column',
-  { heading: 'Network' },
-  ...items(page, 'partition', 'cut', 'heal'),
-  { heading: 'Messages' },
-  ...items(page, 'drop', 'delay', 'duplicate', 'deliver'),
-  { ...item(page, 'foreign'), wide: true },
-];
+/** The actions of the faults that a file calls by other names. */
+const VERBS: Readonly<Record<string, readonly Action['do'][]>> = {
+  crash: ['crash', 'restart'],
+  pause: ['pause', 'resume'],
+  slow: ['slow_server'],
+  clock: ['drift_clock', 'jump_clock'],
+  disk: ['corrupt', 'fail_syncs', 'resize_disk', 'slow_disk'],
+  align: ['align_timers'],
+  spread: ['spread_timers'],
+  cut: ['cut', 'mend'],
+  foreign: ['add_foreign_snapshot'],
+};
+const SHORT_NAMES: Readonly<Record<string, string>> = {
+  align: 'Align timers',
+  spread: 'Spread timers',
+};
+
+/** In an exercise, only what that allows. */
+export function breakMenu(page: Page): MenuEntry[] {
+  const task = page.session.exercise?.file.exercise;
+  const isAllowed = (id: string): boolean =>
+    task === undefined || (VERBS[id] ?? [id]).some((verb) => task.allow?.includes(verb));
+  const group = (heading: string, ...ids: string[]): MenuEntry[] => {
+    const allowed = ids
+      .filter(isAllowed)
+      .map((id) => ({ ...item(page, id), name: SHORT_NAMES[id] ?? command(id).name }));
+    return allowed.length > 0 ? [{ heading }, ...allowed] : [];
+  };
+  const left = [
+    ...group('Servers', 'crash', 'kill', 'pause', 'slow', 'isolate', 'clock', 'disk'),
+    ...group('Elections', 'align', 'spread'),
+  ];
+  const right = [
+    ...group('Network', 'partition', 'cut', 'heal'),
+    ...group('Messages', 'drop', 'delay', 'duplicate', 'deliver'),
+    ...(isAllowed('foreign') ? [{ ...item(page, 'foreign'), wide: true }] : []),
+  ];
+  if (left.length + right.length === 0) return [{ text: 'This exercise allows no faults.' }];
+  return left.length > 0 && right.length > 0 ? [...left, 'column', ...right] : [...left, ...right];
+}
 
 export const goMenu = (page: Page, forward: boolean): MenuEntry[] =>
   forward

@@ -200,6 +200,9 @@ async function submit(event: SubmitEvent): Promise<void> {
         />
       </div>
       <section aria-label="Hand out">
+        {#if goals.length === 0 && draft.rule === '' && !draft.hidesBug}
+          <p class="warn small">This exercise has no goal, so only its questions give points.</p>
+        {/if}
         <div class="row">
           <button class="solid" value="teachers">Save your copy</button>
           <span class="soft small">for grading</span>

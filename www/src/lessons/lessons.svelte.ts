@@ -42,6 +42,8 @@ export class Lessons {
   memory: LessonMemory = $state.raw(loadMemory());
   /** Whether the first lesson is offered. */
   offered = $state(false);
+  /** Whether a link has opened the lesson where someone left it. */
+  isResumed = false;
 
   readonly step = $derived(this.lesson?.steps[this.progress?.at ?? 0]);
   /** The speed that the step has set. */
@@ -166,6 +168,7 @@ export class Lessons {
     const { opened } = this.#session;
     const lesson = await this.#load(id);
     if (lesson === undefined) return;
+    this.isResumed = false;
     const runs = this.#start(new LessonState(lesson));
     if (keepsRun && opened === this.#session.opened) runs.keepShown();
     await runs.show(0, undefined);
@@ -197,6 +200,7 @@ export class Lessons {
     if (lesson === undefined) return false;
     const state = LessonState.resumed(lesson, place);
     const { at } = state.progress;
+    this.isResumed = true;
     const runs = this.#start(state);
     this.#begins = new Map(Object.entries(place.begins));
     for (const [opener, left] of Object.entries(place.runs)) runs.left.set(Number(opener), left);

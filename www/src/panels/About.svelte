@@ -18,12 +18,17 @@ const paragraphs = $derived(session.scenario?.about.split('\n\n') ?? []);
 
 <PanelHeader title={session.scenario?.name ?? ''} />
 <PanelBody label="About this scenario">
-  {#each paragraphs as paragraph (paragraph)}
+  {#each paragraphs as paragraph, place (place)}
     <p><Words text={paragraph} /></p>
   {/each}
   {#if page.isAboutRecovery}
     <p>
       <button class="solid" onclick={() => page.recovery.showFirst()}>Go to the recovery</button>
+    </p>
+  {/if}
+  {#if session.scenario?.mutants.length}
+    <p>
+      <button class="quiet" onclick={() => session.setMutants([])}>Turn the known bug off</button>
     </p>
   {/if}
 </PanelBody>

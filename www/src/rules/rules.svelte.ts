@@ -1,5 +1,6 @@
 /** The rules that the reader writes, those of the open run, and the test of one. */
 import { untrack } from 'svelte';
+import type { Panel } from '../app/panel.svelte';
 import type { RuleFailureView, RuleReport } from '../core/core';
 import type { Report } from '../failure-search/protocol';
 import { Workers } from '../failure-search/workers';
@@ -42,9 +43,11 @@ export class OwnRules {
   #before: { name: string; toml: string; opened: number } | undefined = $state.raw();
 
   readonly #session: Session;
+  readonly #panel: Panel;
   readonly #workers = new Workers((report) => this.#onReport(report));
 
-  constructor(session: Session) {
+  constructor(session: Session, panel: Panel) {
+    this.#panel = panel;
     this.#session = session;
     $effect(() => {
       void session.scenario;
@@ -101,6 +104,16 @@ export class OwnRules {
     this.test = { ...test, report: report.ruleTested };
     const { failure } = report.ruleTested;
     if (failure) void this.show(failure, failure.decision ?? failure);
+    else if (this.replaced !== undefined) void this.#leaveFailure(test);
+  }
+
+  /** The failure of an earlier rule must not stand beside a rule that has survived. */
+  async #leaveFailure({ name, text }: Test): Promise<void> {
+    const [draft, wasShown] = [this.drafts[name], this.#panel.shown === 'rule'];
+    await this.use(name, text);
+    // An exercise opens with its task, and fills the field with its earlier rule.
+    this.drafts[name] = draft;
+    if (wasShown) this.#panel.open('rule');
   }
 
   /** Opens the run of a failure at one of its steps. */
@@ -114,8 +127,7 @@ export class OwnRules {
   }
 
   /** Runs the reader's own scenario with the rule in the field, even if a failure has replaced it. */
-  async use(): Promise<void> {
-    const [name, text] = [this.shown, this.drafts[this.shown]];
+  async use(name: RuleName = this.shown, text: string = this.drafts[name]): Promise<void> {
     const before = this.replaced === undefined ? undefined : this.#before;
     if (before && !(await this.#session.open(before.toml))) return;
     await this.#session.setRule(name, text);

@@ -36,7 +36,7 @@ pub enum EventFilter {
     /// A server, disk, clock or the network fails. Messages that a cut link drops do not count
     /// again.
     Fault,
-    /// An election, commit, fault or failed check, or a recovery that sets something aside or holds the
+    /// An election, fault or failed check, or a recovery that sets something aside or holds the
     /// vote.
     KeyEvent,
 }
@@ -75,7 +75,6 @@ impl EventFilter {
                     EventFilter::Violation,
                     EventFilter::Election,
                     EventFilter::Fault,
-                    EventFilter::Commit,
                 ];
                 let found = kinds.into_iter().find_map(|kind| kind.find(step, checks));
                 found.or_else(|| Some(explain(recovery::key_event(step)?).caption))
