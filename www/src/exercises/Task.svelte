@@ -27,12 +27,16 @@ const atEnd = $derived(session.time === session.endTime && !session.moving);
 let goals: readonly Expectation[] = $state.raw([]);
 /** The goals are those at the end of the run, where they count. */
 let areFinal = $state(false);
+let asked = 0;
 $effect(() => {
   void [session.step, session.scenario];
   const wasAtEnd = atEnd;
   areFinal = false;
   if (session.moving && goals.length > 0) return;
+  // A question that waits for a command can be answered after a later one.
+  const number = ++asked;
   void session.ask('goals').then((now) => {
+    if (number !== asked && goals.length > 0) return;
     goals = now;
     areFinal = wasAtEnd && atEnd;
   });
