@@ -238,6 +238,8 @@ function rankOf(
   if (!words.every((word) => all.includes(word))) return undefined;
   const text = words.join(' ');
   if (title.startsWith(text) || title.endsWith(` ${text}`)) return 0;
+  // The first keyword counts like a word of the name: "undo" must not find "undone" first.
+  if (keywords.split(' ', 1)[0] === text) return 1;
   if (words.every((word) => ` ${title}`.includes(` ${word}`))) return 1;
   return words.every((word) => title.includes(word)) ? 2 : 3;
 }

@@ -66,7 +66,7 @@ struct Command {
     /// The step in which a blocking command first found nothing.
     slept: Option<u64>,
     /// The step of its reply, or that in which its connection was closed.
-    ended: Option<(u64, Option<Reply>)>,
+    ended: Option<(u64, Option<Box<Reply>>)>,
 }
 
 #[derive(Debug)]
@@ -181,7 +181,7 @@ impl Transcript {
                     applied: applied.unwrap_or(Index::ZERO),
                 };
                 if let Some(oldest) = self.open_commands().last() {
-                    oldest.ended = Some((step.number, Some(reply)));
+                    oldest.ended = Some((step.number, Some(reply.into())));
                 }
                 return;
             }
@@ -340,7 +340,7 @@ fn is_subscribed(state: ConnectionState) -> bool {
 impl Command {
     fn reply(&self, step: u64) -> Option<&Reply> {
         let (_, reply) = self.ended.as_ref().filter(|(at, _)| *at <= step)?;
-        reply.as_ref()
+        reply.as_deref()
     }
 
     fn waits(&self, step: u64) -> bool {
