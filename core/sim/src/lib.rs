@@ -77,6 +77,7 @@ pub use scenario::{
 };
 pub use scenario::{Answer, Exercise, Question, Task, own_actions};
 pub use scenario::{Application, ConnectionAction};
+pub use scenario::{Story, StoryStage, StoryStep, WhatIf};
 pub use service::{ModelService, ServiceConfig, ServiceMode};
 pub use start::LastStart;
 pub use step::{

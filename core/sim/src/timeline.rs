@@ -467,6 +467,24 @@ impl<O: Observer> Timeline<O> {
         }
     }
 
+    /// A branch with other actions, known bugs or settings of Raft. The actions that this one lacks count as done by
+    /// hand.
+    pub fn branch_with(&mut self, scenario: Scenario) -> Branch {
+        let shown = self.branch();
+        let mut known = Vec::from_iter(shown.actions());
+        let ids = scenario.actions.iter().map(|timed| {
+            if let Some(place) = known.iter().position(|it| it.1 == timed) {
+                return known.remove(place).0;
+            }
+            self.newest += 1;
+            self.newest
+        });
+        Branch {
+            ids: ids.collect(),
+            scenario: Arc::new(scenario),
+        }
+    }
+
     /// Switches to another branch. The part that both share stays explored. If the cursor lies
     /// beyond it, it goes back to the end of that part.
     pub fn switch_to(&mut self, branch: &Branch) {

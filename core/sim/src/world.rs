@@ -598,7 +598,12 @@ impl World {
 
     /// The new scenario may differ only in future actions.
     pub(super) fn set_scenario(&mut self, scenario: Arc<Scenario>) {
-        self.scenario = scenario;
+        // Servers get their settings when the world is made. Branches that differ in them share no step.
+        if self.steps() == 0 && scenario.server != self.scenario.server {
+            *self = World::new(scenario);
+        } else {
+            self.scenario = scenario;
+        }
     }
 
     /// Adds an action behind those of its time. That time must not have passed.

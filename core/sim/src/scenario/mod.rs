@@ -6,7 +6,7 @@
 //! Start with `model.rs` (what a scenario is). `action.rs`, `operation.rs`, `workload.rs` and
 //! `connection_action.rs` declare what can happen in it, and `validate.rs` checks that it is possible. `described.rs`
 //! reads these declarations for errors, forms and documents. `parse.rs` reads a file, `write.rs`
-//! writes it, and `tables.rs` finds settings by their paths. `exercise.rs` has what a teacher adds.
+//! writes it, and `tables.rs` finds settings by their paths. `exercise.rs` and `story.rs` have what a teacher adds.
 
 mod action;
 mod connection_action;
@@ -16,6 +16,7 @@ mod model;
 mod operation;
 mod parse;
 mod rules;
+mod story;
 mod syntax;
 mod tables;
 #[cfg(test)]
@@ -44,6 +45,7 @@ pub use exercise::{Answer, Exercise, Question, Task, own_actions};
 pub use model::{DiskConfig, Expect, Scenario, bounds};
 pub use operation::Operation;
 pub use parse::{ScenarioError, VERSION};
+pub use story::{Story, StoryStage, StoryStep, WhatIf};
 pub use syntax::SyntaxError;
 pub(super) use validate::check_totals;
 pub use workload::{Distribution, Gaps, Workload};

@@ -2,11 +2,11 @@
 
 use super::action::{Action, TimedAction};
 use super::described::{FieldError, Row};
-use super::exercise;
 use super::model::{Expect, Scenario, bounds};
 use super::syntax::SyntaxError;
 use super::validate::check_totals;
 use super::value::{self, Table, Value};
+use super::{exercise, story};
 use flotilla_cache::PolicyKind;
 use flotilla_types::{
     ConfigError, Duration, Instant, Level, Mutants, Settings, SmallSet, sort_by_key,
@@ -86,7 +86,7 @@ impl Scenario {
     fn read_outside(file: Row<'_>) -> Result<Scenario, FieldError> {
         let tables = Scenario::new("", 0, 1).tables().map(|(name, _)| name);
         let known = OUTSIDE.into_iter().chain(tables).chain(["rules"]);
-        file.check_names(known.chain(exercise::TABLES))?;
+        file.check_names(known.chain(exercise::TABLES).chain(story::TABLES))?;
         let is_table = |name: &&str| {
             file.fields
                 .get(*name)
@@ -144,7 +144,7 @@ impl Scenario {
         Ok(())
     }
 
-    fn read_action(&self, row: Value) -> Result<TimedAction, FieldError> {
+    pub(super) fn read_action(&self, row: Value) -> Result<TimedAction, FieldError> {
         let Value::Table(mut fields) = row else {
             let message = "an action must be a table, such as { at = \"2s\", do = \"heal\" }";
             return Err(FieldError {

@@ -46,6 +46,20 @@ impl SyntaxError {
         SyntaxError::at(text, start, &error.message)
     }
 
+    /// An error in one of the tables `[[list]]`, which are counted from 0.
+    pub(super) fn in_list(text: &str, list: &str, place: usize, error: &FieldError) -> SyntaxError {
+        let file = DeTable::parse(text).ok();
+        let start = || {
+            let row = file.as_ref()?.get_ref().get(list)?.get_ref().get(place)?;
+            let field = error
+                .word
+                .as_deref()
+                .and_then(|word| row.get_ref().get(word));
+            Some(field.unwrap_or(row).span().start)
+        };
+        SyntaxError::at(text, start().unwrap_or(0), &error.message)
+    }
+
     /// An error in an action, which are numbered from 1.
     pub(super) fn in_action(text: &str, number: usize, error: &FieldError) -> SyntaxError {
         let file = DeTable::parse(text).ok();

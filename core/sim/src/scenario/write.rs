@@ -79,7 +79,7 @@ fn quoted(text: &str) -> String {
     Value::from(text).to_string()
 }
 
-fn action_row(timed: &TimedAction) -> String {
+pub(super) fn action_row(timed: &TimedAction) -> String {
     let at = Duration::micros(timed.at.0);
     let mut row = format!("{{ at = \"{at}\", do = \"{}\"", timed.action.verb());
     for (name, value) in table(timed.action.written()) {
