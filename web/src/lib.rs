@@ -17,6 +17,8 @@ mod playground;
 mod released;
 mod rules;
 mod scenarios;
+mod stage;
+mod story;
 
 pub use lists::*;
 pub use playground::*;

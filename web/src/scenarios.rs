@@ -68,6 +68,7 @@ pub(crate) const ALL: &[File] = menu![
         "paused-lock-holder",
         "slow-disk-elections",
     ],
+    "Stories": ["story-write", "story-crash", "story-catch-up", "story-reconcile"],
     "Everything at once": ["rough-weather"],
 ];
 

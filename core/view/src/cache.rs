@@ -3,8 +3,8 @@
 mod collection;
 
 use super::model::{
-    CacheEntryView, CacheRowView, CacheView, HitsView, ModelView, ServiceModeView, ServiceView,
-    SessionView,
+    CacheEntryView, CacheRowView, CacheView, FoundKeys, HitsView, KeyName, ModelView,
+    ServiceModeView, ServiceView, SessionView,
 };
 use flotilla_cache::{Cache, Entry, EntryId, PolicyKind, text};
 use flotilla_replica::Replica;
@@ -42,14 +42,33 @@ pub(super) fn cache(node: &Node) -> Option<CacheView> {
 }
 
 pub(super) fn rows(cache: &Cache) -> Vec<CacheRowView> {
+    find(cache, "", MAX_KEYS).rows
+}
+
+/// The first keys that contain `part`.
+pub(super) fn find(cache: &Cache, part: &str, max: usize) -> FoundKeys {
     let victims = cache.next_victims(MAX_VICTIMS);
     let row = |(id, held): (EntryId, &Entry)| CacheRowView {
         id: id.0,
         database: held.database(),
+        key: KeyName::new(held.database(), held.key()),
         entry: entry(cache, (id, held), &victims),
         collection: held.collection().map(collection::view),
     };
-    cache.iter().take(MAX_KEYS).map(row).collect()
+    let matches =
+        |held: &Entry| part.is_empty() || String::from_utf8_lossy(held.key()).contains(part);
+    let mut found = cache.iter().filter(|(_, held)| matches(held));
+    FoundKeys {
+        rows: found.by_ref().take(max).map(row).collect(),
+        more: found.count(),
+    }
+}
+
+/// The beginning of a string, or the first members of another type.
+pub(super) fn value_text(entry: &Entry) -> String {
+    entry
+        .collection()
+        .map_or_else(|| text(entry.value()), collection::line)
 }
 
 fn entry(cache: &Cache, (id, entry): (EntryId, &Entry), victims: &[EntryId]) -> CacheEntryView {

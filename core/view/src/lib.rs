@@ -6,6 +6,7 @@
 //! - `model/` has the data that crosses to the page. `screen.rs`, `messages.rs`, `disk.rs`, `cache.rs`,
 //!   `metrics.rs` and `series/` make it from the simulation.
 //! - `logs/` draws what each server has, `recovery/` what it does with its disk when it starts.
+//! - `stage/` has the keys and commands that the drawing shows, and `key.rs` finds the keys of a command.
 //! - `explain/` has the texts for events, `causes/` finds out why they happened.
 //! - `diagram/` draws the run as a sequence diagram.
 //! - `failure_search.rs` searches random runs for failed checks, `rules.rs` tests a reader's own rule.
@@ -23,6 +24,7 @@ mod export;
 mod facts;
 mod failure_search;
 mod inspection;
+mod key;
 mod logs;
 mod messages;
 mod metrics;
@@ -34,6 +36,7 @@ mod screen;
 mod series;
 mod session;
 mod settings;
+mod stage;
 
 pub use diagram::WindowQuery;
 pub use explain::{CAPTION_WORDS, Explanation, explain};

@@ -23,6 +23,8 @@ mod rules;
 mod scenario;
 mod series;
 mod server;
+mod stage;
+mod story;
 mod time;
 mod transcript;
 
@@ -65,6 +67,11 @@ pub use server::{
     NodeStatus, NodeView, PositionView, ProgressView, RecoveryStepView, SnapshotProgressView,
     StickinessView, TimerView, VotesView,
 };
+pub use stage::{
+    AppliedBy, EventSubject, FoundKeys, KeyHistory, KeyHistoryRow, KeyName, StageCache,
+    StageClient, StageEntry, StageKey, StageValue, StageView, ValueState,
+};
+pub use story::{StoryRun, StoryStepView, StoryView};
 pub use time::{
     BranchComparison, BranchView, OwnAction, SearchResult, ServerDifference, ServerState, SideView,
 };

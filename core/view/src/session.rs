@@ -4,7 +4,8 @@
 //! the screen, `event_log.rs` keeps events and marks, `search.rs` goes to the next event of a kind,
 //! `actions.rs` takes actions back, `branches.rs` keeps other histories of the run, `comparison.rs`
 //! compares two of them, `recovery.rs` has logs and recoveries, `exercise.rs` a student's task,
-//! `connections.rs` the clients' connections, `transcript.rs` a client's prompt, and
+//! `connections.rs` the clients' connections, `transcript.rs` a client's prompt, `stage.rs` the keys on the stage,
+//! `key_history.rs` what happened to one of them, `story.rs` the steps of a story, and
 //! `checks.rs` has checks, clients' requests and known bugs.
 
 use super::causes::{self, RunObserver};
@@ -16,7 +17,7 @@ use super::model::{
 };
 use super::{cache, export, messages, saved, series, settings};
 use flotilla_sim::{
-    Action, Exercise, MessageId, Node, Scenario, ScenarioError, Step, Timeline, World,
+    Action, Exercise, MessageId, Node, Scenario, ScenarioError, Step, Story, Timeline, World,
 };
 use flotilla_types::{ConfigError, Index, Instant};
 use std::sync::Arc;
@@ -31,11 +32,14 @@ mod connections;
 mod event_log;
 pub(super) mod exercise;
 pub(super) mod idle;
+mod key_history;
 mod page;
 pub(super) mod prompt;
 mod recording;
 mod recovery;
 mod search;
+mod stage;
+mod story;
 #[cfg(test)]
 mod tests;
 pub(super) mod transcript;
@@ -52,6 +56,8 @@ use page::PageState;
 pub use recovery::Stops;
 pub use search::EventFilter;
 use search::Search;
+use stage::WantedKeys;
+use story::OpenStory;
 
 #[derive(Debug)]
 pub struct Session {
@@ -64,6 +70,8 @@ pub struct Session {
     branches: Branches,
     comparison: Option<Comparison>,
     exercise: Option<OpenExercise>,
+    story: Option<OpenStory>,
+    keys: WantedKeys,
 }
 
 impl Session {
@@ -72,14 +80,20 @@ impl Session {
         Session::of(World::new(Arc::new(scenario)))
     }
 
-    /// Begins again. A recording or an exercise stays.
+    /// Begins again. A recording, an exercise or a story stays.
     fn restart(&mut self, scenario: Scenario) {
+        let (story, keys) = (self.story.take(), std::mem::take(&mut self.keys));
         *self = match self.timeline.world().recording() {
             Some(recording) => {
                 Session::of(World::recorded(Arc::new(scenario), Arc::clone(recording)))
             }
             None => Session::with_exercise(scenario, self.exercise.take()),
         };
+        self.story = story.map(|it| OpenStory {
+            is_restarted: true,
+            ..it
+        });
+        self.keys = keys;
     }
 
     fn of(world: World) -> Session {
@@ -93,6 +107,8 @@ impl Session {
             branches: Branches::default(),
             comparison: None,
             exercise: None,
+            story: None,
+            keys: WantedKeys::default(),
         }
     }
 
@@ -102,7 +118,24 @@ impl Session {
         let scenario = Scenario::parse(text)?;
         let exercise = Exercise::parse(text, &scenario)?;
         let exercise = exercise.map(|file| OpenExercise::new(file, &scenario));
-        Ok(Session::with_exercise(scenario, exercise))
+        let story = Story::parse(text, &scenario)?;
+        if story.is_some() && exercise.is_some() {
+            let accepted = "left out of an exercise, whose answers it would show";
+            return Err(ScenarioError::Impossible(ConfigError::new(
+                "the story",
+                "in a file with `[exercise]`",
+                accepted,
+            )));
+        }
+        let story = story.map(|file| OpenStory {
+            file,
+            told: scenario.clone(),
+            is_restarted: false,
+        });
+        Ok(Session {
+            story,
+            ..Session::with_exercise(scenario, exercise)
+        })
     }
 
     /// Starts the scenario again with another seed.
@@ -315,7 +348,7 @@ impl Session {
     #[must_use]
     pub fn toml(&self) -> String {
         let exercise = self.exercise_file().map(|file| file.to_toml());
-        self.timeline.world().scenario().to_toml() + &exercise.unwrap_or_default()
+        self.timeline.world().scenario().to_toml() + &exercise.unwrap_or_else(|| self.story_toml())
     }
 
     /// The run as a scenario that expects what is true at its end.

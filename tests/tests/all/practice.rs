@@ -39,8 +39,7 @@ fn pre_vote_or_check_quorum_keeps_the_leader_in_a_partial_partition() {
 fn only_one_client_gets_the_lock_if_answers_wait_for_the_commit() {
     let holders = |scenario| {
         let (_, answers) = run(scenario);
-        // The first answer is to another key.
-        answers[1..].iter().filter(|it| it.contains("OK")).count()
+        answers.iter().filter(|it| it.contains("OK")).count()
     };
     let scenario = scenario("lost-lock");
     let mutants = Mutants::default();

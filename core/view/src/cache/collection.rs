@@ -5,6 +5,7 @@ use flotilla_cache::{Collection, Item, Kind, text};
 use flotilla_redis::Value;
 
 const MAX_ITEMS: usize = 12;
+const IN_A_LINE: usize = 4;
 
 /// Of a stream's entry, in fields and values.
 const MAX_WORDS: usize = 6;
@@ -15,6 +16,27 @@ pub(super) fn view(collection: &Collection) -> CollectionView {
         kind: kind.name(),
         len: collection.len() as u64,
         items: first.map(|one| item(kind, one)).collect(),
+    }
+}
+
+/// `[mail, pdf]`, `{name: ada}`.
+pub(super) fn line(collection: &Collection) -> String {
+    let kind = collection.kind();
+    let members = collection
+        .iter()
+        .take(IN_A_LINE)
+        .map(|one| match item(kind, one) {
+            ItemView {
+                label: Some(label),
+                text,
+            } if kind != Kind::Stream => format!("{label}: {text}"),
+            other => other.text,
+        });
+    let more = (collection.len() > IN_A_LINE).then(|| "…".into());
+    let members = Vec::from_iter(members.chain(more)).join(", ");
+    match kind {
+        Kind::List | Kind::Stream => format!("[{members}]"),
+        _ => format!("{{{members}}}"),
     }
 }
 

@@ -6,6 +6,7 @@
 use super::link::{Link, Reason, SentMessage};
 use crate::model::MessageKind;
 use crate::series::Series;
+use crate::stage::Recent;
 use flotilla_raft::{
     AppendOutcome, CampaignReason, CommitReason, FollowReason, Message, Role, Timer,
 };
@@ -21,12 +22,14 @@ use flotilla_types::{Index, Instant, NodeId, NumberMap, SmallMap};
 pub(crate) struct RunObserver {
     pub open_causes: OpenCauses,
     pub series: Series,
+    pub recent: Recent,
 }
 
 impl Observer for RunObserver {
     fn observe(&mut self, world: &World, step: &Step) {
         self.open_causes.observe(world, step);
         self.series.observe(world, step);
+        self.recent.observe(world, step);
     }
 }
 

@@ -1,7 +1,10 @@
 //! Commands, reads and answers of the cache, as labels.
 
-use flotilla_cache::{Answer, Command, Configure, Found, text};
+use super::world::result_text;
+use crate::model::Tone;
+use flotilla_cache::{Answer, Command, Configure, Found, RemovalReason, text};
 use flotilla_redis::Value;
+use flotilla_sim::OperationResult;
 use flotilla_types::{Instant, Level};
 
 pub(crate) fn command_text(command: &Command) -> String {
@@ -65,6 +68,45 @@ pub(crate) fn reply_text(mut reply: &[u8]) -> String {
         Some(Value::Array(all)) if all.len() > 4 => format!("a list of {}", all.len()),
         Some(value) => value.to_string(),
         None => "a reply".into(),
+    }
+}
+
+/// What a client was told, in a word or two.
+pub(crate) fn told(result: &OperationResult) -> (String, Tone) {
+    let failure = |text: &str| (text.into(), Tone::Warn);
+    let text = match result {
+        OperationResult::Applied { answer, .. } => match answer {
+            Answer::Reply(reply) => return told_reply(reply),
+            Answer::NotSwapped { .. } | Answer::BatchNotDone { .. } => {
+                return failure("not written");
+            }
+            Answer::Written { .. } | Answer::Batch(_) => "OK".into(),
+            Answer::Counted { value, .. } => value.to_string(),
+            other => answer_text(other),
+        },
+        OperationResult::Refused(_) => return failure("refused"),
+        OperationResult::GivenUp { .. } => return failure("no reply"),
+        OperationResult::Found { value, .. } => value
+            .as_ref()
+            .map_or("no value".into(), |it| format!("\"{}\"", text(it))),
+        OperationResult::FoundMany { .. } | OperationResult::Listed { .. } => result_text(result),
+    };
+    (text, Tone::Plain)
+}
+
+pub(crate) fn told_reply(reply: &[u8]) -> (String, Tone) {
+    let tone = if reply.starts_with(b"-") {
+        Tone::Warn
+    } else {
+        Tone::Plain
+    };
+    (reply_text(reply), tone)
+}
+
+pub(crate) fn removal_text(why: RemovalReason) -> &'static str {
+    match why {
+        RemovalReason::Expired => "expired",
+        RemovalReason::Evicted(_) | RemovalReason::EvictedByModel => "evicted",
     }
 }
 

@@ -149,7 +149,7 @@ pub(crate) fn ms(us: u64) -> String {
 }
 
 /// A span for a caption: `12 ms`, `2.1 s`.
-fn span(span: Duration) -> String {
+pub(crate) fn span(span: Duration) -> String {
     match span.as_micros() {
         us @ ..1_000 => format!("{us} µs"),
         us @ ..1_000_000 => format!("{} ms", us / 1_000),

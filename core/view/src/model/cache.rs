@@ -1,6 +1,6 @@
 //! A server's cache and the model service.
 
-use super::border;
+use super::{KeyName, border};
 use flotilla_cache::PolicyKind;
 use flotilla_sim::ServiceMode;
 use serde::Serialize;
@@ -46,6 +46,8 @@ border! {
         /// Tells keys apart whose names look the same.
         pub id: u64,
         pub database: u8,
+        /// In full.
+        pub key: KeyName,
         pub entry: CacheEntryView,
         /// None for a string.
         pub collection: Option<CollectionView>,

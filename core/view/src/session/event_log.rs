@@ -3,6 +3,7 @@
 
 use super::CheckedRun;
 use super::commands::Commands;
+use super::key_history::Journal;
 use super::prompt::Exchanges;
 use super::search::is_fault;
 use super::transcript::Transcripts;
@@ -29,6 +30,7 @@ pub(super) struct EventLog {
     pub(super) key_recoveries: Vec<KeyRecovery>,
     pub(super) checks: CheckedRun,
     pub(super) commands: Commands,
+    pub(super) journal: Journal,
     pub(super) exchanges: Exchanges,
     pub(super) transcripts: Transcripts,
     /// Without those of single messages.
@@ -143,6 +145,7 @@ impl EventLog {
             });
         }
         self.commands.observe(step);
+        self.journal.observe(step);
         self.exchanges.observe(step);
         self.transcripts.observe(world, step);
         let is_marked = |event: &SimEvent| is_fault(&event.kind) && !is_about_message(&event.kind);
@@ -191,6 +194,7 @@ impl EventLog {
         self.markers.retain(|marker| marker.time <= time.0);
         self.key_recoveries.retain(|one| one.time <= time.0);
         self.commands.forget_after(step);
+        self.journal.forget_after(time);
         self.exchanges.forget_after(step);
         self.transcripts.forget_after(step);
         self.faults.retain(|fault| fault.step <= step);

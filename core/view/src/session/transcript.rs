@@ -4,6 +4,7 @@
 //! told to send without a connection.
 
 mod exchanges;
+mod stage;
 #[cfg(test)]
 mod tests;
 

@@ -1,0 +1,93 @@
+//! A key with its database, and the keys that operations name.
+
+use crate::model::KeyName;
+use bytes::Bytes;
+use flotilla_cache::{Cache, Command, Entry, Operation};
+use flotilla_redis::{join_line, keys_of, split_line};
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Key {
+    pub database: u8,
+    pub bytes: Bytes,
+}
+
+impl KeyName {
+    #[must_use]
+    pub fn new(database: u8, key: &[u8]) -> KeyName {
+        let name = match core::str::from_utf8(key) {
+            Ok(name) if !name.starts_with('"') => name.into(),
+            _ => join_line([key].into_iter()),
+        };
+        KeyName { database, name }
+    }
+}
+
+impl Key {
+    pub fn plain(name: &str) -> Key {
+        Key {
+            database: 0,
+            bytes: Bytes::copy_from_slice(name.as_bytes()),
+        }
+    }
+
+    pub fn named(KeyName { database, name }: &KeyName) -> Key {
+        let words = split_line(name.as_bytes()).filter(|_| name.starts_with('"'));
+        let unquoted = words.and_then(|mut words| words.pop());
+        Key {
+            database: *database,
+            bytes: unquoted.unwrap_or_else(|| name.clone().into()),
+        }
+    }
+
+    pub fn name(&self) -> KeyName {
+        KeyName::new(self.database, &self.bytes)
+    }
+
+    pub fn get<'a>(&self, cache: &'a Cache) -> Option<&'a Entry> {
+        cache.get_in(self.database, &self.bytes)
+    }
+
+    /// Of a script, those that it declares.
+    pub fn all_of(operation: &Operation) -> Vec<Key> {
+        let in_database = |database| move |bytes| Key { database, bytes };
+        match operation {
+            Operation::Batch(all) | Operation::Series(all) => {
+                all.iter().flat_map(Key::all_of).collect()
+            }
+            Operation::Redis(command) => keys_of(command)
+                .cloned()
+                .map(in_database(command.database))
+                .collect(),
+            Operation::Unchanged { database, key, .. } => vec![in_database(*database)(key.clone())],
+            typed => typed.keys().into_iter().map(in_database(0)).collect(),
+        }
+    }
+
+    /// Whether the operation names it, or empties its database.
+    pub fn is_in(&self, operation: &Operation) -> bool {
+        match operation {
+            Operation::Batch(all) | Operation::Series(all) => all.iter().any(|one| self.is_in(one)),
+            Operation::Redis(command) if !command.words.contains(&self.bytes) => {
+                let is = |name: &[u8]| {
+                    command
+                        .words
+                        .first()
+                        .is_some_and(|it| it.eq_ignore_ascii_case(name))
+                };
+                is(b"flushall") || is(b"flushdb") && command.database == self.database
+            }
+            other => Key::all_of(other).contains(self),
+        }
+    }
+}
+
+/// The requests that an entry carries.
+pub(crate) fn requests(command: &Command) -> &[Operation] {
+    let Command::Apply(apply) = command else {
+        return &[];
+    };
+    match &apply.operation {
+        Operation::Series(all) => all,
+        one => core::slice::from_ref(one),
+    }
+}

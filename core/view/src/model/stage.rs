@@ -1,0 +1,141 @@
+//! What caches, entries and clients hold, and the history of one key.
+
+use super::{CacheRowView, Tone, border};
+use serde::{Deserialize, Serialize};
+
+border! {
+    #[derive(Deserialize)]
+    #[non_exhaustive]
+    pub struct KeyName {
+        pub database: u8,
+        /// In quotes and with escapes if it is no UTF-8, or begins with a quote.
+        pub name: String,
+    }
+
+    #[non_exhaustive]
+    pub struct StageView {
+        /// In the order in which they are drawn.
+        pub keys: Vec<StageKey>,
+        /// Of the running servers.
+        pub caches: Vec<StageCache>,
+        /// The newest entries of all logs.
+        pub entries: Vec<StageEntry>,
+        pub clients: Vec<StageClient>,
+        pub subjects: Vec<EventSubject>,
+    }
+
+    #[non_exhaustive]
+    pub struct StageKey {
+        pub key: KeyName,
+        /// From 0. With room for fewer keys, those with the lowest ranks stay.
+        pub rank: usize,
+    }
+
+    #[non_exhaustive]
+    pub struct StageCache {
+        pub server: u32,
+        /// `cache, to entry 13`.
+        pub title: String,
+        /// One for each key.
+        pub values: Vec<StageValue>,
+    }
+
+    #[non_exhaustive]
+    pub struct StageValue {
+        /// The value, its first members, or why there is none.
+        pub text: String,
+        pub exists: bool,
+        pub state: ValueState,
+        /// What is left of the time until it expires.
+        pub percent_left: Option<u64>,
+    }
+
+    #[derive(Copy)]
+    #[non_exhaustive]
+    pub enum ValueState {
+        Current,
+        /// The server has just applied it.
+        New,
+        /// Another server has applied a later change.
+        Behind,
+        /// A check has failed, and no entry that is still to come explains the difference.
+        Wrong,
+    }
+
+    #[non_exhaustive]
+    pub struct StageEntry {
+        pub index: u64,
+        pub term: u64,
+        pub text: String,
+        /// Whether it names the key that is followed.
+        pub is_followed: bool,
+    }
+
+    #[derive(Default)]
+    #[non_exhaustive]
+    pub struct StageClient {
+        pub id: u32,
+        /// The one that it waits for, or else its last. Empty before the first.
+        pub command: String,
+        /// The first key of that command.
+        pub key: Option<KeyName>,
+        /// The reply, or what it waits for.
+        pub told: String,
+        pub waits: bool,
+        pub tone: Tone,
+        /// While it waits, the reply that came just before it asked.
+        pub previous: Option<String>,
+        /// What it believes of the story's lock: `holds the lock`.
+        pub lock: Option<String>,
+    }
+
+    /// The command of a recent event whose caption doesn't name it.
+    #[non_exhaustive]
+    pub struct EventSubject {
+        pub time: u64,
+        pub kind: &'static str,
+        pub command: String,
+    }
+
+    #[derive(Default)]
+    #[non_exhaustive]
+    pub struct FoundKeys {
+        pub rows: Vec<CacheRowView>,
+        /// How many more keys match.
+        pub more: usize,
+    }
+
+    #[non_exhaustive]
+    pub struct KeyHistory {
+        /// `A string, without an expiry`.
+        pub about: String,
+        /// Around the moment shown, oldest first.
+        pub rows: Vec<KeyHistoryRow>,
+        pub has_earlier: bool,
+        pub has_later: bool,
+    }
+
+    /// A request, or a change that no known client asked for. It tells only what has happened by the moment shown.
+    #[derive(Default)]
+    #[non_exhaustive]
+    pub struct KeyHistoryRow {
+        pub time: u64,
+        /// The event by which it began.
+        pub event: u64,
+        pub client: Option<u32>,
+        pub command: String,
+        pub reply: String,
+        /// `entry 13`, `never applied`.
+        pub outcome: String,
+        pub tone: Tone,
+        /// Empty without an entry.
+        pub servers: Vec<AppliedBy>,
+    }
+
+    #[non_exhaustive]
+    pub struct AppliedBy {
+        /// `n1 applied it after 22 ms.`
+        pub text: String,
+        pub time: Option<u64>,
+    }
+}

@@ -1,0 +1,78 @@
+use crate::session::stage::tests::{at, run};
+use crate::{KeyName, Session};
+
+fn history(session: &Session) -> Vec<String> {
+    let rows = session.key_history(&KeyName::new(0, b"a")).rows.into_iter();
+    rows.map(|it| format!("{}|{}|{}", it.command, it.reply, it.outcome))
+        .collect()
+}
+
+#[test]
+fn requests_have_their_replies_and_entries_once_those_have_come() {
+    let actions = [
+        (400, "INCR a"),
+        (500, "SET b a"),
+        (600, "INCR a"),
+        (700, "GET a"),
+        (800, "PEXPIRE a 50"),
+    ];
+    let session = &mut run(&actions, "");
+    let all = [
+        "INCR a|1|entry 3",
+        "INCR a|2|entry 5",
+        "GET a|\"2\"|",
+        "PEXPIRE a 50|1|entry 6",
+        "expired||entry 7",
+    ];
+    assert_eq!(history(at(session, 3_000)), all);
+    assert_eq!(
+        history(at(session, 601))[1..3],
+        ["INCR a|waits|", "GET a||"]
+    );
+}
+
+#[test]
+fn it_tells_what_became_of_a_write_without_a_reply() {
+    for (crash, outcome) in [
+        (1_001, "never applied"),
+        (1_010, "entry 4: applied, reply lost"),
+    ] {
+        let actions = [
+            (400, "INCR a"),
+            (1_000, "INCR a"),
+            (crash, "do = 'crash', node = 1"),
+        ];
+        let session = &mut run(&actions, "[clients]\ndeadline = '500ms'");
+        assert_eq!(
+            history(at(session, 3_000))[1],
+            format!("INCR a|no reply|{outcome}")
+        );
+    }
+}
+
+#[test]
+fn another_entry_at_the_same_index_does_not_count() {
+    let actions = [
+        (400, "INCR b"),
+        (990, "do = 'isolate', node = 1"),
+        (1_000, "INCR a"),
+    ];
+    let session = &mut run(&actions, "mutants = ['answers-before-commit']");
+    let rows = at(session, 3_000).key_history(&KeyName::new(0, b"a")).rows;
+    assert_eq!(
+        Vec::from_iter(rows[0].servers.iter().map(|it| it.time.is_some())),
+        [true, false, false]
+    );
+}
+
+#[test]
+fn a_busy_key_has_the_rows_around_the_moment_shown() {
+    let session = &mut run(&[(400, "INCR a"); 60], "");
+    at(session, 3_000);
+    let found = at(session, 900).key_history(&KeyName::new(0, b"a"));
+    assert!(found.has_earlier && found.has_later);
+    assert_eq!(
+        found.rows.iter().position(|it| it.reply == "waits"),
+        Some(11)
+    );
+}

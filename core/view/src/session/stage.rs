@@ -1,0 +1,100 @@
+//! Which keys the stage shows, and the search for keys.
+
+use super::Session;
+use crate::key::Key;
+use crate::model::{FoundKeys, KeyName, StageClient, StageKey, StageView};
+use crate::stage::caches::{Caches, newest};
+use crate::{cache, stage};
+use flotilla_sim::{Client, Node};
+
+/// Of more clients, the stage shows only the names.
+const MAX_CLIENTS: usize = 5;
+
+#[derive(Debug, Default)]
+pub(super) struct WantedKeys {
+    followed: Option<Key>,
+    of_lesson: Option<Key>,
+}
+
+impl Session {
+    /// These keys stay on the stage. The entries of the followed one are marked.
+    pub fn show_keys(&mut self, followed: Option<&KeyName>, of_lesson: Option<&str>) {
+        self.keys = WantedKeys {
+            followed: followed.map(Key::named),
+            of_lesson: of_lesson.map(Key::plain),
+        };
+    }
+
+    /// At the moment shown.
+    #[must_use]
+    pub fn stage(&self) -> StageView {
+        let (world, recent) = (self.timeline.world(), &self.timeline.observer().recent);
+        let WantedKeys {
+            followed,
+            of_lesson,
+        } = &self.keys;
+        let of_story = self.story.iter().flat_map(|it| &it.file.stage.keys);
+        let wanted = followed.iter().chain(of_lesson).cloned();
+        let keys = recent.shown_keys(wanted.chain(of_story.map(|it| Key::plain(it))));
+        let caches = newest(world).map(|newest| Caches {
+            recent,
+            newest,
+            now: self.timeline.cursor(),
+            has_failed_check: self.log.checks.violations(world.steps()).next().is_some(),
+        });
+        let cache = |node| caches.as_ref()?.view(node, keys.iter().map(|it| &it.0));
+        let clients = world.clients().iter().take(MAX_CLIENTS);
+        StageView {
+            keys: keys
+                .iter()
+                .map(|(key, rank)| StageKey {
+                    key: key.name(),
+                    rank: *rank,
+                })
+                .collect(),
+            caches: world.nodes().iter().filter_map(cache).collect(),
+            entries: recent.entries(followed.as_ref()),
+            clients: clients.map(|it| self.stage_client(it)).collect(),
+            subjects: recent.subjects(world),
+        }
+    }
+
+    fn stage_client(&self, client: &Client) -> StageClient {
+        let observer = self.timeline.observer();
+        let asked = observer
+            .open_causes
+            .asked(client.id())
+            .unwrap_or_else(|| client.target());
+        let lock = self
+            .story
+            .as_ref()
+            .and_then(|it| it.file.stage.lock.as_ref());
+        StageClient {
+            id: client.id().0,
+            lock: lock.and_then(|lock| observer.recent.lock(client, &Key::plain(lock))),
+            ..self
+                .prompt_on_stage(client)
+                .unwrap_or_else(|| stage::client(client, asked))
+        }
+    }
+
+    /// The first keys that contain a text: of this server, or else of the one that has applied most.
+    #[must_use]
+    pub fn find_keys(&self, server: Option<u32>, text: &str, max: usize) -> FoundKeys {
+        let world = self.timeline.world();
+        let replica = match server {
+            Some(id) => world
+                .nodes()
+                .iter()
+                .find(|it| it.id().0 == id)
+                .and_then(Node::replica),
+            None => newest(world),
+        };
+        replica
+            .map(|it| cache::find(it.cache(), text, max))
+            .unwrap_or_default()
+    }
+}
+
+#[cfg(test)]
+pub(super) mod tests;

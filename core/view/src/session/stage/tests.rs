@@ -1,0 +1,118 @@
+use crate::{KeyName, Session, ValueState};
+use flotilla_types::Instant;
+
+/// With this seed, n1 leads first. Each action is a time in milliseconds, and a command of c1 or other fields.
+pub(crate) fn run(actions: &[(u64, &str)], tables: &str) -> Session {
+    let row = |(ms, what): &(u64, &str)| match what.starts_with("do =") {
+        true => format!("{{ at = '{ms}ms', {what} }}"),
+        false => format!("{{ at = '{ms}ms', do = 'redis', client = 1, command = '{what}' }}"),
+    };
+    let rows = Vec::from_iter(actions.iter().map(row)).join(",");
+    let head = "flotilla = 3\nname = 'x'\nseed = 11\nend = '9s'\nnodes = 3";
+    Session::parse(&format!("{head}\nactions = [{rows}]\n{tables}")).expect("a scenario")
+}
+
+pub(crate) fn at(session: &mut Session, ms: u64) -> &Session {
+    session.seek(Instant(ms * 1_000), u64::MAX);
+    session
+}
+
+/// `n1 red 1`, with values that are behind in parentheses, and wrong ones before an exclamation mark.
+pub(crate) fn caches(session: &Session) -> String {
+    let lines = session.stage().caches.into_iter().map(|cache| {
+        let values = cache.values.into_iter().map(|it| match it.state {
+            ValueState::Behind => format!("({})", it.text),
+            ValueState::Wrong => format!("{}!", it.text),
+            _ => it.text,
+        });
+        format!("n{} {}", cache.server, Vec::from_iter(values).join(" "))
+    });
+    Vec::from_iter(lines).join("; ")
+}
+
+fn keys(session: &Session) -> Vec<String> {
+    session
+        .stage()
+        .keys
+        .into_iter()
+        .map(|it| it.key.name)
+        .collect()
+}
+
+#[test]
+fn each_running_server_shows_what_it_has_applied() {
+    let actions = [
+        (400, "SET color red"),
+        (600, "do = 'isolate', node = 3"),
+        (610, "SET color blue"),
+        (650, "RPUSH jobs mail pdf"),
+        (800, "do = 'crash', node = 2"),
+    ];
+    let session = &mut run(&actions, "");
+    assert_eq!(
+        caches(at(session, 810)),
+        "n1 blue [mail, pdf]; n3 (red) (no key)"
+    );
+    assert_eq!(caches(at(session, 590)), "n1 red; n2 red; n3 red");
+}
+
+#[test]
+fn a_key_keeps_its_row_and_a_followed_one_stays() {
+    let actions = [(400, "MSET a 1 b 1 c 1"), (500, "INCR a"), (600, "INCR d")];
+    let session = &mut run(&actions, "");
+    assert_eq!(keys(at(session, 590)), ["a", "b", "c"]);
+    assert_eq!(keys(at(session, 690)), ["a", "d", "c"]);
+    session.show_keys(Some(&KeyName::new(0, b"b")), None);
+    assert_eq!(keys(session), ["b", "a", "d"]);
+    let marked = session
+        .stage()
+        .entries
+        .into_iter()
+        .filter(|it| it.is_followed);
+    assert_eq!(Vec::from_iter(marked.map(|it| it.index)), [3]);
+}
+
+#[test]
+fn an_expiry_runs_down_and_the_key_is_seen_to_go() {
+    let session = &mut run(&[(400, "SET user ada EX 1")], "");
+    for cache in at(session, 920).stage().caches {
+        assert!(
+            matches!(cache.values[0].percent_left, Some(45..=58)),
+            "{cache:?}"
+        );
+    }
+    assert_eq!(
+        caches(at(session, 3_000)),
+        "n1 expired; n2 expired; n3 expired"
+    );
+}
+
+#[test]
+fn a_client_shows_the_line_of_its_prompt_and_then_its_next_request() {
+    let actions = [
+        (400, "do = 'send', client = 1, lines = ['blpop jobs 1']"),
+        (2_000, "INCR visits"),
+    ];
+    let session = &mut run(&actions, "");
+    for (ms, command, told) in [
+        (900, "BLPOP jobs 1", "waits for an element"),
+        (1_900, "BLPOP jobs 1", "nil"),
+        (2_500, "INCR visits", "1"),
+    ] {
+        let client = &at(session, ms).stage().clients[0];
+        assert_eq!((&client.command[..], &client.told[..]), (command, told));
+    }
+}
+
+#[test]
+fn every_key_can_be_found_and_followed() {
+    let actions = [
+        (400, "do = 'write', client = 1, keys = 320, prefix = 'k'"),
+        (410, r#"SET "\xffbinary" yes"#),
+    ];
+    let session = &mut run(&actions, "");
+    assert_eq!(at(session, 9_000).find_keys(Some(2), "", 100).more, 221);
+    let found = session.find_keys(None, "binary", 5).rows;
+    session.show_keys(Some(&found[0].key), None);
+    assert_eq!(session.stage().caches[0].values[0].text, "yes");
+}

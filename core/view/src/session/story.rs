@@ -1,0 +1,124 @@
+//! Finds the moments of a story's steps, and switches between its run and that of its "What if".
+
+use super::{Session, views};
+use crate::model::{EventView, StoryRun, StoryStepView, StoryView};
+use flotilla_sim::{Scenario, Story, StoryStep, World, branch_point};
+use flotilla_types::{Duration, Instant};
+use std::sync::Arc;
+
+/// The page waits while the moments are found, so an event that takes more steps counts as one that never comes.
+const MAX_STEPS: u64 = 100_000;
+
+#[derive(Debug)]
+pub(super) struct OpenStory {
+    pub file: Story,
+    /// The run that it tells.
+    pub told: Scenario,
+    /// Whether the session has begun again with another seed or other settings. No branch leads back then.
+    pub is_restarted: bool,
+}
+
+impl OpenStory {
+    fn run(&self, shown: &Scenario) -> StoryRun {
+        match &self.file.what_if {
+            _ if *shown == self.told => StoryRun::Told,
+            Some(other) if *shown == other.scenario => StoryRun::WhatIf,
+            _ => StoryRun::Changed,
+        }
+    }
+}
+
+impl Session {
+    /// None if the scenario has no story. It simulates the run up to the last step, apart from the timeline.
+    #[must_use]
+    pub fn story(&self) -> Option<StoryView> {
+        let (open, scenario) = (self.story.as_ref()?, self.timeline.world().scenario());
+        let (run, what_if) = (open.run(scenario), open.file.what_if.as_ref());
+        let steps = match what_if {
+            Some(it) if run == StoryRun::WhatIf => core::slice::from_ref(&it.step),
+            _ => &open.file.steps,
+        };
+        let mut world = World::new(Arc::clone(scenario));
+        let mut time = Some(Instant::ZERO);
+        let steps = steps.iter().map(|step| {
+            let found = time.and_then(|before| moment(&mut world, step, before));
+            time = found.as_ref().map(|it| it.0);
+            StoryStepView {
+                step: step.clone(),
+                time: time.map(|it| it.0),
+                event: found.and_then(|it| it.1),
+            }
+        });
+        Some(StoryView {
+            run,
+            steps: steps.collect(),
+            what_if: what_if.map(|it| it.step.title.clone()),
+        })
+    }
+
+    /// Continues on the branch of the story's "What if", as [`Session::remove_action`] does on its branch. Returns
+    /// whether the session had to begin again for that, as after [`Session::configure`].
+    pub fn open_what_if(&mut self) -> bool {
+        let other = self.story.as_ref().and_then(|it| it.file.what_if.clone());
+        other.is_some_and(|it| self.continue_with(it.scenario, "What if"))
+    }
+
+    /// The same for the run that the story tells.
+    pub fn return_to_story(&mut self) -> bool {
+        let told = self.story.as_ref().map(|it| it.told.clone());
+        told.is_some_and(|it| self.continue_with(it, "Story"))
+    }
+
+    fn continue_with(&mut self, scenario: Scenario, name: &str) -> bool {
+        let restarted = self.story.take_if(|it| it.is_restarted);
+        let begins_again = restarted.is_some();
+        if let Some(open) = restarted {
+            self.restart(open.told.clone());
+            self.story = Some(OpenStory {
+                is_restarted: false,
+                ..open
+            });
+        }
+        let shown = self.timeline.world().scenario();
+        if **shown != scenario {
+            let at = branch_point(shown, &scenario).unwrap_or(Instant::ZERO);
+            let branch = self.timeline.branch_with(scenario);
+            self.change_to(&branch, at, name);
+        }
+        begins_again
+    }
+
+    /// Empty for another run than the story's, of which its texts may be untrue.
+    pub(super) fn story_toml(&self) -> String {
+        let shown = self.timeline.world().scenario();
+        let open = self.story.as_ref().filter(|it| it.told == **shown);
+        open.map(|it| it.file.to_toml()).unwrap_or_default()
+    }
+}
+
+/// `before` is the moment of the step before, which `world` has not passed.
+fn moment(
+    world: &mut World,
+    step: &StoryStep,
+    before: Instant,
+) -> Option<(Instant, Option<EventView>)> {
+    let from =
+        (before + Duration::micros(1)).max(Instant::ZERO + step.at.unwrap_or(Duration::ZERO));
+    let Some(kind) = &step.event else {
+        return Some((from + step.wait, None));
+    };
+    let matches =
+        |it: &EventView| it.kind == *kind && step.on.as_ref().is_none_or(|on| *on == it.place);
+    while world.steps() < MAX_STEPS && world.next_time()? <= world.scenario().end {
+        let next = world.step()?;
+        if next.time >= from
+            && let Some(event) = views(&next).find(matches)
+        {
+            return Some((next.time + step.wait, Some(event)));
+        }
+    }
+    None
+}
+
+#[cfg(test)]
+mod tests;

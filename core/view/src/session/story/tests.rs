@@ -1,0 +1,151 @@
+use crate::session::stage::tests::{at, caches};
+use crate::{Session, StoryRun};
+use core::fmt::Write;
+use flotilla_sim::Action;
+use flotilla_types::{Instant, NodeId};
+
+const STORIES: [&str; 8] = [
+    "story-write",
+    "story-crash",
+    "story-catch-up",
+    "story-reconcile",
+    "lost-lock",
+    "paused-lock-holder",
+    "partial-partition",
+    "slow-disk-elections",
+];
+
+fn file(id: &str) -> String {
+    let path = format!(
+        "{}/../../tests/scenarios/{id}.toml",
+        env!("CARGO_MANIFEST_DIR")
+    );
+    std::fs::read_to_string(path).expect("a file")
+}
+
+fn open(text: &str) -> Session {
+    Session::parse(text).expect("a scenario")
+}
+
+fn tell(session: &mut Session, text: &mut String) {
+    for step in session.story().expect("a story").steps {
+        session.seek(Instant(step.time.expect("every step comes")), u64::MAX);
+        let _ = writeln!(text, "{}\n  {}", step.step.title, caches(session));
+        for client in session
+            .stage()
+            .clients
+            .iter()
+            .filter(|it| !it.command.is_empty())
+        {
+            let lock = client
+                .lock
+                .as_ref()
+                .map_or(String::new(), |it| format!(" ({it})"));
+            let _ = writeln!(
+                text,
+                "  c{} {}: {}{lock}",
+                client.id, client.command, client.told
+            );
+        }
+    }
+}
+
+/// If `stories.txt` changes, read the texts of those steps again.
+#[test]
+fn each_step_shows_what_its_text_says() {
+    let mut text = String::new();
+    for id in STORIES {
+        let _ = writeln!(text, "# {id}");
+        let session = &mut open(&file(id));
+        assert_eq!(
+            open(&session.toml())
+                .story
+                .map(|it| it.file)
+                .as_ref()
+                .map(|it| (&it.steps, it.to_toml())),
+            session
+                .story
+                .as_ref()
+                .map(|it| (&it.file.steps, it.file.to_toml())),
+            "{id} is saved whole"
+        );
+        tell(session, &mut text);
+        session.open_what_if();
+        tell(session, &mut text);
+        let mut saved = open(&session.toml());
+        saved.seek(session.timeline.cursor(), u64::MAX);
+        assert_eq!(
+            (saved.fingerprint(), saved.story()),
+            (session.fingerprint(), None),
+            "{id}"
+        );
+        session.return_to_story();
+        assert_eq!(session.branches().len(), 2, "{id}");
+    }
+    expect_test::expect_file!["stories.txt"].assert_eq(&text);
+}
+
+#[test]
+fn a_change_can_prevent_a_step_and_there_is_a_way_back() {
+    let session = &mut open(&file("story-write"));
+    let told = at(session, 1_001).story();
+    session
+        .act(Action::Isolate { node: NodeId(3) })
+        .expect("a server");
+    let changed = session.story().expect("a story");
+    assert_eq!(changed.run, StoryRun::Changed);
+    assert_eq!(
+        changed.steps.iter().position(|it| it.time.is_none()),
+        Some(4)
+    );
+    assert!(!session.return_to_story());
+    assert_eq!(session.story(), told);
+    session.reseed(5).expect("a seed");
+    assert!(session.return_to_story());
+    assert_eq!(session.story(), told);
+}
+
+#[test]
+fn an_error_says_what_is_wrong_and_in_which_line() {
+    let table = [
+        (
+            "event = \"durable\"",
+            "event = \"saved\"",
+            "step 3: `event` is saved, but must be one of asks,",
+        ),
+        ("on = \"n2\"", "on = \"n4\"", "a server up to \"n3\""),
+        (
+            "mark = [\"c1\"]",
+            "mark = [\"lock\"]",
+            "such as \"entry 4\"",
+        ),
+        ("mark = [\"c1\"]", "marks = []", "Did you mean `mark`?"),
+        (
+            "right = \"No, not yet\"",
+            "right = \"No\"",
+            "one of its `choices`",
+        ),
+        ("at = \"1100ms\"", "at = \"9s\"", "`at` is 9s"),
+        (
+            "at = \"1100ms\"",
+            "settings = { \"clients.count\" = \"2\" }",
+            "one of `[raft]`",
+        ),
+        ("do = \"crash\"", "do = \"crush\"", "Did you mean `crash`?"),
+    ];
+    let text = file("story-write");
+    for (right, wrong, says) in table {
+        let line = 1 + text
+            .lines()
+            .position(|it| it.contains(right))
+            .expect("it is there");
+        let error = Session::parse(&text.replacen(right, wrong, 1))
+            .map(drop)
+            .expect_err(wrong)
+            .to_string();
+        assert!(
+            error.contains(says) && error.contains(&format!("line {line},")),
+            "{error}"
+        );
+    }
+}

@@ -1,0 +1,44 @@
+//! A prompt's last command, as the stage shows it. The requests that its server makes for it would say less.
+
+use super::{What, commands, waiting};
+use crate::Session;
+use crate::explain::cache::told_reply;
+use crate::key::Key;
+use crate::model::{Awaited, StageClient, Tone};
+use flotilla_cache::{Operation, RedisCommand};
+use flotilla_redis::split_line;
+use flotilla_sim::Client;
+
+impl Session {
+    /// None if the client has sent something else since.
+    pub(crate) fn prompt_on_stage(&self, client: &Client) -> Option<StageClient> {
+        let step = self.timeline.world().steps();
+        let lines = self.log.transcripts.until(client.id(), step);
+        let command = waiting(lines, step).or_else(|| commands(lines).next())?;
+        let (told, tone) = match (&command.ended, &lines.last()?.what) {
+            (_, What::Message(message)) => told_reply(&message.encoded),
+            (Some((ended, reply)), _) if *ended <= step => {
+                let asked = client.last_answer().map(|it| it.invoked_at);
+                if client.current().is_some() || asked > Some(self.timeline.time_of(*ended)) {
+                    return None;
+                }
+                let reply = reply.as_ref().map(|it| told_reply(&it.output.encoded));
+                reply.unwrap_or(("no reply".into(), Tone::Warn))
+            }
+            _ if command.awaited(step) == Awaited::Reply => {
+                ("waits for the reply".into(), Tone::Plain)
+            }
+            _ => ("waits for an element".into(), Tone::Plain),
+        };
+        let mut sent = RedisCommand::new(split_line(command.input.as_bytes())?);
+        sent.database = command.state.database;
+        Some(StageClient {
+            command: sent.to_string(),
+            key: Key::all_of(&Operation::Redis(sent)).first().map(Key::name),
+            told,
+            tone,
+            waits: command.waits(step),
+            ..StageClient::default()
+        })
+    }
+}

@@ -1,0 +1,96 @@
+//! The same keys in every server's cache, compared with the server that has applied most.
+
+use super::Recent;
+use crate::cache::value_text;
+use crate::explain::cache::removal_text;
+use crate::key::Key;
+use crate::model::{StageCache, StageValue, ValueState};
+use flotilla_cache::Entry;
+use flotilla_replica::Replica;
+use flotilla_sim::{Node, World};
+use flotilla_types::{Duration, Instant, LogTime};
+
+/// A value counts as new for about as long as a message takes.
+const NEW_FOR: Duration = Duration::millis(10);
+
+/// Only a known bug lets a cache be ahead of its log.
+fn skips_entries(replica: &Replica) -> bool {
+    replica.applied().index > replica.raft().log().last().index
+}
+
+/// The running server that has applied most.
+pub(crate) fn newest(world: &World) -> Option<&Replica> {
+    let running = world.nodes().iter().filter_map(Node::replica);
+    running.max_by_key(|it| {
+        (
+            !skips_entries(it),
+            it.applied().index,
+            world.leader() == Some(it.raft().id()),
+        )
+    })
+}
+
+pub(crate) struct Caches<'a> {
+    pub recent: &'a Recent,
+    pub newest: &'a Replica,
+    pub now: Instant,
+    pub has_failed_check: bool,
+}
+
+impl Caches<'_> {
+    /// None while the server is down.
+    pub fn view<'k>(&self, node: &Node, keys: impl Iterator<Item = &'k Key>) -> Option<StageCache> {
+        let replica = node.replica()?;
+        let applied = replica.applied().index.0;
+        let log_time = replica.log_time(node.clock().at(self.now));
+        let title = match self.newest.applied().index.0.saturating_sub(applied) {
+            _ if skips_entries(replica) => format!("cache, claims entry {applied}"),
+            0 if applied == 0 => "cache".into(),
+            0 => format!("cache, to entry {applied}"),
+            1 => "cache, 1 entry behind".into(),
+            behind => format!("cache, {behind} behind"),
+        };
+        let values = keys.map(|key| self.value(replica, key, log_time));
+        Some(StageCache {
+            server: node.id().0,
+            title,
+            values: values.collect(),
+        })
+    }
+
+    fn value(&self, replica: &Replica, key: &Key, log_time: LogTime) -> StageValue {
+        let (held, applied) = (key.get(replica.cache()), replica.applied().index);
+        let change = self.recent.keys.iter().find(|it| it.key == *key);
+        let done = change.filter(|it| it.index <= applied);
+        let changed_by = held.map(|it| it.version).or(done.map(|it| it.index.0));
+        let advance = self.recent.applied.get(&replica.raft().id());
+        let is_new = advance
+            .is_some_and(|it| changed_by > Some(it.from.0) && self.now.since(it.time) < NEW_FOR);
+        let contents = |entry: &Entry| (entry.version, value_text(entry));
+        let state = match held.map(contents) == key.get(self.newest.cache()).map(contents) {
+            true if is_new => ValueState::New,
+            true => ValueState::Current,
+            false if self.has_failed_check && applied >= self.newest.applied().index => {
+                ValueState::Wrong
+            }
+            false => ValueState::Behind,
+        };
+        let absent = done
+            .and_then(|it| it.removed)
+            .map_or("no key", removal_text);
+        let since = change.and_then(|it| it.expiry).map_or(0, |it| it.0.0);
+        let percent_left = held.and_then(|it| it.expires).map(|end| {
+            let (left, whole) = (
+                end.0.saturating_sub(log_time.0),
+                end.0.saturating_sub(since),
+            );
+            left.div_ceil((whole / 100).max(1)).min(100)
+        });
+        StageValue {
+            text: held.map_or(absent.into(), value_text),
+            exists: held.is_some(),
+            state,
+            percent_left,
+        }
+    }
+}

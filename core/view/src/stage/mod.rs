@@ -1,0 +1,152 @@
+//! The data on the stage: a few keys of each cache, and the commands of entries and clients.
+//!
+//! It knows nothing of places and sizes. `recent.rs` follows the run, and `caches.rs` compares the servers.
+
+pub(crate) mod caches;
+mod recent;
+
+use crate::explain::cache::{command_text, told};
+use crate::key::{Key, requests};
+use crate::model::{EventSubject, StageClient, StageEntry};
+use flotilla_cache::{Answer, Command, Operation, StampedCommand};
+use flotilla_raft::{Entry, Payload};
+use flotilla_sim::{Client, Operation as Request, OperationResult, World};
+use flotilla_types::NodeId;
+pub(crate) use recent::Recent;
+
+const SHOWN_KEYS: usize = 3;
+
+/// None for the entries of Raft itself.
+pub(crate) fn command_of(entry: &Entry) -> Option<Command> {
+    let Payload::Command(bytes) = &entry.payload else {
+        return None;
+    };
+    Some(StampedCommand::decode(bytes).ok()?.command)
+}
+
+/// Short enough for a cell.
+fn label(command: &Command) -> String {
+    match command {
+        Command::OpenSession => "open a session".into(),
+        Command::Advance => "time passes".into(),
+        Command::Found(_) | Command::Restarted(_) => "settings".into(),
+        many if requests(many).len() > 1 => format!("{} commands", requests(many).len()),
+        Command::Apply(apply) => request_label(&apply.operation),
+        other => command_text(other),
+    }
+}
+
+/// The end of a label may be cut off, so a write comes before its condition.
+fn request_label(operation: &Operation) -> String {
+    if let Operation::Batch(all) = operation
+        && let [condition @ Operation::Expect { .. }, write] = &all[..]
+    {
+        return format!("{write}, but {condition}");
+    }
+    operation.to_string()
+}
+
+/// The same, with the server and the path of a read.
+fn sent_label(request: &Request) -> String {
+    match request {
+        Request::Batch { .. } => request_label(&request.into()),
+        other => other.to_string(),
+    }
+}
+
+impl Recent {
+    /// The wanted keys, and then those that changed last; each with its rank, in the order of their rows.
+    pub fn shown_keys(&self, wanted: impl Iterator<Item = Key>) -> Vec<(Key, usize)> {
+        let changed = self.keys.iter().map(|it| (it.key.clone(), Some(it.row)));
+        let mut keys: Vec<(Key, usize, Option<usize>)> = Vec::new();
+        for (key, row) in wanted.map(|key| (key, None)).chain(changed) {
+            if keys.len() < SHOWN_KEYS && keys.iter().all(|it| it.0 != key) {
+                keys.push((key, keys.len(), row));
+            }
+        }
+        keys.sort_by_key(|(.., row)| *row);
+        keys.into_iter().map(|(key, rank, _)| (key, rank)).collect()
+    }
+
+    pub fn entries(&self, followed: Option<&Key>) -> Vec<StageEntry> {
+        let view = |(entry, leader): &(Entry, NodeId)| {
+            let command = command_of(entry);
+            let mut carried = command.iter().flat_map(requests);
+            StageEntry {
+                index: entry.position.index.0,
+                term: entry.position.term.0,
+                text: match entry.payload {
+                    Payload::Noop => format!("{leader} leads"),
+                    Payload::Membership(_) => "members".into(),
+                    Payload::Command(_) => command.as_ref().map(label).unwrap_or_default(),
+                },
+                is_followed: followed.is_some_and(|key| carried.any(|it| key.is_in(it))),
+            }
+        };
+        self.entries.iter().map(view).collect()
+    }
+
+    pub fn subjects(&self, world: &World) -> Vec<EventSubject> {
+        let commit = self.commit.and_then(|(time, index)| {
+            let (entry, _) = self
+                .entries
+                .iter()
+                .rfind(|it| it.0.position.index == index)?;
+            Some(EventSubject {
+                time: time.0,
+                kind: "committed",
+                command: label(&command_of(entry)?),
+            })
+        });
+        let answers = world.clients().iter().filter_map(Client::last_answer);
+        let answer = answers
+            .max_by_key(|it| it.answered_at)
+            .filter(|it| {
+                !matches!(
+                    it.result,
+                    OperationResult::Applied {
+                        answer: Answer::Written { .. },
+                        ..
+                    }
+                )
+            })
+            .map(|it| EventSubject {
+                time: it.answered_at.0,
+                kind: "answered",
+                command: sent_label(&it.operation),
+            });
+        commit.into_iter().chain(answer).collect()
+    }
+
+    /// What a client believes, whatever has become of the lock since.
+    pub fn lock(&self, client: &Client, lock: &Key) -> Option<String> {
+        let created = self
+            .created
+            .get(&client.id())
+            .filter(|it| it.key == *lock)?;
+        Some(
+            created
+                .version
+                .map_or("holds the lock".into(), |it| format!("lock, token {it}")),
+        )
+    }
+}
+
+/// `asked` is the server that it asked last.
+pub(crate) fn client(client: &Client, asked: NodeId) -> StageClient {
+    let (current, last) = (client.current().map(|it| it.0), client.last_answer());
+    let mut view = StageClient::default();
+    if let Some(request) = current.or(last.map(|it| &*it.operation)) {
+        view.command = sent_label(request);
+        view.key = Key::all_of(&request.into()).first().map(Key::name);
+    }
+    let reply = last.map(|it| told(&it.result));
+    if current.is_some() {
+        let is_busy = client.queued() > 0 || client.has_workload();
+        (view.told, view.waits) = (format!("waits for {asked}"), true);
+        view.previous = reply.filter(|_| is_busy).map(|it| it.0);
+    } else {
+        (view.told, view.tone) = reply.unwrap_or_default();
+    }
+    view
+}

@@ -1,0 +1,225 @@
+//! What the stage has to remember of the recent past. It goes back in time with the run.
+
+use super::SHOWN_KEYS;
+use crate::key::{Key, requests};
+use flotilla_cache::{Answer, Cache, Execution, Operation, RemovalReason};
+use flotilla_raft::{CommitReason, Entry, Event as RaftEvent};
+use flotilla_replica::{ClientId, Event, Replica};
+use flotilla_sim::{
+    Answered, ClientEvent, Operation as Request, OperationResult, Place, SimEventKind, Step, World,
+};
+use flotilla_types::{Index, Instant, LogTime, NodeId, Position, SmallMap};
+use std::collections::VecDeque;
+
+const KEPT_KEYS: usize = 16;
+/// More than the log strip has cells.
+const KEPT_ENTRIES: usize = 32;
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Recent {
+    /// The one that changed last comes first.
+    pub(super) keys: Vec<ChangedKey>,
+    /// Oldest first, each with the server that had it first. A crashed server's are here too.
+    pub(super) entries: VecDeque<(Entry, NodeId)>,
+    pub(super) applied: SmallMap<NodeId, Advance>,
+    /// The latest commit of a single entry by a leader.
+    pub(super) commit: Option<(Instant, Index)>,
+    pub(super) created: SmallMap<ClientId, Created>,
+    /// The newest entry whose keys are in `keys`.
+    newest: Index,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct ChangedKey {
+    pub key: Key,
+    /// A key keeps its row for as long as it is shown.
+    pub row: usize,
+    pub index: Index,
+    pub removed: Option<RemovalReason>,
+    /// When its expiry was set, and when it expires.
+    pub expiry: Option<(LogTime, LogTime)>,
+}
+
+/// The latest change of a server's applied index.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Advance {
+    pub from: Index,
+    pub to: Index,
+    pub time: Instant,
+}
+
+/// The last key that a client has set on the condition that it was absent, and has not deleted since.
+#[derive(Clone, Debug)]
+pub(super) struct Created {
+    pub key: Key,
+    /// If the client was told it.
+    pub version: Option<u64>,
+}
+
+impl Recent {
+    pub fn observe(&mut self, world: &World, step: &Step) {
+        let known = self.newest;
+        let mut server = None;
+        for event in &step.events {
+            match (event.place, &event.kind) {
+                (_, SimEventKind::ClusterRecreated { .. }) => *self = Recent::default(),
+                (Place::Client(id), SimEventKind::Client(ClientEvent::Answered(it))) => {
+                    self.on_answer(id, it)
+                }
+                (Place::Node(id), SimEventKind::Replica(event)) => {
+                    server = world.node(id).replica();
+                    if let Some(replica) = server {
+                        self.on_event(event, replica.cache(), known, step.time);
+                    }
+                }
+                // A leader has no event for an entry that it appends.
+                (
+                    Place::Node(id),
+                    SimEventKind::WriteIssued { .. } | SimEventKind::Delivered { .. },
+                ) => server = world.node(id).replica(),
+                _ => {}
+            }
+        }
+        if let Some(replica) = server {
+            self.follow(replica, step.time);
+        }
+    }
+
+    fn on_event(&mut self, event: &Event, cache: &Cache, known: Index, now: Instant) {
+        match event {
+            Event::Applied {
+                index,
+                command,
+                taken: Execution::Done,
+            } if *index > known => {
+                self.newest = *index;
+                for key in requests(command)
+                    .iter()
+                    .flat_map(Key::all_of)
+                    .take(KEPT_KEYS)
+                {
+                    self.change(key, *index, cache, None);
+                }
+            }
+            Event::KeysRemoved { index, removed } if *index > known => {
+                for (place, gone) in removed.iter().enumerate() {
+                    // The event names no database.
+                    let mut keys = self.keys.iter().map(|it| &it.key);
+                    let kept = keys.find(|key| key.bytes == gone.key && key.get(cache).is_none());
+                    let first = (place == 0).then(|| Key {
+                        database: 0,
+                        bytes: gone.key.clone(),
+                    });
+                    if let Some(key) = kept.cloned().or(first) {
+                        self.change(key, *index, cache, Some(gone.why));
+                    }
+                }
+            }
+            Event::Raft(RaftEvent::CommitAdvanced {
+                from,
+                to,
+                why: CommitReason::Quorum { .. },
+            }) if from.next() == *to => {
+                self.commit = Some((now, *to));
+            }
+            _ => {}
+        }
+    }
+
+    fn change(&mut self, key: Key, index: Index, cache: &Cache, removed: Option<RemovalReason>) {
+        let place = self.keys.iter().position(|it| it.key == key);
+        let replaced = place.unwrap_or(SHOWN_KEYS).min(SHOWN_KEYS - 1);
+        let row = self.keys.get(replaced).map_or(self.keys.len(), |it| it.row);
+        let before = place.and_then(|place| self.keys.remove(place).expiry);
+        let expires = key.get(cache).and_then(|entry| entry.expires);
+        let expiry = expires.map(|end| {
+            before
+                .filter(|it| it.1 == end)
+                .unwrap_or((cache.time(), end))
+        });
+        self.keys.truncate(KEPT_KEYS - 1);
+        self.keys.insert(
+            0,
+            ChangedKey {
+                key,
+                row,
+                index,
+                removed,
+                expiry,
+            },
+        );
+    }
+
+    fn follow(&mut self, replica: &Replica, time: Instant) {
+        let (id, log) = (replica.raft().id(), replica.raft().log());
+        let (advance, to) = (self.applied.get_or_default(id), replica.applied().index);
+        if advance.to != to {
+            *advance = Advance {
+                from: advance.to,
+                to,
+                time,
+            };
+        }
+        let order = |at: Position| (at.term, at.index);
+        let newest = order(
+            self.entries
+                .back()
+                .map_or(Position::ZERO, |it| it.0.position),
+        );
+        if order(log.last()) > newest {
+            let after = Index(log.last().index.0.saturating_sub(KEPT_ENTRIES as u64));
+            let new = log
+                .range(after, log.last().index)
+                .filter(|it| order(it.position) > newest);
+            self.entries.extend(new.map(|entry| (entry.clone(), id)));
+            self.entries
+                .drain(..self.entries.len().saturating_sub(KEPT_ENTRIES));
+        }
+    }
+
+    fn on_answer(&mut self, client: ClientId, answered: &Answered) {
+        let (request, OperationResult::Applied { answer, .. }) =
+            (&*answered.operation, &answered.result)
+        else {
+            return;
+        };
+        let keys = || Key::all_of(&Operation::from(request));
+        let version = match (request, answer) {
+            (
+                Request::CompareAndSwap { expected: None, .. }
+                | Request::PutWhen {
+                    exists: Some(false),
+                    ..
+                },
+                Answer::Written { version },
+            ) => Some(*version),
+            (Request::Redis { command, .. }, Answer::Reply(reply))
+                if reply[..] == *b"+OK\r\n"
+                    && command
+                        .split(' ')
+                        .skip(3)
+                        .any(|it| it.eq_ignore_ascii_case("nx")) =>
+            {
+                None
+            }
+            _ => {
+                if self
+                    .created
+                    .get(&client)
+                    .is_some_and(|it| deletes(request) && keys().contains(&it.key))
+                {
+                    self.created.remove(&client);
+                }
+                return;
+            }
+        };
+        if let Some(key) = keys().pop() {
+            self.created.insert(client, Created { key, version });
+        }
+    }
+}
+
+fn deletes(request: &Request) -> bool {
+    let name = request.redis_command().map(|row| row.name);
+    matches!(request, Request::Delete { .. }) || matches!(name, Some("del" | "unlink" | "getdel"))
+}

@@ -1,0 +1,41 @@
+//! The keys of the run on the screen.
+
+use crate::{Playground, to_js};
+use flotilla_core::view::KeyName;
+use wasm_bindgen::prelude::{JsError, JsValue, wasm_bindgen};
+
+#[wasm_bindgen]
+impl Playground {
+    /// A `StageView` as JSON text.
+    pub fn stage(&self) -> Result<String, JsError> {
+        Ok(serde_json::to_string(&self.0.stage())?)
+    }
+
+    /// Returns the stage with these keys. An empty `of_lesson` is none.
+    #[wasm_bindgen(js_name = showKeys)]
+    pub fn show_keys(
+        &mut self,
+        #[wasm_bindgen(unchecked_param_type = "KeyName | undefined")] followed: JsValue,
+        of_lesson: &str,
+    ) -> Result<String, JsError> {
+        let followed: Option<KeyName> = serde_wasm_bindgen::from_value(followed)?;
+        self.0.show_keys(
+            followed.as_ref(),
+            Some(of_lesson).filter(|it| !it.is_empty()),
+        );
+        self.stage()
+    }
+
+    #[wasm_bindgen(js_name = findKeys, unchecked_return_type = "FoundKeys")]
+    pub fn find_keys(&self, text: &str, max: u32, server: Option<u32>) -> Result<JsValue, JsError> {
+        to_js(&self.0.find_keys(server, text, max as usize))
+    }
+
+    #[wasm_bindgen(js_name = keyHistory, unchecked_return_type = "KeyHistory")]
+    pub fn key_history(
+        &self,
+        #[wasm_bindgen(unchecked_param_type = "KeyName")] key: JsValue,
+    ) -> Result<JsValue, JsError> {
+        to_js(&self.0.key_history(&serde_wasm_bindgen::from_value(key)?))
+    }
+}

@@ -1,0 +1,22 @@
+//! The story of the run on the screen.
+
+use crate::{Playground, to_js};
+use wasm_bindgen::prelude::{JsError, JsValue, wasm_bindgen};
+
+#[wasm_bindgen]
+impl Playground {
+    #[wasm_bindgen(unchecked_return_type = "StoryView | undefined")]
+    pub fn story(&self) -> Result<JsValue, JsError> {
+        to_js(&self.0.story())
+    }
+
+    #[wasm_bindgen(js_name = openWhatIf)]
+    pub fn open_what_if(&mut self) -> bool {
+        self.0.open_what_if()
+    }
+
+    #[wasm_bindgen(js_name = returnToStory)]
+    pub fn return_to_story(&mut self) -> bool {
+        self.0.return_to_story()
+    }
+}
