@@ -145,7 +145,7 @@ test('after a cut, one click shows what clients get, also when other events have
   await expect(write).toHaveCount(0);
   await expect(client).toHaveAccessibleName(/waiting for: set color/);
   await expect(client).toHaveAccessibleName('c1, client');
-  await expect(client).not.toContainText('set color');
+  await expect(client.locator('[data-told]')).toHaveText('OK');
 });
 
 test('each client keeps its own request form, until another run opens', async ({ page }) => {

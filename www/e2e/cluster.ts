@@ -40,6 +40,9 @@ export async function holdBack(page: Page, file: RegExp): Promise<() => Promise<
 
 export const leader = (page: Page) => page.locator('[data-node][data-state="leader"]');
 export const server = (page: Page, id: number) => page.locator(`[data-node="${id}"]`);
+/** The value that a server's cache on the stage shows for a key. */
+export const cached = (page: Page, id: number, key: string): Locator =>
+  page.locator(`[data-cache="${id}"] [data-cached="${key}"] .value`);
 export const alertOf = (page: Page) => page.getByRole('alert');
 
 /** Everything asked of the core is done and drawn. */
@@ -125,7 +128,9 @@ export async function scenario(page: Page, id: string): Promise<void> {
   await page.getByRole('button', { name: /^Run: / }).click();
   await choose(page, 'Other scenarios');
   await page.locator(`[data-scenario="${id}"]`).click();
-  await expect(panel(page).getByRole('region', { name: 'About this scenario' })).toBeVisible();
+  await expect(
+    panel(page).getByRole('region', { name: /^(About this scenario|Steps of the story)$/ }),
+  ).toBeVisible();
   await panel(page).getByRole('button', { name: 'Close' }).click();
   await expect(panel(page)).toHaveCount(0);
   await settled(page);

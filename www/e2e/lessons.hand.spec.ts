@@ -76,7 +76,7 @@ test.describe('with keys only', () => {
     await at(page, 2);
     await play(page);
     await at(page, 3);
-    await send(page, 2, 'Get', 'key-3');
+    await send(page, 2, 'Get', 'color');
     await at(page, 4);
     await play(page);
     await at(page, 5);
@@ -87,7 +87,7 @@ test.describe('with keys only', () => {
     await met(page, 1);
     await press(page, second, 'c');
     await met(page, 2);
-    await send(page, 2, 'Get', 'key-3');
+    await send(page, 2, 'Get', 'color');
     await complete(page);
   });
 

@@ -1,6 +1,7 @@
 /** What the text of a lesson talks about is drawn, and the caption tells the same. */
 import type { Page } from '@playwright/test';
 import {
+  cached,
   drop,
   expect,
   fasten,
@@ -38,7 +39,9 @@ test('while time runs, the caption names no other request than the client does',
   await play(page, 'Play').click();
   const pairs = await page.evaluate(async () => {
     const keyIn = (selector: string) =>
-      /key-\d+/.exec(document.querySelector(selector)?.textContent ?? '')?.[0];
+      /add 1 to visits|set \w+ to [a-z]{3}/.exec(
+        document.querySelector(selector)?.textContent ?? '',
+      )?.[0];
     const seen: (string | undefined)[][] = [];
     while (new Set(seen.map(([client]) => client)).size < 4) {
       await new Promise(requestAnimationFrame);
@@ -66,7 +69,7 @@ test('lesson 1 follows the interrupted write, and draws two majorities that shar
   page,
 }) => {
   await openLesson(page, 'leader-crash');
-  await expect(note(page, 2)).toHaveText('key-9: received');
+  await expect(page.locator('[data-log="2"] [data-entry="11"]')).toContainText('add 1 to visits');
   await frames(page, '[data-log="3"] [data-entry="11"]');
   await button(page, 'Show me').click();
   await button(page, 'Next').click();
@@ -83,10 +86,10 @@ test('servers show their value, then a lease that ends before the others may vot
   page,
 }) => {
   await openLesson(page, 'leases');
-  await expect(note(page, 1)).toHaveText('harbor: not set');
+  await expect(cached(page, 1, 'harbor')).toHaveText('no key');
   await button(page, 'Show me').click();
   await expect(page.locator('[data-goal="met"]')).toHaveCount(1);
-  await expect(note(page, 1)).toHaveText('harbor: open');
+  await expect(cached(page, 1, 'harbor')).toHaveText('open');
   await button(page, 'Show me').click();
   await button(page, 'Next').click();
   await page.keyboard.press('1');

@@ -182,7 +182,7 @@ test('on a phone, the logs are shown beside the text while a step is about them'
   await page.setViewportSize({ width: 390, height: 844 });
   await openLesson(page, 'leader-crash');
   await expect(page.locator('[data-log]')).toHaveCount(3);
-  await expect(page.locator('[data-note]')).toHaveCount(3);
+  await expect(page.locator('[data-cache]')).toHaveCount(3);
   await expect(page.locator('[data-goal="now"]')).toBeInViewport();
   await openLesson(page, 'leases');
   await expect(page.locator('[data-log]')).toHaveCount(0);

@@ -261,10 +261,10 @@ test.describe('on a phone, at the first visit', () => {
     await open(page);
     await page.locator('[data-client="1"]').tap();
     await panel(page).getByRole('button', { name: 'INCR visits' }).tap();
-    await expect(replies(page)).toHaveText(['(integer) 1']);
+    await expect(replies(page)).toHaveText([/^\(integer\) \d+$/]);
     await settled(page);
     await useRealSpeed(page);
-    await type(page, 'GET visits', '"1"');
+    await type(page, 'EXISTS visits', '(integer) 1');
     await expect(replies(page).last()).toBeInViewport({ ratio: 1 });
     await expect(field(page)).toBeInViewport({ ratio: 1 });
     await fits(page);

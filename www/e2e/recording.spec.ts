@@ -141,7 +141,10 @@ test('a real cluster whose leader is killed under load opens as it was', async (
 
     await page.keyboard.press('Control+k');
     await page.keyboard.type('color:7');
-    await page.getByRole('option', { name: /^SET color:7 blue/ }).click();
+    await page.getByRole('option', { name: 'Follow the key color:7', exact: true }).click();
+    await panel(page)
+      .getByRole('button', { name: /SET color:7 blue OK/ })
+      .click();
     await expect.poll(() => time(page)).toBeLessThan(kill);
   } finally {
     await cluster.stop();

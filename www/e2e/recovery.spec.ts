@@ -82,7 +82,7 @@ test('a scenario about recovery pauses there, at any speed', async ({ page }) =>
   await scenario(page, 'log-lost');
   await page.keyboard.press('Control+k');
   const field = page.getByRole('combobox', { name: 'Find anything' });
-  for (const word of ['reconcile', 'recovery', 'snapshot']) {
+  for (const word of ['reconciliation', 'recovery', 'snapshot']) {
     await field.fill(word);
     await expect(page.getByRole('option').first(), word).toContainText('Snapshot reconciliation');
   }

@@ -2,9 +2,11 @@
  * Pictures of the built page. `npm run shots` makes those of the documents. `npm run shots:all` writes the
  * main states at three widths in both themes into SHOTS_FOLDER, for a review.
  */
+import { writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Browser, type Page, test } from '@playwright/test';
+import UPNG from 'upng-js';
 import {
   card,
   command,
@@ -16,6 +18,8 @@ import {
   settled,
   stepUntil,
 } from './cluster';
+
+declare const flotilla: { goTo: (time: number) => Promise<void> };
 
 const SIZES = [
   { width: 390, height: 844 },
@@ -82,6 +86,14 @@ const GUIDE: Record<string, (page: Page) => Promise<unknown>> = {
     await stepUntil(page, '[data-state="leader"]');
     await page.keyboard.press('w');
   },
+  story: async (page) => {
+    await open(page, '?scenario=lost-lock');
+    await page.getByText('With NX').waitFor();
+    for (const name of ['Next', 'Next', 'Next', 'OK']) {
+      await page.getByRole('button', { name, exact: true }).click();
+      await settled(page);
+    }
+  },
   disk: async (page) => {
     await nextLeader(page);
     await card(page, 3, 'Disk');
@@ -120,18 +132,41 @@ for (const [name, arrive] of Object.entries(GUIDE)) {
   });
 }
 
-for (const theme of ['light', 'dark'] as const) {
-  test(`docs, README ${theme}`, async ({ browser }) => {
-    const page = await visit(browser, { width: 1280, height: 800 }, theme);
-    await nextLeader(page);
-    // While time runs, the caption stays long enough for the messages that follow to be seen.
-    await page.keyboard.press('Space');
-    await page.locator('[data-present="committed"]').waitFor();
-    await page.waitForTimeout(200);
-    await page.screenshot({ path: `../docs/playground-${theme}.png` });
-    await page.close();
-  });
+/** Parts of the story of a crash: from and to which millisecond, and in how many frames. */
+const SCENES = [
+  [1_000, 1_016, 20],
+  [1_016, 1_026, 2],
+  [1_026, 1_262, 8],
+  [1_262, 1_296, 24],
+  [1_296, 1_350, 3],
+] as const;
 
+test('docs, README', async ({ browser }) => {
+  const size = { width: 1100, height: 680 };
+  const page = await visit(browser, size, 'light');
+  await scenario(page, 'story-crash');
+  await page.mouse.move(0, 0);
+  const frames: ArrayBuffer[] = [];
+  const delays: number[] = [];
+  for (const [from, to, count] of SCENES) {
+    for (let frame = 1; frame <= count; frame += 1) {
+      await page.evaluate(
+        (time) => flotilla.goTo(time),
+        1_000 * (from + ((to - from) * frame) / count),
+      );
+      const png = new Uint8Array(await page.screenshot());
+      frames.push(...UPNG.toRGBA8(UPNG.decode(png.buffer)));
+      delays.push(frame === count ? 1_200 : 130);
+    }
+  }
+  writeFileSync(
+    '../docs/write-and-crash.png',
+    new Uint8Array(UPNG.encode(frames, size.width, size.height, 0, delays)),
+  );
+  await page.close();
+});
+
+for (const theme of ['light', 'dark'] as const) {
   for (const size of SIZES) {
     test(`review, ${size.width} ${theme}`, async ({ browser }) => {
       const folder = process.env.SHOTS_FOLDER ?? join(tmpdir(), 'flotilla-shots');

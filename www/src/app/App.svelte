@@ -77,7 +77,7 @@ $effect(() => {
 /** On medium and small screens and in Present, a panel leaves only space for the current goal of a lesson. */
 const brief = $derived(inLesson && open && (medium.current || presenting.isOn));
 /** On phones, the caption is above the view. */
-const CAPTION_HEIGHT = 68;
+const CAPTION_HEIGHT = 60;
 const NOTICE_HEIGHT = 12;
 const captionHeight = $derived(CAPTION_HEIGHT + (session.notice === '' ? 0 : NOTICE_HEIGHT));
 const asks = $derived(tool.fault !== undefined || session.problem !== undefined);
@@ -85,8 +85,14 @@ const asks = $derived(tool.fault !== undefined || session.problem !== undefined)
 const showsLogs = $derived(
   (!phone.current && !flat.current) ||
     panel.shown === 'recovery' ||
+    (phone.current && panel.shown === 'story') ||
     (phone.current && lessons.step?.logs === true && panel.shown !== 'logs'),
 );
+/** On a phone, the logs stay with their cluster, above the text. */
+const logsOnStage = $derived(
+  phone.current && sheets.current && showsLogs && (open ? panel.shown === 'story' : inLesson),
+);
+let logsHeight = $state(0);
 let height = $state(0);
 /** The first card leaves room for the caption only on a tall phone. */
 const aboveLesson = $derived(
@@ -95,14 +101,14 @@ const aboveLesson = $derived(
 let offerHeight = $state(0);
 let lessonHeight = $state(0);
 let panelHeight = $state(0);
-const sheetHeight = $derived(Math.min(0.54 * height, 400));
+const sheetHeight = $derived(Math.min((logsOnStage ? (open ? 0.38 : 0.42) : 0.54) * height, 400));
 /** An enlarged sheet that is higher covers the cluster. */
 const maxCovered = $derived(0.6 * height);
 /** What lies on the stage, in pixels. */
 const covered = $derived.by(() => {
   if (sheets.current) {
     const sheet = open ? panelHeight : inLesson ? lessonHeight : offerHeight;
-    const bottom = Math.min(sheet, maxCovered);
+    const bottom = Math.min(sheet, maxCovered) + (logsOnStage ? logsHeight : 0);
     const top = brief ? lessonHeight : aboveLesson || (phone.current && asks) ? captionHeight : 0;
     return { left: 0, right: 0, top, bottom };
   }
@@ -221,6 +227,9 @@ function release(event: MouseEvent): void {
       !(flat.current && (open || inLesson))}
       <div class="switch"><ViewSwitch small={open || inLesson || flat.current} /></div>
     {/if}
+    {#if logsOnStage}
+      <div class="strip" bind:clientHeight={logsHeight}><LogStrip /></div>
+    {/if}
     {#if inLesson}
       <Lesson {brief} bind:height={lessonHeight} />
     {/if}
@@ -234,7 +243,7 @@ function release(event: MouseEvent): void {
 </main>
 <footer class:loading={isLoading}>
   {#if !atHome}
-    {#if showsLogs}
+    {#if showsLogs && !logsOnStage}
       <LogStrip explains={explained === 'entry'} />
     {/if}
     {#if !presenting.isOn}
@@ -286,6 +295,11 @@ main {
 }
 .caption > :global(*) {
   pointer-events: auto;
+}
+.strip {
+  position: absolute;
+  inset: calc(100% - var(--bottom)) 0 auto;
+  padding: 2px 8px 4px;
 }
 .switch {
   position: absolute;

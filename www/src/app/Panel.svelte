@@ -112,6 +112,9 @@ $effect(() => {
   height: auto;
   max-height: var(--sheet);
 }
+:global(.sheets) .panel[data-panel="story"] :global(.title) {
+  font-size: 17px;
+}
 :global(.sheets) .panel.tall {
   height: calc(100% - 8px);
 }

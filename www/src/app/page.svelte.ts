@@ -5,6 +5,7 @@ import { FaultTool } from '../commands/tool.svelte';
 import type { NodeView } from '../core/core';
 import type { Point } from '../drawing/geometry';
 import { Exercises } from '../exercises/exercises.svelte';
+import { Keys } from '../keys/keys.svelte';
 import { Lessons } from '../lessons/lessons.svelte';
 import { Offline } from '../offline/offline.svelte';
 import { Prompt } from '../prompt/prompt.svelte';
@@ -16,6 +17,7 @@ import { Session } from '../session/session.svelte';
 import { ThemeChoice } from '../session/theme.svelte';
 import { Zoom } from '../session/zoom.svelte';
 import { Scenarios } from '../share/scenarios.svelte';
+import { Story } from '../stories/story.svelte';
 import { Panel } from './panel.svelte';
 import { Presenting } from './presenting.svelte';
 import { Views } from './views.svelte';
@@ -54,6 +56,8 @@ export class Page {
   readonly panel = new Panel(this.session);
   readonly exercises = new Exercises(this);
   readonly recovery = new RecoverySteps(this.session, this.panel);
+  readonly story = new Story(this.session, this.panel);
+  readonly keys = new Keys(this.session, this.panel, this.lessons);
   readonly rules = new OwnRules(this.session, this.panel);
   readonly views = new Views();
   readonly tool = new FaultTool(this.session, this.recovery);
@@ -61,7 +65,13 @@ export class Page {
   readonly focus = new Focus(this.session);
   readonly diagram = new SequenceDiagram(this.session);
   readonly prompt = new Prompt(this.session);
-  readonly presenting = new Presenting(this.session, this.panel, this.recovery, this.lessons);
+  readonly presenting = new Presenting(
+    this.session,
+    this.panel,
+    this.recovery,
+    this.lessons,
+    this.story,
+  );
   readonly theme = new ThemeChoice();
   readonly offline = new Offline();
 
@@ -162,9 +172,10 @@ export class Page {
     this.views.show('cluster');
   }
 
-  /** Opens a built-in scenario with its story. */
+  /** Opens a built-in scenario with its story, or else its description. */
   async openScenario(id: string): Promise<void> {
-    if (await this.scenarios.openBuiltIn(id)) this.panel.open('about');
+    if ((await this.scenarios.openBuiltIn(id)) && !(await this.story.exists()))
+      this.panel.open('about');
   }
 
   /** Opens the scenario that started the project, at the first step of its recovery. */
@@ -202,7 +213,7 @@ export class Page {
 
   /** Opens what led to an event: to the current one, if none is given. */
   why(event?: number): void {
-    this.focus.why(event ?? this.focus.event ?? this.lessons.present?.id);
+    this.focus.why(event ?? this.focus.event ?? this.story.event?.id ?? this.lessons.present?.id);
     if (this.focus.askedEvent !== undefined) this.panel.open('why');
   }
 
@@ -214,7 +225,7 @@ export class Page {
     else if (session.target !== undefined || session.underway) session.cancel();
     else if (panel.shown === undefined && lessons.offered) lessons.decline();
     else if (panel.shown === undefined && this.presenting.isOn) this.presenting.toggle();
-    else panel.close();
+    else panel.dismiss();
   }
 }
 

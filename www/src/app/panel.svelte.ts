@@ -4,8 +4,12 @@ import type { Session } from '../session/session.svelte';
 export type PanelId =
   /** The card of what is selected: a server, a message, a client or the model. */
   | 'card'
-  /** The story of a scenario that was just opened. */
+  /** The description of a scenario that was just opened. */
   | 'about'
+  /** The steps of a scenario's story. */
+  | 'story'
+  /** The history of the key that is followed. */
+  | 'key'
   /** What a student has to do in an exercise. */
   | 'task'
   | 'make-exercise'
@@ -41,7 +45,7 @@ export const SECTIONS = [
 export type Section = (typeof SECTIONS)[number];
 
 /** What they tell is over once another run is open. */
-const OF_ONE_RUN: readonly PanelId[] = ['why', 'about', 'events', 'messages'];
+const OF_ONE_RUN: readonly PanelId[] = ['why', 'about', 'story', 'key', 'events', 'messages'];
 
 const WIDE: readonly (PanelId | undefined)[] = ['branches', 'failure', 'rule'];
 
@@ -68,6 +72,21 @@ export class Panel {
     if (id !== 'card') this.section = undefined;
     this.#open = [...this.#open.filter((known) => known !== id), id];
   }
+
+  /** Also below another. */
+  has(id: PanelId): boolean {
+    return this.#open.includes(id);
+  }
+
+  /** Closes what lies on a story; without one, everything. */
+  clear = (): void => {
+    const hasStory = this.has('story');
+    this.close();
+    if (hasStory) this.open('story');
+  };
+
+  /** What Esc and a panel's button Close do. */
+  dismiss = (): void => (this.shown === 'story' ? this.close() : this.clear());
 
   toggle(id: PanelId): void {
     if (this.shown === id) this.close();

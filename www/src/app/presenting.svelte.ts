@@ -5,6 +5,7 @@ import type { Lessons } from '../lessons/lessons.svelte';
 import type { RecoverySteps } from '../session/recovery.svelte';
 import { seekNext, seekPrevious } from '../session/seek';
 import type { Session } from '../session/session.svelte';
+import type { Story } from '../stories/story.svelte';
 import { scale } from '../ui/scale.svelte';
 import type { Panel } from './panel.svelte';
 
@@ -21,6 +22,7 @@ export class Presenting {
     private readonly panel: Panel,
     private readonly recovery: RecoverySteps,
     private readonly lessons: Lessons,
+    private readonly story: Story,
   ) {
     $effect(() => {
       const fits = Math.min(
@@ -51,14 +53,20 @@ export class Presenting {
     } else if (document.fullscreenElement) void document.exitFullscreen();
   }
 
-  /** Goes to the next or previous key event. While the steps of a recovery or a lesson are open, through those. */
+  /** Goes to the next or previous key event. While the steps of a recovery, a story or a lesson are open, through those. */
   turn(forward: boolean): void {
     const { session, recovery } = this;
     this.#turns = this.#turns.then(async () => {
       if (this.panel.shown === 'recovery') await (forward ? recovery.forward() : recovery.back());
+      else if (this.panel.has('story')) await this.#turnStory(forward);
       else if (this.lessons.lesson) await this.#turnLesson(forward);
       else await (forward ? seekNext : seekPrevious)(session, 'keyEvent');
     });
+  }
+
+  #turnStory(forward: boolean): Promise<void> {
+    this.panel.clear();
+    return forward ? this.story.forward() : this.story.back();
   }
 
   async #turnLesson(forward: boolean): Promise<void> {

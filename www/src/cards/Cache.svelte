@@ -1,6 +1,6 @@
 <script lang="ts">
 import { getPage } from '../app/page.svelte';
-import type { CacheRowView, NodeDetail, NodeView } from '../core/core';
+import type { CacheRowView, FoundKeys, NodeDetail, NodeView } from '../core/core';
 import { collectionText, keyLabel } from '../drawing/cache';
 import { formatCount, formatDuration, formatTime } from '../drawing/words';
 import CacheMap from './CacheMap.svelte';
@@ -8,7 +8,7 @@ import Collection from './Collection.svelte';
 
 let { node, detail }: { node: NodeView; detail: NodeDetail } = $props();
 const cache = $derived(detail.cache ?? undefined);
-const { session } = getPage();
+const { session, keys } = getPage();
 let listed = $state.raw<{ id: number; rows: readonly CacheRowView[] }>();
 $effect(() => {
   const { id } = detail;
@@ -17,7 +17,15 @@ $effect(() => {
   });
 });
 const rows = $derived(listed?.id === detail.id ? listed.rows : []);
-const MAX_ROWS = 100;
+const PAGE = 100;
+let wanted = $state('');
+let maxRows = $state(PAGE);
+let found: FoundKeys = $state.raw({ rows: [], more: 0 });
+$effect(() => {
+  void session.ask('findKeys', wanted, maxRows, detail.id).then((next) => {
+    found = next;
+  });
+});
 /** So few keys say more than a map of their sizes, which comes below them. */
 const FEW = 12;
 const expiryText = (left: number | null | undefined): string =>
@@ -30,7 +38,16 @@ const expiryText = (left: number | null | undefined): string =>
   {#if cache.keys > FEW}
     <CacheMap {cache} {rows} />
   {/if}
-  {#if rows.length > 0}
+  {#if cache.keys > 1 || wanted !== ''}
+    <input
+      type="search"
+      aria-label="Find a key"
+      placeholder="Find a key"
+      spellcheck="false"
+      bind:value={wanted}
+    >
+  {/if}
+  {#if found.rows.length > 0}
     <table aria-label="Keys">
       <thead>
         <tr>
@@ -42,10 +59,14 @@ const expiryText = (left: number | null | undefined): string =>
         </tr>
       </thead>
       <tbody>
-        {#each rows.slice(0, MAX_ROWS) as row (row.id)}
+        {#each found.rows as row (row.id)}
           {@const { entry, collection } = row}
           <tr data-key={entry.key} class:continues={collection?.len}>
-            <td>{keyLabel(row)}</td>
+            <td>
+              <button class="link" data-tip="Follow this key" onclick={() => keys.follow(row.key)}>
+                {keyLabel(row)}
+              </button>
+            </td>
             {#if collection}
               <td class="soft">{collectionText(collection)}</td>
             {:else}
@@ -63,11 +84,15 @@ const expiryText = (left: number | null | undefined): string =>
         {/each}
       </tbody>
     </table>
-    {#if cache.keys > Math.min(MAX_ROWS, rows.length)}
-      <p class="soft">
-        {formatCount(cache.keys - Math.min(MAX_ROWS, rows.length), 'more key')}
+    {#if found.more > 0}
+      <p>
+        <button class="quiet" onclick={() => (maxRows *= 2)}>
+          {formatCount(found.more, 'more key')}
+        </button>
       </p>
     {/if}
+  {:else if wanted !== ''}
+    <p class="soft">No key contains "{wanted}".</p>
   {/if}
   {#if cache.keys <= FEW}
     <CacheMap {cache} {rows} />
@@ -97,6 +122,11 @@ const expiryText = (left: number | null | undefined): string =>
 {/if}
 
 <style>
+.link {
+  height: auto;
+  min-height: 24px;
+  font-size: inherit;
+}
 .value {
   max-width: 120px;
   overflow: hidden;

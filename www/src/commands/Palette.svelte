@@ -3,9 +3,10 @@ import Search from '@lucide/svelte/icons/search';
 import { Dialog } from 'bits-ui';
 import { untrack } from 'svelte';
 import { getPage } from '../app/page.svelte';
-import { commandsOn, type SearchResult, search } from './search';
+import { findKeys } from '../keys/search';
+import { type SearchResult, search } from './search';
 
-/** Find anything: a field, at most eight results, and the commands on a key. */
+/** Find anything: a field, at most eight results, and the keys with that name. */
 const page = getPage();
 const base = $props.id();
 // Enter may have been pressed before the field was there, too.
@@ -13,15 +14,12 @@ const [early = '', ...entered] = page.typed.split('\n');
 page.typed = '';
 let text = $state(early);
 let at = $state(0);
-let commands: { key: string; found: SearchResult[] } | undefined = $state.raw();
-const found = $derived([
-  ...search(page, text),
-  ...(commands?.key === text.trim() ? commands.found : []),
-]);
+let keys: { key: string; found: SearchResult[] } | undefined = $state.raw();
+const found = $derived([...search(page, text), ...(keys?.key === text.trim() ? keys.found : [])]);
 
 $effect(() => {
   const key = text.trim();
-  void untrack(() => commandsOn(page, key)).then((found) => (commands = { key, found }));
+  void untrack(() => findKeys(page, key)).then((found) => (keys = { key, found }));
 });
 
 $effect(() => document.getElementById(`${base}-${at}`)?.scrollIntoView({ block: 'nearest' }));

@@ -4,6 +4,7 @@
  */
 import Activity from '@lucide/svelte/icons/activity';
 import AlignStart from '@lucide/svelte/icons/align-start-vertical';
+import BookOpen from '@lucide/svelte/icons/book-open';
 import Bug from '@lucide/svelte/icons/bug';
 import ChartLine from '@lucide/svelte/icons/chart-line';
 import Check from '@lucide/svelte/icons/check';
@@ -206,11 +207,18 @@ export const COMMANDS: readonly Command[] = [
     run: (page) => page.showReconciliation(),
   },
   {
+    id: 'story',
+    name: 'Story of this scenario',
+    icon: BookOpen,
+    keywords: 'steps',
+    run: ({ panel, story }) => panel.open(story.view ? 'story' : 'about'),
+  },
+  {
     id: 'next-step',
-    name: 'Next step of the lesson',
+    name: 'Next step of the lesson or story',
     icon: GraduationCap,
     key: 'Enter',
-    run: ({ lessons }) => lessons.nextStep(),
+    run: ({ lessons, story }) => (story.isShown ? story.forward() : lessons.nextStep()),
   },
   {
     id: 'prompt',

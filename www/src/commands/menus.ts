@@ -256,7 +256,8 @@ export function linkMenu({ session }: Page, a: number, b: number): MenuEntry[] {
   ];
 }
 
-export function clientMenu({ session, panel }: Page, { id }: ClientView): MenuEntry[] {
+export function clientMenu({ session, panel, keys }: Page, { id }: ClientView): MenuEntry[] {
+  const key = session.stage?.clients[id - 1]?.key;
   const open = (tab: typeof panel.clientTab) => () => {
     panel.clientTab = tab;
     session.select({ client: id });
@@ -265,6 +266,7 @@ export function clientMenu({ session, panel }: Page, { id }: ClientView): MenuEn
     { name: 'Send a request', run: open('request') },
     { name: 'Type a command', run: open('command') },
     { name: 'Start a workload', run: open('workload') },
+    ...(key ? [{ name: 'Follow its key', run: () => keys.follow(key) }] : []),
   ];
 }
 

@@ -32,7 +32,7 @@ export interface SearchResult {
 
 const MAX_RESULTS = 8;
 const MAX_RECENT = 5;
-const MAX_COMMANDS = 100;
+
 const recentCommands: string[] = [];
 
 /** Sections of a server's card. */
@@ -271,15 +271,4 @@ export function search(page: Page, text: string): SearchResult[] {
     .slice(0, MAX_RESULTS)
     .map(({ found }) => found);
   return withRedisCommand(page, text, results, MAX_RESULTS);
-}
-
-/** The newest Redis commands on this key, in all that was played. */
-export async function commandsOn({ session }: Page, key: string): Promise<SearchResult[]> {
-  const found = key === '' ? [] : await session.ask('commandsOn', key, MAX_COMMANDS);
-  return found.map(({ text, time, step }) => ({
-    name: text,
-    icon: Send,
-    about: formatTime(time),
-    run: () => session.goTo(time, step),
-  }));
 }

@@ -24,6 +24,10 @@ export interface StageArea {
   notes?: boolean;
   /** For a projector, servers keep their size on a lower stage. */
   large?: boolean;
+  /** The model is drawn. */
+  model?: boolean;
+  /** What the servers leave free around them, for caches and cards. */
+  spare?: { side: number; above: number; below: number };
 }
 
 export interface StageLayout {
@@ -33,8 +37,11 @@ export interface StageLayout {
   noteRoom: number;
   nodes: readonly Point[];
   clients: readonly Point[];
-  /** Many clients have names only, very many are dots. */
-  clientSize: 'full' | 'name' | 'dot';
+  /** The room for each server's cache. Empty if there is none. */
+  caches: readonly Box[];
+  cacheRows: number;
+  /** A card has a command and its reply. Many clients have names only, very many are dots. */
+  clientSize: 'card' | 'full' | 'name' | 'dot';
   /** What a client takes with its request and its button, from its middle. */
   clientRoom: { side: number; above: number; below: number };
   model: Point;
@@ -91,10 +98,10 @@ export function layoutStage(area: StageArea, servers: number, clients: number): 
   const room = (area.height - area.top - area.bottom) / (area.bottom > 0 ? 300 : 400);
   const small = clamp(Math.min(room, free / 400), 0.6, 1.3);
   let radius = usual * (area.narrow ? small : grown);
-  let layout = layoutWithRadius(area, free, radius, servers, clients);
+  let layout = layoutWithRadius(area, radius, servers, clients);
   while (radius > MIN_RADIUS && overlaps(layout)) {
     radius *= 0.95;
-    layout = layoutWithRadius(area, free, radius, servers, clients);
+    layout = layoutWithRadius(area, radius, servers, clients);
   }
   return layout;
 }
@@ -104,7 +111,7 @@ const openHeight = ({ height, top, narrow }: StageArea): number => (narrow ? hei
 const clamp = (value: number, low: number, high: number): number =>
   Math.max(low, Math.min(high, value));
 
-function overlaps({ nodes, radius, noteRoom }: StageLayout): boolean {
+export function overlaps({ nodes, radius, noteRoom }: StageLayout): boolean {
   const tall = 2 * radius + CROWN_AND_BADGE + noteRoom;
   return nodes.some((one, at) =>
     nodes.slice(at + 1).some((other) => {
@@ -114,14 +121,22 @@ function overlaps({ nodes, radius, noteRoom }: StageLayout): boolean {
   );
 }
 
-function layoutWithRadius(
+export function layoutWithRadius(
   area: StageArea,
-  free: number,
   radius: number,
   servers: number,
   clients: number,
 ): StageLayout {
-  const { width, height, left, right, bottom, narrow } = area;
+  const {
+    width,
+    height,
+    left,
+    right,
+    bottom,
+    narrow,
+    spare = { side: 0, above: 0, below: 0 },
+  } = area;
+  const free = width - left - right;
   const isFlat = openHeight(area) < FLAT;
   const taken = Math.min(1, (left + right) / 350);
   // Above a sheet there is no height for a row of clients.
@@ -129,14 +144,15 @@ function layoutWithRadius(
   const column = clients === 0 ? 0 : aboveSheet ? SMALL_CLIENT_WIDTH : narrow ? 0 : 68 * taken;
   const middle = left + (free + column) / 2;
   const top = narrow
-    ? (aboveSheet ? area.top + 34 : CAPTION_HEIGHT + 48) + radius
+    ? (aboveSheet ? area.top + 34 : CAPTION_HEIGHT + 48) + radius + spare.above
     : area.top + radius + (isFlat ? 28 : servers > 3 ? 44 : 48);
   const noteRoom = area.notes ? NOTE.height + 3 : 0;
   const below = narrow ? bottom + (aboveSheet ? 22 : clients > 0 ? 118 : 40) : isFlat ? 62 : 104;
-  const low = height - radius - noteRoom - below;
+  const low = height - radius - noteRoom - below - spare.below;
   const beside = narrow ? column + 12 : clients > 0 ? CLIENT_WIDTH - 24 * taken : 44;
   const edge = Math.max(narrow ? 16 : 32, area.notes ? NOTE.width / 2 + 4 - radius : 0);
-  const widest = Math.min(middle - left - beside, width - right - middle - edge) - radius;
+  const widest =
+    Math.min(middle - left - beside, width - right - middle - edge) - radius - spare.side;
   // On a tall stage, the servers stay in the middle.
   const tallest = Math.max(2.2 * widest, 5 * radius);
   const unused = Math.max(0, low - top - tallest) / 2;
@@ -150,7 +166,7 @@ function layoutWithRadius(
           : clamp(free / Math.max(1, tall) / 4.3, 1.16, openHeight(area) < 530 ? 1.8 : 1.32);
     return Math.max(0, narrow ? widest : Math.min(tall * flat * sine, widest));
   });
-  const first = Math.min(...nodes.map((node) => node.x)) - radius;
+  const first = Math.min(...nodes.map((node) => node.x)) - radius - spare.side;
   const [full, named] = aboveSheet ? [2, 6] : narrow ? [3, 12] : [5, 12];
   const clientSize = clients <= full ? 'full' : clients <= named ? 'name' : 'dot';
   const x = aboveSheet ? SMALL_CLIENT_WIDTH / 2 : Math.max(left + 64, first - 132 + 44 * taken);
@@ -158,7 +174,7 @@ function layoutWithRadius(
     narrow && !aboveSheet
       ? evenlySpaced(clients, 24, width - 24).map((at) => ({
           x: clients === 2 ? at - REQUEST_WIDTH / 2 : at,
-          y: lowest + radius + noteRoom + 62,
+          y: lowest + radius + noteRoom + 62 + spare.below,
         }))
       : clientColumns(clients, x, highest - radius, lowest + radius);
   return {
@@ -166,6 +182,8 @@ function layoutWithRadius(
     noteRoom,
     nodes,
     clients: side,
+    caches: [],
+    cacheRows: 0,
     clientSize,
     clientRoom: aboveSheet
       ? { side: 44, above: 66, below: 34 }
@@ -270,6 +288,11 @@ export function serverPlace(at: Point, radius: number, noteRoom = 0): Place {
   };
 }
 
+export function cardPlace(at: Point, { width, height }: { width: number; height: number }): Place {
+  const outline = { side: width / 2 + HALF_MESSAGE, far: height / 2 + HALF_MESSAGE };
+  return { at, radius: outline.far, badge: outline, crown: outline };
+}
+
 function edge({ at, radius, badge, crown }: Place, toward: Point, most = 0.45): Point {
   const [x, y] = [toward.x - at.x, toward.y - at.y];
   const length = Math.hypot(x, y) || 1;
@@ -313,6 +336,7 @@ export function routeAround(
   to: Place,
   others: readonly Point[],
   { radius, top, bottom }: Pick<StageLayout, 'radius' | 'top' | 'bottom'>,
+  boxes: readonly Box[] = [],
 ): Route {
   const [a, b] = [from.at, to.at];
   const direction = directionTo(a, b);
@@ -335,6 +359,8 @@ export function routeAround(
       return [
         inside,
         ...others.map((other) => Math.hypot(at.x - other.x, at.y - other.y) - radius),
+        // To cross a cache or a card is better than to cross a server.
+        ...boxes.map((box) => distanceToBox(at, box) + 1),
       ];
     });
     return { route, room: Math.min(CLEARANCE, ...distances) };

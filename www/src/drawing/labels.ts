@@ -79,6 +79,7 @@ export function readableLabels(
   const { nodes, clients, clientRoom, radius } = stage;
   const taken: Box[] = [
     ...others,
+    ...stage.caches,
     ...clients.map((at) => around(at, clientRoom.side, clientRoom.above, clientRoom.below)),
     // With a crown and a term.
     ...nodes.map((at) => around(at, radius * 0.4, radius * 1.4, radius + 12)),

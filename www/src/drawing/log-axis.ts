@@ -73,6 +73,32 @@ export function logAxis(left: number, width: number, extent: Extent): LogAxis {
   return { left, pitch, older, newest, end, breakAt: breaks ? cellsEnd + pitch * 0.3 : undefined };
 }
 
+/** From cell to cell, if they have their commands, in pixels. */
+const COMMAND_PITCH = { least: 128, most: 190 };
+const OLDER_WIDTH = { entries: 56, withBar: 124 };
+
+/** An axis of a few wide cells. Undefined if the entries from `first` on, in which the logs differ, need more. */
+export function commandAxis(
+  left: number,
+  width: number,
+  extent: Extent,
+  first: number,
+): LogAxis | undefined {
+  const { far, shortestBar } = extent;
+  const reserved = shortestBar === undefined ? OLDER_WIDTH.entries : OLDER_WIDTH.withBar;
+  const cells = Math.floor((width - reserved) / COMMAND_PITCH.least);
+  const older = Math.max(0, far - cells);
+  if (cells < 2 || first <= older || (shortestBar ?? older) < older) return undefined;
+  const pitch = Math.min(COMMAND_PITCH.most, Math.floor((width - reserved) / cells));
+  const folded = older > 0 ? reserved : 0;
+  const end = (index: number): number =>
+    left +
+    (index < older ? (folded * Math.max(0, index)) / older : folded + (index - older) * pitch);
+  return { left, pitch, older, newest: older + cells, end, breakAt: undefined };
+}
+
+export const hasCommands = ({ pitch }: LogAxis): boolean => pitch >= COMMAND_PITCH.least;
+
 export const textWidth = (text: string): number => text.length * LETTER;
 /** The first text that has room. */
 const fitting = (width: number, ...texts: string[]): string =>

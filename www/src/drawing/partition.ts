@@ -20,6 +20,8 @@ export interface PartitionGroup {
   share: string;
   /** `can write`, or what else it can do. */
   can: string;
+  /** None of its servers runs, so it has no label. */
+  isDown?: boolean;
 }
 
 const key = (from: number, to: number): string => `${from}>${to}`;
@@ -65,7 +67,7 @@ export function partitionGroups(
     );
     const elects = mayVote.length * 2 > voters.length ? 'can elect a leader' : "can't elect yet";
     const can = majority ? (leads ? 'can write' : elects) : "can't write";
-    return { servers, majority, share, can };
+    return { servers, majority, share, can, ...(down === servers.length && { isDown: true }) };
   });
 }
 
@@ -101,6 +103,7 @@ export function placeGroupLabels(
   narrow: boolean,
 ): (GroupLabel | undefined)[] {
   const { nodes, clients, radius } = stage;
+  const { side, above, below } = stage.clientRoom;
   const between = dividingLine(groups, stage);
   /** An estimate, in pixels. */
   const letter = narrow ? 6.2 : 7;
@@ -109,8 +112,13 @@ export function placeGroupLabels(
     // Crowns and badges.
     ...nodes.map((at) => around(at, 28, crown, radius + 12)),
     ...noteBoxes(stage),
+    ...stage.caches,
     // Closer to a client, a label would read as what that client can do.
-    ...clients.map((at) => around(at, 60, 70, 80)),
+    ...clients.map((at) =>
+      stage.clientSize === 'card'
+        ? around(at, side, above, below + PADDING)
+        : around(at, 60, 70, 80),
+    ),
   ];
   const placesOf = ({ servers }: PartitionGroup): Point[] =>
     servers.flatMap((id) => nodes[id - 1] ?? []);
@@ -124,7 +132,8 @@ export function placeGroupLabels(
     })),
   );
   const reach = radius + AREA_MARGIN;
-  return groups.map(({ share, can }, group) => {
+  return groups.map(({ share, can, isDown }, group) => {
+    if (isDown) return undefined;
     const places = areas[group] ?? [];
     const others = areas.filter((area) => area !== places);
     const texts = [[`${share}: ${can}`], [`${share}:`, can], [can], can.split(/ (?=a |elect yet)/)];
@@ -197,7 +206,7 @@ const sideOf = ([from, to]: Line, { x, y }: Point): boolean =>
   (to.x - from.x) * (y - from.y) > (to.y - from.y) * (x - from.x);
 
 /** Whether a part of the line lies in the box. */
-function crosses([from, to]: Line, { left, right, top, bottom }: Box): boolean {
+export function crosses([from, to]: Line, { left, right, top, bottom }: Box): boolean {
   let [first, last] = [0, 1];
   for (const [start, end, low, high] of [
     [from.x, to.x, left, right],

@@ -93,6 +93,8 @@ export interface RawUpdate<T = unknown> {
   result: T;
   /** `PageUpdate` as JSON. */
   update: string;
+  /** `StageView` as JSON. */
+  stage: string;
   /** `LogsView` as JSON. Absent if it is the same as in the last update. */
   logs?: string;
   /** The same for `ConnectionsView`. */

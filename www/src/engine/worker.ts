@@ -126,7 +126,11 @@ function call(on: Playground, method: Method, args: readonly unknown[]): unknown
 
 function update(on: Playground, result: unknown, options: UpdateOptions): RawUpdate {
   const { servers, message, server, newestOnly } = options;
-  const next: RawUpdate = { result, update: on.update(servers, message, server, newestOnly) };
+  const next: RawUpdate = {
+    result,
+    update: on.update(servers, message, server, newestOnly),
+    stage: on.stage(),
+  };
   const [logs, connections] = [on.logs(), on.connections()];
   if (logs !== sentLogs) next.logs = logs;
   if (connections !== sentConnections) next.connections = connections;

@@ -1,4 +1,5 @@
 <script lang="ts">
+import ArrowDown from '@lucide/svelte/icons/arrow-down';
 import Check from '@lucide/svelte/icons/check';
 import ChevronRight from '@lucide/svelte/icons/chevron-right';
 import Play from '@lucide/svelte/icons/play';
@@ -48,6 +49,20 @@ const PICTURES: Record<string, string> = {
   'leader-crash': 'writes',
   'another-life': 'another-life',
 };
+/** The scenarios that Home opens with, and their pictures. */
+const STORIES: Record<string, string> = {
+  'story-write': 'replication',
+  'story-crash': 'leader-crash',
+  'story-catch-up': 'catch-up',
+  'story-reconcile': 'another-life',
+};
+let home: HTMLElement | undefined = $state();
+const SECTIONS = {
+  Learn: 'Lessons',
+  Play: 'Scenarios',
+  Practice: 'Exercises',
+  'Write a rule': 'Your own rules',
+};
 /** Then lessons are not what the reader looks for. */
 const openedForScenarios = page.allScenarios;
 </script>
@@ -78,19 +93,39 @@ const openedForScenarios = page.allScenarios;
   </button>
 {/snippet}
 
-<div class="home">
+<div class="home" bind:this={home}>
   <section class="intro">
     <h2 class="headline">See how a cluster agrees.</h2>
     <p class="soft">
       A replicated cache runs in this page: real consensus, storage and recovery, on a simulated
       network that you control.
     </p>
-    <button class="solid" onclick={panel.close}>
+    <button class="solid" onclick={panel.clear}>
       <Play /> <span>Continue: {page.title}</span>
     </button>
   </section>
 
   {#if !(openedForScenarios && page.allScenarios)}
+    <section aria-label="Watch">
+      <header>
+        <h2>Watch</h2>
+        <nav class="push" aria-label="Further down">
+          {#each Object.entries(SECTIONS) as [label, name] (label)}
+            <button
+              class="soft"
+              onclick={() => home?.querySelector(`[aria-label="${label}"]`)?.scrollIntoView()}
+            >
+              {name} <ArrowDown />
+            </button>
+          {/each}
+        </nav>
+      </header>
+      <div class="cards">
+        {#each scenarios.builtIn.filter(({ id }) => id in STORIES) as { id, name, about } (id)}
+          {@render card(STORIES[id] ?? '', name, firstSentence(about), () => page.openScenario(id))}
+        {/each}
+      </div>
+    </section>
     <section aria-label="Learn">
       <header>
         <h2>Learn</h2>
@@ -215,6 +250,7 @@ const openedForScenarios = page.allScenarios;
   align-content: start;
   gap: 30px;
   min-height: 0;
+  scroll-padding: 20px;
   padding: 40px max(28px, calc(50% - 490px)) 28px;
   overflow: auto;
   overscroll-behavior: contain;
@@ -247,6 +283,14 @@ header {
   gap: 10px;
   align-items: baseline;
   margin-bottom: 14px;
+}
+nav {
+  display: flex;
+  flex-wrap: wrap;
+  justify-content: end;
+}
+nav :global(svg) {
+  width: 14px;
 }
 header button {
   font-size: 14px;

@@ -335,6 +335,29 @@ footer {
   padding: 16px 20px;
   border-radius: 20px 20px 0 0;
 }
+/* What is to do stays in sight while the text scrolls. */
+:global(.sheets) .lesson:not(.tall, .brief) {
+  gap: 4px;
+  padding-block: 10px;
+  font-size: 14px;
+  line-height: 1.4;
+}
+:global(.sheets) .lesson:not(.tall, .brief) .body {
+  gap: 6px;
+}
+:global(.sheets) .lesson:not(.tall, .brief) h2 {
+  font-size: 18px;
+}
+:global(.sheets) .lesson:not(.tall, .brief) ul:not(:has(.question)) {
+  position: sticky;
+  bottom: 0;
+  margin: 0;
+  padding-block: 4px;
+  background: var(--card);
+}
+:global(.sheets) .lesson:not(.tall, .brief) ul:not(:has(.question)) li:not(.now, .met:last-child) {
+  display: none;
+}
 :global(.sheets) .lesson.tall {
   max-height: calc(100% - 8px);
 }

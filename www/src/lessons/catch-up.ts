@@ -107,14 +107,32 @@ export const lesson: Lesson = {
       hint: 'Click it before you press Play. Its Recovery section lists what it found.',
     },
     {
+      title: 'The follower refuses',
+      text: [
+        'The leader tracks which entry to send to each follower next, and names the entry before it. A follower that lacks that one refuses, and says where its log ends.',
+      ],
+      source: 'Raft paper, section 5.3',
+      logs: true,
+      endsOn: ['append-rejected'],
+      note: nextNote,
+      goals: [
+        {
+          says: 'Play until the follower refuses',
+          when: (run) => happened('append-rejected')(run) || allCaughtUp(run),
+          highlight: [PLAY],
+        },
+      ],
+      hint: 'Press Play, and watch the answer of the restarted server.',
+      speed: 1 / 100,
+    },
+    {
       title: 'Filling the gap',
       text: [
-        'The leader tracks which entry to send to each follower next. It also names the entry before it. A follower that lacks that one refuses, and the leader goes back. So logs that match at one entry match everywhere before it.',
+        'The leader goes back to the last entry that both have, and sends all after it. So logs that match at one entry match everywhere before it.',
       ],
       source: 'Raft paper, section 5.3',
       logs: true,
       endsOn: ['applied'],
-      note: nextNote,
       goals: [
         {
           says: 'Play until all three servers are equal',

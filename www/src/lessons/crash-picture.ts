@@ -1,8 +1,8 @@
 /**
- * What the first lesson draws: the write that the crash interrupts, and the two majorities that keep the earlier
+ * What the first lesson follows: the write that the crash interrupts, and the two majorities that keep the earlier
  * ones. The leader may crash at any moment, so both are read from the run.
  */
-import type { EntryView, EventView, NodeView } from '../core/core';
+import type { EventView, NodeView } from '../core/core';
 import { leader } from './conditions';
 import type { Majority, Note, RunState } from './lesson';
 
@@ -14,31 +14,6 @@ export function followedRequest({ past }: RunState): EventView | undefined {
     if (event.kind === 'asks' && event.place === 'c1') request = event;
   }
   return request;
-}
-
-const followedKey = (run: RunState): string | undefined =>
-  /key-\d+/.exec(followedRequest(run)?.caption ?? '')?.[0];
-
-/** The entry of that write: in the log of this server, or else in any. */
-export function followedEntry(run: RunState, server?: number): EntryView | undefined {
-  const key = followedKey(run);
-  return run.details
-    .filter(({ id }) => server === undefined || id === server)
-    .flatMap(({ log }) => log)
-    .find(({ text }) => key !== undefined && text.includes(`${key} `));
-}
-
-/** How far that write has come on a server. */
-export function followedNote(node: NodeView, run: RunState): Note | undefined {
-  const key = followedKey(run);
-  const up = node.status === 'up';
-  // Of a crashed server, only the end of its log is known.
-  const entry = followedEntry(run, up ? node.id : undefined);
-  if (key === undefined || (!up && entry === undefined)) return undefined;
-  if (entry === undefined || entry.index > node.last || entry.term > node.lastTerm)
-    return { text: `${key}: missing` };
-  if (entry.index > node.durable) return { text: `${key}: received` };
-  return { text: `${key}: ${up && entry.index <= node.commit ? 'committed' : 'stored'}` };
 }
 
 /** The servers by which the last entry before the election was committed, and those that voted in it. */
@@ -59,6 +34,7 @@ export function majorities(run: RunState): readonly Majority[] {
     {
       servers: stored.filter((one) => one.index >= index).map(({ server }) => server),
       term: elected.recentTerms.at(index - elected.last - 1) ?? 0,
+      entry: index,
       lines: ['first to store', `entry ${index}`],
     },
     { servers: voters.map((node) => node.id), term, lines: ['voted', `for n${id}`] },

@@ -1,5 +1,6 @@
 /** The leader crashes: two of three servers carry on, and nothing is lost. */
 import {
+  act,
   all,
   candidate,
   downOrIsolated,
@@ -13,24 +14,20 @@ import {
   not,
   onServer,
   PLAY,
-  request,
   restart,
   SECOND_CLIENT,
   serverElement,
   valueRead,
 } from './conditions';
-import {
-  followedEntry,
-  followedNote,
-  followedRequest,
-  majorities,
-  sharedNote,
-} from './crash-picture';
+import { followedRequest, majorities, sharedNote } from './crash-picture';
 import type { Condition, Lesson } from './lesson';
 
 const oneLeft = downOrIsolated(2);
-const read = request(2, { do: 'get', key: 'key-3' });
-const followedWrite = entryElement((run) => followedEntry(run)?.index);
+/** A link of release 0.2.0 has a run with other keys. */
+const read = act(({ details }) => {
+  const written = details.flatMap(({ cache }) => cache?.lastWritten?.[1] ?? []);
+  return { do: 'get', client: 2, key: written.find((key) => key.startsWith('key-')) ?? 'color' };
+});
 
 /** Already while the answer is on its way: with its arrival, c1 shows its next request. */
 const writeAnswered: Condition = (run) => {
@@ -55,8 +52,8 @@ export const lesson: Lesson = {
       ],
       source: 'Raft paper, section 5',
       logs: true,
-      note: followedNote,
-      marks: [followedWrite],
+      key: 'color',
+      marks: [entryElement((run) => leader(run)?.last)],
       goals: [
         {
           says: 'Crash the leader',
@@ -74,8 +71,7 @@ export const lesson: Lesson = {
       ],
       source: 'Raft paper, section 5.2',
       logs: true,
-      note: followedNote,
-      marks: [followedWrite],
+      key: 'color',
       goals: [
         { says: 'Play until a new leader is elected', when: newLeaderElected, highlight: [PLAY] },
       ],
@@ -85,21 +81,23 @@ export const lesson: Lesson = {
     {
       title: 'Nothing is lost',
       text: [
-        'Two servers store each write before it is **committed**. Two elect a leader. So one does both, and it votes only for a server that has the write. Read `key-3`.',
+        'Two servers stored the marked write before it was **committed**, and two elected the new leader. With three servers, one is in both pairs. It votes only for a server that has the write.',
       ],
       source: 'Raft paper, sections 5.3 and 5.4',
       logs: true,
       majorities,
       note: sharedNote,
+      key: 'color',
+      marks: [entryElement((run) => majorities(run)[0]?.entry)],
       goals: [
         {
-          says: 'Click client c2 and get `key-3`',
+          says: 'Click client c2 and get `color`',
           when: valueRead,
           show: [read],
           highlight: [SECOND_CLIENT],
         },
       ],
-      hint: 'In the card of c2, choose Get, enter `key-3` and send. Then press Play.',
+      hint: 'In the card of c2, choose Get, enter `color` and send. Then press Play.',
       speed: 1 / 20,
     },
     {
@@ -109,8 +107,7 @@ export const lesson: Lesson = {
       ],
       source: 'Raft paper, sections 5.4.2 and 8',
       logs: true,
-      note: followedNote,
-      marks: [followedWrite],
+      key: 'visits',
       endsOn: ['duplicate', 'committed'],
       goals: [
         { says: 'Play until the new leader answers c1', when: writeAnswered, highlight: [PLAY] },
@@ -121,7 +118,7 @@ export const lesson: Lesson = {
     {
       title: 'Challenge: a second crash',
       text: [
-        'Crash the new leader, too, and leave one server running. It asks for votes, gets no answer, and never leads. Restart one of the others, and read `key-3` again.',
+        'Crash the new leader, too, and leave one server running. It asks for votes, gets no answer, and never leads. Restart one of the others, and read `color` again.',
       ],
       source: 'Raft paper, section 5.2',
       goals: [
@@ -146,7 +143,7 @@ export const lesson: Lesson = {
           show: [restart],
           highlight: [serverElement(downServer)],
         },
-        { says: 'Get `key-3` again', when: valueRead, show: [read], highlight: [SECOND_CLIENT] },
+        { says: 'Get `color` again', when: valueRead, show: [read], highlight: [SECOND_CLIENT] },
       ],
       hint: 'Click a crashed server and choose Restart. Two of three are a majority again.',
       speed: 1 / 10,

@@ -97,6 +97,8 @@ export interface Note {
 export interface Majority {
   readonly servers: readonly number[];
   readonly term: number;
+  /** The index of the entry that they have stored. */
+  readonly entry?: number;
   /** What they did. */
   readonly lines: readonly [string, string];
 }
@@ -113,9 +115,9 @@ export interface Step {
   readonly speed?: number;
   /** The text is about logs, entries or snapshots: phones show the logs, too. */
   readonly logs?: boolean;
-  /** Each server shows what its cache has for this key. */
+  /** The caches on the stage show this key first. */
   readonly key?: string;
-  /** What each server shows instead. */
+  /** What stands below each server. */
   readonly note?: (node: NodeView, run: RunState) => Note | undefined;
   readonly majorities?: (run: RunState) => readonly Majority[];
   /** What the text talks about. Unlike what a goal highlights, it stays marked when the step is done. */

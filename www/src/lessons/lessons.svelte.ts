@@ -19,6 +19,7 @@ const DEFAULT_SPEED = 1 / 50;
 /** A step that begins this far from the moment shown says so, in microseconds. */
 const FAR = 5_000;
 const FIRST_LESSON = 'leader-crash';
+const FIRST_KEY = 'color';
 
 const speedOf = (step: Step): number => step.speed ?? DEFAULT_SPEED;
 
@@ -46,6 +47,8 @@ export class Lessons {
   isResumed = false;
 
   readonly step = $derived(this.lesson?.steps[this.progress?.at ?? 0]);
+  /** The key that the caches show first. */
+  readonly key: string | undefined = $derived(this.offered ? FIRST_KEY : this.step?.key);
   /** The speed that the step has set. */
   readonly speed = $derived(this.step && speedOf(this.step));
   /** How many goals of the current step are met. */

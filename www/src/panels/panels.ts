@@ -4,8 +4,10 @@ import type { PanelId } from '../app/panel.svelte';
 import Card from '../cards/Card.svelte';
 import MakeExercise from '../exercises/MakeExercise.svelte';
 import Task from '../exercises/Task.svelte';
+import KeyHistory from '../keys/KeyHistory.svelte';
 import Home from '../learn/Home.svelte';
 import WriteRule from '../rules/WriteRule.svelte';
+import StorySteps from '../stories/StorySteps.svelte';
 import About from './About.svelte';
 import Branches from './Branches.svelte';
 import Checks from './Checks.svelte';
@@ -22,6 +24,8 @@ import Why from './Why.svelte';
 export const PANELS: Record<PanelId, Component> = {
   card: Card,
   about: About,
+  story: StorySteps,
+  key: KeyHistory,
   task: Task,
   'make-exercise': MakeExercise,
   why: Why,

@@ -124,8 +124,16 @@ export class Playback extends CommandQueue {
     this.engine.halt();
     this.underway = false;
     this.playing = !this.playing;
+    this.stretch = undefined;
     this.atStep = false;
     if (!this.playing) void this.refresh();
+  }
+
+  /** Plays up to a later moment at a speed of its own, and pauses there. */
+  playTo(until: number, speed: number): void {
+    this.halt();
+    this.togglePlay();
+    this.stretch = { until, speed };
   }
 
   stepForward(): Promise<void> {
@@ -215,7 +223,9 @@ export class Playback extends CommandQueue {
 
   /** Runs as far as simulated time should be by now. At the highest speed, runs until it is halted. */
   async #play(now: number): Promise<void> {
-    const speed = this.time < this.slowUntil ? Math.min(this.speed, DEFAULT_SPEED) : this.speed;
+    const { stretch } = this;
+    const chosen = this.time < this.slowUntil ? Math.min(this.speed, DEFAULT_SPEED) : this.speed;
+    const speed = stretch?.speed ?? chosen;
     const unlimited = !Number.isFinite(speed);
     const haltIfChanged = (): void => {
       if (!this.playing || (unlimited && this.speed !== speed)) this.engine.halt();
@@ -223,7 +233,12 @@ export class Playback extends CommandQueue {
     // Skipping idle time ends at the next message, however slow the machine is.
     const isRecorded = this.recording !== undefined && this.recording.simulatedFrom == null;
     const follows = isRecorded && this.recording?.isLive === true;
-    const idle = this.hurry && !(follows && speed >= 1) && !unlimited && this.messages.length === 0;
+    const idle =
+      this.hurry &&
+      !stretch &&
+      !(follows && speed >= 1) &&
+      !unlimited &&
+      this.messages.length === 0;
     const speedup = idle ? IDLE_SPEEDUP : 1;
     const elapsed = Math.min(MAX_TICK, Math.max(0, now - this.#tickedAt));
     this.#tickedAt = now;
@@ -231,6 +246,7 @@ export class Playback extends CommandQueue {
     if (follows && speed >= 1) until = Math.max(until, this.endTime - LIVE_DELAY);
     const ends = !follows && (isRecorded || this.time < this.endTime) && until >= this.endTime;
     if (ends) until = this.endTime;
+    if (stretch) until = Math.min(until, stretch.until);
     const whole = Math.floor(until);
     this.#remainder = Number.isFinite(until) ? until - whole : 0;
     const done = await this.#runAndShow(
@@ -243,6 +259,7 @@ export class Playback extends CommandQueue {
     );
     if (done && !follows && (unlimited || (ends && this.time >= this.endTime)))
       this.playing = false;
+    if (this.playsTo !== undefined && this.time >= this.playsTo) this.playing = false;
     if (!this.playing && this.queued === 0)
       this.show(await this.engine.update(this.updateOptions()));
   }

@@ -110,7 +110,7 @@ export class RecoverySteps {
     // A check that fails in this step would tell the end first.
     this.#session.notice = '';
     this.#go(READ);
-    this.#panel.close();
+    this.#panel.clear();
     this.#panel.open('recovery');
   }
 

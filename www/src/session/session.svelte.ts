@@ -5,7 +5,7 @@
  * ones: `shown-run`, `command-queue`, `playback` and `actions`.
  */
 
-import type { SettingChange, SettingRefusal } from '../core/core';
+import type { KeyName, SettingChange, SettingRefusal } from '../core/core';
 import { formatTime } from '../drawing/words';
 import { Engine } from '../engine/engine';
 import type { RunSource, Update } from '../engine/protocol';
@@ -42,6 +42,7 @@ export class Session extends Actions {
   }
   /** Its file has what was done by hand before it was opened again. */
   #openedChanged = $state(false);
+
   /** The recording that was opened. */
   #source: RunSource | undefined;
   readonly catalogue = new Catalogue(this);
@@ -86,6 +87,7 @@ export class Session extends Actions {
       this.opened += 1;
       this.#openedChanged = at?.changed ?? false;
       this.crashedToml = undefined;
+
       await this.#showNewRun(first, selected);
       this.playing = false;
       this.problem = undefined;
@@ -103,6 +105,22 @@ export class Session extends Actions {
   /** Adds frames to a live recording. It halts nothing. */
   extendRecording(frames: Uint8Array): Promise<void> {
     return this.engine.ask('extendRecording', frames);
+  }
+
+  /** Keeps these keys on the stage. It halts nothing. */
+  async showKeys(followed: KeyName | undefined, ofLesson: string): Promise<void> {
+    this.stageText = await this.ask('showKeys', followed, ofLesson);
+  }
+
+  /** Continues with another run of the story. Its settings may differ, and with them the number of clients. */
+  async switchRun(method: 'openWhatIf' | 'returnToStory'): Promise<void> {
+    this.halt();
+    await this.runCommand("Can't open this branch", async () => {
+      const update = await this.engine.go(this.updateOptions(), method);
+      if (update.result) this.clients = [];
+      this.show(update);
+    });
+    await this.branches.refresh();
   }
 
   /** @throws Error if no scenario file or link can describe this run. */

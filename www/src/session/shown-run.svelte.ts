@@ -21,6 +21,7 @@ import type {
   ScenarioView,
   ServiceView,
   SettingsTable,
+  StageView,
   ViolationView,
 } from '../core/core';
 import { setCalendar } from '../drawing/time-of-day';
@@ -59,6 +60,12 @@ export class ShownRun {
   logs: LogsView | undefined = $state.raw();
   clients: readonly ClientView[] = $state.raw([]);
   connections: ConnectionsView | undefined = $state.raw();
+  /** As JSON, so that an update without a change draws nothing. */
+  protected stageText = $state('');
+  /** The keys and commands in the drawing. */
+  readonly stage: StageView | undefined = $derived(
+    this.stageText === '' ? undefined : JSON.parse(this.stageText),
+  );
   service: ServiceView | undefined = $state.raw();
   /** Hits and misses of reads, over time. */
   found: HitsView | undefined = $state.raw();
@@ -75,6 +82,9 @@ export class ShownRun {
   message: MessageDetail | undefined = $state.raw();
   selected: Selected = $state.raw();
   playing = $state(false);
+  /** The moment at which playing pauses by itself, and the speed until then. */
+  protected stretch: { until: number; speed: number } | undefined = $state.raw();
+  readonly playsTo: number | undefined = $derived(this.playing ? this.stretch?.until : undefined);
   notice = $state('');
   /** A search or a run to `target` is in progress. `cancel` ends it. */
   underway = $state(false);
@@ -124,7 +134,15 @@ export class ShownRun {
     return { servers: due ? 1 : 0, server, message, newestOnly: true };
   }
 
-  protected show({ frame, logs, connections, details, message, scenarioFile }: Update): void {
+  protected show({
+    frame,
+    logs,
+    stage,
+    connections,
+    details,
+    message,
+    scenarioFile,
+  }: Update): void {
     if (scenarioFile !== undefined) {
       setCalendar(scenarioFile.recording?.began);
       this.recording = scenarioFile.recording;
@@ -145,6 +163,7 @@ export class ShownRun {
     this.logs = logs ?? this.logs;
     this.clients = mergeById(this.clients, frame.clients);
     this.connections = connections ?? this.connections;
+    this.stageText = stage;
     this.service = frame.service;
     this.found = frame.hits;
     this.messages = updateMessages(this.messages, frame);
@@ -163,7 +182,7 @@ export class ShownRun {
   #onViolations(frame: Frame): void {
     const hasNew = frame.violations.length > this.violations.length;
     this.violations = frame.violations;
-    if (!hasNew || this.underway) return;
+    if (!hasNew || this.underway || this.playsTo !== undefined) return;
     this.playing = false;
     this.notice = `Check failed: ${frame.violations.at(-1)?.check}`;
   }

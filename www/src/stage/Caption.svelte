@@ -1,7 +1,7 @@
 <script lang="ts">
 import { getPage } from '../app/page.svelte';
 import type { EventView } from '../core/core';
-import { formatTime, lastCommitted, leadersText, withoutPadding } from '../drawing/words';
+import { formatTime, lastCommitted, leadersText, shorten, withoutPadding } from '../drawing/words';
 import { promptCaption } from '../prompt/caption';
 import { isOutdated } from '../session/history';
 import { STARTED_AT } from '../session/playback.svelte';
@@ -15,7 +15,7 @@ import Problem from './Problem.svelte';
  * it, so that both can be read.
  */
 const page = getPage();
-const { session, tool, scenarios, offline, panel, focus, lessons, recovery } = page;
+const { session, tool, scenarios, offline, panel, focus, lessons, recovery, story } = page;
 
 /** In milliseconds. Its buttons need time to be read and reached. */
 const HIDE_NOTICE_AFTER = 12_000;
@@ -56,7 +56,7 @@ let event: EventView | undefined = $state.raw();
 let former: EventView | undefined;
 let shownAt = 0;
 $effect(() => {
-  const next = lessons.present;
+  const next = story.event ?? lessons.present;
   const show = (): void => {
     if (next?.id !== event?.id) [former, shownAt] = [event, performance.now()];
     event = next;
@@ -99,6 +99,11 @@ const sentence = $derived.by(() => {
   const ofPrompt = event && promptCaption(session.connections?.prompts ?? [], event);
   return phase?.caption ?? ofPrompt ?? event?.caption ?? '';
 });
+const subject = $derived(
+  sentence === event?.caption && !phone.current
+    ? session.stage?.subjects.find(({ time, kind }) => time === event?.time && kind === event.kind)
+    : undefined,
+);
 const actor = $derived(/^[nc]\d+/.exec(sentence)?.[0] ?? '');
 const rest = $derived(withoutPadding(sentence.slice(actor.length)));
 
@@ -182,6 +187,9 @@ function compare(id: number): void {
       <span class="num" data-present="summary">{summary}</span>
     {:else}
       <span data-present={event.kind}><b>{actor}</b><Words text={rest} /></span>
+      {#if subject}
+        <span class="subject" data-subject>{shorten(withoutPadding(subject.command), 24)}</span>
+      {/if}
     {/if}
   </p>
   {#if offered && !replacesWhy}
@@ -230,6 +238,13 @@ p {
 }
 .sentence:hover {
   background: var(--hover);
+}
+.subject {
+  padding: 2px 7px;
+  border-radius: 5px;
+  background: var(--hover);
+  font-size: 14px;
+  white-space: nowrap;
 }
 b {
   font-weight: 650;

@@ -1,14 +1,21 @@
 <script lang="ts">
-import type { ClientView, PromptState } from '../core/core';
-import type { Point } from '../drawing/geometry';
+import type { ClientView, PromptState, StageClient } from '../core/core';
+import { CARD } from '../drawing/arrangement';
+import type { Point, StageLayout } from '../drawing/geometry';
 import { shorten, withoutValue } from '../drawing/words';
 import { press } from '../ui/press';
+import ClientSays from './ClientSays.svelte';
 
 interface Props {
   client: ClientView;
   prompt: PromptState | undefined;
   at: Point;
-  size: 'full' | 'name' | 'dot';
+  size: StageLayout['clientSize'];
+  says: StageClient | undefined;
+  /** The color of a lock that another client holds too. */
+  conflict: string | undefined;
+  /** A story talks about it. */
+  marked: boolean;
   selected: boolean;
   /** Whether the button below it is shown. */
   asks: boolean;
@@ -17,7 +24,20 @@ interface Props {
   tabindex: 0 | -1;
   onclick: () => void;
 }
-let { client, prompt, at, size, selected, asks, requestAt, tabindex, onclick }: Props = $props();
+let {
+  client,
+  prompt,
+  at,
+  size,
+  says,
+  conflict,
+  marked,
+  selected,
+  asks,
+  requestAt,
+  tabindex,
+  onclick,
+}: Props = $props();
 
 const Y = { above: -39, stacked: -39, beside: 5, below: 48 } as const;
 const command = $derived(prompt?.open?.input);
@@ -29,6 +49,8 @@ const repeats = $derived(client.current != null && client.attempts > 1);
 const word = $derived.by((): string => {
   if (prompt?.open && prompt.open.waitsFor !== 'reply') return 'waits';
   if (prompt?.isSubscribed) return 'listens';
+  if (client.paused) return 'paused';
+  if (says?.lock) return 'has lock';
   return repeats ? `try ${client.attempts}` : 'client';
 });
 /** On phones, the server that is asked has a line of its own. */
@@ -39,7 +61,9 @@ const lines = $derived(
 
 <g
   class="client {size}"
-  class:selected
+  class:selected={selected || marked}
+  style:--conflict={conflict}
+  data-tip={says?.command ? `${says.command}: ${says.told}` : undefined}
   class:waits={awaited != null}
   transform="translate({at.x} {at.y})"
   role="button"
@@ -50,7 +74,24 @@ const lines = $derived(
   {onclick}
   onkeydown={press(onclick)}
 >
-  {#if size === 'full'}
+  {#if size === 'card'}
+    {@const { width, height } = CARD}
+    <rect
+      class="focus"
+      x={-width / 2 - 4}
+      y={-height / 2 - 4}
+      width={width + 8}
+      height={height + 8}
+      rx="16"
+    />
+    <rect class="box" x={-width / 2} y={-height / 2} {width} {height} rx="12" />
+    {#if says}
+      <ClientSays
+        says={client.paused ? { ...says, told: 'is paused', waits: true } : says}
+        {word}
+      />
+    {/if}
+  {:else if size === 'full'}
     <rect class="focus" x="-40" y="-31" width="80" height="62" rx="20" />
     <rect class="box" x="-32" y="-23" width="64" height="46" rx="13" />
     <text class="name" y="-0.5">c{client.id}</text>
@@ -63,12 +104,6 @@ const lines = $derived(
         <tspan x={requestAt === 'beside' ? 50 : 0} dy={at * 16}>{line}</tspan>
       {/each}
     </text>
-    {#if asks}
-      <g class="send" transform="translate(0 46)">
-        <rect x="-56" y="-15" width="112" height="30" rx="10" />
-        <text y="4.8">Send a request</text>
-      </g>
-    {/if}
   {:else if size === 'name'}
     <rect class="focus" x="-26" y="-18" width="52" height="36" rx="13" />
     <rect class="box" x="-20" y="-12" width="40" height="24" rx="8" />
@@ -76,6 +111,12 @@ const lines = $derived(
   {:else}
     <circle class="focus" r="9" />
     <circle class="box" r="5" />
+  {/if}
+  {#if asks}
+    <g class="send" transform="translate(0 {size === 'card' ? 57 : 46})">
+      <rect x="-56" y="-15" width="112" height="30" rx="10" />
+      <text y="4.8">Send a request</text>
+    </g>
   {/if}
 </g>
 
@@ -96,7 +137,7 @@ const lines = $derived(
 }
 .box {
   fill: var(--card);
-  stroke: var(--soft);
+  stroke: var(--conflict, var(--soft));
   stroke-width: 1.6;
 }
 .dot.waits .box {

@@ -1,6 +1,7 @@
 <script lang="ts">
 import { watchDownload } from '../core/download';
-import { layoutStage, USUAL_SERVERS } from '../drawing/geometry';
+import { arrangeStage, CARD } from '../drawing/arrangement';
+import { USUAL_SERVERS } from '../drawing/geometry';
 
 /** Stands for `Stage` until a run is open. The servers' rings fill with the download of the core. */
 interface Props {
@@ -20,9 +21,10 @@ $effect(() =>
   }),
 );
 
-const { nodes, clients, radius, middle } = $derived(
-  layoutStage({ width, height, narrow, ...inset }, USUAL_SERVERS, isFirstVisit ? 2 : 1),
+const { nodes, clients, clientSize, radius, middle } = $derived(
+  arrangeStage({ width, height, narrow, ...inset }, USUAL_SERVERS, isFirstVisit ? 2 : 1),
 );
+const box = $derived(clientSize === 'card' ? CARD : { width: 64, height: 46 });
 </script>
 
 <div class="loading" bind:clientWidth={width} bind:clientHeight={height}>
@@ -49,7 +51,7 @@ const { nodes, clients, radius, middle } = $derived(
       {/each}
       {#each clients as { x, y }, at (at)}
         <g transform="translate({x} {y})" data-coming-client={at + 1}>
-          <rect x="-32" y="-23" width="64" height="46" rx="13" />
+          <rect x={-box.width / 2} y={-box.height / 2} {...box} rx="13" />
           <text y="-0.5" font-size="16">c{at + 1}</text>
           <text class="state" y="14.5" font-size="12">client</text>
         </g>

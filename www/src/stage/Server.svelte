@@ -15,15 +15,29 @@ interface Props {
   radius: number;
   time: number;
   selected: boolean;
-  /** One of the servers of a partition that is being chosen. */
+  /** One of the servers of a partition that is being chosen, or one that a story talks about. */
   marked: boolean;
   /** It reads its disk, and has not decided yet what to start with. */
   recovering: boolean;
+  /** They would distract from the steps of a recovery. */
+  showsAlerts: boolean;
   tabindex: 0 | -1;
   onclick: () => void;
 }
-let { node, disk, note, at, radius, time, selected, marked, recovering, tabindex, onclick }: Props =
-  $props();
+let {
+  node,
+  disk,
+  note,
+  at,
+  radius,
+  time,
+  selected,
+  marked,
+  recovering,
+  showsAlerts,
+  tabindex,
+  onclick,
+}: Props = $props();
 
 /** In smaller circles there is room for the name alone. */
 const MIN_ROLE_RADIUS = { short: 28, long: 34, candidate: 46 };
@@ -78,7 +92,7 @@ const label = $derived(
     .flat()
     .join(', '),
 );
-const alert = $derived(up ? node.alerts[0] : undefined);
+const alert = $derived(up && showsAlerts ? node.alerts[0] : undefined);
 </script>
 
 <g

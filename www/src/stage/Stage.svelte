@@ -13,8 +13,10 @@ import {
   stageMenu,
 } from '../commands/menus';
 import type { ClientView, MessageView, PromptState } from '../core/core';
+import { arrangeStage, CARD } from '../drawing/arrangement';
 import {
   around,
+  cardPlace,
   layoutStage,
   type Place,
   type Point,
@@ -34,6 +36,7 @@ import { Gesture } from '../session/gesture.svelte';
 import { pointIn } from '../ui/scale.svelte';
 import Client from './Client.svelte';
 import GesturePreview from './GesturePreview.svelte';
+import Holders from './Holders.svelte';
 import Links from './Links.svelte';
 import Majorities from './Majorities.svelte';
 import ManyMessages from './ManyMessages.svelte';
@@ -44,6 +47,7 @@ import PartitionLabels from './PartitionLabels.svelte';
 import Partitions from './Partitions.svelte';
 import RecoveryDisk from './RecoveryDisk.svelte';
 import Server from './Server.svelte';
+import ServerCache from './ServerCache.svelte';
 
 /** The cluster. `inset` is what covers the stage: the servers move into the rest. */
 interface Props {
@@ -54,7 +58,7 @@ interface Props {
   explains?: boolean;
 }
 let { page, inset, narrow, explains = false }: Props = $props();
-const { session, tool, zoom, panel, lessons, recovery } = untrack(() => page);
+const { session, tool, zoom, panel, lessons, recovery, story, keys } = untrack(() => page);
 const gesture = new Gesture(session);
 
 /** With more messages than this, each is only a shape. */
@@ -80,10 +84,35 @@ const clients = $derived(session.clients.slice(0, MAX_CLIENTS));
 const clientCount = $derived(clients.length);
 const serverCount = $derived(session.nodes.length);
 const hasNotes = $derived(lessons.picture.hasNotes);
-const layout = $derived.by(() => {
-  const area = { width, height, narrow, large: page.presenting.isOn, ...inset };
-  const withNotes = layoutStage({ ...area, notes: hasNotes }, serverCount, clientCount);
-  return noteBoxes(withNotes).length > 0 ? withNotes : layoutStage(area, serverCount, clientCount);
+/** The model is drawn once a server asks it, or if it does not work. */
+const service = $derived(
+  session.service && (session.service.used || session.service.mode !== 'works')
+    ? session.service
+    : undefined,
+);
+const hasModel = $derived(service !== undefined);
+const area = $derived({ width, height, narrow, large: page.presenting.isOn, ...inset });
+const arranged = $derived(
+  arrangeStage({ ...area, notes: hasNotes, model: hasModel }, serverCount, clientCount),
+);
+const partition = $derived(partitionGroups(session.nodes, session.cuts, session.time));
+/** They are new objects with each frame, and the search for places takes longer than one. */
+const partitionText = $derived(JSON.stringify(partition));
+const { layout, groupLabels } = $derived.by(() => {
+  void partitionText;
+  const groups = untrack(() => partition);
+  const room = {
+    left: 8 + inset.left,
+    right: width - inset.right - 8,
+    top: inset.top + (!narrow ? VIEW_SWITCH_HEIGHT : inset.bottom === 0 ? CAPTION_HEIGHT : 8),
+    bottom: height - inset.bottom - (narrow ? 8 : CAPTION_HEIGHT + NOTICE_HEIGHT),
+  };
+  const labels = placeGroupLabels(groups, arranged, room, narrow);
+  // A story or a lesson says in its text what each side can do. Elsewhere, the caches give way to the labels.
+  if (story.isShown || lessons.lesson || groups.every(({ isDown }, at) => isDown || labels[at]))
+    return { layout: arranged, groupLabels: labels };
+  const plain = layoutStage(area, serverCount, clientCount);
+  return { layout: plain, groupLabels: placeGroupLabels(groups, plain, room, narrow) };
 });
 // The servers make room for a panel at the same pace as it opens.
 const moving = new Tween(
@@ -93,22 +122,23 @@ const moving = new Tween(
 let drawnFor = '';
 $effect.pre(() => {
   const before = drawnFor;
-  drawnFor = [width, height, serverCount, clientCount].join();
+  drawnFor = [width, height, serverCount, clientCount, layout.caches.length].join();
   const jumps = drawnFor !== before || prefersReducedMotion.current;
   void moving.set(layout, { duration: jumps ? 0 : 240 });
 });
 const stage = $derived(moving.current);
-/** The model is drawn once a server asks it, or if it does not work. */
-const service = $derived(
-  session.service && (session.service.used || session.service.mode !== 'works')
-    ? session.service
-    : undefined,
-);
 const notes = $derived(lessons.picture.notes);
 const showsNotes = $derived(notes.some((note) => note !== undefined));
 const noteRooms = $derived(noteBoxes(stage, service ? [around(stage.model, 46, 30, 60)] : []));
 const majorities = $derived(placeMajorities(lessons.picture.majorities, stage));
 const marks = $derived(lessons.picture.marks);
+const holders = $derived(
+  session.stage?.clients.filter(({ lock }) => lock).map(({ id }) => id) ?? [],
+);
+/** Red is for a failed check. */
+const conflict = $derived(
+  holders.length < 2 ? undefined : `var(--${session.violations.length > 0 ? 'bad' : 'warn'})`,
+);
 /** The name of an election timer stands above the rightmost one. */
 const explanation = $derived.by(() => {
   if (!explains) return undefined;
@@ -118,31 +148,12 @@ const explanation = $derived.by(() => {
   });
   const [here] = followers.toSorted((a, b) => b.x - a.x);
   if (here === undefined) return undefined;
-  const [x, y] = [here.x + stage.radius * 0.68, here.y - stage.radius * 0.82];
+  const [x, y] = [here.x + stage.radius * 0.45, here.y - stage.radius * 0.98];
   return { x: Math.min(x + 4, width - 98), y: y - 15, pointer: `M${x} ${y}l6-10` };
 });
 const cutNames = $derived(session.cuts.map(({ from, to }) => `n${from}>n${to}`).join());
 const cutLinks = $derived(new Set(cutNames.split(',')));
-const partition = $derived(partitionGroups(session.nodes, session.cuts, session.time));
 const divider = $derived(dividingLine(partition, stage));
-/** They are new objects with each frame, and the search for places takes longer than one. */
-const partitionText = $derived(JSON.stringify(partition));
-const groupLabels = $derived.by(() => {
-  void partitionText;
-  const room = {
-    left: 8 + inset.left,
-    right: width - inset.right - 8,
-    top: inset.top + (!narrow ? VIEW_SWITCH_HEIGHT : inset.bottom === 0 ? CAPTION_HEIGHT : 8),
-    bottom: height - inset.bottom - (narrow ? 8 : CAPTION_HEIGHT + NOTICE_HEIGHT),
-  };
-  // Where the servers will stand.
-  return placeGroupLabels(
-    untrack(() => partition),
-    layout,
-    room,
-    narrow,
-  );
-});
 
 function place(address: string): Place | undefined {
   if (address === 'model') return { at: stage.model, radius: narrow ? 40 : 52 };
@@ -150,6 +161,7 @@ function place(address: string): Place | undefined {
   const at = (isServer ? stage.nodes : stage.clients)[Number(address.slice(1)) - 1];
   if (at === undefined) return undefined;
   if (isServer) return serverPlace(at, stage.radius, showsNotes ? stage.noteRoom : 0);
+  if (stage.clientSize === 'card') return cardPlace(at, CARD);
   return { at, radius: stage.clientSize === 'full' ? 34 : 16 };
 }
 
@@ -161,7 +173,10 @@ function findRoute(from: string, to: string): Route | undefined {
     return cutLinks.has(`${from}>${to}`) ? { ...route, cut: cutOnRoute(route, divider) } : route;
   }
   const others = stage.nodes.filter((node) => node !== a.at && node !== b.at);
-  return routeAround(a, b, others, stage);
+  const cards =
+    stage.clientSize === 'card' ? stage.clients.filter((at) => at !== a.at && at !== b.at) : [];
+  const boxes = cards.map((at) => around(at, CARD.width / 2, CARD.height / 2, CARD.height / 2));
+  return routeAround(a, b, others, stage, [...stage.caches, ...boxes]);
 }
 /** Routes depend only on the layout and on cuts, so each is computed once. */
 const routeBetween = $derived.by(() => {
@@ -286,7 +301,8 @@ function onpointerdown(event: PointerEvent): void {
   }
 }
 const isButton = (event: Event): boolean =>
-  event.target instanceof Element && event.target.closest('.way, [data-model]') !== null;
+  event.target instanceof Element &&
+  event.target.closest('.way, [data-model], [data-cached]') !== null;
 
 function onpointermove(event: PointerEvent): void {
   const at = pointOf(event);
@@ -317,7 +333,7 @@ function onclick(event: MouseEvent): void {
   } else if (link && !isButton(event)) {
     openMenu(event);
   } else if (node === undefined && client === undefined && !isButton(event) && !fault) {
-    panel.close();
+    panel.clear();
   }
 }
 
@@ -420,7 +436,7 @@ function onkeydown(event: KeyboardEvent): void {
         crossed={gesture.stroke?.effect.crossed ?? []}
         heals={gesture.stroke?.effect.heals ?? false}
       />
-      {#if stage.clientSize === 'full'}
+      {#if stage.clientSize === 'full' || stage.clientSize === 'card'}
         {#each clients as client (client.id)}
           {@const route = clientRoute(client)}
           {#if route}
@@ -444,8 +460,11 @@ function onkeydown(event: KeyboardEvent): void {
               : stage.radius}
             time={session.time}
             selected={selected !== undefined && 'node' in selected && selected.node === node.id}
-            marked={fault?.id === 'partition' && tool.side.includes(node.id)}
+            marked={fault?.id === 'partition'
+              ? tool.side.includes(node.id)
+              : story.marks.includes(`n${node.id}`)}
             recovering={recovery.checks(node)}
+            showsAlerts={recovery.view === undefined}
             tabindex={tabindex(`[data-node="${node.id}"]`)}
             onclick={() => page.clickServer(node)}
           />
@@ -454,6 +473,26 @@ function onkeydown(event: KeyboardEvent): void {
           {/if}
         {/if}
       {/each}
+      {#each session.stage?.caches ?? [] as cache (cache.server)}
+        {@const at = cache.server - 1}
+        {@const [node, server, room] = [session.nodes[at], stage.nodes[at], stage.caches[at]]}
+        {#if node && server && room && !recovery.checks(node)}
+          <ServerCache
+            {cache}
+            keys={session.stage?.keys ?? []}
+            {room}
+            maxRows={layout.cacheRows}
+            {server}
+            onfollow={keys.follow}
+          />
+        {/if}
+      {/each}
+      {#if conflict && stage.clientSize === 'card'}
+        {@const [one, other] = holders.map((id) => stage.clients[id - 1])}
+        {#if one && other}
+          <Holders {one} {other} color={conflict} />
+        {/if}
+      {/if}
       {#each clients as client, at (client.id)}
         {@const here = stage.clients[at]}
         {#if here}
@@ -462,6 +501,9 @@ function onkeydown(event: KeyboardEvent): void {
             prompt={promptOf(client.id)}
             at={here}
             size={stage.clientSize}
+            says={session.stage?.clients[at]}
+            conflict={holders.includes(client.id) ? conflict : undefined}
+            marked={story.marks.includes(`c${client.id}`)}
             selected={selected !== undefined &&
               'client' in selected &&
               selected.client === client.id}
@@ -509,8 +551,9 @@ function onkeydown(event: KeyboardEvent): void {
       <Majorities {majorities} radius={stage.radius} part="names" />
       {#each narrow ? [] : session.nodes.filter((node) => recovery.checks(node)) as node (node.id)}
         {@const here = stage.nodes[node.id - 1]}
-        {#if here}
-          <RecoveryDisk at={here} {stage} rows={recovery.rowsOf(node) ?? []} />
+        {@const room = stage.caches[node.id - 1]}
+        {#if here && room}
+          <RecoveryDisk at={here} {room} rows={recovery.rowsOf(node) ?? []} />
         {/if}
       {/each}
       {#if explanation}

@@ -6,7 +6,7 @@ import { getPage } from '../app/page.svelte';
  * The network is cut, and no request has shown yet what that means for clients. The button keeps its place while
  * events pass, until it is used or closed, or the network is healed.
  */
-const { session } = getPage();
+const { session, story } = getPage();
 /** The moment of the cut whose offer was closed. */
 let closed: number | undefined = $state();
 
@@ -15,6 +15,7 @@ const last = (kind: 'network' | 'request'): number =>
 const cutAt = $derived(last('network'));
 const client = $derived(
   session.cuts.length > 0 &&
+    !story.isShown &&
     session.exercise === undefined &&
     closed !== cutAt &&
     last('request') < cutAt &&

@@ -1,14 +1,17 @@
 <script lang="ts">
-import type { LogRow } from '../core/core';
+import type { LogRow, StageEntry } from '../core/core';
+import { cutTo } from '../drawing/fit';
 import { termClass } from '../drawing/geometry';
 import {
   GAP,
+  hasCommands,
   INDEX_WIDTH,
   type LogAxis,
   placeBars,
   placeCells,
   textWidth,
 } from '../drawing/log-axis';
+import { withoutPadding } from '../drawing/words';
 
 /** The bars and entries of one row of the log strip, from y = 0. */
 interface Props {
@@ -24,8 +27,22 @@ interface Props {
   /** The index under the pointer, highlighted in all rows. */
   hovered: number | undefined;
   entryText: (index: number) => string;
+  carried: ((index: number, term: number) => StageEntry | undefined) | undefined;
+  /** What a story talks about. */
+  marks: readonly string[];
 }
-let { row, axis, height, compact, pale, hatch, hovered = $bindable(), entryText }: Props = $props();
+let {
+  row,
+  axis,
+  height,
+  compact,
+  pale,
+  hatch,
+  hovered = $bindable(),
+  entryText,
+  carried,
+  marks,
+}: Props = $props();
 
 const cells = $derived(placeCells(row, axis));
 const bars = $derived(placeBars(row, cells, axis));
@@ -87,6 +104,7 @@ const radius = $derived(compact ? 4 : 5);
   {/each}
   {#each cells as cell (cell.folded ? -cell.first : cell.first)}
     {@const { x, width, last, folded } = cell}
+    {@const entry = folded ? undefined : carried?.(last, cell.term)}
     {@const over = !folded && hovered === last}
     <!-- svelte-ignore a11y_no_static_element_interactions -->
     <g
@@ -94,13 +112,20 @@ const radius = $derived(compact ? 4 : 5);
       class:folded
       class:committed={!folded && last <= (row.commit ?? 0)}
       class:differs={cell.differs}
+      class:marked={entry?.isFollowed || (!folded && marks.includes(`entry ${last}`))}
       class:over
       data-entry={last}
       data-tip={over ? entryText(last) : ''}
       onpointerenter={() => (hovered = folded ? undefined : last)}
     >
       <rect class="shape" {x} {width} {height} rx={radius} />
-      {#if !compact}
+      {#if entry && hasCommands(axis)}
+        {@const indent = 11 + 8 * cell.text.length}
+        <text class="index" x={x + 6} y={baseline}>{cell.text}</text>
+        <text class="command" x={x + indent} y={baseline}>
+          {cutTo(withoutPadding(entry.text), width - indent, 11.6)}
+        </text>
+      {:else if !compact}
         <text x={x + width / 2} y={baseline}>{cell.text}</text>
       {/if}
       {#if cell.look === 'skipped' && !folded}
@@ -142,6 +167,16 @@ text {
   text-anchor: middle;
   font-variant-numeric: tabular-nums;
   pointer-events: none;
+}
+
+.index {
+  font-weight: 700;
+  text-anchor: start;
+}
+.command {
+  font-weight: 400;
+  font-variant-numeric: normal;
+  text-anchor: start;
 }
 
 .intact {
@@ -229,6 +264,10 @@ text {
   stroke-width: 1.3;
 }
 
+.marked {
+  --outline: var(--ink);
+  --thick: 1.8;
+}
 .differs {
   --outline: var(--bad);
   --thick: 1.8;

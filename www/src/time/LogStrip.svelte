@@ -2,9 +2,17 @@
 import { prefersReducedMotion } from 'svelte/motion';
 import { fly } from 'svelte/transition';
 import { getPage } from '../app/page.svelte';
-import type { LogRowKind, NodeView, LogRow as Row } from '../core/core';
+import type { LogRowKind, NodeView, LogRow as Row, StageEntry } from '../core/core';
 import { USUAL_SERVERS } from '../drawing/geometry';
-import { GAP, lastOf, logAxis, textWidth } from '../drawing/log-axis';
+import {
+  commandAxis,
+  type Extent,
+  GAP,
+  type LogAxis,
+  lastOf,
+  logAxis,
+  textWidth,
+} from '../drawing/log-axis';
 import { roleText } from '../drawing/words';
 import Hatch from '../ui/Hatch.svelte';
 import LogRow from './LogRow.svelte';
@@ -12,7 +20,7 @@ import LogRow from './LogRow.svelte';
 /** What all servers have, aligned by index. For first visitors, dashed entries are explained. */
 let { explains = false }: { explains?: boolean } = $props();
 const page = getPage();
-const { session, panel, tool, recovery } = page;
+const { session, panel, tool, recovery, story } = page;
 const hatch = $props.id();
 
 const ROW_NAMES: Record<LogRowKind, string> = {
@@ -25,6 +33,8 @@ const ROW_NAMES: Record<LogRowKind, string> = {
 /** In pixels: the ruler above the rows, and a line of text below one. */
 const RULER = 18;
 const TEXT_LINE = 15;
+/** The column of notes, beside cells with and without commands. */
+const NOTES = { short: 290, long: 394 };
 
 let width = $state(0);
 /** Names, and the notes at the right, have columns only where there is room. */
@@ -85,14 +95,32 @@ const current = $derived.by(() => {
   return own.filter((row) => !isForeign(row));
 });
 const barEnds = $derived(allRows.flatMap(({ bars }) => bars.flatMap(({ last }) => last || [])));
-const axis = $derived(
-  logAxis(left, width - left - (hasNotes ? 394 : 0), {
-    head: Math.max(0, ...current.map(lastOf)),
-    far: Math.max(0, ...allRows.map(lastOf)),
-    focus: recovery.focus,
-    shortestBar: barEnds.length > 0 ? Math.min(...barEnds) : undefined,
-  }),
-);
+const extent: Extent = $derived({
+  head: Math.max(0, ...current.map(lastOf)),
+  far: Math.max(0, ...allRows.map(lastOf)),
+  focus: recovery.focus,
+  shortestBar: barEnds.length > 0 ? Math.min(...barEnds) : undefined,
+});
+/** Once the logs have been too far apart for commands, the cells stay narrow until time stands still. */
+let staysNarrow = false;
+const wideAxis = $derived.by((): LogAxis | undefined => {
+  const isPlain =
+    allRows.length === count &&
+    allRows.every((row) => !isForeign(row) && textWidth(row.note) < NOTES.short - 30);
+  const differences = allRows.flatMap((row) => [
+    lastOf(row) + 1,
+    ...row.entries.filter(({ differs }) => differs).map(({ first }) => first),
+  ]);
+  const mayBeWide = isPlain && !compact && !recovery.view && !(session.playing && staysNarrow);
+  const room = width - left - (hasNotes ? NOTES.short : 0);
+  const wide = mayBeWide ? commandAxis(left, room, extent, Math.min(...differences)) : undefined;
+  staysNarrow = session.playing && wide === undefined && width > 0;
+  return wide;
+});
+const notesWidth = $derived(!hasNotes ? 0 : wideAxis ? NOTES.short : NOTES.long);
+const axis = $derived(wideAxis ?? logAxis(left, width - left - notesWidth, extent));
+const carried = (index: number, term: number): StageEntry | undefined =>
+  session.stage?.entries.find((one) => one.index === index && one.term === term);
 
 /** The known leaders, by term. */
 const leaders = $derived(
@@ -191,7 +219,7 @@ const slide = (kind: LogRowKind): { y: number; opacity: number; duration: number
       <text class="soft small" {x} y="11">{text}</text>
     {/each}
     {#if explains && hasNotes}
-      <g transform="translate({width - 320} 1)">
+      <g transform="translate({width - notesWidth + 24} 1)">
         <rect class="unstored" width="22" height="11" rx="3" />
         <text class="soft small explains" x="29" y="10">not stored yet</text>
       </g>
@@ -234,6 +262,8 @@ const slide = (kind: LogRowKind): { y: number; opacity: number; duration: number
                 {axis}
                 {compact}
                 {hatch}
+                carried={row.kind === 'own' && !isForeign(row) ? carried : undefined}
+                marks={story.marks}
                 height={cell}
                 pale={node.status !== 'up' || row.kind === 'setAside'}
                 entryText={(index) => entryText(node.id, index)}
@@ -241,7 +271,9 @@ const slide = (kind: LogRowKind): { y: number; opacity: number; duration: number
               />
             </g>
             {#if hasNotes}
-              <text class="soft note {row.tone}" x={width - 370} y={baseline}>{row.note}</text>
+              <text class="soft note {row.tone}" x={width - notesWidth + 24} y={baseline}>
+                {row.note}
+              </text>
             {:else if below && row.applied == null}
               <text class="soft small {row.tone}" x={left} y={cell + 13}>{below}</text>
             {:else if below}

@@ -28,7 +28,7 @@ const { panel } = getPage();
   {#if beside}
     <div class="beside">{@render beside()}</div>
   {/if}
-  <button class="bare close" aria-label="Close" data-tip="Close (Esc)" onclick={panel.close}>
+  <button class="bare close" aria-label="Close" data-tip="Close (Esc)" onclick={panel.dismiss}>
     <X />
   </button>
 </header>

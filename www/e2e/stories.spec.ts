@@ -1,0 +1,121 @@
+/** Stories, the caches on the stage, and following a key. What is true at each step is tested in `core/view`. */
+import type { Locator, Page } from '@playwright/test';
+import { arrangeStage } from '../src/drawing/arrangement';
+import {
+  accessibleInBothThemes,
+  cached,
+  card,
+  command,
+  expect,
+  goTo,
+  home,
+  open,
+  openHome,
+  panel,
+  settled,
+  test,
+} from './cluster';
+
+const button = (page: Page, name: string): Locator =>
+  panel(page).getByRole('button', { name, exact: true });
+const current = (page: Page): Locator => panel(page).locator('[aria-current="step"]');
+
+async function openStory(page: Page, id: string): Promise<void> {
+  await page.emulateMedia({ reducedMotion: 'reduce' });
+  await open(page, `?scenario=${id}`);
+  await expect(current(page).locator('p')).toBeVisible();
+}
+
+test('a story from Home asks before it tells, and plays from step to step', async ({ page }) => {
+  await open(page);
+  await openHome(page);
+  for (const name of ['Exercises', 'Your own rules'])
+    await expect(home(page).getByRole('button', { name, exact: true })).toBeInViewport();
+  await home(page).getByRole('button', { name: 'A write is replicated' }).click();
+  await expect(current(page)).toContainText('Each server has its own cache');
+  await button(page, 'Next').click();
+  await expect(current(page)).toContainText('Does the cache of n1 change');
+  await expect(current(page)).not.toContainText('stays red');
+  await button(page, 'Yes, at once').click();
+  await expect(current(page)).toContainText('The answer is: No, not yet.');
+  await expect(page.locator('[data-log="1"] .marked')).toContainText('SET color blue');
+  for (const text of ['written entry 6', 'sends OK']) {
+    await button(page, 'Next').click();
+    await expect(current(page)).toContainText(text);
+  }
+  await expect(page.locator('[data-cached="color"] .value')).toHaveText(['blue', 'red', 'red']);
+  await expect(page.locator('[data-subject]')).toHaveText('SET color blue');
+  await accessibleInBothThemes(page);
+});
+
+test('Page Down leads through the lost lock and into its "What if"', async ({ page }) => {
+  await openStory(page, 'lost-lock');
+  await page.keyboard.press('Shift+P');
+  for (let turn = 0; turn < 4; turn += 1) await page.keyboard.press('PageDown');
+  await expect(page.locator('[data-holders]')).toBeVisible();
+  await expect(page.locator('[data-cache]')).toHaveCount(2);
+  await expect(page.getByText('0 of 3')).toHaveCount(0);
+  await page.keyboard.press('PageDown');
+  await expect(page.locator('[data-told]')).toHaveText(['OK', 'nil']);
+  await expect(page.locator('[data-lock]')).toHaveCount(1);
+  await page.keyboard.press('PageUp');
+  await expect(page.locator('[data-lock]')).toHaveCount(2);
+});
+
+test('a step that the reader has prevented says so, and offers the way back', async ({ page }) => {
+  await openStory(page, 'story-write');
+  await command(page, 'Crash the leader');
+  await expect(current(page)).toContainText('You have changed the run');
+  await button(page, 'Next').click();
+  await expect(current(page)).toContainText('this step never comes');
+  await button(page, 'Back to the story').click();
+  await expect(cached(page, 1, 'color')).toHaveText('red');
+});
+
+test('a key is followed from the stage, from a table and by its name', async ({ page }) => {
+  await openStory(page, 'story-write');
+  await goTo(page, 2_900_000);
+  await cached(page, 2, 'color').click();
+  await expect(page.locator('[data-log="1"] .marked')).toContainText([
+    'SET color red',
+    'SET color blue',
+  ]);
+  await panel(page).getByRole('button', { name: 'n1 applied it' }).click();
+  await expect(panel(page)).toContainText('n3 has not applied it.');
+  await expect(cached(page, 3, 'color')).toHaveText('red');
+  await accessibleInBothThemes(page, 'a key', '[data-panel]');
+
+  await card(page, 1, 'Cache');
+  await page.getByRole('searchbox', { name: 'Find a key' }).fill('sit');
+  await expect(panel(page).locator('[data-key]')).toHaveCount(1);
+  await button(page, 'visits').click();
+  await expect(panel(page)).toContainText('INCR visits');
+
+  await page.keyboard.press('End');
+  await settled(page);
+  await page.keyboard.press('Control+k');
+  await page.getByRole('combobox').fill('user');
+  await page.getByRole('option', { name: 'Follow the key user' }).click();
+  await expect(panel(page).getByRole('listitem')).toContainText(['SET user ada', 'expired']);
+  await page.keyboard.press('Escape');
+  await expect(current(page)).toBeVisible();
+});
+
+test('every server has room for a cache, on a laptop and on a phone', () => {
+  const laptop = { width: 1248, height: 540, left: 0, right: 0, top: 0, bottom: 0, narrow: false };
+  const areas = [
+    laptop,
+    { ...laptop, right: 372 },
+    { ...laptop, left: 392, notes: true },
+    { ...laptop, width: 374, height: 680, narrow: true },
+  ];
+  for (const area of areas)
+    for (const servers of [1, 2, 3, 5, 7])
+      for (const clients of [1, 2, 5, 20])
+        expect
+          .soft(
+            arrangeStage(area, servers, clients).caches,
+            JSON.stringify({ area, servers, clients }),
+          )
+          .toHaveLength(servers);
+});

@@ -1,0 +1,204 @@
+/**
+ * Makes room on the stage for the servers' caches and the clients' cards. It tries arrangements from the one that
+ * shows most to the one that shows least, and takes the first in which nothing overlaps. The result depends on
+ * sizes alone, so nothing moves while a run plays.
+ */
+import {
+  around,
+  type Box,
+  crownScale,
+  distanceToBox,
+  layoutStage,
+  layoutWithRadius,
+  overlap,
+  overlaps,
+  type Point,
+  type StageArea,
+  type StageLayout,
+} from './geometry';
+import { noteBoxes } from './notes';
+import { crosses } from './partition';
+
+/** The parts of a cache, in pixels. */
+export const CACHE = { title: 21, row: 24, padding: 3 };
+export const CARD = { width: 172, height: 66 };
+const MAX_CARDS = 4;
+const GAP = 12;
+
+interface CacheSize {
+  width: number;
+  rows: number;
+  hasTitle: boolean;
+}
+const SIZES: readonly CacheSize[] = [
+  { width: 164, rows: 3, hasTitle: true },
+  { width: 144, rows: 3, hasTitle: true },
+  { width: 144, rows: 1, hasTitle: true },
+  { width: 120, rows: 1, hasTitle: false },
+  { width: 92, rows: 1, hasTitle: false },
+];
+export const cacheHeight = (rows: number, hasTitle: boolean): number =>
+  rows * CACHE.row + 2 * CACHE.padding + (hasTitle ? CACHE.title : 0);
+
+/** Cards stand in the corner that the ring of servers leaves free, or in a column or a row of their own. */
+type Clients = 'corner' | 'column' | 'row' | 'small';
+
+interface Plan {
+  size: CacheSize;
+  clients: Clients;
+  radius: number;
+  /** What the servers leave free for caches. */
+  side: number;
+  below: number;
+}
+
+export function arrangeStage(area: StageArea, servers: number, clients: number): StageLayout {
+  const plain = layoutStage(area, servers, clients);
+  if (area.notes && noteBoxes(plain).length === 0)
+    return arrangeStage({ ...area, notes: false }, servers, clients);
+  for (const plan of plans(area, plain)) {
+    const stage = placeActors(area, plan, servers, clients);
+    const caches = placeCaches(area, stage, plan.size);
+    if (caches) return { ...stage, caches, cacheRows: plan.size.rows };
+  }
+  return plain;
+}
+
+function* plans({ narrow }: StageArea, plain: StageLayout): Generator<Plan> {
+  const sizes = SIZES.filter(({ rows }) => rows === 1 || plain.nodes.length <= 5);
+  const cards: Clients[] =
+    plain.clients.length > MAX_CARDS ? [] : ['corner', narrow ? 'row' : 'column'];
+  // Smaller servers lose their words, so they come last.
+  const readable = Math.min(plain.radius, narrow ? 30 : plain.nodes.length > 5 ? 35 : 41);
+  const radii = [0.9, 0.78, 0.66].map((part) => Math.max(readable, plain.radius * part));
+  const rounds: [Clients[], number[]][] = [
+    [cards, radii],
+    [['small'], radii],
+    [['small'], [Math.max(20, readable * 0.8), 20]],
+  ];
+  for (const [kinds, tried] of rounds)
+    for (const size of sizes) {
+      const [wide, tall] = [size.width, cacheHeight(size.rows, size.hasTitle)];
+      for (const radius of tried)
+        for (const clients of kinds)
+          for (const below of [0, narrow ? tall : tall - GAP])
+            for (const side of [0, wide / 4, wide / 2, wide - GAP, wide + GAP])
+              yield { size, clients, radius, side, below };
+    }
+}
+
+/** What the caption and other texts leave of the stage. */
+function roomOf({ width, height, left, right, top, bottom, narrow }: StageArea): Box {
+  return {
+    left: left + 6,
+    right: width - right - 6,
+    top: narrow && bottom === 0 ? 76 : top + 8,
+    bottom: height - bottom - (narrow ? 4 : 60),
+  };
+}
+
+function placeActors(area: StageArea, plan: Plan, servers: number, clients: number): StageLayout {
+  const spare = { side: plan.side, below: plan.below, above: 0 };
+  if (plan.clients === 'small')
+    return layoutWithRadius({ ...area, spare }, plan.radius, servers, clients);
+  if (plan.clients === 'row') spare.above = CARD.height + 2;
+  const left = area.left + (plan.clients === 'column' ? CARD.width + GAP : 0);
+  const stage = layoutWithRadius({ ...area, left, spare }, plan.radius, servers, 0);
+  const room = roomOf(area);
+  const [side, half] = [CARD.width / 2, CARD.height / 2];
+  const first = Math.min(...stage.nodes.map(({ x }) => x)) - stage.radius;
+  const before = plan.clients === 'column' ? plan.size.width + 2 * GAP : 2 * GAP;
+  const x = Math.max(room.left + (area.narrow ? 2 : GAP) + side, first - before - side);
+  const highest = Math.min(...stage.nodes.map(({ y }) => y));
+  const y = area.narrow ? room.top + half : Math.max(room.top + 36 + half, highest - 24);
+  const pitch = clients > 2 ? CARD.height + GAP : CARD.height + 44;
+  const place = (at: number): Point =>
+    plan.clients === 'row' ? { x: x + at * (CARD.width + GAP), y } : { x, y: y + at * pitch };
+  return {
+    ...stage,
+    left: area.left,
+    clients: Array.from({ length: clients }, (_, at) => place(at)),
+    clientSize: 'card',
+    // A single client has a button below it.
+    clientRoom: { side, above: half, below: half + (clients === 1 && !area.narrow ? 40 : 0) },
+  };
+}
+
+/** Undefined unless all have room, because a server without a cache looks crashed. */
+function placeCaches(area: StageArea, stage: StageLayout, size: CacheSize): Box[] | undefined {
+  const { nodes, radius, clientRoom, clientSize } = stage;
+  const room = roomOf(area);
+  const links = nodes.flatMap((one, at) =>
+    nodes.slice(at + 1).map((other) => [one, other] as const),
+  );
+  const shortest = Math.min(...links.map(([a, b]) => Math.hypot(a.x - b.x, a.y - b.y)));
+  // Messages need a way to go.
+  if (overlaps(stage) || shortest < radius * (nodes.length > 3 ? 2.8 : 3.7)) return undefined;
+  const heights = nodes.map(({ y }) => y);
+  // In a flatter ring, a link would run through a server.
+  if (nodes.length > 2 && Math.max(...heights) - Math.min(...heights) < radius + 24)
+    return undefined;
+  const model = area.model ? [around(stage.model, 50, 30, 60)] : [];
+  const notes = noteBoxes(stage, model);
+  if (area.notes && notes.length === 0) return undefined;
+  const viewSwitch = {
+    ...room,
+    left: room.right - (area.left + area.right > 0 ? 150 : 352),
+    bottom: 56,
+  };
+  const taken = [
+    ...nodes.map((at) => around(at, 20, radius + 25 * crownScale(radius), radius + 11)),
+    ...notes,
+    ...model,
+    ...(area.narrow || area.large ? [] : [viewSwitch]),
+  ];
+  const mayCoverLinks = nodes.length > 3 && size === SIZES.at(-1);
+  const isFree = (box: Box, distance: number): boolean =>
+    box.left >= room.left &&
+    box.right <= room.right &&
+    box.top >= room.top &&
+    box.bottom <= room.bottom &&
+    nodes.every((node) => distanceToBox(node, box) >= radius + distance) &&
+    !taken.some((other) => overlap(other, box)) &&
+    (mayCoverLinks || !links.some((link) => crosses(link, box)));
+  for (const at of stage.clients) {
+    const isTiny = clientSize === 'name' || clientSize === 'dot';
+    const box = isTiny
+      ? around(at, 24, 14, 14)
+      : around(at, clientRoom.side, clientRoom.above, clientRoom.below);
+    if (clientSize === 'card' && !isFree(box, area.narrow ? 20 : 48)) return undefined;
+    taken.push(box);
+  }
+  const caches: Box[] = [];
+  for (const node of nodes) {
+    const isOwn = (box: Box): boolean =>
+      nodes.every(
+        (other) => distanceToBox(other, box) >= distanceToBox(node, box) - stage.noteRoom,
+      );
+    const box = placesAround(node, stage, size, room).find((one) => isFree(one, 6) && isOwn(one));
+    if (box === undefined) return undefined;
+    caches.push(box);
+    taken.push({ ...box, left: box.left - 4, right: box.right + 4 });
+  }
+  return caches;
+}
+
+/** Best first: at the server's outer side, below it, above it. */
+function placesAround({ x, y }: Point, stage: StageLayout, size: CacheSize, room: Box): Box[] {
+  const { radius, middle, noteRoom } = stage;
+  const [side, half] = [size.width / 2, cacheHeight(size.rows, size.hasTitle) / 2];
+  const outward = x < middle - 1 ? -1 : 1;
+  const beside = x + outward * (radius + (radius > 40 ? 20 : 10) + side);
+  const columns = [x, x + outward * (side - radius)].map((at) =>
+    Math.max(room.left + side, Math.min(room.right - side, at)),
+  );
+  return [
+    ...[0, 14, -14, 28, -28].map((by) => ({ x: beside, y: y + by })),
+    ...columns.map((at) => ({ x: at, y: y + radius + 16 + noteRoom + half })),
+    // In a triangle, it would seem to belong to the server at the top.
+    ...(stage.nodes.length > 3 ? columns : []).map((at) => ({
+      x: at,
+      y: y - radius - 26 * crownScale(radius) - half,
+    })),
+  ].map((at) => around(at, side, half, half));
+}

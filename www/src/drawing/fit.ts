@@ -1,0 +1,22 @@
+/** Cuts texts for SVG, which can't do that itself. Widths are estimates for the page's font, in pixels. */
+
+function letterWidth(letter: string): number {
+  if (/[ijlI.,:;'|! ]/.test(letter)) return 0.28;
+  if (/[frt1"()[\]{}-]/.test(letter)) return 0.41;
+  if (/[mwMW@%]|[^ -\u052f]/u.test(letter)) return 0.95;
+  return /[A-Z]/.test(letter) ? 0.69 : 0.6;
+}
+
+export const widthOf = (text: string, size: number): number =>
+  [...text].reduce((sum, letter) => sum + letterWidth(letter) * size, 0);
+
+export function cutTo(text: string, room: number, size: number): string {
+  if (widthOf(text, size) <= room) return text;
+  let [kept, left] = ['', room - widthOf('…', size)];
+  for (const letter of text) {
+    left -= letterWidth(letter) * size;
+    if (left < 0) break;
+    kept += letter;
+  }
+  return `${kept.trimEnd()}…`;
+}

@@ -1,0 +1,102 @@
+<script lang="ts">
+import { getPage } from '../app/page.svelte';
+import PanelHeader from '../ui/PanelHeader.svelte';
+import Prose from '../ui/Prose.svelte';
+import Steps from '../ui/Steps.svelte';
+
+const { story, session, panel } = getPage();
+const run = $derived(story.view?.run);
+const current = $derived(story.steps[story.at]);
+const neverComes = $derived(current !== undefined && current.time == null);
+const isReached = $derived(story.at <= story.reached);
+const asks = $derived(Boolean(current?.step.ask) && !isReached && session.playsTo === undefined);
+</script>
+
+<PanelHeader title={session.scenario?.name ?? ''} />
+<Steps label="Steps of the story" titles={story.steps.map(({ step }) => step.title)} at={story.at}>
+  {#snippet step(place: number)}
+    {#if place === story.at && current}
+      {@const { ask, choices = [], right, text } = current.step}
+      {#if neverComes}
+        <p class="warn" role="status">
+          {run === 'changed'
+            ? 'After your change, this step never comes.'
+            : 'This step never comes. Check its event and its time in the file.'}
+        </p>
+      {:else}
+        {#if ask}
+          {@const answer = story.answers.get(ask)}
+          <p><strong>{ask}</strong></p>
+          {#if asks}
+            <div class="choices">
+              {#each choices as choice, number (number)}
+                <button class="quiet" onclick={() => story.answer(ask, choice)}>
+                  {choice}
+                </button>
+              {/each}
+            </div>
+          {:else if isReached}
+            <p class:good={answer === right} data-answer>
+              {answer === undefined ? '' : `You said: ${answer}.`}
+              {answer === right ? 'That is right.' : `The answer is: ${right}.`}
+            </p>
+          {/if}
+        {/if}
+        {#if isReached}
+          <Prose {text} />
+        {/if}
+        {#if run === 'changed'}
+          <p class="warn">You have changed the run, so it may differ from this text.</p>
+        {/if}
+      {/if}
+    {/if}
+  {/snippet}
+  {#snippet buttons()}
+    {#if run === 'changed'}
+      <button class="wide {neverComes ? 'solid' : 'link'}" onclick={() => story.returnToStory()}>
+        Back to the story
+      </button>
+    {:else if story.isOver && run === 'told' && story.view?.whatIf}
+      <button class="wide solid" onclick={() => story.openWhatIf()}>{story.view.whatIf}</button>
+    {/if}
+    <button
+      class="quiet"
+      disabled={story.at === 0 && run !== 'whatIf'}
+      onclick={() => story.back()}
+    >
+      {run === 'whatIf' ? 'Back to the story' : 'Back'}
+    </button>
+    {#if story.isOver}
+      <button class="quiet" onclick={panel.close}>Done</button>
+    {:else if !neverComes}
+      <button class={asks ? 'quiet' : 'solid'} onclick={() => story.forward()}>Next</button>
+    {/if}
+  {/snippet}
+</Steps>
+
+<style>
+strong {
+  font-weight: 600;
+}
+.good {
+  color: var(--good);
+}
+.choices {
+  display: grid;
+  gap: 6px;
+}
+.choices button {
+  height: auto;
+  min-height: var(--target);
+  padding-block: 6px;
+  text-align: left;
+  white-space: normal;
+}
+@media (max-width: 699px) {
+  .choices {
+    grid-template-columns: 1fr 1fr;
+    font-size: 14px;
+    line-height: 1.15;
+  }
+}
+</style>

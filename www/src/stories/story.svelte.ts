@@ -1,0 +1,125 @@
+/** The story of the open scenario. The moment shown decides which step is the current one. */
+import { untrack } from 'svelte';
+import { prefersReducedMotion } from 'svelte/motion';
+import { SvelteMap } from 'svelte/reactivity';
+import type { Panel } from '../app/panel.svelte';
+import type { EventView, StoryStepView, StoryView } from '../core/core';
+import { STARTED_AT } from '../session/playback.svelte';
+import type { Session } from '../session/session.svelte';
+
+/** The way to the next step is played at this speed, unless that takes more real microseconds than `LONGEST_WAY`. */
+const SPEED = 1 / 150;
+const LONGEST_WAY = 3_000_000;
+
+export class Story {
+  view: StoryView | undefined = $state.raw();
+  /** What the reader has chosen, by question. */
+  readonly answers = new SvelteMap<string, string>();
+  /** The step before which the story has stopped at this time: it has a question, or never comes. */
+  #stopped: { at: number; time: number } | undefined = $state.raw();
+  /** `session.opened` of the run whose story was read last. */
+  #opened = 0;
+
+  readonly steps: readonly StoryStepView[] = $derived(this.view?.steps ?? []);
+  readonly isShown: boolean = $derived.by(() => this.panel.shown === 'story');
+  /** The last step that has happened; -1 before the first. */
+  readonly reached: number = $derived.by(() => this.#lastUntil(this.session.time));
+  /** The step that the panel shows. Until it is reached, its text is hidden. */
+  readonly at: number = $derived.by(() => {
+    const { time, playsTo } = this.session;
+    return this.#stopped?.time === time
+      ? this.#stopped.at
+      : Math.max(0, this.#lastUntil(playsTo ?? time));
+  });
+  readonly isOver: boolean = $derived(this.reached === this.steps.length - 1);
+  /** The step whose very moment is shown. */
+  readonly #present: StoryStepView | undefined = $derived.by(() =>
+    this.panel.has('story') ? this.steps.find(({ time }) => time === this.session.time) : undefined,
+  );
+  readonly event: EventView | undefined = $derived(this.#present?.event ?? undefined);
+  /** As the file names them: `n1`, `c1`, `entry 4`. */
+  readonly marks: readonly string[] = $derived(this.#present?.step.mark ?? []);
+
+  constructor(
+    private readonly session: Session,
+    private readonly panel: Panel,
+  ) {
+    $effect(() => {
+      if (session.scenario) untrack(() => void this.#read());
+    });
+  }
+
+  #lastUntil(moment: number): number {
+    return this.steps.findLastIndex(({ time }) => time != null && time <= moment);
+  }
+
+  async #read(): Promise<void> {
+    const { session } = this;
+    this.view = await session.ask('story');
+    this.#stopped = undefined;
+    if (this.#opened === session.opened) return;
+    this.#opened = session.opened;
+    this.answers.clear();
+    const hasMoved = session.time > STARTED_AT || session.target !== undefined;
+    // The reader has not waited for the story, and looks at something else.
+    if (this.view === undefined || (hasMoved && this.panel.shown !== undefined)) return;
+    this.panel.close();
+    this.panel.open('story');
+    // A link has a moment of its own.
+    if (!hasMoved && !this.steps[0]?.step.ask) await this.show(0);
+  }
+
+  /** Whether the open scenario has a story, which then opens by itself. */
+  async exists(): Promise<boolean> {
+    return (await this.session.ask('story')) !== undefined;
+  }
+
+  async show(at: number): Promise<void> {
+    const time = this.steps[at]?.time;
+    this.#stopped = undefined;
+    if (time != null) await this.session.goTo(time);
+  }
+
+  /** On the way to a step, it skips the rest of that way. */
+  async forward(): Promise<void> {
+    const { session } = this;
+    if (session.playsTo !== undefined) return this.show(this.at);
+    const at = this.reached + 1;
+    const next = this.steps[at];
+    if (next === undefined) return this.view?.run === 'whatIf' ? undefined : this.openWhatIf();
+    if (next.time == null || (next.step.ask && this.at < at)) {
+      if (session.playing) await session.goTo(session.time);
+      this.#stopped = { at, time: session.time };
+    } else if (prefersReducedMotion.current) await this.show(at);
+    else {
+      this.#stopped = undefined;
+      session.playTo(next.time, Math.max(SPEED, (next.time - session.time) / LONGEST_WAY));
+    }
+  }
+
+  back(): Promise<void> {
+    return this.view?.run === 'whatIf' ? this.returnToStory() : this.show(Math.max(0, this.at - 1));
+  }
+
+  answer(question: string, choice: string): Promise<void> {
+    this.answers.set(question, choice);
+    return this.forward();
+  }
+
+  async openWhatIf(): Promise<void> {
+    if (!this.view?.whatIf) return;
+    await this.#switchRun('openWhatIf');
+    if (!this.steps[0]?.step.ask) await this.show(0);
+  }
+
+  async returnToStory(): Promise<void> {
+    const at = this.view?.run === 'whatIf' ? undefined : Math.max(0, this.reached);
+    await this.#switchRun('returnToStory');
+    await this.show(at ?? this.steps.length - 1);
+  }
+
+  async #switchRun(method: 'openWhatIf' | 'returnToStory'): Promise<void> {
+    await this.session.switchRun(method);
+    await this.#read();
+  }
+}

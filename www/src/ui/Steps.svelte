@@ -1,0 +1,158 @@
+<script lang="ts">
+import Check from '@lucide/svelte/icons/check';
+import X from '@lucide/svelte/icons/x';
+import type { Snippet } from 'svelte';
+import PanelBody from './PanelBody.svelte';
+
+/** The numbered steps of a story or a recovery, and the buttons that go through them. */
+interface Props {
+  label: string;
+  titles: readonly string[];
+  /** From 0. */
+  at: number;
+  /** It takes the place of a step's number. */
+  result?: (place: number) => 'passed' | 'failed' | undefined;
+  step: Snippet<[number]>;
+  /** One with the class `wide` has a line of its own. */
+  buttons: Snippet;
+}
+let { label, titles, at, result, step, buttons }: Props = $props();
+
+/** Again when its text has come. */
+function reveal(item: HTMLElement): () => void {
+  const observer = new ResizeObserver(() => item.scrollIntoView({ block: 'nearest' }));
+  observer.observe(item);
+  return () => observer.disconnect();
+}
+</script>
+
+<PanelBody {label}>
+  <ol aria-live="polite">
+    {#each titles as title, place (place)}
+      {@const outcome = result?.(place)}
+      <li
+        class={outcome}
+        class:now={place === at}
+        class:later={place > at}
+        aria-current={place === at ? 'step' : undefined}
+        data-phase={place + 1}
+        {@attach place === at && reveal}
+      >
+        <span class="mark" aria-hidden="true">
+          {#if outcome === 'failed'}
+            <X />
+          {:else if outcome === 'passed'}
+            <Check />
+          {:else}
+            {place + 1}
+          {/if}
+        </span>
+        <h3>{title} <span class="of soft">step {place + 1} of {titles.length}</span></h3>
+        {@render step(place)}
+      </li>
+    {:else}
+      <li class="now"><p class="soft" role="status">The run starts again…</p></li>
+    {/each}
+  </ol>
+</PanelBody>
+<footer>{@render buttons()}</footer>
+
+<style>
+ol {
+  display: grid;
+  gap: 14px;
+}
+li {
+  display: grid;
+  grid-template-columns: 22px minmax(0, 1fr);
+  gap: 6px 12px;
+  overflow-wrap: anywhere;
+  scroll-margin: 10px;
+}
+li > :global(:not(.mark)) {
+  grid-column: 2;
+}
+h3 {
+  font-weight: 400;
+}
+.now h3 {
+  font-weight: 600;
+}
+.of {
+  display: none;
+  margin-left: 4px;
+  font-size: 13px;
+  font-weight: 400;
+}
+.later {
+  color: var(--soft);
+}
+.mark {
+  display: grid;
+  place-content: center;
+  height: 22px;
+  border-radius: 50%;
+  box-shadow: inset 0 0 0 1.5px var(--wire);
+  font-size: 13px;
+  font-weight: 600;
+}
+.mark :global(svg) {
+  width: 14px;
+  stroke-width: 3;
+}
+:is(.now, .passed, .failed) .mark {
+  background: var(--ink);
+  box-shadow: none;
+  color: var(--card);
+}
+.passed .mark {
+  background: var(--good);
+}
+.failed .mark {
+  background: var(--bad);
+}
+li :global(p) {
+  font-size: 14px;
+  line-height: 1.4;
+}
+footer {
+  display: flex;
+  flex-wrap: wrap;
+  justify-content: space-between;
+  gap: 8px;
+  padding: 4px 20px 20px;
+}
+footer :global(.wide) {
+  flex-basis: 100%;
+  justify-content: center;
+  height: auto;
+  white-space: normal;
+  min-height: var(--target);
+  font-size: 14px;
+  font-weight: 500;
+}
+footer :global(.link:hover:not(:disabled)) {
+  background: none;
+}
+/* There is room for one step, and one row of buttons. */
+@media (max-width: 699px), (max-height: 499px) {
+  li:not(.now) {
+    display: none;
+  }
+  .of {
+    display: inline;
+  }
+  footer {
+    flex-wrap: nowrap;
+    padding-block: 0 8px;
+  }
+  footer :global(.wide) {
+    flex: 1;
+    order: 1;
+    line-height: 1.2;
+  }
+  footer > :global(:last-child) {
+    order: 2;
+  }
+}
+</style>
