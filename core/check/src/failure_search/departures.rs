@@ -53,6 +53,7 @@ pub(super) fn left_subscriptions(world: &World) -> Option<String> {
     let (_, server) = cache
         .subscriptions()
         .sessions()
+        .into_iter()
         .find(|(_, server)| serves(*server))?;
     Some(format!("{server} has subscriptions"))
 }
