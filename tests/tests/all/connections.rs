@@ -250,3 +250,15 @@ fn a_client_that_closes_its_sending_side_takes_nothing_after_an_election() {
     ]);
     assert_eq!([run.replies(2), run.replies(3)], [[":1"]; 2]);
 }
+
+#[test]
+fn a_subscriber_that_leaves_during_an_outage_stops_counting_after_it() {
+    let run = run(&[
+        send(1_000, (2, 1), &["SUBSCRIBE news"]),
+        "{ at = '2s', do = 'isolate', node = 2 }, { at = '2s', do = 'close', client = 2 },".into(),
+        send(3_000, (3, 1), &["PUBLISH news during"]),
+        "{ at = '6500ms', do = 'heal' },".into(),
+        send(8_900, (3, 1), &["PUBLISH news after"]),
+    ]);
+    assert_eq!(run.replies(3), [":1", ":0"]);
+}

@@ -12,7 +12,7 @@ use flotilla_core::sim::{
 };
 use flotilla_core::storage::DiskError;
 use flotilla_core::types::{ClusterId, Index, Instant, Level, NodeId, Position, Term};
-use flotilla_core::view::{CAPTION_WORDS, Explanation, explain};
+use flotilla_core::view::{CAPTION_WORDS, Explanation, Session, explain};
 use flotilla_tests::{FILES, Run};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -47,6 +47,7 @@ fn every_scenario_runs_as_recorded_and_does_what_it_expects() {
     for event in &rare() {
         example(&explain(event));
     }
+    of_connections().iter().for_each(&mut example);
     for (what, world) in links() {
         fingerprints += &format!("link {what} {:016x}\n", world.fingerprint());
     }
@@ -60,6 +61,30 @@ fn every_scenario_runs_as_recorded_and_does_what_it_expects() {
         .iter()
         .map(|(kind, example)| format!("{kind}: {example}\n"));
     expect_file![format!("{folder}/captions.txt")].assert_eq(&lines.collect::<String>());
+}
+
+/// A session explains the actions of connections, which have no simulated event.
+fn of_connections() -> [Explanation; 2] {
+    let text = "flotilla = 3\nname = 'n'\nend = '1s'\nnodes = 1\nactions = [
+        { at = '1ms', do = 'send', client = 1, lines = ['MULTI'] },
+        { at = '2ms', do = 'run_application', client = 1, application = 'jobs', duration = '1s' }]";
+    let mut session = Session::parse(text).expect("a scenario");
+    session.run_until(Instant(3_000), u64::MAX);
+    let events = session.frame().events;
+    ["connection", "application"].map(|kind| {
+        let event = events
+            .iter()
+            .find(|event| event.kind == kind)
+            .expect("it is told")
+            .clone();
+        Explanation {
+            kind,
+            weight: event.weight,
+            caption: event.caption,
+            reason: event.reason,
+            rule: event.rule,
+        }
+    })
 }
 
 /// Links from earlier versions of the page, with the world at the moment that each opens.
