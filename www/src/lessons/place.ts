@@ -25,7 +25,7 @@ export interface LessonPlace {
 /** Throws if the text is not a `LessonPlace` as JSON. */
 export function parsePlace(json: string): LessonPlace {
   const { id, at, met, answers, begins, runs, goalStart } = fields(JSON.parse(json));
-  return {
+  return withAddedStep({
     id: text(id),
     at: whole(at),
     met: Object.values(fields(met)).map(whole),
@@ -33,6 +33,27 @@ export function parsePlace(json: string): LessonPlace {
     begins: each(begins, moment),
     runs: each(runs, text),
     goalStart: { ...moment(goalStart), toml: text(fields(goalStart).toml) },
+  });
+}
+
+/** Links of 0.1.0 and 0.2.0 count five steps in this lesson, without the one at `at`. */
+const ADDED = { id: 'catch-up', formerSteps: 5, at: 3 };
+
+function withAddedStep(place: LessonPlace): LessonPlace {
+  if (place.id !== ADDED.id || place.met.length !== ADDED.formerSteps) return place;
+  const moved = (step: number): number => (step < ADDED.at ? step : step + 1);
+  const movedKey = (key: string): string => key.replace(/^\d+/, (step) => `${moved(Number(step))}`);
+  const byStep = <T>(all: Readonly<Record<string, T>>): Record<string, T> =>
+    Object.fromEntries(Object.entries(all).map(([key, one]) => [movedKey(key), one]));
+  const met = [...place.met];
+  met.splice(ADDED.at, 0, place.at < ADDED.at ? (met[ADDED.at] ?? 0) : 1);
+  return {
+    ...place,
+    at: moved(place.at),
+    met,
+    answers: byStep(place.answers),
+    begins: byStep(place.begins),
+    runs: byStep(place.runs),
   };
 }
 
