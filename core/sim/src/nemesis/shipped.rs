@@ -48,7 +48,11 @@ pub(super) fn settings(mode: RunMode, kinds: &[FaultKind], scenario: &mut Scenar
         cache.batch_operations = rng.between(10, 16);
     }
     if rng.chance(200_000) {
-        cache.answer_bytes = rng.between(100, 2_000);
+        let tiny = rng.between(100, 2_000);
+        // At this limit, the writes of a window back off one after the other, for longer than a calm run allows.
+        if mode == RunMode::Shipped {
+            cache.answer_bytes = tiny;
+        }
     }
     if rng.chance(200_000) {
         cache.expired_per_entry = rng.between(1, 3);
