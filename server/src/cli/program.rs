@@ -4,7 +4,7 @@ use super::dev::{self, Options};
 use super::live::Page;
 use super::remote::Target;
 use super::settings::{
-    Given, OWN, Settings, SettingsError, core_defaults, loopback, names, variable,
+    AllSettings, Given, OWN, Settings, SettingsError, core_defaults, loopback, names, variable,
 };
 use super::signals::{ignore_hangup, stop_on_signal};
 use super::{import, inspect, operate, record, restore};
@@ -258,7 +258,7 @@ fn name_and_value(text: &str) -> Result<(String, String), String> {
 }
 
 impl From {
-    fn settings(self) -> Result<Settings, SettingsError> {
+    fn settings(self) -> Result<AllSettings, SettingsError> {
         let mut given = Given::default();
         if let Some(path) = &self.config {
             given.read(path)?;
@@ -282,7 +282,7 @@ impl From {
         for (name, value) in self.set {
             given.set(&name, value);
         }
-        given.settings()
+        given.all_settings()
     }
 }
 
@@ -367,7 +367,7 @@ fn run(command: Command, verbose: u8) -> Result<()> {
             start_log(verbose, settings.logs_json);
             ignore_hangup()?;
             let stop = stop_on_signal(until_input_closes)?;
-            serve::serve(&settings, record.as_deref(), &stop)?;
+            serve::serve_with(&settings, record.as_deref(), &stop)?;
         }
         Command::Init { from } => {
             let settings = from.settings()?;
@@ -375,7 +375,7 @@ fn run(command: Command, verbose: u8) -> Result<()> {
             let dir = settings.dir.display();
             print(&format!("{dir} is ready for its first start.\n"));
         }
-        Command::Check { from } => check(&from.settings()?)?,
+        Command::Check { from } => check(&from.settings()?.released)?,
         Command::Certs { hosts, dir, days } => {
             let made = if certificates::write(&dir, &hosts, days)? {
                 "a new authority"
@@ -395,13 +395,13 @@ fn run(command: Command, verbose: u8) -> Result<()> {
         },
         Command::Transfer { to, target } => operate::transfer(&target, to)?,
         Command::Backup { file, target } => operate::backup(&target, &file)?,
-        Command::Restore { file, from } => restore::restore(&file, &from.settings()?)?,
+        Command::Restore { file, from } => restore::restore(&file, &from.settings()?.released)?,
         Command::Rescue {
             folder,
             backup,
             yes,
             from,
-        } => restore::rescue(&folder, yes.then_some(&backup), &from.settings()?)?,
+        } => restore::rescue(&folder, yes.then_some(&backup), &from.settings()?.released)?,
         Command::Import { source, target } => import::import(&source, &target)?,
         Command::Inspect(args) => inspect::inspect(&args)?,
         Command::Record {

@@ -4,6 +4,7 @@
 //! same values and get the same errors. The settings of the core are declared there; this file only
 //! has other defaults for some.
 
+mod added;
 mod addresses;
 pub(super) mod units;
 
@@ -12,6 +13,7 @@ use crate::host::folder;
 use crate::host::model::ModelUrl;
 pub use crate::security::passwords::Passwords;
 use crate::security::passwords::Right;
+pub use added::{AddedSettings, AllSettings};
 pub(crate) use addresses::listening;
 pub use addresses::loopback;
 use addresses::{Address, own_place};
@@ -287,8 +289,12 @@ impl Given {
         self.texts.insert(name.into(), (text, source.into()));
     }
 
-    /// Checks all settings.
-    pub fn settings(mut self) -> Result<Settings, SettingsError> {
+    /// Checks all settings, and returns the released part of [`Given::all_settings`].
+    pub fn settings(self) -> Result<Settings, SettingsError> {
+        Ok(self.all_settings()?.released)
+    }
+
+    fn released(mut self) -> Result<Settings, SettingsError> {
         let servers_source = self
             .texts
             .get("servers")

@@ -3,7 +3,7 @@
 use super::folder;
 use super::operations::Operations;
 use crate::accept;
-use crate::cli::settings::Settings;
+use crate::cli::settings::{AllSettings, Settings};
 use crate::clients::budget::Budget;
 use crate::clients::listener;
 use crate::clients::registry::Registry;
@@ -111,12 +111,24 @@ fn execute(ops: &[DiskOp], disk: &mut Directory) -> Result<(), DiskError> {
     ops.iter().try_for_each(|op| op.execute(disk))
 }
 
-/// Runs the server until `stop` becomes true.
+/// Like [`serve_with`], with the defaults of the settings that [`Settings`] lacks.
 ///
 /// # Errors
 /// The server can't start or continue.
 pub fn serve(
     settings: &Settings,
+    record: Option<&Path>,
+    stop: &watch::Receiver<bool>,
+) -> Result<(), ServeError> {
+    serve_with(&settings.clone().into(), record, stop)
+}
+
+/// Runs the server until `stop` becomes true.
+///
+/// # Errors
+/// The server can't start or continue.
+pub fn serve_with(
+    settings: &AllSettings,
     record: Option<&Path>,
     stop: &watch::Receiver<bool>,
 ) -> Result<(), ServeError> {
@@ -137,7 +149,7 @@ fn in_runtime<T>(task: impl Future<Output = Result<T, ServeError>>) -> Result<T,
 }
 
 fn serve_in_folder(
-    settings: &Settings,
+    settings: &AllSettings,
     mut record: Option<&Path>,
     stop: &watch::Receiver<bool>,
 ) -> Result<(), ServeError> {
@@ -215,7 +227,7 @@ async fn connect(
 }
 
 async fn run(
-    settings: &Settings,
+    settings: &AllSettings,
     (disk, founders): (Directory, u32),
     tls: Option<Arc<Tls>>,
     record: Option<&Path>,
@@ -349,7 +361,7 @@ pub(crate) fn start(settings: &Settings, founders: u32, clock: Clock) -> Start {
     }
 }
 
-fn connections(settings: &Settings) -> Connections<Session> {
+fn connections(settings: &AllSettings) -> Connections<Session> {
     let (servers, limits) = (settings.servers.len() as u32, settings.core.cache.clone());
     let mut config = ConnectionsConfig::new(settings.node, servers, limits);
     (config.reads, config.request_timeout) = (settings.reads, settings.request_timeout);
