@@ -2,9 +2,11 @@
 //! <https://redis.io/docs/latest/develop/reference/protocol-spec/>
 
 use crate::arguments::number;
+use crate::double::{double_text, level_two_text};
 use bytes::Bytes;
 use core::fmt::{self, Display, Formatter};
 use flotilla_cache::{RedisCommand, text};
+use flotilla_types::Level;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Version {
@@ -32,7 +34,7 @@ pub enum Value {
     Pairs(Vec<Value>),
     /// A map, for which RESP2 has an array for each pair.
     NestedMap(Vec<(Value, Value)>),
-    /// As RESP3 writes it: see [`Value::double`].
+    /// As RESP3 writes it: see [`Value::double_at`].
     Double(String),
     Boolean(bool),
     /// In decimal digits.
@@ -106,9 +108,18 @@ impl Value {
         Value::Bulk(text.into().into())
     }
 
+    /// As level 2 writes it.
     #[must_use]
     pub fn double(number: f64) -> Value {
-        Value::Double(double(number))
+        Value::Double(level_two_text(number))
+    }
+
+    #[must_use]
+    pub fn double_at(level: Level, number: f64) -> Value {
+        match level >= Level::THREE {
+            true => Value::Double(double_text(number)),
+            false => Value::double(number),
+        }
     }
 
     /// A map whose keys are names.
@@ -285,20 +296,6 @@ fn string(out: &mut Vec<u8>, kind: u8, bytes: &[u8]) {
     header(out, kind, bytes.len() as i64);
     out.extend_from_slice(bytes);
     out.extend_from_slice(b"\r\n");
-}
-
-/// The shortest digits that give the number again, with an exponent where C's `%.17g` has one.
-fn double(number: f64) -> String {
-    if (1e-4..1e17).contains(&number.abs()) {
-        return number.to_string();
-    }
-    let scientific = format!("{number:e}").to_lowercase();
-    let parts = scientific.split_once('e');
-    match parts.and_then(|(digits, exponent)| Some((digits, exponent.parse::<i32>().ok()?))) {
-        None => scientific,
-        Some((_, 0)) => number.to_string(),
-        Some((digits, exponent)) => format!("{digits}e{exponent:+03}"),
-    }
 }
 
 fn decode(input: &mut &[u8], depth: usize) -> Option<Value> {
