@@ -128,7 +128,11 @@ pub fn transfer(target: &Target, to: Option<u32>) -> Result<()> {
     }
 }
 
-pub fn backup(target: &Target, path: &Path) -> Result<()> {
+/// A verified backup that does not have its name yet, with its contents and its size in bytes.
+pub(super) fn fetch_backup(
+    target: &Target,
+    path: &Path,
+) -> Result<(Unfinished, backup::Saved, u64)> {
     let (mut remote, mut new) = (target.connect()?, Unfinished::create(path)?);
     // A transaction goes through the log, so the backup has every write that was acknowledged before it.
     for command in ["MULTI", "DBSIZE", "EXEC"] {
@@ -150,8 +154,12 @@ pub fn backup(target: &Target, path: &Path) -> Result<()> {
     let saved = backup::read(&new.path, Config::default(), |read| {
         progress.show_bytes("verifying", read, bytes)
     })?;
+    Ok((new, saved, bytes))
+}
+
+pub fn backup(target: &Target, path: &Path) -> Result<()> {
+    let (new, saved, bytes) = fetch_backup(target, path)?;
     new.finish()?;
-    drop(progress);
     print(&format!(
         "{} has {} keys in {bytes} bytes: cluster {} after entry {}. It was read back and verified.\n",
         path.display(),

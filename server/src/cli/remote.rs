@@ -9,10 +9,12 @@ use clap::Args;
 use flotilla_redis::{Value, Version};
 use std::env;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::runtime::Runtime;
 use tokio::time::timeout;
+use tokio_rustls::rustls::ClientConfig;
 
 const PATIENCE: Duration = Duration::from_secs(30);
 /// The longest value of Redis, and a little more.
@@ -87,6 +89,14 @@ pub struct Remote {
 
 impl Remote {
     pub fn connect(address: &str, tls_dir: Option<&Path>) -> Result<Remote> {
+        let config = tls_dir
+            .map(tls::of_client)
+            .transpose()
+            .map_err(|error| anyhow!(error))?;
+        Remote::connect_with(address, config)
+    }
+
+    pub fn connect_with(address: &str, config: Option<Arc<ClientConfig>>) -> Result<Remote> {
         let address = if address.starts_with(':') {
             format!("127.0.0.1{address}")
         } else {
@@ -98,14 +108,10 @@ impl Remote {
                 .is_some_and(|(_, port)| port.parse::<u16>().is_ok()),
             "{address:?} is no host and port, like 127.0.0.1:7001"
         );
-        let config = tls_dir
-            .map(tls::of_client)
-            .transpose()
-            .map_err(|error| anyhow!(error))?;
+        let how = if config.is_some() { " with TLS" } else { "" };
         let runtime = crate::runtime()?;
         let socket =
             runtime.block_on(async { timeout(PATIENCE, tls::connect(&address, config)).await? });
-        let how = if tls_dir.is_some() { " with TLS" } else { "" };
         Ok(Remote {
             socket: socket.with_context(|| format!("can't connect to {address}{how}"))?,
             address,

@@ -9,7 +9,7 @@ use bytes::Bytes;
 use flotilla_cache::{Cache, Config, SnapshotReader, SnapshotWriter};
 use flotilla_types::{CalendarTime, ClusterId, Index};
 use std::fs::File;
-use std::io::Read as _;
+use std::io::Read;
 use std::path::Path;
 
 /// The last byte is the version of the format.
@@ -69,65 +69,75 @@ pub struct Saved {
 }
 
 /// Reads and checks all of it. A backup of level 1 has no settings, and gets `config`. `progress` gets the bytes read so far.
-pub fn read(path: &Path, config: Config, mut progress: impl FnMut(u64)) -> Result<Saved> {
-    let mut read = || {
-        let (mut file, mut head) = (File::open(path)?, Vec::new());
-        let len = file.metadata()?.len();
-        file.by_ref()
-            .take(HEAD_BYTES as u64)
-            .read_to_end(&mut head)?;
-        let numbers = match (head.strip_prefix(&MAGIC[..8]), &head[..]) {
-            (Some([version, ..]), _) if *version > MAGIC[8] => {
-                bail!("a newer release wrote it: use that release or a later one")
-            }
-            (Some([_, numbers @ ..]), _) => Vec::from_iter(
-                numbers
-                    .as_chunks()
-                    .0
-                    .iter()
-                    .copied()
-                    .map(u64::from_le_bytes),
-            ),
-            (_, [0x1f, 0x8b, ..] | [0x28, 0xb5, 0x2f, 0xfd, ..] | [b'P', b'K', ..]) => {
-                bail!("it is compressed: unpack it first")
-            }
-            (_, [b'R', b'E', b'D', b'I', b'S', ..]) => {
-                bail!("it is a file of Redis: use `flotilla import`")
-            }
-            _ => bail!("it is no file of `flotilla backup`"),
-        };
-        let (&[cluster, entry @ (1..), time], Some(mut left)) =
-            (&numbers[..], len.checked_sub(HEAD_BYTES as u64 + 4))
-        else {
-            bail!("it is cut short")
-        };
-        let (mut reader, mut checksum, mut piece) = (
-            SnapshotReader::new(config.clone()),
-            crc32c::crc32c(&head),
-            vec![0; PIECE_BYTES],
-        );
-        while left > 0 {
-            let piece = &mut piece[..left.min(PIECE_BYTES as u64) as usize];
-            file.read_exact(piece)?;
-            (left, checksum) = (
-                left - piece.len() as u64,
-                crc32c::crc32c_append(checksum, piece),
-            );
-            reader.push(piece).context("it is damaged")?;
-            progress(len - left);
-        }
-        let mut end = [0; 4];
-        file.read_exact(&mut end)?;
-        ensure!(
-            end == checksum.to_le_bytes(),
-            "it is damaged or cut short: its checksum is wrong"
-        );
-        Ok(Saved {
-            cluster: ClusterId(cluster),
-            entry: Index(entry),
-            time: CalendarTime(time),
-            cache: reader.finish().context("it is damaged")?,
-        })
+pub fn read(path: &Path, config: Config, progress: impl FnMut(u64)) -> Result<Saved> {
+    let read = || {
+        let file = File::open(path)?;
+        decode(&file, file.metadata()?.len(), config, progress)
     };
     read().with_context(|| path.display().to_string())
+}
+
+/// [`read`], for a file of `len` bytes that is open.
+pub fn decode(
+    mut file: impl Read,
+    len: u64,
+    config: Config,
+    mut progress: impl FnMut(u64),
+) -> Result<Saved> {
+    let mut head = Vec::new();
+    file.by_ref()
+        .take(HEAD_BYTES as u64)
+        .read_to_end(&mut head)?;
+    let numbers = match (head.strip_prefix(&MAGIC[..8]), &head[..]) {
+        (Some([version, ..]), _) if *version > MAGIC[8] => {
+            bail!("a newer release wrote it: use that release or a later one")
+        }
+        (Some([_, numbers @ ..]), _) => Vec::from_iter(
+            numbers
+                .as_chunks()
+                .0
+                .iter()
+                .copied()
+                .map(u64::from_le_bytes),
+        ),
+        (_, [0x1f, 0x8b, ..] | [0x28, 0xb5, 0x2f, 0xfd, ..] | [b'P', b'K', ..]) => {
+            bail!("it is compressed: unpack it first")
+        }
+        (_, [b'R', b'E', b'D', b'I', b'S', ..]) => {
+            bail!("it is a file of Redis: use `flotilla import`")
+        }
+        _ => bail!("it is no file of `flotilla backup`"),
+    };
+    let (&[cluster, entry @ (1..), time], Some(mut left)) =
+        (&numbers[..], len.checked_sub(HEAD_BYTES as u64 + 4))
+    else {
+        bail!("it is cut short")
+    };
+    let (mut reader, mut checksum, mut piece) = (
+        SnapshotReader::new(config),
+        crc32c::crc32c(&head),
+        vec![0; PIECE_BYTES],
+    );
+    while left > 0 {
+        let piece = &mut piece[..left.min(PIECE_BYTES as u64) as usize];
+        file.read_exact(piece)?;
+        (left, checksum) = (
+            left - piece.len() as u64,
+            crc32c::crc32c_append(checksum, piece),
+        );
+        reader.push(piece).context("it is damaged")?;
+        progress(len - left);
+    }
+    let mut end = [0; 4];
+    file.read_exact(&mut end)?;
+    ensure!(
+        end == checksum.to_le_bytes(),
+        "it is damaged or cut short: its checksum is wrong"
+    );
+    Ok(Saved {
+        cluster: ClusterId(cluster),
+        entry: Index(entry),
+        time: CalendarTime(time),
+        cache: reader.finish().context("it is damaged")?,
+    })
 }

@@ -112,7 +112,7 @@ fn server() -> Result<ConfigBuilder<ServerConfig, WantsVerifier>, Failure> {
     Ok(ServerConfig::builder_with_provider(provider()).with_safe_default_protocol_versions()?)
 }
 
-fn client() -> Result<ConfigBuilder<ClientConfig, WantsVerifier>, Failure> {
+pub fn client() -> Result<ConfigBuilder<ClientConfig, WantsVerifier>, Failure> {
     Ok(ClientConfig::builder_with_provider(provider()).with_safe_default_protocol_versions()?)
 }
 
