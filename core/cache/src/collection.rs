@@ -4,11 +4,14 @@
 //! time, also while a snapshot or a transaction has a clone. No result depends on the shape of a tree, which differs
 //! between servers. What Redis's commands mean is not known here.
 
+mod groups;
 mod item;
+mod records;
 #[cfg(test)]
 mod tests;
 mod tree;
 
+pub use groups::{Consumer, ConsumerId, Group, GroupMut, Pending};
 pub use item::{Item, StreamId};
 pub(crate) use tree::Leaves;
 
@@ -65,10 +68,10 @@ pub struct Collection {
     kind: Kind,
     /// A list in its order, a stream in that of its ids, and the others in that of the hashes of their names.
     items: Tree,
-    /// The members of a sorted set again.
-    by_score: Tree,
+    /// The members of a sorted set again, by score; or the [records] of a stream.
+    second: Tree,
     last_id: StreamId,
-    /// Of all names and values.
+    /// Of all names and values, and the whole size of the records.
     bytes: u64,
     /// Counts what a command does. It is 0 in the cache.
     pub(crate) changes: u64,
@@ -83,7 +86,7 @@ impl Collection {
         Collection {
             kind,
             items: Tree::new(),
-            by_score: Tree::new(),
+            second: Tree::new(),
             last_id: StreamId::MIN,
             bytes: 0,
             changes: 0,
@@ -108,7 +111,7 @@ impl Collection {
     /// Whether a key can have it. Only a stream stays when it is empty.
     #[must_use]
     pub fn exists(&self) -> bool {
-        !self.is_empty() || self.last_id != StreamId::MIN
+        !self.is_empty() || self.last_id != StreamId::MIN || self.second.len() > 0
     }
 
     /// What it counts towards the capacity.
@@ -125,7 +128,7 @@ impl Collection {
 
     fn ranked(&self) -> &Tree {
         match self.kind {
-            Kind::SortedSet => &self.by_score,
+            Kind::SortedSet => &self.second,
             _ => &self.items,
         }
     }
@@ -167,19 +170,25 @@ impl Collection {
     #[must_use]
     pub fn rank(&self, name: &[u8]) -> Option<usize> {
         let order = score_order(self.find(name)?.score());
-        Some(place(&self.by_score, order, name).0)
+        Some(place(&self.second, order, name).0)
     }
 
     /// How many members have a lower score, or with `or_equal` no higher one.
     #[must_use]
     pub fn below_score(&self, score: f64, or_equal: bool) -> usize {
-        self.by_score.search(score_order(score), &|_| or_equal).0
+        self.second.search(score_order(score), &|_| or_equal).0
     }
 
     /// How many entries have a lower id.
     #[must_use]
     pub fn below_id(&self, id: StreamId) -> usize {
         place(&self.items, id.milliseconds, &id.name()).0
+    }
+
+    /// How many entries have no higher id.
+    #[must_use]
+    pub fn up_to_id(&self, id: StreamId) -> usize {
+        id.next().map_or(self.len(), |next| self.below_id(next))
     }
 
     /// The items from this [cursor](Item::cursor) on. An item keeps its cursor, and several may have the same one.
@@ -207,8 +216,8 @@ impl Collection {
             self.forget(&former);
         }
         if let Some(item) = scored {
-            let (rank, _) = place(&self.by_score, item.order, name);
-            self.by_score.insert(rank, item);
+            let (rank, _) = place(&self.second, item.order, name);
+            self.second.insert(rank, item);
         }
         is_new
     }
@@ -262,8 +271,8 @@ impl Collection {
     fn forget(&mut self, gone: &Item) {
         self.bytes -= gone.len();
         if self.kind == Kind::SortedSet {
-            let (rank, _) = place(&self.by_score, score_order(gone.score()), gone.name());
-            self.by_score.remove(rank);
+            let (rank, _) = place(&self.second, score_order(gone.score()), gone.name());
+            self.second.remove(rank);
         }
     }
 
@@ -274,15 +283,15 @@ impl Collection {
 
     /// A large collection is freed in steps.
     pub(crate) fn discard(&self, garbage: &mut Leaves) {
-        if self.len() > FREED_AT_ONCE {
+        if self.rows() > FREED_AT_ONCE {
             garbage.add(&self.items);
-            garbage.add(&self.by_score);
+            garbage.add(&self.second);
         }
     }
 
-    /// For a snapshot: the items, and the rest that it must free.
+    /// For a snapshot: the items, and the second tree.
     pub(crate) fn leaves(&self) -> [Leaves; 2] {
-        [&self.items, &self.by_score].map(|tree| {
+        [&self.items, &self.second].map(|tree| {
             let mut leaves = Leaves::default();
             leaves.add(tree);
             leaves
@@ -327,7 +336,9 @@ fn place<'a>(tree: &'a Tree, order: u64, name: &[u8]) -> (usize, Option<&'a Item
 
 impl PartialEq for Collection {
     fn eq(&self, other: &Collection) -> bool {
-        (self.kind, self.last_id) == (other.kind, other.last_id) && self.iter().eq(other.iter())
+        (self.kind, self.last_id) == (other.kind, other.last_id)
+            && self.iter().eq(other.iter())
+            && self.records(0).eq(other.records(0))
     }
 }
 
@@ -342,6 +353,12 @@ impl Hash for Collection {
             state.write_u64(item.name().len() as u64);
             state.write(item.name());
             state.write(item.value());
+        }
+        for record in self.records(0) {
+            state.write_u64(record.order);
+            state.write_u64(record.name().len() as u64);
+            state.write(record.name());
+            state.write(record.value());
         }
     }
 }

@@ -35,7 +35,7 @@ pub struct FrozenContents {
 enum Place {
     /// The keys after this entry.
     Keys(EntryId),
-    /// The items of this entry, from this rank on.
+    /// The items and then the records of this entry, from this rank on.
     Items(EntryId, usize),
     Sessions(Option<SessionId>),
     Scripts(Rank),
@@ -136,6 +136,14 @@ impl FrozenContents {
                 return Place::Items(id, rank);
             }
             self.rows.add(b'i', &[], &[item.name(), item.value()]);
+        }
+        let first = first.max(collection.len());
+        for (record, rank) in collection.records(first - collection.len()).zip(first..) {
+            if self.rows.work >= until {
+                return Place::Items(id, rank);
+            }
+            self.rows
+                .add(b'r', &[record.cursor()], &[record.name(), record.value()]);
         }
         Place::Keys(id)
     }

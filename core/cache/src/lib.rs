@@ -31,7 +31,9 @@ mod subscriptions;
 mod text;
 
 pub use candidate::Candidate;
-pub use collection::{Collection, Item, Kind, StreamId};
+pub use collection::{
+    Collection, Consumer, ConsumerId, Group, GroupMut, Item, Kind, Pending, StreamId,
+};
 pub use command::{
     Answer, Apply, Command, Condition, Configure, DecodeError, EntryId, Expiry, Operation,
     ReadCount, RedisCommand, Sequence, SessionId, StampedCommand, TimeToLive, Victim,

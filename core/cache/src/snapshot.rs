@@ -88,7 +88,7 @@ enum Row<'a, E = Box<Eviction>, K = Kept, N = u64> {
         #[serde(serialize_with = "as_bytes")]
         source: &'a [u8],
     },
-    /// A key without a value. Its `len` items follow.
+    /// A key without a value. Its `len` items and records follow.
     Collection {
         database: u8,
         #[serde(borrow)]
@@ -108,6 +108,14 @@ enum Row<'a, E = Box<Eviction>, K = Kept, N = u64> {
         #[serde(serialize_with = "as_bytes")]
         key: &'a [u8],
         server: u64,
+    },
+    /// A part of a stream's groups, from level 3 on.
+    Record {
+        section: u64,
+        #[serde(serialize_with = "as_bytes")]
+        name: &'a [u8],
+        #[serde(serialize_with = "as_bytes")]
+        value: &'a [u8],
     },
 }
 
@@ -258,7 +266,7 @@ impl SnapshotWriter {
                             kept,
                             kind: collection.kind(),
                             last_id: collection.last_id(),
-                            len: collection.len() as u64,
+                            len: collection.rows() as u64,
                         },
                     };
                     encode(&row, &mut self.rest);
@@ -461,9 +469,11 @@ impl SnapshotReader {
         };
         let stage = match &row {
             Row::Head { .. } => Stage::Head,
-            Row::Key { .. } | Row::KeyIn { .. } | Row::Collection { .. } | Row::Item { .. } => {
-                Stage::Key
-            }
+            Row::Key { .. }
+            | Row::KeyIn { .. }
+            | Row::Collection { .. }
+            | Row::Item { .. }
+            | Row::Record { .. } => Stage::Key,
             Row::Commands { .. } => Stage::Commands,
             Row::Script { .. } => Stage::Script,
             Row::Subscription { .. } => Stage::Subscription,
@@ -478,7 +488,8 @@ impl SnapshotReader {
                 Stage::Key | Stage::Remnant | Stage::Script | Stage::Subscription
             );
         let begun = stage == Stage::Head || self.stage >= Stage::Head;
-        let is_expected = self.open.is_some() == matches!(row, Row::Item { .. });
+        let is_expected =
+            self.open.is_some() == matches!(row, Row::Item { .. } | Row::Record { .. });
         if !rest.is_empty() || !begun || !is_expected || !(stage > self.stage || again) {
             return None;
         }
@@ -495,7 +506,7 @@ impl SnapshotReader {
 
     /// Restores the open key if it has all its items.
     fn close_key(&mut self) -> bool {
-        let is_whole = |open: &mut OpenKey| open.collection.len() as u64 == open.len;
+        let is_whole = |open: &mut OpenKey| open.collection.rows() as u64 == open.len;
         self.open.take_if(is_whole).is_none_or(|mut open| {
             let exists = open.collection.exists();
             open.entry.collection = Some(Arc::new(open.collection));
@@ -556,6 +567,15 @@ impl SnapshotReader {
             Row::Item { name, value } => {
                 let open = self.open.as_mut();
                 open.is_some_and(|open| open.collection.restore(name, value)) && self.close_key()
+            }
+            Row::Record {
+                section,
+                name,
+                value,
+            } => {
+                let open = self.open.as_mut().filter(|_| state.level >= Level::THREE);
+                open.is_some_and(|open| open.collection.restore_record(section, name, value))
+                    && self.close_key()
             }
             Row::Commands {
                 removed,

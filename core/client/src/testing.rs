@@ -6,7 +6,7 @@ use flotilla_cache::{
     RedisCommand, Sequence, SessionId, StampedCommand,
 };
 use flotilla_redis::{Value, split_line};
-use flotilla_types::{CalendarTime, Index, LogTime};
+use flotilla_types::{CalendarTime, Index, Level, LogTime};
 
 #[derive(Clone)]
 pub(crate) struct Cluster {
@@ -37,7 +37,8 @@ impl Cluster {
             session: SessionId(2),
             notices: Vec::new(),
         };
-        let founding = Founding::new(1, CalendarTime(0), &Config::default());
+        let mut founding = Founding::new(1, CalendarTime(0), &Config::default());
+        founding.level = Level::NEWEST;
         cluster.apply(Command::Found(founding.into()));
         cluster.apply(Command::OpenSession);
         cluster

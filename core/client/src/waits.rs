@@ -8,17 +8,19 @@
 //! for some moment of the wait: by a read, or by an attempt.
 
 mod queues;
+mod streams;
 #[cfg(test)]
 mod tests;
 mod turns;
 
 use crate::{Answers, Asked, CallError};
 use bytes::Bytes;
-use flotilla_cache::{Answer, Cache, Found, Notice, Operation, Query, RedisCommand, StreamId};
+use flotilla_cache::{Answer, Cache, Notice, Operation, Query, RedisCommand, StreamId};
 use flotilla_redis::{Blocking, Value, Version};
 use flotilla_types::{Index, Instant, earlier};
 use queues::{Claim, Key, Queues};
 use std::collections::{BTreeMap, BTreeSet};
+use streams::GroupReview;
 use turns::Turns;
 
 /// No server has applied this entry, so a read that must see it is never a stale one.
@@ -37,6 +39,7 @@ pub struct Waits<W> {
     numbers: BTreeMap<i64, u64>,
     queues: Queues,
     turns: Turns,
+    review: GroupReview,
     timeouts: BTreeSet<(Instant, u64)>,
     /// What is done once an entry is applied.
     due: BTreeMap<Index, Vec<Due>>,
@@ -50,7 +53,7 @@ struct Wait<W> {
     connection: i64,
     command: RedisCommand,
     blocking: Blocking,
-    /// For a stream, with the id above which it wants entries.
+    /// For XREAD, with the id above which it wants entries.
     keys: Vec<(Key, StreamId)>,
     until: Option<Instant>,
     /// The entry of the connection's latest write.
@@ -133,6 +136,7 @@ impl<W> Default for Waits<W> {
             numbers: BTreeMap::new(),
             queues: Queues::default(),
             turns: Turns::default(),
+            review: GroupReview::default(),
             timeouts: BTreeSet::new(),
             due: BTreeMap::new(),
             questions: Vec::new(),
@@ -154,11 +158,17 @@ impl<W> Waits<W> {
         let (number, until) = (self.begun, blocking.timeout.map(|timeout| now + timeout));
         let key = |name: &Bytes| {
             (
-                Key::new(command.database, blocking.kind, name),
+                Key::new(
+                    command.database,
+                    blocking.kind,
+                    name,
+                    blocking.group.as_deref(),
+                ),
                 StreamId::MIN,
             )
         };
         let (keys, pops) = (blocking.keys.iter().map(key).collect(), blocking.pops);
+        let has_group = blocking.group.is_some();
         let wait = Wait {
             waiter,
             connection,
@@ -178,6 +188,8 @@ impl<W> Waits<W> {
         self.numbers.insert(connection, number);
         self.timeouts.extend(until.map(|until| (until, number)));
         match pops {
+            // Even without an entry to take, XREADGROUP writes that its consumer was seen.
+            true if has_group => self.attempt(number, None),
             true => self.defer(Index::ZERO, Due::Look(number)),
             false => self.begin_reading(number),
         }
@@ -285,7 +297,7 @@ impl<W> Waits<W> {
             }
             (Purpose::Attempt(_), _) if is_skipped && !wait.has_left => {
                 wait.phase = Phase::Paused;
-                match wait.blocking.pops {
+                match wait.blocking.pops && wait.blocking.group.is_none() {
                     true => self.defer(index, Due::Look(number)),
                     false => self.attempt(number, None),
                 }
@@ -312,6 +324,7 @@ impl<W> Waits<W> {
                 }
             }
         }
+        self.review_groups(now, applied);
         looked.iter().for_each(|number| self.look(*number, cache));
         while let Some(key) = self.turns.next_expired(now) {
             self.queues.look_again(key);
@@ -333,7 +346,7 @@ impl<W> Waits<W> {
     pub fn deadline(&self) -> Option<Instant> {
         earlier(
             self.timeouts.first().map(|(at, _)| *at),
-            self.turns.deadline(),
+            earlier(self.turns.deadline(), self.review.due),
         )
     }
 
@@ -458,46 +471,6 @@ impl<W> Waits<W> {
         self.ask((number, Purpose::Attempt(claim)), asked, after);
     }
 
-    /// XREAD begins with an attempt, once each `$` is replaced by the newest id of its stream.
-    fn begin_reading(&mut self, number: u64) {
-        let Some(wait) = self.all.get_mut(&number) else {
-            return;
-        };
-        let mut queries = Vec::new();
-        for (at, id) in wait.command.words[wait.first_id()..].iter().enumerate() {
-            if id == "$" {
-                let mut words = ["XREVRANGE", "", "+", "-", "COUNT", "1"].map(Bytes::from);
-                words[1] = wait.blocking.keys[at].clone();
-                queries.push(wait.query(words.into()));
-            } else {
-                // The attempt refuses any other word.
-                wait.keys[at].1 = flotilla_redis::stream_id(id, 0).unwrap_or(StreamId::MIN);
-            }
-        }
-        if queries.is_empty() {
-            return self.attempt(number, None);
-        }
-        wait.phase = Phase::Trying;
-        let after = wait.after;
-        self.ask((number, Purpose::LastIds), Asked::Read(queries), after);
-    }
-
-    fn on_last_ids(&mut self, number: u64, answers: Answers) {
-        let (Some(wait), Ok(all)) = (self.all.get_mut(&number), &answers) else {
-            return self.end(number, answers, Index::ZERO);
-        };
-        let mut words = wait.command.words.to_vec();
-        let open = words[wait.first_id()..].iter_mut().filter(|id| *id == "$");
-        for (id, answer) in open.zip(all) {
-            match newest_id(answer) {
-                Some(newest) => *id = newest,
-                None => return self.end(number, Ok(vec![answer.clone()]), Index::ZERO),
-            }
-        }
-        wait.command.words = words.into();
-        self.begin_reading(number);
-    }
-
     /// Without a reply, that of its timeout.
     fn end_with(&mut self, number: u64, reply: Option<Value>) {
         let wait = &self.all[&number];
@@ -533,11 +506,6 @@ impl<W> Wait<W> {
         command.words = words.into();
         Query::Redis(vec![command])
     }
-
-    /// The ids of XREAD are its last words.
-    fn first_id(&self) -> usize {
-        self.command.words.len() - self.keys.len()
-    }
 }
 
 /// A reply with an element may be long, and is not decoded.
@@ -545,24 +513,5 @@ fn short_reply(answer: &Answer) -> Option<Value> {
     match answer {
         Answer::Reply(reply) if reply.len() < SHORT_REPLY => Value::decode(&mut &reply[..]),
         _ => None,
-    }
-}
-
-/// In an answer to XREVRANGE. `None` if that has failed.
-fn newest_id(answer: &Answer) -> Option<Bytes> {
-    let reply = match answer {
-        Answer::Reply(reply) => Value::decode(&mut &reply[..]),
-        Answer::Found(Found::Replies(all)) => Value::decode(&mut &all.first()?.concat()[..]),
-        _ => None,
-    };
-    let Value::Array(entries) = reply? else {
-        return None;
-    };
-    match entries.first() {
-        Some(Value::Array(entry)) => match entry.first()? {
-            Value::Bulk(id) => Some(id.clone()),
-            _ => None,
-        },
-        _ => Some("0-0".into()),
     }
 }

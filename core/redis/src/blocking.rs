@@ -2,10 +2,10 @@
 //! of the client waits between attempts.
 
 use crate::arguments::{Error, Options, Outcome, at_least, counted_keys, float};
-use crate::command::{Family, Flag, find};
+use crate::command::{Family, Flag, Keys, find};
 use crate::lists::{ENDS, End};
 use crate::sorted_sets::EXTREMES;
-use crate::streams;
+use crate::streams::Reading;
 use bytes::Bytes;
 use flotilla_cache::{Keyspace, Kind, Refusal};
 use flotilla_types::Duration;
@@ -22,6 +22,8 @@ pub struct Blocking {
     pub pops: bool,
     /// How many items it takes at most.
     pub count: u32,
+    /// The consumer group for which it takes the entries of streams.
+    pub group: Option<Bytes>,
 }
 
 /// How a command waits. `None` if it never does.
@@ -31,18 +33,13 @@ pub fn blocking(words: &[Bytes]) -> Option<Result<Blocking, Error>> {
     if !row.flags.contains(&Flag::Blocking) {
         return None;
     }
-    let (kind, timeout) = match row.family {
-        Family::Stream => (Kind::Stream, streams::timeout(args).transpose()?),
-        family => {
-            let is_list = family == Family::List;
-            let kind = if is_list { Kind::List } else { Kind::SortedSet };
-            let is_first = row.syntax.starts_with("timeout");
-            (
-                kind,
-                timeout(&args[if is_first { 0 } else { args.len() - 1 }]),
-            )
-        }
-    };
+    if let Keys::Streams(reader) = row.keys {
+        return Reading::of(reader, args).map(for_streams).transpose();
+    }
+    let is_list = row.family == Family::List;
+    let kind = if is_list { Kind::List } else { Kind::SortedSet };
+    let is_first = row.syntax.starts_with("timeout");
+    let timeout = timeout(&args[if is_first { 0 } else { args.len() - 1 }]);
     let awaited = if row.syntax.contains("destination") {
         1
     } else {
@@ -53,10 +50,24 @@ pub fn blocking(words: &[Bytes]) -> Option<Result<Blocking, Error>> {
             keys: row.keys(words).take(awaited).cloned().collect(),
             kind,
             timeout: Some(timeout?).filter(|timeout| *timeout > Duration::ZERO),
-            pops: kind != Kind::Stream,
+            pops: true,
+            group: None,
             count: count.try_into().unwrap_or(u32::MAX),
         })
     }))
+}
+
+fn for_streams(reading: Reading<'_>) -> Option<Blocking> {
+    let group = reading.consumer.map(|(group, _)| group.clone());
+    let count = if group.is_some() { reading.count } else { 1 };
+    Some(Blocking {
+        timeout: Some(reading.timeout?).filter(|timeout| *timeout > Duration::ZERO),
+        keys: reading.keys.into(),
+        kind: Kind::Stream,
+        pops: group.is_some(),
+        count: count.try_into().unwrap_or(u32::MAX),
+        group,
+    })
 }
 
 /// Also refuses wrong options, so that such a command never waits.

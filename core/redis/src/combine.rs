@@ -187,7 +187,7 @@ pub(crate) fn sorted(keyspace: &Keyspace<'_>, args: &[Bytes], how: Combination) 
     reply(
         keyspace,
         &mut sources.combine(how)?.iter(),
-        with_scores.then_some(score),
+        with_scores.then_some(score(keyspace)),
     )
 }
 

@@ -2,6 +2,7 @@
 
 use crate::arguments::{Error, Outcome, integer, quoted};
 use crate::engine::ScriptEngine;
+use crate::streams::{Reader, Reading};
 use crate::table::{COMMANDS, LACKING, REPLACED};
 use bytes::Bytes;
 use flotilla_cache::{Keyspace, Scope};
@@ -41,6 +42,7 @@ pub enum Family {
     Transactions,
     Connection,
     Server,
+    HyperLogLog,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -75,7 +77,9 @@ pub(crate) enum Keys {
     /// A destination, and then counted ones.
     Stored,
     /// The first half of the words behind STREAMS.
-    Streams,
+    Streams(Reader),
+    /// The first word, and the one behind STORE. Patterns may name any other key.
+    Sorted,
 }
 
 /// Each function gets the words behind the name, and as many as the arity allows.
@@ -238,8 +242,12 @@ impl Command {
             }
             Keys::Counted { at } => (counted(at), 1),
             Keys::Stored => (2..counted(2).end, 1),
-            Keys::Streams => {
-                let count = crate::streams::key_count(&words[1..]);
+            Keys::Sorted => match crate::sort::destination(&words[1..]) {
+                Some(at) => (1..at + 2, at),
+                None => (1..2, 1),
+            },
+            Keys::Streams(reader) => {
+                let count = Reading::of(reader, &words[1..]).map_or(0, |it| it.keys.len());
                 (words.len() - 2 * count..words.len() - count, 1)
             }
         };
@@ -267,6 +275,7 @@ impl Family {
             Family::Set => "set",
             Family::SortedSet => "sorted-set",
             Family::Stream => "stream",
+            Family::HyperLogLog => "hyperloglog",
             Family::Generic => "generic",
             Family::PubSub => "pubsub",
             Family::Scripting => "scripting",

@@ -59,8 +59,8 @@ fn statuses(all: impl IntoIterator<Item = (bool, &'static str)>) -> Value {
 fn info(row: &Command) -> Value {
     let (first, last, step) = match row.keys {
         Keys::Range { first, last, step } => (first, last, step),
-        Keys::Stored => (1, 1, 1),
-        Keys::None | Keys::Counted { .. } | Keys::Streams => (0, 0, 0),
+        Keys::Stored | Keys::Sorted => (1, 1, 1),
+        Keys::None | Keys::Counted { .. } | Keys::Streams(_) => (0, 0, 0),
     };
     let has = |flag| row.flags.contains(&flag);
     let (writes, reads) = (

@@ -108,7 +108,9 @@ pub fn keys_of(command: &RedisCommand) -> impl Iterator<Item = &Bytes> {
 #[must_use]
 pub fn expires_by(cache: &Cache, command: &RedisCommand, until: LogTime) -> bool {
     match command.words.first().map(|_| find(&command.words)) {
-        Some(Ok(row)) if row.keys == Keys::None => cache.any_expires_by(until),
+        Some(Ok(row)) if matches!(row.keys, Keys::None | Keys::Sorted) => {
+            cache.any_expires_by(until)
+        }
         _ => keys_of(command).any(|key| cache.key_expires_by(command.database, key, until)),
     }
 }

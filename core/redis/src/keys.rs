@@ -5,7 +5,8 @@ use crate::interpreter::check_found;
 use crate::pattern::matches_with_work;
 use crate::value::Value;
 use bytes::Bytes;
-use flotilla_cache::{Entry, EntryId, Keyspace, Refusal};
+use flotilla_cache::{Entry, EntryId, Keyspace, Kind, Refusal};
+use flotilla_types::Level;
 
 pub(crate) fn del(keyspace: &mut Keyspace<'_>, keys: &[Bytes]) -> Outcome {
     Ok(keys
@@ -230,8 +231,12 @@ const PASSED: u64 = 100;
 /// From the youngest key to the oldest, so it ends however many keys are created meanwhile.
 pub(crate) fn scan(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let from = cursor(&args[0])?.checked_sub(CURSORS);
-    let mut wanted = None;
-    let (pattern, count) = scan_options(keyspace, &args[1..], Some(&mut wanted))?;
+    let ScanOptions {
+        pattern,
+        count,
+        wanted,
+        ..
+    } = ScanOptions::read(keyspace, &args[1..], None)?;
     let (mut found, mut next, mut room, mut bytes) = (Vec::new(), 0, count * PASSED, 0);
     for (id, entry) in keyspace.entries(EntryId(from.unwrap_or(u64::MAX))) {
         let name = entry.map(name);
@@ -255,24 +260,44 @@ pub(crate) fn scan(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
     ]))
 }
 
-/// MATCH and COUNT of a scan. TYPE is accepted if there is a place for it.
-pub(crate) fn scan_options<'a>(
-    keyspace: &Keyspace<'_>,
-    options: &'a [Bytes],
-    mut wanted: Option<&mut Option<&'a Bytes>>,
-) -> Result<(&'a [u8], u64), Error> {
-    let (mut options, mut pattern, mut count) = (Options(options), &b"*"[..], 10);
-    while let Some(name) = options.name() {
-        match (&name[..], options.value()?, &mut wanted) {
-            (b"MATCH", given, _) => pattern = given,
-            (b"COUNT", given, _) if integer(given)? > 0 => {
-                count = keyspace.limits().page_keys.min(integer(given)? as u64)
+pub(crate) struct ScanOptions<'a> {
+    pub(crate) pattern: &'a [u8],
+    pub(crate) count: u64,
+    pub(crate) with_values: bool,
+    /// The name of a type.
+    wanted: Option<&'a Bytes>,
+}
+
+impl<'a> ScanOptions<'a> {
+    /// `kind` is that of the collection, or `None` for a scan of keys.
+    pub(crate) fn read(
+        keyspace: &Keyspace<'_>,
+        options: &'a [Bytes],
+        kind: Option<Kind>,
+    ) -> Result<ScanOptions<'a>, Error> {
+        let mut options = Options(options);
+        let mut read = ScanOptions {
+            pattern: b"*",
+            count: 10,
+            with_values: true,
+            wanted: None,
+        };
+        while let Some(name) = options.name() {
+            match (&name[..], kind) {
+                (b"MATCH", _) => read.pattern = options.value()?,
+                (b"COUNT", _) => match integer(options.value()?)? {
+                    given @ 1.. => read.count = keyspace.limits().page_keys.min(given as u64),
+                    _ => return Err(Error::syntax()),
+                },
+                (b"TYPE", None) => read.wanted = Some(options.value()?),
+                (b"NOVALUES", Some(Kind::Hash)) if keyspace.level() >= Level::THREE => {
+                    read.with_values = false
+                }
+                _ => return Err(Error::syntax()),
             }
-            (b"TYPE", given, Some(wanted)) => **wanted = Some(given),
-            _ => return Err(Error::syntax()),
         }
+        Ok(read)
     }
-    Ok((pattern, count))
 }
 
 #[cfg(test)]

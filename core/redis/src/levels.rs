@@ -69,6 +69,10 @@ mod tests {
         tester.check(r#"
             ZADD z 1.5 ann => 1
             ZRANK z ann => 0
+            ZINCRBY small 0.00001 ann => "1e-05"
+            ZSCORE small ann => "1e-05"
+            HSET h field value => 1
+            HSCAN h 0 NOVALUES => ERR syntax error
             ZRANK z ann WITHSCORE => ERR wrong number of arguments for 'zrank' command
             SWAPDB 0 1 => ERR unknown command 'SWAPDB', with args beginning with: '0' '1' (Redis has this command, and Flotilla does not)
             EVAL 'SWAPDB 0 1' 0 => ERR unknown command 'SWAPDB'…
@@ -88,6 +92,9 @@ mod tests {
         tester.check(
             r#"
             ZRANK z ann WITHSCORE => [0 "1.5"]
+            ZSCORE small ann => "0.00001"
+            HSCAN h 0 NOVALUES MATCH f* => ["0" ["field"]]
+            ZSCAN z 0 NOVALUES => ERR syntax error
             SWAPDB 0 1 => OK
             EVAL 'SWAPDB 0 1;ZRANK z ann WITHSCORE' 0 => [0 "1.5"]
             COMMAND INFO zrevrank => [["zrevrank" -3 …

@@ -2,12 +2,12 @@
 
 use crate::arguments::{Error, Options, Outcome, cursor, integer};
 use crate::interpreter::check_found;
-use crate::keys::{is_match, scan_options};
+use crate::keys::{ScanOptions, is_match};
 use crate::value::Value;
 use bytes::Bytes;
 use core::ops::Range;
 use flotilla_cache::{Collection, Item, Keyspace, Kind, Refusal};
-use flotilla_types::NumberMap;
+use flotilla_types::{Level, NumberMap};
 
 /// For finding an item by its name or its rank.
 pub(crate) const FIND_WORK: u64 = 20;
@@ -29,8 +29,12 @@ pub(crate) fn value(item: &Item) -> Value {
     bulk(item.value())
 }
 
-pub(crate) fn score(item: &Item) -> Value {
-    Value::double(item.score())
+/// Writes a member's score as the cluster's level does.
+pub(crate) fn score(keyspace: &Keyspace<'_>) -> fn(&Item) -> Value {
+    match keyspace.level() >= Level::THREE {
+        true => |item| Value::double_at(Level::THREE, item.score()),
+        false => |item| Value::double(item.score()),
+    }
 }
 
 /// Stops as soon as the reply is too large.
@@ -83,7 +87,7 @@ pub(crate) fn find_all(
     keyspace: &Keyspace<'_>,
     args: &[Bytes],
     kind: Kind,
-    reply: fn(Option<&Item>) -> Value,
+    reply: impl Fn(Option<&Item>) -> Value,
 ) -> Outcome {
     let (all, names) = (keyspace.collection(&args[0], kind)?, &args[1..]);
     keyspace.charge(FIND_WORK * names.len() as u64)?;
@@ -153,7 +157,7 @@ pub(crate) fn random(keyspace: &Keyspace<'_>, args: &[Bytes], kind: Kind) -> Out
     let second: Option<fn(&Item) -> Value> = match (options.name().as_deref(), kind, options.0) {
         (None, ..) => None,
         (Some(b"WITHVALUES"), Kind::Hash, []) => Some(value),
-        (Some(b"WITHSCORES"), Kind::SortedSet, []) => Some(score),
+        (Some(b"WITHSCORES"), Kind::SortedSet, []) => Some(score(keyspace)),
         _ => return Err(Error::syntax()),
     };
     if count.unsigned_abs() > i64::MAX as u64 >> u32::from(second.is_some()) {
@@ -174,7 +178,12 @@ pub(crate) fn scan(keyspace: &Keyspace<'_>, args: &[Bytes], kind: Kind) -> Outco
     let (from, all) = (cursor(&args[1])?, keyspace.collection(&args[0], kind)?);
     // Redis reads the options only if the key exists.
     let options = if all.is_empty() { &[] } else { &args[2..] };
-    let (pattern, count) = scan_options(keyspace, options, None)?;
+    let ScanOptions {
+        pattern,
+        count,
+        with_values,
+        ..
+    } = ScanOptions::read(keyspace, options, Some(kind))?;
     let (mut found, mut bytes, mut next, mut last) = (Vec::new(), 0, 0, None);
     for (item, passed) in all.scan(from).zip(0..) {
         // With half of the limit, the cursor fits as well.
@@ -190,8 +199,8 @@ pub(crate) fn scan(keyspace: &Keyspace<'_>, args: &[Bytes], kind: Kind) -> Outco
         if is_match(keyspace, pattern, item.name())? {
             found.push(name(item));
             found.extend(match kind {
-                Kind::Hash => Some(value(item)),
-                Kind::SortedSet => Some(Value::text(score(item).to_string())),
+                Kind::Hash if with_values => Some(value(item)),
+                Kind::SortedSet => Some(Value::text(score(keyspace)(item).to_string())),
                 _ => None,
             });
         }
@@ -288,6 +297,7 @@ mod tests {
         ZUNIONSTORE z 1 s => …
         XADD x 1 a 1 => "1-0"
         XADD empty MAXLEN 0 7 a 1 => "7-0"
+        XGROUP CREATE x g 0 => OK
     "#;
 
     #[test]

@@ -153,7 +153,11 @@ pub(crate) fn range(keyspace: &Keyspace<'_>, args: &[Bytes], fixed: Option<(By, 
     let query = Query::read(args, fixed)?;
     let (set, ranks) = query.select(keyspace, args)?;
     let mut members = query.from.first(set.items(ranks));
-    reply(keyspace, &mut members, query.with_scores.then_some(score))
+    reply(
+        keyspace,
+        &mut members,
+        query.with_scores.then_some(score(keyspace)),
+    )
 }
 
 pub(crate) fn zrangestore(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {

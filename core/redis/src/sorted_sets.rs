@@ -98,7 +98,9 @@ impl Adding {
             Some(score) if score.is_nan() => {
                 Err(Error::new("resulting score is not a number (NaN)"))
             }
-            last => Ok(last.map_or(Value::Nil, Value::double)),
+            last => Ok(last.map_or(Value::Nil, |score| {
+                Value::double_at(keyspace.level(), score)
+            })),
         }
     }
 }
@@ -117,7 +119,7 @@ pub(crate) fn zincrby(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
 
 pub(crate) fn zscore(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let set = keyspace.collection(&args[0], SortedSet)?;
-    Ok(set.find(&args[1]).map_or(Value::Nil, score))
+    Ok(set.find(&args[1]).map_or(Value::Nil, score(keyspace)))
 }
 
 pub(crate) fn rank(keyspace: &Keyspace<'_>, args: &[Bytes], from: End) -> Outcome {
@@ -136,7 +138,7 @@ pub(crate) fn rank(keyspace: &Keyspace<'_>, args: &[Bytes], from: End) -> Outcom
     if !with_score {
         return Ok(rank.unwrap_or(Value::Nil));
     }
-    let pair = |(rank, member)| Value::Array(vec![rank, score(member)]);
+    let pair = |(rank, member)| Value::Array(vec![rank, score(keyspace)(member)]);
     Ok(rank.zip(set.find(&args[1])).map_or(Value::NilArray, pair))
 }
 
@@ -150,6 +152,7 @@ fn take(
     let set = keyspace.collection(key, SortedSet)?;
     let mut ranks = end.ranks(count, set.len());
     let members = end.first(set.items(ranks.clone()));
+    let score = score(keyspace);
     let taken = listed(keyspace, &mut members.flat_map(|it| [name(it), score(it)]))?;
     remove_ranks(keyspace, key, SortedSet, &mut ranks).and(Ok(taken))
 }
@@ -227,7 +230,7 @@ mod tests {
             r#"
             ZADD z 1 b 1 a 1e17 c -3 d => 4
             ZREVRANK z a => 2
-            ZPOPMAX z => ["c" "1e+17"]
+            ZPOPMAX z => ["c" "100000000000000000"]
             BZPOPMIN absent z 0 => ["z" "d" "-3"]
             ZMPOP 1 z MAX COUNT 9 => ["z" [["b" "1"] ["a" "1"]]]
             ZPOPMIN z => []

@@ -1,18 +1,18 @@
-//! Streams: entries in the order of their ids, without consumer groups.
+//! Streams: entries in the order of their ids. `groups.rs` has their consumer groups.
 
 use crate::arguments::{Error, Options, Outcome, at_least, integer};
 use crate::blocking::milliseconds;
 use crate::interpreter::check_found;
 use crate::lists::End;
-use crate::members::{FIND_WORK, bulk, growth, listed, remove, remove_ranks};
+use crate::members::{FIND_WORK, bulk, growth, listed};
 use crate::value::Value;
 use bytes::Bytes;
 use core::ops::Range;
 use flotilla_cache::{Collection, Item, Keyspace, Kind::Stream, StreamId};
-use flotilla_types::Duration;
+use flotilla_types::{Duration, Level};
 
 /// With `~`, Redis removes whole blocks of this many entries, and by default at most a hundred blocks.
-const BLOCK: usize = 100;
+pub(crate) const BLOCK: usize = 100;
 
 /// More than the length of a word takes in an entry, or the id with the number of words.
 const WORD_BYTES: u64 = 24;
@@ -36,7 +36,7 @@ pub fn id(word: &[u8], sequence: u64) -> Result<StreamId, Error> {
     })
 }
 
-fn bound(word: &[u8], end: End) -> Result<StreamId, Error> {
+pub(crate) fn bound(word: &[u8], end: End) -> Result<StreamId, Error> {
     let empty = || Error::new("invalid ID for the interval");
     match (word, end) {
         (b"-", _) => Ok(StreamId::MIN),
@@ -48,14 +48,24 @@ fn bound(word: &[u8], end: End) -> Result<StreamId, Error> {
     }
 }
 
-/// How many entries have no higher id.
-fn up_to(stream: &Collection, id: StreamId) -> usize {
-    id.next().map_or(stream.len(), |next| stream.below_id(next))
+pub(crate) fn id_text(id: StreamId) -> Value {
+    Value::text(id.to_string())
 }
 
-fn entry(item: &Item) -> Value {
+pub(crate) fn existing<'a>(
+    keyspace: &'a Keyspace<'_>,
+    key: &[u8],
+) -> Result<&'a Collection, Error> {
+    let stream = keyspace.collection(key, Stream)?;
+    stream
+        .exists()
+        .then_some(stream)
+        .ok_or_else(|| Error::new("no such key"))
+}
+
+pub(crate) fn entry(item: &Item) -> Value {
     let fields = item.fields().into_iter().map(Value::Bulk).collect();
-    Value::Array(vec![Value::text(item.id().to_string()), fields])
+    Value::Array(vec![id_text(item.id()), fields])
 }
 
 /// At most `count` of these ranks, beginning at one end.
@@ -92,7 +102,7 @@ pub(crate) fn range(keyspace: &Keyspace<'_>, args: &[Bytes], from: End) -> Outco
     entries(
         keyspace,
         stream,
-        stream.below_id(min)..up_to(stream, max),
+        stream.below_id(min)..stream.up_to_id(max),
         (from, count),
     )
 }
@@ -160,11 +170,25 @@ impl Trimming {
     }
 }
 
+/// Removes the oldest entries. From level 3 on, the stream remembers that it had them.
+fn trim(stream: &mut Collection, count: usize, level: Level) {
+    let added = (count > 0 && level >= Level::THREE).then(|| stream.entries_added());
+    (0..count).for_each(|_| stream.remove_at(0));
+    if let Some(added) = added {
+        stream.set_history(added, stream.max_deleted_id());
+    }
+}
+
 pub(crate) fn xtrim(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     match Trimming::read(&args[1..])? {
         (trimming, []) if trimming.threshold.is_some() && !trimming.only_existing => {
             let count = trimming.count(keyspace.collection(&args[0], Stream)?);
-            remove_ranks(keyspace, &args[0], Stream, &mut (0..count))
+            let level = keyspace.level();
+            keyspace.charge(FIND_WORK * count as u64)?;
+            keyspace.change(&args[0], Stream, 0, &mut |stream| {
+                trim(stream, count, level)
+            })?;
+            Ok(count.into())
         }
         _ => Err(Error::syntax()),
     }
@@ -206,68 +230,134 @@ pub(crate) fn xadd(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
         Error::new("The ID specified in XADD is equal or smaller than the target stream top item")
     })?;
     keyspace.charge(FIND_WORK * trimming.count(stream) as u64)?;
+    let level = keyspace.level();
     let growth = growth(Stream, 1, fields) + WORD_BYTES * fields.len() as u64;
     keyspace.change(&args[0], Stream, growth, &mut |stream| {
         stream.put_entry(id, fields);
-        (0..trimming.count(stream)).for_each(|_| stream.remove_at(0));
+        trim(stream, trimming.count(stream), level);
     })?;
-    Ok(Value::text(id.to_string()))
+    Ok(id_text(id))
 }
 
 pub(crate) fn xdel(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
-    let mut names = vec![args[0].clone()];
+    let (mut ids, level) = (Vec::new(), keyspace.level());
     if keyspace.collection(&args[0], Stream)?.exists() {
         for word in &args[1..] {
-            names.push(Bytes::copy_from_slice(&id(word, 0)?.name()));
+            ids.push(id(word, 0)?);
         }
     }
-    remove(keyspace, &names, Stream)
+    keyspace.charge(FIND_WORK * ids.len() as u64)?;
+    keyspace.change(&args[0], Stream, 0, &mut |stream| {
+        let added = stream.entries_added();
+        ids.retain(|id| stream.remove(&id.name()));
+        if let Some(highest) = ids.iter().max().filter(|_| level >= Level::THREE) {
+            stream.set_history(added, stream.max_deleted_id().max(*highest));
+        }
+    })?;
+    Ok(ids.len().into())
 }
 
-/// The arguments of XREAD.
-struct Reading<'a> {
-    count: u64,
-    timeout: Option<Duration>,
-    keys: &'a [Bytes],
-    ids: &'a [Bytes],
-}
-
-fn reading(args: &[Bytes]) -> Result<Reading<'_>, Error> {
-    let (mut options, mut count, mut timeout) = (Options(args), 0, None);
-    loop {
-        match options.name().as_deref() {
-            Some(b"COUNT") => count = integer(options.value()?)?,
-            Some(b"BLOCK") => timeout = Some(milliseconds(integer(options.value()?)?)?),
-            Some(b"STREAMS") if !options.0.is_empty() => break,
+pub(crate) fn xsetid(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
+    let (last, mut options) = (id(&args[1], 0)?, Options(&args[2..]));
+    let (mut added, mut deleted) = (None, None);
+    while let Some(name) = options.name() {
+        match &name[..] {
+            b"ENTRIESADDED" => added = Some(at_least(0, options.value()?)?),
+            b"MAXDELETEDID" => {
+                deleted = Some(id(options.value()?, 0)?).filter(|id| *id > StreamId::MIN)
+            }
             _ => return Err(Error::syntax()),
         }
     }
-    let (keys, ids) = options.0.split_at(options.0.len() / 2);
-    if keys.len() != ids.len() {
+    let not_below = |other: Option<StreamId>, what: &str| match other > Some(last) {
+        true => Err(Error::new(format_args!(
+            "The ID specified in XSETID is smaller than {what}"
+        ))),
+        false => Ok(()),
+    };
+    not_below(deleted, "the provided max_deleted_entry_id")?;
+    let stream = existing(keyspace, &args[0])?;
+    not_below(
+        Some(stream.max_deleted_id()),
+        "current max_deleted_entry_id",
+    )?;
+    not_below(
+        stream.iter().next_back().map(Item::id),
+        "the target stream top item",
+    )?;
+    let added = added.unwrap_or(stream.entries_added());
+    if added < stream.len() as u64 {
         return Err(Error::new(
-            "Unbalanced 'xread' list of streams: for each stream key an ID or '$' must be specified.",
+            "The entries_added specified in XSETID is smaller than the target stream length",
         ));
     }
-    Ok(Reading {
-        count: if count > 0 { count as u64 } else { u64::MAX },
-        timeout,
-        keys,
-        ids,
-    })
+    keyspace.change(&args[0], Stream, 0, &mut |stream| {
+        stream.set_last_id(last);
+        stream.set_history(added, deleted.unwrap_or(stream.max_deleted_id()));
+    })?;
+    Ok(Value::OK)
 }
 
-/// That of XREAD, if it waits.
-pub(crate) fn timeout(args: &[Bytes]) -> Result<Option<Duration>, Error> {
-    Ok(reading(args)?.timeout)
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Reader {
+    /// XREAD
+    Alone,
+    /// XREADGROUP
+    Consumer,
 }
 
-/// How many keys XREAD names. As many ids follow them.
-pub(crate) fn key_count(args: &[Bytes]) -> usize {
-    reading(args).map_or(0, |reading| reading.keys.len())
+/// The arguments of XREAD and XREADGROUP.
+pub(crate) struct Reading<'a> {
+    pub(crate) count: u64,
+    /// `None` if it does not wait.
+    pub(crate) timeout: Option<Duration>,
+    /// The names of the group and the consumer.
+    pub(crate) consumer: Option<(&'a Bytes, &'a Bytes)>,
+    pub(crate) keeps_pending: bool,
+    pub(crate) keys: &'a [Bytes],
+    pub(crate) ids: &'a [Bytes],
+}
+
+impl Reading<'_> {
+    pub(crate) fn of(reader: Reader, args: &[Bytes]) -> Result<Reading<'_>, Error> {
+        let (mut options, mut count, mut timeout) = (Options(args), 0, None);
+        let (mut consumer, mut keeps_pending) = (None, true);
+        loop {
+            match (options.name().as_deref(), reader) {
+                (Some(b"COUNT"), _) => count = integer(options.value()?)?,
+                (Some(b"BLOCK"), _) => timeout = Some(milliseconds(integer(options.value()?)?)?),
+                (Some(b"GROUP"), Reader::Consumer) => {
+                    consumer = Some((options.value()?, options.value()?))
+                }
+                (Some(b"NOACK"), Reader::Consumer) => keeps_pending = false,
+                (Some(b"STREAMS"), _) if !options.0.is_empty() => break,
+                _ => return Err(Error::syntax()),
+            }
+        }
+        let (keys, ids) = options.0.split_at(options.0.len() / 2);
+        if keys.len() != ids.len() {
+            let (name, newest) = match reader {
+                Reader::Alone => ("xread", '$'),
+                Reader::Consumer => ("xreadgroup", '>'),
+            };
+            return Err(Error::new(format_args!(
+                "Unbalanced '{name}' list of streams: for each stream key an ID or '{newest}' must be specified."
+            )));
+        }
+        let count = if count > 0 { count as u64 } else { u64::MAX };
+        Ok(Reading {
+            count,
+            timeout,
+            consumer,
+            keeps_pending,
+            keys,
+            ids,
+        })
+    }
 }
 
 pub(crate) fn xread(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
-    let (reading, mut found, mut bytes) = (reading(args)?, Vec::new(), 0);
+    let (reading, mut found, mut bytes) = (Reading::of(Reader::Alone, args)?, Vec::new(), 0);
     for (key, after) in reading.keys.iter().zip(reading.ids) {
         let stream = keyspace.collection(key, Stream)?;
         let after = if after == "$" {
@@ -275,7 +365,7 @@ pub(crate) fn xread(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
         } else {
             id(after, 0)?
         };
-        let ranks = up_to(stream, after)..stream.len();
+        let ranks = stream.up_to_id(after)..stream.len();
         if !ranks.is_empty() {
             let entries = entries(keyspace, stream, ranks, (End::Left, reading.count))?;
             bytes += entries.size();

@@ -16,10 +16,11 @@ use crate::expiry::{EX, EXAT, PX, PXAT};
 use crate::lists::End::{Left, Right};
 use crate::ranges::By;
 use crate::scripts::Access::{MayWrite, OnlyReads};
+use crate::streams::Reader;
 use crate::value::Value;
 use crate::{
-    bitfield, bits, combine, describe, expiry, hashes, keys, lcs, lists, members, messages,
-    numbers, ranges, scripts, server, sets, sorted_sets, streams, strings,
+    bitfield, bits, combine, describe, expiry, groups, hashes, hyperloglog, keys, lcs, lists,
+    members, messages, numbers, ranges, scripts, server, sets, sort, sorted_sets, streams, strings,
 };
 use flotilla_cache::Kind::{Hash, List, Set, SortedSet, Stream};
 use flotilla_cache::Scope::{Channel, Pattern, Shard};
@@ -40,7 +41,9 @@ const BUT_LAST: Keys = range(1, -2, 1);
 const COUNT_FIRST: Keys = Keys::Counted { at: 1 };
 const COUNTED: Keys = Keys::Counted { at: 2 };
 const STORED: Keys = Keys::Stored;
-const STREAMS: Keys = Keys::Streams;
+const SORTED: Keys = Keys::Sorted;
+const STREAMS: Keys = Keys::Streams(Reader::Alone);
+const GROUPED: Keys = Keys::Streams(Reader::Consumer);
 
 macro_rules! table {
     ($($family:ident {$(
@@ -147,7 +150,7 @@ pub static COMMANDS: &[Command] = table! {
         "hrandfield"  -2 ONE         [Varies]      2 => Read(|keyspace, args| members::random(keyspace, args, Hash)),
             "key [number [WITHVALUES]]", "Returns random fields";
         "hscan"       -3 ONE         [Varies]      2 => Read(|keyspace, args| members::scan(keyspace, args, Hash)),
-            "key cursor [MATCH pattern] [COUNT count]", "Lists fields and values page by page";
+            "key cursor [MATCH pattern] [COUNT count] [NOVALUES]", "Lists fields and values page by page";
         "hset"        -4 ONE         [Fast DenyOom] 2 => Write(|keyspace, args| hashes::hset(keyspace, args, "hset")),
             "key <field value> ...", "Sets fields, and counts the new ones";
         "hsetnx"       4 ONE         [Fast DenyOom] 2 => Write(hashes::hsetnx),
@@ -268,7 +271,7 @@ pub static COMMANDS: &[Command] = table! {
             "key min-name max-name", "Counts the members between two names, if all scores are equal";
         "zmpop"       -4 COUNT_FIRST []            2 => Write(sorted_sets::zmpop),
             "numkeys key ... <MIN|MAX> [COUNT count]", "Takes members from the first set that has any";
-        "zmscore"     -3 ONE         [Fast]        2 => Read(|keyspace, args| members::find_all(keyspace, args, SortedSet, |member| member.map_or(Value::Nil, members::score))),
+        "zmscore"     -3 ONE         [Fast]        2 => Read(|keyspace, args| members::find_all(keyspace, args, SortedSet, |member| member.map_or(Value::Nil, members::score(keyspace)))),
             "key member ...", "Returns the scores of several members";
         "zpopmax"     -2 ONE         [Fast]        2 => Write(|keyspace, args| sorted_sets::pop(keyspace, args, Right)),
             "key [count]", "Takes the members with the highest scores";
@@ -312,20 +315,44 @@ pub static COMMANDS: &[Command] = table! {
             "destination numkeys key ... [WEIGHTS weight ...] [AGGREGATE <SUM|MIN|MAX>]", "Stores the result of ZUNION";
     }
     Stream {
+        "xack"        -4 ONE         [Fast]        3 => Write(groups::xack),
+            "key group entry-id ...", "Acknowledges pending entries";
         "xadd"        -5 ONE         [Fast Varies DenyOom] 2 => Write(streams::xadd),
             "key [NOMKSTREAM] [<MAXLEN [=|~] count|MINID [=|~] entry-id> [LIMIT count]] new-id <field value> ...", "Adds an entry. With `*`, its id is the time";
+        "xautoclaim"  -6 ONE         [Fast Varies] 3 => Write(groups::claims::xautoclaim),
+            "key group consumer idle-milliseconds min-id [COUNT count] [JUSTID]", "Takes over the entries that have been pending for so long, page by page";
+        "xclaim"      -6 ONE         [Fast Varies] 3 => Write(groups::claims::xclaim),
+            "key group consumer idle-milliseconds entry-id ... [IDLE milliseconds] [TIME unix-milliseconds] [RETRYCOUNT count] [FORCE] [JUSTID] [LASTID entry-id]", "Takes over these entries if they have been pending for so long";
         "xdel"        -3 ONE         [Fast]        2 => Write(streams::xdel),
             "key entry-id ...", "Removes entries";
+        "xgroup"      -2 SECOND      [DenyOom]     3 => Write(groups::xgroup),
+            "<CREATE key group after-id [MKSTREAM] [ENTRIESREAD count]|SETID key group after-id [ENTRIESREAD count]|DESTROY key group|CREATECONSUMER key group consumer|DELCONSUMER key group consumer>", "Creates, moves and removes consumer groups and their consumers";
+        "xinfo"       -2 SECOND      [Varies]      3 => Read(groups::info::xinfo),
+            "<STREAM key [FULL [COUNT count]]|GROUPS key|CONSUMERS key group>", "Describes a stream, its groups or their consumers";
         "xlen"         2 ONE         [Fast]        2 => Read(|keyspace, args| members::len(keyspace, args, Stream)),
             "key", "Counts the entries";
+        "xpending"    -3 ONE         [Varies]      3 => Read(groups::info::xpending),
+            "key group [[IDLE idle-milliseconds] min-id max-id count [consumer]]", "Counts or lists the entries that were delivered and are not acknowledged";
         "xrange"      -4 ONE         []            2 => Read(|keyspace, args| streams::range(keyspace, args, Left)),
             "key min-id max-id [COUNT count]", "Returns the entries between two ids";
         "xread"       -4 STREAMS     [Blocking]    2 => Read(streams::xread),
             "[COUNT count] [BLOCK wait-milliseconds] STREAMS key ... after-id ...", "Returns the entries after an id, or waits for one";
+        "xreadgroup"  -7 GROUPED     [Blocking]    3 => Write(groups::delivery::xreadgroup),
+            "GROUP group consumer [COUNT count] [BLOCK wait-milliseconds] [NOACK] STREAMS key ... pending-id ...", "With the id `>`, delivers new entries or waits for one. Otherwise repeats the consumer's pending entries after the id";
         "xrevrange"   -4 ONE         []            2 => Read(|keyspace, args| streams::range(keyspace, args, Right)),
             "key max-id min-id [COUNT count]", "XRANGE, the youngest entry first";
+        "xsetid"      -3 ONE         [Fast DenyOom] 3 => Write(streams::xsetid),
+            "key entry-id [ENTRIESADDED count] [MAXDELETEDID entry-id]", "Sets the last id and the counters of a stream";
         "xtrim"       -4 ONE         []            2 => Write(streams::xtrim),
             "key <MAXLEN [=|~] count|MINID [=|~] entry-id> [LIMIT count]", "Removes the oldest entries";
+    }
+    HyperLogLog {
+        "pfadd"       -2 ONE         [Fast DenyOom] 3 => Write(hyperloglog::pfadd),
+            "key [element] ...", "Adds elements, and says whether that has changed the value";
+        "pfcount"     -2 ALL         []            3 => Read(hyperloglog::pfcount),
+            "key ...", "Estimates how many different elements were added to the keys";
+        "pfmerge"     -2 ALL         [DenyOom]     3 => Write(hyperloglog::pfmerge),
+            "destination [key] ...", "Adds the elements of other keys";
     }
     Generic {
         "copy"        -3 TWO         [DenyOom]     2 => Write(keys::copy),
@@ -362,6 +389,10 @@ pub static COMMANDS: &[Command] = table! {
             "key destination", "Renames a key if the new one does not exist";
         "scan"        -2 NONE        [Varies]      1 => Read(keys::scan),
             "cursor [MATCH pattern] [COUNT count] [TYPE type]", "Lists keys page by page";
+        "sort"        -2 SORTED      [DenyOom]     3 => Write(sort::sort),
+            "key [BY key-pattern] [LIMIT offset number] [GET key-pattern] ... [ASC|DESC] [ALPHA] [STORE destination]", "Sorts the members of a list, a set or a sorted set";
+        "sort_ro"     -2 SORTED      []            3 => Read(sort::sort_ro),
+            "key [BY key-pattern] [LIMIT offset number] [GET key-pattern] ... [ASC|DESC] [ALPHA]", "SORT as a read, which needs no entry in the log";
         "touch"       -2 ALL         [Fast]        1 => Read(keys::touch),
             "key ...", "Counts as a use of keys";
         "ttl"          2 ONE         [Fast Varies] 1 => Read(|keyspace, args| expiry::ttl(keyspace, args, EX)),
@@ -476,6 +507,10 @@ pub static COMMANDS: &[Command] = table! {
 pub(crate) static REPLACED: &[(Level, &[Command])] = &[(Level::THREE, BELOW_THREE)];
 
 const BELOW_THREE: &[Command] = table! {
+    Hash {
+        "hscan"       -3 ONE         [Varies]      2 => Read(|keyspace, args| members::scan(keyspace, args, Hash)),
+            "key cursor [MATCH pattern] [COUNT count]", "Lists fields and values page by page";
+    }
     SortedSet {
         "zrank"        3 ONE         [Fast]        2 => Read(|keyspace, args| sorted_sets::rank(keyspace, args, Left)),
             "key member", "Returns the rank of a member, from the lowest score";

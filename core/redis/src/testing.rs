@@ -41,6 +41,8 @@ pub(crate) struct Tester {
     index: u64,
     time: LogTime,
     database: u8,
+    /// Of the latest entry.
+    work: u64,
 }
 
 impl Tester {
@@ -54,6 +56,7 @@ impl Tester {
             index: 0,
             time: LogTime::ZERO,
             database: 0,
+            work: 0,
         };
         tester.raise(level);
         tester.index += 1;
@@ -82,12 +85,18 @@ impl Tester {
             time: self.time,
             ..StampedCommand::without_stamp(command)
         };
-        let (applied, _) = self.cache.apply_with(
+        let (applied, work) = self.cache.apply_with(
             Index(self.index),
             &stamped,
             Some(&|keyspace, command| execute(keyspace, command, Some(&Calls))),
         );
+        self.work = work;
         applied.answer
+    }
+
+    pub(crate) fn work(&mut self, line: &str) -> u64 {
+        assert!(!matches!(self.ask(line), Value::Error(_)), "{line}");
+        self.work
     }
 
     pub(crate) fn command(&self, line: &str) -> Operation {

@@ -167,7 +167,7 @@ fn redis_cli() -> Result<()> {
     assert_eq!(ask(2, "get color")?, "blue\n");
     assert_eq!(ask(3, "-3 get color")?, "blue\n");
     assert_eq!(ask(3, "-3 get missing")?, "\n");
-    ensure!(ask(1, "pfadd a b")?.starts_with("ERR unknown command 'pfadd'"));
+    ensure!(ask(1, "geopos a b")?.starts_with("ERR unknown command 'geopos'"));
     ensure!(ask(1, "info")?.contains("raft_leader:n"));
     let help = ask(1, "help set")?;
     ensure!(

@@ -103,6 +103,7 @@ fn heading(family: Family) -> &'static str {
         Family::Set => "Sets",
         Family::SortedSet => "Sorted sets",
         Family::Stream => "Streams",
+        Family::HyperLogLog => "HyperLogLog",
         Family::Generic => "Keys of any type",
         Family::PubSub => "Publish and subscribe",
         Family::Scripting => "Scripting",

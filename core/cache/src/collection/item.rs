@@ -2,6 +2,7 @@
 
 use bytes::Bytes;
 use core::fmt;
+use core::ops::RangeInclusive;
 use ecow::EcoBytes;
 use serde::{Deserialize, Serialize};
 
@@ -31,6 +32,7 @@ pub struct StreamId {
 impl StreamId {
     pub const MIN: StreamId = StreamId::of(0);
     pub const MAX: StreamId = StreamId::of(u128::MAX);
+    pub const ALL: RangeInclusive<StreamId> = StreamId::MIN..=StreamId::MAX;
 
     const fn of(number: u128) -> StreamId {
         StreamId {

@@ -55,7 +55,7 @@ fn a_sorted_set_agrees_with_a_sorted_vector() {
     }
     let mut sorted = Vec::from_iter(naive);
     sorted.sort_by(|one, other| one.1.partial_cmp(&other.1).expect("numbers"));
-    assert_eq!((set.by_score.shape().0, set.len()), (3, sorted.len()));
+    assert_eq!((set.second.shape().0, set.len()), (3, sorted.len()));
     for (rank, (name, score)) in sorted.iter().enumerate() {
         assert_eq!(set.rank(name.as_bytes()), Some(rank));
         let found = set.get(rank).map(|item| item.score().to_bits());

@@ -1,4 +1,4 @@
-//! A collection is a row for its key, and one for each item, so that no piece depends on its size.
+//! A collection is a row for its key, and one for each item and record, so that no piece depends on its size.
 
 use super::{KeyRow, Row, encode};
 use crate::collection::Leaves;
@@ -12,12 +12,17 @@ pub(super) struct ItemWriter {
     leaves: [Leaves; 2],
     leaf: EcoVec<Item>,
     written: usize,
+    has_records: bool,
+    /// Rows after so many more are records.
+    items_left: usize,
 }
 
 impl ItemWriter {
     pub(super) fn new(collection: &Collection) -> ItemWriter {
         ItemWriter {
             leaves: collection.leaves(),
+            has_records: collection.rows() > collection.len(),
+            items_left: collection.len(),
             ..ItemWriter::default()
         }
     }
@@ -25,15 +30,31 @@ impl ItemWriter {
     /// Returns false after the last one.
     pub(super) fn encode_item(&mut self, out: &mut Vec<u8>) -> bool {
         if self.written == self.leaf.len() {
-            let [items, index] = &mut self.leaves;
-            (self.leaf, self.written) = (items.next_leaf().unwrap_or_default(), 0);
-            index.free(2 * self.leaf.len() as u64);
+            let [items, second] = &mut self.leaves;
+            let from = if self.has_records && self.items_left == 0 {
+                &mut *second
+            } else {
+                items
+            };
+            (self.leaf, self.written) = (from.next_leaf().unwrap_or_default(), 0);
+            if !self.has_records {
+                second.free(2 * self.leaf.len() as u64);
+            }
         }
         let Some(item) = self.leaf.get(self.written) else {
             return false;
         };
-        let (name, value) = (item.name(), item.value());
-        encode(&Row::Item { name, value }, out);
+        let (section, name, value) = (item.cursor(), item.name(), item.value());
+        let row = match self.items_left {
+            0 => Row::Record {
+                section,
+                name,
+                value,
+            },
+            _ => Row::Item { name, value },
+        };
+        encode(&row, out);
+        self.items_left = self.items_left.saturating_sub(1);
         self.written += 1;
         true
     }

@@ -36,7 +36,8 @@ pub(super) fn read(row: &[u8], keys: usize) -> Option<(Row<'_>, &[u8])> {
         | Row::Script { .. }
         | Row::Subscription { .. }
         | Row::Collection { .. }
-        | Row::Item { .. } => {
+        | Row::Item { .. }
+        | Row::Record { .. } => {
             return None;
         }
     };

@@ -9,11 +9,13 @@ pub(super) struct Key {
     database: u8,
     kind: Kind,
     name: Bytes,
+    /// Each consumer group of a stream has a queue of its own.
+    group: Option<Bytes>,
 }
 
 /// The elements that an attempt will take if it succeeds.
 #[derive(Clone, Debug)]
-pub(super) struct Claim(pub(super) Key, usize);
+pub(super) struct Claim(pub(super) Key, u64);
 
 /// The elements of a key that no attempt has claimed.
 #[derive(Clone, Copy, Debug)]
@@ -27,27 +29,39 @@ pub(super) struct Unclaimed {
 pub(super) struct Queues {
     all: BTreeMap<Key, Queue>,
     changed: BTreeSet<Key>,
+    /// The keys in `all` that name a group.
+    groups: BTreeSet<Key>,
 }
 
 #[derive(Clone, Debug, Default)]
 struct Queue {
-    /// The numbers of the waits; for a stream, in the order of the ids that they have seen.
+    /// The numbers of the waits; for XREAD, in the order of the ids that they have seen.
     waits: BTreeSet<(StreamId, u64)>,
-    claimed: usize,
+    claimed: u64,
 }
 
 impl Key {
-    pub(super) fn new(database: u8, kind: Kind, name: &[u8]) -> Key {
+    pub(super) fn new(database: u8, kind: Kind, name: &[u8], group: Option<&[u8]>) -> Key {
         Key {
             database,
             kind,
             name: Bytes::copy_from_slice(name),
+            group: group.map(Bytes::copy_from_slice),
         }
     }
 
     fn collection<'a>(&self, cache: &'a Cache) -> Option<&'a Collection> {
         let found = cache.get_in(self.database, &self.name)?.collection();
         found.filter(|collection| collection.kind() == self.kind)
+    }
+
+    /// How many elements there are to take. `None` if the collection or the group is absent.
+    fn elements(&self, cache: &Cache) -> Option<u64> {
+        let collection = self.collection(cache)?;
+        Some(match &self.group {
+            Some(group) => collection.group(group)?.undelivered().len() as u64,
+            None => collection.len() as u64,
+        })
     }
 
     pub(super) fn exists(&self, cache: &Cache) -> bool {
@@ -60,12 +74,14 @@ impl Key {
 }
 
 impl Queue {
-    /// Its first wait, if that can succeed.
-    fn ready(&self, collection: &Collection) -> Option<u64> {
+    /// Its first wait, if an attempt can end that.
+    fn ready(&self, key: &Key, cache: &Cache) -> Option<u64> {
         let (seen, number) = self.waits.first()?;
-        let is_ready = match collection.kind() {
-            Kind::Stream => collection.iter().next_back()?.id() > *seen,
-            _ => collection.len() > self.claimed,
+        let is_ready = match (key.kind, &key.group) {
+            // Without its group, a wait ends with the error that its attempt gets.
+            (_, Some(_)) => key.elements(cache).is_none_or(|count| count > self.claimed),
+            (Kind::Stream, None) => key.collection(cache)?.iter().next_back()?.id() > *seen,
+            _ => key.elements(cache)? > self.claimed,
         };
         is_ready.then_some(*number)
     }
@@ -77,6 +93,9 @@ impl Queues {
             let queue = self.all.entry(key.clone()).or_default();
             queue.waits.insert((*seen, number));
             self.changed.insert(key.clone());
+            if key.group.is_some() {
+                self.groups.insert(key.clone());
+            }
         }
     }
 
@@ -88,8 +107,8 @@ impl Queues {
 
     /// `count` is small enough for any sum.
     pub(super) fn claim(&mut self, key: Key, count: u32) -> Claim {
-        self.change(&key, |queue| queue.claimed += count as usize);
-        Claim(key, count as usize)
+        self.change(&key, |queue| queue.claimed += u64::from(count));
+        Claim(key, count.into())
     }
 
     pub(super) fn release(&mut self, Claim(key, count): Claim) {
@@ -102,6 +121,7 @@ impl Queues {
             change(queue);
             if queue.waits.is_empty() && queue.claimed == 0 {
                 self.all.remove(key);
+                self.groups.remove(key);
             }
         }
     }
@@ -111,7 +131,11 @@ impl Queues {
             && let Some(entry) = cache.entry(entry)
             && let Some(collection) = entry.collection()
         {
-            let key = Key::new(entry.database(), collection.kind(), entry.key());
+            let key = Key::new(entry.database(), collection.kind(), entry.key(), None);
+            let groups = self.groups.range(&key..).take_while(|it| {
+                (it.database, it.kind, &it.name) == (key.database, key.kind, &key.name)
+            });
+            self.changed.extend(groups.cloned());
             if self.all.contains_key(&key) {
                 self.changed.insert(key);
             }
@@ -120,6 +144,14 @@ impl Queues {
 
     pub(super) fn all_written(&mut self) {
         self.changed.extend(self.all.keys().cloned());
+    }
+
+    pub(super) fn has_groups(&self) -> bool {
+        !self.groups.is_empty()
+    }
+
+    pub(super) fn look_at_groups(&mut self) {
+        self.changed.extend(self.groups.iter().cloned());
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -139,7 +171,7 @@ impl Queues {
         let entry = cache.get_in(key.database, &key.name)?;
         let claimed = self.all.get(key)?.claimed;
         Some(Unclaimed {
-            count: entry.collection()?.len().checked_sub(claimed)?,
+            count: key.elements(cache)?.checked_sub(claimed)? as usize,
             version: entry.version,
         })
     }
@@ -149,7 +181,7 @@ impl Queues {
         loop {
             let key = self.changed.first()?;
             let queue = self.all.get(key);
-            match queue.and_then(|queue| queue.ready(key.collection(cache)?)) {
+            match queue.and_then(|queue| queue.ready(key, cache)) {
                 Some(number) => return Some((number, key.clone())),
                 None => self.changed.pop_first(),
             };
@@ -158,6 +190,6 @@ impl Queues {
 
     #[cfg(test)]
     pub(super) fn sizes(&self) -> (usize, usize) {
-        (self.all.len(), self.changed.len())
+        (self.all.len() + self.groups.len(), self.changed.len())
     }
 }

@@ -263,3 +263,52 @@ fn a_failed_attempt_ends_its_wait_and_lets_the_next_one_try() {
     server.begin("BLPOP a 0").catch_up().waits.cut_off();
     assert!(server.ended().ends_with("nothing was changed"));
 }
+
+#[test]
+fn each_group_wakes_only_as_many_consumers_as_it_has_entries_for() {
+    let mut server = Server::new();
+    server
+        .write("XGROUP CREATE s g $ MKSTREAM")
+        .write("XGROUP CREATE s h $");
+    for who in ["g ann COUNT 1", "g bob", "g eve", "h ann"] {
+        server.begin(&format!("XREADGROUP GROUP {who} BLOCK 9000 STREAMS s >"));
+    }
+    assert_eq!(server.answer().catch_up().pass(1).attempts(), 0);
+    assert_eq!(server.cluster.write("XGROUP CREATECONSUMER s g eve"), "0");
+    assert_eq!(server.write("XADD s 1 f v").attempts(), 2);
+    let reply = r#"[["s" [["1-0" ["f" "v"]]]]]"#;
+    assert_eq!(server.answer().ended(), format!("1: {reply}, 4: {reply}"));
+    assert_eq!(
+        server
+            .write("XADD s 2 f v")
+            .write("XADD s 3 f v")
+            .attempts(),
+        1
+    );
+    assert!(server.answer().ended().contains("3-0"));
+    assert_eq!(server.catch_up().pass(8).ended(), "3: nil");
+    server.assert_empty();
+}
+
+#[test]
+fn a_consumer_learns_that_its_group_is_gone_or_was_set_back() {
+    for (line, reply) in [
+        ("XGROUP DESTROY s g", "NOGROUP"),
+        ("DEL s", "NOGROUP"),
+        ("RENAME s other", "NOGROUP"),
+        ("FLUSHALL", "NOGROUP"),
+        ("SET s 1", "WRONGTYPE"),
+        ("XGROUP SETID s g 0", "1-0"),
+    ] {
+        let mut server = Server::new();
+        server.write("XADD s 1 f v").write("XGROUP CREATE s g $");
+        server
+            .begin("XREADGROUP GROUP g ann BLOCK 0 STREAMS s >")
+            .answer()
+            .catch_up();
+        assert_eq!(server.waits.deadline(), None);
+        assert!(server.write(line).waits.deadline().is_some());
+        assert!(server.pass(1).answer().ended().contains(reply), "{line}");
+        server.assert_empty();
+    }
+}

@@ -1,0 +1,292 @@
+//! The consumer groups of a stream, read from and written to its [records](super::records).
+//!
+//! Finding, counting or changing takes logarithmic time. Only removing a consumer or a group passes its pending
+//! entries. Times are milliseconds since 1970.
+
+use super::records::{Section, numbers, record_size};
+use super::{Collection, Item, StreamId};
+use core::ops::RangeInclusive;
+
+/// Stands for `None` in a record.
+const ABSENT: u64 = u64::MAX;
+
+#[derive(Clone, Copy, Debug)]
+pub struct Group<'a> {
+    pub name: &'a [u8],
+    pub last_delivered: StreamId,
+    /// How many entries the stream has had up to that id, if that is known.
+    pub entries_read: Option<u64>,
+    section: Section,
+    stream: &'a Collection,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub struct Consumer<'a> {
+    pub name: &'a [u8],
+    /// When it last asked for entries.
+    pub seen_ms: u64,
+    /// When it last got one.
+    pub active_ms: Option<u64>,
+    section: Section,
+    group: Group<'a>,
+}
+
+/// An entry that was delivered and is not acknowledged. The entry itself may have been removed.
+#[derive(Clone, Copy, Debug)]
+pub struct Pending<'a> {
+    pub id: StreamId,
+    pub delivered_ms: u64,
+    pub deliveries: u64,
+    consumer: Section,
+    stream: &'a Collection,
+}
+
+/// Changes one group.
+#[derive(Debug)]
+pub struct GroupMut<'a> {
+    name: &'a [u8],
+    section: Section,
+    stream: &'a mut Collection,
+}
+
+/// Names a consumer within its stream.
+#[derive(Clone, Copy, Debug)]
+pub struct ConsumerId(Section);
+
+/// Only for a stream.
+impl Collection {
+    /// In the order of their names.
+    #[must_use]
+    pub fn groups(&self) -> impl ExactSizeIterator<Item = Group<'_>> {
+        let records = self.second.items(self.section(Section::GROUPS));
+        records.map(|record| Group::read(self, record))
+    }
+
+    #[must_use]
+    pub fn group(&self, name: &[u8]) -> Option<Group<'_>> {
+        Some(Group::read(self, self.record(Section::GROUPS, name)?))
+    }
+
+    pub fn group_mut<'a>(&'a mut self, name: &'a [u8]) -> Option<GroupMut<'a>> {
+        Some(GroupMut {
+            name,
+            section: self.group(name)?.section,
+            stream: self,
+        })
+    }
+
+    /// Sets the position of a group, which is created if it is absent.
+    pub fn put_group(&mut self, name: &[u8], last_delivered: StreamId, entries_read: Option<u64>) {
+        let known = self.group(name).map(|group| group.section);
+        let section = known.unwrap_or_else(|| self.new_sections());
+        GroupMut {
+            name,
+            section,
+            stream: self,
+        }
+        .set_position(last_delivered, entries_read);
+    }
+}
+
+impl<'a> Group<'a> {
+    /// What a group counts towards the capacity, without its consumers and pending entries.
+    #[must_use]
+    pub fn size(name: &[u8]) -> u64 {
+        record_size(name.len(), 4)
+    }
+
+    fn read(stream: &'a Collection, record: &'a Item) -> Group<'a> {
+        let [section, milliseconds, sequence, read] = numbers(Some(record));
+        Group {
+            name: record.name(),
+            last_delivered: StreamId {
+                milliseconds,
+                sequence,
+            },
+            entries_read: (read != ABSENT).then_some(read),
+            section: Section(section),
+            stream,
+        }
+    }
+
+    /// The entries after the last delivered one.
+    #[must_use]
+    pub fn undelivered(self) -> impl ExactSizeIterator<Item = &'a Item> {
+        let stream = self.stream;
+        stream.items(stream.up_to_id(self.last_delivered)..stream.len())
+    }
+
+    /// In the order of their names.
+    #[must_use]
+    pub fn consumers(self) -> impl ExactSizeIterator<Item = Consumer<'a>> {
+        let records = self.stream.second.items(self.stream.section(self.section));
+        records.map(move |record| Consumer::read(self, record))
+    }
+
+    #[must_use]
+    pub fn consumer(self, name: &[u8]) -> Option<Consumer<'a>> {
+        Some(Consumer::read(
+            self,
+            self.stream.record(self.section, name)?,
+        ))
+    }
+
+    #[must_use]
+    pub fn pending(
+        self,
+        ids: RangeInclusive<StreamId>,
+    ) -> impl DoubleEndedIterator<Item = Pending<'a>> + ExactSizeIterator {
+        let stream = self.stream;
+        let records = stream
+            .second
+            .items(stream.between(self.section.pending(), ids));
+        records.map(|record| Pending::read(stream, record.id(), Some(record)))
+    }
+
+    #[must_use]
+    pub fn find_pending(self, id: StreamId) -> Option<Pending<'a>> {
+        let record = self.stream.record(self.section.pending(), &id.name())?;
+        Some(Pending::read(self.stream, id, Some(record)))
+    }
+}
+
+impl<'a> Consumer<'a> {
+    /// What a consumer counts towards the capacity, without its pending entries.
+    #[must_use]
+    pub fn size(name: &[u8]) -> u64 {
+        record_size(name.len(), 3) + record_size(name.len(), 0)
+    }
+
+    fn read(group: Group<'a>, record: &'a Item) -> Consumer<'a> {
+        let [section, seen_ms, active] = numbers(Some(record));
+        Consumer {
+            name: record.name(),
+            seen_ms,
+            active_ms: (active != ABSENT).then_some(active),
+            section: Section(section),
+            group,
+        }
+    }
+
+    #[must_use]
+    pub fn pending(
+        self,
+        ids: RangeInclusive<StreamId>,
+    ) -> impl ExactSizeIterator<Item = Pending<'a>> {
+        let (stream, of_group) = (self.group.stream, self.group.section.pending());
+        let own = stream
+            .second
+            .items(stream.between(self.section.pending(), ids));
+        own.map(move |own| Pending::read(stream, own.id(), stream.record(of_group, own.name())))
+    }
+}
+
+impl<'a> Pending<'a> {
+    /// What one counts towards the capacity.
+    pub const SIZE: u64 = record_size(16, 3) + record_size(16, 0);
+
+    fn read(stream: &'a Collection, id: StreamId, record: Option<&Item>) -> Pending<'a> {
+        let [consumer, delivered_ms, deliveries] = numbers(record);
+        Pending {
+            id,
+            delivered_ms,
+            deliveries,
+            consumer: Section(consumer),
+            stream,
+        }
+    }
+
+    /// The name of the consumer that has it.
+    #[must_use]
+    pub fn consumer(self) -> &'a [u8] {
+        let (_, record) = self.stream.second.search(self.consumer.0, &|_| false);
+        record.map_or(&[], Item::name)
+    }
+}
+
+/// The group or consumer that a record's value begins with.
+fn owner(record: &Item) -> Section {
+    let [section] = numbers(Some(record));
+    Section(section)
+}
+
+impl GroupMut<'_> {
+    pub fn set_position(&mut self, last_delivered: StreamId, entries_read: Option<u64>) {
+        let (id, read) = (last_delivered, entries_read.unwrap_or(ABSENT));
+        let numbers = [self.section.0, id.milliseconds, id.sequence, read];
+        self.stream.put_record(Section::GROUPS, self.name, numbers);
+    }
+
+    /// Sets the times of a consumer, which is created if it is absent.
+    pub fn put_consumer(
+        &mut self,
+        name: &[u8],
+        seen_ms: u64,
+        active_ms: Option<u64>,
+    ) -> ConsumerId {
+        let known = self.stream.record(self.section, name).map(owner);
+        let section = known.unwrap_or_else(|| {
+            let section = self.stream.new_sections();
+            self.stream.put_record(section, name, []);
+            section
+        });
+        let numbers = [section.0, seen_ms, active_ms.unwrap_or(ABSENT)];
+        self.stream.put_record(self.section, name, numbers);
+        ConsumerId(section)
+    }
+
+    /// Makes an id pending for a consumer of this group, and takes it from any other.
+    pub fn put_pending(
+        &mut self,
+        id: StreamId,
+        consumer: ConsumerId,
+        delivered_ms: u64,
+        deliveries: u64,
+    ) {
+        let (name, ConsumerId(consumer)) = (id.name(), consumer);
+        let numbers = [consumer.0, delivered_ms, deliveries];
+        if let Some(former) = self
+            .stream
+            .put_record(self.section.pending(), &name, numbers)
+        {
+            self.stream.remove_record(owner(&former).pending(), &name);
+        }
+        self.stream.put_record(consumer.pending(), &name, []);
+    }
+
+    /// Returns whether the id was pending.
+    pub fn remove_pending(&mut self, id: StreamId) -> bool {
+        let Some(gone) = self
+            .stream
+            .remove_record(self.section.pending(), &id.name())
+        else {
+            return false;
+        };
+        self.stream
+            .remove_record(owner(&gone).pending(), gone.name());
+        true
+    }
+
+    /// With its pending entries.
+    pub fn remove_consumer(&mut self, name: &[u8]) {
+        if let Some(gone) = self.stream.remove_record(self.section, name) {
+            self.clear_consumer(owner(&gone));
+        }
+    }
+
+    /// Removes the group with all that it has.
+    pub fn remove(mut self) {
+        while let Some(gone) = self.stream.pop_record(self.section) {
+            self.clear_consumer(owner(&gone));
+        }
+        self.stream.remove_record(Section::GROUPS, self.name);
+    }
+
+    fn clear_consumer(&mut self, consumer: Section) {
+        self.stream.pop_record(consumer);
+        while let Some(gone) = self.stream.pop_record(consumer.pending()) {
+            self.stream
+                .remove_record(self.section.pending(), gone.name());
+        }
+    }
+}

@@ -1,0 +1,210 @@
+//! What a stream has besides its entries is stored as *records*: items in its second tree. So groups are cloned,
+//! written to snapshots, compared and freed like any other items.
+//!
+//! Records are sorted by their *section*, and then by name. Each group and each consumer gets two sections of its own,
+//! so that a pending entry repeats no name. Values are numbers of 8 bytes each.
+//!
+//! | section | name | value |
+//! |---|---|---|
+//! | 0 | empty | the [`Counters`] |
+//! | 1 | a group | its first section, the last delivered id, the entries read |
+//! | a group's first | a consumer | its first section, when it was seen, when it was active |
+//! | a group's second | a pending id | the consumer's first section, the time of delivery, the deliveries |
+//! | a consumer's first | the consumer | empty |
+//! | a consumer's second | a pending id | empty |
+//!
+//! A stream has no records below level 3. As in Redis, WATCH does not notice their changes.
+
+use super::{Collection, ITEM_BYTES, Item, Kind, StreamId, place};
+use core::ops::{Range, RangeInclusive};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Section(pub(super) u64);
+
+impl Section {
+    const COUNTERS: Section = Section(0);
+    pub(super) const GROUPS: Section = Section(1);
+
+    /// The second section of a group or a consumer.
+    pub(super) fn pending(self) -> Section {
+        Section(self.0 | 1)
+    }
+}
+
+/// All are 0 while the stream lacks this record.
+struct Counters {
+    /// The entries that were added and are gone.
+    removed: u64,
+    max_deleted: StreamId,
+    /// The groups and consumers that the stream has ever had.
+    owners: u64,
+}
+
+/// What a record counts towards the capacity.
+pub(super) const fn record_size(name_bytes: usize, numbers: u64) -> u64 {
+    ITEM_BYTES + name_bytes as u64 + 8 * numbers
+}
+
+/// The counters are free, so that deleting an entry needs no room.
+fn size(record: &Item) -> u64 {
+    match Section(record.order) {
+        Section::COUNTERS => 0,
+        _ => ITEM_BYTES + record.len(),
+    }
+}
+
+pub(super) fn numbers<const N: usize>(record: Option<&Item>) -> [u64; N] {
+    let (words, _) = record.map_or(&[][..], Item::value).as_chunks();
+    core::array::from_fn(|at| words.get(at).copied().map_or(0, u64::from_le_bytes))
+}
+
+/// Only for a stream.
+impl Collection {
+    /// How many entries it has ever had. Those that were removed below level 3 don't count.
+    #[must_use]
+    pub fn entries_added(&self) -> u64 {
+        self.counters().removed.wrapping_add(self.len() as u64)
+    }
+
+    /// The highest id that was deleted, and not trimmed.
+    #[must_use]
+    pub fn max_deleted_id(&self) -> StreamId {
+        self.counters().max_deleted
+    }
+
+    /// `entries_added` is at least its length. From then on it [exists](Collection::exists), whatever its last id is.
+    pub fn set_history(&mut self, entries_added: u64, max_deleted: StreamId) {
+        self.set_counters(&Counters {
+            removed: entries_added.wrapping_sub(self.len() as u64),
+            max_deleted,
+            ..self.counters()
+        });
+    }
+
+    /// No entry has a higher id.
+    pub fn set_last_id(&mut self, id: StreamId) {
+        self.last_id = id;
+    }
+
+    fn counters(&self) -> Counters {
+        let [removed, milliseconds, sequence, owners] =
+            numbers(self.record(Section::COUNTERS, &[]));
+        Counters {
+            removed,
+            max_deleted: StreamId {
+                milliseconds,
+                sequence,
+            },
+            owners,
+        }
+    }
+
+    fn set_counters(&mut self, counters: &Counters) {
+        let id = counters.max_deleted;
+        let numbers = [
+            counters.removed,
+            id.milliseconds,
+            id.sequence,
+            counters.owners,
+        ];
+        self.put_record(Section::COUNTERS, &[], numbers);
+    }
+
+    /// The first of two unused sections.
+    pub(super) fn new_sections(&mut self) -> Section {
+        let mut counters = self.counters();
+        counters.owners = counters.owners.wrapping_add(1);
+        self.set_counters(&counters);
+        Section(counters.owners << 1)
+    }
+
+    pub(super) fn record(&self, section: Section, name: &[u8]) -> Option<&Item> {
+        place(&self.second, section.0, name).1
+    }
+
+    /// The ranks of its records.
+    pub(super) fn section(&self, section: Section) -> Range<usize> {
+        let rank = |is_end: bool| self.second.search(section.0, &|_| is_end).0;
+        rank(false)..rank(true)
+    }
+
+    /// The ranks of the records with these ids as their names.
+    pub(super) fn between(&self, section: Section, ids: RangeInclusive<StreamId>) -> Range<usize> {
+        let (start, _) = self.second.search(section.0, &|it| it.id() < *ids.start());
+        let (end, _) = self.second.search(section.0, &|it| it.id() <= *ids.end());
+        start..end
+    }
+
+    /// Returns the record that it replaces.
+    pub(super) fn put_record<const N: usize>(
+        &mut self,
+        section: Section,
+        name: &[u8],
+        numbers: [u64; N],
+    ) -> Option<Item> {
+        let record = Item::new(
+            section.0,
+            name,
+            numbers.map(u64::to_le_bytes).as_flattened(),
+        );
+        self.bytes += size(&record);
+        let (rank, known) = place(&self.second, section.0, name);
+        if known.is_none() {
+            self.second.insert(rank, record);
+            return None;
+        }
+        let former = self.second.replace(rank, record);
+        self.bytes -= size(&former);
+        Some(former)
+    }
+
+    pub(super) fn remove_record(&mut self, section: Section, name: &[u8]) -> Option<Item> {
+        let (rank, known) = place(&self.second, section.0, name);
+        known.is_some().then(|| self.remove_record_at(rank))
+    }
+
+    /// Removes the first record of a section.
+    pub(super) fn pop_record(&mut self, section: Section) -> Option<Item> {
+        let (rank, first) = self.second.search(section.0, &|_| false);
+        (first?.order == section.0).then(|| self.remove_record_at(rank))
+    }
+
+    fn remove_record_at(&mut self, rank: usize) -> Item {
+        let gone = self.second.remove(rank);
+        self.bytes -= size(&gone);
+        gone
+    }
+}
+
+/// For any collection.
+impl Collection {
+    /// From this rank on. The [cursor](Item::cursor) of a record is its section.
+    pub(crate) fn records(&self, first: usize) -> impl ExactSizeIterator<Item = &Item> {
+        let end = if self.kind == Kind::Stream {
+            self.second.len()
+        } else {
+            0
+        };
+        self.second.items(first..end)
+    }
+
+    /// Its items and its records.
+    pub(crate) fn rows(&self) -> usize {
+        self.len() + self.records(0).len()
+    }
+
+    /// Adds a record of a snapshot; false if it is impossible or out of order.
+    pub(crate) fn restore_record(&mut self, section: u64, name: &[u8], value: &[u8]) -> bool {
+        let (rank, _) = place(&self.second, section, name);
+        let is_possible = self.kind == Kind::Stream
+            && rank == self.second.len()
+            && (rank == 0) == (Section(section) == Section::COUNTERS)
+            && matches!(value.len(), 0 | 24 | 32);
+        if is_possible {
+            let record = Item::new(section, name, value);
+            self.bytes += size(&record);
+            self.second.insert(rank, record);
+        }
+        is_possible
+    }
+}

@@ -1,0 +1,98 @@
+//! What is special about waiting for the entries of a stream.
+
+use super::{Phase, Purpose, Wait, Waits};
+use crate::{Answers, Asked};
+use bytes::Bytes;
+use flotilla_cache::{Answer, Found, StreamId};
+use flotilla_redis::Value;
+use flotilla_types::{Duration, Index, Instant};
+
+/// No notice says that a group was set back, or has gone with or without its key. So the groups for which clients wait
+/// are looked at this long after any entry, once for all entries of that time.
+const REVIEW_DELAY: Duration = Duration::millis(100);
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct GroupReview {
+    pub(super) due: Option<Instant>,
+    applied: Index,
+}
+
+impl<W> Waits<W> {
+    pub(super) fn review_groups(&mut self, now: Instant, applied: Index) {
+        let review = &mut self.review;
+        let has_applied = std::mem::replace(&mut review.applied, applied) != applied;
+        if !self.queues.has_groups() {
+            review.due = None;
+        } else if review.due.take_if(|due| *due <= now).is_some() {
+            self.queues.look_at_groups();
+        } else if has_applied {
+            review.due.get_or_insert(now + REVIEW_DELAY);
+        }
+    }
+
+    /// XREAD begins with an attempt, once each `$` is replaced by the newest id of its stream.
+    pub(super) fn begin_reading(&mut self, number: u64) {
+        let Some(wait) = self.all.get_mut(&number) else {
+            return;
+        };
+        let mut queries = Vec::new();
+        for (at, id) in wait.command.words[wait.first_id()..].iter().enumerate() {
+            if id == "$" {
+                let mut words = ["XREVRANGE", "", "+", "-", "COUNT", "1"].map(Bytes::from);
+                words[1] = wait.blocking.keys[at].clone();
+                queries.push(wait.query(words.into()));
+            } else {
+                // The attempt refuses any other word.
+                wait.keys[at].1 = flotilla_redis::stream_id(id, 0).unwrap_or(StreamId::MIN);
+            }
+        }
+        if queries.is_empty() {
+            return self.attempt(number, None);
+        }
+        wait.phase = Phase::Trying;
+        let after = wait.after;
+        self.ask((number, Purpose::LastIds), Asked::Read(queries), after);
+    }
+
+    pub(super) fn on_last_ids(&mut self, number: u64, answers: Answers) {
+        let (Some(wait), Ok(all)) = (self.all.get_mut(&number), &answers) else {
+            return self.end(number, answers, Index::ZERO);
+        };
+        let mut words = wait.command.words.to_vec();
+        let open = words[wait.first_id()..].iter_mut().filter(|id| *id == "$");
+        for (id, answer) in open.zip(all) {
+            match newest_id(answer) {
+                Some(newest) => *id = newest,
+                None => return self.end(number, Ok(vec![answer.clone()]), Index::ZERO),
+            }
+        }
+        wait.command.words = words.into();
+        self.begin_reading(number);
+    }
+}
+
+impl<W> Wait<W> {
+    /// The ids of XREAD are its last words.
+    fn first_id(&self) -> usize {
+        self.command.words.len() - self.keys.len()
+    }
+}
+
+/// In an answer to XREVRANGE. `None` if that has failed.
+fn newest_id(answer: &Answer) -> Option<Bytes> {
+    let reply = match answer {
+        Answer::Reply(reply) => Value::decode(&mut &reply[..]),
+        Answer::Found(Found::Replies(all)) => Value::decode(&mut &all.first()?.concat()[..]),
+        _ => None,
+    };
+    let Value::Array(entries) = reply? else {
+        return None;
+    };
+    match entries.first() {
+        Some(Value::Array(entry)) => match entry.first()? {
+            Value::Bulk(id) => Some(id.clone()),
+            _ => None,
+        },
+        _ => Some("0-0".into()),
+    }
+}

@@ -1,0 +1,170 @@
+//! HyperLogLog: a string of at most 12 kB that estimates how many different elements were added to it.
+//!
+//! The hash, the estimate and the [bytes](sketch) are those of Redis, so a value can move between the two.
+
+mod sketch;
+
+use crate::arguments::{Error, Outcome};
+use crate::value::Value;
+use bytes::Bytes;
+use flotilla_cache::Keyspace;
+use sketch::{INDEX_BITS, REGISTERS, Sketch};
+
+/// The bits of a hash that don't choose the register.
+const RANK_BITS: usize = 64 - INDEX_BITS;
+
+const ELEMENT_WORK: u64 = 10;
+/// For a pass over all registers.
+const REGISTERS_WORK: u64 = 4_000;
+
+/// MurmurHash64A by Austin Appleby, with the seed of Redis.
+fn hash(element: &[u8]) -> u64 {
+    const FACTOR: u64 = 0xc6a4_a793_5bd1_e995;
+    let times = |number: u64| number.wrapping_mul(FACTOR);
+    let mixed = |number: u64| number ^ (number >> 47);
+    let (words, rest) = element.as_chunks();
+    let mut state = 0xadc8_3b19 ^ times(element.len() as u64);
+    for word in words {
+        state = times(state ^ times(mixed(times(u64::from_le_bytes(*word)))));
+    }
+    if !rest.is_empty() {
+        state = times(
+            state
+                ^ rest
+                    .iter()
+                    .rfold(0, |word, byte| word << 8 | u64::from(*byte)),
+        );
+    }
+    mixed(times(mixed(state)))
+}
+
+/// Adds terms until they change nothing.
+fn series(mut sum: f64, mut next_term: impl FnMut() -> f64) -> f64 {
+    loop {
+        let before = sum;
+        sum += next_term();
+        if sum == before {
+            return sum;
+        }
+    }
+}
+
+/// Corrects for the share of registers that are 0. It is infinite if all are.
+fn sigma(mut share: f64) -> f64 {
+    let mut weight = 0.5;
+    series(share, || {
+        (share, weight) = (share * share, weight * 2.0);
+        share * weight
+    })
+}
+
+/// Corrects for the registers that have the highest value; `share` is that of the others.
+fn tau(mut share: f64) -> f64 {
+    let mut weight = 1.0;
+    let sum = series(1.0 - share, || {
+        (share, weight) = (share.sqrt(), weight * 0.5);
+        -((1.0 - share) * (1.0 - share)) * weight
+    });
+    sum / 3.0
+}
+
+/// Otmar Ertl's estimator (arXiv:1702.01284). IEEE 754 fixes the result of each operation, also of the square root.
+fn estimate(registers: &[u8]) -> i64 {
+    let mut counts = [0_u32; 64];
+    registers
+        .iter()
+        .for_each(|value| counts[usize::from(*value)] += 1);
+    let (all, counts) = (REGISTERS as f64, counts.map(f64::from));
+    let highest = all * tau((all - counts[RANK_BITS + 1]) / all);
+    let middle = counts[1..=RANK_BITS]
+        .iter()
+        .rfold(highest, |sum, count| (sum + count) * 0.5);
+    let sum = middle + all * sigma(counts[0] / all);
+    (core::f64::consts::LOG2_E / 2.0 * all * all / sum).round() as i64
+}
+
+fn find(keyspace: &Keyspace<'_>, key: &[u8]) -> Result<Option<Sketch>, Error> {
+    let Some(entry) = keyspace.string(key)? else {
+        return Ok(None);
+    };
+    keyspace.count_bytes(entry.value().len());
+    let sketch = Sketch::decode(entry.value());
+    // A sparse one is decoded byte by byte.
+    if !sketch.as_ref().is_ok_and(Sketch::is_dense) {
+        keyspace.charge(entry.value().len().min(2 * REGISTERS) as u64)?;
+    }
+    sketch.map(Some)
+}
+
+/// The highest value of each register, and whether any of the keys is dense.
+fn union(keyspace: &Keyspace<'_>, keys: &[Bytes]) -> Result<(Vec<u8>, bool), Error> {
+    keyspace.charge(REGISTERS_WORK)?;
+    let (mut registers, mut is_dense) = (vec![0; REGISTERS], false);
+    for key in keys {
+        if let Some(sketch) = find(keyspace, key)? {
+            keyspace.charge(REGISTERS_WORK * u64::from(sketch.is_dense()))?;
+            is_dense |= sketch.is_dense();
+            sketch.merge_into(&mut registers);
+        }
+    }
+    Ok((registers, is_dense))
+}
+
+pub(crate) fn pfadd(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
+    let known = find(keyspace, &args[0])?;
+    let (mut has_changed, mut sketch) = (known.is_none(), known.unwrap_or_default());
+    for element in &args[1..] {
+        keyspace.count_bytes(element.len());
+        keyspace.charge(ELEMENT_WORK)?;
+        let hash = hash(element);
+        let rank = (hash >> INDEX_BITS | 1 << RANK_BITS).trailing_zeros() + 1;
+        has_changed |= sketch.raise((hash % REGISTERS as u64) as u16, rank as u8);
+    }
+    if has_changed {
+        keyspace.set_value(&args[0], &sketch.encode())?;
+    }
+    Ok(has_changed.into())
+}
+
+/// Redis stores the estimate in the value. Here it stays a read, which needs no entry in the log.
+pub(crate) fn pfcount(keyspace: &Keyspace<'_>, keys: &[Bytes]) -> Outcome {
+    Ok(estimate(&union(keyspace, keys)?.0).into())
+}
+
+/// The destination is one of the sources.
+pub(crate) fn pfmerge(keyspace: &mut Keyspace<'_>, keys: &[Bytes]) -> Outcome {
+    let ((registers, is_dense), mut sketch) = (union(keyspace, keys)?, Sketch::default());
+    keyspace.charge(2 * REGISTERS_WORK)?;
+    if is_dense {
+        sketch.make_dense();
+    }
+    for (index, value) in (0..).zip(registers).filter(|(_, value)| *value > 0) {
+        sketch.raise(index, value);
+    }
+    keyspace.set_value(&keys[0], &sketch.encode())?;
+    Ok(Value::OK)
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn it_counts_different_elements_and_refuses_other_strings() {
+        crate::testing::check(
+            r#"
+            PFADD a => 1
+            PFCOUNT a absent => 0
+            EXPIRE a 9 => 1
+            PFADD a x y z x => 1
+            PFADD a y => 0
+            PFADD b z w => 1
+            PFMERGE a b => OK
+            PFCOUNT a => 4
+            TTL a => 9
+            APPEND a x => …
+            PFADD a v => INVALIDOBJ Corrupted HLL object detected
+            SETRANGE b 4 "\x00" => …
+            PFCOUNT b => WRONGTYPE Key is not a valid HyperLogLog string value.
+        "#,
+        );
+    }
+}
