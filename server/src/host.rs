@@ -368,7 +368,7 @@ impl Host {
             return;
         };
         if link.knows_level_two() {
-            self.threads.repeater.note(&envelope);
+            self.threads.repeater.note(&envelope, link.is_congested());
         } else if envelope.message.level() > Level::ONE {
             return;
         }

@@ -23,8 +23,8 @@ settings! {
         key_bytes: u64 = 256, in 1..=65_536, "bytes";
         /// The longest value. At least 20 bytes, so that an increment can write any number.
         value_bytes: u64 = 64 << 10, in 20..=16 << 20, "bytes";
-        /// The maximum number of operations in a batch, and of keys in one read.
-        batch_operations: u64 = 128, in 1..=65_536, "operations";
+        /// The maximum number of operations in a batch, and of keys in one read. More than 65,536 need level 3.
+        batch_operations: u64 = 128, in 1..=1_000_000, "operations";
         /// The maximum size of a batch: the bytes of its keys and values.
         batch_bytes: u64 = 256 << 10, in 1..=32 << 20, "bytes";
         /// The maximum number of keys in one page of a listing.

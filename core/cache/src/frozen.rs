@@ -209,7 +209,11 @@ mod tests {
             scope: Scope::Channel,
             names: vec![name.into()],
         };
-        cache.state.subscriptions.change(SESSION, &change).unwrap();
+        cache
+            .state
+            .subscriptions
+            .change(SESSION, &change, 10)
+            .unwrap();
     }
 
     /// Lets entry 2 have a hash with these fields.

@@ -1,5 +1,6 @@
 //! What the log decides from level 2 on: the level, the settings, and how log time relates to the calendar.
 
+use super::cluster_settings::ClusterSettings;
 use super::command::{Command, Expiry, Operation, StampedCommand};
 use super::config::Config;
 use super::config::PolicyKind;
@@ -154,15 +155,13 @@ impl Config {
         named
     }
 
+    /// This part of [`ClusterSettings::with`], at the newest level.
+    ///
     /// # Errors
     /// The first setting that is unknown, can't be read, or is out of its range.
     pub fn with(&self, changes: &[(String, String)]) -> Result<Config, Refusal> {
-        let mut config = self.clone();
-        let mut changes = changes.iter();
-        let set = changes.try_for_each(|(name, value)| config.set(name, value));
-        let valid = set.and_then(|()| config.validate());
-        valid.map_err(|error| Refusal::Setting(error.within("cache").to_string()))?;
-        Ok(config)
+        let settings = ClusterSettings::from(self.clone());
+        Ok(settings.with(Level::NEWEST, changes)?.config)
     }
 }
 

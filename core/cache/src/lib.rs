@@ -8,6 +8,7 @@
 //! commands get their meaning from an [`Interpreter`], and see a [`Keyspace`].
 
 mod candidate;
+mod cluster_settings;
 mod collection;
 mod command;
 mod config;
@@ -31,6 +32,7 @@ mod subscriptions;
 mod text;
 
 pub use candidate::Candidate;
+pub use cluster_settings::{AUTO_CAPACITY, AddedConfig, ClusterSettings};
 pub use collection::{
     Collection, Consumer, ConsumerId, Group, GroupMut, Item, Kind, Pending, StreamId,
 };

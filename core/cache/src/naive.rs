@@ -230,8 +230,8 @@ impl NaiveCache {
         changes: &[(String, String)],
         evicted: &mut Evicted,
     ) -> Result<Answer, Stop> {
-        match self.config.with(changes) {
-            Ok(config) => self.config = config,
+        match crate::ClusterSettings::from(self.config.clone()).with(self.level, changes) {
+            Ok(settings) => self.config = settings.config,
             Err(refusal) => return Ok(Answer::Refused(refusal)),
         }
         self.make_room((&Bytes::new(), 0), evicted)?;
@@ -663,7 +663,10 @@ impl NaiveCache {
                 let at = |expires: LogTime| CalendarTime((epoch + expires.0).saturating_sub(ahead));
                 Found::Expiry(self.keys.get(key).map(|cached| cached.expires.map(at)))
             }
-            Query::Settings => Found::Settings(self.level.max(Level::TWO), self.config.named()),
+            Query::Settings => Found::Settings(
+                self.level.max(Level::TWO),
+                crate::ClusterSettings::from(self.config.clone()).in_force(self.level),
+            ),
         })
     }
 }

@@ -103,3 +103,26 @@ pub enum Refusal {
     )]
     TooManySubscriptions { all: u64, patterns: u64, bytes: u64 },
 }
+
+impl Refusal {
+    /// The settings that have the limit, as an operator names them.
+    #[must_use]
+    pub fn setting(&self) -> Option<&'static str> {
+        Some(match self {
+            Refusal::KeyTooLong { .. } => "cache.key_bytes",
+            Refusal::ValueTooLong { .. } => "cache.value_bytes",
+            Refusal::LargerThanCache { .. } => "cache.capacity_bytes",
+            Refusal::TimeToLiveTooLong { .. } => "cache.ttl_max",
+            Refusal::TooMany { .. } => "cache.batch_operations",
+            Refusal::BatchTooLarge { .. } => "cache.batch_bytes",
+            Refusal::PageSize { .. } => "cache.page_keys",
+            Refusal::FoundTooLarge { .. } => "cache.found_bytes",
+            Refusal::WindowExceeded { .. } => "cache.answers",
+            Refusal::AnswersTooLarge { .. } => "cache.answer_bytes",
+            Refusal::OutOfMemory => "maxmemory, cache.capacity_bytes",
+            Refusal::TooMuchWork { .. } => "cache.work_units",
+            Refusal::TooManySubscriptions { .. } => "cache.subscriptions",
+            _ => return None,
+        })
+    }
+}

@@ -228,7 +228,7 @@ impl SnapshotWriter {
                 encode(&head, &mut self.rest);
                 if let Some(calendar) = state.calendar {
                     encode(
-                        &Row::Settings(calendar, self.config.named()),
+                        &Row::Settings(calendar, state.settings(&self.config).stored()),
                         &mut self.rest,
                     );
                 }
@@ -612,10 +612,10 @@ impl SnapshotReader {
             Row::End(keys) => keys == self.keys_read() as u64,
             Row::Settings(calendar, settings) => {
                 state.calendar = Some(calendar);
-                let config = self.cache.config.with(&settings);
-                config.is_ok_and(|config| {
-                    state.limits = Limits::of(&config);
-                    self.cache.config = config;
+                let own = state.settings(&self.cache.config);
+                own.with(state.level, &settings).is_ok_and(|settings| {
+                    state.limits = Limits::of(&settings);
+                    self.cache.config = settings.config;
                     true
                 })
             }

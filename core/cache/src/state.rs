@@ -297,7 +297,9 @@ impl Cache {
                             interpreter,
                             mutants,
                             work: 0,
-                            work_limit: MAX_WORK,
+                            work_limit: 0,
+                            when_full: WhenFull::default(),
+                            compiled: Compiled::default(),
                         };
                         let answer = self.state.answer(&mut applying, operation, out);
                         *work = applying.work;
@@ -616,8 +618,10 @@ mod room;
 mod settings;
 mod watch;
 
+use keyspace::Compiled;
 pub use keyspace::{Interpreter, Keyspace, MAX_WORK, Replied};
 use operations::Applying;
+use room::WhenFull;
 pub(super) use watch::Removals;
 pub use watch::Seen;
 

@@ -186,11 +186,13 @@ pub(super) struct Store {
     counts: [KeyCount; DATABASES as usize],
     /// See [`Cache::memory_written`](super::Cache::memory_written).
     pub(super) written: u64,
+    /// See [`Cache::evicted_queues`](super::Cache::evicted_queues).
+    pub(super) evicted_queues: u64,
     /// What is not freed yet of large collections that have left.
     pub(super) garbage: Leaves,
 }
 
-/// Without `hashes`, `secret`, `written` and `garbage`, which depend on the server and on how the keys came there.
+/// Without `hashes`, `secret`, `written`, `evicted_queues` and `garbage`, which depend on the server and on how the keys came there.
 impl PartialEq for Store {
     fn eq(&self, other: &Store) -> bool {
         (&self.entries, &self.expiries, self.bytes)
@@ -227,6 +229,7 @@ impl Store {
         Store {
             written: former.written + former.bytes,
             secret: former.secret,
+            evicted_queues: former.evicted_queues,
             garbage: former.garbage.clone(),
             ..Store::default()
         }

@@ -10,7 +10,6 @@ use flotilla_types::{Map, NodeId};
 use serde::{Deserialize, Serialize};
 
 /// Of the whole cluster. They decide answers, so they change only with the level.
-const MAX_SUBSCRIPTIONS: usize = 100_000;
 const MAX_NAME_BYTES: usize = 32 << 20;
 /// Different ones. Each message is compared with all of them.
 const MAX_PATTERNS: usize = 10_000;
@@ -151,6 +150,7 @@ impl Subscriptions {
         &mut self,
         session: SessionId,
         change: &SubscriptionChange,
+        limit: u64,
     ) -> Result<usize, Refusal> {
         let owner = owner(session, change.subscriber().unwrap_or(0));
         match change {
@@ -164,7 +164,7 @@ impl Subscriptions {
                 for name in names {
                     changed.insert(key(&owner, *scope, name), server.0.into());
                 }
-                changed.check_limits()?;
+                changed.check_limits(limit)?;
                 *self = changed;
             }
             SubscriptionChange::Remove { scope: None, .. } => {
@@ -192,12 +192,12 @@ impl Subscriptions {
         self.remove_all(Bytes::copy_from_slice(&session.0.to_be_bytes()))
     }
 
-    fn check_limits(&self) -> Result<(), Refusal> {
-        let fits = self.servers.len() <= MAX_SUBSCRIPTIONS
+    fn check_limits(&self, all: u64) -> Result<(), Refusal> {
+        let fits = self.servers.len() as u64 <= all
             && self.patterns <= MAX_PATTERNS
             && self.name_bytes <= MAX_NAME_BYTES;
         fits.then_some(()).ok_or(Refusal::TooManySubscriptions {
-            all: MAX_SUBSCRIPTIONS as u64,
+            all,
             patterns: MAX_PATTERNS as u64,
             bytes: MAX_NAME_BYTES as u64,
         })

@@ -10,6 +10,7 @@
 mod asking;
 mod commands;
 mod connection;
+mod exec;
 mod host;
 mod question;
 #[cfg(test)]
@@ -28,7 +29,7 @@ use crate::{
 };
 use bytes::Bytes;
 use connection::Connection;
-use flotilla_cache::Notice;
+use flotilla_cache::{ClusterSettings, Notice, Scripts};
 use flotilla_raft::Standing;
 use flotilla_redis::{Error, Value};
 use flotilla_replica::{ClientId, Consistency, Outcome, Replica, Request, Response};
@@ -116,7 +117,10 @@ struct Shared {
     /// The newest, as long as this server has no entries.
     level: Level,
     /// As this server has applied them.
-    limits: flotilla_cache::Config,
+    limits: ClusterSettings,
+    /// They only tell which commands are worth trying as reads, so they may be outdated.
+    scripts: Scripts,
+    voters: usize,
     /// The replica has shut down, so the connections are about to close.
     has_stopped: bool,
 }
@@ -158,7 +162,9 @@ impl<H: ConnectionHost> Connections<H> {
                 now: Instant::ZERO,
                 calendar: CalendarTime(0),
                 level: Level::NEWEST,
-                limits: config.limits.clone(),
+                limits: config.limits.clone().into(),
+                scripts: Scripts::default(),
+                voters: config.servers as usize,
                 has_stopped: false,
             },
             touched: Vec::new(),
@@ -203,7 +209,7 @@ impl<H: ConnectionHost> Connections<H> {
     /// The host's reply to a command that it [handles later](Handled::Later).
     pub fn reply(&mut self, command: CommandNumber, reply: &Value) {
         self.change(command.connection, |one, shared| {
-            one.finish_with(command.number, reply, shared.now);
+            one.on_host_reply(command.number, reply, shared);
         });
     }
 
@@ -252,7 +258,12 @@ impl<H: ConnectionHost> Connections<H> {
         if replica.raft().log().last().index > Index::ZERO {
             shared.level = replica.level();
         }
-        shared.limits.clone_from(cache.config());
+        shared.subscribers.level = shared.level;
+        shared.limits = cache.settings();
+        shared.voters = replica.raft().membership().voters.len();
+        if shared.scripts.bytes() != cache.scripts().bytes() {
+            shared.scripts = cache.scripts().clone();
+        }
         shared.has_stopped = replica.has_shut_down();
     }
 

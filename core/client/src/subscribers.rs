@@ -12,7 +12,7 @@ use bytes::Bytes;
 use flotilla_cache::{Answer, Notice, Operation, Scope, SessionId};
 use flotilla_cache::{SubscriptionChange as Change, Subscriptions};
 use flotilla_redis::{Error, Value, Version};
-use flotilla_types::NodeId;
+use flotilla_types::{Level, NodeId};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 /// What a connection keeps for a subscription besides its name, roughly.
@@ -22,6 +22,8 @@ const SUBSCRIPTION_BYTES: usize = 128;
 #[derive(Clone, Debug)]
 pub struct Subscribers<W> {
     server: NodeId,
+    /// For the texts of errors.
+    pub(crate) level: Level,
     /// Those with a subscription or a pending change.
     all: BTreeMap<u64, Subscriber<W>>,
     /// By scope and name.
@@ -169,6 +171,7 @@ impl<W: Clone> Subscribers<W> {
     pub fn new(server: NodeId) -> Subscribers<W> {
         Subscribers {
             server,
+            level: Level::TWO,
             all: BTreeMap::new(),
             by_name: Default::default(),
             changes: 0,
@@ -269,7 +272,7 @@ impl<W: Clone> Subscribers<W> {
             }
             (Ok([Answer::Refused(refusal)]), Some((id, own))) => {
                 own.end_first();
-                let refused = Delivery::Refused(refusal.clone().into());
+                let refused = Delivery::Refused(Error::refused(refusal.clone(), self.level));
                 self.deliveries.push((own.waiter.clone(), refused));
                 self.ask_next(id);
             }

@@ -5,6 +5,7 @@ use crate::value::Value;
 use bytes::Bytes;
 use core::fmt::Display;
 use flotilla_cache::{DATABASES, Refusal};
+use flotilla_types::Level;
 
 /// A reply that begins with a code in capital letters, like `ERR`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -16,6 +17,15 @@ impl Error {
     #[must_use]
     pub fn new(message: impl Display) -> Error {
         Error(format!("ERR {message}"))
+    }
+
+    /// From level 3 on, it names the setting that has the limit.
+    #[must_use]
+    pub fn refused(refusal: Refusal, level: Level) -> Error {
+        match refusal.setting().filter(|_| level >= Level::THREE) {
+            Some(setting) => Error(format!("{} ({setting})", Error::from(refusal).0)),
+            None => refusal.into(),
+        }
     }
 
     #[must_use]

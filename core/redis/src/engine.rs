@@ -4,6 +4,8 @@ use crate::value::{Value, Version};
 use bytes::Bytes;
 use core::fmt::Debug;
 use core::panic::RefUnwindSafe;
+use flotilla_cache::AddedConfig;
+use flotilla_types::Level;
 use serde::{Deserialize, Serialize};
 
 /// Runs scripts when their entries are applied. All servers of a cluster need the same engine, and its
@@ -32,6 +34,12 @@ pub struct Script<'a> {
     pub arguments: &'a [Bytes],
     /// For its random numbers.
     pub seed: u64,
+    /// The level by whose rules it runs.
+    pub level: Level,
+    /// How much it may allocate.
+    pub memory_bytes: u64,
+    /// An earlier run in the same entry was charged for compiling it.
+    pub is_compiled: bool,
 }
 
 impl<'a> Script<'a> {
@@ -43,6 +51,9 @@ impl<'a> Script<'a> {
             keys: &[],
             arguments: &[],
             seed: 0,
+            level: Level::TWO,
+            memory_bytes: AddedConfig::default().script_bytes,
+            is_compiled: false,
         }
     }
 }

@@ -66,9 +66,9 @@ impl Scale {
             keyspace.limits().ttl_max.0,
         );
         match u64::try_from(micros) {
-            Ok(given) if self.from_now && given > limit => {
-                Err(Refusal::TimeToLiveTooLong { given, limit }.into())
-            }
+            Ok(given) if self.from_now && given > limit => Err(keyspace
+                .refuse(Refusal::TimeToLiveTooLong { given, limit })
+                .into()),
             _ if at >= YEAR_10_000 => {
                 Err(Error::new("only times before the year 10000 are accepted"))
             }

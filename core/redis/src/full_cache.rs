@@ -1,8 +1,9 @@
-//! Which writes may exceed the limits of a cache that does not evict, from level 3 on.
+//! Which writes may exceed the limits of a cache, from level 3 on.
 //!
 //! A script that has taken a job from one key must be able to put it into another, or the job is lost. So the rules are
 //! those of Redis: only commands with [`Flag::DenyOom`] are refused, and in a script only until it has written. Unlike
-//! in Redis, the excess has a bound, and a script that would go beyond it is undone.
+//! in Redis, the excess has a bound, and a script that would go beyond it is undone. A cache that evicts does so
+//! after the script.
 
 use crate::arguments::Error;
 use crate::command::{Command, Flag, Run};
@@ -46,7 +47,10 @@ impl Room {
     pub(crate) fn new(keyspace: &mut Keyspace<'_>, declared: Declared) -> Result<Room, Error> {
         let before = (keyspace.level() >= Level::THREE).then(|| keyspace.beyond_excess());
         if before.is_some() && declared == Declared::Writes && keyspace.is_over_limit() {
-            return Err(Refusal::OutOfMemory.into());
+            return Err(keyspace.refuse(Refusal::OutOfMemory).into());
+        }
+        if before.is_some() {
+            keyspace.defer_eviction();
         }
         let mut room = Room {
             before,
@@ -77,7 +81,7 @@ impl Room {
         }
         // Also if it would add nothing: a producer that first counts its job must not use up the excess.
         if self.before.is_some() && !self.may_exceed && keyspace.is_over_limit() {
-            return Err(Refusal::OutOfMemory.into());
+            return Err(keyspace.refuse(Refusal::OutOfMemory).into());
         }
         run(keyspace).inspect(|_| self.allow_excess(keyspace))
     }
@@ -156,6 +160,72 @@ mod tests {
             SET newer 1 => OOM…
         "##,
         );
+    }
+
+    #[test]
+    fn a_transaction_that_begins_within_the_limits_may_finish() {
+        let (mut tester, moved) = (full(Level::THREE), "LPOP jobs;SETRANGE done 5000 x");
+        assert!(
+            tester
+                .transact("LPOP jobs;SETRANGE a 16000000 x")
+                .starts_with("OOM it would take")
+        );
+        assert_eq!(tester.transact(moved), "5001");
+        assert!(
+            tester
+                .transact("LPOP jobs;SET more 1")
+                .starts_with("OOM the cache is full")
+        );
+        tester.check("LLEN jobs => 99");
+        assert!(full(Level::TWO).transact(moved).starts_with("OOM"));
+    }
+
+    fn evicting(level: Level, policy: PolicyKind) -> Tester {
+        let config = Config {
+            policy,
+            maxmemory: 20_000,
+            ..Config::default()
+        };
+        let mut tester = Tester::at(level, config);
+        tester.check("SET count 7 EX 100 => OK");
+        tester
+    }
+
+    #[test]
+    fn nothing_is_evicted_within_a_script_or_a_transaction_from_level_3_on() {
+        let large = "x".repeat(10_000);
+        let lines = format!("GET count;SET a {large} EX 200;SET b {large} EX 300;INCR count");
+        for policy in [PolicyKind::Lru, PolicyKind::S3Fifo, PolicyKind::VolatileTtl] {
+            for (level, count) in [(Level::TWO, "1"), (Level::THREE, "8")] {
+                let mut tester = evicting(level, policy);
+                tester.check(&format!("EVAL '{lines}' 0 => {count}\nEXISTS a b => 1"));
+            }
+            let mut tester = evicting(Level::THREE, policy);
+            assert_eq!(tester.transact(&lines), "8", "{policy}");
+            tester.check("EXISTS a b => 1");
+        }
+    }
+
+    #[test]
+    fn what_waits_for_its_eviction_has_a_bound() {
+        let copies = (0..6_000).map(|key| format!(";COPY a {key}"));
+        let mut tester = evicting(Level::THREE, PolicyKind::Lru);
+        tester.apply(Operation::Configure(vec![(
+            "value_bytes".into(),
+            "99999".into(),
+        )]));
+        let lines = format!("SETRANGE a 16000 x{}", String::from_iter(copies));
+        tester.check(&format!(
+            "EVAL '{lines}' 0 => OOM the script was stopped…\nDBSIZE => 1"
+        ));
+    }
+
+    #[test]
+    fn an_evicted_list_counts_as_a_queue_unless_it_has_an_expiry() {
+        let mut tester = evicting(Level::THREE, PolicyKind::Lru);
+        tester.transact("RPUSH jobs 1;RPUSH page 1;EXPIRE page 9;SADD set 1");
+        tester.check("SETRANGE a 17000 x => 17001\nDBSIZE => 1");
+        assert_eq!(tester.cache.evicted_queues(), 1);
     }
 
     #[test]

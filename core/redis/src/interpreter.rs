@@ -4,10 +4,11 @@ use crate::arguments::{Error, Outcome};
 use crate::command::{Command, Keys, Run, find, find_at};
 use crate::engine::ScriptEngine;
 use crate::full_cache;
+use crate::scripts::is_eval;
 use crate::value::{Value, Version};
 use bytes::Bytes;
 use flotilla_cache::{Cache, Keyspace, RedisCommand, Refusal};
-use flotilla_types::LogTime;
+use flotilla_types::{Level, LogTime};
 
 /// Runs a command whose entry is applied, and returns the encoded reply. Without an engine, scripts get an error.
 pub fn execute(
@@ -20,9 +21,7 @@ pub fn execute(
         full_cache::before_command(keyspace, row);
         run(keyspace, row, words, engine)
     });
-    outcome
-        .unwrap_or_else(Value::from)
-        .encoded(Version::of(command))
+    reply(keyspace, outcome).encoded(Version::of(command))
 }
 
 /// The same for a command that only reads, outside the log. The reply is in pieces.
@@ -30,9 +29,34 @@ pub fn execute(
 pub fn read(keyspace: &Keyspace<'_>, command: &RedisCommand) -> Vec<Bytes> {
     let words = &command.words;
     let outcome = find_at(keyspace.level(), words).and_then(|row| run_read(keyspace, row, words));
-    outcome
-        .unwrap_or_else(Value::from)
-        .pieces(Version::of(command))
+    reply(keyspace, outcome).pieces(Version::of(command))
+}
+
+/// Like [`read`]. From level 3 on, it also runs [scripts that only read](crate::is_reading_script).
+#[must_use]
+pub fn read_with_scripts(
+    keyspace: &mut Keyspace<'_>,
+    command: &RedisCommand,
+    engine: Option<&dyn ScriptEngine>,
+) -> Vec<Bytes> {
+    let words = &command.words;
+    let outcome = find_at(keyspace.level(), words).and_then(|row| {
+        match is_eval(row) && keyspace.level() >= Level::THREE {
+            true => run(keyspace, row, words, engine),
+            false => run_read(keyspace, row, words),
+        }
+    });
+    reply(keyspace, outcome).pieces(Version::of(command))
+}
+
+/// An error that comes from a limit [names its setting](Error::refused).
+pub(crate) fn reply(keyspace: &Keyspace<'_>, outcome: Outcome) -> Value {
+    outcome.unwrap_or_else(|error| match keyspace.take_refusal() {
+        Some(refusal) if Error::from(refusal.clone()) == error => {
+            Error::refused(refusal, keyspace.level()).into()
+        }
+        _ => error.into(),
+    })
 }
 
 pub(crate) fn run(
@@ -80,7 +104,7 @@ fn check_keys(keyspace: &Keyspace<'_>, row: &Command, words: &[Bytes]) -> Result
         keyspace.limits().batch_operations,
     );
     if given > limit {
-        Err(Refusal::TooMany { given, limit })
+        Err(keyspace.refuse(Refusal::TooMany { given, limit }))
     } else {
         Ok(())
     }
@@ -89,7 +113,7 @@ fn check_keys(keyspace: &Keyspace<'_>, row: &Command, words: &[Bytes]) -> Result
 pub(crate) fn check_found(keyspace: &Keyspace<'_>, bytes: usize) -> Result<(), Refusal> {
     let (found, limit) = (bytes as u64, keyspace.limits().found_bytes);
     if found > limit {
-        Err(Refusal::FoundTooLarge { found, limit })
+        Err(keyspace.refuse(Refusal::FoundTooLarge { found, limit }))
     } else {
         Ok(())
     }
@@ -108,9 +132,55 @@ pub fn keys_of(command: &RedisCommand) -> impl Iterator<Item = &Bytes> {
 #[must_use]
 pub fn expires_by(cache: &Cache, command: &RedisCommand, until: LogTime) -> bool {
     match command.words.first().map(|_| find(&command.words)) {
-        Some(Ok(row)) if matches!(row.keys, Keys::None | Keys::Sorted) => {
+        Some(Ok(row)) if matches!(row.keys, Keys::None | Keys::Sorted) || is_eval(row) => {
             cache.any_expires_by(until)
         }
         _ => keys_of(command).any(|key| cache.key_expires_by(command.database, key, until)),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::testing::Tester;
+    use flotilla_cache::{Config, Operation};
+    use flotilla_types::Level;
+
+    #[test]
+    fn a_refusal_names_its_setting_from_level_3_on() {
+        let config = Config {
+            key_bytes: 3,
+            batch_operations: 2,
+            found_bytes: 65_536,
+            ..Config::default()
+        };
+        for (line, setting) in [
+            ("SET long 1", "key_bytes"),
+            ("RPUSH long 1", "key_bytes"),
+            ("SETBIT a 9999999 1", "value_bytes"),
+            ("DEL a b c", "batch_operations"),
+            ("MGET a a", "found_bytes"),
+            ("EXPIRE a 999999999", "ttl_max"),
+            ("LCS a a", "work_units"),
+            ("EVAL 'LCS a a' 0", "work_units"),
+            ("EVAL 'DEL a b c' 0", "batch_operations"),
+        ] {
+            let [old, new] = [Level::TWO, Level::THREE].map(|level| {
+                let mut tester = Tester::at(level, config.clone());
+                tester.ask("SETRANGE a 40000 x");
+                tester.ask(line).to_string()
+            });
+            assert_eq!(new, format!("{old} (cache.{setting})"), "{line}");
+        }
+    }
+
+    #[test]
+    fn the_limit_on_work_is_a_setting() {
+        let mut tester = Tester::new(Config::default());
+        tester.check("SETRANGE a 399 x => 400\nLCS a a LEN => 400");
+        tester.apply(Operation::Configure(vec![(
+            "work_units".into(),
+            "1000000".into(),
+        )]));
+        tester.check("LCS a a LEN => ERR this takes more than the 1000000 units…");
     }
 }

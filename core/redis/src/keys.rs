@@ -209,11 +209,12 @@ pub(crate) fn keys(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
             let name = name(entry);
             bytes += name.size() as u64;
             if bytes > limit {
-                return Err(Refusal::FoundTooLarge {
-                    found: bytes,
-                    limit,
-                }
-                .into());
+                return Err(keyspace
+                    .refuse(Refusal::FoundTooLarge {
+                        found: bytes,
+                        limit,
+                    })
+                    .into());
             }
             found.push(name);
         }

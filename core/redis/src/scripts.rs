@@ -1,14 +1,15 @@
 //! EVAL and SCRIPT. The host's [`ScriptEngine`] runs the Lua; its calls come back to the table.
 
 use crate::arguments::{Error, Outcome, database, integer, quoted};
-use crate::command::{Run, ServerCommand, find_at};
+use crate::command::{Command, Keys, Run, ServerCommand, find_at};
 use crate::engine::{Script, ScriptContext, ScriptEngine, ScriptError, Stopped};
 use crate::full_cache::{Declared, Room};
-use crate::interpreter::{check_found, run};
+use crate::interpreter::{check_found, reply, run};
 use crate::keys::flush_option;
 use crate::value::{Value, Version};
 use bytes::Bytes;
-use flotilla_cache::{Keyspace, MAX_WORK};
+use flotilla_cache::{Keyspace, MAX_WORK, Scripts};
+use flotilla_types::Level;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Access {
@@ -83,6 +84,28 @@ fn body(source: &[u8]) -> Result<Body<'_>, Error> {
     Ok(body)
 }
 
+/// EVAL or EVALSHA, with or without `_RO`.
+pub(crate) fn is_eval(row: &Command) -> bool {
+    matches!(row.run, Run::Script(_)) && row.keys != Keys::None
+}
+
+/// Whether the command runs a script that can't write, as far as `known` tells. From level 3 on, it may be asked as a
+/// read. That gets NOSCRIPT unless the cluster has kept the script, and then the command must go through the log.
+#[must_use]
+pub fn is_reading_script(row: &Command, words: &[Bytes], known: &Scripts) -> bool {
+    let source = match row.name {
+        "eval_ro" | "evalsha_ro" => return true,
+        "eval" => words.get(1),
+        "evalsha" => words.get(1).and_then(|name| known.get(name)),
+        _ => None,
+    };
+    source.is_some_and(|source| body(source).is_ok_and(|body| body.access == Access::OnlyReads))
+}
+
+fn missing() -> Error {
+    Error("NOSCRIPT No matching script. Please use EVAL.".into())
+}
+
 pub(crate) fn no_engine() -> Error {
     Error::new("scripts need the real server")
 }
@@ -94,8 +117,16 @@ pub(crate) fn eval(
     access: Access,
 ) -> Outcome {
     let name = sha1(keyspace, &args[0]);
+    if !keyspace.is_writable() {
+        keyspace
+            .scripts()
+            .get(name.as_bytes())
+            .ok_or_else(missing)?;
+    }
     let reply = call(keyspace, engine, (&name, &args[0]), split(args)?, access)?;
-    keyspace.keep_script(name.as_bytes(), &args[0], false);
+    if keyspace.is_writable() {
+        keyspace.keep_script(name.as_bytes(), &args[0], false);
+    }
     Ok(reply)
 }
 
@@ -105,7 +136,6 @@ pub(crate) fn evalsha(
     engine: &dyn ScriptEngine,
     access: Access,
 ) -> Outcome {
-    let missing = || Error("NOSCRIPT No matching script. Please use EVAL.".into());
     if args[0].len() != 40 {
         return Err(missing());
     }
@@ -136,8 +166,8 @@ fn call(
             "Can not execute a script with write flag using *_ro command.",
         ));
     }
-    let access = if allowed == Access::OnlyReads {
-        allowed
+    let access = if allowed == Access::OnlyReads || !keyspace.is_writable() {
+        Access::OnlyReads
     } else {
         access
     };
@@ -145,6 +175,9 @@ fn call(
         keys,
         arguments,
         seed: keyspace.random(),
+        level: keyspace.level(),
+        memory_bytes: keyspace.added_limits().script_bytes,
+        is_compiled: keyspace.has_compiled(name),
         ..Script::new(lua, name)
     };
     keyspace.all_or_nothing(|keyspace| {
@@ -152,7 +185,8 @@ fn call(
         let reply = engine.run(&script, &mut context);
         // The engine takes any stop for the end of its work.
         context.room.check_running(context.keyspace)?;
-        let reply = reply?;
+        let reply = reply.map_err(|error| context.error(error))?;
+        context.keyspace.note_compiled(name, source.len());
         context.room.check_ended(context.keyspace)?;
         check_found(keyspace, reply.size())?;
         Ok(reply)
@@ -161,19 +195,24 @@ fn call(
 
 impl From<ScriptError> for Error {
     fn from(error: ScriptError) -> Error {
-        let stopped = |limit: String| {
-            Error::new(format_args!(
-                "the script was stopped and undone: it needs more than {limit}"
-            ))
-        };
-        match error {
-            ScriptError::NotCompiled(why) => {
-                Error::new(format_args!("Error compiling script (new function): {why}"))
-            }
-            ScriptError::TooMuchWork => stopped(format!("{MAX_WORK} units of work")),
-            ScriptError::TooMuchMemory { limit } => stopped(format!("{limit} bytes of memory")),
-        }
+        script_error(error, MAX_WORK, Level::TWO)
     }
+}
+
+fn script_error(error: ScriptError, max_work: u64, level: Level) -> Error {
+    let (limit, setting) = match error {
+        ScriptError::NotCompiled(why) => {
+            return Error::new(format_args!("Error compiling script (new function): {why}"));
+        }
+        ScriptError::TooMuchWork => (format!("{max_work} units of work"), " (cache.work_units)"),
+        ScriptError::TooMuchMemory { limit } => {
+            (format!("{limit} bytes of memory"), " (cache.script_bytes)")
+        }
+    };
+    let setting = if level >= Level::THREE { setting } else { "" };
+    Error::new(format_args!(
+        "the script was stopped and undone: it needs more than {limit}{setting}"
+    ))
 }
 
 pub(crate) fn script(
@@ -184,7 +223,9 @@ pub(crate) fn script(
     match (&args[0].to_ascii_uppercase()[..], &args[1..]) {
         (b"LOAD", [source]) => {
             let Body { lua, access, .. } = body(source)?;
-            engine.compile(lua, &mut Context::new(keyspace, access, Declared::Nothing)?)?;
+            let mut context = Context::new(keyspace, access, Declared::Nothing)?;
+            let compiled = engine.compile(lua, &mut context);
+            compiled.map_err(|error| context.error(error))?;
             let name = sha1(keyspace, source);
             keyspace.keep_script(name.as_bytes(), source, true);
             Ok(Value::text(name))
@@ -230,6 +271,11 @@ impl<'a, 'b> Context<'a, 'b> {
         })
     }
 
+    fn error(&self, error: ScriptError) -> Error {
+        let max_work = self.keyspace.added_limits().work_units;
+        script_error(error, max_work, self.keyspace.level())
+    }
+
     fn run(&mut self, words: &[Bytes]) -> Outcome {
         let row = find_at(self.keyspace.level(), words)?;
         match row.run {
@@ -239,6 +285,9 @@ impl<'a, 'b> Context<'a, 'b> {
             Run::Server(ServerCommand::Select) => {
                 self.keyspace.select(database(&words[1])?);
                 Ok(Value::OK)
+            }
+            Run::Server(ServerCommand::Info) if self.keyspace.level() >= Level::THREE => {
+                Ok(crate::server::replicated_info(self.keyspace, &words[1..]))
             }
             Run::Script(_) | Run::Server(_) => {
                 Err(Error::new("This Redis command is not allowed from script"))
@@ -254,7 +303,8 @@ impl<'a, 'b> Context<'a, 'b> {
 
 impl ScriptContext for Context<'_, '_> {
     fn call(&mut self, words: &[Bytes], version: Version) -> Result<Value, Stopped> {
-        let reply = match self.run(words).unwrap_or_else(Value::from) {
+        let outcome = self.run(words);
+        let reply = match reply(self.keyspace, outcome) {
             plain @ (Value::Status(_)
             | Value::Error(_)
             | Value::Integer(_)

@@ -34,8 +34,54 @@ pub(crate) fn time(keyspace: &Keyspace<'_>, _: &[Bytes]) -> Outcome {
         .collect())
 }
 
+/// INFO in a script. It has only what is the same on all servers, whatever their releases.
+pub(crate) fn replicated_info(keyspace: &Keyspace<'_>, asked: &[Bytes]) -> Value {
+    let limits = keyspace.limits();
+    let memory = format!(
+        "used_memory:{}\r\nmaxmemory:{}\r\nmaxmemory_policy:{}\r\n",
+        keyspace.used_memory(),
+        limits.maxmemory,
+        limits.policy
+    );
+    let mut databases = String::new();
+    for (number, count) in keyspace.key_counts().iter().enumerate() {
+        if count.keys > 0 {
+            let (keys, expires) = (count.keys, count.expiring);
+            databases += &format!("db{number}:keys={keys},expires={expires},avg_ttl=0\r\n");
+        }
+    }
+    let sections = [
+        ("Server", "redis_version:7.2.0\r\nredis_mode:standalone\r\n"),
+        ("Memory", &memory),
+        ("Replication", "role:master\r\n"),
+        ("Cluster", "cluster_enabled:0\r\n"),
+        ("Keyspace", &databases),
+    ];
+    let is_named = |name: &str| {
+        asked
+            .iter()
+            .any(|it| it.eq_ignore_ascii_case(name.as_bytes()))
+    };
+    let wants_all = asked.is_empty() || ["all", "default", "everything"].into_iter().any(is_named);
+    let shown = sections
+        .iter()
+        .filter(|(name, _)| wants_all || is_named(name));
+    let shown = Vec::from_iter(shown.map(|(name, lines)| format!("# {name}\r\n{lines}")));
+    Value::text(shown.join("\r\n"))
+}
+
 #[cfg(test)]
 mod tests {
+    #[test]
+    fn a_script_gets_replicated_facts_from_info() {
+        crate::testing::check(
+            r##"
+            SET a 1 EX 5 => OK
+            EVAL 'INFO keyspace SERVER clients' 0 => "# Server\r\nredis_version:7.2.0\r\nredis_mode:standalone\r\n\r\n# Keyspace\r\ndb0:keys=1,expires=1,avg_ttl=0\r\n"
+        "##,
+        );
+    }
+
     #[test]
     fn time_is_log_time() {
         crate::testing::check("wait 2500\nTIME => [\"1002\" \"500000\"]");

@@ -113,6 +113,20 @@ impl Tester {
         }
     }
 
+    /// Commands with `;` between them. Returns the last reply, or the error that has undone them.
+    pub(crate) fn transact(&mut self, lines: &str) -> String {
+        let all = lines.split(';').map(|line| self.command(line)).collect();
+        let last = match self.apply(Operation::Batch(all)) {
+            Answer::Batch(mut all) => all.pop(),
+            Answer::BatchNotDone { answer, .. } => Some(*answer),
+            other => Some(other),
+        };
+        let Some(Answer::Reply(reply)) = last else {
+            panic!("{last:?}");
+        };
+        Value::decode(&mut &reply[..]).expect("RESP").to_string()
+    }
+
     /// Each line is `command => reply`, `wait MILLISECONDS` or `select DATABASE`. A reply may end with `…`.
     #[track_caller]
     pub(crate) fn check(&mut self, lines: &str) {

@@ -88,9 +88,13 @@ impl Replica {
             self.record_requested_keys(&requested_keys(&apply.operation));
         }
         let stamped = self.with_mutants((now, index), stamped, out);
-        let before = changes_settings(&stamped.command).then(|| self.cache.config().clone());
+        let before =
+            changes_settings(&stamped.command).then(|| self.cache.settings().in_force(level));
         let (applied, work) = self.apply_to_cache(index, &stamped);
         self.digest.add_effects(&applied, level);
+        if level >= Level::THREE {
+            self.applied_work += work;
+        }
         self.apply_beside_cache(index, &stamped.command, out);
         self.bound_frozen_contents(out);
         if is_comparison && level >= Level::THREE {
@@ -98,11 +102,14 @@ impl Replica {
         }
         if self.cache.level() > level {
             let level = self.cache.level();
+            self.status.own_settings = None;
             out.events.push(Event::LevelReached { level, index });
         }
-        let changes = before.map(|before| self.cache.config().differences(&before));
-        for (name, value) in changes.into_iter().flatten() {
-            out.events.push(Event::SettingChanged { name, value });
+        if let Some(before) = before {
+            let all = self.cache.settings().in_force(level).into_iter();
+            let changed = all.filter(|setting| !before.contains(setting));
+            out.events
+                .extend(changed.map(|(name, value)| Event::SettingChanged { name, value }));
         }
         self.forget_if_mutant(index, (&stamped.command, &applied), out);
         let taken = applied.execution;

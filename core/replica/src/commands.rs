@@ -7,7 +7,7 @@ use flotilla_cache::{
     Applied, Found, Keyspace, Operation, Query, RedisCommand, RemovalReason, StampedCommand,
 };
 use flotilla_redis::keys_of;
-use flotilla_types::{Index, Instant, LogTime, encoded_as};
+use flotilla_types::{Fingerprint, Index, Instant, Level, LogTime, encoded_as};
 
 /// What has happened to keys since this server started. It never changes what the server does.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -74,12 +74,18 @@ impl Replica {
         commands: &[RedisCommand],
         expired_by: LogTime,
     ) -> Found {
-        let replied = self.cache.read(
+        let engine = self.scripts.as_deref();
+        // A recording tells the runs of a script apart by their seeds.
+        let seed = match self.level() >= Level::THREE {
+            true => Fingerprint::of(&(now, self.applied.index, self.member.node)),
+            false => now.0,
+        };
+        let replied = self.cache.read_with_scripts(
             commands,
             self.log_time(now),
             expired_by,
-            now.0,
-            flotilla_redis::read,
+            seed,
+            |keyspace, command| flotilla_redis::read_with_scripts(keyspace, command, engine),
         );
         self.key_stats.hits += replied.used.len() as u64;
         self.key_stats.misses += replied.misses;

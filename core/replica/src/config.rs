@@ -48,7 +48,7 @@ settings! {
 
 impl Config {
     /// The defaults of real servers. Those of [`Config::default`] suit a simulation in which every file and message is
-    /// looked at.
+    /// looked at. A new cluster also has those of [`CacheOverrides::for_servers`](crate::CacheOverrides::for_servers).
     #[must_use]
     pub fn for_servers() -> Config {
         let mut config = Config {
@@ -119,7 +119,8 @@ impl Config {
     pub fn validate(&self) -> Result<(), ConfigError> {
         self.raft.validate().map_err(|e| e.within("raft"))?;
         self.storage.validate().map_err(|e| e.within("storage"))?;
-        self.cache.validate().map_err(|e| e.within("cache"))?;
+        let cache = self.cache.validate_at(self.level);
+        cache.map_err(|e| e.within("cache"))?;
         let log_time = self.log_time.check_ranges();
         log_time.map_err(|e| e.within("log_time"))?;
         let digest = self.digest.check_ranges();

@@ -57,6 +57,7 @@ pub(crate) struct LevelThree {
     pub(crate) content_digests: comparison::Digests,
     pub(crate) follower_time: follower_time::FollowerTime,
     pub(crate) commit_waits_since: Option<Instant>,
+    pub(crate) applied_work: u64,
 }
 
 #[derive(Serialize, Deserialize)]

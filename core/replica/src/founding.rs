@@ -145,8 +145,11 @@ impl Replica {
             None if is_first => drawn | IS_FIRST,
             None => drawn,
         };
-        let mut founding = Founding::new(id, epoch, config);
+        let mut founding = Founding::new(id, epoch, &config.nearest_at(level));
         founding.level = level;
+        if is_first && self.overrides.apply_at(level) {
+            founding.settings = self.overrides.of_new_cluster(config).named();
+        }
         founding
     }
 

@@ -21,6 +21,11 @@ const ROW_BYTES: u64 = 20;
 /// What may be written during a snapshot besides a share of `maxmemory`.
 const MEMORY_ALLOWED: u64 = 32 << 20;
 
+/// A start repeats the [work](flotilla_cache::MAX_WORK) since the last snapshot, so this much causes the next one.
+const SNAPSHOT_WORK: u64 = 300_000_000;
+/// For each byte of the cache. So snapshots take a small share of the time, however large they are.
+const WORK_PER_BYTE: u64 = 4;
+
 /// Beyond these, requests are refused, and their clients ask again.
 const MAX_HELD: usize = 10_000;
 const MAX_HELD_BYTES: u64 = 48 << 20;
@@ -39,7 +44,7 @@ encoded_as!(Pacing => format::Pacing { snapshot_bytes, written_before, held, hel
 
 impl Pacing {
     pub(super) fn begin_snapshot(&mut self, cache: &Cache) {
-        self.snapshot_bytes = cache.bytes() + ROW_BYTES * cache.len() as u64;
+        self.snapshot_bytes = snapshot_bytes(cache);
         self.written_before = cache.memory_written();
     }
 
@@ -53,6 +58,10 @@ impl Pacing {
         let rest = u128::from(whole - whole / 8) * u128::from(done).min(total) / total;
         whole / 8 + rest as u64
     }
+}
+
+fn snapshot_bytes(cache: &Cache) -> u64 {
+    cache.bytes() + ROW_BYTES * cache.len() as u64
 }
 
 fn size(command: &Command) -> u64 {
@@ -72,6 +81,11 @@ impl Replica {
             .max()
             .filter(|_| self.founded.is_some());
         self.config.snapshot.log_bytes + largest.unwrap_or(0) / 9 * 4
+    }
+
+    /// The same for their work.
+    pub(super) fn work_interval(&self) -> u64 {
+        SNAPSHOT_WORK + WORK_PER_BYTE * snapshot_bytes(&self.cache)
     }
 
     /// How much the log may grow from the beginning of one snapshot to that of the next.
@@ -95,6 +109,7 @@ impl Replica {
             .memory_written()
             .saturating_sub(pacing.written_before);
         logged() > pacing.allowed(self.log_allowance(), done)
+            || self.applied_work > pacing.allowed(self.work_interval(), done)
             || (maxmemory > 0 && written > pacing.allowed(MEMORY_ALLOWED + maxmemory / 4, done))
     }
 

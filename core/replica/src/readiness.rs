@@ -2,7 +2,7 @@
 
 use super::peer_report::PeerReport;
 use super::server::Replica;
-use flotilla_raft::Standing;
+use flotilla_raft::{Role, Standing};
 use flotilla_types::{Index, Instant, Level};
 use std::collections::VecDeque;
 
@@ -56,10 +56,13 @@ impl Readiness {
         let metrics = replica.metrics(now);
         // A leader of release 0.1.0 sends no reports.
         let without_reports = (replica.level() == Level::ONE).then_some(Index::ZERO);
-        let needed = self.commits.front().copied().or(without_reports);
-        let leads = metrics.leader == Some(replica.id());
-        let has_caught_up = metrics.applied > Index::ZERO
-            && (leads || needed.is_some_and(|needed| metrics.applied >= needed));
+        let needed = match replica.raft().role() {
+            // It answers no request before that.
+            Role::Leader(leader) => Some(leader.first_of_term),
+            _ => self.commits.front().copied().or(without_reports),
+        };
+        let has_caught_up =
+            metrics.applied > Index::ZERO && needed.is_some_and(|needed| metrics.applied >= needed);
         match metrics.standing {
             _ if replica.has_shut_down() => Some(NotReady::ShutsDown),
             Standing::NonMember => Some(NotReady::NoMember),

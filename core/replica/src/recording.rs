@@ -13,7 +13,7 @@ mod scripts;
 
 pub use scripts::{RecordedScripts, ScriptRun};
 
-use crate::{Config, Effects, Envelope, Input, Member, Replica, StartError};
+use crate::{CacheOverrides, Config, Effects, Envelope, Input, Member, Replica, StartError};
 use bytes::Bytes;
 use flotilla_raft::Message;
 use flotilla_storage::Disk;
@@ -83,7 +83,7 @@ pub struct Step {
 pub struct Begin {
     /// Of that server.
     pub release: String,
-    /// See [`Config::named`].
+    /// See [`Config::named`] and [`CacheOverrides::named`].
     pub settings: Vec<(String, String)>,
     pub level: Level,
     pub cluster: ClusterId,
@@ -267,11 +267,19 @@ impl Begin {
     /// `None` if this release does not know the level or a setting, or refuses its value.
     #[must_use]
     pub fn config(&self) -> Option<Config> {
+        self.all_settings().map(|(config, _)| config)
+    }
+
+    fn all_settings(&self) -> Option<(Config, CacheOverrides)> {
+        let mut overrides = CacheOverrides::default();
         let mut config = Config {
             level: Level::new(self.level.number())?,
             ..Config::default()
         };
         for (path, value) in &self.settings {
+            if overrides.add(path, value) {
+                continue;
+            }
             let (table, name) = path.split_once('.')?;
             let (_, settings) = config
                 .tables()
@@ -279,7 +287,7 @@ impl Begin {
                 .find(|(known, _)| *known == table)?;
             settings.set(name, value).ok()?;
         }
-        config.validate().ok().map(|()| config)
+        config.validate().ok().map(|()| (config, overrides))
     }
 
     /// The replica as it was. `disk` has [`Begin::files`], and `scripts` those of [`Begin::step`].
@@ -292,7 +300,8 @@ impl Begin {
         scripts: &RecordedScripts,
         out: &mut Effects,
     ) -> Result<Replica, BeginError> {
-        let config = Arc::new(self.config().ok_or(BeginError::Unreadable)?);
+        let (config, overrides) = self.all_settings().ok_or(BeginError::Unreadable)?;
+        let config = Arc::new(config);
         let member = Member {
             cluster: self.cluster,
             node: self.node,
@@ -302,9 +311,13 @@ impl Begin {
             snapshots_in_files: true,
         };
         let mut replica = match &self.checkpoint {
-            Some(checkpoint) => Replica::from_checkpoint(config, member, checkpoint)
-                .ok_or(BeginError::Unreadable)?,
-            None => Replica::start_with_scripts(
+            Some(checkpoint) => Replica {
+                overrides: overrides.into(),
+                ..Replica::from_checkpoint(config, member, checkpoint)
+                    .ok_or(BeginError::Unreadable)?
+            },
+            None => Replica::start_with_overrides(
+                overrides,
                 scripts.engine(),
                 config,
                 member,

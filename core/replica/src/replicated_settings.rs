@@ -4,11 +4,12 @@
 //! The log remembers what each server was last started with. So a restart with unchanged settings does
 //! not undo what a client has set meanwhile.
 
+use super::cache_overrides::are_overridden;
 use super::event::Event;
 use super::founding::Founded;
 use super::io::Effects;
 use super::server::Replica;
-use flotilla_cache::{Command, NamedSettings, Restarted};
+use flotilla_cache::{AddedConfig, Command, NamedSettings, Restarted};
 use flotilla_types::{Instant, NodeId};
 
 impl Founded {
@@ -42,9 +43,12 @@ impl Founded {
         };
         let mut agreed = NamedSettings::new();
         for (node, settings) in &servers {
+            let mut before = self.settings_of(*node).clone();
+            if !are_overridden(&before) {
+                before.extend(AddedConfig::default().named());
+            }
             for setting in settings {
-                let is_new =
-                    !self.settings_of(*node).contains(setting) && !agreed.contains(setting);
+                let is_new = !before.contains(setting) && !agreed.contains(setting);
                 let is_shared = voters.iter().all(|voter| present(voter).contains(setting));
                 if is_new && is_shared && voters.contains(node) {
                     agreed.push(setting.clone());
@@ -60,8 +64,11 @@ impl Replica {
     pub(super) fn record_restarts(&mut self, now: Instant) {
         let voters = self.raft.membership().all_voters();
         let founded = self.founded.as_ref();
-        let changes =
-            founded.and_then(|it| it.changes(self.status.settings(self.member.node), &voters));
+        // A server that has not reached the cluster's level yet does not know which of its defaults count.
+        let has_overrides = self.overrides.apply_at(self.level());
+        let said = self.status.settings(self.member.node);
+        let said = said.filter(|(_, settings)| are_overridden(settings) == has_overrides);
+        let changes = founded.and_then(|it| it.changes(said, &voters));
         if let Some(restarted) = changes {
             self.propose_own(now, Command::Restarted(Box::new(restarted)));
         }
@@ -69,9 +76,25 @@ impl Replica {
 
     /// Once in each run, when the server has applied all that its leader had committed.
     pub(super) fn report_own_settings(&self, out: &mut Effects) {
-        let (own, used) = (&self.config.cache, self.cache.config());
-        let both = own.differences(used).into_iter().zip(used.differences(own));
-        out.events
-            .extend(both.map(|((name, own), (_, used))| Event::SettingDiffers { name, own, used }));
+        let used = self.cache.settings().named();
+        // A backup may have brought the defaults of a new cluster.
+        let as_new = self.overrides.of_new_cluster(&self.config.cache).named();
+        for (own, used) in self.started_with().into_iter().zip(used) {
+            let is_expected = self.overrides.apply_at(self.level()) && as_new.contains(&used);
+            if own != used && !is_expected {
+                let ((name, own), (_, used)) = (own, used);
+                out.events.push(Event::SettingDiffers { name, own, used });
+            }
+        }
+    }
+
+    /// This server's own settings, as they count in its cluster.
+    pub(super) fn started_with(&self) -> NamedSettings {
+        let (overrides, own) = (&self.overrides, &self.config.cache);
+        match &self.founded {
+            _ if !overrides.apply_at(self.level()) => own.named(),
+            Some(it) if are_overridden(&it.settings) => overrides.of_new_cluster(own).named(),
+            _ => overrides.of_older_cluster(own).named(),
+        }
     }
 }

@@ -2,6 +2,7 @@
 //! output of consensus. The order is always disk, network, state machine, clients.
 
 use super::applied_digest::AppliedDigest;
+use super::cache_overrides::CacheOverrides;
 use super::codec;
 use super::commands::KeyStats;
 use super::comparison::Comparison;
@@ -54,6 +55,7 @@ use std::sync::Arc;
 #[derive(Clone, Debug)]
 pub struct Replica {
     pub(super) config: Arc<Config>,
+    pub(super) overrides: Arc<CacheOverrides>,
     pub(super) member: Member,
     pub(super) raft: Raft,
     pub(super) cache: Cache,
@@ -75,6 +77,8 @@ pub struct Replica {
     pub(super) has_more_to_apply: bool,
     /// Payload bytes of the entries since the last snapshot.
     pub(super) applied_bytes: u64,
+    /// Their work, from level 3 on.
+    pub(super) applied_work: u64,
     pub(super) log_clock: LogClock,
     /// The time of the last step.
     pub(super) called_at: Instant,
@@ -125,6 +129,23 @@ impl Replica {
     /// # Errors
     /// The server must not start with this disk. Nothing was changed.
     pub fn start_with_scripts(
+        scripts: Option<Arc<dyn ScriptEngine>>,
+        config: Arc<Config>,
+        member: Member,
+        seed: u64,
+        disk: &dyn Disk,
+        start: (Instant, &mut Effects),
+    ) -> Result<Replica, StartError> {
+        let overrides = CacheOverrides::default();
+        Replica::start_with_overrides(overrides, scripts, config, member, seed, disk, start)
+    }
+
+    /// Like [`Replica::start_with_scripts`]. Either all servers of a cluster have overrides, or none.
+    ///
+    /// # Errors
+    /// The server must not start with this disk. Nothing was changed.
+    pub fn start_with_overrides(
+        overrides: CacheOverrides,
         scripts: Option<Arc<dyn ScriptEngine>>,
         config: Arc<Config>,
         member: Member,
@@ -213,6 +234,7 @@ impl Replica {
             contents,
             has_more_to_apply: false,
             applied_bytes: 0,
+            applied_work: 0,
             snapshot_queue,
             received_state: None,
             pacing: Pacing::default(),
@@ -231,6 +253,7 @@ impl Replica {
             observations: Observations::default(),
             output: Output::default(),
             config,
+            overrides: overrides.into(),
             member,
         };
         if replica.config.level > Level::ONE && replica.raft.log().last() == Position::ZERO {

@@ -17,7 +17,7 @@ use flotilla_types::{ClusterId, Index, Instant, Mutant, Position, Rope};
 use std::sync::Arc;
 
 impl Replica {
-    /// A follower that catches up delays the leader's next snapshot, but not beyond the limit in bytes.
+    /// A follower that catches up delays the leader's next snapshot, but not beyond the limits in bytes and work.
     pub(super) fn snapshot_if_due(&mut self, out: &mut Effects) {
         let entries = self.applied.index.since(self.snapshot_at);
         let (threshold, limit) = (self.config.snapshot.entries, self.snapshot_interval());
@@ -30,6 +30,10 @@ impl Replica {
             .is_some_and(|it| it.entry.index > self.snapshot_at.max(Index(1)))
         {
             SnapshotReason::LevelRaised
+        } else if self.applied_work >= self.work_interval() {
+            // These entries have reached the threshold, by their cost.
+            let threshold = entries;
+            SnapshotReason::Threshold { entries, threshold }
         } else if entries >= threshold && !self.raft.is_follower_in_need(self.applied.index) {
             SnapshotReason::Threshold { entries, threshold }
         } else {
@@ -61,7 +65,7 @@ impl Replica {
             return;
         }
         self.snapshot_at = self.applied.index;
-        self.applied_bytes = 0;
+        (self.applied_bytes, self.applied_work) = (0, 0);
         self.pacing.begin_snapshot(&self.cache);
         let covers = self.applied;
         let membership = Arc::clone(self.raft.membership_at(covers.index));
@@ -214,7 +218,8 @@ impl Replica {
         self.note_founding();
         self.set_clock_rate();
         self.applied = covers;
-        self.applied_bytes = 0;
+        (self.applied_bytes, self.applied_work) = (0, 0);
+        self.status.own_settings = None;
         self.snapshot_at = covers.index;
     }
 }

@@ -118,8 +118,8 @@ encoded_as!(Heard => format::Heard { at, highest_level, reading, settings });
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Statuses {
-    /// Made when they are first needed.
-    own_settings: Option<Arc<NamedSettings>>,
+    /// Made when they are first needed, and again at a new level.
+    pub(super) own_settings: Option<Arc<NamedSettings>>,
     /// Whether this server knows the time since its last start, election or pause.
     knows_time: bool,
     /// The same since its start.
@@ -208,8 +208,9 @@ fn status(term: Term, content: &impl Serialize) -> Status {
 /// Every server.
 impl Replica {
     fn own_settings(&mut self) -> &NamedSettings {
-        let named = || Arc::new(self.config.cache.named());
-        self.status.own_settings.get_or_insert_with(named)
+        let known = self.status.own_settings.take();
+        let own = known.unwrap_or_else(|| Arc::new(self.started_with()));
+        self.status.own_settings.insert(own)
     }
 
     /// Returns the request, unless it must wait or go to the leader.

@@ -136,18 +136,19 @@ pub trait Settings {
 /// range: both are added where it is read.
 ///
 /// Release 0.1.0 reads its settings by position, so a later one ends with `=> skip` and is not encoded. It
-/// is 0 by default, which means what that release does.
+/// is 0 by default, which means what that release does. `=> non_exhaustive` behind its name makes a table open.
 #[macro_export]
 macro_rules! settings {
     (
         $(#[doc = $about:literal])*
-        pub struct $table:ident {$(
+        pub struct $table:ident $(=> $attribute:ident)? {$(
             $(#[doc = $doc:literal])*
             $field:ident: $type:ty = $default:expr $(, in $range:expr)? $(, $unit:literal)? $(=> $serde:ident)?;
         )*}
     ) => {
         $(#[doc = $about])*
         #[derive(Clone, Debug, PartialEq, Eq, Hash, ::serde::Serialize, ::serde::Deserialize)]
+        $(#[$attribute])?
         pub struct $table {$(
             $(#[doc = $doc])*
             #[doc = concat!(

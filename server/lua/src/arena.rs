@@ -11,9 +11,12 @@ use std::{ptr, slice};
 
 const ALIGNMENT: usize = 1 << 32;
 
+/// The highest value of the setting `script_bytes`.
+pub const LARGEST_LIMIT_BYTES: usize = 512 << 20;
+
 /// The meter checks the limit between instructions, so that no allocation has to fail: Lua would
 /// jump over Rust's frames. This leaves room for the largest step, the growth of the largest table.
-const CAPACITY_BYTES: usize = 1 << 30;
+const CAPACITY_BYTES: usize = 8 * LARGEST_LIMIT_BYTES;
 
 pub struct Arena {
     _mapping: MmapMut,
@@ -33,7 +36,7 @@ impl Arena {
 
     pub fn new() -> Arena {
         let mut mapping =
-            Arena::reserve().expect("scripts need 5 GiB of addresses: see `Lua::check`");
+            Arena::reserve().expect("scripts need 8 GiB of addresses: see `Lua::check`");
         let start = mapping.as_mut_ptr();
         Arena {
             _mapping: mapping,

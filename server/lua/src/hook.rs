@@ -10,24 +10,24 @@ use crate::value::{ENTRIES_PER_UNIT, Table, Value};
 use mlua_sys::{lua_Debug, lua_State};
 
 // From `lopcodes.h`.
-const GETTABLE: u32 = 6;
-const SETGLOBAL: u32 = 7;
-const SETTABLE: u32 = 9;
-const SELF: u32 = 11;
-const ADD: u32 = 12;
-const DIV: u32 = 15;
-const MOD: u32 = 16;
-const POW: u32 = 17;
-const UNM: u32 = 18;
-const LEN: u32 = 20;
-const CONCAT: u32 = 21;
-const LT: u32 = 24;
-const LE: u32 = 25;
-const TAILCALL: u32 = 29;
-const RETURN: u32 = 30;
-const FORPREP: u32 = 32;
-const VARARG: u32 = 37;
-const FIRST_CONSTANT: usize = 256;
+pub const GETTABLE: u32 = 6;
+pub const SETGLOBAL: u32 = 7;
+pub const SETTABLE: u32 = 9;
+pub const SELF: u32 = 11;
+pub const ADD: u32 = 12;
+pub const DIV: u32 = 15;
+pub const MOD: u32 = 16;
+pub const POW: u32 = 17;
+pub const UNM: u32 = 18;
+pub const LEN: u32 = 20;
+pub const CONCAT: u32 = 21;
+pub const LT: u32 = 24;
+pub const LE: u32 = 25;
+pub const TAILCALL: u32 = 29;
+pub const RETURN: u32 = 30;
+pub const FORPREP: u32 = 32;
+pub const VARARG: u32 = 37;
+pub const FIRST_CONSTANT: usize = 256;
 
 /// A search in a hash part of this size is quick even if all keys collide.
 const FEW_NODES: usize = 16;

@@ -88,3 +88,6 @@ pub struct Prototype {
     _header: [u8; 2],
     pub constants: *const Slot,
 }
+
+#[cfg(test)]
+mod tests;

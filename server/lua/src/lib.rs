@@ -30,12 +30,12 @@ pub use meter::MAX_MEMORY_BYTES;
 #[cfg(not(all(target_pointer_width = "64", target_endian = "little")))]
 compile_error!("the sizes and hashes of Lua's objects must be the same on all servers");
 
-/// The engine. Each thread that uses it reserves 5 GiB of addresses, and keeps at most 32 MiB.
+/// The engine. Each thread that uses it reserves 8 GiB of addresses, and keeps at most 32 MiB.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Lua;
 
 impl Lua {
-    /// Scripts need 5 GiB of addresses, though not of memory. Without them a server can't apply its log, so the first
+    /// Scripts need 8 GiB of addresses, though not of memory. Without them a server can't apply its log, so the first
     /// script ends the thread.
     ///
     /// # Errors

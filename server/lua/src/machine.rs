@@ -9,6 +9,7 @@ use crate::value::Value;
 use crate::{library, reply};
 use bytes::Bytes;
 use flotilla_redis::{Script, ScriptContext, ScriptError, Stopped, Value as Reply, Version};
+use flotilla_types::Level;
 use mlua_sys::lua_State;
 use std::cell::Cell;
 use std::collections::HashMap;
@@ -17,6 +18,9 @@ use std::rc::Rc;
 /// After a run that has used more, the machine is dropped, which gives its pages back.
 const MAX_KEPT_ARENA_BYTES: usize = 16 << 20;
 const MAX_CACHE_BYTES: usize = 16 << 20;
+
+/// For the comparison of a source with the one in the cache.
+const COMPARED_BYTES_PER_UNIT: usize = 128;
 
 const CHUNK_NAME: &[u8] = b"@user_script";
 
@@ -28,8 +32,8 @@ pub struct Machine {
     /// Lua keeps its address.
     arena: Rc<Arena>,
     raw: *mut lua_State,
-    /// The arena with only the library in it.
-    library: Box<[u8]>,
+    /// The arena with only the library in it: at level 2, and from level 3 on.
+    libraries: [Box<[u8]>; 2],
     /// By SHA-1. A run cannot tell whether its script was here.
     cache: HashMap<String, Compiled>,
     cache_bytes: usize,
@@ -38,6 +42,7 @@ pub struct Machine {
 /// The arena right after a script was compiled.
 struct Compiled {
     source: Box<[u8]>,
+    level: Level,
     units: usize,
     image: Box<[u8]>,
     /// Valid whenever the image is restored.
@@ -60,14 +65,22 @@ impl Machine {
         // SAFETY: the machine keeps the arena, which does not move.
         let raw = unsafe { state::create(&arena) };
         let mut context = SetUp;
-        let run = Run::new(Meter::new(&mut context, &arena, 0), 0, 0);
+        let none = Script::new(b"", "");
+        let run = Run::new(
+            Meter::new(&mut context, &arena, 0, none.memory_bytes),
+            0,
+            &none,
+        );
         // SAFETY: the state is new.
         let lua = unsafe { State::enter(raw, &arena, &run) };
-        library::install(&lua).expect("the library is within the limits");
+        let libraries = [library::install, library::install_level_three].map(|install| {
+            install(&lua).expect("the library is within the limits");
+            arena.image()
+        });
         Machine {
             arena: Rc::clone(&arena),
             raw,
-            library: arena.image(),
+            libraries,
             cache: HashMap::new(),
             cache_bytes: 0,
         }
@@ -78,9 +91,9 @@ impl Machine {
         source: &[u8],
         context: &mut dyn ScriptContext,
     ) -> std::result::Result<(), ScriptError> {
-        self.enter(context, 0, |machine, lua| {
+        self.enter(context, &Script::new(source, ""), |machine, lua| {
             lua.run.charge_compiling(source, compiling_units(source))?;
-            machine.restore(&machine.library);
+            machine.restore(machine.library(lua.run.level));
             lua.compile(source, CHUNK_NAME).map(drop)
         })
     }
@@ -90,8 +103,11 @@ impl Machine {
         script: &Script<'_>,
         context: &mut dyn ScriptContext,
     ) -> std::result::Result<Reply, ScriptError> {
-        self.enter(context, script.seed, |machine, lua| {
+        self.enter(context, script, |machine, lua| {
             let function = machine.load(lua, script)?;
+            if script.is_compiled {
+                lua.meter.charge_as_image()?;
+            }
             set_strings(lua, "KEYS", script.keys)?;
             set_strings(lua, "ARGV", script.arguments)?;
             match lua.call_script(function) {
@@ -107,15 +123,15 @@ impl Machine {
     fn enter<T>(
         &mut self,
         context: &mut dyn ScriptContext,
-        seed: u64,
+        script: &Script<'_>,
         action: impl FnOnce(&mut Machine, &State) -> Result<T>,
     ) -> std::result::Result<T, ScriptError> {
-        let (arena, library_bytes) = (Rc::clone(&self.arena), self.library.len());
+        let (arena, library_bytes) = (Rc::clone(&self.arena), self.library(script.level).len());
         arena.rewind(library_bytes);
         let run = Run::new(
-            Meter::new(context, &arena, library_bytes),
+            Meter::new(context, &arena, library_bytes, script.memory_bytes),
             library_bytes,
-            seed,
+            script,
         );
         // SAFETY: the machine is borrowed for the whole run.
         let lua = unsafe { State::enter(self.raw, &arena, &run) };
@@ -129,6 +145,10 @@ impl Machine {
         })
     }
 
+    fn library(&self, level: Level) -> &[u8] {
+        &self.libraries[usize::from(level >= Level::THREE)]
+    }
+
     fn restore(&self, image: &[u8]) {
         // SAFETY: the machine has only images of its arena, and the run has no values yet.
         unsafe { self.arena.restore(image) };
@@ -137,14 +157,18 @@ impl Machine {
     /// Leaves the same arena and the same charges, whether the script is in the cache or not.
     fn load(&mut self, lua: &State, script: &Script<'_>) -> Result<Value> {
         let cached = self.cache.get(script.sha1);
-        let cached = cached.filter(|compiled| *compiled.source == *script.source);
+        let cached = cached.filter(|it| *it.source == *script.source && it.level == script.level);
         let units = cached.map_or_else(|| compiling_units(script.source), |cached| cached.units);
-        lua.run.charge_compiling(script.source, units)?;
+        let charged = match script.is_compiled {
+            true => script.source.len() / COMPARED_BYTES_PER_UNIT,
+            false => units,
+        };
+        lua.run.charge_compiling(script.source, charged)?;
         if let Some(compiled) = cached {
             self.restore(&compiled.image);
             return Ok(compiled.function);
         }
-        self.restore(&self.library);
+        self.restore(self.library(script.level));
         let function = lua.compile(script.source, CHUNK_NAME)?;
         self.remember(script, units, function);
         Ok(function)
@@ -162,6 +186,7 @@ impl Machine {
         self.cache_bytes += bytes;
         let compiled = Compiled {
             source: script.source.into(),
+            level: script.level,
             units,
             image: self.arena.image(),
             function,

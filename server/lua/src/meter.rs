@@ -1,16 +1,18 @@
 //! Counts the work and the memory of one run, and remembers why it was stopped.
 
-use crate::arena::Arena;
+use crate::arena::{Arena, LARGEST_LIMIT_BYTES};
 use crate::error::{Error, Result};
 use bytes::Bytes;
 use flotilla_redis::{ScriptContext, ScriptError, Stopped, Value as Reply, Version};
 use std::cell::{Cell, OnceCell, RefCell};
 
-/// The most bytes that one run may allocate. Freed bytes count too.
+/// The most bytes that one run may allocate, unless [its script](flotilla_redis::Script) says otherwise. Freed bytes count too.
 pub const MAX_MEMORY_BYTES: usize = 128 << 20;
 
 /// Allocating, copying or comparing this many bytes is one unit of work.
 pub const BYTES_PER_UNIT: usize = 8;
+
+const IMAGE_BYTES_PER_UNIT: usize = 64;
 
 /// The context hears of work when this much has come together, before a command, and at the end.
 const BATCH_UNITS: usize = 1000;
@@ -18,6 +20,7 @@ const BATCH_UNITS: usize = 1000;
 pub struct Meter<'a> {
     context: RefCell<&'a mut dyn ScriptContext>,
     arena: &'a Arena,
+    max_bytes: usize,
     unreported_units: Cell<usize>,
     reported_bytes: Cell<usize>,
     /// Allocated outside the arena: buffers, the words of commands, the reply.
@@ -27,15 +30,27 @@ pub struct Meter<'a> {
 
 impl<'a> Meter<'a> {
     /// The first `free_bytes` of the arena cost no work.
-    pub fn new(context: &'a mut dyn ScriptContext, arena: &'a Arena, free_bytes: usize) -> Self {
+    pub fn new(
+        context: &'a mut dyn ScriptContext,
+        arena: &'a Arena,
+        free_bytes: usize,
+        max_bytes: u64,
+    ) -> Self {
         Meter {
             context: RefCell::new(context),
             arena,
+            max_bytes: LARGEST_LIMIT_BYTES.min(max_bytes as usize),
             unreported_units: Cell::new(0),
             reported_bytes: Cell::new(free_bytes),
             outside_bytes: Cell::new(0),
             stop: OnceCell::new(),
         }
+    }
+
+    /// Charges the bytes that are not reported yet as one copy, which is faster than to allocate them one by one.
+    pub fn charge_as_image(&self) -> Result {
+        let bytes = self.allocated_bytes();
+        self.charge((bytes - self.reported_bytes.replace(bytes)) / IMAGE_BYTES_PER_UNIT)
     }
 
     pub fn allocated_bytes(&self) -> usize {
@@ -46,7 +61,7 @@ impl<'a> Meter<'a> {
     pub fn charge(&self, units: usize) -> Result {
         let units = self.unreported_units.get() + units;
         self.unreported_units.set(units);
-        if units >= BATCH_UNITS || self.allocated_bytes() > MAX_MEMORY_BYTES {
+        if units >= BATCH_UNITS || self.allocated_bytes() > self.max_bytes {
             return self.report();
         }
         Ok(())
@@ -59,8 +74,8 @@ impl<'a> Meter<'a> {
 
     /// Stops the run unless `bytes` more would fit.
     pub fn require_room(&self, bytes: usize) -> Result {
-        if bytes.saturating_add(self.allocated_bytes()) > MAX_MEMORY_BYTES {
-            let limit = MAX_MEMORY_BYTES as u64;
+        if bytes.saturating_add(self.allocated_bytes()) > self.max_bytes {
+            let limit = self.max_bytes as u64;
             return Err(self.stop(ScriptError::TooMuchMemory { limit }));
         }
         Ok(())

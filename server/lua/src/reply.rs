@@ -144,7 +144,7 @@ fn scalar(lua: &State, table: Table) -> Result<Option<Reply>> {
     }
     if let Value::Number(double) = lua.field(table, "double")? {
         let double = f64::from_bits(number::double_bits(double));
-        return Ok(Some(Reply::double(double)));
+        return Ok(Some(Reply::double_at(lua.run.level, double)));
     }
     if let Value::String(digits) = lua.field(table, "big_number")? {
         return Ok(Some(Reply::BigNumber(counted_line(lua, &digits)?.into())));

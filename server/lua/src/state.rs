@@ -16,6 +16,8 @@ use crate::library::Settings;
 use crate::meter::Meter;
 use crate::number;
 use crate::value::{ENTRIES_PER_UNIT, Table, Text, Value};
+use flotilla_redis::Script;
+use flotilla_types::Level;
 use mlua_sys::{self as ffi, lua_State};
 use std::cell::{Cell, RefCell};
 use std::ffi::{CStr, CString, c_char, c_int, c_void};
@@ -36,6 +38,7 @@ pub type Function = fn(&State) -> Result;
 /// What a run keeps outside the arena.
 pub struct Run<'a> {
     pub meter: Meter<'a>,
+    pub level: Level,
     pub settings: RefCell<Settings>,
     pub pending: Cell<Option<Pending>>,
     /// The tables in this first part of the arena are those of the library.
@@ -48,10 +51,11 @@ pub struct Run<'a> {
 }
 
 impl<'a> Run<'a> {
-    pub fn new(meter: Meter<'a>, read_only_bytes: usize, seed: u64) -> Run<'a> {
+    pub fn new(meter: Meter<'a>, read_only_bytes: usize, script: &Script<'_>) -> Run<'a> {
         Run {
             meter,
-            settings: RefCell::new(Settings::new(seed)),
+            level: script.level,
+            settings: RefCell::new(Settings::new(script.seed)),
             pending: Cell::new(None),
             read_only_bytes,
             source_bytes: Cell::new(0),
@@ -216,7 +220,7 @@ impl<'a> State<'a> {
 
     pub fn charge_interning(&self, text: Text) -> Result {
         // SAFETY: a run has only one state.
-        let units = unsafe { text.interning_units((*self.thread()).global) };
+        let units = unsafe { text.interning_units((*self.thread()).global, self.run.level) };
         self.meter.charge(1 + units)
     }
 

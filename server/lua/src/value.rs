@@ -7,6 +7,7 @@
 use crate::error::{Error, Result};
 use crate::layout::{self, Node, Slot};
 use crate::meter::Meter;
+use flotilla_types::Level;
 use mlua_sys as ffi;
 use std::ops::Deref;
 use std::slice;
@@ -126,7 +127,7 @@ impl Text {
     ///
     /// # Safety
     /// `global` belongs to the state of this string.
-    pub unsafe fn interning_units(self, global: *const layout::Global) -> usize {
+    pub unsafe fn interning_units(self, global: *const layout::Global, level: Level) -> usize {
         let mut units = 0;
         // SAFETY: the number of buckets is a power of two, and each is a list of strings.
         unsafe {
@@ -134,11 +135,25 @@ impl Text {
             let mut other = *(*global).string_buckets.add(bucket);
             while !other.is_null() {
                 let is_compared = (*other).length == self.len();
-                units += 1 + if is_compared { self.len() / 128 } else { 0 };
+                units += 1 + if is_compared {
+                    self.comparing_units(Text(other), level)
+                } else {
+                    0
+                };
                 other = (*other).next_in_bucket;
             }
         }
         units
+    }
+
+    /// Lua hashes at most 32 bytes of a string, so similar records meet in one bucket. A comparison of two ends at their
+    /// first difference, and from level 3 on, the charge knows that.
+    fn comparing_units(self, other: Text, level: Level) -> usize {
+        match self.get(..128) {
+            _ if level < Level::THREE => self.len() / 128,
+            Some(start) if other.starts_with(start) => self.len() / 256,
+            _ => 0,
+        }
     }
 }
 

@@ -4,7 +4,7 @@ use super::dev::{self, Options};
 use super::live::Page;
 use super::remote::Target;
 use super::settings::{
-    AllSettings, Given, OWN, Settings, SettingsError, core_defaults, loopback, names, variable,
+    AllSettings, Given, OWN, Settings, SettingsError, described_tables, loopback, names, variable,
 };
 use super::signals::{ignore_hangup, stop_on_signal};
 use super::{import, inspect, operate, record, restore};
@@ -531,10 +531,9 @@ fn all_settings() -> String {
     for (name, about) in OWN {
         text += &format!("# {about}.\n# {name} =\n\n");
     }
-    let mut config = core_defaults();
-    for (table, settings) in config.tables() {
-        text += &format!("# {}\n[{table}]\n\n", settings.about());
-        for one in settings.settings() {
+    for (table, about, settings) in described_tables() {
+        text += &format!("# {about}\n[{table}]\n\n");
+        for one in settings {
             let range = format!("{} to {} {}", one.low, one.high, one.unit);
             text += &format!("# {}\n# {}\n", one.about, range.trim_end());
             text += &format!("{} = \"{}\"\n\n", one.name, one.given);

@@ -6,6 +6,7 @@
 
 mod added;
 mod addresses;
+mod overrides;
 pub(super) mod units;
 
 use super::files;
@@ -20,6 +21,7 @@ use addresses::{Address, own_place};
 use flotilla_client::ConnectionsConfig;
 use flotilla_replica::{Config, Consistency};
 use flotilla_types::{ClusterId, ConfigError, Duration, Level, NodeId};
+pub(crate) use overrides::described_tables;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::fs;
@@ -198,11 +200,8 @@ pub(crate) fn variable(name: &str) -> String {
 
 /// All settings, as files and flags name them.
 pub(crate) fn names() -> Vec<String> {
-    let mut config = core_defaults();
-    let core = config.tables().map(|(table, settings)| {
-        settings
-            .settings()
-            .into_iter()
+    let core = described_tables().map(|(table, _, all)| {
+        all.into_iter()
             .map(move |one| format!("{table}.{}", one.name))
     });
     OWN.iter()
@@ -418,10 +417,7 @@ impl Given {
             tls_clients,
             reads,
             request_timeout,
-            core: Config {
-                level,
-                ..self.core()?
-            },
+            core: self.core(level)?,
         })
     }
 
@@ -539,8 +535,11 @@ impl Given {
     }
 
     /// Everything that is left belongs to the core.
-    fn core(self) -> Result<Config, SettingsError> {
-        let mut config = core_defaults();
+    fn core(self, level: Level) -> Result<Config, SettingsError> {
+        let mut config = Config {
+            level,
+            ..core_defaults()
+        };
         for (name, (text, source)) in &self.texts {
             set_core(&mut config, name, text).map_err(|error| SettingsError::new(source, error))?;
         }

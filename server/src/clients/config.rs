@@ -3,7 +3,7 @@
 use super::registry::Registry;
 use crate::cli::settings::{REDIS_NAMES, from_redis};
 use bytes::Bytes;
-use flotilla_cache::{Config, DATABASES, NamedSettings, Operation};
+use flotilla_cache::{ClusterSettings, Config, DATABASES, NamedSettings, Operation};
 use flotilla_client::Handled;
 use flotilla_redis::{Error, Value, integer, matches, quoted};
 use flotilla_types::{ConfigError, Level};
@@ -14,7 +14,7 @@ const TABLE: &str = "cache.";
 
 /// The names of the settings that the cluster replicates.
 static REPLICATED: LazyLock<Vec<String>> = LazyLock::new(|| {
-    let cache = Config::default()
+    let cache = ClusterSettings::default()
         .named()
         .into_iter()
         .map(|(name, _)| format!("{TABLE}{name}"));

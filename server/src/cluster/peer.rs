@@ -65,6 +65,7 @@ const SILENCE_CONNECTED: u32 = 4;
 const SILENCE_ACCEPTED: u32 = 40;
 /// Messages to a server that does not read them are dropped beyond this.
 const MAX_UNSENT: usize = 32 << 20;
+const CONGESTED_BYTES: usize = 1 << 20;
 const READ_BYTES: usize = 64 << 10;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -162,6 +163,11 @@ impl Link {
 
     pub(crate) fn has_room(&self) -> bool {
         self.unsent.load(Ordering::Relaxed) + self.buffer.len() < MAX_UNSENT
+    }
+
+    /// Whether a heartbeat would wait behind a large entry.
+    pub(crate) fn is_congested(&self) -> bool {
+        self.unsent.load(Ordering::Relaxed) + self.buffer.len() > CONGESTED_BYTES
     }
 
     pub(crate) fn knows_level_two(&self) -> bool {

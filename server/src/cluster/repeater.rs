@@ -1,4 +1,5 @@
-//! Repeats a server's latest heartbeats, or its answers to them, while its loop is busy.
+//! Repeats a server's latest heartbeats, or its answers to them, while its loop is busy or its connection carries a
+//! large entry.
 //!
 //! Some steps take longer than an election timeout: a new policy for millions of keys, or a lower capacity. The other
 //! servers would take that for a failure. A network may duplicate any message, so the copies break no rule. They have
@@ -29,7 +30,8 @@ struct Latest {
     /// The loop runs at least once in each heartbeat interval.
     turn: Instant,
     leader: (Term, Option<NodeId>),
-    messages: BTreeMap<NodeId, Envelope>,
+    /// Each with whether a later one waits behind a large entry.
+    messages: BTreeMap<NodeId, (Envelope, bool)>,
 }
 
 fn lock(latest: &Mutex<Latest>) -> MutexGuard<'_, Latest> {
@@ -68,7 +70,7 @@ impl Repeater {
     }
 
     /// The server sends this message.
-    pub fn note(&self, envelope: &Envelope) {
+    pub fn note(&self, envelope: &Envelope, is_delayed: bool) {
         let shows_life = match &envelope.message {
             Message::AppendRequest(request) => request.entries.is_empty(),
             Message::AppendResponse(response) => {
@@ -76,8 +78,15 @@ impl Repeater {
             }
             _ => false,
         };
-        if shows_life {
-            lock(&self.0).messages.insert(envelope.to, envelope.clone());
+        if !shows_life {
+            return;
+        }
+        let messages = &mut lock(&self.0).messages;
+        if !is_delayed {
+            messages.insert(envelope.to, (envelope.clone(), false));
+        } else if let Some((_, is_due)) = messages.get_mut(&envelope.to) {
+            // The earlier one is sent again. This one names the entry that it would overtake, and would be rejected.
+            *is_due = true;
         }
     }
 }
@@ -94,7 +103,7 @@ impl Sender {
         let mut used = Instant::now();
         while let Some(late) = latest
             .upgrade()
-            .map(|latest| self.late_messages(&lock(&latest)))
+            .map(|latest| self.late_messages(&mut lock(&latest)))
         {
             for envelope in late {
                 let to = envelope.to;
@@ -114,13 +123,14 @@ impl Sender {
         }
     }
 
-    fn late_messages(&self, latest: &Latest) -> Vec<Envelope> {
+    fn late_messages(&self, latest: &mut Latest) -> Vec<Envelope> {
         let is_late = (self.interval * 3 / 2..LONGEST_STEP).contains(&latest.turn.elapsed());
         latest
             .messages
-            .values()
-            .filter(|_| is_late)
-            .cloned()
+            .values_mut()
+            .filter_map(|(envelope, is_due)| {
+                (std::mem::take(is_due) || is_late).then(|| envelope.clone())
+            })
             .collect()
     }
 
@@ -174,7 +184,7 @@ mod tests {
                 outcome,
             }),
         };
-        repeater.note(&answer);
+        repeater.note(&answer, false);
         let (mut socket, mut bytes) = (other.accept()?.0, [0; 100]);
         socket.read_exact(&mut bytes)?;
         let mut input = BytesMut::from(&bytes[peer::MAGIC.len()..]);

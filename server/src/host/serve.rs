@@ -243,7 +243,7 @@ async fn run(
         None => None,
         Some(path) => {
             start.add_files(&disk)?;
-            let recorder = Recorder::create(path, &start);
+            let recorder = Recorder::create_with(path, &start, &settings.cache);
             let path = path.into();
             Some(recorder.map_err(|error| match error.kind() {
                 io::ErrorKind::AlreadyExists => ServeError::Recorded { path },
@@ -253,13 +253,18 @@ async fn run(
     };
     let flight_recorder = settings
         .record_size
-        .map(|size| FlightRecorder::open(&start, &disk, size, clock))
+        .map(|size| FlightRecorder::open(&start, &settings.cache, &disk, size, clock))
         .transpose();
     let flight_recorder = flight_recorder.map_err(|error| ServeError::Record {
         path: settings.dir.clone(),
         error,
     })?;
-    let replica = TimedReplica::start(&start, &disk, (clock, recorder, flight_recorder));
+    let replica = TimedReplica::start(
+        &start,
+        &settings.cache,
+        &disk,
+        (clock, recorder, flight_recorder),
+    );
     let replica = replica.map_err(ServeError::Start)?;
     warn_of_ignored(settings, replica.replica());
     let connections = connections(settings);

@@ -5,7 +5,7 @@ use crate::operators::record::{Recorder, Start};
 use crate::operators::recorder::FlightRecorder;
 use crate::operators::stats::Stats;
 use flotilla_cache::Notice;
-use flotilla_replica::{Effects, Inputs, Replica, StartError};
+use flotilla_replica::{CacheOverrides, Effects, Inputs, Replica, StartError};
 use flotilla_storage::Disk;
 use flotilla_types::{CalendarTime, Duration, Instant};
 use std::time;
@@ -83,16 +83,16 @@ fn processor_time() -> time::Duration {
 impl TimedReplica {
     pub fn start(
         start: &Start,
+        overrides: &CacheOverrides,
         disk: &dyn Disk,
         (clock, recorder, mut flight_recorder): (Clock, Option<Recorder>, Option<FlightRecorder>),
     ) -> Result<TimedReplica, StartError> {
         let mut effects = Effects::default();
-        let replica = match &mut flight_recorder {
-            None => start.replica(disk, &mut effects)?,
-            Some(recorder) => start
-                .replica_with(recorder.scripts(), disk, &mut effects)
-                .inspect(|_| recorder.started(&effects))?,
-        };
+        let scripts = flight_recorder.as_ref().map(FlightRecorder::scripts);
+        let replica = start.replica_with(overrides, scripts, disk, &mut effects)?;
+        if let Some(recorder) = &mut flight_recorder {
+            recorder.started(&effects);
+        }
         Ok(TimedReplica {
             replica,
             clock,

@@ -15,7 +15,7 @@
 use crate::cli::settings::set_core;
 use bytes::Bytes;
 use flotilla_raft::EventLevel;
-use flotilla_replica::{Config, Effects, Input, Member, Replica, StartError};
+use flotilla_replica::{CacheOverrides, Config, Effects, Input, Member, Replica, StartError};
 use flotilla_storage::{Disk, DiskError, FileInfo};
 use flotilla_types::{ClusterId, Fingerprint, Incarnation, Instant, Mutants, NodeId};
 use serde::{Deserialize, Serialize};
@@ -70,18 +70,21 @@ impl Start {
     }
 
     pub fn replica(&self, disk: &dyn Disk, out: &mut Effects) -> Result<Replica, StartError> {
-        self.replica_with(Arc::new(flotilla_lua::Lua), disk, out)
+        self.replica_with(&CacheOverrides::default(), None, disk, out)
     }
 
+    /// Without `scripts`, it has Lua.
     pub(crate) fn replica_with(
         &self,
-        scripts: Arc<dyn flotilla_redis::ScriptEngine>,
+        overrides: &CacheOverrides,
+        scripts: Option<Arc<dyn flotilla_redis::ScriptEngine>>,
         disk: &dyn Disk,
         out: &mut Effects,
     ) -> Result<Replica, StartError> {
         let (config, member) = (Arc::new(self.config.clone()), self.member());
-        let replica = Replica::start_with_scripts(
-            Some(scripts),
+        let replica = Replica::start_with_overrides(
+            overrides.clone(),
+            scripts.or(Some(Arc::new(flotilla_lua::Lua))),
             config,
             member,
             self.seed,
@@ -153,9 +156,17 @@ pub struct Recorder {
 impl Recorder {
     /// Fails if the file exists: it may be an earlier recording.
     pub fn create(path: &Path, start: &Start) -> io::Result<Recorder> {
+        Recorder::create_with(path, start, &CacheOverrides::default())
+    }
+
+    pub(crate) fn create_with(
+        path: &Path,
+        start: &Start,
+        overrides: &CacheOverrides,
+    ) -> io::Result<Recorder> {
         let mut file = BufWriter::with_capacity(1 << 20, crate::cli::files::create_private(path)?);
         file.write_all(MAGIC)?;
-        let named = start.config.named();
+        let named = [start.config.named(), overrides.named()].concat();
         write(
             &mut file,
             &(start, env!("CARGO_PKG_VERSION"), start.config.level, named),
@@ -226,6 +237,7 @@ pub enum ReadError {
 pub struct Recording<'a> {
     release: &'a str,
     start: Start,
+    overrides: CacheOverrides,
     /// Still encoded, because decoded steps take several times the memory.
     frames: &'a [u8],
     steps: u64,
@@ -240,7 +252,7 @@ impl<'a> Recording<'a> {
             _ => return Err(ReadError::NoRecording),
         };
         let first = next_frame(&mut frames).and_then(decode_start);
-        let (start, release) = first.ok_or(ReadError::DamagedStart)?;
+        let (start, overrides, release) = first.ok_or(ReadError::DamagedStart)?;
         let mut number = 0;
         for step in decode_steps(frames) {
             number += 1;
@@ -249,6 +261,7 @@ impl<'a> Recording<'a> {
         Ok(Recording {
             release,
             start,
+            overrides,
             frames,
             steps: number,
         })
@@ -274,7 +287,9 @@ impl<'a> Recording<'a> {
     /// and of each step before that one. Returns the replica at the end.
     pub fn replay(&self, mut watch: impl FnMut(&mut Effects)) -> Result<Replica, ReplayError> {
         let mut effects = Effects::default();
-        let replica = self.start.replica(&self.start, &mut effects);
+        let replica = self
+            .start
+            .replica_with(&self.overrides, None, &self.start, &mut effects);
         let mut replica = replica.map_err(ReplayError::Start)?;
         watch(&mut effects);
         for (step, number) in decode_steps(self.frames).zip(1..) {
@@ -308,20 +323,23 @@ fn next_frame<'a>(rest: &mut &'a [u8]) -> Option<&'a [u8]> {
     Some(frame)
 }
 
-fn decode_start(frame: &[u8]) -> Option<(Start, &str)> {
+fn decode_start(frame: &[u8]) -> Option<(Start, CacheOverrides, &str)> {
+    let mut overrides = CacheOverrides::default();
     let (mut start, rest) = postcard::take_from_bytes::<Start>(frame).ok()?;
     if rest.is_empty() {
-        return Some((start, FIRST_RELEASE));
+        return Some((start, overrides, FIRST_RELEASE));
     }
     let (release, rest) = postcard::take_from_bytes(rest).ok()?;
     if !rest.is_empty() {
         let (level, named): (_, Vec<(&str, &str)>) = decode_all(rest)?;
         start.config.level = level;
         for (name, text) in named {
-            set_core(&mut start.config, name, text).ok()?;
+            if !overrides.add(name, text) {
+                set_core(&mut start.config, name, text).ok()?;
+            }
         }
     }
-    Some((start, release))
+    Some((start, overrides, release))
 }
 
 /// `None` for a step that is damaged.

@@ -18,7 +18,7 @@ use flotilla_redis::{Script, ScriptContext, ScriptEngine, ScriptError, Value};
 use flotilla_replica::recording::{
     self, Begin, File as KeptFile, MAX_PAGE_BYTES, ScriptRun, Step, encode, frame,
 };
-use flotilla_replica::{Effects, Input, Replica};
+use flotilla_replica::{CacheOverrides, Effects, Input, Replica};
 use flotilla_storage::{Directory, Disk as _};
 use flotilla_types::{Duration, Instant};
 use parts::{Folder, Head};
@@ -116,6 +116,7 @@ impl FlightRecorder {
     /// Before the replica starts.
     pub fn open(
         start: &Start,
+        overrides: &CacheOverrides,
         disk: &Directory,
         size: u64,
         clock: Clock,
@@ -124,7 +125,7 @@ impl FlightRecorder {
         let number = folder.create()? + 1;
         let begin = Begin {
             release: env!("CARGO_PKG_VERSION").into(),
-            settings: start.config.named(),
+            settings: [start.config.named(), overrides.named()].concat(),
             level: start.config.level,
             cluster: start.cluster,
             node: start.node,

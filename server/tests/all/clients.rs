@@ -66,7 +66,12 @@ fn ioredis() -> Result<()> {
 
 /// Runs a program of Python or Node.js with the ports of a new cluster.
 fn with_all_servers(file: &str) -> Result<()> {
-    let ((cluster, _place), python) = (cluster()?, tools().join("python/bin/python"));
+    let (cluster, _place) = cluster()?;
+    with_cluster(file, &cluster)
+}
+
+fn with_cluster(file: &str, cluster: &Cluster) -> Result<()> {
+    let python = tools().join("python/bin/python");
     let mut command = Command::new(if file.ends_with(".py") {
         python
     } else {
@@ -109,6 +114,25 @@ fn rq() -> Result<()> {
 #[test]
 fn bullmq() -> Result<()> {
     with_all_servers("bullmq.mjs")
+}
+
+/// An unoptimized server on a busy machine is slow with so much data.
+const PATIENT: &[&str] = &[
+    "request_timeout=100s",
+    "raft.election_timeout_min=1s",
+    "raft.election_timeout_max=2s",
+];
+
+#[test]
+fn bullmq_loses_no_job_in_a_full_cache_and_adds_a_large_flow() -> Result<()> {
+    let (cluster, _place) = crate::common::servers(1, PATIENT)?;
+    with_cluster("bullmq_limits.mjs", &cluster)
+}
+
+#[test]
+fn the_default_limits_lie_above_what_applications_send() -> Result<()> {
+    let (cluster, _place) = crate::common::three(PATIENT)?;
+    with_cluster("large_uses.py", &cluster)
 }
 
 /// A short form of `cargo xtask soak --jobs`.

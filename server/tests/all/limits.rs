@@ -18,11 +18,14 @@ fn a_command_above_the_limits_never_reaches_the_log() -> Result<()> {
     assert_eq!(client.ask(&["SET", "color", "blue"])?, ok);
 
     let before = client.info("raft_last")?;
-    let large = "x".repeat(2 << 20);
+    let large = "x".repeat(17 << 20);
     let Reply::Error(error) = client.ask(&["SET", "large", &large])? else {
         bail!("it was set");
     };
-    ensure!(error.contains("the value has 2097152 bytes"), "{error}");
+    ensure!(
+        error.ends_with("at most 16777216 are accepted (cache.value_bytes)"),
+        "{error}"
+    );
     assert_eq!(client.info("raft_last")?, before);
 
     // The server may close the connection before it has read everything.
@@ -44,7 +47,7 @@ fn a_command_above_the_limits_never_reaches_the_log() -> Result<()> {
 fn a_pipeline_gets_all_its_large_answers() -> Result<()> {
     let place = tempfile::tempdir()?;
     let program = Path::new(env!("CARGO_BIN_EXE_flotilla"));
-    let mut cluster = Cluster::new(program, place.path(), 1, &[])?;
+    let mut cluster = Cluster::new(program, place.path(), 1, &["cache.found_bytes=16mb"])?;
     cluster.start(1)?;
     cluster.wait_for_leader()?;
     let mut client = cluster.client(1)?;

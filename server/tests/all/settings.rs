@@ -28,7 +28,7 @@ fn one_server_with_another_limit_says_so_and_uses_that_of_the_cluster() -> Resul
     wait_for_keys(&cluster, 32)?;
     cluster.wait_for_log(
         2,
-        "cache.value_bytes is 20 in this server's settings, but it uses the cluster's 1048576",
+        "cache.value_bytes is 20 in this server's settings, but it uses the cluster's 16777216",
     )
 }
 
@@ -74,7 +74,64 @@ fn a_wrong_setting_is_refused_and_changes_nothing() -> Result<()> {
             "{line}: {reply}"
         );
     }
-    wait_for_limit(&cluster, "1048576")
+    wait_for_limit(&cluster, "16777216")
+}
+
+fn setting(cluster: &Cluster, name: &str) -> Result<String> {
+    let reply = ask(cluster, 1, &format!("CONFIG GET cache.{name}"))?;
+    Ok(reply.split(' ').skip(1).collect())
+}
+
+#[test]
+fn the_capacity_of_a_new_cluster_follows_maxmemory_and_a_new_disk_undoes_no_setting() -> Result<()>
+{
+    let (mut cluster, _place) = three(&[])?;
+    assert_eq!(
+        ask(
+            &cluster,
+            1,
+            "CONFIG SET maxmemory 4gb cache.script_bytes 2mb"
+        )?,
+        "OK"
+    );
+    cluster.stop(3)?;
+    std::fs::remove_dir_all(cluster.folder(3))?;
+    cluster.start(3)?;
+    cluster.wait_until_whole()?;
+    // Once this counts, the leader has heard the settings of all.
+    cluster
+        .nodes()
+        .try_for_each(|node| restart(&mut cluster, node, &[SMALL]))?;
+    wait_for_limit(&cluster, "20")?;
+    assert_eq!(setting(&cluster, "capacity_bytes")?, "4294967296");
+    assert_eq!(setting(&cluster, "script_bytes")?, "2097152");
+    Ok(())
+}
+
+#[test]
+fn a_cluster_that_rises_keeps_its_limits_and_gets_the_settings_of_its_files() -> Result<()> {
+    let (mut cluster, _place) = three(&["level=2", "cache.work_units=5000000"])?;
+    cluster
+        .nodes()
+        .try_for_each(|node| restart(&mut cluster, node, &["level=3"]))?;
+    assert_eq!(setting(&cluster, "work_units")?, "");
+    for change in ["level 3", "maxmemory 4gb cache.subscriptions 7"] {
+        assert_eq!(ask(&cluster, 1, &format!("CONFIG SET {change}"))?, "OK");
+    }
+    wait_for("the setting of level 3", || {
+        setting(&cluster, "work_units")
+            .ok()
+            .filter(|it| it == "5000000")
+    })?;
+    for (name, value) in [
+        ("value_bytes", "1048576"),
+        ("capacity_bytes", "1073741824"),
+        ("script_bytes", "134217728"),
+        ("subscriptions", "7"),
+    ] {
+        assert_eq!(setting(&cluster, name)?, value, "{name}");
+    }
+    Ok(())
 }
 
 /// At level 1, each server still applies entries with its own limits.

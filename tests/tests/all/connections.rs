@@ -3,7 +3,7 @@
 use flotilla_core::cache::{Command, PolicyKind};
 use flotilla_core::replica::{Config, Event};
 use flotilla_core::sim::{ClosedBy, Place, Scenario, SimEventKind, Traffic, World};
-use flotilla_core::types::{Duration, Instant, NodeId};
+use flotilla_core::types::{Duration, Instant, Level, NodeId};
 use std::sync::Arc;
 
 struct Run {
@@ -11,6 +11,8 @@ struct Run {
     traffic: Vec<(Instant, u32, Traffic)>,
     /// How many operations the log has.
     operations: usize,
+    /// Of n1.
+    snapshots: usize,
 }
 
 /// Client 2 connects to n2.
@@ -41,7 +43,7 @@ fn run_with(actions: &[String], change: impl Fn(&mut Config)) -> Run {
     scenario.server = Config::for_servers();
     change(&mut scenario.server);
     let (end, mut world) = (scenario.end, World::new(Arc::new(scenario)));
-    let (mut traffic, mut operations) = (Vec::new(), 0);
+    let (mut traffic, mut operations, mut snapshots) = (Vec::new(), 0, 0);
     while let Some(step) = world.step().filter(|step| step.time < end) {
         let events = world.connection_events().iter();
         traffic.extend(events.map(|it| (step.time, it.client.0, it.traffic.clone())));
@@ -50,6 +52,10 @@ fn run_with(actions: &[String], change: impl Fn(&mut Config)) -> Run {
             .iter()
             .filter(|it| it.place == Place::Node(NodeId(1)))
         {
+            snapshots += usize::from(matches!(
+                event.kind,
+                SimEventKind::Replica(Event::SnapshotTaken { .. })
+            ));
             if let SimEventKind::Replica(Event::Applied {
                 command: Command::Apply(apply),
                 ..
@@ -62,6 +68,7 @@ fn run_with(actions: &[String], change: impl Fn(&mut Config)) -> Run {
     Run {
         traffic,
         operations,
+        snapshots,
     }
 }
 
@@ -261,4 +268,35 @@ fn a_subscriber_that_leaves_during_an_outage_stops_counting_after_it() {
         send(8_900, (3, 1), &["PUBLISH news after"]),
     ]);
     assert_eq!(run.replies(3), [":1", ":0"]);
+}
+
+#[test]
+fn a_kept_script_that_only_reads_needs_no_entry() {
+    let get = "EVAL_RO 'calls: GET a' 0";
+    let flagged = r##"EVAL "#!lua flags=no-writes\ncalls: STRLEN a" 0"##;
+    let ping = "EVALSHA_RO 9adf6a5e0f6915dbe37dc69cf2d0bc3446e3b7d0 0";
+    let run = run(&[
+        send(
+            1_000,
+            (2, 1),
+            &["SET a blue PX 3000", "SCRIPT LOAD 'calls: PING'"],
+        ),
+        // The first run of each goes through the log, which keeps it.
+        send(1_500, (2, 1), &[get, flagged]),
+        send(2_000, (3, 1), &[get, flagged, ping]),
+        send(4_005, (3, 1), &[get]),
+    ]);
+    assert_eq!(run.replies(2)[2..], ["*1 $4 blue", "*1 :4"]);
+    assert_eq!(
+        run.replies(3),
+        ["*1 $4 blue", "*1 :4", "*1 +PONG", "*1 $-1"]
+    );
+    assert_eq!(run.operations, 4);
+}
+
+#[test]
+fn costly_commands_cause_snapshots_from_level_3_on() {
+    let actions = [send(1_000, (1, 1), &["EVAL 'calls: LOOP 90000000' 0"; 10])];
+    let snapshots = |level| run_with(&actions, |config| config.level = level).snapshots;
+    assert_eq!([Level::TWO, Level::THREE].map(snapshots), [0, 2]);
 }

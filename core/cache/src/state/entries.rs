@@ -3,7 +3,7 @@
 use super::room::{Size, WhenFull};
 use super::{Applied, RemovalReason, Removed, State};
 use crate::store::{Content, Entry, key_hash};
-use crate::{Answer, Collection, Config, EntryId, Query, Refusal, TimeToLive};
+use crate::{Answer, Collection, Config, EntryId, Kind, Query, Refusal, TimeToLive};
 use bytes::Bytes;
 use flotilla_types::{CalendarTime, Duration, LogTime};
 use std::sync::Arc;
@@ -81,7 +81,7 @@ impl State {
         content: Content<'_>,
         out: &mut Applied,
     ) -> Result<(), Refusal> {
-        self.write_value(place, content, None, WhenFull::Refuse, out)
+        self.write_value(place, content, None, WhenFull::default(), out)
     }
 
     pub(super) fn write_value(
@@ -114,7 +114,7 @@ impl State {
                 None
             }
             Former::Live { id, .. } => {
-                let evicted = self.make_room(more, own, out);
+                let evicted = !when_full.defers && self.make_room(more, own, out);
                 // The key itself may have been evicted.
                 let stays = !evicted || self.store.get(id).is_some();
                 stays.then_some(id)
@@ -133,7 +133,9 @@ impl State {
                 former.discard(&mut self.store.garbage);
             }
         } else {
-            self.make_room(Size::of_key(given), None, out);
+            if !when_full.defers {
+                self.make_room(Size::of_key(given), None, out);
+            }
             self.entries_created += 1;
             let id = EntryId(self.entries_created);
             let position = self.eviction.insert(id, key_hash(place.key), given);
@@ -183,7 +185,7 @@ impl State {
         self.store.written += growth + COPIED_BYTES;
         if !exists {
             self.remove(id);
-        } else if after > before {
+        } else if after > before && !when_full.defers {
             self.make_room(Size::default(), Some(id), out);
         }
         Ok(changes)
@@ -211,6 +213,9 @@ impl State {
         if let Some(gone) = self.remove(entry) {
             let (size, key) = (gone.size(), Bytes::copy_from_slice(gone.key()));
             out.removed.push(Removed { key, size, why });
+            let kind = gone.collection().map(Collection::kind);
+            let is_queue = matches!(kind, Some(Kind::List | Kind::Stream));
+            self.store.evicted_queues += u64::from(is_queue && gone.expires.is_none());
         }
     }
 

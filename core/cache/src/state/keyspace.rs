@@ -1,25 +1,32 @@
 //! The keys as a Redis command sees them. The command knows nothing of versions, sizes and eviction.
 
+mod atomic;
 mod collections;
 mod databases;
+
+pub(super) use atomic::Compiled;
 
 use super::operations::{Applying, Executed};
 use super::room::WhenFull;
 use super::{Applied, Cache, State};
 use crate::store::Entry;
 use crate::{
-    Answer, Config, EntryId, Notice, RedisCommand, Refusal, Scope, Scripts, Subscriptions,
+    AddedConfig, Answer, Config, EntryId, KeyCount, Notice, RedisCommand, Refusal, Scope, Scripts,
+    Subscriptions,
 };
 use bytes::Bytes;
 use core::cell::{Cell, RefCell};
 use flotilla_types::{CalendarTime, Fingerprint, Index, Level, LogTime};
 
 /// The most work of a command, a transaction or a script. A unit is about one instruction of Lua, or 10 ns.
-/// It decides answers, so it changes only with the level, as do all charges.
+/// From level 3 on, it is the default of [`AddedConfig::work_units`]. Charges change only with the level.
 pub const MAX_WORK: u64 = 100_000_000;
 
 /// After this much work, the other commands of a series or a read wait for a later step.
 pub(super) const STEP_WORK: u64 = 500_000;
+
+/// From level 3 on, the same for the bytes of their replies. With one more, they fit into a message between servers.
+const STEP_BYTES: u64 = 8 << 20;
 
 const LOOKUP_WORK: u64 = 20;
 const WRITE_WORK: u64 = 50;
@@ -46,6 +53,8 @@ pub struct Keyspace<'a> {
     misses: Cell<u64>,
     when_full: WhenFull,
     notices: Vec<Notice>,
+    compiled: Compiled,
+    refusal: Cell<Option<Refusal>>,
 }
 
 enum Access<'a> {
@@ -73,11 +82,13 @@ impl<'a> Keyspace<'a> {
             now,
             expired_by: now,
             seed: Cell::new(seed),
-            work_left: Cell::new(MAX_WORK),
+            work_left: Cell::new(0),
             used: RefCell::default(),
             misses: Cell::new(0),
-            when_full: WhenFull::Refuse,
+            when_full: WhenFull::default(),
             notices: Vec::new(),
+            compiled: Compiled::default(),
+            refusal: Cell::new(None),
         }
     }
 
@@ -98,6 +109,39 @@ impl<'a> Keyspace<'a> {
     #[must_use]
     pub fn limits(&self) -> &Config {
         self.config
+    }
+
+    #[must_use]
+    pub fn added_limits(&self) -> &AddedConfig {
+        &self.state().limits.added
+    }
+
+    /// Remembers that the command has reached a limit, so that its error can name the setting.
+    pub fn refuse(&self, refusal: Refusal) -> Refusal {
+        self.refusal.set(Some(refusal.clone()));
+        refusal
+    }
+
+    pub fn take_refusal(&self) -> Option<Refusal> {
+        self.refusal.take()
+    }
+
+    /// Whether the command runs in the log. Otherwise all that writes panics.
+    #[must_use]
+    pub fn is_writable(&self) -> bool {
+        matches!(self.access, Access::Write(..))
+    }
+
+    /// See [`Cache::memory`].
+    #[must_use]
+    pub fn used_memory(&self) -> u64 {
+        self.state().used_memory()
+    }
+
+    /// See [`Cache::key_counts`].
+    #[must_use]
+    pub fn key_counts(&self) -> &[KeyCount] {
+        self.state().store.counts()
     }
 
     #[must_use]
@@ -132,7 +176,9 @@ impl<'a> Keyspace<'a> {
     pub fn charge(&self, work: u64) -> Result<(), Refusal> {
         self.count(work);
         match self.work_left.get() {
-            0 => Err(Refusal::TooMuchWork { limit: MAX_WORK }),
+            0 => Err(self.refuse(Refusal::TooMuchWork {
+                limit: self.added_limits().work_units,
+            })),
             _ => Ok(()),
         }
     }
@@ -225,7 +271,7 @@ impl Keyspace<'_> {
     fn writable(&mut self) -> (&mut State, &mut Applied, Index) {
         match &mut self.access {
             Access::Write(state, out, index) => (state, out, *index),
-            Access::Read(_) => unreachable!("reads outside the log get no `&mut Keyspace`"),
+            Access::Read(_) => unreachable!("commands outside the log only read"),
         }
     }
 
@@ -235,36 +281,18 @@ impl Keyspace<'_> {
         self.database = database;
     }
 
-    /// Whether the cache is above a limit, and its policy can't bring it back.
-    #[must_use]
-    pub fn is_over_limit(&self) -> bool {
-        self.state().is_over_limit()
-    }
-
-    /// From here on, no write is refused for lack of room under a policy that refuses. The caller keeps the cache
-    /// within a bound, by [`Keyspace::beyond_excess`].
-    pub fn allow_excess(&mut self) {
-        self.when_full = WhenFull::Exceed;
-    }
-
-    /// By how many bytes the cache is above a limit plus the [excess](crate::MIN_EXCESS) that it allows.
-    #[must_use]
-    pub fn beyond_excess(&self) -> u64 {
-        self.state().beyond_excess()
-    }
-
     /// Refuses a value of this length before it is made.
     pub fn check_value(&self, bytes: u64) -> Result<(), Refusal> {
         let (given, limit) = (bytes, self.config.value_bytes);
         match given > limit {
-            true => Err(Refusal::ValueTooLong { given, limit }),
+            true => Err(self.refuse(Refusal::ValueTooLong { given, limit })),
             false => Ok(()),
         }
     }
 
     fn check_sizes(&self, key: &[u8], value: &[u8]) -> Result<(), Refusal> {
         match self.config.check_key_length(key) {
-            Some(refusal) => Err(refusal),
+            Some(refusal) => Err(self.refuse(refusal)),
             None => self.check_value(value.len() as u64),
         }
     }
@@ -330,7 +358,8 @@ impl Keyspace<'_> {
         let (state, out, index) = self.writable();
         let (place, before) = state.place(database, key);
         let expires = expiry(before.and_then(|entry| entry.expires));
-        state.write_value(place, (value, index.0, expires), None, when_full, out)
+        let written = state.write_value(place, (value, index.0, expires), None, when_full, out);
+        written.map_err(|refusal| self.refuse(refusal))
     }
 
     /// Does nothing if the key is absent. A time in the past deletes it. WATCH notices the change.
@@ -381,26 +410,16 @@ impl Keyspace<'_> {
             message: message.clone(),
         });
     }
-
-    /// Undoes all changes if `change` fails.
-    pub fn all_or_nothing<T, E>(
-        &mut self,
-        change: impl FnOnce(&mut Keyspace<'_>) -> Result<T, E>,
-    ) -> Result<T, E> {
-        let (state, out, _) = self.writable();
-        let (before, removed, used) = (state.clone(), out.removed.len(), self.used.get_mut().len());
-        let notices = self.notices.len();
-        change(self).inspect_err(|_| {
-            self.notices.truncate(notices);
-            self.used.get_mut().truncate(used);
-            let (state, out, _) = self.writable();
-            *state = before;
-            out.removed.truncate(removed);
-        })
-    }
 }
 
 impl State {
+    pub(super) fn step_bytes(&self, config: &Config) -> u64 {
+        match self.level >= Level::THREE {
+            true => config.found_bytes.min(STEP_BYTES),
+            false => config.found_bytes,
+        }
+    }
+
     /// An error is `Err`, so that it undoes a transaction.
     pub(super) fn interpret(
         &mut self,
@@ -421,8 +440,11 @@ impl State {
         keyspace.work_left.set(applying.work_limit - applying.work);
         keyspace.charge(LOOKUP_WORK)?;
         keyspace.notices = core::mem::take(applying.notices);
+        keyspace.compiled = core::mem::take(&mut applying.compiled);
+        keyspace.when_full = applying.when_full;
         let reply = interpreter(&mut keyspace, command);
-        *applying.notices = keyspace.notices;
+        (*applying.notices, applying.compiled) = (keyspace.notices, keyspace.compiled);
+        let when_full = keyspace.when_full;
         applying.work = applying.work_limit - keyspace.work_left.get();
         for id in keyspace.used.into_inner() {
             // A write has counted its use already.
@@ -433,6 +455,9 @@ impl State {
             {
                 self.record_use(id);
             }
+        }
+        if !applying.when_full.defers {
+            self.end_deferral(when_full, out);
         }
         match reply.starts_with(b"-") {
             true => Err(Answer::Reply(reply)),
@@ -452,6 +477,21 @@ impl Cache {
         seed: u64,
         interpreter: impl Fn(&Keyspace<'_>, &RedisCommand) -> Vec<Bytes>,
     ) -> Replied {
+        self.read_with_scripts(commands, now, expired_by, seed, |keyspace, command| {
+            interpreter(keyspace, command)
+        })
+    }
+
+    /// Like [`Cache::read`]. A script may select another database, but the keyspace is not [writable](Keyspace::is_writable).
+    pub fn read_with_scripts(
+        &self,
+        commands: &[RedisCommand],
+        now: LogTime,
+        expired_by: LogTime,
+        seed: u64,
+        interpreter: impl Fn(&mut Keyspace<'_>, &RedisCommand) -> Vec<Bytes>,
+    ) -> Replied {
+        let max_work = self.state.limits.added.work_units;
         let keys = commands.iter().filter_map(|command| command.words.get(1));
         self.state.store.prefetch(keys);
         let mut keyspace = Keyspace::new(Access::Read(&self.state), &self.config, now, seed);
@@ -460,12 +500,12 @@ impl Cache {
         let (mut replies, mut bytes, mut work) = (Vec::with_capacity(commands.len()), 0, 0);
         for command in commands {
             keyspace.database = command.database;
-            keyspace.work_left.set(MAX_WORK);
-            let reply = interpreter(&keyspace, command);
+            keyspace.work_left.set(max_work);
+            let reply = interpreter(&mut keyspace, command);
             bytes += reply.iter().map(|piece| piece.len() as u64).sum::<u64>();
-            work += MAX_WORK - keyspace.work_left.get();
+            work += max_work - keyspace.work_left.get();
             replies.push(reply);
-            if bytes >= self.config.found_bytes || work >= STEP_WORK {
+            if bytes >= self.state.step_bytes(&self.config) || work >= STEP_WORK {
                 break;
             }
         }

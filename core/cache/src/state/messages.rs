@@ -13,7 +13,9 @@ impl State {
         applying: &mut Applying<'_>,
         change: &SubscriptionChange,
     ) -> Executed {
-        let work = SUBSCRIPTION_WORK * self.subscriptions.change(applying.session, change)? as u64;
+        let limit = self.limits.added.subscriptions;
+        let work =
+            SUBSCRIPTION_WORK * self.subscriptions.change(applying.session, change, limit)? as u64;
         applying.work = (applying.work + work).min(applying.work_limit);
         let notice = Notice::Subscriptions(applying.session, change.clone());
         applying.notices.push(notice);

@@ -1,14 +1,18 @@
 //! Executes operations, alone and in batches and series.
 
-use super::keyspace::{Interpreter, MAX_WORK, STEP_WORK};
+use super::keyspace::{Compiled, Interpreter, STEP_WORK};
+use super::room::{Size, WhenFull};
 use super::{Applied, State};
 use crate::store::Entry;
 use crate::{Answer, Condition, Config, Expiry, Notice, Operation, Refusal, SessionId};
 use bytes::Bytes;
-use flotilla_types::{Index, KnownBug, Mutants};
+use flotilla_types::{Index, KnownBug, Level, Mutants};
 
 /// `Err` if the operation changed nothing; a batch then fails as a whole.
 pub(super) type Executed = Result<Answer, Answer>;
+
+const TOO_FAR_ABOVE: &str =
+    "-OOM it would take the cache too far above its limits (maxmemory, cache.capacity_bytes)\r\n";
 
 /// What the operations of one entry share.
 pub(super) struct Applying<'a> {
@@ -22,6 +26,9 @@ pub(super) struct Applying<'a> {
     pub(super) work: u64,
     /// Where the work of the present command or transaction must end.
     pub(super) work_limit: u64,
+    /// For the commands of the present transaction.
+    pub(super) when_full: WhenFull,
+    pub(super) compiled: Compiled,
 }
 
 impl State {
@@ -178,8 +185,16 @@ impl State {
         self.prefetch(operations);
         let mut answers = Vec::with_capacity(operations.len());
         let mut found = 0;
+        let defers = has_commands && self.level >= Level::THREE;
+        // As in Redis, a transaction that begins within the limits may finish.
+        let exceeds = defers && !self.is_over_limit();
+        applying.when_full = WhenFull { exceeds, defers };
+        let beyond = self.beyond_excess();
         for (operation, at) in operations.iter().zip(0..) {
-            let done = self.execute(applying, operation, out);
+            let mut done = self.execute(applying, operation, out);
+            if defers && done.is_ok() && self.beyond_excess() > beyond {
+                done = Err(Answer::Reply(TOO_FAR_ABOVE.into()));
+            }
             match done
                 .and_then(|answer| limit_found(answer, &mut found, applying.config.found_bytes))
             {
@@ -192,12 +207,23 @@ impl State {
                         out.removed.truncate(removed);
                         applying.notices.truncate(notices);
                     }
+                    self.end_deferral(core::mem::take(&mut applying.when_full), out);
                     let answer = Box::new(answer);
                     return Err(Answer::BatchNotDone { at, answer });
                 }
             }
         }
+        // Otherwise each eviction would copy a part of the state.
+        drop(copy);
+        self.end_deferral(core::mem::take(&mut applying.when_full), out);
         Ok(Answer::Batch(answers))
+    }
+
+    /// Makes the room that a script or a transaction has taken.
+    pub(super) fn end_deferral(&mut self, when_full: WhenFull, out: &mut Applied) {
+        if when_full.defers {
+            self.make_room(Size::default(), None, out);
+        }
     }
 
     fn prefetch(&self, operations: &[Operation]) {
@@ -226,7 +252,7 @@ impl State {
         operation: &Operation,
         out: &mut Applied,
     ) -> Answer {
-        applying.work_limit = applying.work + MAX_WORK;
+        applying.work_limit = applying.work + self.limits.added.work_units;
         match applying.config.rejection(operation) {
             Some(answer) => answer,
             None => self
@@ -248,7 +274,7 @@ impl State {
             let answer = self.answer(applying, operation, out);
             found += answer.found_bytes();
             answers.push(answer);
-            if found >= applying.config.found_bytes || applying.work >= STEP_WORK {
+            if found >= self.step_bytes(applying.config) || applying.work >= STEP_WORK {
                 break;
             }
         }

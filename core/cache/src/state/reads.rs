@@ -60,7 +60,10 @@ impl State {
                 let expires = self.live(key).map(|(_, cached)| cached.expires);
                 Ok(Found::Expiry(expires.map(|at| Some(calendar.time(at?)))))
             }
-            Query::Settings => Ok(Found::Settings(self.level.max(Level::TWO), config.named())),
+            Query::Settings => Ok(Found::Settings(
+                self.level.max(Level::TWO),
+                self.settings(config).in_force(self.level),
+            )),
             Query::Watch { database, keys } => Ok(Found::Watched(
                 keys.iter().map(|key| self.seen(*database, key)).collect(),
             )),

@@ -2,8 +2,10 @@
 
 use super::{Applied, Cache, RemovalReason, State};
 use crate::command::EntryId;
-use crate::config::{Config, PolicyKind};
+use crate::config::PolicyKind;
 use crate::refusal::Refusal;
+use crate::{AddedConfig, ClusterSettings};
+use core::hash::{Hash, Hasher};
 
 /// What a key needs besides its bytes: its entry, and its places in the index, the policy and the order of
 /// expiry. The formula decides what is evicted, so it changes only with the level.
@@ -13,26 +15,44 @@ const KEY_MEMORY: u64 = 200;
 /// if that is more.
 pub const MIN_EXCESS: u64 = 16 << 20;
 
-/// What a write does if a policy that [refuses](PolicyKind::refuses) can't make room for it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum WhenFull {
-    Refuse,
-    Exceed,
+/// The same under a policy that evicts afterwards: a quarter of the limit, or this. It has room for the largest
+/// transaction of SETs.
+const MIN_EVICTED_EXCESS: u64 = 96 << 20;
+
+/// What a write does that does not fit. By default it evicts, and is refused if the policy can't make room.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) struct WhenFull {
+    /// A policy that [refuses](PolicyKind::refuses) accepts it.
+    pub(super) exceeds: bool,
+    /// Room is made after its script or transaction, which may still use the keys that would go.
+    pub(super) defers: bool,
 }
 
 /// The settings that level 1 ignores.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Limits {
     maxmemory: Option<u64>,
     /// The policy, if it [refuses](PolicyKind::refuses).
     pub(crate) refusing: Option<PolicyKind>,
+    pub(super) added: AddedConfig,
+    pub(super) has_auto_capacity: bool,
+}
+
+/// [`Cache::digest`] is that of release 0.2.0.
+impl Hash for Limits {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        (self.maxmemory, self.refusing).hash(state);
+    }
 }
 
 impl Limits {
-    pub(crate) fn of(config: &Config) -> Limits {
+    pub(crate) fn of(settings: &ClusterSettings) -> Limits {
+        let config = &settings.config;
         Limits {
             maxmemory: Some(config.maxmemory).filter(|bytes| *bytes > 0),
             refusing: Some(config.policy).filter(|policy| policy.refuses()),
+            added: settings.added.clone(),
+            has_auto_capacity: settings.has_auto_capacity,
         }
     }
 }
@@ -68,6 +88,10 @@ impl State {
         size.memory() + self.sessions.memory() + self.eviction.memory()
     }
 
+    pub(super) fn used_memory(&self) -> u64 {
+        self.memory(self.size(Size::default(), Size::default()))
+    }
+
     fn exceeds_maxmemory(&self, size: Size) -> bool {
         self.limits
             .maxmemory
@@ -95,7 +119,7 @@ impl State {
         own: Option<EntryId>,
         when_full: WhenFull,
     ) -> Result<(), Refusal> {
-        if when_full == WhenFull::Exceed && self.limits.refusing.is_some() {
+        if when_full.exceeds && self.limits.refusing.is_some() {
             return Ok(());
         }
         let capacity = self.capacity;
@@ -129,10 +153,11 @@ impl State {
 
     /// See [`Keyspace::beyond_excess`](super::Keyspace::beyond_excess).
     pub(super) fn beyond_excess(&self) -> u64 {
-        if self.limits.refusing.is_none() {
-            return 0;
-        }
-        let beyond = |used: u64, limit: u64| used.saturating_sub(limit + MIN_EXCESS.max(limit / 8));
+        let excess = |limit: u64| match self.limits.refusing {
+            Some(PolicyKind::NoEviction) => MIN_EXCESS.max(limit / 8),
+            _ => MIN_EVICTED_EXCESS.max(limit / 4),
+        };
+        let beyond = |used: u64, limit: u64| used.saturating_sub(limit + excess(limit));
         let size = self.size(Size::default(), Size::default());
         let of_memory = self
             .limits
@@ -194,8 +219,7 @@ impl Cache {
     /// What counts towards `maxmemory`. It is the same on all servers.
     #[must_use]
     pub fn memory(&self) -> u64 {
-        self.state
-            .memory(self.state.size(Size::default(), Size::default()))
+        self.state.used_memory()
     }
 
     /// Grows by the memory of each key that is written. A clone of the cache keeps at most the growth since then
@@ -203,6 +227,13 @@ impl Cache {
     #[must_use]
     pub fn memory_written(&self) -> u64 {
         self.state.store.written
+    }
+
+    /// How many lists and streams without an expiry were evicted since this cache was made or restored. They are
+    /// likely to be queues.
+    #[must_use]
+    pub fn evicted_queues(&self) -> u64 {
+        self.state.store.evicted_queues
     }
 
     /// How many bytes must go so that this share of each limit is free.

@@ -2,11 +2,26 @@
 //! would refuse stay in the cache.
 
 use super::room::{Limits, Size};
-use super::{Applied, Cache};
-use crate::{Answer, Calendar, Config, Configure, Founding};
+use super::{Applied, Cache, State};
+use crate::{Answer, Calendar, ClusterSettings, Config, Configure, Founding};
 use flotilla_types::{Duration, Level};
 
+impl State {
+    pub(crate) fn settings(&self, config: &Config) -> ClusterSettings {
+        ClusterSettings {
+            config: config.clone(),
+            added: self.limits.added.clone(),
+            has_auto_capacity: self.limits.has_auto_capacity,
+        }
+    }
+}
+
 impl Cache {
+    #[must_use]
+    pub fn settings(&self) -> ClusterSettings {
+        self.state.settings(&self.config)
+    }
+
     /// The level by whose rules the next entry is applied.
     #[must_use]
     pub fn level(&self) -> Level {
@@ -37,9 +52,10 @@ impl Cache {
         if let Some(capacity) = change.capacity {
             (self.config.capacity_bytes, self.state.capacity) = (capacity, capacity);
             self.state.eviction.set_capacity(capacity);
+            self.state.limits.has_auto_capacity = false;
         }
         if self.level() > Level::ONE {
-            self.state.limits = Limits::of(&self.config);
+            self.state.limits = Limits::of(&self.settings());
         }
         self.state.make_room(Size::default(), None, out);
         Answer::Configured
@@ -67,17 +83,20 @@ impl Cache {
         out: &mut Applied,
     ) -> Answer {
         let maxmemory = self.config.maxmemory;
-        self.config = match self.config.with(changes) {
-            Ok(config) => config,
+        let settings = match self.settings().with(self.level(), changes) {
+            Ok(settings) => settings,
             Err(refusal) => return Answer::Refused(refusal),
         };
+        (self.config, self.state.limits.added) = (settings.config, settings.added);
         let (policy, capacity) = (self.config.policy, self.config.capacity_bytes);
         let change = Configure {
             policy: (policy != self.policy()).then_some(policy),
             capacity: (capacity != self.capacity() || maxmemory != self.config.maxmemory)
                 .then_some(capacity),
         };
-        self.configure(change, out)
+        let answer = self.configure(change, out);
+        self.state.limits.has_auto_capacity = settings.has_auto_capacity;
+        answer
     }
 
     pub(super) fn set_ahead(&mut self, by: Duration) -> Answer {

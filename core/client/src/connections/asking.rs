@@ -87,13 +87,20 @@ impl<H: ConnectionHost> Connection<H> {
             Ok(answers) => answers,
             Err(error) => return self.fail(asked, &error, shared),
         };
-        if self.questions.front().is_some_and(|first| first.writes) {
+        let were_writes = self.questions.front().is_some_and(|first| first.writes);
+        if were_writes {
             self.written = self.written.max(index);
         }
         for answer in answers.into_iter().take(asked) {
-            let Some(question) = self.questions.pop_front() else {
+            let Some(mut question) = self.questions.pop_front() else {
                 return;
             };
+            // Only the log can keep a script. The reads behind it are asked again.
+            if !were_writes && matches!(&answer, Answer::Reply(it) if it.starts_with(b"-NOSCRIPT "))
+            {
+                question.writes = true;
+                return self.questions.push_front(question);
+            }
             if self.must_ask_again(&question, &answer, shared) {
                 return self.questions.push_front(question);
             }
@@ -127,13 +134,19 @@ impl<H: ConnectionHost> Connection<H> {
         }
     }
 
-    pub(super) fn answered(&mut self, question: Question, answer: Answer, shared: &mut Shared) {
+    pub(super) fn answered(&mut self, mut question: Question, answer: Answer, shared: &mut Shared) {
         if question.pauses() {
             self.pause = Pause::None;
         }
         let number = question.number;
         if let Answer::Found(Found::Replies(mut replies)) = answer {
             return self.finish_in_pieces(number, replies.pop().unwrap_or_default(), shared.now);
+        }
+        if let (Purpose::Exec(commands), Operation::Batch(all)) =
+            (&mut question.purpose, &question.operation)
+        {
+            let watched = all.len() - commands.iter().filter(|own| own.is_none()).count();
+            return self.executed(number, std::mem::take(commands), watched, answer, shared);
         }
         let reply = self.reply(question, answer, shared);
         self.finish(number, reply, shared.now);
@@ -155,17 +168,9 @@ impl<H: ConnectionHost> Connection<H> {
     }
 
     /// Encoded in the version that its command had.
-    fn reply(&mut self, question: Question, answer: Answer, shared: &mut Shared) -> Bytes {
+    fn reply(&mut self, question: Question, answer: Answer, shared: &Shared) -> Bytes {
         let version = self.slot(question.number).version;
         let reply = match (question.purpose, question.operation, answer) {
-            (
-                Purpose::Exec(commands),
-                Operation::Batch(all),
-                answer @ (Answer::Batch(_) | Answer::BatchNotDone { .. }),
-            ) => {
-                let watched = all.len() - commands.iter().filter(|own| own.is_none()).count();
-                return self.executed(question.number, &commands, watched, answer, shared);
-            }
             (
                 Purpose::Watch,
                 Operation::Read(Query::Watch { database, keys }),
@@ -185,17 +190,13 @@ impl<H: ConnectionHost> Connection<H> {
                 Error::new(why).into()
             }
             (Purpose::Wait(wanted), _, Answer::Found(Found::Copies(copies))) => {
-                let (local, replicas) = (copies.min(1) as i64, copies.saturating_sub(1) as i64);
-                match wanted.names_local {
-                    true => Value::Array(vec![local.into(), replicas.into()]),
-                    false => replicas.into(),
-                }
+                wanted.reply(copies)
             }
             (purpose, _, answer) => {
                 if matches!(purpose, Purpose::Watch) {
                     self.transaction.watch_failed();
                 }
-                return plain(answer, version);
+                return plain(answer, version, shared.level);
             }
         };
         reply.encoded(version)

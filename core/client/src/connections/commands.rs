@@ -3,16 +3,18 @@
 
 use super::Shared;
 use super::connection::{Connection, Pause};
+use super::exec::check_queued;
 use super::host::{Caller, Closing, CommandNumber, ConnectionHost, Handled};
-use super::question::{Copies, Purpose, Question, Words, plain, transaction_undone};
+use super::question::{Copies, Purpose, Question};
 use super::transaction::Transaction;
 use super::waiting::{is_unblock, reply_to_subscriber, unblock};
 use bytes::Bytes;
 use flotilla_cache::{Answer, Operation, Query, RedisCommand};
 use flotilla_redis::{
     Command, Error, Flag, Run, ServerCommand, Value, Version, blocking, database, integer,
+    is_reading_script,
 };
-use flotilla_types::{Duration, Index, Instant};
+use flotilla_types::{Duration, Index, Instant, Level};
 use std::sync::Arc;
 
 /// What a command has led to.
@@ -64,8 +66,8 @@ impl<H: ConnectionHost> Connection<H> {
             return reply.map(Begun::Reply);
         }
         if self.transaction.queued().is_some() && !acts_at_once(row) {
-            let added =
-                check_queued(row, &command.words).and_then(|()| self.transaction.add(row, command));
+            let added = check_queued(row, &command.words, shared.level)
+                .and_then(|()| self.transaction.add(row, command, shared.level));
             return added
                 .map(Begun::Reply)
                 .inspect_err(|_| self.transaction.refused());
@@ -80,11 +82,18 @@ impl<H: ConnectionHost> Connection<H> {
             Run::Alone(function) => Begun::Reply(function(&command.words[1..])?),
             Run::Server(own) => self.run_own(number, own, &command.words[1..], shared)?,
             Run::Read(_) => Begun::Ask(read(number, Operation::Redis(command), Purpose::Reply)),
+            Run::Script(_)
+                if shared.level >= Level::THREE
+                    && shared.scripts.count() > 0
+                    && is_reading_script(row, &command.words, &shared.scripts) =>
+            {
+                Begun::Ask(read(number, Operation::Redis(command), Purpose::Reply))
+            }
             _ => Begun::Ask(write(number, Operation::Redis(command), Purpose::Reply)),
         })
     }
 
-    fn run_own(
+    pub(super) fn run_own(
         &mut self,
         number: u64,
         command: ServerCommand,
@@ -175,70 +184,6 @@ impl<H: ConnectionHost> Connection<H> {
             }
         })
     }
-
-    /// The reply to EXEC. After the batch, the connection runs its own commands of the transaction.
-    pub(super) fn executed(
-        &mut self,
-        number: u64,
-        commands: &[Option<Words>],
-        watched: usize,
-        answer: Answer,
-        shared: &mut Shared,
-    ) -> Bytes {
-        let version = self.slot(number).version;
-        let mut answers = match answer {
-            Answer::BatchNotDone { at, .. } if (at as usize) < watched => {
-                return Value::NilArray.encoded(version);
-            }
-            Answer::BatchNotDone { at, answer } => {
-                let mut in_log = (1..).zip(commands).filter(|(_, own)| own.is_none());
-                let failed = in_log
-                    .nth(at as usize - watched)
-                    .map_or(0, |(place, _)| place);
-                let why = plain(*answer, version);
-                let why = String::from_utf8_lossy(&why[1..]);
-                return Value::from(transaction_undone(failed, why.trim_end())).encoded(version);
-            }
-            Answer::Batch(answers) => answers
-                .into_iter()
-                .filter(|answer| *answer != Answer::AsExpected),
-            other => return plain(other, version),
-        };
-        let mut reply = format!("*{}\r\n", commands.len()).into_bytes();
-        for own in commands {
-            reply.extend_from_slice(&match own {
-                Some((row, words)) => self.run_queued(number, row, words, shared).encoded(version),
-                None => answers.next().map_or_else(
-                    || Value::Nil.encoded(version),
-                    |answer| plain(answer, version),
-                ),
-            });
-        }
-        reply.into()
-    }
-
-    fn run_queued(
-        &mut self,
-        number: u64,
-        row: &Command,
-        words: &[Bytes],
-        shared: &mut Shared,
-    ) -> Value {
-        let Run::Server(command) = row.run else {
-            unreachable!("the others go through the log")
-        };
-        match self.run_own(number, command, &words[1..], shared) {
-            Ok(Begun::Reply(reply)) => reply,
-            Ok(Begun::Ask(Question {
-                purpose: Purpose::Settings(patterns),
-                ..
-            })) => self
-                .host
-                .settings(&patterns, shared.level, &shared.limits.named()),
-            Ok(Begun::Ask(_) | Begun::Later) => not_in_transaction().into(),
-            Err(error) => error.into(),
-        }
-    }
 }
 
 /// Also between MULTI and EXEC.
@@ -248,26 +193,6 @@ fn acts_at_once(row: &Command) -> bool {
         row.run,
         Run::Server(Discard | Exec | Multi | Quit | Reset | Watch)
     )
-}
-
-fn not_in_transaction() -> Error {
-    Error::new("this command can't be part of a transaction")
-}
-
-/// Refuses what the connection can't answer alone and at once.
-fn check_queued(row: &Command, words: &[Bytes]) -> Result<(), Error> {
-    use ServerCommand::{
-        Client, Config, Flotilla, Hello, Info, Monitor, Subscribe, Unsubscribe, Wait, WaitAof,
-    };
-    match row.run {
-        Run::Server(Client) if is_unblock(&words[1..]) => Err(not_in_transaction()),
-        Run::Server(Config) if words[1].eq_ignore_ascii_case(b"GET") => Ok(()),
-        Run::Server(
-            Config | Flotilla | Hello | Info | Monitor | Subscribe(_) | Unsubscribe(_) | Wait
-            | WaitAof,
-        ) => Err(not_in_transaction()),
-        _ => Ok(()),
-    }
 }
 
 /// WAIT or WAITAOF. The connection fills in the entry, once its earlier commands are answered.

@@ -1,6 +1,7 @@
 //! One connection: when its commands begin, and the order of its replies.
 
 use super::Shared;
+use super::exec::Executing;
 use super::host::{
     Closing, ConnectionHost, ConnectionId, ConnectionOutput, ConnectionState, Finished, Sent,
 };
@@ -19,6 +20,7 @@ pub(super) struct Connection<H> {
     pub version: Version,
     pub database: u8,
     pub transaction: Transaction,
+    pub executing: Option<Box<Executing>>,
     /// Its number in the cluster, from its first SUBSCRIBE on.
     pub subscriber: Option<u64>,
     pub subscribed: Subscribed,
@@ -90,6 +92,7 @@ impl<H: ConnectionHost> Connection<H> {
             version: Version::Resp2,
             database: 0,
             transaction: Transaction::default(),
+            executing: None,
             subscriber: None,
             subscribed: Subscribed::default(),
             written: Index::ZERO,
@@ -149,7 +152,10 @@ impl<H: ConnectionHost> Connection<H> {
             queued: self.transaction.queued(),
             is_blocked: matches!(self.pause, Pause::Blocked(_)),
             subscriptions: self.subscribed.counts,
-            memory: self.transaction.memory() + self.subscribed.bytes + self.reply_bytes,
+            memory: self.transaction.memory()
+                + self.executing.as_ref().map_or(0, |it| it.memory())
+                + self.subscribed.bytes
+                + self.reply_bytes,
         }
     }
 

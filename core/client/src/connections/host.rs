@@ -75,7 +75,7 @@ impl CommandNumber {
     }
 }
 
-/// What is left to do for a command that the host has run. In a transaction, it has a reply or asks for settings.
+/// What is left to do for a command that the host has run. In a transaction, it changes no setting.
 #[derive(Debug)]
 #[non_exhaustive]
 pub enum Handled {

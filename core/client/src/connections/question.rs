@@ -5,7 +5,7 @@ use crate::CallError;
 use bytes::Bytes;
 use flotilla_cache::{Answer, Operation, Query};
 use flotilla_redis::{Command, Error, Value, Version};
-use flotilla_types::Instant;
+use flotilla_types::{Instant, Level};
 use std::sync::Arc;
 
 /// A command with its row of the table.
@@ -43,6 +43,16 @@ pub(super) struct Copies {
     pub replicas: i64,
     pub until: Option<Instant>,
     pub names_local: bool,
+}
+
+impl Copies {
+    pub fn reply(self, copies: u64) -> Value {
+        let (local, replicas) = (copies.min(1) as i64, copies.saturating_sub(1) as i64);
+        match self.names_local {
+            true => Value::Array(vec![local.into(), replicas.into()]),
+            false => replicas.into(),
+        }
+    }
 }
 
 impl Question {
@@ -130,11 +140,11 @@ pub fn transaction_undone(command: usize, why: &str) -> Error {
 }
 
 /// The reply that an answer is.
-pub(super) fn plain(answer: Answer, version: Version) -> Bytes {
+pub(super) fn plain(answer: Answer, version: Version, level: Level) -> Bytes {
     let reply = match answer {
         Answer::Reply(reply) => return reply,
         Answer::Configured => Value::OK,
-        Answer::Refused(refusal) => Error::from(refusal).into(),
+        Answer::Refused(refusal) => Error::refused(refusal, level).into(),
         other => Error::new(format_args!("unexpected answer {other:?}")).into(),
     };
     reply.encoded(version)

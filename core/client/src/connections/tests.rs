@@ -173,14 +173,7 @@ fn a_transaction_fails_as_a_whole() {
         failed,
         "-EXECABORT command 2 failed, so Flotilla has undone the whole transaction: ERR not an integer "
     );
-    for command in [
-        "FOO",
-        "GET",
-        "SELECT 16",
-        "INFO",
-        "HELLO",
-        "CONFIG SET level 2",
-    ] {
+    for command in ["FOO", "GET", "SELECT 16", "HELLO", "CONFIG SET level 2"] {
         let refused = client
             .send(&format!("MULTI\n{command}\nSET a 1\nEXEC\n"))
             .replies();
@@ -224,5 +217,34 @@ fn a_server_that_does_not_know_the_level_tries_the_newest_first() {
     assert!(
         replies.starts_with(":1 -ERR this needs level 2") && replies.contains("CONFIG SET level 2"),
         "{replies}"
+    );
+}
+
+#[test]
+fn a_transaction_with_info_waits_for_the_host_and_one_with_wait_does_not() {
+    let mut client = Client::new();
+    client.connections.shared.voters = 5;
+    client
+        .send("MULTI\nINCR a\nINFO\nWAIT 4 0\nINCR a\nEXEC\nPING\n")
+        .replies();
+    assert_eq!(
+        client
+            .answer(Ok(vec![Answer::Batch(replies(":1, :2"))]))
+            .replies(),
+        ""
+    );
+    let exec = super::CommandNumber {
+        connection: ID,
+        number: 5,
+    };
+    client.connections.reply(exec, &Value::status("facts"));
+    assert_eq!(client.send("").replies(), "*4 :1 +facts :2 :2 +PONG ");
+
+    client.connections.shared.level = Level::TWO;
+    assert!(
+        client
+            .send("MULTI\nINFO\nEXEC\n")
+            .replies()
+            .contains("-EXECABORT")
     );
 }

@@ -2,12 +2,13 @@
 
 use super::question::{Purpose, Question, Words, transaction_undone};
 use bytes::Bytes;
-use flotilla_cache::{Operation, RedisCommand, Seen};
+use flotilla_cache::{Operation, RedisCommand, Refusal, Seen};
 use flotilla_redis::{Command, Error, Run, ServerCommand, Value, database};
+use flotilla_types::Level;
 use std::collections::BTreeMap;
 
 /// More would not fit into one entry of the log.
-const MAX_BYTES: usize = 32 << 20;
+const MAX_BYTES: u64 = 32 << 20;
 
 /// For a watched key or a word.
 const ITEM_MEMORY: usize = 128;
@@ -88,9 +89,16 @@ impl Transaction {
         &mut self,
         row: &'static Command,
         mut command: RedisCommand,
+        level: Level,
     ) -> Result<Value, Error> {
         let queued = self.open.get_or_insert_default();
-        if queued.bytes + command.size() > MAX_BYTES {
+        let (given, limit) = ((queued.bytes + command.size()) as u64, MAX_BYTES);
+        if given > limit && level >= Level::THREE {
+            return Err(Error::refused(
+                Refusal::BatchTooLarge { given, limit },
+                level,
+            ));
+        } else if given > limit {
             return Err(Error::new("so much data can't be part of a transaction"));
         }
         queued.bytes += command.size();

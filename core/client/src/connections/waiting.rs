@@ -24,10 +24,13 @@ pub(super) fn waits(row: &Command, words: &[Bytes]) -> bool {
 }
 
 /// For the keys of a wait and the names of subscriptions, which this server handles before the cluster can refuse.
-fn check_count(count: usize, shared: &Shared) -> Result<(), Refusal> {
-    let (given, limit) = (count as u64, shared.limits.batch_operations);
+fn check_count(count: usize, shared: &Shared) -> Result<(), Error> {
+    let (given, limit) = (count as u64, shared.limits.config.batch_operations);
     match given > limit {
-        true => Err(Refusal::TooMany { given, limit }),
+        true => Err(Error::refused(
+            Refusal::TooMany { given, limit },
+            shared.level,
+        )),
         false => Ok(()),
     }
 }
@@ -81,7 +84,7 @@ impl<H: ConnectionHost> Connection<H> {
         let reply = match answers.map(|mut all| all.pop()) {
             Ok(None) => Vec::new(),
             Ok(Some(Answer::Found(Found::Replies(all)))) => all.concat(),
-            Ok(Some(answer)) => vec![plain(answer, self.version)],
+            Ok(Some(answer)) => vec![plain(answer, self.version, shared.level)],
             Err(error) => vec![Value::from(Error::from(error)).encoded(self.version)],
         };
         // Later replies would be taken for its own.

@@ -44,6 +44,8 @@ macro_rules! checkpoint {
                     $($field: stored.$field,)+
                     cache: Cache::restore(config.cache.clone(), bytes).ok()?,
                     contents: added.contents,
+                    applied_work: added.applied_work,
+                    overrides: Arc::default(),
                     scripts: None,
                     notices: Default::default(),
                     received_state: None,
@@ -77,6 +79,7 @@ impl Replica {
             content_digests: self.status.content_digests.clone(),
             follower_time: self.status.follower_time.clone(),
             commit_waits_since: self.log_queue.commit_waits_since,
+            applied_work: self.applied_work,
         }
     }
 

@@ -7,7 +7,7 @@ use crate::latency::Latency;
 use crate::scenario::{Action, Application, ConnectionAction, ReadPath, Scenario, TimedAction};
 use flotilla_cache::PolicyKind;
 use flotilla_client::ConnectionsConfig;
-use flotilla_replica::{ClientId, Config};
+use flotilla_replica::{CacheOverrides, ClientId, Config};
 use flotilla_types::{Duration, Instant, NodeId, Rng};
 
 /// The last reads come after all faults are undone.
@@ -19,6 +19,9 @@ const APPLICATIONS_BEGIN: Instant = Instant(300_000);
 /// Each run changes few of the server's settings, if any.
 pub(super) fn settings(mode: RunMode, kinds: &[FaultKind], scenario: &mut Scenario, rng: &mut Rng) {
     scenario.server = Config::for_servers();
+    scenario.server.cache = CacheOverrides::for_servers()
+        .of_new_cluster(&scenario.server.cache)
+        .config;
     scenario.clients.count = scenario.nodes;
     scenario.disk.snapshots_in_files = true;
     scenario.disk.sync_latency =

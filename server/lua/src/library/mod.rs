@@ -69,6 +69,13 @@ pub fn install(lua: &State) -> Result {
     Ok(())
 }
 
+/// Adds what level 3 has, behind the image of level 2.
+pub fn install_level_three(lua: &State) -> Result {
+    let globals = lua.globals();
+    // Valkey's name for it.
+    lua.set_field(globals, "server", lua.field(globals, "redis")?)
+}
+
 /// A table of `functions` with room for `more` entries: growing it would enlarge the image.
 fn with_functions(lua: &State, functions: Functions, more: usize) -> Result<Table> {
     let table = lua.table(0, functions.len() + more)?;

@@ -2,10 +2,12 @@
 
 use super::{Functions, with_functions};
 use crate::error::{Error, Result};
+use crate::number::PRINTING_UNITS;
 use crate::reply;
 use crate::state::State;
 use crate::value::{Table, Value};
-use flotilla_redis::{Value as Reply, Version};
+use flotilla_redis::{Value as Reply, Version, double_text};
+use flotilla_types::Level;
 
 /// For each word of a command, besides its bytes.
 const WORD_UNITS: usize = 4;
@@ -75,7 +77,7 @@ fn run_command(lua: &State) -> Result<Reply> {
     for argument in lua.arguments_from(1) {
         words.push(match argument {
             Value::String(text) => reply::counted_bytes(lua, &text)?,
-            Value::Number(number) => lua.print(number, reply::EXACT_DIGITS)?.into(),
+            Value::Number(number) => word(lua, number)?.into(),
             _ => {
                 let message = "ERR Lua redis lib command arguments must be strings or integers";
                 return Ok(Reply::Error(message.into()));
@@ -83,6 +85,16 @@ fn run_command(lua: &State) -> Result<Reply> {
         });
     }
     lua.meter.call(&words, version(lua))
+}
+
+/// From level 3 on, it has the shortest form, as in Redis 7.2.
+fn word(lua: &State, number: f64) -> Result<String> {
+    if lua.run.level < Level::THREE {
+        return lua.print(number, reply::EXACT_DIGITS);
+    }
+    lua.meter.charge(PRINTING_UNITS)?;
+    // Adding zero removes the sign of -0.
+    Ok(double_text(number + 0.0))
 }
 
 fn error_table(lua: &State, message: &str) -> Result<Value> {

@@ -2,6 +2,7 @@
 
 mod context;
 mod determinism;
+mod levels;
 mod limits;
 mod replies;
 mod sandbox;

@@ -3,6 +3,7 @@
 //! A new one needs a row in [`OWN`](super::OWN), a field here, and a line in `Given::added`.
 
 use super::{Given, Settings, SettingsError};
+use flotilla_replica::CacheOverrides;
 use std::ops::Deref;
 
 /// All settings of a server. It dereferences to the released ones.
@@ -11,6 +12,7 @@ use std::ops::Deref;
 pub struct AllSettings {
     pub released: Settings,
     pub added: AddedSettings,
+    pub cache: CacheOverrides,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -22,6 +24,7 @@ impl Given {
     pub fn all_settings(mut self) -> Result<AllSettings, SettingsError> {
         Ok(AllSettings {
             added: self.added()?,
+            cache: self.cache_overrides()?,
             released: self.released()?,
         })
     }
@@ -37,6 +40,7 @@ impl From<Settings> for AllSettings {
         let added = Given::default().added();
         AllSettings {
             released,
+            cache: CacheOverrides::default(),
             added: added.expect("each added setting has a default"),
         }
     }

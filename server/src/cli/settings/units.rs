@@ -1,6 +1,6 @@
 //! Settings as people type them, and as Redis names them.
 
-use super::core_defaults;
+use super::described_tables;
 use flotilla_cache::PolicyKind;
 use flotilla_types::SettingKind;
 use std::collections::BTreeMap;
@@ -13,10 +13,8 @@ pub(crate) const REDIS_NAMES: [(&str, &str); 2] = [
 ];
 
 static KINDS: LazyLock<BTreeMap<String, SettingKind>> = LazyLock::new(|| {
-    let mut config = core_defaults();
-    let tables = config.tables().map(|(table, all)| {
-        all.settings()
-            .into_iter()
+    let tables = described_tables().map(|(table, _, all)| {
+        all.into_iter()
             .map(move |one| (format!("{table}.{}", one.name), one.kind))
     });
     tables.into_iter().flatten().collect()

@@ -9,6 +9,9 @@ use std::sync::Arc;
 /// For an item that is added, changed or removed.
 const CHANGE_WORK: u64 = 30;
 
+/// A member of a sorted set is in two trees, and a leaf may be half empty.
+const FREED_PER_CHANGE: u64 = 8;
+
 impl Keyspace<'_> {
     /// Counts as a use of the key.
     pub fn string(&self, key: &[u8]) -> Result<Option<&Entry>, Refusal> {
@@ -38,8 +41,10 @@ impl Keyspace<'_> {
         entry.as_collection(kind)?;
         let when_full = self.when_full;
         let (state, out, index) = self.writable();
-        let changes = state.change(id, index.0, growth, when_full, change, out)?;
-        self.count(WRITE_WORK + CHANGE_WORK * changes);
+        let changes = state.change(id, index.0, growth, when_full, change, out);
+        let changes = changes.map_err(|refusal| self.refuse(refusal))?;
+        self.count(WRITE_WORK);
+        self.count_changes(changes);
         self.count_bytes(growth as usize);
         if growth > 0 && is_awaited(kind) {
             self.notices.push(Notice::Written {
@@ -57,7 +62,7 @@ impl Keyspace<'_> {
         mut collection: Collection,
         expires: Option<CalendarTime>,
     ) -> Result<(), Refusal> {
-        self.count(CHANGE_WORK * core::mem::take(&mut collection.changes));
+        self.count_changes(core::mem::take(&mut collection.changes));
         let expires = self.log_time(expires);
         if !collection.exists() || expires.is_some_and(|expires| expires <= self.now) {
             self.delete(key);
@@ -69,9 +74,10 @@ impl Keyspace<'_> {
         let (state, out, index) = self.writable();
         let (place, _) = state.place(database, key);
         let collection = Some(Arc::new(collection));
-        state.write_value(place, (&[], index.0, expires), collection, when_full, out)?;
+        let written = state.write_value(place, (&[], index.0, expires), collection, when_full, out);
+        written.map_err(|refusal| self.refuse(refusal))?;
         if is_awaited(kind)
-            && let Some((entry, _)) = state.store.find(database, key)
+            && let Some((entry, _)) = self.state().store.find(database, key)
         {
             self.notices.push(Notice::Written {
                 entry,
@@ -79,6 +85,16 @@ impl Keyspace<'_> {
             });
         }
         Ok(())
+    }
+
+    /// Also frees more garbage than the changes can become, so that none piles up within an entry.
+    fn count_changes(&mut self, changes: u64) {
+        self.count(CHANGE_WORK * changes);
+        self.writable()
+            .0
+            .store
+            .garbage
+            .free(FREED_PER_CHANGE * changes);
     }
 }
 

@@ -110,6 +110,14 @@ pub(super) fn scans(draw: &mut Draw, memory: &Memory, replies: &[Value]) -> Turn
 
 /// The first connection fills the cache now and then. The others write as `redis-benchmark -P` does.
 pub(super) fn load(draw: &mut Draw) -> Turn {
+    if draw.place == 0 && draw.percent(30) {
+        // Whatever the policy, a script keeps its keys, even if they are more than the cache holds.
+        let large = (0..4).map(|key| format!("SETRANGE large:{key} 39999 x"));
+        let mut calls = Vec::from_iter(["SET count 1".into()].into_iter().chain(large));
+        calls.push("DEL count large:0 large:1 large:2 large:3".into());
+        let expected = "ECHO 'expect:[OK 40000 40000 40000 40000 5]'";
+        return Turn::of([expected.into(), super::script(&calls)]);
+    }
     if draw.place == 0 {
         let fill = |_| {
             format!(

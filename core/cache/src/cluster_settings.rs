@@ -1,0 +1,205 @@
+//! All replicated settings, by their names. Which names and values a change accepts depends on the level.
+
+use crate::config::{CAPACITIES, Config};
+use crate::{MAX_WORK, NamedSettings, Refusal};
+use flotilla_types::{ConfigError, Level, Settings, check_range, settings};
+
+/// As the value of `capacity_bytes`, from level 3 on: the capacity is `maxmemory`, and at least 1 GiB.
+pub const AUTO_CAPACITY: &str = "auto";
+const MIN_AUTO_CAPACITY: u64 = 1 << 30;
+
+const CAPACITY: &str = "capacity_bytes";
+const OPERATIONS: &str = "batch_operations";
+const MAX_OPERATIONS_AT_LEVEL_TWO: u64 = 65_536;
+
+settings! {
+    /// Limits that are settings from level 3 on. Lower levels have their defaults.
+    pub struct AddedConfig => non_exhaustive {
+        /// The most work of a command, a transaction or a script. A unit is about one instruction of Lua. It needs level 3.
+        work_units: u64 = MAX_WORK, in 1_000_000..=1_000_000_000, "units";
+        /// The most memory that one run of a script may allocate. It needs level 3.
+        script_bytes: u64 = 128 << 20, in 1 << 20..=512 << 20, "bytes";
+        /// The maximum number of subscriptions on all servers together. It needs level 3.
+        subscriptions: u64 = 100_000, in 1..=10_000_000, "subscriptions";
+    }
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ClusterSettings {
+    pub config: Config,
+    pub added: AddedConfig,
+    /// See [`AUTO_CAPACITY`]. `config` has the number that follows from it.
+    pub has_auto_capacity: bool,
+}
+
+impl From<Config> for ClusterSettings {
+    fn from(config: Config) -> ClusterSettings {
+        ClusterSettings {
+            config,
+            ..ClusterSettings::default()
+        }
+    }
+}
+
+impl AddedConfig {
+    #[must_use]
+    pub fn named(&self) -> NamedSettings {
+        let all = self.settings().into_iter();
+        all.map(|one| (one.name.into(), one.given)).collect()
+    }
+
+    #[must_use]
+    pub fn has(name: &str) -> bool {
+        let all = AddedConfig::default().settings();
+        all.iter().any(|one| one.name == name)
+    }
+}
+
+impl ClusterSettings {
+    /// As they were given, so that [`ClusterSettings::with`] restores them.
+    #[must_use]
+    pub fn named(&self) -> NamedSettings {
+        let mut named = self.in_force(Level::NEWEST);
+        for (name, value) in &mut named {
+            if self.has_auto_capacity && name == CAPACITY {
+                *value = AUTO_CAPACITY.into();
+            }
+        }
+        named
+    }
+
+    /// The same without the added settings that have their defaults, so it is also right for level 2.
+    pub(crate) fn stored(&self) -> NamedSettings {
+        let (mut named, defaults) = (self.named(), AddedConfig::default().named());
+        named.retain(|setting| !defaults.contains(setting));
+        named
+    }
+
+    /// As a client reads them: the capacity is a number.
+    #[must_use]
+    pub fn in_force(&self, level: Level) -> NamedSettings {
+        let mut named = self.config.named();
+        if level >= Level::THREE {
+            named.extend(self.added.named());
+        }
+        named
+    }
+
+    /// # Errors
+    /// The first setting that this level lacks, that can't be read, or that is out of its range.
+    pub fn with(&self, level: Level, changes: &[(String, String)]) -> Result<Self, Refusal> {
+        let mut settings = self.clone();
+        let mut changes = changes.iter();
+        changes
+            .try_for_each(|(name, value)| settings.set(level, name, value))
+            .and_then(|()| settings.config.validate_at(level))
+            .and_then(|()| settings.added.check_ranges())
+            .map_err(|error| Refusal::Setting(error.within("cache").to_string()))?;
+        if settings.has_auto_capacity {
+            let config = &mut settings.config;
+            config.capacity_bytes = config.maxmemory.clamp(MIN_AUTO_CAPACITY, *CAPACITIES.end());
+        }
+        Ok(settings)
+    }
+
+    fn set(&mut self, level: Level, name: &str, value: &str) -> Result<(), ConfigError> {
+        if level >= Level::THREE && name == CAPACITY {
+            self.has_auto_capacity = value.trim().eq_ignore_ascii_case(AUTO_CAPACITY);
+            if self.has_auto_capacity {
+                return Ok(());
+            }
+        }
+        match level >= Level::THREE && AddedConfig::has(name) {
+            true => self.added.set(name, value),
+            false => self.config.set(name, value),
+        }
+    }
+}
+
+impl Config {
+    /// Like [`Config::validate`], with the ranges of a level.
+    ///
+    /// # Errors
+    /// The first field that is out of its range.
+    pub fn validate_at(&self, level: Level) -> Result<(), ConfigError> {
+        let most = MAX_OPERATIONS_AT_LEVEL_TWO;
+        match check_range(OPERATIONS, self.batch_operations, 1, most) {
+            Err(error) if level < Level::THREE => {
+                // An earlier field may be wrong too.
+                let mut wrong = self.clone();
+                wrong.batch_operations = 0;
+                let earlier = wrong.validate().err().filter(|it| it.field != OPERATIONS);
+                Err(earlier.unwrap_or(error))
+            }
+            _ => self.validate(),
+        }
+    }
+
+    /// The nearest settings that a level accepts.
+    #[must_use]
+    pub fn nearest_at(&self, level: Level) -> Config {
+        let mut config = self.clone();
+        if level < Level::THREE {
+            config.batch_operations = config.batch_operations.min(MAX_OPERATIONS_AT_LEVEL_TWO);
+        }
+        config
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::ClusterSettings;
+    use flotilla_types::Level;
+
+    fn with(level: Level, changes: &str) -> Result<ClusterSettings, String> {
+        let mut all = changes.split(' ').filter_map(|it| it.split_once('='));
+        all.try_fold(ClusterSettings::default(), |settings, (name, value)| {
+            let changed = settings.with(level, &[(name.into(), value.into())]);
+            changed.map_err(|refusal| refusal.to_string())
+        })
+    }
+
+    #[test]
+    fn the_capacity_follows_maxmemory_until_it_is_set() {
+        for (changes, capacity) in [
+            ("maxmemory=4294967296", 64 << 20),
+            ("capacity_bytes=auto maxmemory=4294967296", 4 << 30),
+            ("maxmemory=4294967296 capacity_bytes=AUTO", 4 << 30),
+            (
+                "capacity_bytes=auto maxmemory=4294967296 maxmemory=0",
+                1 << 30,
+            ),
+            (
+                "capacity_bytes=auto capacity_bytes=5000 maxmemory=4294967296",
+                5_000,
+            ),
+        ] {
+            let settings = with(Level::THREE, changes).unwrap();
+            assert_eq!(settings.config.capacity_bytes, capacity, "{changes}");
+            let restored = ClusterSettings::default().with(Level::THREE, &settings.stored());
+            assert_eq!(restored, Ok(settings));
+        }
+    }
+
+    #[test]
+    fn level_two_keeps_its_names_and_ranges() {
+        for (change, says) in [
+            ("batch_operations=65537", "65536"),
+            ("capacity_bytes=auto", "a whole number"),
+            ("work_units=5000000", "work_units"),
+        ] {
+            assert!(with(Level::THREE, change).is_ok(), "{change}");
+            assert!(
+                with(Level::TWO, change).unwrap_err().contains(says),
+                "{change}"
+            );
+        }
+        assert!(
+            with(Level::TWO, "batch_operations=0")
+                .unwrap_err()
+                .contains("65536")
+        );
+        assert!(with(Level::THREE, "script_bytes=1").is_err());
+    }
+}

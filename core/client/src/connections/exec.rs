@@ -1,0 +1,151 @@
+//! The reply to EXEC. After the batch is applied, the connection runs its own commands of the transaction.
+
+use super::Shared;
+use super::commands::Begun;
+use super::connection::{Connection, Pause};
+use super::host::ConnectionHost;
+use super::question::{Purpose, Words, plain, transaction_undone};
+use super::waiting::is_unblock;
+use bytes::Bytes;
+use flotilla_cache::Answer;
+use flotilla_redis::{Command, Error, Run, ServerCommand, Value};
+use flotilla_types::Level;
+use std::vec;
+
+/// An EXEC whose reply is not complete.
+#[derive(Clone, Debug)]
+pub(super) struct Executing {
+    number: u64,
+    reply: Vec<u8>,
+    /// The rest of [`Purpose::Exec`].
+    commands: vec::IntoIter<Option<Words>>,
+    /// To those of them that went through the log.
+    answers: vec::IntoIter<Answer>,
+}
+
+impl<H: ConnectionHost> Connection<H> {
+    /// `watched` operations of the batch came before those of the commands.
+    pub(super) fn executed(
+        &mut self,
+        number: u64,
+        commands: Vec<Option<Words>>,
+        watched: usize,
+        answer: Answer,
+        shared: &mut Shared,
+    ) {
+        let version = self.slot(number).version;
+        let reply = match answer {
+            Answer::BatchNotDone { at, .. } if (at as usize) < watched => {
+                Value::NilArray.encoded(version)
+            }
+            Answer::BatchNotDone { at, answer } => {
+                let mut in_log = (1..).zip(commands).filter(|(_, own)| own.is_none());
+                let failed = in_log
+                    .nth(at as usize - watched)
+                    .map_or(0, |(place, _)| place);
+                let why = plain(*answer, version, shared.level);
+                let why = String::from_utf8_lossy(&why[1..]);
+                Value::from(transaction_undone(failed, why.trim_end())).encoded(version)
+            }
+            Answer::Batch(mut answers) => {
+                answers.retain(|answer| *answer != Answer::AsExpected);
+                let executing = Executing {
+                    number,
+                    reply: format!("*{}\r\n", commands.len()).into_bytes(),
+                    commands: commands.into_iter(),
+                    answers: answers.into_iter(),
+                };
+                return self.complete(executing, shared);
+            }
+            other => plain(other, version, shared.level),
+        };
+        self.finish(number, reply, shared.now);
+    }
+
+    /// The reply to a command that the host [handles later](super::Handled::Later), in a transaction or not.
+    pub(super) fn on_host_reply(&mut self, number: u64, reply: &Value, shared: &mut Shared) {
+        let reply = reply.encoded(self.slot(number).version);
+        let Some(mut executing) = self.executing.take_if(|it| it.number == number) else {
+            return self.finish(number, reply, shared.now);
+        };
+        executing.reply.extend_from_slice(&reply);
+        self.pause = Pause::None;
+        self.complete(*executing, shared);
+    }
+
+    fn complete(&mut self, mut executing: Executing, shared: &mut Shared) {
+        let number = executing.number;
+        let version = self.slot(number).version;
+        while let Some(own) = executing.commands.next() {
+            let reply = match own {
+                Some((row, words)) => {
+                    let Some(reply) = self.run_queued(number, row, &words, shared) else {
+                        (self.pause, self.executing) = (Pause::Answer, Some(executing.into()));
+                        return;
+                    };
+                    reply.encoded(version)
+                }
+                None => executing.answers.next().map_or_else(
+                    || Value::Nil.encoded(version),
+                    |answer| plain(answer, version, shared.level),
+                ),
+            };
+            executing.reply.extend_from_slice(&reply);
+        }
+        self.finish(number, executing.reply.into(), shared.now);
+    }
+
+    /// `None` if the host replies later.
+    fn run_queued(
+        &mut self,
+        number: u64,
+        row: &Command,
+        words: &[Bytes],
+        shared: &mut Shared,
+    ) -> Option<Value> {
+        let Run::Server(command) = row.run else {
+            unreachable!("the others go through the log")
+        };
+        Some(match self.run_own(number, command, &words[1..], shared) {
+            Ok(Begun::Reply(reply)) => reply,
+            Ok(Begun::Later) => return None,
+            Ok(Begun::Ask(question)) => match question.purpose {
+                Purpose::Settings(patterns) => {
+                    let all = shared.limits.in_force(shared.level);
+                    self.host.settings(&patterns, shared.level, &all)
+                }
+                // As in Redis, it does not wait here. A majority has stored all that was answered.
+                Purpose::Wait(wanted) => wanted.reply(shared.voters as u64 / 2 + 1),
+                Purpose::Reply | Purpose::Watch | Purpose::Exec(_) => not_in_transaction().into(),
+            },
+            Err(error) => error.into(),
+        })
+    }
+}
+
+impl Executing {
+    pub fn memory(&self) -> usize {
+        self.reply.len()
+    }
+}
+
+fn not_in_transaction() -> Error {
+    Error::new("this command can't be part of a transaction")
+}
+
+/// Refuses what the connection can't answer without the cluster.
+pub(super) fn check_queued(row: &Command, words: &[Bytes], level: Level) -> Result<(), Error> {
+    use ServerCommand::{
+        Client, Config, Flotilla, Hello, Info, Monitor, Subscribe, Unsubscribe, Wait, WaitAof,
+    };
+    match row.run {
+        Run::Server(Client) if is_unblock(&words[1..]) => Err(not_in_transaction()),
+        Run::Server(Config) if words[1].eq_ignore_ascii_case(b"GET") => Ok(()),
+        Run::Server(Info | Wait | WaitAof) if level >= Level::THREE => Ok(()),
+        Run::Server(
+            Config | Flotilla | Hello | Info | Monitor | Subscribe(_) | Unsubscribe(_) | Wait
+            | WaitAof,
+        ) => Err(not_in_transaction()),
+        _ => Ok(()),
+    }
+}

@@ -1,0 +1,90 @@
+//! A server's own settings of the cache, where they depend on the cluster's level.
+//!
+//! [`Config::cache`](crate::Config::cache) has the values for levels 1 and 2. A cluster that rises from there keeps
+//! its limits, so other defaults hold only in one that was founded at level 3 or later.
+
+use flotilla_cache::{AUTO_CAPACITY, AddedConfig, ClusterSettings, Config, NamedSettings};
+use flotilla_types::{Duration, Level};
+
+/// Changes to [`Config::cache`](crate::Config::cache). They are ignored unless the cache accepts them all.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct CacheOverrides {
+    pub in_new_cluster: NamedSettings,
+    /// They replace those above.
+    pub from_level_three: NamedSettings,
+}
+
+const TABLES: [&str; 2] = ["new_cluster.", "level_three."];
+
+impl CacheOverrides {
+    /// What completes [`Config::for_servers`](crate::Config::for_servers): limits above what applications send.
+    #[must_use]
+    pub fn for_servers() -> CacheOverrides {
+        let defaults = [
+            ("capacity_bytes", AUTO_CAPACITY.into()),
+            ("value_bytes", (16 << 20).to_string()),
+            ("batch_operations", 200_000.to_string()),
+            ("batch_bytes", (32 << 20).to_string()),
+            ("found_bytes", (64 << 20).to_string()),
+            ("ttl_max", Duration::secs(36_600 * 86_400).to_string()),
+            ("script_bytes", (512 << 20).to_string()),
+            ("subscriptions", 250_000.to_string()),
+        ];
+        CacheOverrides {
+            in_new_cluster: defaults.map(|(name, value)| (name.into(), value)).into(),
+            from_level_three: Vec::new(),
+        }
+    }
+
+    /// The settings with which a server founds a cluster at level 3 or later.
+    #[must_use]
+    pub fn of_new_cluster(&self, config: &Config) -> ClusterSettings {
+        let all = [&self.in_new_cluster[..], &self.from_level_three].concat();
+        changed(config, &all)
+    }
+
+    /// Its settings in a cluster that has risen to level 3, or was restored from a backup.
+    pub(super) fn of_older_cluster(&self, config: &Config) -> ClusterSettings {
+        changed(config, &self.from_level_three)
+    }
+
+    pub(super) fn apply_at(&self, level: Level) -> bool {
+        level >= Level::THREE && *self != CacheOverrides::default()
+    }
+
+    /// For recordings, beside [`Config::named`](crate::Config::named).
+    #[must_use]
+    pub fn named(&self) -> NamedSettings {
+        let lists = [&self.in_new_cluster, &self.from_level_three];
+        let all = TABLES.into_iter().zip(lists).flat_map(|(table, list)| {
+            list.iter()
+                .map(move |(name, value)| (format!("{table}{name}"), value.clone()))
+        });
+        all.collect()
+    }
+
+    /// Adds a setting of [`CacheOverrides::named`]. Returns false for any other.
+    pub fn add(&mut self, path: &str, value: &str) -> bool {
+        let lists = [&mut self.in_new_cluster, &mut self.from_level_three];
+        for (table, list) in TABLES.into_iter().zip(lists) {
+            if let Some(name) = path.strip_prefix(table) {
+                list.push((name.into(), value.into()));
+                return true;
+            }
+        }
+        false
+    }
+}
+
+fn changed(config: &Config, changes: &[(String, String)]) -> ClusterSettings {
+    let own = ClusterSettings::from(config.clone());
+    own.with(Level::NEWEST, changes).unwrap_or(own)
+}
+
+/// Whether these settings of a founding or a server were made with overrides. Only those name the added settings.
+pub(super) fn are_overridden(settings: &NamedSettings) -> bool {
+    settings
+        .last()
+        .is_some_and(|(name, _)| AddedConfig::has(name))
+}

@@ -1,0 +1,45 @@
+//! The settings of the cache that depend on the cluster's level.
+
+use super::{Given, SettingsError};
+use flotilla_cache::{AUTO_CAPACITY, AddedConfig, ClusterSettings};
+use flotilla_replica::{CacheOverrides, Config};
+use flotilla_types::{Level, Setting, Settings};
+
+impl Given {
+    /// Takes the settings that only level 3 has. The others stay for [`Config::cache`], and replace the defaults of
+    /// a new cluster.
+    pub(super) fn cache_overrides(&mut self) -> Result<CacheOverrides, SettingsError> {
+        let mut overrides = CacheOverrides::for_servers();
+        for (name, _) in ClusterSettings::default().named() {
+            let path = format!("cache.{name}");
+            let Some((text, source)) = self.texts.get(&path).cloned() else {
+                continue;
+            };
+            overrides.in_new_cluster.retain(|(known, _)| *known != name);
+            if AddedConfig::has(&name) || text.eq_ignore_ascii_case(AUTO_CAPACITY) {
+                self.texts.remove(&path);
+                overrides.from_level_three.push((name, text));
+                let valid =
+                    ClusterSettings::default().with(Level::NEWEST, &overrides.from_level_three);
+                valid.map_err(|error| SettingsError::new(source, error))?;
+            }
+        }
+        Ok(overrides)
+    }
+}
+
+/// The tables of the core, each with its name and its description. The values are the defaults of a new cluster.
+pub(crate) fn described_tables() -> [(&'static str, String, Vec<Setting>); 8] {
+    let mut config = Config::for_servers();
+    let cache = CacheOverrides::for_servers().of_new_cluster(&config.cache);
+    config.tables().map(|(table, declared)| {
+        let mut all = declared.settings();
+        if table == "cache" {
+            all.extend(cache.added.settings());
+            for (one, (_, value)) in all.iter_mut().zip(cache.named()) {
+                one.given = value;
+            }
+        }
+        (table, declared.about(), all)
+    })
+}
