@@ -289,6 +289,10 @@ impl<'a, 'b> Context<'a, 'b> {
             Run::Server(ServerCommand::Info) if self.keyspace.level() >= Level::THREE => {
                 Ok(crate::server::replicated_info(self.keyspace, &words[1..]))
             }
+            // As in Redis, it does not wait here. The number of copies is no replicated fact.
+            Run::Server(ServerCommand::Wait) if self.keyspace.level() >= Level::THREE => {
+                Ok(Value::Integer(0))
+            }
             Run::Script(_) | Run::Server(_) => {
                 Err(Error::new("This Redis command is not allowed from script"))
             }

@@ -76,6 +76,7 @@ mod tests {
     fn a_script_gets_replicated_facts_from_info() {
         crate::testing::check(
             r##"
+            EVAL 'WAIT 1 0' 0 => 0
             SET a 1 EX 5 => OK
             EVAL 'INFO keyspace SERVER clients' 0 => "# Server\r\nredis_version:7.2.0\r\nredis_mode:standalone\r\n\r\n# Keyspace\r\ndb0:keys=1,expires=1,avg_ttl=0\r\n"
         "##,

@@ -281,6 +281,7 @@ fn a_kept_script_that_only_reads_needs_no_entry() {
             (2, 1),
             &["SET a blue PX 3000", "SCRIPT LOAD 'calls: PING'"],
         ),
+        send(1_000, (3, 1), &["PING"]),
         // The first run of each goes through the log, which keeps it.
         send(1_500, (2, 1), &[get, flagged]),
         send(2_000, (3, 1), &[get, flagged, ping]),
@@ -288,7 +289,7 @@ fn a_kept_script_that_only_reads_needs_no_entry() {
     ]);
     assert_eq!(run.replies(2)[2..], ["*1 $4 blue", "*1 :4"]);
     assert_eq!(
-        run.replies(3),
+        run.replies(3)[1..],
         ["*1 $4 blue", "*1 :4", "*1 +PONG", "*1 $-1"]
     );
     assert_eq!(run.operations, 4);
