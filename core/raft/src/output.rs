@@ -58,8 +58,8 @@ impl Output {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, thiserror::Error)]
 #[error(
     "the leader {leader} has entry {sent}, but entry {held} is committed here, so a majority of the servers \
-     has lost entries from its disks. Copy this disk: it still has everything up to entry {commit}. To \
-     continue without the lost entries, empty this disk and restart the server"
+     has lost entries from its disks. This disk has everything up to entry {commit}, and may be the only one \
+     that does. Copy the disks of all servers before anything else"
 )]
 pub struct CommittedConflict {
     pub leader: NodeId,

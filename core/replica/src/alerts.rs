@@ -199,9 +199,19 @@ impl AlertKind {
 
 impl Replica {
     /// All alerts at `now` by this server's clock. Empty after it has stopped. Only the host knows
-    /// how full the disk is.
+    /// how full the disk is. [`Monitor`](crate::Monitor) has further alerts, and fewer false ones.
     #[must_use]
     pub fn alerts(&self, now: Instant, disk: Option<DiskUsage>) -> Vec<Alert> {
+        self.alerts_with(now, disk, &|progress| progress.heard_at)
+    }
+
+    /// `answered` says when a follower was last heard.
+    pub(super) fn alerts_with(
+        &self,
+        now: Instant,
+        disk: Option<DiskUsage>,
+        answered: &dyn Fn(&Progress) -> Instant,
+    ) -> Vec<Alert> {
         let mut alerts = Vec::new();
         if self.has_stopped() {
             return alerts;
@@ -214,9 +224,10 @@ impl Replica {
             }
         }
         if let Role::Leader(leader) = self.raft.role() {
-            self.quorum_alerts(now, leader, &mut alerts);
+            let silence = |progress: &Progress| now.since(answered(progress));
+            self.quorum_alerts(leader, &silence, &mut alerts);
             for progress in &leader.progress {
-                self.follower_alerts(now, progress, &mut alerts);
+                self.follower_alerts(now, progress, silence(progress), &mut alerts);
             }
         }
         self.vote_alerts(&mut alerts);
@@ -305,13 +316,18 @@ impl Replica {
         }
     }
 
-    fn quorum_alerts(&self, now: Instant, leader: &Leader, alerts: &mut Vec<Alert>) {
+    fn quorum_alerts(
+        &self,
+        leader: &Leader,
+        silence: &dyn Fn(&Progress) -> Duration,
+        alerts: &mut Vec<Alert>,
+    ) {
         let limit = self.config.alerts.follower_silence;
         let (membership, on_hold) = (self.raft.membership(), self.raft.votes_on_hold());
         let is_reachable = |node: NodeId| {
             let known = leader.progress.iter().find(|p| p.node == node);
             let known = known.filter(|_| !on_hold.contains(&node));
-            node == self.member.node || known.is_some_and(|p| now.since(p.heard_at) < limit)
+            node == self.member.node || known.is_some_and(|p| silence(p) < limit)
         };
         match membership.quorum().failures_tolerated(is_reachable) {
             None => alerts.push(Alert::QuorumLost(count_voters(membership, is_reachable))),
@@ -323,13 +339,19 @@ impl Replica {
         }
     }
 
-    fn follower_alerts(&self, now: Instant, progress: &Progress, alerts: &mut Vec<Alert>) {
+    fn follower_alerts(
+        &self,
+        now: Instant,
+        progress: &Progress,
+        silence: Duration,
+        alerts: &mut Vec<Alert>,
+    ) {
         let (config, follower) = (&self.config.alerts, progress.node);
         // A server that has left the cluster need not answer.
         if progress.removed_at.is_some() {
             return;
         }
-        let (silence, limit) = (now.since(progress.heard_at), config.follower_silence);
+        let limit = config.follower_silence;
         if silence >= limit {
             alerts.push(Alert::FollowerSilent {
                 follower,

@@ -8,6 +8,7 @@ use super::event::Event;
 use super::format;
 use super::io::Effects;
 use super::server::Replica;
+use super::server_alert::ServerAlert;
 use flotilla_cache::Command;
 use flotilla_types::{CalendarTime, Duration, Index, Instant, LogTime, NodeId, encoded_as};
 use smallvec::SmallVec;
@@ -92,6 +93,22 @@ impl Replica {
         } else {
             least
         })
+    }
+
+    /// An alert for each member whose clock is far from [`Replica::majority_calendar`], if that is known.
+    pub(super) fn differing_calendars(&self, now: Instant) -> Option<Vec<ServerAlert>> {
+        let time = self.majority_calendar(now)?;
+        let alert = |server| {
+            let (least, most) = self.range_of(server, now)?;
+            let (by, is_ahead) = (least.since(time).max(time.since(most)), least > time);
+            (by > NOTABLE).then_some(ServerAlert::WallClockDiffers {
+                server,
+                by,
+                is_ahead,
+            })
+        };
+        let members = self.raft.membership().members();
+        Some(members.into_iter().filter_map(alert).collect())
     }
 
     /// The log time that the calendars of a majority have reached.

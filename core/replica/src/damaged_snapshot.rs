@@ -1,12 +1,13 @@
 //! A leader with snapshots in files sends what its disk returns. If that is damaged, followers find a wrong
-//! checksum at the end and begin again, so the leader replaces the snapshot.
+//! checksum at the end and begin again, so the leader replaces the snapshot. It does the same if the file is gone.
 
 use super::event::SnapshotReason;
 use super::format;
-use super::io::{Effects, Envelope};
+use super::io::{Effects, Envelope, ReadError};
 use super::server::Replica;
 use flotilla_cache::Command;
 use flotilla_raft::{Message, ProgressState, Role, SnapshotOutcome};
+use flotilla_storage::{DiskError, is_snapshot_file};
 use flotilla_types::{Instant, Position, encoded_as};
 
 /// A follower also begins again after a restart, or if the first piece was lost.
@@ -21,7 +22,25 @@ pub(super) struct Refusals {
 
 encoded_as!(Refusals => format::Refusals { covers, count });
 
+impl ReadError {
+    pub(super) fn is_of_snapshot(&self) -> bool {
+        let (DiskError::NotFound { file }
+        | DiskError::Full { file }
+        | DiskError::Failed { file, .. }) = &self.error;
+        is_snapshot_file(file)
+    }
+}
+
 impl Replica {
+    /// A failure of an earlier snapshot needs nothing: the follower gets the newest one.
+    pub(super) fn on_snapshot_unreadable(&mut self, failed: &ReadError) {
+        let newest = self.raft.snapshot().map(|held| held.covers);
+        if let Some(covers) = newest.filter(|covers| covers.index == failed.first) {
+            let count = MAX_REFUSALS;
+            self.snapshot_refusals = Refusals { covers, count };
+        }
+    }
+
     /// Before consensus sees the message.
     pub(super) fn note_snapshot_refusal(&mut self, envelope: &Envelope) {
         let (Message::SnapshotResponse(response), Role::Leader(leader)) =

@@ -27,29 +27,29 @@ pub enum StopError {
     /// Without the command, the cache would differ from those of the other servers from then on.
     #[error("this version does not know the command in log entry {index}: start a newer version")]
     UnknownCommand { index: Index },
-    /// The other servers have begun anew with the same cluster id.
+    /// Two clusters have the same id.
     #[error(
-        "the leader {leader} belongs to another founding of this cluster: a majority of the servers got \
-         `init` again. This server keeps its data. To continue with it, stop the others, run `init` on an \
-         empty folder for each, and start this server and then one other at a time. To give it up, empty this server's folder"
+        "the leader {leader} belongs to another founding of this cluster, so the two have different data. This \
+         server keeps its own, and can't know which is right. Copy the folders of all servers before anything \
+         else. The cause may be `--bootstrap` or `init` after the loss of a disk, on either side, or servers \
+         that were restored from different backups"
     )]
     OtherFounding { leader: NodeId },
     #[error(
         "the leader's snapshot has another entry {index} than the one that is committed here, so a majority \
-         of the servers has lost entries from its disks. Copy this disk: it still has everything up to entry \
-         {commit}. To continue without the lost entries, empty this disk and restart the server"
+         of the servers has lost entries from its disks. This disk has everything up to entry {commit}, and \
+         may be the only one that does. Copy the disks of all servers before anything else"
     )]
     SnapshotConflict { index: Index, commit: Index },
     #[error(
-        "up to index {index}, this server has applied other entries than a majority. Copy this disk: it may \
-         have writes that the others have lost. To continue without them, empty this disk and restart the \
-         server"
+        "up to index {index}, this server has applied other entries than a majority. Each side may have \
+         writes that the other lacks. Copy the disks of all servers before anything else"
     )]
     OtherEntries { index: Index },
     #[error(
-        "the servers differ at index {index}, and no majority agrees. Start all that are down together with \
-         this one. If they stop again, copy all disks and empty one: that server gets the leader's data, \
-         and then counts for it"
+        "the servers differ at index {index}, and no majority agrees, so it is not known which is right. Copy \
+         the disks of all servers before anything else. Then start all that are down together with this one: \
+         they may complete a majority"
     )]
     NoMajorityAgrees { index: Index },
 }

@@ -229,7 +229,8 @@ pub struct EntryRead {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, thiserror::Error)]
 #[error("can't read the log from entry {first} on: {error}")]
 pub struct ReadError {
-    /// The first entry of the message.
+    /// The first entry of the message. A host may also report a piece of a snapshot, with the last entry that the
+    /// snapshot covers. The leader then writes a new one.
     pub first: Index,
     pub error: DiskError,
 }

@@ -8,13 +8,14 @@
 //! `observations.rs`, `metrics.rs` and `alerts.rs` only report; they never change what the server
 //! does. [`recording`] has the format in which a host keeps all that a replica got.
 //! A host asks `bootstrap.rs` whether it may found a cluster, `readiness.rs` whether its server is
-//! ready, and `member_order.rs` whether the members may change.
+//! ready, `monitor.rs` which alerts it has, and `member_order.rs` whether the members may change.
 
 mod alerts;
 mod alerts_config;
 mod applied_digest;
 mod applying;
 mod bootstrap;
+mod cache_bound;
 mod cache_overrides;
 mod calendar;
 mod codec;
@@ -38,6 +39,7 @@ mod member_order;
 pub mod metric;
 mod metrics;
 mod model_service;
+mod monitor;
 mod mutants;
 mod notices;
 mod observations;
@@ -50,6 +52,7 @@ mod replicated_settings;
 mod requests;
 mod restore;
 mod server;
+mod server_alert;
 mod serving;
 mod shutdown;
 mod snapshot_queue;
@@ -65,6 +68,7 @@ pub use alerts::{Alert, AlertKey, AlertKind, DiskUsage, QuorumCount, Severity};
 pub use alerts_config::AlertsConfig;
 pub use applied_digest::AppliedDigest;
 pub use bootstrap::{Bootstrap, Founders};
+pub use cache_bound::CacheBound;
 pub use cache_overrides::CacheOverrides;
 pub use commands::KeyStats;
 pub use config::{Config, Member, SnapshotConfig};
@@ -80,8 +84,10 @@ pub use log_time::LogTimeConfig;
 pub use member_order::{MemberOrder, OrderRefusal};
 pub use metrics::{FollowerMetrics, Metrics, RoleKind, Sent};
 pub use model_service::{AnswerFlaw, ModelConfig, ModelState};
+pub use monitor::{HostFacts, Monitor};
 pub use peer_report::PeerReport;
 pub use read_digest::DigestConfig;
 pub use readiness::{NotReady, Readiness};
 pub use restore::restore_disk;
 pub use server::Replica;
+pub use server_alert::{ServerAlert, ServerAlertKind};

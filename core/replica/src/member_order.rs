@@ -31,7 +31,7 @@ pub enum OrderRefusal {
     #[error("{node} is a member already")]
     AlreadyMember { node: NodeId },
     #[error(
-        "{node} has not connected. Start it first, with `servers` that list all members and itself"
+        "{node} has not connected. Start it first, with `servers` that list all members and itself. If it runs, its output says why"
     )]
     NotConnected { node: NodeId },
     #[error(
@@ -46,6 +46,12 @@ pub enum OrderRefusal {
 }
 
 impl Replica {
+    /// Those whose removal is committed.
+    #[must_use]
+    pub fn removed_members(&self) -> &[NodeId] {
+        &self.raft.membership_at(self.raft.commit()).retired
+    }
+
     /// The change to pass to [`OperatorCommand::ChangeMembership`](crate::OperatorCommand::ChangeMembership), which
     /// Raft may still refuse.
     ///

@@ -1,9 +1,10 @@
 //! What a server tells the others beside the messages of Raft. Its host chooses the encoding.
 
-use flotilla_types::{Duration, Index};
+use super::server::Replica;
+use flotilla_types::{ClusterId, Duration, Index};
 
-/// The part of another server's report on which [`Bootstrap`](crate::Bootstrap), [`Founders`](crate::Founders) and
-/// [`Readiness`](crate::Readiness) decide. The default is that of a server that bootstraps.
+/// The part of another server's report on which [`Bootstrap`](crate::Bootstrap), [`Founders`](crate::Founders),
+/// [`Readiness`](crate::Readiness) and [`Monitor`](crate::Monitor) decide. The default is that of a server that bootstraps.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct PeerReport {
@@ -13,11 +14,26 @@ pub struct PeerReport {
     pub leads: bool,
     /// How many servers founded its cluster.
     pub founders: u32,
+    /// See [`Replica::founding`].
+    pub founding: Option<ClusterId>,
+    /// How many servers its settings list, if they let it found a cluster.
+    pub bootstraps_with: Option<u32>,
+    /// The server that gets this report is among its [`Replica::removed_members`].
+    pub has_removed_receiver: bool,
 }
 
 impl PeerReport {
     /// A server reports first thing on a new connection, and then after each such pause.
     pub const PAUSE: Duration = Duration::millis(500);
+    /// A server whose latest report is older counts as unreachable.
+    pub const LIFE: Duration = Duration::secs(2);
+
+    /// If so, its entries and members say nothing about those of `own`.
+    #[must_use]
+    pub fn has_other_founding(&self, own: &Replica) -> bool {
+        let both = self.founding.zip(own.founding());
+        both.is_some_and(|(theirs, own)| theirs != own)
+    }
 
     pub(super) fn has_entries(&self) -> bool {
         self.last > Index::ZERO

@@ -18,6 +18,8 @@ pub enum NotReady {
     NoMember,
     NoLeader,
     CatchesUp,
+    /// Only its host knows that.
+    CertificateEnded,
 }
 
 impl NotReady {
@@ -30,6 +32,7 @@ impl NotReady {
             NotReady::NoMember => "it is not a member",
             NotReady::NoLeader => "it has no leader",
             NotReady::CatchesUp => "it is catching up",
+            NotReady::CertificateEnded => "its certificate has ended",
         }
     }
 }
@@ -39,15 +42,23 @@ impl NotReady {
 pub struct Readiness {
     /// From the latest reports of leaders, oldest first.
     commits: VecDeque<Index>,
+    is_reported_removed: bool,
 }
 
 impl Readiness {
     pub fn on_report(&mut self, report: &PeerReport) {
+        self.is_reported_removed |= report.has_removed_receiver;
         if report.leads {
             self.commits.push_back(report.commit);
             self.commits
                 .drain(..self.commits.len().saturating_sub(CATCH_UP_REPORTS));
         }
+    }
+
+    /// A server that was down during its removal never gets that entry, and learns of it from a report.
+    #[must_use]
+    pub fn is_removed(&self, replica: &Replica) -> bool {
+        self.is_reported_removed || replica.removed_members().contains(&replica.id())
     }
 
     /// `None` if the server is ready.
@@ -65,6 +76,7 @@ impl Readiness {
             metrics.applied > Index::ZERO && needed.is_some_and(|needed| metrics.applied >= needed);
         match metrics.standing {
             _ if replica.has_shut_down() => Some(NotReady::ShutsDown),
+            _ if self.is_reported_removed => Some(NotReady::NoMember),
             Standing::NonMember => Some(NotReady::NoMember),
             _ if metrics.leader.is_none() || metrics.leaderless_for.is_some() => {
                 Some(NotReady::NoLeader)

@@ -338,6 +338,9 @@ impl Replica {
             Input::Deadline => self.raft.on_deadline(now, &mut self.output),
             Input::Operator(command) => self.on_operator(now, command, out),
             Input::Model(response) => self.on_model(now, response, out),
+            Input::ReadFailed(failed) if failed.is_of_snapshot() => {
+                self.on_snapshot_unreadable(&failed)
+            }
             Input::ReadFailed(failed) => self.on_read_failed(now, failed, out),
             Input::Calendar(time) => self.on_calendar(now, time),
         }

@@ -7,12 +7,13 @@
 use super::node::{Node, Status};
 use super::step::{Place, SimEventKind};
 use super::world::World;
-use flotilla_replica::{Alert, DiskUsage};
-use flotilla_types::Instant;
+use flotilla_replica::{Alert, DiskUsage, Monitor};
+use flotilla_types::{Instant, Level};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Alerts {
     raised: Vec<RaisedAlert>,
+    monitor: Monitor,
     /// The server has changed since the last check.
     stale: bool,
     /// When waiting alone changes the alerts.
@@ -97,7 +98,14 @@ fn check(node: &mut Node, now: Instant) -> Vec<SimEventKind> {
         used: disk.used(),
         capacity,
     });
-    let alerts = replica.alerts(clock_now, usage);
+    // Alerts are part of a history, and those of released scenarios stay.
+    let alerts = match replica.level() >= Level::THREE {
+        true => node
+            .alerts
+            .monitor
+            .released_alerts(replica, clock_now, usage),
+        false => replica.alerts(clock_now, usage),
+    };
     if alerts.is_empty() && node.alerts.raised.is_empty() {
         return Vec::new();
     }

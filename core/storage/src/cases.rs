@@ -116,8 +116,8 @@ cases! {
         "docs/storage.md";
     DiskUnreadable, "disk-unreadable", Refused,
         "The disk fails a read.",
-        "The server cannot know what the file contains. Repair or replace the disk, then start \
-         the server again.",
+        "The server cannot know what the file contains. Check the file's permissions and the \
+         disk. If you replace the disk, keep it until the server has caught up.",
         "docs/storage.md";
     OtherFormat, "other-format", Refused,
         "A segment or a named snapshot has a format that this version cannot read.",

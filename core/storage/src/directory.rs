@@ -22,7 +22,7 @@
 )]
 
 use super::disk::{Disk, DiskError, FileInfo};
-use super::snapshot::read_piece;
+use super::snapshot::{file_name, read_piece};
 use super::wal::segment_sequence;
 use bytes::Bytes;
 use flotilla_types::Position;
@@ -198,7 +198,12 @@ impl Directory {
         total: u64,
         wanted: (u64, u64),
     ) -> Result<Bytes, DiskError> {
-        read_piece(self, (covers, total), wanted)
+        let (piece, (offset, len)) = (read_piece(self, (covers, total), wanted)?, wanted);
+        if (piece.len() as u64) < len.min(total.saturating_sub(offset)) {
+            let (file, reason) = (file_name(covers), "it is cut short".into());
+            return Err(DiskError::Failed { file, reason });
+        }
+        Ok(piece)
     }
 
     /// Returns whether the spare file was in the state `from`. Of two threads, only one succeeds.

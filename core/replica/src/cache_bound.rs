@@ -1,0 +1,44 @@
+//! Which of a cache's two limits it reaches first: the capacity, or `maxmemory`.
+
+use flotilla_cache::Cache;
+use flotilla_types::Level;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct CacheBound {
+    /// The name under which an operator changes it.
+    pub setting: &'static str,
+    pub bytes: u64,
+    /// As that setting counts.
+    pub used: u64,
+}
+
+impl CacheBound {
+    #[must_use]
+    pub fn of(cache: &Cache) -> CacheBound {
+        let capacity = CacheBound {
+            setting: "cache.capacity_bytes",
+            bytes: cache.capacity(),
+            used: cache.bytes(),
+        };
+        let memory = CacheBound {
+            setting: "maxmemory",
+            bytes: cache.config().maxmemory,
+            used: cache.memory(),
+        };
+        if cache.level() == Level::ONE || memory.bytes == 0 {
+            return capacity;
+        }
+        // `maxmemory` counts more for each key, so small keys can reach it first although it is higher. A nearly
+        // empty cache says nothing about the size of its keys.
+        match memory.bytes <= capacity.bytes || memory.percent() > capacity.percent().max(50) {
+            true => memory,
+            false => capacity,
+        }
+    }
+
+    #[must_use]
+    pub fn percent(self) -> u64 {
+        self.used.saturating_mul(100) / self.bytes.max(1)
+    }
+}

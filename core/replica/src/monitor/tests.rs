@@ -1,0 +1,97 @@
+//! The alarms that depend on exact times. The tests of the server raise the other alerts.
+
+use super::{HostFacts, Monitor};
+use crate::test_bench::TestBench;
+use crate::{Input, ServerAlert};
+use flotilla_types::{CalendarTime, Duration, NodeId};
+
+const MS: fn(u64) -> Duration = Duration::millis;
+const NONE: [&str; 0] = [];
+
+fn names(monitor: &mut Monitor, bench: &TestBench) -> Vec<&'static str> {
+    monitor.update(&bench.replica, bench.now, &HostFacts::default());
+    Vec::from_iter(monitor.alerts().iter().map(|alert| alert.kind().name()))
+}
+
+fn leader() -> (TestBench, Monitor) {
+    let mut bench = TestBench::new(3, |_| {});
+    let monitor = Monitor::new(&bench.replica, bench.now);
+    bench.wait(MS(1_000));
+    (bench, monitor)
+}
+
+#[test]
+fn a_slow_start_raises_nothing_until_a_leader_is_really_missing() {
+    let mut bench = TestBench::new(3, |_| {});
+    bench.only_these_respond(&[]);
+    bench.now += MS(20_000);
+    let mut monitor = Monitor::new(&bench.replica, bench.now);
+    assert_eq!(names(&mut monitor, &bench), NONE);
+    assert_eq!(names(&mut monitor, &bench), NONE);
+    bench.step(Input::Deadline);
+    assert_eq!(names(&mut monitor, &bench), NONE);
+    bench.wait(MS(1_000));
+    assert_eq!(names(&mut monitor, &bench), ["no-leader"]);
+}
+
+#[test]
+fn a_dead_follower_stays_silent_across_pauses_of_the_leader() {
+    let (mut bench, mut monitor) = leader();
+    bench.only_these_respond(&[2]);
+    bench.wait(MS(600));
+    let expected = ["quorum-at-risk", "follower-silent", "clock-jumped"];
+    assert_eq!(names(&mut monitor, &bench), expected[..2]);
+    for pause in [70, 5_000] {
+        bench.now = bench.replica.deadline().unwrap() + MS(pause);
+        bench.step(Input::Deadline);
+        for _ in 0..3 {
+            assert_eq!(names(&mut monitor, &bench), expected);
+            bench.wait(MS(100));
+        }
+    }
+    bench.only_these_respond(&[2, 3]);
+    bench.wait(MS(100));
+    assert_eq!(names(&mut monitor, &bench), ["clock-jumped"]);
+}
+
+#[test]
+fn a_pause_of_the_leader_is_no_silence_of_its_followers() {
+    let (mut bench, mut monitor) = leader();
+    assert_eq!(names(&mut monitor, &bench), NONE);
+    bench.now += MS(5_000);
+    assert_eq!(names(&mut monitor, &bench), NONE);
+    bench.only_these_respond(&[]);
+    bench.step(Input::Deadline);
+    assert_eq!(names(&mut monitor, &bench), ["clock-jumped"]);
+}
+
+#[test]
+fn a_clock_that_restarts_is_not_beyond_its_bound_but_a_fast_one_is() {
+    let mut bench = TestBench::new(2, |_| {});
+    let mut monitor = Monitor::new(&bench.replica, bench.now);
+    bench.peers_fast_percent = 1_000;
+    bench.wait(MS(1_000));
+    // This sets the follower's clock back.
+    bench.peers_fast_percent = 0;
+    monitor.on_connected(NodeId(2), bench.now);
+    let mut was_measured = false;
+    for _ in 0..40 {
+        bench.wait(MS(500));
+        was_measured |= !bench.replica.alerts(bench.now, None).is_empty();
+        assert_eq!(names(&mut monitor, &bench), NONE);
+    }
+    assert!(was_measured);
+    bench.peers_fast_percent = 10;
+    bench.wait(MS(11_000));
+    assert_eq!(names(&mut monitor, &bench), ["clock-beyond-bound"]);
+}
+
+#[test]
+fn a_certificate_raises_an_alert_thirty_days_before_its_end() {
+    let day = Duration::secs(86_400).0;
+    let end = CalendarTime(100 * day);
+    let at = |now| Monitor::certificate_alert(end, CalendarTime(now));
+    assert_eq!(at(70 * day - 1), None);
+    assert_eq!(at(70 * day), Some(ServerAlert::CertificateEndsSoon { end }));
+    assert_eq!(at(end.0 + 1), Some(ServerAlert::CertificateEnded { end }));
+}
