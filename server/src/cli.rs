@@ -1,5 +1,6 @@
 //! The program `flotilla`. `program.rs` has its commands.
 
+pub(crate) mod check;
 pub mod dev;
 pub(crate) mod files;
 mod import;

@@ -9,6 +9,7 @@ mod inbox;
 pub mod model;
 mod operations;
 mod orders;
+pub(crate) mod ports;
 pub mod serve;
 mod sockets;
 pub(crate) mod timed;
@@ -29,7 +30,6 @@ use flotilla_client::Connections;
 use flotilla_raft::Message;
 use flotilla_replica::{
     DiskQueue, Effects, Envelope, Input, Inputs, OperatorCommand, Outcome, Request, Response,
-    StopError,
 };
 
 use flotilla_types::{ClusterId, Duration, Incarnation, Instant, Level, NodeId};
@@ -177,15 +177,8 @@ impl Host {
         if let Some(by) = replica.superseded() {
             return Some(End::Superseded(by));
         }
-        match replica.failure() {
-            Some(failure @ StopError::Disk(_)) => {
-                return Some(End::Failed(format!(
-                    "{failure}. Its folder is {}",
-                    self.operations.dir.display()
-                )));
-            }
-            Some(failure) => return Some(End::Failed(failure.to_string())),
-            None => {}
+        if let Some(failure) = replica.failure() {
+            return Some(End::Failed(self.explain_stop(failure)));
         }
         if let Some(count) = self.operations.other_founders {
             return Some(End::OtherFounders(count));
@@ -325,7 +318,7 @@ impl Host {
             for event in effects.events.drain(..) {
                 self.core.stats.count(&event);
                 self.operations.note_event(&event);
-                log::event(&event, self.cluster);
+                log::event(&event, self.cluster, self.core.replica());
             }
             for question in effects.questions.drain(..) {
                 self.threads.model.ask(question);

@@ -1,9 +1,11 @@
 //! What a server tells about itself: INFO, its log, metrics, status, recordings and backups.
 
+pub(crate) mod advice;
 pub(crate) mod alerts;
 pub(crate) mod backup;
 pub(crate) mod http;
 pub(crate) mod info;
+pub(crate) mod limits;
 pub(crate) mod log;
 pub(crate) mod metrics;
 mod process;
@@ -11,3 +13,4 @@ pub mod record;
 pub(crate) mod recorder;
 pub(crate) mod stats;
 pub(crate) mod status;
+pub(crate) mod words;

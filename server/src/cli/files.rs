@@ -33,11 +33,6 @@ pub fn read_text(path: &Path) -> io::Result<String> {
     text.ok_or_else(|| io::Error::other("it is not text in UTF-8"))
 }
 
-/// Without the line end that an editor or `echo` adds.
-pub fn read_password(path: &Path) -> io::Result<String> {
-    Ok(read_text(path)?.trim_end_matches(['\r', '\n']).into())
-}
-
 /// A new file that only its owner can read.
 pub fn create_private(path: &Path) -> io::Result<File> {
     let mut options = OpenOptions::new();
@@ -66,6 +61,13 @@ impl Unfinished {
         })
     }
 
+    pub fn with(name: &Path, bytes: &[u8]) -> Result<Unfinished> {
+        let mut new = Unfinished::create(name)?;
+        let written = new.file.write_all(bytes).and_then(|()| new.file.sync_all());
+        written.with_context(|| format!("can't write {}", name.display()))?;
+        Ok(new)
+    }
+
     pub fn finish(self) -> Result<()> {
         let renamed = self
             .file
@@ -85,9 +87,5 @@ impl Drop for Unfinished {
 }
 
 pub fn replace(path: &Path, bytes: &[u8]) -> Result<()> {
-    let mut new = Unfinished::create(path)?;
-    new.file
-        .write_all(bytes)
-        .with_context(|| format!("can't write {}", path.display()))?;
-    new.finish()
+    Unfinished::with(path, bytes)?.finish()
 }

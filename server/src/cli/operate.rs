@@ -5,11 +5,15 @@ use super::program::print;
 use super::progress::Progress;
 use super::remote::{Remote, Target};
 use crate::cluster::note::Report;
-use crate::operators::backup;
+use crate::operators::advice::NO_MAJORITY;
 use crate::operators::status::Status;
-use anyhow::{Context, Result, bail, ensure};
+use crate::operators::{alerts, backup};
+use anyhow::{Context, Result, anyhow, bail, ensure};
 use flotilla_cache::Config;
 use flotilla_redis::Value;
+use flotilla_replica::Bootstrap;
+use flotilla_types::NodeId;
+use std::collections::BTreeSet;
 use std::io::Write as _;
 use std::path::Path;
 use std::thread::sleep;
@@ -26,14 +30,42 @@ pub(super) fn fetch(remote: &mut Remote) -> Result<Status> {
     Ok(serde_json::from_slice(&json)?)
 }
 
-pub fn status(target: &Target, json: bool) -> Result<()> {
+pub fn status(target: &Target, json: bool) -> Result<Status> {
     let status = fetch(&mut target.connect()?)?;
     print(&if json {
         serde_json::to_string_pretty(&status)? + "\n"
     } else {
         status.to_string()
     });
-    Ok(())
+    Ok(status)
+}
+
+/// Names each member whose settings don't fit the members that the cluster is about to have.
+fn warn_of_short_lists(status: &Status, add: &[u32], remove: &[u32]) {
+    let voters = status
+        .leader()
+        .into_iter()
+        .flat_map(|leader| &leader.voters);
+    let members = voters.chain(add).filter(|node| !remove.contains(node));
+    let members = Vec::from_iter(BTreeSet::from_iter(members.copied().map(NodeId)));
+    for server in status
+        .servers
+        .iter()
+        .filter(|it| members.contains(&NodeId(it.node)))
+    {
+        let node = NodeId(server.node);
+        if let Some(alert) = server
+            .bootstraps_with
+            .and_then(|listed| Bootstrap::alert(node, listed, &members))
+        {
+            print(&format!("Warning: {}.\n", alerts::text(&alert)));
+        // It is down, or has an earlier release.
+        } else if server.data_bytes.is_none() && !add.is_empty() {
+            print(&format!(
+                "Warning: the settings of {node} are not known. If it has --bootstrap, its `servers` must list all members.\n"
+            ));
+        }
+    }
 }
 
 /// Waits as long as the cluster is changing: a new server may need hours to catch up.
@@ -46,12 +78,13 @@ pub fn change(target: &Target, add: &[u32], remove: &[u32]) -> Result<()> {
                 .iter()
                 .flat_map(move |node| [verb.into(), node.to_string()])
         });
-    let changes = Vec::from_iter(changes);
+    let (changes, before) = (Vec::from_iter(changes), fetch(&mut remote)?);
     remote.ask(&Vec::from_iter(
         ["FLOTILLA", "CHANGE"]
             .into_iter()
             .chain(changes.iter().map(String::as_str)),
     ))?;
+    warn_of_short_lists(&before, add, remove);
     let is_done = |leader: &&Report| {
         !leader.is_changing
             && add.iter().all(|node| leader.voters.contains(node))
@@ -77,13 +110,10 @@ pub fn change(target: &Target, add: &[u32], remove: &[u32]) -> Result<()> {
         }
         if let Some(leader) = status.leader().filter(|leader| leader.is_changing) {
             moved_at = Instant::now();
-            let lag = |node: &u32| {
-                leader
-                    .lags
-                    .get(node)
-                    .map_or(format!("n{node} has not answered"), |lag| {
-                        format!("n{node} lacks {lag} entries")
-                    })
+            let lag = |node: &u32| match (leader.unreachable.get(node), leader.lags.get(node)) {
+                (Some(why), _) => why.clone(),
+                (None, Some(lag)) => format!("n{node} lacks {lag} entries"),
+                (None, None) => format!("n{node} has not answered"),
             };
             progress.show(|| {
                 format!(
@@ -136,9 +166,10 @@ pub(super) fn fetch_backup(
     let (mut remote, mut new) = (target.connect()?, Unfinished::create(path)?);
     // A transaction goes through the log, so the backup has every write that was acknowledged before it.
     for command in ["MULTI", "DBSIZE", "EXEC"] {
-        remote.ask(&[command]).context(
-            "a backup needs a majority of the servers; without one, use `flotilla rescue`",
-        )?;
+        remote.ask(&[command]).map_err(|error| match error.to_string().split(' ').next() {
+            Some("CLUSTERDOWN" | "UNCERTAIN") => anyhow!("a backup needs a majority of the servers, and none has answered in time. {NO_MAJORITY}"),
+            _ => error,
+        })?;
     }
     let Value::Integer(total) = remote.ask(&["FLOTILLA", "BACKUP"])? else {
         bail!("this is no server of Flotilla")

@@ -1,17 +1,15 @@
 //! The commands and flags of the program.
 
+use super::check::check;
 use super::dev::{self, Options};
 use super::live::Page;
 use super::remote::Target;
-use super::settings::{
-    AllSettings, Given, OWN, Settings, SettingsError, described_tables, loopback, names, variable,
-};
+use super::settings::{AllSettings, Given, OWN, SettingsError, described_tables, loopback};
 use super::signals::{ignore_hangup, stop_on_signal};
 use super::{import, inspect, operate, record, restore};
-use crate::host::{folder, model, serve};
+use crate::host::{model, serve};
 use crate::operators::record::Recording;
 use crate::security::certificates;
-use crate::security::tls::Tls;
 use anyhow::{Context as _, Result, anyhow};
 use clap::{Args, Parser, Subcommand};
 use flotilla_replica::recording::{RecordingError, header};
@@ -19,7 +17,7 @@ use flotilla_types::Duration;
 use std::error::Error;
 use std::fs;
 use std::io::{self, IsTerminal, Write as _};
-use std::net::{SocketAddr, ToSocketAddrs as _};
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -69,7 +67,8 @@ enum Command {
     /// Prepare the folder of a new server in a new cluster.
     ///
     /// Run it once for each server, before the first start. A server without data can't know
-    /// whether it is new or has lost everything, and must not vote in the second case.
+    /// whether it is new or has lost everything, and must not vote in the second case. So never
+    /// run it to replace a lost disk.
     Init {
         #[command(flatten)]
         from: From,
@@ -94,6 +93,9 @@ enum Command {
     Status {
         #[arg(long)]
         json: bool,
+        /// End with exit code 1 if the server that is asked has no leader.
+        #[arg(long)]
+        check: bool,
         #[command(flatten)]
         target: Target,
     },
@@ -376,18 +378,19 @@ fn run(command: Command, verbose: u8) -> Result<()> {
             print(&format!("{dir} is ready for its first start.\n"));
         }
         Command::Check { from } => check(&from.settings()?.released)?,
-        Command::Certs { hosts, dir, days } => {
-            let made = if certificates::write(&dir, &hosts, days)? {
-                "a new authority"
-            } else {
-                "its former authority"
-            };
-            print(&format!(
-                "{} has a certificate for {days} days, of {made}.\nCopy ca.crt, tls.crt and tls.key to each server's `tls.dir`, and give ca.crt to clients. Keep ca.key to renew.\n",
-                dir.display()
-            ));
+        Command::Certs { hosts, dir, days } => print(&certificates::write(&dir, &hosts, days)?),
+        Command::Status {
+            json,
+            check,
+            target,
+        } => {
+            let status = operate::status(&target, json)?;
+            anyhow::ensure!(
+                !check || status.has_leader(),
+                "n{} has no leader",
+                status.asked
+            );
         }
-        Command::Status { json, target } => operate::status(&target, json)?,
         Command::Member { change, target } => match change {
             Change::Add { nodes } => operate::change(&target, &nodes, &[])?,
             Change::Remove { nodes } => operate::change(&target, &[], &nodes)?,
@@ -418,70 +421,6 @@ fn run(command: Command, verbose: u8) -> Result<()> {
 /// A program that closes the output, like `head`, has read enough.
 pub(super) fn print(text: &str) {
     let _ = io::stdout().write_all(text.as_bytes());
-}
-
-fn check(settings: &Settings) -> Result<()> {
-    settings
-        .tls_dir
-        .as_deref()
-        .map(Tls::open)
-        .transpose()
-        .map_err(|error| anyhow!(error))?;
-    let dir = std::path::absolute(&settings.dir)?;
-    let parent = dir.parent().filter(|parent| !parent.is_dir());
-    parent.map_or(Ok(()), |parent| {
-        Err(anyhow!(
-            "`dir` can't be created, because {} does not exist",
-            parent.display()
-        ))
-    })?;
-    let (has, protection) = (
-        if folder::has_data(&dir) {
-            "has data"
-        } else {
-            "has no data yet"
-        },
-        [
-            if settings.tls_dir.is_some() && settings.tls_clients {
-                "with TLS"
-            } else {
-                "without TLS"
-            },
-            if settings.passwords.are_set() {
-                "with a password"
-            } else {
-                "without a password"
-            },
-        ],
-    );
-    let mut text = format!(
-        "The settings are valid. This is {} of {} servers of cluster {}.\n{} {has}.\nClients connect to {}, {}.\n",
-        settings.node,
-        settings.servers.len(),
-        settings.cluster,
-        dir.display(),
-        settings.listen,
-        protection.join(" and ")
-    );
-    for address in settings
-        .nodes()
-        .map(|node| settings.address_of(node))
-        .filter(|address| address.to_socket_addrs().is_err())
-    {
-        text += &format!("Warning: {address} can't be looked up now.\n");
-    }
-    let known = Vec::from_iter(
-        names()
-            .iter()
-            .map(|name| variable(name))
-            .chain(["config", "address"].map(variable)),
-    );
-    let given = std::env::vars_os().map(|(name, _)| name.to_string_lossy().into_owned());
-    for name in given.filter(|name| name.starts_with("FLOTILLA_") && !known.contains(name)) {
-        text += &format!("Warning: the variable {name} is no setting, and is ignored.\n");
-    }
-    print(&text);
-    Ok(())
 }
 
 fn model(address: SocketAddr) -> Result<()> {

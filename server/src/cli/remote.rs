@@ -1,7 +1,8 @@
 //! The program as a Redis client, which waits for each reply.
 
-use super::files::read_password;
+use super::files::read_text;
 use super::settings::listening;
+use crate::security::passwords::Accepted;
 use crate::security::tls::{self, Reader, Writer};
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use bytes::{Buf as _, Bytes, BytesMut};
@@ -17,6 +18,8 @@ use tokio::time::timeout;
 use tokio_rustls::rustls::ClientConfig;
 
 const PATIENCE: Duration = Duration::from_secs(30);
+/// Fewer than the wrong ones after which a server closes the connection.
+const MAX_PASSWORDS: usize = 4;
 /// The longest value of Redis, and a little more.
 const MAX_REPLY_BYTES: usize = 513 << 20;
 
@@ -66,17 +69,37 @@ impl Target {
 
     /// With the same password and TLS.
     pub fn connect_to(&self, address: &str) -> Result<Remote> {
-        let in_file = self
-            .password_file
-            .as_ref()
-            .map(|file| read_password(file).with_context(|| file.display().to_string()));
-        let password = in_file.transpose()?.or(env::var("FLOTILLA_PASSWORD").ok());
+        let passwords = self.passwords()?;
         let uses_tls = env::var("FLOTILLA_TLS_CLIENTS").map_or(true, |given| given != "false");
         let mut remote = Remote::connect(address, self.tls_dir.as_deref().filter(|_| uses_tls))?;
-        if let Some(password) = password.filter(|password| !password.is_empty()) {
-            remote.ask(&["AUTH", &password])?;
+        // While a password changes, the server may know only one of them.
+        let mut reply = Ok(Value::OK);
+        for password in passwords.iter().take(MAX_PASSWORDS) {
+            reply = remote.ask(&["AUTH", password]);
+            if !reply
+                .as_ref()
+                .is_err_and(|error| error.to_string().starts_with("WRONGPASS"))
+            {
+                break;
+            }
         }
-        Ok(remote)
+        reply.map(|_| remote)
+    }
+
+    fn passwords(&self) -> Result<Vec<String>> {
+        let accepted = match (&self.password_file, env::var("FLOTILLA_PASSWORD")) {
+            (Some(file), _) => match read_text(file).with_context(|| file.display().to_string())? {
+                text if text.trim().is_empty() => return Ok(Vec::new()),
+                text => {
+                    Accepted::of_lines(&text).map_err(|why| anyhow!("{}: {why}", file.display()))
+                }
+            },
+            (None, Ok(text)) if !text.is_empty() => {
+                Accepted::of_text(&text).map_err(|why| anyhow!("FLOTILLA_PASSWORD: {why}"))
+            }
+            (None, _) => return Ok(Vec::new()),
+        };
+        Ok(accepted?.texts)
     }
 }
 
@@ -130,7 +153,10 @@ impl Remote {
             .remove(0)
         {
             Value::Error(error) if error.starts_with("NOAUTH") => {
-                bail!("{} needs a password", self.address)
+                bail!(
+                    "{} needs a password: pass --password-file, or set FLOTILLA_PASSWORD",
+                    self.address
+                )
             }
             Value::Error(error) if error.ends_with("needs TLS") => {
                 bail!("{} needs TLS: pass --tls-dir", self.address)

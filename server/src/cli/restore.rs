@@ -25,7 +25,7 @@ fn check_new(former: ClusterId, settings: &Settings) -> Result<()> {
     );
     ensure!(
         !folder::has_data(&settings.dir),
-        "{} has data already: choose an empty `dir`",
+        "{} has data already: keep it, and choose a new `dir`",
         settings.dir.display()
     );
     Ok(())
@@ -54,7 +54,8 @@ fn found(cache: &Cache, entry: Index, settings: &Settings) -> Result<()> {
         serve::start(settings, count, Clock::start()),
         settings.dir.display(),
     );
-    let context = || format!("can't write {dir}; empty it before you try again");
+    let context =
+        || format!("can't write {dir}, so start no server there, and try again with a new `dir`");
     folder::set_founders(&mut disk, count).with_context(context)?;
     restore_disk(
         (cache, entry),
@@ -99,6 +100,7 @@ pub fn rescue(dir: &Path, file: Option<&PathBuf>, settings: &Settings) -> Result
     let mut effects = Effects::default();
     let replica = start.replica(&disk, &mut effects)?;
     let (commit, is_on_hold) = (replica.raft().commit(), replica.raft().is_vote_on_hold());
+    let term = replica.raft().log().last().term;
     let (cache, last) = replica.into_whole_state()?;
     ensure!(
         last > Index::ZERO,
@@ -106,7 +108,7 @@ pub fn rescue(dir: &Path, file: Option<&PathBuf>, settings: &Settings) -> Result
         dir.display()
     );
     let mut text = format!(
-        "{} is the folder of {} of cluster {}. It has {} keys after entry {last}.\n\n\
+        "{} is the folder of {} of cluster {}. It has {} keys after entry {last} of term {term}.\n\n\
          What may be lost: every write after that entry. The other servers may have acknowledged some without this one.\n",
         dir.display(),
         former.node,
@@ -132,7 +134,9 @@ pub fn rescue(dir: &Path, file: Option<&PathBuf>, settings: &Settings) -> Result
     print(&(text + "\n"));
     let Some(file) = file else {
         bail!(
-            "nothing was written. If no other folder has a later entry, run this again with --yes"
+            "nothing was written. If a majority of the servers can still be started, do that instead: it loses nothing. \
+             Otherwise stop them all. If no other folder ends in a later term, or with a later entry of the same \
+             term, run this again with --yes"
         );
     };
     ensure!(

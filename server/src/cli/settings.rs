@@ -7,13 +7,14 @@
 mod added;
 mod addresses;
 mod overrides;
+pub(super) mod redis_names;
 pub(super) mod units;
 
 use super::files;
 use crate::host::folder;
 use crate::host::model::ModelUrl;
 pub use crate::security::passwords::Passwords;
-use crate::security::passwords::Right;
+use crate::security::passwords::{Accepted, Right};
 pub use added::{AddedSettings, AllSettings};
 pub(crate) use addresses::listening;
 pub use addresses::loopback;
@@ -86,7 +87,7 @@ pub const OWN: &[(&str, &str)] = &[
     ),
     (
         "peer_listen",
-        "The address for the other servers. Without it, this server's own in `servers`, or 0.0.0.0 if that is a host name",
+        "The address for the other servers. Without it, this server's own in `servers`, or all addresses of this machine if that is a host name",
     ),
     (
         "bootstrap",
@@ -95,7 +96,10 @@ pub const OWN: &[(&str, &str)] = &[
     ("password", "The password that may read, write and operate"),
     ("password_write", "A password that may read and write"),
     ("password_read", "A password that may only read"),
-    ("password_file", "A file with `password`"),
+    (
+        "password_file",
+        "A file with `password`, or with several, one on each line. The server reads it again when it changes",
+    ),
     ("password_write_file", "A file with `password_write`"),
     ("password_read_file", "A file with `password_read`"),
     (
@@ -260,7 +264,7 @@ impl Given {
                 continue;
             }
             let Some(text) = text_of(&value) else {
-                let shown = if name.contains("password") {
+                let shown = if name.contains("pass") {
                     "no text".into()
                 } else {
                     value.to_string()
@@ -294,6 +298,11 @@ impl Given {
     }
 
     fn released(mut self) -> Result<Settings, SettingsError> {
+        for (name, (_, source)) in &self.texts {
+            if let Some(advice) = redis_names::advice(name) {
+                return Err(SettingsError::new(source, advice));
+            }
+        }
         let servers_source = self
             .texts
             .get("servers")
@@ -486,20 +495,17 @@ impl Given {
     fn passwords(&mut self) -> Result<Passwords, SettingsError> {
         let mut passwords = Passwords::default();
         for (right, name) in Right::ALL {
-            let in_file = self.optional(&format!("{name}_file"), None, |file| {
-                files::read_password(&path(file)?)
-                    .map(Some)
-                    .map_err(|error| format!("a file with a password ({error})"))
+            self.optional(&format!("{name}_file"), (), |file| {
+                let file = path(file)?;
+                let accepted = Accepted::of_file(&file)
+                    .map_err(|why| format!("a file with a password ({why})"))?;
+                passwords.add(right, &accepted, Some(file));
+                Ok(())
             })?;
-            match self.texts.remove(name).map(|(text, _)| text).or(in_file) {
-                Some(password) if !(1..=MAX_PASSWORD_BYTES).contains(&password.len()) => {
-                    return Err(SettingsError::new(
-                        "settings",
-                        format_args!("`{name}` must have 1 to {MAX_PASSWORD_BYTES} bytes"),
-                    ));
-                }
-                Some(password) => passwords.add(right, &password),
-                None => {}
+            if let Some((text, source)) = self.texts.remove(name) {
+                let accepted = Accepted::of_text(&text)
+                    .map_err(|why| SettingsError::new(source, format_args!("`{name}`: {why}")))?;
+                passwords.add(right, &accepted, None);
             }
         }
         Ok(passwords)
@@ -597,8 +603,6 @@ fn text_of(value: &toml::Value) -> Option<String> {
         toml::Value::Datetime(_) | toml::Value::Table(_) => None,
     }
 }
-
-const MAX_PASSWORD_BYTES: usize = 1 << 10;
 
 fn switch(text: &str) -> Result<bool, String> {
     match &*text.to_ascii_lowercase() {

@@ -1,6 +1,7 @@
 //! Where the other servers are. A server connects to those that its settings list, and to each that connects to it and
 //! tells its address. So a new or moved server needs no change in the settings of the others.
 
+use super::lookup::Lookup;
 use super::peer::{self, Hello, Traffic};
 use crate::accept;
 use crate::cli::settings::Settings;
@@ -17,12 +18,20 @@ use tokio::sync::Notify;
 /// How many servers may connect, however few the settings list.
 const LEAST_SERVERS: usize = 9;
 
+#[derive(Clone)]
+pub struct NoConnection {
+    pub why: String,
+    /// Settings or certificates are wrong, so waiting does not help.
+    pub is_refusal: bool,
+}
+
 pub struct Network {
     cluster: ClusterId,
     pub node: NodeId,
     pub tls: Option<Arc<Tls>>,
     /// Each with what makes an attempt to connect begin again.
-    addresses: Mutex<BTreeMap<NodeId, (String, Arc<Notify>)>>,
+    addresses: Mutex<BTreeMap<NodeId, (Arc<Lookup>, Arc<Notify>)>>,
+    failures: Mutex<BTreeMap<u32, NoConnection>>,
 }
 
 impl Network {
@@ -53,6 +62,7 @@ impl Network {
             node,
             tls,
             addresses: Mutex::default(),
+            failures: Mutex::default(),
         })
     }
 
@@ -60,8 +70,11 @@ impl Network {
     pub fn set_address(&self, node: NodeId, address: &str) -> bool {
         let mut addresses = lock(&self.addresses);
         let is_known = addresses.contains_key(&node);
-        let (known, moved) = addresses.entry(node).or_default();
-        if std::mem::replace(known, address.into()) != address {
+        let (known, moved) = addresses
+            .entry(node)
+            .or_insert_with(|| (Lookup::new(address), Arc::default()));
+        if known.address != address {
+            *known = Lookup::new(address);
             moved.notify_waiters();
         }
         is_known
@@ -90,8 +103,19 @@ impl Network {
     pub fn address(&self, node: NodeId) -> String {
         lock(&self.addresses)
             .get(&node)
-            .map(|(address, _)| address.clone())
+            .map(|(lookup, _)| lookup.address.clone())
             .unwrap_or_default()
+    }
+
+    pub fn set_failure(&self, to: NodeId, why: Option<NoConnection>) {
+        match why {
+            Some(why) => lock(&self.failures).insert(to.0, why),
+            None => lock(&self.failures).remove(&to.0),
+        };
+    }
+
+    pub fn failures(&self) -> BTreeMap<u32, NoConnection> {
+        lock(&self.failures).clone()
     }
 
     pub fn hello(&self, to: NodeId, traffic: Traffic) -> Hello {
@@ -104,9 +128,12 @@ impl Network {
     }
 
     pub async fn dial(&self, to: NodeId) -> io::Result<(Reader, Writer)> {
-        let (address, moved) = lock(&self.addresses).get(&to).cloned().unwrap_or_default();
+        let known = lock(&self.addresses).get(&to).cloned();
+        let (lookup, moved) = known.ok_or(io::ErrorKind::NotFound)?;
+        let tls = self.tls.as_ref().map(|tls| tls.to_servers());
+        let connect = async { tls::begin(lookup.connect().await?, &lookup.address, tls).await };
         tokio::select! {
-            connected = tls::connect(&address, self.tls.as_ref().map(|tls| tls.to_servers())) => connected,
+            connected = connect => connected,
             () = moved.notified() => Err(io::ErrorKind::Interrupted.into()),
         }
     }

@@ -2,8 +2,9 @@
 //! ignores a note that it can't read, and takes a missing field for empty.
 
 use super::peer::{Frame, Link};
+use crate::operators::limits::Limits;
 use flotilla_replica::PeerReport;
-use flotilla_types::Index;
+use flotilla_types::{ClusterId, Index};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -57,6 +58,19 @@ pub struct Report {
     pub is_changing: bool,
     /// Of a leader: how many entries each follower lacks.
     pub lags: BTreeMap<u32, u64>,
+    pub removed: Vec<u32>,
+    /// Why it has no connection to these servers.
+    pub unreachable: BTreeMap<u32, String>,
+    /// With `bootstrap`: how many servers its settings list.
+    pub bootstraps_with: Option<u32>,
+    pub founding: Option<String>,
+    /// When the oldest known folder of that founding was prepared, in seconds since 1970.
+    pub founded_at: Option<u64>,
+    /// Of keys and values.
+    pub data_bytes: Option<u64>,
+    pub limits: Option<Limits>,
+    /// In seconds since 1970.
+    pub certificate_end: Option<u64>,
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -74,6 +88,9 @@ impl From<&Report> for PeerReport {
         peer.commit = Index(report.committed);
         peer.leads = report.leader == Some(report.node);
         peer.founders = report.founders;
+        peer.bootstraps_with = report.bootstraps_with;
+        let founding = report.founding.as_deref();
+        peer.founding = founding.and_then(|id| u64::from_str_radix(id, 16).ok().map(ClusterId));
         peer
     }
 }

@@ -12,6 +12,8 @@
 //! Since version 3, both sides send [`Frame::Echo`] four times a second. After a partition, TCP would wait for up to
 //! two minutes before it tries again, so a server replaces a connection that stays silent for a second.
 
+mod outgoing;
+
 use super::network::Network;
 use crate::accept;
 use crate::clients::registry::lock;
@@ -20,6 +22,7 @@ use crate::security::tls::{self, Caller};
 use bytes::{Buf, BytesMut};
 use flotilla_replica::{Envelope, Request, Response};
 use flotilla_types::{ClusterId, NodeId};
+pub(crate) use outgoing::connect;
 use serde::{Deserialize, Serialize};
 use std::io;
 
@@ -32,7 +35,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{Semaphore, mpsc};
 use tokio::task::AbortHandle;
-use tokio::time::{Instant, Interval, MissedTickBehavior, interval_at, sleep, timeout};
+use tokio::time::{Instant, Interval, MissedTickBehavior, interval_at, timeout};
 use tracing::warn;
 
 /// The last byte is the version of the protocol that this server writes: of the messages, and of the
@@ -52,11 +55,6 @@ const TOO_OLD: &str = "is too old for version";
 /// Above the largest message: an append of one entry with the largest batch.
 pub const MAX_FRAME: usize = 80 << 20;
 
-const RECONNECT_PAUSE: Duration = Duration::from_millis(50);
-/// After the other server has refused the connection. Its address or its certificate may be about to change.
-const REFUSED_PAUSE: Duration = Duration::from_millis(500);
-/// A server that is gone for good costs one lookup in this time.
-const LONGEST_PAUSE: Duration = Duration::from_millis(250);
 const REFUSAL_LOG_PAUSE: Duration = Duration::from_secs(10);
 const HELLO_TIMEOUT: Duration = Duration::from_secs(5);
 const ECHO_INTERVAL: Duration = Duration::from_millis(250);
@@ -310,108 +308,12 @@ impl Reader {
     }
 }
 
-/// Connects to another server again and again.
-pub(crate) async fn connect(hello: Hello, network: Arc<Network>, inbox: Inbox) {
-    let Hello { to, traffic, .. } = hello;
-    let (mut logged, mut failures) = (None, 0);
-    loop {
-        let opened = match open(hello, &network, *READABLE.end()).await {
-            Err(why) if why.contains(TOO_OLD) => open(hello, &network, FIRST_RELEASED).await,
-            opened => opened,
-        };
-        failures += 1;
-        let refused = match opened {
-            Ok(Some((link, reader))) => {
-                if !inbox.send(Event::Connected { to, traffic, link }) {
-                    return;
-                }
-                let refused = take_responses(to, reader, &inbox).await;
-                if !inbox.send(Event::Disconnected { to, traffic }) {
-                    return;
-                }
-                failures = 0;
-                refused
-            }
-            opened => opened.map(|_| ()),
-        };
-        let refused = refused.err();
-        if let Some(why) = &refused {
-            if traffic == Traffic::Messages && refused != logged {
-                warn!(
-                    "{to} at {} refused the connection: {why}",
-                    network.address(to)
-                );
-            }
-            sleep(REFUSED_PAUSE).await;
-        }
-        logged = refused;
-        sleep(if failures < 100 {
-            RECONNECT_PAUSE
-        } else {
-            LONGEST_PAUSE
-        })
-        .await;
-    }
-}
-
 /// Whether settings or certificates are wrong, and not the connection lost.
 fn is_refusal(error: &io::Error) -> bool {
     matches!(
         error.kind(),
         io::ErrorKind::Other | io::ErrorKind::InvalidData
     )
-}
-
-/// Greets the other server. `None` if it can't be reached; the error says why it refuses.
-async fn open(
-    hello: Hello,
-    network: &Network,
-    version: u8,
-) -> Result<Option<(Link, Reader)>, String> {
-    let patience = ECHO_INTERVAL * SILENCE_CONNECTED;
-    // A lookup and a handshake take several round trips.
-    let (socket, writer) = match timeout(2 * patience, network.dial(hello.to)).await {
-        Ok(Ok(halves)) => halves,
-        Ok(Err(error)) if error.kind() == io::ErrorKind::InvalidData => {
-            return Err(format!("TLS failed: {error}"));
-        }
-        Ok(Err(_)) | Err(_) => return Ok(None),
-    };
-    let mut reader = Reader::new(socket);
-    let mut link = start_writer(writer, (version, version > FIRST_RELEASED), &mut reader);
-    link.buffer = greeting(hello, version);
-    if version == FIRST_RELEASED {
-        link.flush();
-        return Ok(Some((link, reader)));
-    }
-    link.send(&Frame::Echo);
-    link.flush();
-    reader.silence = Some(SILENCE_CONNECTED);
-    match timeout(patience, reader.next()).await {
-        Ok(Ok(Some(Frame::Echo))) => Ok(Some((link, reader))),
-        Ok(Ok(Some(Frame::Refused(why)))) => Err(why),
-        Ok(Ok(Some(_))) => Err("it sent a frame of the wrong kind".into()),
-        Ok(Err(error)) if is_refusal(&error) => Err(error.to_string()),
-        Ok(Ok(None) | Err(_)) | Err(_) => Ok(None),
-    }
-}
-
-/// Fails if this or the other server has wrong settings, and not if the connection was lost.
-async fn take_responses(to: NodeId, mut reader: Reader, inbox: &Inbox) -> Result<(), String> {
-    loop {
-        match reader.next().await {
-            Ok(Some(Frame::Response(response))) => {
-                inbox.send(Event::Response { from: to, response });
-            }
-            Ok(Some(Frame::Echo)) => {}
-            Ok(Some(Frame::Refused(why))) => return Err(why),
-            Ok(Some(Frame::Hello(_) | Frame::Message(_) | Frame::Request(_) | Frame::Note(_))) => {
-                return Err("it sent a frame of the wrong kind".into());
-            }
-            Err(error) if is_refusal(&error) => return Err(error.to_string()),
-            Ok(None) | Err(_) => return Ok(()),
-        }
-    }
 }
 
 /// Accepts this many connections of the other servers. Further ones wait.

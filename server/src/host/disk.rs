@@ -3,7 +3,7 @@
 
 use crate::host::{Event, Inbox};
 use flotilla_raft::Message;
-use flotilla_replica::{DiskQueue, EntryRead, Envelope, Write};
+use flotilla_replica::{DiskQueue, EntryRead, Envelope, ReadError, Write};
 use flotilla_storage::{Directory, DiskOp};
 use flotilla_types::Duration;
 use std::io;
@@ -72,7 +72,7 @@ impl DiskThreads {
         let _ = thread.tasks.send(Task::Write(write));
     }
 
-    /// Completes the message. It comes back as [`Event::Complete`].
+    /// Completes the message. It comes back as [`Event::Complete`] or [`Event::ReadFailed`].
     pub fn read(&self, envelope: Envelope) {
         let _ = self.reads.tasks.send(Task::Read(envelope));
     }
@@ -180,7 +180,10 @@ fn read(mut envelope: Envelope, directory: &Directory, inbox: &Inbox) {
             (piece.data, piece.to_read) = (data, 0);
             inbox.send(Event::Complete(envelope));
         }
-        // As if the network had lost it: the leader sends it again, or a newer snapshot.
-        Err(error) => tracing::warn!("can't send a snapshot: {error}"),
+        Err(error) => {
+            tracing::warn!("can't send a snapshot, so a newer one replaces it: {error}");
+            let first = piece.covers.index;
+            inbox.send(Event::ReadFailed(ReadError { first, error }));
+        }
     }
 }

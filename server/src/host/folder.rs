@@ -35,12 +35,33 @@ pub fn open_empty(settings: &Settings) -> Result<Directory, ServeError> {
 
 /// A folder that does not say so gets the number of `servers`.
 pub fn founders(settings: &Settings, disk: &mut Directory) -> Result<u32, ServeError> {
+    if let Some(count) = stored_founders(settings, disk)? {
+        return Ok(count);
+    }
+    let given = settings.servers.len() as u32;
+    set_founders(disk, given)?;
+    Ok(given)
+}
+
+/// When the folder was prepared, in seconds since 1970. A copy may seem younger.
+pub fn prepared_at(dir: &Path) -> Option<u64> {
+    let written = dir.join(FOUNDERS).metadata().ok()?.modified().ok()?;
+    Some(
+        written
+            .duration_since(std::time::UNIX_EPOCH)
+            .ok()?
+            .as_secs(),
+    )
+}
+
+/// Fails if `servers` lacks one of them.
+pub fn stored_founders(settings: &Settings, disk: &dyn Disk) -> Result<Option<u32>, ServeError> {
     let given = settings.servers.len();
     if !disk.list().iter().any(|file| file.name == FOUNDERS) {
-        set_founders(disk, given as u32)?;
+        return Ok(None);
     }
     match read_founders(disk) {
-        Ok(count) if Founders::new(count).are_among(given) => Ok(count),
+        Ok(count) if Founders::new(count).are_among(given) => Ok(Some(count)),
         found => Err(ServeError::OtherCount {
             path: settings.dir.clone(),
             found: found.map_or_else(|text| format!("{text:?}"), |count| count.to_string()),

@@ -1,61 +1,94 @@
 //! The loop's work for operators: reports between servers, alerts, readiness and backups.
 
 use super::orders::Orders;
+use super::timed::calendar;
 use super::{Asker, Host, Inbox, Inquiry, folder};
+use crate::cli::settings::Settings;
 use crate::cluster::network::Network;
 use crate::cluster::note::{Note, Report};
 use crate::cluster::peer::Traffic;
 use crate::operators::backup::Backup;
 use crate::operators::http::{Observed, Probe};
+use crate::operators::limits::{Limits, LimitsLog};
 use crate::operators::recorder::parts::Folder;
 use crate::operators::status::Status;
-use crate::operators::{alerts, info, metrics};
+use crate::operators::{advice, alerts, info, metrics};
+use crate::security::renewal::Renewal;
+use flotilla_raft::Standing;
 use flotilla_redis::Value;
 use flotilla_replica::{
-    Alert, AlertKey, DiskUsage, Event, Founders, NotReady, PeerReport, Readiness,
+    Event, Founders, HostFacts, Monitor, NotReady, PeerReport, Readiness, Replica, StopError,
 };
-use flotilla_types::{Duration, Index, Instant, NodeId};
+use flotilla_types::{Index, Instant, NodeId};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
 use tracing::{info, warn};
 
-/// A server whose latest report is older counts as unreachable.
-const REPORT_LIFE: Duration = Duration::secs(2);
-
 pub struct Operations {
-    network: Arc<Network>,
+    pub(super) network: Arc<Network>,
     inbox: Inbox,
-    pub dir: PathBuf,
+    dir: PathBuf,
     founders: u32,
     /// See [`End::OtherFounders`](super::End::OtherFounders).
     pub other_founders: Option<u32>,
     reports: BTreeMap<NodeId, (Instant, Report)>,
     readiness: Readiness,
     next_report: Instant,
-    disk: Option<DiskUsage>,
-    alerts: BTreeMap<AlertKey, Alert>,
+    facts: HostFacts,
+    monitor: Monitor,
+    renewal: Renewal,
+    limits: LimitsLog,
+    clients_use_tls: bool,
+    /// See [`Report::founded_at`].
+    founded_at: Option<u64>,
     /// They wait for these entries.
     backups: Vec<(Index, Asker)>,
     pub(super) orders: Orders,
 }
 
 impl Operations {
-    pub fn new(network: Arc<Network>, inbox: Inbox, dir: PathBuf, founders: u32) -> Operations {
+    pub fn new(
+        settings: &Settings,
+        network: Arc<Network>,
+        inbox: Inbox,
+        founders: u32,
+        monitor: Monitor,
+        renewal: Renewal,
+    ) -> Operations {
+        let mut facts = HostFacts::default();
+        facts.bootstraps_with = settings.bootstrap.then_some(settings.servers.len() as u32);
         Operations {
             network,
             inbox,
-            disk: folder::usage(&dir),
-            dir,
+            facts,
+            monitor,
+            renewal,
+            clients_use_tls: settings.tls_clients,
+            founded_at: folder::prepared_at(&settings.dir),
+            dir: settings.dir.clone(),
             founders,
             other_founders: None,
             reports: BTreeMap::new(),
             readiness: Readiness::default(),
             next_report: Instant::ZERO,
-            alerts: BTreeMap::new(),
+            limits: LimitsLog::default(),
             backups: Vec::new(),
             orders: Orders::default(),
         }
+    }
+
+    /// Updates the alerts, and logs what has changed.
+    pub fn observe(&mut self, replica: &Replica, now: Instant) {
+        let (facts, before) = (&mut self.facts, self.monitor.alerts().to_vec());
+        facts.calendar = calendar();
+        facts.disk = folder::usage(&self.dir);
+        facts.certificate_end = self.network.tls.as_ref().map(|tls| tls.credentials().end);
+        facts.renewal_failure = self.renewal.failure();
+        facts.is_removed = self.readiness.is_removed(replica);
+        self.monitor.update(replica, now, facts);
+        alerts::log_changes(&before, self.monitor.alerts());
+        self.limits.follow(replica);
     }
 
     pub fn note_event(&mut self, event: &Event) {
@@ -67,7 +100,7 @@ impl Operations {
     pub(super) fn report_of(&self, node: NodeId, now: Instant) -> Option<&Report> {
         self.reports
             .get(&node)
-            .filter(|(at, _)| now.since(*at) < REPORT_LIFE)
+            .filter(|(at, _)| now.since(*at) < PeerReport::LIFE)
             .map(|(_, report)| report)
     }
 }
@@ -119,6 +152,7 @@ impl Host {
             "connected to {to} at {}",
             self.operations.network.address(to)
         );
+        self.operations.monitor.on_connected(to, self.core.now());
         self.tell(to, &Note::Report(self.report().into()));
     }
 
@@ -154,11 +188,23 @@ impl Host {
         operations
             .network
             .learn(from, &report.address, &operations.inbox);
-        let peer = PeerReport::from(&report);
+        let mut peer = PeerReport::from(&report);
+        peer.has_removed_receiver = report.removed.contains(&self.node.0);
         if let Some(other) = Founders::new(operations.founders).corrected_by(&peer, last) {
             operations.other_founders = Some(other.count());
         }
-        operations.readiness.on_report(&peer);
+        let replica = self.core.replica();
+        if !peer.has_other_founding(replica) {
+            operations.readiness.on_report(&peer);
+        }
+        if peer.founding.is_some() && peer.founding == replica.founding() {
+            operations.founded_at = operations
+                .founded_at
+                .into_iter()
+                .chain(report.founded_at)
+                .min();
+        }
+        operations.monitor.on_report(from, &peer, self.core.now());
         operations.reports.insert(from, (self.core.now(), report));
     }
 
@@ -168,12 +214,8 @@ impl Host {
             return;
         }
         let operations = &mut self.operations;
-        (operations.next_report, operations.disk) =
-            (now + PeerReport::PAUSE, folder::usage(&operations.dir));
-        let raised = self.core.replica().alerts(now, operations.disk).into_iter();
-        let raised = BTreeMap::from_iter(raised.map(|alert| (alert.key(), alert)));
-        alerts::log_changes(&operations.alerts, &raised);
-        operations.alerts = raised;
+        operations.next_report = now + PeerReport::PAUSE;
+        operations.observe(self.core.replica(), now);
         operations.orders.give_up(now);
         let note = Note::Report(self.report().into());
         let links = self
@@ -186,13 +228,32 @@ impl Host {
     fn not_ready(&self) -> Option<&'static str> {
         let (replica, now) = (self.core.replica(), self.core.now());
         let why = self.operations.readiness.not_ready(replica, now);
-        why.map(NotReady::reason)
+        let facts = &self.operations.facts;
+        let has_ended = facts
+            .certificate_end
+            .is_some_and(|end| end < facts.calendar);
+        let refuses_clients = has_ended && self.operations.clients_use_tls;
+        why.or(refuses_clients.then_some(NotReady::CertificateEnded))
+            .map(NotReady::reason)
+    }
+
+    pub(super) fn explain_stop(&self, error: &StopError) -> String {
+        let Operations { dir, reports, .. } = &self.operations;
+        advice::stopped(error, dir, &self.report(), |node| {
+            Some(&reports.get(&node)?.1)
+        })
     }
 
     fn report(&self) -> Report {
         let (replica, operations) = (self.core.replica(), &self.operations);
         let (raft, metrics) = (replica.raft(), replica.metrics(self.core.now()));
         let numbers = |nodes: &[NodeId]| nodes.iter().map(|node| node.0).collect();
+        let facts = &operations.facts;
+        let standing = if facts.is_removed {
+            Standing::NonMember
+        } else {
+            metrics.standing
+        };
         Report {
             node: self.node.0,
             address: operations.network.address(self.node),
@@ -201,7 +262,7 @@ impl Host {
             level: replica.level().number(),
             founders: operations.founders,
             role: metrics.role.name().into(),
-            member_as: info::standing(metrics.standing).into(),
+            member_as: info::standing(standing).into(),
             term: metrics.term.0,
             leader: metrics.leader.map(|leader| leader.0),
             last: metrics.last.0,
@@ -209,9 +270,14 @@ impl Host {
             applied: metrics.applied.0,
             keys: metrics.cache_keys,
             not_ready: self.not_ready().map(String::from),
-            disk_used_bytes: operations.disk.map_or(0, |disk| disk.used),
-            disk_capacity_bytes: operations.disk.map_or(0, |disk| disk.capacity),
-            alerts: operations.alerts.values().map(alerts::report).collect(),
+            disk_used_bytes: facts.disk.map_or(0, |disk| disk.used),
+            disk_capacity_bytes: facts.disk.map_or(0, |disk| disk.capacity),
+            alerts: operations
+                .monitor
+                .alerts()
+                .iter()
+                .map(alerts::report)
+                .collect(),
             voters: numbers(&raft.membership().all_voters()),
             learners: numbers(&raft.membership().learners),
             is_changing: raft.membership().wanted.is_some()
@@ -221,6 +287,19 @@ impl Host {
                 .iter()
                 .filter_map(|follower| Some((follower.node.0, follower.lag?)))
                 .collect(),
+            removed: numbers(replica.removed_members()),
+            unreachable: operations
+                .network
+                .failures()
+                .into_iter()
+                .map(|(node, it)| (node, it.why))
+                .collect(),
+            bootstraps_with: facts.bootstraps_with,
+            founding: replica.founding().map(|id| id.to_string()),
+            founded_at: operations.founded_at,
+            data_bytes: Some(replica.cache().bytes()),
+            limits: (metrics.applied > Index::ZERO).then(|| Limits::of(replica.cache())),
+            certificate_end: facts.certificate_end.map(|end| end.0 / 1_000_000),
         }
     }
 

@@ -2,9 +2,10 @@
 
 use super::{Asker, Host};
 use crate::cluster::note::{Note, Order};
+use crate::operators::advice::NO_MAJORITY;
 use flotilla_raft::MembershipChange;
 use flotilla_redis::{Error, Value};
-use flotilla_replica::{Input, MemberOrder, OperatorCommand, OrderRefusal};
+use flotilla_replica::{Input, MemberOrder, OperatorCommand};
 use flotilla_types::{Duration, Instant, NodeId};
 use std::collections::BTreeMap;
 
@@ -78,7 +79,7 @@ impl Host {
             ),
             None => reply(
                 asker,
-                Err("there is no leader. Without a majority, only `flotilla rescue` helps".into()),
+                Err(format!("this server knows no leader. {NO_MAJORITY}")),
             ),
         }
     }
@@ -95,8 +96,7 @@ impl Host {
             Order::Transfer(to) => Ok(OperatorCommand::TransferLeadership { to: to.map(NodeId) }),
             Order::Change { add, remove } => self
                 .change(&add, &remove)
-                .map(OperatorCommand::ChangeMembership)
-                .map_err(|refusal| refusal.to_string()),
+                .map(OperatorCommand::ChangeMembership),
         };
         match command {
             Ok(command) => {
@@ -122,12 +122,18 @@ impl Host {
         }
     }
 
-    fn change(&self, add: &[u32], remove: &[u32]) -> Result<MembershipChange, OrderRefusal> {
+    fn change(&self, add: &[u32], remove: &[u32]) -> Result<MembershipChange, String> {
         let (now, mut order) = (self.core.now(), MemberOrder::default());
         order.add = add.iter().copied().map(NodeId).collect();
         order.remove = remove.iter().copied().map(NodeId).collect();
         let is_connected = |node: &NodeId| self.operations.report_of(*node, now).is_some();
         order.connected = order.add.iter().copied().filter(is_connected).collect();
-        self.core.replica().plan_change(now, &order)
+        let planned = self.core.replica().plan_change(now, &order);
+        let failures = self.operations.network.failures();
+        let mut of_added = add.iter().filter_map(|node| failures.get(node));
+        match of_added.find(|failure| failure.is_refusal) {
+            Some(failure) => Err(failure.why.clone()),
+            None => planned.map_err(|refusal| refusal.to_string()),
+        }
     }
 }

@@ -2,7 +2,9 @@
 
 use super::folder;
 use super::operations::Operations;
+use super::ports::Port;
 use crate::accept;
+use crate::cli::check;
 use crate::cli::settings::{AllSettings, Settings};
 use crate::clients::budget::Budget;
 use crate::clients::listener;
@@ -18,11 +20,12 @@ use crate::host::{self, End, Event, Host, Inbox, Threads};
 use crate::operators::http;
 use crate::operators::record::{Recorder, Start};
 use crate::operators::recorder::FlightRecorder;
+use crate::security::renewal::Renewal;
 use crate::security::tls::Tls;
 use flotilla_cache::HashSecret;
 use flotilla_client::{Connections, ConnectionsConfig};
 use flotilla_raft::EventLevel;
-use flotilla_replica::{Config, Founders, Replica, StartError};
+use flotilla_replica::{Config, Founders, Monitor, Replica, StartError};
 use flotilla_storage::{Directory, DirectoryError, DiskError, DiskOp, Identity, RecoveryError};
 use flotilla_types::{Incarnation, Level, Rng};
 use std::collections::BTreeMap;
@@ -32,7 +35,6 @@ use std::panic::resume_unwind;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::SystemTime;
-use tokio::net::TcpListener;
 use tokio::sync::watch;
 use tracing::{info, warn};
 
@@ -132,10 +134,9 @@ pub fn serve_with(
     record: Option<&Path>,
     stop: &watch::Receiver<bool>,
 ) -> Result<(), ServeError> {
-    if let Err(error) = flotilla_lua::Lua::check() {
-        warn!(
-            "the first script will stop this server, because it can't reserve 5 GiB of addresses ({error}): raise `ulimit -v`"
-        );
+    Port::all(settings)?;
+    for warning in check::warnings(settings) {
+        warn!("{warning}");
     }
     serve_in_folder(settings, record, stop).map_err(|error| in_folder(error, settings))
 }
@@ -153,20 +154,20 @@ fn serve_in_folder(
     mut record: Option<&Path>,
     stop: &watch::Receiver<bool>,
 ) -> Result<(), ServeError> {
-    let tls = settings
-        .tls_dir
-        .as_deref()
-        .map(Tls::open)
-        .transpose()
-        .map_err(ServeError::Tls)?
-        .map(Arc::new);
+    let tls = Tls::open(settings).map_err(ServeError::Tls)?;
+    if let Some(Err(why)) = tls.as_ref().map(|tls| tls.serves_own_name()) {
+        warn!("{why}");
+    }
+    let renewal = Renewal::start(tls.clone(), settings.passwords.clone())?;
     let mut disk = Directory::open(&settings.dir)?;
     folder::make_private(&settings.dir);
     if settings.bootstrap && !folder::has_data(&settings.dir) {
         match in_runtime(bootstrap(settings, tls.clone(), stop.clone()))? {
             None => return Ok(()),
             Some(true) => {
-                info!("no server has data, so this one founds the cluster with the others");
+                info!(
+                    "no server in `servers` has data, so this one founds a new cluster with them"
+                );
                 init_folder(settings, &mut disk)?;
             }
             Some(false) => info!("the cluster exists, so this server joins it"),
@@ -179,6 +180,7 @@ fn serve_in_folder(
             settings,
             (disk, founders),
             tls.clone(),
+            renewal.clone(),
             record.take(),
             stop.clone(),
         ))?;
@@ -203,7 +205,7 @@ async fn bootstrap(
     mut stop: watch::Receiver<bool>,
 ) -> Result<Option<bool>, ServeError> {
     let (inbox, mut events) = host::inbox();
-    let network = connect(settings, tls, &inbox).await?;
+    let network = connect(settings, tls, &inbox)?;
     tokio::select! {
       is_new = is_new_cluster(settings, &network, &mut events) => Ok(Some(is_new)),
       Ok(_) = stop.wait_for(|stop| *stop) => Ok(None),
@@ -211,17 +213,14 @@ async fn bootstrap(
 }
 
 /// Opens the ports for other servers and for monitoring.
-async fn connect(
+fn connect(
     settings: &Settings,
     tls: Option<Arc<Tls>>,
     inbox: &Inbox,
 ) -> Result<Arc<Network>, ServeError> {
-    let peers = match settings.peer_listen {
-        Some(address) => listen("peer_listen", address).await?,
-        None => listen("servers", settings.servers[settings.node.0 as usize - 1]).await?,
-    };
-    if let Some(address) = settings.http {
-        tokio::spawn(http::serve(listen("http", address).await?, inbox.clone()));
+    let peers = Port::for_servers(settings).listen()?;
+    if let Some(port) = Port::for_monitoring(settings) {
+        tokio::spawn(http::serve(port.listen()?, inbox.clone()));
     }
     Ok(Network::start(settings, tls, peers, inbox))
 }
@@ -230,12 +229,13 @@ async fn run(
     settings: &AllSettings,
     (disk, founders): (Directory, u32),
     tls: Option<Arc<Tls>>,
+    renewal: Renewal,
     record: Option<&Path>,
     mut stop: watch::Receiver<bool>,
 ) -> Result<(End, Directory), ServeError> {
     let (inbox, events) = host::inbox();
-    let network = connect(settings, tls.clone(), &inbox).await?;
-    let clients = listen("listen", settings.listen).await?;
+    let network = connect(settings, tls.clone(), &inbox)?;
+    let clients = Port::for_clients(settings).listen()?;
 
     let clock = Clock::start();
     let mut start = start(settings, founders, clock);
@@ -290,7 +290,10 @@ async fn run(
         model: ModelThread::start(settings.model_url.clone(), inbox.clone())?,
         repeater: Repeater::start(Arc::clone(&network), interval)?,
     };
-    let operations = Operations::new(network, inbox.clone(), settings.dir.clone(), founders);
+    let monitor = Monitor::new(replica.replica(), clock.now());
+    let mut operations =
+        Operations::new(settings, network, inbox.clone(), founders, monitor, renewal);
+    operations.observe(replica.replica(), clock.now());
     tokio::spawn(async move {
         // An error means that no request to stop can come any more.
         if stop.wait_for(|stop| *stop).await.is_ok() {
@@ -331,15 +334,6 @@ fn warn_of_ignored(settings: &Settings, replica: &Replica) {
             "at level 1, `maxmemory` is ignored, and any key may be evicted: raise the level, then use CONFIG SET"
         );
     }
-}
-
-async fn listen(setting: &'static str, address: SocketAddr) -> Result<TcpListener, ServeError> {
-    let listener = TcpListener::bind(address).await;
-    listener.map_err(|error| ServeError::Listen {
-        setting,
-        address,
-        error,
-    })
 }
 
 pub(crate) fn start(settings: &Settings, founders: u32, clock: Clock) -> Start {

@@ -1,24 +1,71 @@
 //! The core's alerts in an operator's words. `docs/operations.md` says what to do about each.
 
+use super::words::{date, size, span};
 use crate::cluster::note::AlertReport;
-use flotilla_replica::{Alert, AlertKey, AlertKind, Severity};
-use flotilla_types::Duration;
-use flotilla_types::words::list;
-use std::collections::BTreeMap;
+use flotilla_replica::{Alert, ServerAlert, ServerAlertKind, Severity};
+use flotilla_types::words::{count, list};
 use tracing::{error, info, warn};
 
-pub fn severity(kind: AlertKind) -> &'static str {
+pub fn severity(kind: ServerAlertKind) -> &'static str {
     match kind.severity() {
         Severity::Warning => "warning",
         Severity::Critical => "critical",
     }
 }
 
-fn text(alert: &Alert) -> String {
-    let seconds = |time: &Duration| format!("{:.1} s", time.0 as f64 / 1e6);
+pub fn text(alert: &ServerAlert) -> String {
+    match alert {
+        ServerAlert::Released(alert) => released_text(alert),
+        ServerAlert::Removed => {
+            "this server was removed from the cluster, and can be stopped".into()
+        }
+        ServerAlert::OtherFounding { server } => format!(
+            "{server} has the same cluster id but another founding, so there are two clusters with different data. \
+             Copy the folders of all servers before anything else"
+        ),
+        ServerAlert::BootstrapUnsafe { server, unlisted } => format!(
+            "{server} has --bootstrap, and its `servers` lacks {}. After the loss of its disk, it could found a \
+             second, empty cluster. Restart {server} with all members in `servers`, or without --bootstrap",
+            list(unlisted)
+        ),
+        ServerAlert::WallClockDiffers {
+            server,
+            by,
+            is_ahead,
+        } => format!(
+            "the wall clock of {server} is {} {} the cluster's time: compare the clocks of all servers",
+            span(*by),
+            if *is_ahead { "ahead of" } else { "behind" }
+        ),
+        ServerAlert::CertificateEndsSoon { end } => format!(
+            "the certificate ends on {}, and new connections will then fail: renew it",
+            date(*end)
+        ),
+        ServerAlert::CertificateEnded { end } => format!(
+            "the certificate ended on {}, so new connections fail. Renew it, and restart no server before that",
+            date(*end)
+        ),
+        ServerAlert::RenewalFailed { why } => {
+            format!("keeps the former certificates or passwords, and tries again: {why}")
+        }
+        ServerAlert::QueueEvicted { keys } => format!(
+            "the full cache has evicted {} without an expiry, so jobs may be lost. Queues need the policy noeviction",
+            count(*keys, "list or stream", "lists or streams")
+        ),
+        ServerAlert::CacheNearlyFull(bound) => format!(
+            "the cache has reached {}% of {} ({}), and with noeviction a full one refuses writes",
+            bound.percent(),
+            size(bound.bytes),
+            bound.setting
+        ),
+        other => other.kind().name().into(),
+    }
+}
+
+fn released_text(alert: &Alert) -> String {
     match alert {
         Alert::NoLeader { lasting, .. } => {
-            format!("this server has had no leader for {}", seconds(lasting))
+            format!("this server has had no leader for {}", span(*lasting))
         }
         Alert::QuorumAtRisk(count) => format!(
             "without {}, one more failure stops the cluster",
@@ -30,7 +77,7 @@ fn text(alert: &Alert) -> String {
         ),
         Alert::FollowerSilent {
             follower, silence, ..
-        } => format!("{follower} has not answered for {}", seconds(silence)),
+        } => format!("{follower} has not answered for {}", span(*silence)),
         Alert::FollowerBehind {
             follower, entries, ..
         } => format!("{follower} lacks {entries} entries"),
@@ -38,7 +85,7 @@ fn text(alert: &Alert) -> String {
             applied, lasting, ..
         } => format!(
             "this server has applied nothing after entry {applied} for {}",
-            seconds(lasting)
+            span(*lasting)
         ),
         Alert::DiskNearlyFull { usage, .. } => format!(
             "the disk has {} MB left",
@@ -58,14 +105,14 @@ fn text(alert: &Alert) -> String {
             "this server may have lost data, so it does not vote until it has caught up".into()
         }
         Alert::TooManyVotesOnHold { on_hold, .. } => format!(
-            "{} may have lost data, and the others are no majority",
+            "{} may have lost data, and the others are no majority. Keep every folder: one may be the last copy",
             list(on_hold)
         ),
     }
 }
 
-pub fn report(alert: &Alert) -> AlertReport {
-    let kind = alert.key().kind;
+pub fn report(alert: &ServerAlert) -> AlertReport {
+    let kind = alert.kind();
     AlertReport {
         name: kind.name().into(),
         severity: severity(kind).into(),
@@ -73,14 +120,21 @@ pub fn report(alert: &Alert) -> AlertReport {
     }
 }
 
-pub fn log_changes(before: &BTreeMap<AlertKey, Alert>, after: &BTreeMap<AlertKey, Alert>) {
-    for (key, alert) in after.iter().filter(|(key, _)| !before.contains_key(key)) {
-        match key.kind.severity() {
-            Severity::Warning => warn!(alert = key.kind.name(), "{}", text(alert)),
-            Severity::Critical => error!(alert = key.kind.name(), "{}", text(alert)),
+pub fn log_changes(before: &[ServerAlert], after: &[ServerAlert]) {
+    let lacks =
+        |all: &[ServerAlert], alert: &ServerAlert| all.iter().all(|it| it.key() != alert.key());
+    let is_new = |alert: &&ServerAlert| match alert {
+        // Each further attempt of the operator gets its reason.
+        ServerAlert::RenewalFailed { .. } => !before.contains(alert),
+        _ => lacks(before, alert),
+    };
+    for alert in after.iter().filter(is_new) {
+        match alert.kind().severity() {
+            Severity::Warning => warn!(alert = alert.kind().name(), "{}", text(alert)),
+            Severity::Critical => error!(alert = alert.kind().name(), "{}", text(alert)),
         }
     }
-    for (key, alert) in before.iter().filter(|(key, _)| !after.contains_key(key)) {
-        info!(alert = key.kind.name(), "this is over: {}", text(alert));
+    for alert in before.iter().filter(|alert| lacks(after, alert)) {
+        info!(alert = alert.kind().name(), "this is over: {}", text(alert));
     }
 }

@@ -7,7 +7,7 @@ use crate::host::timed::calendar;
 use bytes::Bytes;
 use flotilla_raft::{Role, Standing};
 use flotilla_redis::{COMMANDS, Value};
-use flotilla_replica::Replica;
+use flotilla_replica::{CacheBound, Replica};
 use flotilla_types::Instant;
 use std::fmt::{Display, Write as _};
 
@@ -136,6 +136,10 @@ fn memory(info: &mut Info<'_>) {
     info.add("number_of_cached_scripts", cache.scripts().count());
     info.add_bytes("maxmemory", cache.config().maxmemory);
     info.add("maxmemory_policy", cache.policy());
+    let bound = CacheBound::of(cache);
+    info.add_bytes("memory_bound", bound.bytes);
+    info.add("memory_bound_setting", bound.setting);
+    info.add("memory_bound_used", bound.used);
     info.add("mem_clients_normal", info.clients.budget.used());
 }
 

@@ -1,16 +1,21 @@
 //! Which events of the core a server logs, and in which words.
 
+use super::advice;
 use flotilla_client::Event as ClientEvent;
 use flotilla_raft::{Event as RaftEvent, FollowReason};
-use flotilla_replica::Event;
+use flotilla_replica::{Event, Replica};
 use flotilla_storage::Finding;
 use flotilla_types::words::list;
 use flotilla_types::{ClusterId, Duration};
 use tracing::{debug, error, info, trace, warn};
 
 /// `cluster` is the id in this server's settings.
-pub fn event(event: &Event, cluster: ClusterId) {
+pub fn event(event: &Event, cluster: ClusterId, replica: &Replica) {
     match event {
+        Event::Raft(RaftEvent::TooManyVotesOnHold { on_hold, .. }) => {
+            let last = replica.raft().log().last().index;
+            error!("{}", advice::too_many_votes_on_hold(on_hold, last));
+        }
         Event::Raft(event) => raft_event(event),
         Event::Recovery(finding) => recovery(finding, cluster),
         Event::Started { last, commit } => info!(
@@ -107,13 +112,6 @@ fn raft_event(event: &RaftEvent) {
                 ),
             }
         }
-        RaftEvent::TooManyVotesOnHold { .. } => {
-            error!(
-                "too many servers may have lost data, so no leader can be elected. If this is a \
-                 new cluster, stop all servers, remove their folders and run `flotilla init` for \
-                 each"
-            );
-        }
         RaftEvent::ClockJumped { jump } => {
             debug!("the clock jumped, or the machine was busy: {jump:?}")
         }
@@ -123,10 +121,7 @@ fn raft_event(event: &RaftEvent) {
 
 fn recovery(finding: &Finding, own: ClusterId) {
     match finding {
-        Finding::DataMissing { .. } => warn!(
-            "the folder is empty. The server's vote counts once it has the cluster's data. Without \
-             --bootstrap, a new cluster begins only after you run `flotilla init` for each server"
-        ),
+        Finding::DataMissing { .. } => warn!("{}", advice::EMPTY_FOLDER),
         Finding::OtherCluster { cluster } => warn!(
             "the folder has data of cluster {cluster}, but `cluster` is {own}, so the data is set aside. If \
              that is a mistake, start this server with `cluster` {cluster}: it takes the data back"

@@ -7,7 +7,7 @@ use crate::clients::registry::Registry;
 use crate::cluster::note::Report;
 use flotilla_redis::COMMANDS;
 use flotilla_replica::metric::{GROUPS, Metric, OF_FOLLOWER, Value};
-use flotilla_replica::{AlertKind, Replica};
+use flotilla_replica::{CacheBound, Replica, ServerAlertKind};
 use flotilla_types::Instant;
 use std::fmt::{Display, Write as _};
 
@@ -139,13 +139,13 @@ pub fn text(
     for metric in OF_FOLLOWER {
         text.of_table("follower_", metric, &followers);
     }
-    let alert = |kind: &AlertKind| {
+    let alert = |kind: ServerAlertKind| {
         let is_raised = report.alerts.iter().any(|alert| alert.name == kind.name());
         (
             format!(
                 "alert=\"{}\",severity=\"{}\"",
                 kind.name(),
-                alerts::severity(*kind)
+                alerts::severity(kind)
             ),
             u8::from(is_raised),
         )
@@ -153,7 +153,7 @@ pub fn text(
     text.family(
         "alert",
         "1 while the alert is raised",
-        AlertKind::ALL.iter().map(alert),
+        ServerAlertKind::all().map(alert),
     );
     text.family(
         "info",
@@ -168,6 +168,17 @@ pub fn text(
     );
     text.ready(report.not_ready.is_none());
     text.one("voters", "The members that vote", report.voters.len());
+    text.family(
+        "certificate_end_timestamp_seconds",
+        "When the certificate in use ends, or its authority",
+        report.certificate_end.map(|end| (String::new(), end)),
+    );
+    let bound = CacheBound::of(replica.cache());
+    text.family(
+        "memory_bound_bytes",
+        "The limit at which the cache is full",
+        [(format!("setting=\"{}\"", bound.setting), bound.bytes)],
+    );
     let counts = &clients.counts;
     let calls = COMMANDS
         .iter()

@@ -1,6 +1,9 @@
 //! All servers as one of them knows them.
 
+use super::words::date;
 use crate::cluster::note::Report;
+use flotilla_types::words::{list, sentence};
+use flotilla_types::{CalendarTime, NodeId};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
@@ -21,6 +24,70 @@ impl Status {
         leaders.max_by_key(|server| server.term)
     }
 
+    fn own(&self) -> Option<&Report> {
+        self.servers.iter().find(|server| server.node == self.asked)
+    }
+
+    /// By the asked server's own knowledge, because the report of a leader outlives it.
+    pub fn has_leader(&self) -> bool {
+        self.own().is_some_and(|own| own.leader.is_some())
+    }
+
+    fn facts(&self) -> Vec<String> {
+        let mut lines = Vec::new();
+        if let Some(limits) = self
+            .leader()
+            .into_iter()
+            .chain(self.own())
+            .find_map(|it| it.limits.as_ref())
+        {
+            lines.push(sentence(limits));
+            lines.extend(limits.warning().map(|text| format!("Warning: {text}.")));
+        }
+        let ends = self.grouped(|server| {
+            Vec::from_iter(
+                server
+                    .certificate_end
+                    .map(|end| date(CalendarTime(end.saturating_mul(1_000_000)))),
+            )
+        });
+        lines.extend(ends.map(|(end, nodes)| format!("The certificate of {nodes} ends on {end}.")));
+        lines
+    }
+
+    fn problems(&self) -> Vec<String> {
+        let is_shown = |node: &u32| self.servers.iter().any(|it| it.node == *node);
+        let all = self.grouped(|server| {
+            let alerts = server
+                .alerts
+                .iter()
+                .map(|alert| format!("{}: {}", alert.severity, alert.text));
+            let failures = server.unreachable.iter().filter(|(node, _)| is_shown(node));
+            alerts
+                .chain(failures.map(|(_, why)| format!("connection: {why}")))
+                .collect()
+        });
+        all.map(|(text, nodes)| format!("{nodes}, {text}"))
+            .collect()
+    }
+
+    /// Each text once, with the servers that have it.
+    fn grouped(
+        &self,
+        texts: impl Fn(&Report) -> Vec<String>,
+    ) -> impl Iterator<Item = (String, String)> {
+        let mut all: Vec<(String, Vec<NodeId>)> = Vec::new();
+        for server in &self.servers {
+            for text in texts(server) {
+                match all.iter_mut().find(|(known, _)| *known == text) {
+                    Some((_, nodes)) => nodes.push(NodeId(server.node)),
+                    None => all.push((text, vec![NodeId(server.node)])),
+                }
+            }
+        }
+        all.into_iter().map(|(text, nodes)| (text, list(&nodes)))
+    }
+
     fn row(&self, server: &Report) -> [String; 8] {
         let or_dash =
             |text: Option<String>| text.filter(|text| !text.is_empty()).unwrap_or("-".into());
@@ -35,7 +102,8 @@ impl Status {
             "" | "voter" => &server.role,
             _ => &server.member_as,
         };
-        let alerts = Vec::from_iter(server.alerts.iter().map(|alert| &*alert.name));
+        let mut alerts = Vec::from_iter(server.alerts.iter().map(|alert| &*alert.name));
+        alerts.dedup();
         [
             format!("n{}", server.node),
             or_dash(Some(server.address.clone())),
@@ -94,20 +162,10 @@ impl fmt::Display for Status {
                 .map(|(column, cell)| format!("{cell:0$}  ", width(column)));
             writeln!(f, "{}", cells.collect::<String>().trim_end())?;
         }
-        let mut gap = "\n";
-        for (server, alert) in self
-            .servers
-            .iter()
-            .flat_map(|server| server.alerts.iter().map(move |alert| (server, alert)))
-        {
-            writeln!(
-                f,
-                "{}n{}, {}: {}",
-                std::mem::take(&mut gap),
-                server.node,
-                alert.severity,
-                alert.text
-            )?;
+        for lines in [self.facts(), self.problems()] {
+            if !lines.is_empty() {
+                writeln!(f, "\n{}", lines.join("\n"))?;
+            }
         }
         Ok(())
     }

@@ -1,9 +1,11 @@
 //! `flotilla certs`: an authority for one cluster, and one certificate for all its servers.
 
-use super::tls::{AUTHORITY, CERTIFICATE, KEY, Tls};
-use crate::cli::files::replace;
+use super::credentials::{AUTHORITY, CERTIFICATE, Credentials, Files, KEY, certificates, read};
+use super::x509;
+use crate::cli::files::Unfinished;
 use crate::host::timed::calendar;
-use anyhow::{Context, Result, anyhow, ensure};
+use crate::operators::words::date;
+use anyhow::{Context, Error, Result, anyhow, ensure};
 use rcgen::{
     BasicConstraints, CertificateParams, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair,
     KeyUsagePurpose, date_time_ymd,
@@ -16,19 +18,90 @@ const AUTHORITY_KEY: &str = "ca.key";
 const AUTHORITY_DAYS: u32 = 7_300;
 const DAY: Duration = Duration::from_secs(86_400);
 
-/// Valid from yesterday, because clocks differ.
+/// It begins up to a day early, because clocks differ. That is part of `days`, and so is the last second (RFC 5280,
+/// section 4.1.2.5): Apple's verifier accepts at most 825 days.
 fn parameters(title: &str, names: Vec<String>, days: u32) -> Result<CertificateParams> {
     let mut parameters = CertificateParams::new(names)?;
     let now = date_time_ymd(1970, 1, 1) + Duration::from_micros(calendar().0);
-    (parameters.not_before, parameters.not_after) = (now - DAY, now + DAY * days);
+    parameters.not_before = now - DAY.min(DAY * days / 100);
+    parameters.not_after = parameters.not_before + DAY * days - Duration::from_secs(1);
     parameters
         .distinguished_name
         .push(DnType::CommonName, title);
     Ok(parameters)
 }
 
-/// Keeps an authority that is there. Returns whether it made one.
-pub fn write(dir: &Path, hosts: &[String], days: u32) -> Result<bool> {
+struct Authority {
+    issuer: Issuer<'static, KeyPair>,
+    certificate: Vec<u8>,
+    /// If the folder does not have it yet.
+    new_key: Option<String>,
+}
+
+impl Authority {
+    /// Makes one only for a folder without certificates and keys: the running servers would not trust it.
+    fn of(dir: &Path) -> Result<Authority> {
+        let mut own = parameters("Flotilla authority", Vec::new(), AUTHORITY_DAYS)?;
+        own.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
+        own.key_usages = vec![KeyUsagePurpose::KeyCertSign];
+        if ![AUTHORITY, AUTHORITY_KEY, CERTIFICATE, KEY]
+            .iter()
+            .any(|name| dir.join(name).exists())
+        {
+            let key = KeyPair::generate()?;
+            return Ok(Authority {
+                certificate: own.self_signed(&key)?.pem().into(),
+                new_key: Some(key.serialize_pem()),
+                issuer: Issuer::new(own, key),
+            });
+        }
+        let needed = |name| {
+            read(dir, name).map_err(Error::msg).with_context(|| {
+                format!("nothing was changed. A renewal needs {AUTHORITY} and {AUTHORITY_KEY}, and a new authority needs a new --dir")
+            })
+        };
+        let key = KeyPair::from_pem(&String::from_utf8_lossy(&needed(AUTHORITY_KEY)?))
+            .with_context(|| {
+                format!(
+                    "nothing was changed, because {} can't be used",
+                    dir.join(AUTHORITY_KEY).display()
+                )
+            })?;
+        Ok(Authority {
+            issuer: Issuer::new(own, key),
+            certificate: needed(AUTHORITY)?,
+            new_key: None,
+        })
+    }
+
+    /// A new pair, verified as a server would verify it.
+    fn issue(&self, hosts: &[String], days: u32) -> Result<Credentials> {
+        let own = ["localhost", "127.0.0.1", "::1"].map(String::from);
+        let mut server = parameters("Flotilla server", [hosts, &own].concat(), days)?;
+        server.use_authority_key_identifier_extension = true;
+        server.is_ca = IsCa::ExplicitNoCa;
+        server.extended_key_usages = vec![
+            ExtendedKeyUsagePurpose::ServerAuth,
+            ExtendedKeyUsagePurpose::ClientAuth,
+        ];
+        let key = KeyPair::generate()?;
+        let files = Files {
+            authority: self.certificate.clone(),
+            certificate: server.signed_by(&key, &self.issuer)?.pem().into(),
+            key: key.serialize_pem().into(),
+        };
+        Credentials::new(files).map_err(|why| {
+            anyhow!("nothing was changed, because {why}. {AUTHORITY} and {AUTHORITY_KEY} must be a pair that `flotilla certs` made")
+        })
+    }
+}
+
+fn former_names(dir: &Path) -> Option<Vec<String>> {
+    x509::names(&certificates(CERTIFICATE, &read(dir, CERTIFICATE).ok()?).ok()?[0])
+}
+
+/// Returns what to tell the operator.
+pub fn write(dir: &Path, hosts: &[String], days: u32) -> Result<String> {
     for host in hosts {
         let is_name = !host.is_empty()
             && host
@@ -39,49 +112,44 @@ pub fn write(dir: &Path, hosts: &[String], days: u32) -> Result<bool> {
             "{host:?} is no host name or IP address. Give each alone, without a port"
         );
     }
-    fs::create_dir_all(dir).with_context(|| dir.display().to_string())?;
-    let (is_new, key_path) = (!dir.join(AUTHORITY).exists(), dir.join(AUTHORITY_KEY));
-    let mut authority = parameters("Flotilla authority", Vec::new(), AUTHORITY_DAYS)?;
-    authority.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
-    authority.key_usages = vec![KeyUsagePurpose::KeyCertSign];
-    if is_new {
-        let key = KeyPair::generate()?;
-        replace(&key_path, key.serialize_pem().as_bytes())?;
-        replace(
-            &dir.join(AUTHORITY),
-            authority.self_signed(&key)?.pem().as_bytes(),
-        )?;
-    }
-    let key = fs::read_to_string(&key_path).with_context(|| {
-        format!(
-            "to renew the certificate, this needs {}",
-            key_path.display()
-        )
-    })?;
-    let issuer = Issuer::new(
-        authority,
-        KeyPair::from_pem(&key).with_context(|| key_path.display().to_string())?,
+    let authority = Authority::of(dir)?;
+    let (new, mut dropped) = (
+        authority.issue(hosts, days)?,
+        former_names(dir).unwrap_or_default(),
     );
-    let names = hosts
-        .iter()
-        .cloned()
-        .chain(["localhost", "127.0.0.1", "::1"].map(String::from));
-    let (mut server, key) = (
-        parameters("Flotilla server", names.collect(), days)?,
-        KeyPair::generate()?,
-    );
-    server.use_authority_key_identifier_extension = true;
-    server.is_ca = IsCa::ExplicitNoCa;
-    server.extended_key_usages = vec![
-        ExtendedKeyUsagePurpose::ServerAuth,
-        ExtendedKeyUsagePurpose::ClientAuth,
+    let mut files = vec![
+        (CERTIFICATE, &new.files.certificate[..]),
+        (KEY, &new.files.key),
     ];
-    replace(
-        &dir.join(CERTIFICATE),
-        server.signed_by(&key, &issuer)?.pem().as_bytes(),
-    )?;
-    replace(&dir.join(KEY), key.serialize_pem().as_bytes())?;
-    Tls::open(dir)
-        .map(|_| is_new)
-        .map_err(|error| anyhow!(error))
+    if let Some(key) = &authority.new_key {
+        files.extend([
+            (AUTHORITY_KEY, key.as_bytes()),
+            (AUTHORITY, &authority.certificate),
+        ]);
+    }
+    fs::create_dir_all(dir).with_context(|| dir.display().to_string())?;
+    // All are on the disk before the first replaces a file.
+    let written = files
+        .iter()
+        .map(|(name, bytes)| Unfinished::with(&dir.join(name), bytes));
+    written
+        .collect::<Result<Vec<_>>>()?
+        .into_iter()
+        .try_for_each(Unfinished::finish)?;
+
+    let mut text = format!(
+        "{} has a certificate for {days} days, of {} authority. It ends on {}.\nCopy ca.crt, tls.crt and tls.key to \
+         each server's `tls.dir`, and give ca.crt to clients. Keep ca.key to renew.\n",
+        dir.display(),
+        authority.new_key.map_or("its former", |_| "a new"),
+        date(new.end)
+    );
+    dropped.retain(|name| !new.names().contains(name) && new.serves(name).is_err());
+    if !dropped.is_empty() {
+        text += &format!(
+            "Warning: unlike the former certificate, it lacks {}. If that is a mistake, run this again with all names.\n",
+            dropped.join(", ")
+        );
+    }
+    Ok(text)
 }

@@ -1,9 +1,16 @@
 //! A password gives a connection its rights.
 
+use crate::cli::files::read_text;
+use crate::clients::registry::lock;
 use bytes::Bytes;
 use flotilla_redis::{Command, Run, ServerCommand};
 use ring::digest::{SHA256, digest};
 use std::fmt;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex};
+use tracing::info;
+
+const MAX_BYTES: usize = 1 << 10;
 
 /// Each includes those before it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -62,14 +69,130 @@ impl Right {
     }
 }
 
-/// Only their digests, so that the time of a comparison says nothing about a password.
+/// The texts that one setting makes valid, the most likely first.
+pub(crate) struct Accepted {
+    pub(crate) texts: Vec<String>,
+    /// How many passwords they are. The others differ only in white space.
+    count: usize,
+}
+
+impl Accepted {
+    /// A variable that was filled from a file has the file's line end, and clients may send it or not.
+    pub(crate) fn of_text(text: &str) -> Result<Accepted, String> {
+        Accepted::new(&[text.trim_end_matches(['\r', '\n'])], text)
+    }
+
+    pub(crate) fn of_file(path: &Path) -> Result<Accepted, String> {
+        Accepted::of_lines(&read_text(path).map_err(|error| error.to_string())?)
+    }
+
+    /// Each line of a file is a password. For release 0.2.0 the whole file was one, which stays valid.
+    pub(crate) fn of_lines(text: &str) -> Result<Accepted, String> {
+        let mut lines = Vec::from_iter(text.lines().map(str::trim).filter(|line| !line.is_empty()));
+        // A comment must not become a password that is easy to guess.
+        if lines.len() > 1 {
+            lines.retain(|line| *line != "#" && !line.starts_with("# "));
+        }
+        Accepted::new(&lines, text.trim_end_matches(['\r', '\n']))
+    }
+
+    fn new(passwords: &[&str], whole: &str) -> Result<Accepted, String> {
+        if passwords.is_empty()
+            || passwords
+                .iter()
+                .any(|one| !(1..=MAX_BYTES).contains(&one.len()))
+        {
+            return Err(format!("a password must have 1 to {MAX_BYTES} bytes"));
+        }
+        let mut texts = Vec::from_iter(passwords.iter().chain([&whole]).map(|one| one.to_string()));
+        texts.dedup();
+        Ok(Accepted {
+            texts,
+            count: passwords.len(),
+        })
+    }
+
+    fn digests(&self) -> Vec<Vec<u8>> {
+        self.texts
+            .iter()
+            .map(|text| digest_of(text.as_bytes()))
+            .collect()
+    }
+}
+
+fn digest_of(password: &[u8]) -> Vec<u8> {
+    digest(&SHA256, password).as_ref().into()
+}
+
+struct Source {
+    right: Right,
+    file: Option<PathBuf>,
+    count_at_start: usize,
+    digests: Mutex<Vec<Vec<u8>>>,
+}
+
+impl PartialEq for Source {
+    fn eq(&self, other: &Source) -> bool {
+        let own = lock(&self.digests).clone();
+        self.right == other.right && own == *lock(&other.digests)
+    }
+}
+
+impl Eq for Source {}
+
+/// Only their digests, so that the time of a comparison says nothing about a password. Clones share what a server
+/// reads again from their files.
 #[derive(Clone, Default, PartialEq, Eq)]
-pub struct Passwords(Vec<(Right, Vec<u8>)>);
+pub struct Passwords(Vec<Arc<Source>>);
 
 impl Passwords {
-    pub(crate) fn add(&mut self, right: Right, password: &str) {
+    pub(crate) fn add(&mut self, right: Right, accepted: &Accepted, file: Option<PathBuf>) {
+        self.0.push(Arc::new(Source {
+            right,
+            // A pipe can be read only once.
+            file: file.filter(|file| file.is_file()),
+            count_at_start: accepted.count,
+            digests: Mutex::new(accepted.digests()),
+        }));
+    }
+
+    fn in_files(&self) -> impl Iterator<Item = (&Source, &Path)> {
         self.0
-            .push((right, digest(&SHA256, password.as_bytes()).as_ref().into()));
+            .iter()
+            .filter_map(|source| Some((&**source, source.file.as_deref()?)))
+    }
+
+    /// Returns the failures. The former passwords of such a file stay valid.
+    pub(crate) fn read_again(&self) -> Vec<String> {
+        let mut failures = Vec::new();
+        for (source, file) in self.in_files() {
+            match Accepted::of_file(file) {
+                Ok(new) if new.digests() == *lock(&source.digests) => {}
+                Ok(new) => {
+                    *lock(&source.digests) = new.digests();
+                    info!(
+                        "uses the new passwords in {}, which has {}",
+                        file.display(),
+                        new.count
+                    );
+                }
+                Err(why) => failures.push(format!("{}: {why}", file.display())),
+            }
+        }
+        failures
+    }
+
+    pub(crate) fn warnings(&self) -> Vec<String> {
+        let several = self
+            .in_files()
+            .filter(|(source, _)| source.count_at_start > 1);
+        Vec::from_iter(several.map(|(source, file)| {
+            format!(
+                "{} has {} lines, and each is a valid password. Keep only one, unless clients are changing theirs",
+                file.display(),
+                source.count_at_start
+            )
+        }))
     }
 
     pub(crate) fn are_set(&self) -> bool {
@@ -82,11 +205,11 @@ impl Passwords {
     }
 
     pub(crate) fn right_of(&self, password: &[u8]) -> Option<Right> {
-        let given = digest(&SHA256, password);
+        let given = digest_of(password);
         self.0
             .iter()
-            .filter(|(_, known)| known == given.as_ref())
-            .map(|(right, _)| *right)
+            .filter(|source| lock(&source.digests).contains(&given))
+            .map(|source| source.right)
             .max()
     }
 }
@@ -94,7 +217,7 @@ impl Passwords {
 impl fmt::Debug for Passwords {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_list()
-            .entries(self.0.iter().map(|(right, _)| right))
+            .entries(self.0.iter().map(|source| source.right))
             .finish()
     }
 }

@@ -1,30 +1,21 @@
-//! Connections with or without TLS. The files in `tls.dir` are read again when they change.
+//! Connections with or without TLS.
 
+use super::credentials::{AUTHORITY, Credentials, Files, certificates, fault, read, roots};
+use crate::cli::settings::Settings;
 use crate::clients::registry::lock;
+use crate::cluster::lookup::{connect_to_any, host_of};
+use crate::operators::words::date;
 use std::error::Error;
+use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
-use std::time::{Duration, Instant};
-use std::{fs, io};
 use tokio::io::{AsyncRead, AsyncWrite, split};
-use tokio::net::TcpStream;
+use tokio::net::{TcpStream, lookup_host};
 use tokio_rustls::rustls::crypto::{CryptoProvider, ring};
-use tokio_rustls::rustls::pki_types::pem::PemObject;
-use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
-use tokio_rustls::rustls::server::WebPkiClientVerifier;
-use tokio_rustls::rustls::{
-    ClientConfig, ConfigBuilder, RootCertStore, ServerConfig, WantsVerifier,
-};
+use tokio_rustls::rustls::pki_types::ServerName;
+use tokio_rustls::rustls::{ClientConfig, ConfigBuilder, WantsVerifier};
 use tokio_rustls::{TlsAcceptor, TlsConnector};
-use tracing::{info, warn};
-
-/// As Kubernetes names them.
-pub const AUTHORITY: &str = "ca.crt";
-pub const CERTIFICATE: &str = "tls.crt";
-pub const KEY: &str = "tls.key";
-
-/// The files are compared at most this often.
-const READ_PAUSE: Duration = Duration::from_millis(200);
+use tracing::info;
 
 /// The first byte of a handshake.
 const HANDSHAKE: u8 = 0x16;
@@ -33,25 +24,13 @@ pub type Reader = Box<dyn AsyncRead + Send + Unpin>;
 /// With TLS, bytes may wait until it is flushed.
 pub type Writer = Box<dyn AsyncWrite + Send + Unpin>;
 
-type Failure = Box<dyn Error + Send + Sync>;
+pub type Failure = Box<dyn Error + Send + Sync>;
 
 pub struct Tls {
     dir: PathBuf,
-    loaded: Mutex<Loaded>,
-}
-
-struct Loaded {
-    at: Instant,
-    files: [Vec<u8>; 3],
-    configs: Configs,
-}
-
-#[derive(Clone)]
-struct Configs {
-    for_clients: Arc<ServerConfig>,
-    /// Demands a certificate of the authority.
-    for_servers: Arc<ServerConfig>,
-    to_servers: Arc<ClientConfig>,
+    /// By which the other servers reach this one.
+    host: String,
+    in_use: Mutex<Arc<Credentials>>,
 }
 
 /// Who connects.
@@ -61,139 +40,78 @@ pub enum Caller {
     Server,
 }
 
-fn read(dir: &Path, name: &str) -> Result<Vec<u8>, String> {
-    let path = dir.join(name);
-    let bytes = fs::read(&path).map_err(|error| {
-        format!(
-            "{}: {error}. `flotilla certs` makes this file",
-            path.display()
-        )
-    })?;
-    Ok(bytes
-        .strip_prefix("\u{feff}".as_bytes())
-        .unwrap_or(&bytes)
-        .into())
-}
-
-fn read_all(dir: &Path) -> Result<[Vec<u8>; 3], String> {
-    Ok([
-        read(dir, AUTHORITY)?,
-        read(dir, CERTIFICATE)?,
-        read(dir, KEY)?,
-    ])
-}
-
-fn certificates(name: &str, pem: &[u8]) -> Result<Vec<CertificateDer<'static>>, Failure> {
-    let all = CertificateDer::pem_slice_iter(pem)
-        .collect::<Result<Vec<_>, _>>()
-        .ok();
-    Ok(all.filter(|all| !all.is_empty()).ok_or(format!(
-        "{name} has no certificate in PEM, which begins with -----BEGIN CERTIFICATE-----"
-    ))?)
-}
-
-fn roots(pem: &[u8]) -> Result<Arc<RootCertStore>, Failure> {
-    let mut roots = RootCertStore::empty();
-    certificates(AUTHORITY, pem)?
-        .into_iter()
-        .try_for_each(|one| roots.add(one))?;
-    Ok(Arc::new(roots))
-}
-
 #[allow(
     deprecated,
     reason = "ring has no post-quantum key exchange, but the other provider takes minutes to compile"
 )]
-fn provider() -> Arc<CryptoProvider> {
+pub(super) fn provider() -> Arc<CryptoProvider> {
     ring::default_provider().into()
-}
-
-fn server() -> Result<ConfigBuilder<ServerConfig, WantsVerifier>, Failure> {
-    Ok(ServerConfig::builder_with_provider(provider()).with_safe_default_protocol_versions()?)
 }
 
 pub fn client() -> Result<ConfigBuilder<ClientConfig, WantsVerifier>, Failure> {
     Ok(ClientConfig::builder_with_provider(provider()).with_safe_default_protocol_versions()?)
 }
 
-impl Configs {
-    fn new([authority, certificate, key]: &[Vec<u8>; 3]) -> Result<Configs, Failure> {
-        let (roots, chain) = (roots(authority)?, certificates(CERTIFICATE, certificate)?);
-        let key = PrivateKeyDer::from_pem_slice(key)
-            .map_err(|_| format!("{KEY} has no private key in PEM without a passphrase"))?;
-        let verifier =
-            WebPkiClientVerifier::builder_with_provider(Arc::clone(&roots), provider()).build()?;
-        let now = UnixTime::now();
-        verifier
-            .verify_client_cert(&chain[0], &chain[1..], now)
-            .map_err(|error| format!("the other servers would refuse {CERTIFICATE}: {error}"))?;
-        let for_clients = server()?
-            .with_no_client_auth()
-            .with_single_cert(chain.clone(), key.clone_key());
-        let for_clients =
-            for_clients.map_err(|error| format!("{KEY} does not fit {CERTIFICATE}: {error}"))?;
-        let for_servers = server()?
-            .with_client_cert_verifier(verifier)
-            .with_single_cert(chain.clone(), key.clone_key())?;
-        let to_servers = client()?
-            .with_root_certificates(roots)
-            .with_client_auth_cert(chain, key)?;
-        Ok(Configs {
-            for_clients: for_clients.into(),
-            for_servers: for_servers.into(),
-            to_servers: to_servers.into(),
-        })
-    }
-}
-
 impl Tls {
-    pub fn open(dir: &Path) -> Result<Tls, String> {
-        let files = read_all(dir)?;
-        let configs =
-            Configs::new(&files).map_err(|error| format!("{}: {error}", dir.display()))?;
-        Ok(Tls {
-            dir: dir.into(),
-            loaded: Mutex::new(Loaded {
-                at: Instant::now(),
-                files,
-                configs,
-            }),
-        })
+    /// `None` without `tls.dir`.
+    pub fn open(settings: &Settings) -> Result<Option<Arc<Tls>>, String> {
+        let Some(dir) = &settings.tls_dir else {
+            return Ok(None);
+        };
+        let files = Files::read(dir)
+            .map_err(|why| format!("{why}. Copy it from the folder of `flotilla certs`"))?;
+        let credentials =
+            Credentials::new(files).map_err(|why| format!("{}: {why}", dir.display()))?;
+        Ok(Some(Arc::new(Tls {
+            dir: dir.clone(),
+            host: host_of(&settings.address_of(settings.node)).into(),
+            in_use: Mutex::new(credentials.into()),
+        })))
     }
 
-    /// Files that don't fit each other may be half renewed, so the former ones stay in use.
-    fn configs(&self) -> Configs {
-        let mut loaded = lock(&self.loaded);
-        if loaded.at.elapsed() >= READ_PAUSE {
-            loaded.at = Instant::now();
-            if let Ok(files) = read_all(&self.dir)
-                && files != loaded.files
-            {
-                match Configs::new(&files) {
-                    Ok(configs) => {
-                        info!("uses the new certificates in {}", self.dir.display());
-                        loaded.configs = configs;
-                    }
-                    Err(error) => warn!(
-                        "keeps the former certificates: {}: {error}",
-                        self.dir.display()
-                    ),
-                }
-                loaded.files = files;
-            }
+    pub fn credentials(&self) -> Arc<Credentials> {
+        Arc::clone(&lock(&self.in_use))
+    }
+
+    pub fn serves_own_name(&self) -> Result<(), String> {
+        let served = self.credentials().serves(&self.host);
+        served.map_err(|why| format!("{}: {why}", self.dir.display()))
+    }
+
+    /// The files may be half renewed, or not valid yet. Then the former ones stay in use.
+    pub fn read_again(&self) -> Result<(), String> {
+        let (files, dir) = (Files::read(&self.dir)?, self.dir.display());
+        if files == self.credentials().files {
+            return Ok(());
         }
-        loaded.configs.clone()
+        let new = Credentials::new(files).map_err(|why| format!("{dir}: {why}"))?;
+        if self.serves_own_name().is_ok() {
+            new.serves(&self.host)
+                .map_err(|why| format!("{dir}: {why}"))?;
+        }
+        let end = date(new.end);
+        *lock(&self.in_use) = new.into();
+        info!("uses the new certificates in {dir}, which end on {end}");
+        Ok(())
     }
 
     pub fn to_servers(&self) -> Arc<ClientConfig> {
-        self.configs().to_servers
+        Arc::clone(&self.credentials().to_servers)
+    }
+}
+
+/// Words a refused certificate for an operator.
+fn explained(error: io::Error) -> io::Error {
+    match error.get_ref().and_then(|cause| cause.downcast_ref()) {
+        Some(cause) => io::Error::new(error.kind(), fault(cause)),
+        None => error,
     }
 }
 
 /// For a Redis client, which needs only the authority's certificate.
 pub fn of_client(dir: &Path) -> Result<Arc<ClientConfig>, Failure> {
     Ok(client()?
-        .with_root_certificates(roots(&read(dir, AUTHORITY)?)?)
+        .with_root_certificates(roots(&certificates(AUTHORITY, &read(dir, AUTHORITY)?)?)?)
         .with_no_client_auth()
         .into())
 }
@@ -224,28 +142,41 @@ pub async fn accept(
     socket.set_nodelay(true)?;
     let config = match (tls, caller) {
         (None, _) => return Ok(plain(socket)),
-        (Some(tls), Caller::Client) => tls.configs().for_clients,
-        (Some(tls), Caller::Server) => tls.configs().for_servers,
+        (Some(tls), Caller::Client) => Arc::clone(&tls.credentials().for_clients),
+        (Some(tls), Caller::Server) => Arc::clone(&tls.credentials().for_servers),
     };
-    Ok(halves(TlsAcceptor::from(config).accept(socket).await?))
+    Ok(halves(
+        TlsAcceptor::from(config)
+            .accept(socket)
+            .await
+            .map_err(explained)?,
+    ))
 }
 
-/// `address` is a host and a port. A name is looked up each time, and the certificate must have it.
+/// `address` is a host and a port.
 pub async fn connect(
     address: &str,
     tls: Option<Arc<ClientConfig>>,
 ) -> io::Result<(Reader, Writer)> {
-    let socket = TcpStream::connect(address).await?;
+    let found = Vec::from_iter(lookup_host(address).await?);
+    begin(connect_to_any(&found).await?, address, tls).await
+}
+
+/// On a new connection to `address`, whose host the certificate must name.
+pub async fn begin(
+    socket: TcpStream,
+    address: &str,
+    tls: Option<Arc<ClientConfig>>,
+) -> io::Result<(Reader, Writer)> {
     socket.set_nodelay(true)?;
     let Some(config) = tls else {
         return Ok(plain(socket));
     };
-    let host = address
-        .rsplit_once(':')
-        .map_or(address, |(host, _)| host)
-        .trim_matches(['[', ']']);
-    let name = ServerName::try_from(host.to_owned()).map_err(io::Error::other)?;
+    let name = ServerName::try_from(host_of(address).to_owned()).map_err(io::Error::other)?;
     Ok(halves(
-        TlsConnector::from(config).connect(name, socket).await?,
+        TlsConnector::from(config)
+            .connect(name, socket)
+            .await
+            .map_err(explained)?,
     ))
 }

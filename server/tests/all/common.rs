@@ -16,10 +16,14 @@ pub fn three(set: &[&str]) -> Result<(Cluster, TempDir)> {
     servers(3, set)
 }
 
-pub fn servers(count: u16, set: &[&str]) -> Result<(Cluster, TempDir)> {
+pub fn unstarted(count: u16, set: &[&str]) -> Result<(Cluster, TempDir)> {
     let place = tempfile::tempdir()?;
     let program = Path::new(env!("CARGO_BIN_EXE_flotilla"));
-    let mut cluster = Cluster::new(program, place.path(), count, set)?;
+    Ok((Cluster::new(program, place.path(), count, set)?, place))
+}
+
+pub fn servers(count: u16, set: &[&str]) -> Result<(Cluster, TempDir)> {
+    let (mut cluster, place) = unstarted(count, set)?;
     cluster.start_all()?;
     cluster.wait_until_whole()?;
     Ok((cluster, place))
@@ -184,6 +188,13 @@ pub fn operate(cluster: &Cluster, node: usize, line: &str) -> Result<String> {
             .args(line.split(' '))
             .args(["--address", &format!("localhost:{}", cluster.port(node))]),
     )
+}
+
+/// Waits until `flotilla status` prints these words, and returns all that it printed.
+pub fn wait_for_status(cluster: &Cluster, node: usize, words: &str) -> Result<String> {
+    let status = || operate(cluster, node, "status");
+    wait_for(words, || status().ok().filter(|text| text.contains(words)))
+        .with_context(|| format!("{:?}", status()))
 }
 
 /// Fails unless the program has failed with these words.

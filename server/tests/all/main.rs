@@ -7,10 +7,12 @@
 mod backup;
 #[cfg(target_os = "linux")]
 mod bounds;
+mod check;
 mod clients;
 mod common;
 mod contents;
 mod dev;
+mod emergencies;
 mod eviction;
 mod examples;
 mod expiry;
@@ -25,11 +27,14 @@ mod levels;
 mod limits;
 mod members;
 mod mistakes;
+#[cfg(all(target_os = "linux", target_env = "gnu"))]
+mod mock_system;
 mod monitoring;
 mod oracle;
 mod port;
 mod record;
 mod released;
+mod renewal;
 mod scripts;
 mod security;
 mod settings;

@@ -1,6 +1,6 @@
 //! Operators' mistakes lose nothing, or are refused.
 
-use crate::common::{ask, stop_all, three, wait_for_keys, write};
+use crate::common::{ask, output, stop_all, three, wait_for_keys, write};
 use anyhow::{Result, ensure};
 use flotilla_soak::cluster::{Cluster, wait_for};
 use std::fs;
@@ -28,7 +28,7 @@ fn the_right_cluster_id_brings_back_what_a_mistyped_one_set_aside() -> Result<()
 
 #[test]
 fn a_server_refuses_a_cluster_that_began_anew_and_keeps_its_data() -> Result<()> {
-    let (mut cluster, _place) = three(&[])?;
+    let (mut cluster, place) = three(&[])?;
     write(&cluster, 1, "old", 12)?;
     cluster.wait_until_whole()?;
     stop_all(&mut cluster)?;
@@ -42,15 +42,21 @@ fn a_server_refuses_a_cluster_that_began_anew_and_keeps_its_data() -> Result<()>
     ensure!(!cluster.process(1)?.wait()?.success());
 
     // What its message says.
+    cluster.stop(2).and(cluster.stop(3))?;
+    let (kept, file) = (cluster.folder(1), place.path().join("rescued"));
+    cluster.wait_for_log(1, &format!("`flotilla rescue {}`", kept.display()))?;
+    cluster.rename("00000000000000a0", &place.path().join("new"))?;
+    output(
+        cluster
+            .command("rescue", 1)
+            .arg(kept)
+            .args(["--yes", "--backup"])
+            .arg(&file),
+    )?;
     for node in [2, 3] {
-        cluster.stop(node)?;
-        cluster.init_again(node)?;
+        output(cluster.command("restore", node).arg(&file))?;
     }
-    cluster.start(1)?;
-    for node in [2, 3] {
-        cluster.start(node)?;
-        assert_eq!(ask(&cluster, node, "DBSIZE")?, "12");
-    }
+    cluster.start_all()?;
     wait_for_keys(&cluster, 12)
 }
 

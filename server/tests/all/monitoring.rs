@@ -1,12 +1,12 @@
 //! Metrics, probes, alerts and the log.
 
-use crate::common::{ask, operate, three};
+use crate::common::{ask, fill, operate, servers, three, wait_for_status};
 use anyhow::{Result, ensure};
 use flotilla_soak::cluster::{free_ports, wait_for};
 use std::io::{Read, Write};
 use std::net::TcpStream;
 
-fn get(port: u16, path: &str) -> Result<String> {
+pub fn get(port: u16, path: &str) -> Result<String> {
     let (mut socket, mut text) = (TcpStream::connect(("127.0.0.1", port))?, String::new());
     write!(socket, "GET {path} HTTP/1.1\r\nHost: localhost\r\n\r\n")?;
     socket.read_to_string(&mut text)?;
@@ -83,5 +83,48 @@ fn a_server_without_a_majority_is_alive_and_not_ready_and_says_so_everywhere() -
         "{log}"
     );
     ensure!(!log.contains("NodeId") && !log.contains("@t"), "{log}");
+    Ok(())
+}
+
+#[test]
+fn the_bound_in_force_is_shown_and_a_full_cache_is_reported() -> Result<()> {
+    let (cluster, _place) = servers(1, &["cache.capacity_bytes=64mb"])?;
+    let says = |words| {
+        cluster
+            .wait_for_log(1, words)
+            .and(wait_for_status(&cluster, 1, words))
+    };
+    let set = |setting| {
+        ask(&cluster, 1, &format!("CONFIG SET {setting}")).map(|reply| assert_eq!(reply, "OK"))
+    };
+    let bound = || {
+        ["memory_bound_setting", "memory_bound_human"]
+            .map(|name| cluster.info(1, name).unwrap_or_default())
+    };
+    says("full at 64 MiB (cache.capacity_bytes), and the policy s3-fifo then may evict any key")?;
+    set("maxmemory 4gb")?;
+    says("`maxmemory` is 4 GiB, but `cache.capacity_bytes` limits keys and values to 64 MiB")?;
+    assert_eq!(bound(), ["cache.capacity_bytes", "64.00M"]);
+    set("maxmemory 2mb maxmemory-policy noeviction")?;
+    let status = says("full at 2 MiB (maxmemory), and the policy noeviction then refuses writes")?;
+    ensure!(
+        !status.contains("cache-nearly-full") && !status.contains("Warning"),
+        "{status}"
+    );
+    assert_eq!(bound(), ["maxmemory", "2.00M"]);
+
+    let (mut client, page) = (cluster.client(1)?, "x".repeat(1_000));
+    fill(&mut client, 0..1_480, &page)?;
+    says("with noeviction a full one refuses writes")?;
+    ensure!(!cluster.log(1)?.contains("begun to evict"));
+    set("maxmemory-policy lru")?;
+    fill(&mut client, 2_000..2_500, &page)?;
+    cluster.wait_for_log(1, "has begun to evict")?;
+    cluster.wait_for_log(1, "this is over: the cache has reached")?;
+    ensure!(!cluster.log(1)?.contains("queue-evicted"));
+    ask(&cluster, 1, "RPUSH jobs one")?;
+    fill(&mut client, 3_000..5_000, &page)?;
+    says("has evicted one list or stream without an expiry")?;
+    assert_eq!(cluster.log(1)?.matches("begun to evict").count(), 1);
     Ok(())
 }

@@ -1,0 +1,232 @@
+//! `check`: an error for what keeps a server from running in its cluster, and a warning for what is probably a mistake.
+
+use super::program::print;
+use super::settings::{Settings, names, redis_names, variable};
+use crate::cluster::lookup::{self, SLOW_LOOKUP, host_of};
+use crate::host::folder;
+use crate::host::ports::Port;
+use crate::host::timed::calendar;
+use crate::operators::words::{date, size};
+use crate::operators::{alerts, limits};
+use crate::security::tls::Tls;
+use anyhow::{Context as _, Error, Result, ensure};
+use flotilla_replica::Monitor;
+use flotilla_storage::{DirectoryReader, Finding, Identity, RecoveryError, recover_in_parts};
+use flotilla_types::Incarnation;
+use std::io;
+use std::net::ToSocketAddrs as _;
+use std::path::Path;
+use std::time::Instant;
+
+/// A smaller limit probably lacks its unit.
+const SMALL_CACHE: u64 = 1 << 20;
+
+struct Check<'s> {
+    settings: &'s Settings,
+    facts: Vec<String>,
+    warnings: Vec<String>,
+    /// A server runs in the folder.
+    is_running: bool,
+}
+
+pub fn check(settings: &Settings) -> Result<()> {
+    let mut check = Check {
+        settings,
+        facts: Vec::new(),
+        warnings: warnings(settings),
+        is_running: false,
+    };
+    check.folder()?;
+    check.ports()?;
+    check.certificate()?;
+    check.host_names();
+    check.variables();
+    let cache = &settings.core.cache;
+    check
+        .warnings
+        .extend(limits::low_capacity(cache.capacity_bytes, cache.maxmemory));
+    let mut text = format!(
+        "The settings are valid. This is {} of {} servers of cluster {}.\n",
+        settings.node,
+        settings.servers.len(),
+        settings.cluster,
+    );
+    text.extend(check.facts.iter().map(|fact| format!("{fact}.\n")));
+    text.extend(
+        check
+            .warnings
+            .iter()
+            .map(|one| format!("Warning: {one}.\n")),
+    );
+    print(&text);
+    Ok(())
+}
+
+/// Those that a start logs too.
+pub fn warnings(settings: &Settings) -> Vec<String> {
+    let (cache, mut all) = (&settings.core.cache, settings.passwords.warnings());
+    for (name, bytes) in [
+        ("maxmemory", cache.maxmemory),
+        ("cache.capacity_bytes", cache.capacity_bytes),
+    ] {
+        if (1..SMALL_CACHE).contains(&bytes) {
+            all.push(format!(
+                "`{name}` is only {}. A number without a unit counts bytes, unlike 512mb",
+                size(bytes)
+            ));
+        }
+    }
+    all.extend(limits::low_address_space());
+    all
+}
+
+#[cfg(unix)]
+fn may_write(dir: &Path) -> io::Result<()> {
+    Ok(rustix::fs::access(dir, rustix::fs::Access::WRITE_OK)?)
+}
+
+#[cfg(not(unix))]
+fn may_write(_: &Path) -> io::Result<()> {
+    Ok(())
+}
+
+impl Check<'_> {
+    fn folder(&mut self) -> Result<()> {
+        let dir = std::path::absolute(&self.settings.dir)?;
+        let (shown, has_data) = (dir.display(), folder::has_data(&dir));
+        self.facts.push(format!(
+            "{shown} has {}",
+            if has_data { "data" } else { "no data yet" }
+        ));
+        if let Some(parent) = dir.parent().filter(|_| dir.symlink_metadata().is_err()) {
+            let shown = parent.display();
+            ensure!(
+                parent.is_dir(),
+                "`dir` can't be created, because the folder {shown} does not exist"
+            );
+            return may_write(parent).with_context(|| format!("`dir` can't be created in {shown}"));
+        }
+        let disk = DirectoryReader::open(&dir).context("`dir` can't be used")?;
+        may_write(&dir).with_context(|| format!("this user can't write to {shown}"))?;
+        self.is_running = disk.holder().is_some();
+        self.facts.extend(
+            disk.holder()
+                .map(|holder| format!("It is in use by {holder}")),
+        );
+        match has_data {
+            true => self
+                .data(&disk)
+                .with_context(|| format!("the server can't start in {shown}")),
+            false => Ok(()),
+        }
+    }
+
+    /// Plans the recovery of a start, and carries out nothing.
+    fn data(&mut self, disk: &DirectoryReader) -> Result<()> {
+        let settings = self.settings;
+        folder::stored_founders(settings, disk)?;
+        let identity = Identity {
+            cluster: settings.cluster,
+            node: settings.node,
+            incarnation: Incarnation(calendar().0 / 1_000),
+        };
+        let recovered =
+            match recover_in_parts(disk, identity, &settings.core.storage, (0, &|_| false)) {
+                // The server has removed a file meanwhile.
+                Err(RecoveryError::Disk(_)) if self.is_running => return Ok(()),
+                recovered => recovered?.0,
+            };
+        for finding in &recovered.report.steps {
+            if let Finding::OtherCluster { cluster } = finding {
+                self.warnings.push(format!(
+                    "the folder has data of cluster {cluster}, but `cluster` is {}. A start would set that data aside",
+                    settings.cluster
+                ));
+                break;
+            }
+            let damage = super::inspect::damage(finding).filter(|_| !self.is_running);
+            self.warnings.extend(damage);
+        }
+        Ok(())
+    }
+
+    fn ports(&mut self) -> Result<()> {
+        let settings = self.settings;
+        for port in Port::all(settings)? {
+            match port.bind() {
+                Err(error) if error.kind() != io::ErrorKind::AddrInUse => {
+                    return Err(port.failure(error).into());
+                }
+                // The program that this server replaces may have it until then.
+                Err(error) if !self.is_running => {
+                    self.warnings.push(port.failure(error).to_string())
+                }
+                _ => {}
+            }
+        }
+        let with = |has: bool| if has { "with" } else { "without" };
+        self.facts.push(format!(
+            "Clients connect to {}, {} TLS and {} a password",
+            settings.listen,
+            with(settings.tls_dir.is_some() && settings.tls_clients),
+            with(settings.passwords.are_set())
+        ));
+        Ok(())
+    }
+
+    fn certificate(&mut self) -> Result<()> {
+        let settings = self.settings;
+        let Some(tls) = Tls::open(settings).map_err(Error::msg)? else {
+            return Ok(());
+        };
+        match tls.serves_own_name() {
+            Err(why) if settings.servers.len() == 1 => self.warnings.push(why),
+            served => served.map_err(Error::msg)?,
+        }
+        let credentials = tls.credentials();
+        self.facts.push(format!(
+            "The certificate ends on {}, and has the names {}",
+            date(credentials.end),
+            credentials.names().join(", ")
+        ));
+        let alert = Monitor::certificate_alert(credentials.end, calendar());
+        self.warnings.extend(alert.as_ref().map(alerts::text));
+        for node in settings.nodes().filter(|node| *node != settings.node) {
+            let address = settings.address_of(node);
+            if credentials.serves(host_of(&address)).is_err() {
+                self.warnings.push(format!(
+                    "the certificate lacks the name {}, so {node} needs another one",
+                    host_of(&address)
+                ));
+            }
+        }
+        Ok(())
+    }
+
+    fn host_names(&mut self) {
+        for node in self.settings.names.keys() {
+            let (address, begin) = (self.settings.address_of(*node), Instant::now());
+            if let Err(error) = address.to_socket_addrs() {
+                self.warnings
+                    .push(format!("{address} can't be looked up now: {error}"));
+            } else if begin.elapsed() > SLOW_LOOKUP {
+                self.warnings.push(lookup::slow(&address, begin.elapsed()));
+            }
+        }
+    }
+
+    fn variables(&mut self) {
+        let mut known = Vec::from_iter(names().iter().map(|name| variable(name)));
+        known.extend(["config", "address"].map(variable));
+        let given = std::env::vars_os().map(|(name, _)| name.to_string_lossy().into_owned());
+        for name in given.filter(|name| !known.contains(name)) {
+            if let Some(setting) = name.strip_prefix("FLOTILLA_") {
+                let advice =
+                    redis_names::advice(setting).map_or(String::new(), |it| format!(". {it}"));
+                self.warnings.push(format!(
+                    "the variable {name} is no setting, and is ignored{advice}"
+                ));
+            }
+        }
+    }
+}

@@ -1,0 +1,122 @@
+//! From a host's name to a connection.
+//!
+//! The system's resolver waits for 5 s by default before it asks the second name server (resolv.conf(5)), and it can't
+//! be interrupted. So a lookup outlives the attempt to connect that began it, and later attempts use its answer.
+
+use std::io;
+use std::net::{SocketAddr, ToSocketAddrs as _};
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+use tokio::net::TcpStream;
+use tokio::sync::{Semaphore, watch};
+use tokio::task::{JoinSet, spawn_blocking};
+use tokio::time::{sleep, timeout};
+use tracing::warn;
+
+pub const SLOW_LOOKUP: Duration = Duration::from_secs(1);
+/// How long an attempt waits for a new answer, if there is an earlier one.
+const PATIENCE: Duration = Duration::from_millis(100);
+/// How long one address may be silent before the next is tried too (RFC 8305, section 5).
+const NEXT_ADDRESS: Duration = Duration::from_millis(250);
+
+/// Without the port.
+pub fn host_of(address: &str) -> &str {
+    let host = address.rsplit_once(':').map_or(address, |(host, _)| host);
+    host.trim_matches(['[', ']'])
+}
+
+pub struct Lookup {
+    /// A host and a port.
+    pub address: String,
+    answers: watch::Sender<Answers>,
+    /// One lookup runs at a time.
+    turn: Arc<Semaphore>,
+}
+
+#[derive(Clone, Default)]
+struct Answers {
+    /// They stay if a lookup fails, so that servers can reconnect while the name servers are down.
+    found: Vec<SocketAddr>,
+    failure: Option<String>,
+    was_slow: bool,
+}
+
+impl Lookup {
+    pub fn new(address: &str) -> Arc<Lookup> {
+        Arc::new(Lookup {
+            address: address.into(),
+            answers: watch::Sender::default(),
+            turn: Arc::new(Semaphore::new(1)),
+        })
+    }
+
+    pub async fn connect(self: &Arc<Lookup>) -> io::Result<TcpStream> {
+        if let Ok(socket) = self.address.parse::<SocketAddr>() {
+            return TcpStream::connect(socket).await;
+        }
+        let mut answers = self.answers.subscribe();
+        if let Ok(turn) = Arc::clone(&self.turn).try_acquire_owned() {
+            let own = Arc::clone(self);
+            spawn_blocking(move || {
+                own.look_up();
+                drop(turn);
+            });
+        }
+        let is_first = answers.borrow().found.is_empty();
+        let _ = timeout(
+            if is_first { SLOW_LOOKUP } else { PATIENCE },
+            answers.changed(),
+        )
+        .await;
+        let Answers { found, failure, .. } = answers.borrow().clone();
+        connect_to_any(&found).await.map_err(|error| match failure {
+            Some(why) => io::Error::other(format!("its name can't be looked up: {why}")),
+            None if found.is_empty() => {
+                io::Error::other("the lookup of its name has no answer yet")
+            }
+            None => error,
+        })
+    }
+
+    fn look_up(&self) {
+        let (begin, found) = (Instant::now(), self.address.to_socket_addrs());
+        let took = begin.elapsed();
+        if took > SLOW_LOOKUP && !self.answers.borrow().was_slow {
+            warn!("{}", slow(&self.address, took));
+        }
+        self.answers.send_modify(|answers| {
+            answers.was_slow |= took > SLOW_LOOKUP;
+            match found {
+                Ok(found) => (answers.found, answers.failure) = (found.collect(), None),
+                Err(error) => answers.failure = Some(error.to_string()),
+            }
+        });
+    }
+}
+
+pub fn slow(address: &str, took: Duration) -> String {
+    let (host, seconds) = (host_of(address), took.as_secs_f64());
+    format!("the lookup of {host} took {seconds:.1} s: one of the name servers may be silent")
+}
+
+/// The first connection that succeeds. The error names each address.
+pub async fn connect_to_any(addresses: &[SocketAddr]) -> io::Result<TcpStream> {
+    let (mut rest, mut attempts, mut failures) = (addresses.iter(), JoinSet::new(), Vec::new());
+    loop {
+        if let Some(&address) = rest.next() {
+            attempts.spawn(async move { (address, TcpStream::connect(address).await) });
+        }
+        let ended = tokio::select! {
+            ended = attempts.join_next() => ended.transpose()?,
+            () = sleep(NEXT_ADDRESS), if rest.len() > 0 => continue,
+        };
+        match ended {
+            Some((_, Ok(socket))) => return Ok(socket),
+            Some((address, Err(error))) => failures.push(format!("{error} at {}", address.ip())),
+            None => break,
+        }
+    }
+    // Name servers rotate their answers, and the same reason should be the same text.
+    failures.sort();
+    Err(io::Error::other(failures.join(", ")))
+}

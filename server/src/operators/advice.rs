@@ -1,0 +1,85 @@
+//! What an operator reads when data is at stake. Each text says what is known, what is not, and the safe step first.
+//! None asks to delete anything: a server can't know whether a folder is the last copy.
+
+use super::words::{size, span};
+use crate::cluster::note::Report;
+use crate::host::timed::calendar;
+use flotilla_replica::StopError;
+use flotilla_types::words::list;
+use flotilla_types::{CalendarTime, Index, NodeId};
+use std::path::Path;
+
+pub const NO_MAJORITY: &str = "It is not known whether other servers are down, cut off or lost: `flotilla status` \
+    shows which are missing. Start them or repair the network first, and keep every folder. `flotilla rescue` can \
+    lose writes, and is only for a majority of disks that is lost for good";
+
+pub const EMPTY_FOLDER: &str = "the folder is empty. If it should have data, stop this server, and check `dir` and \
+    the mount of its disk. Otherwise its vote counts once it has the cluster's data. Never use `init` to \
+    replace a lost disk. Only for a cluster that has never run, pass --bootstrap or run `flotilla init` for each server";
+
+/// `last` is the end of this server's log.
+pub fn too_many_votes_on_hold(on_hold: &[NodeId], last: Index) -> String {
+    let own = match last {
+        Index::ZERO => "This folder has no entries, and this server does not know what the others have. Keep every \
+            folder, and look at each with `flotilla inspect`. If one has entries, follow the output of its server. \
+            Only if this cluster has never run, start all servers with --bootstrap and a new `dir`"
+            .into(),
+        last => format!(
+            "Keep this folder, and copy it: it has the entries up to {last}, and may be the last copy. It is not \
+             known whether later ones were acknowledged. If the other disks can't be brought back, stop all \
+             servers, and run `flotilla rescue` on the most complete folder"
+        ),
+    };
+    format!(
+        "{} may have lost data, so no leader can be elected. {own}",
+        list(on_hold)
+    )
+}
+
+fn founding(report: &Report) -> String {
+    let or_unknown = |text: Option<String>| text.unwrap_or("unknown".into());
+    let age = |since: u64| span(calendar().since(CalendarTime(since.saturating_mul(1_000_000))));
+    format!(
+        "n{} has founding {} (age: {}, entries: {}, keys: {}, size: {})",
+        report.node,
+        or_unknown(report.founding.clone()),
+        or_unknown(report.founded_at.map(age)),
+        report.last,
+        report.keys,
+        or_unknown(report.data_bytes.map(size)),
+    )
+}
+
+/// `reported` gives the latest report of a server.
+pub fn stopped<'r>(
+    error: &StopError,
+    dir: &Path,
+    own: &Report,
+    reported: impl Fn(NodeId) -> Option<&'r Report>,
+) -> String {
+    let dir = dir.display();
+    let choice = format!(
+        "With the copies made, compare the data by `flotilla inspect`. To continue with this server's data, run \
+         `flotilla rescue {dir}`, which makes a new cluster of it. To continue with that of the others, start this \
+         server with a new `dir`, with all members in `servers`, and without `init`"
+    );
+    match error {
+        StopError::Disk(_) => format!(
+            "{error}. Keep all files in {dir}: the cluster may need them. Repair the disk or make room beside \
+             them, and start the server again"
+        ),
+        StopError::UnknownCommand { .. } => format!("{error}. The data in {dir} is intact"),
+        StopError::OtherFounding { leader } => {
+            let theirs =
+                reported(*leader).map_or(format!("{leader} has not described its own"), founding);
+            format!(
+                "{error}. Here, {}. There, {theirs}. {choice}",
+                founding(own)
+            )
+        }
+        StopError::Conflict(_)
+        | StopError::SnapshotConflict { .. }
+        | StopError::OtherEntries { .. }
+        | StopError::NoMajorityAgrees { .. } => format!("{error}. {choice}"),
+    }
+}

@@ -1,0 +1,118 @@
+//! What an operator is told about the cache's bound and policy, and about the limit on address space.
+
+use super::words::size;
+use flotilla_cache::{Cache, PolicyKind};
+use flotilla_replica::{CacheBound, Replica};
+use flotilla_types::{Index, Level};
+use serde::{Deserialize, Serialize};
+use std::fmt;
+use tracing::{info, warn};
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Limits {
+    /// The one of the two limits that binds.
+    pub bound_setting: String,
+    pub bound_bytes: u64,
+    pub capacity_bytes: u64,
+    /// 0 if there is none in force.
+    pub maxmemory: u64,
+    pub policy: String,
+}
+
+impl Limits {
+    pub fn of(cache: &Cache) -> Limits {
+        let bound = CacheBound::of(cache);
+        Limits {
+            bound_setting: bound.setting.into(),
+            bound_bytes: bound.bytes,
+            capacity_bytes: cache.capacity(),
+            maxmemory: if cache.level() > Level::ONE {
+                cache.config().maxmemory
+            } else {
+                0
+            },
+            policy: cache.policy().to_string(),
+        }
+    }
+
+    pub fn warning(&self) -> Option<String> {
+        low_capacity(self.capacity_bytes, self.maxmemory)
+    }
+}
+
+impl fmt::Display for Limits {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (bound, setting, policy) = (size(self.bound_bytes), &self.bound_setting, &self.policy);
+        let effect = match policy {
+            _ if policy == PolicyKind::NoEviction.name() => "refuses writes",
+            _ if policy == PolicyKind::VolatileTtl.name() => "evicts keys with an expiry",
+            _ => "may evict any key",
+        };
+        write!(
+            f,
+            "the cache is full at {bound} ({setting}), and the policy {policy} then {effect}"
+        )
+    }
+}
+
+pub fn low_capacity(capacity: u64, maxmemory: u64) -> Option<String> {
+    (capacity < maxmemory).then(|| {
+        format!(
+            "`maxmemory` is {}, but `cache.capacity_bytes` limits keys and values to {}. Raise it too, or \
+             from level 3 on use CONFIG SET cache.capacity_bytes auto",
+            size(maxmemory),
+            size(capacity)
+        )
+    })
+}
+
+/// Logs the limits at the start and after each change, and the first eviction of a run.
+#[derive(Default)]
+pub struct LimitsLog {
+    logged: Option<Limits>,
+    has_evicted: bool,
+}
+
+impl LimitsLog {
+    pub fn follow(&mut self, replica: &Replica) {
+        // The first entry brings the cluster's settings.
+        if replica.applied().index == Index::ZERO {
+            return;
+        }
+        let limits = Limits::of(replica.cache());
+        if self.logged.as_ref() != Some(&limits) {
+            info!("{limits}");
+            limits.warning().inspect(|warning| warn!("{warning}"));
+        }
+        if !self.has_evicted && replica.key_stats().evicted > 0 {
+            self.has_evicted = true;
+            warn!("has begun to evict keys: {limits}. Queues and locks need the policy noeviction");
+        }
+        self.logged = Some(limits);
+    }
+}
+
+/// The script engine reserves its addresses at the first script. By then, threads and data have taken theirs.
+pub fn low_address_space() -> Option<String> {
+    let will = match flotilla_lua::Lua::check() {
+        Err(_) => "will",
+        Ok(()) if is_address_space_limited() => "may",
+        Ok(()) => return None,
+    };
+    Some(format!(
+        "address space is limited, so a script {will} stop this server: the script engine reserves several GiB of \
+         addresses, which are not memory. Set `ulimit -v unlimited`, or LimitAS=infinity in systemd"
+    ))
+}
+
+#[cfg(target_os = "linux")]
+fn is_address_space_limited() -> bool {
+    use rustix::process::{Resource, getrlimit};
+    getrlimit(Resource::As).current.is_some()
+}
+
+#[cfg(not(target_os = "linux"))]
+fn is_address_space_limited() -> bool {
+    false
+}

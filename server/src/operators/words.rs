@@ -1,0 +1,36 @@
+//! Sizes and times in messages.
+
+use flotilla_types::{CalendarTime, Duration};
+
+/// The last second of the year 9999.
+const LAST_DATE: u64 = 253_402_300_799;
+
+/// `2027-03-01 14:05 UTC`.
+pub fn date(time: CalendarTime) -> String {
+    let since_1970 = std::time::Duration::from_secs((time.0 / 1_000_000).min(LAST_DATE));
+    let time = rcgen::date_time_ymd(1970, 1, 1) + since_1970;
+    format!(
+        "{} {:02}:{:02} UTC",
+        time.date(),
+        time.hour(),
+        time.minute()
+    )
+}
+
+/// `1.5 s`, `24 hours`.
+pub fn span(time: Duration) -> String {
+    let seconds = time.0 as f64 / 1e6;
+    let units = [(86_400.0, "days"), (3_600.0, "hours"), (60.0, "minutes")];
+    match units.into_iter().find(|(unit, _)| seconds >= 2.0 * unit) {
+        Some((unit, name)) => format!("{:.0} {name}", seconds / unit),
+        None => format!("{seconds:.1} s"),
+    }
+}
+
+/// `512 bytes`, `1.5 GiB`.
+pub fn size(bytes: u64) -> String {
+    let step = (bytes.checked_ilog2().unwrap_or(0) / 10).min(4);
+    let tenths = (bytes as f64 * 10.0 / (1_u64 << (10 * step)) as f64).round();
+    let unit = ["bytes", "KiB", "MiB", "GiB", "TiB"][step as usize];
+    format!("{} {unit}", tenths / 10.0)
+}

@@ -1,0 +1,40 @@
+//! Reads the files with certificates and passwords again. It has a thread of its own, because a read may block.
+
+use super::passwords::Passwords;
+use super::tls::Tls;
+use crate::clients::registry::lock;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+use std::{io, thread};
+
+const PAUSE: Duration = Duration::from_millis(500);
+
+/// The thread ends when the last clone is dropped.
+#[derive(Clone, Default)]
+pub struct Renewal(Arc<Mutex<Option<String>>>);
+
+impl Renewal {
+    pub fn start(tls: Option<Arc<Tls>>, passwords: Passwords) -> io::Result<Renewal> {
+        let renewal = Renewal::default();
+        if tls.is_none() && !passwords.are_set() {
+            return Ok(renewal);
+        }
+        let shared = Arc::downgrade(&renewal.0);
+        thread::Builder::new()
+            .name("renewal".into())
+            .spawn(move || {
+                while let Some(failure) = shared.upgrade() {
+                    let mut all = passwords.read_again();
+                    all.extend(tls.as_ref().and_then(|tls| tls.read_again().err()));
+                    *lock(&failure) = (!all.is_empty()).then(|| all.join("; "));
+                    thread::sleep(PAUSE);
+                }
+            })?;
+        Ok(renewal)
+    }
+
+    /// Why the files are not in use as they are.
+    pub fn failure(&self) -> Option<String> {
+        lock(&self.0).clone()
+    }
+}

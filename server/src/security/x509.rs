@@ -1,0 +1,71 @@
+//! The fields of a certificate that rustls does not show (RFC 5280, section 4.1). Trust is decided by rustls alone.
+
+use flotilla_types::CalendarTime;
+use std::net::IpAddr;
+use yasna::models::{GeneralizedTime, TaggedDerValue, UTCTime};
+use yasna::tags::{TAG_SEQUENCE, TAG_UTCTIME};
+use yasna::{Tag, construct_der, parse_der};
+
+/// 2.5.29.17
+const SUBJECT_ALT_NAME: &[u8] = &[0x55, 0x1d, 0x11];
+
+fn sequence(der: &[u8]) -> Option<Vec<TaggedDerValue>> {
+    parse_der(der, |all| {
+        all.collect_sequence_of(|one| one.read_tagged_der())
+    })
+    .ok()
+}
+
+fn parts(value: &TaggedDerValue) -> Option<Vec<TaggedDerValue>> {
+    sequence(&construct_der(|out| out.write_tagged_der(value)))
+}
+
+fn fields(certificate: &[u8]) -> Option<Vec<TaggedDerValue>> {
+    parts(sequence(certificate)?.first()?)
+}
+
+/// The last moment at which it is valid.
+pub fn end(certificate: &[u8]) -> Option<CalendarTime> {
+    let fields = fields(certificate)?;
+    // It follows the signature's algorithm and the issuer.
+    let validity = fields
+        .iter()
+        .filter(|one| one.tag() == TAG_SEQUENCE)
+        .nth(2)?;
+    let end = parts(validity)?.pop()?;
+    let time = match end.tag() == TAG_UTCTIME {
+        true => *UTCTime::parse(end.value())?.datetime(),
+        false => *GeneralizedTime::parse(end.value())?.datetime(),
+    };
+    Some(CalendarTime(
+        u64::try_from(time.unix_timestamp()).ok()? * 1_000_000,
+    ))
+}
+
+/// Its host names and IP addresses.
+pub fn names(certificate: &[u8]) -> Option<Vec<String>> {
+    let extensions = fields(certificate)?.pop()?;
+    let extension = sequence(extensions.value())?
+        .iter()
+        .filter_map(parts)
+        .find(|parts| {
+            parts
+                .first()
+                .is_some_and(|id| id.value() == SUBJECT_ALT_NAME)
+        })?;
+    let text = |name: &TaggedDerValue| match (name.tag(), name.value()) {
+        (tag, host) if tag == Tag::context(2) => Some(host.escape_ascii().to_string()),
+        (tag, address) if tag == Tag::context(7) => {
+            let short = <[u8; 4]>::try_from(address).map(IpAddr::from);
+            let long = <[u8; 16]>::try_from(address).map(IpAddr::from);
+            Some(short.or(long).ok()?.to_string())
+        }
+        _ => None,
+    };
+    Some(
+        sequence(extension.last()?.value())?
+            .iter()
+            .filter_map(text)
+            .collect(),
+    )
+}

@@ -1,0 +1,94 @@
+//! `check` fails where a start would, and warns of what is probably a mistake.
+
+use crate::common::{output, refused, unstarted};
+use anyhow::{Result, ensure};
+use std::fs;
+use std::net::TcpListener;
+
+#[test]
+fn check_and_the_start_refuse_the_same_settings() -> Result<()> {
+    let (cluster, place) = unstarted(2, &[])?;
+    let (file, peer) = (place.path().join("file"), cluster.peer_port(1));
+    fs::write(&file, "")?;
+    for (setting, why) in [
+        (format!("dir={}", file.display()), "is not a directory"),
+        (
+            format!("dir={}", cluster.folder(2).display()),
+            "belongs to n2",
+        ),
+        (format!("listen=:{peer}"), "the same port in `servers`"),
+        (
+            format!("http=:{}", cluster.port(1)),
+            "the same port in `listen`",
+        ),
+        (format!("servers=:{peer}"), "belongs to a cluster of 2"),
+        ("requirepass=secret".into(), "use `password`"),
+        ("port=6379".into(), "use `listen`"),
+        ("tls_cert_file=a.crt".into(), "use `tls.dir`"),
+    ] {
+        for command in ["check", "serve"] {
+            refused(
+                output(cluster.command(command, 1).args(["--set", &setting])),
+                why,
+            );
+        }
+    }
+    Ok(())
+}
+
+#[test]
+fn check_warns_of_probable_mistakes() -> Result<()> {
+    let (cluster, place) = unstarted(1, &[])?;
+    let check = |settings: &[&str]| {
+        output(
+            cluster
+                .command("check", 1)
+                .args(settings.iter().flat_map(|one| ["--set", one])),
+        )
+    };
+    ensure!(!check(&[])?.contains("Warning"));
+    let (file, taken) = (
+        place.path().join("password"),
+        TcpListener::bind("127.0.0.1:0")?,
+    );
+    fs::write(&file, "old\nnew\n")?;
+    for (settings, warning) in [
+        (
+            &["cluster=00000000deadbeef"][..],
+            "would set that data aside",
+        ),
+        (&["maxmemory=512"], "`maxmemory` is only 512 bytes"),
+        (
+            &["maxmemory=4gb", "cache.capacity_bytes=1gb"],
+            "keys and values to 1 GiB",
+        ),
+        (
+            &[&format!("listen={}", taken.local_addr()?)],
+            "can't listen on",
+        ),
+        (
+            &[&format!("password_file={}", file.display())],
+            "each is a valid password",
+        ),
+    ] {
+        let text = check(settings)?;
+        ensure!(text.contains(warning), "no {warning} in {text}");
+    }
+    Ok(())
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn check_and_the_start_warn_of_a_limit_on_address_space() -> Result<()> {
+    let (mut cluster, _place) = unstarted(1, &[])?;
+    for (kib, warning) in [
+        (4 << 20, "a script will stop"),
+        (64 << 20, "a script may stop"),
+    ] {
+        let check = "(shift; \"$0\" check \"$@\" >&2)";
+        cluster.start_after(1, &format!("ulimit -v {kib}; {check}"))?;
+        cluster.wait_until_whole().and(cluster.stop(1))?;
+        assert_eq!(cluster.log(1)?.matches(warning).count(), 2);
+    }
+    Ok(())
+}

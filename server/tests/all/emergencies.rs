@@ -1,0 +1,219 @@
+//! What an operator is told before and after disks are lost.
+
+use crate::common::{
+    ask, operate, output, refused, servers, stop_all, three, wait_for_keys, wait_for_status, write,
+};
+use anyhow::{Result, ensure};
+use flotilla_soak::cluster::{Cluster, wait_for};
+use std::fs;
+
+/// Waits for a line with these parts in this order. No line may advise to destroy data.
+fn advises(cluster: &Cluster, node: usize, parts: &[&str]) -> Result<()> {
+    cluster.wait_for_log(node, parts[0])?;
+    let log = cluster.log(node)?;
+    let has_parts = |line| {
+        parts
+            .iter()
+            .try_fold(line, |rest: &str, part| Some(rest.split_once(part)?.1))
+            .is_some()
+    };
+    ensure!(log.lines().any(has_parts), "no {parts:?} in {log}");
+    for advice in ["remove ", "delete ", "empty th", "run `init`"] {
+        ensure!(!log.contains(advice), "{advice} in {log}");
+    }
+    Ok(())
+}
+
+#[test]
+fn the_server_with_the_last_copy_says_to_keep_it() -> Result<()> {
+    let (mut cluster, place) = three(&[])?;
+    write(&cluster, 1, "k", 3).and(wait_for_keys(&cluster, 3))?;
+    wait_for("a leader", || operate(&cluster, 1, "status --check").ok())?;
+    stop_all(&mut cluster)?;
+    fs::remove_dir_all(cluster.folder(2)).and(fs::remove_dir_all(cluster.folder(3)))?;
+    cluster.start_with(1, &["--set", "request_timeout=200ms"])?;
+    cluster.start(2).and(cluster.start(3))?;
+    advises(
+        &cluster,
+        1,
+        &[
+            "n2 and n3 may have lost data, so",
+            "Keep this folder",
+            "flotilla rescue",
+        ],
+    )?;
+    advises(&cluster, 2, &["the folder is empty", "Never use `init`"])?;
+    operate(&cluster, 1, "status")?;
+    refused(operate(&cluster, 1, "status --check"), "n1 has no leader");
+    for command in [
+        "member remove 2",
+        &format!("backup {}/file", place.path().display()),
+    ] {
+        refused(
+            operate(&cluster, 1, command),
+            "repair the network first, and keep every folder",
+        );
+    }
+    Ok(())
+}
+
+/// From one server with `bootstrap` to three. Also returns the former list, as a setting.
+fn grown() -> Result<(Cluster, tempfile::TempDir, String)> {
+    let (mut cluster, place) = servers(1, &["bootstrap=true"])?;
+    write(&cluster, 1, "k", 7)?;
+    (0..2).for_each(|_| cluster.grow());
+    cluster.start(2).and(cluster.start(3))?;
+    wait_for("both to connect", || {
+        operate(&cluster, 1, "status")
+            .ok()
+            .filter(|text| text.matches("non-member").count() == 2)
+    })?;
+    let text = operate(&cluster, 1, "member add 2 3")?;
+    ensure!(
+        text.contains("Restart n1 with all members in `servers`")
+            && text.matches("Warning").count() == 1,
+        "{text}"
+    );
+    wait_for_status(
+        &cluster,
+        2,
+        "n1, n2 and n3, warning: n1 has --bootstrap, and its `servers` lacks n2 and n3",
+    )?;
+    let list = format!("servers=:{}", cluster.peer_port(1));
+    Ok((cluster, place, list))
+}
+
+#[test]
+fn an_alert_stands_while_a_member_could_found_a_second_cluster() -> Result<()> {
+    let (mut cluster, _place, list_of_one) = grown()?;
+    cluster.stop(1)?;
+    ensure!(wait_for_status(&cluster, 2, "unreachable")?.contains("bootstrap-unsafe"));
+    for (flags, is_unsafe) in [
+        (
+            &["--set", &list_of_one, "--set", "bootstrap=false"][..],
+            false,
+        ),
+        (&["--set", &list_of_one], true),
+        (&[], false),
+    ] {
+        cluster.start_with(1, flags)?;
+        wait_for("the alert to change", || {
+            operate(&cluster, 2, "status")
+                .ok()
+                .filter(|text| text.contains("bootstrap-unsafe") == is_unsafe)
+        })?;
+        cluster.stop(1)?;
+    }
+    cluster.stop(2).and(cluster.stop(3))?;
+    fs::remove_dir_all(cluster.folder(1))?;
+    cluster
+        .start(1)
+        .and(cluster.wait_for_log(1, "waits for n2 at"))?;
+    cluster.start(2).and(cluster.start(3))?;
+    wait_for_keys(&cluster, 7)
+}
+
+#[test]
+fn a_second_founding_is_described_beside_the_first() -> Result<()> {
+    let (mut cluster, _place, list_of_one) = grown()?;
+    wait_for_keys(&cluster, 7).and(stop_all(&mut cluster))?;
+    fs::remove_dir_all(cluster.folder(1))?;
+    let long_ago = std::time::SystemTime::now() - std::time::Duration::from_secs(40 * 86_400);
+    for node in [2, 3] {
+        fs::File::open(cluster.folder(node).join("servers"))?.set_modified(long_ago)?;
+    }
+    cluster.start_with(1, &["--set", &list_of_one])?;
+    write(&cluster, 1, "new", 1)?;
+    cluster.start(2)?;
+    wait_for_status(
+        &cluster,
+        2,
+        "n2, critical: n1 has the same cluster id but another founding",
+    )?;
+    cluster.start(3)?;
+    let parts = [
+        "belongs to another founding",
+        "Copy the folders of all servers before anything else",
+        "Here, n1 has founding",
+        "keys: 1,",
+        "age: 40 days",
+        "keys: 7,",
+        "start this server with a new `dir`",
+    ];
+    advises(&cluster, 1, &parts)?;
+    ensure!(!cluster.process(1)?.wait()?.success());
+    cluster.start_with(
+        1,
+        &["--set", &format!("dir={}-new", cluster.folder(1).display())],
+    )?;
+    wait_for_keys(&cluster, 7)
+}
+
+#[test]
+fn a_server_of_another_backup_names_that_cause() -> Result<()> {
+    let (mut cluster, place) = servers(1, &[])?;
+    for name in ["early", "late"] {
+        write(&cluster, 1, name, 2)?;
+        operate(
+            &cluster,
+            1,
+            &format!("backup {}/{name}", place.path().display()),
+        )?;
+    }
+    cluster.stop(1)?;
+    (0..2).for_each(|_| cluster.grow());
+    cluster.rename("00000000000000f0", &place.path().join("new"))?;
+    for (node, name) in [(1, "late"), (2, "early"), (3, "early")] {
+        output(
+            cluster
+                .command("restore", node)
+                .arg(place.path().join(name)),
+        )?;
+        cluster.start(node)?;
+    }
+    advises(
+        &cluster,
+        1,
+        &["restored from different backups", "keys: 4,", "keys: 2,"],
+    )
+}
+
+#[test]
+fn a_server_that_was_removed_while_it_was_down_learns_that() -> Result<()> {
+    let (mut cluster, _place) = three(&[])?;
+    cluster.stop(3).and(write(&cluster, 1, "k", 1))?;
+    operate(&cluster, 1, "member remove 3")?;
+    // The leader that removed it would go on sending for a while.
+    operate(&cluster, 1, "transfer")?;
+    cluster.start(3)?;
+    let status = wait_for_status(&cluster, 3, "n3, warning: this server was removed")?;
+    ensure!(
+        status.contains("non-member") && !status.contains("n3, critical"),
+        "{status}"
+    );
+    Ok(())
+}
+
+#[test]
+fn a_leader_replaces_snapshot_files_that_are_deleted_or_cut_short() -> Result<()> {
+    for damage in [fs::remove_file, |file| fs::write(file, "")] {
+        let (mut cluster, _place) = three(&["snapshot.entries=40", "raft.trailing_entries=2"])?;
+        write(&cluster, 1, "k", 45).and(wait_for_keys(&cluster, 45))?;
+        cluster.stop(3)?;
+        fs::remove_dir_all(cluster.folder(3))?;
+        for node in [1, 2] {
+            let snapshot = wait_for("a snapshot", || {
+                let mut files = fs::read_dir(cluster.folder(node))
+                    .ok()?
+                    .flatten()
+                    .map(|file| file.path());
+                files.find(|file| file.extension().is_some_and(|end| end == "snap"))
+            })?;
+            damage(snapshot)?;
+        }
+        cluster.start(3).and(cluster.wait_until_whole())?;
+        ensure!((cluster.log(1)? + &cluster.log(2)?).contains("can't send a snapshot"));
+        assert_eq!(ask(&cluster, 3, "DBSIZE")?, "45");
+    }
+    Ok(())
+}

@@ -1,0 +1,40 @@
+// Replaces a server's resolver and wall clock, through LD_PRELOAD. No lookup leaves the process.
+#define _GNU_SOURCE
+#include <arpa/inet.h>
+#include <dlfcn.h>
+#include <netdb.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#define REAL(function) ((__typeof__(&function))dlsym(RTLD_NEXT, #function))
+
+static int number(const char *variable) {
+    const char *text = getenv(variable);
+    return text ? atoi(text) : 0;
+}
+
+// Names that begin with "db" have the loopback address of one version. No other name exists.
+int getaddrinfo(const char *name, const char *port, const struct addrinfo *hints, struct addrinfo **found) {
+    sleep(number("MOCK_LOOKUP_SECONDS"));
+    if (strncmp(name, "db", 2) != 0) return EAI_NONAME;
+    return REAL(getaddrinfo)(number("MOCK_IPV6") ? "::1" : "127.0.0.1", port, hints, found);
+}
+
+// Narrows "all addresses" to loopback. A socket for IPv6 gets that of the names, and so must accept both versions.
+int bind(int socket, const struct sockaddr *address, socklen_t length) {
+    union { struct sockaddr any; struct sockaddr_in v4; struct sockaddr_in6 v6; struct sockaddr_storage room; } own;
+    memcpy(&own, address, length);
+    if (own.any.sa_family == AF_INET && own.v4.sin_addr.s_addr == INADDR_ANY)
+        own.v4.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+    if (own.any.sa_family == AF_INET6 && IN6_IS_ADDR_UNSPECIFIED(&own.v6.sin6_addr))
+        inet_pton(AF_INET6, number("MOCK_IPV6") ? "::1" : "::ffff:127.0.0.1", &own.v6.sin6_addr);
+    return REAL(bind)(socket, &own.any, length);
+}
+
+int clock_gettime(clockid_t clock, struct timespec *time) {
+    int result = REAL(clock_gettime)(clock, time);
+    if (clock == CLOCK_REALTIME) time->tv_sec += number("MOCK_CLOCK_SECONDS");
+    return result;
+}
