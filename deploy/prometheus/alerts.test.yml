@@ -35,6 +35,23 @@ tests:
           - { labels: '{alertname="FlotillaFrequentElections", instance="sick"}', value: 1 }
           - { labels: '{alertname="FlotillaSlowDisk", instance="sick"}', value: 1 }
 
+  - name: alerts about certificates, settings and a full cache reach the operator
+    interval: 1m
+    input_series:
+      - { series: 'flotilla_alert{instance="a", alert="certificate-ends-soon", severity="warning"}', values: 1x10 }
+      - { series: 'flotilla_alert{instance="a", alert="bootstrap-unsafe", severity="warning"}', values: 1x10 }
+      - { series: 'flotilla_alert{instance="a", alert="queue-evicted", severity="warning"}', values: 1x10 }
+      - { series: 'flotilla_alert{instance="a", alert="cache-nearly-full", severity="warning"}', values: 1x10 }
+      - { series: 'flotilla_certificate_end_timestamp_seconds{instance="a"}', values: 500000x10 }
+      - { series: 'flotilla_certificate_end_timestamp_seconds{instance="b"}', values: 700000x10 }
+      - { series: 'flotilla_ready{instance="a"}', values: 1x10 }
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - { labels: '{alertname="FlotillaWarning", instance="a"}', value: 4 }
+          - { labels: '{alertname="FlotillaCertificateEnds", instance="a"}', value: 1 }
+
   - name: no server answers
     alert_rule_test:
       - alertname: FlotillaNoServer

@@ -17,6 +17,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} reports {{ $labels.alert }}."
 
+      # The server itself warns 30 days before.
+      - alert: FlotillaCertificateEnds
+        expr: flotilla_certificate_end_timestamp_seconds - time() < 7 * 86400
+        labels:
+          severity: critical
+        annotations:
+          summary: "The certificate of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}."
+
       # A server that is down reports nothing. This needs "flotilla" in the name of the scrape job.
       - alert: FlotillaServerDown
         expr: up{job=~".*flotilla.*"} == 0

@@ -2,7 +2,7 @@
 
 use expect_test::expect_file;
 use flotilla_core::redis::{COMMANDS, Family, lacking_commands};
-use flotilla_core::replica::AlertKind;
+use flotilla_core::replica::{AlertKind, Monitor, ServerAlertKind};
 use flotilla_core::sim::{Action, Expect, Field, Verb};
 use flotilla_core::storage::cases::{self, Row};
 use std::sync::{Mutex, PoisonError};
@@ -142,22 +142,64 @@ fn every_expectation_is_documented() {
 
 #[test]
 fn every_alert_is_documented() {
-    let row = |kind: &AlertKind| {
-        let (cause, advice) = explain(*kind);
+    let row = |kind: ServerAlertKind| {
+        let (cause, advice) = explain(kind);
         let severity = format!("{:?}", kind.severity()).to_lowercase();
         format!("| `{}` | {severity} | {cause} | {advice} |\n", kind.name())
     };
-    let rows: String = AlertKind::ALL.iter().map(row).collect();
+    let rows: String = ServerAlertKind::all().map(row).collect();
     let table = format!("| alert | severity | cause | what to do |\n|---|---|---|---|\n{rows}");
     let place = (
-        "<!-- Generated from AlertKind",
+        "<!-- Generated from ServerAlertKind",
         "<!-- End of the alerts. -->",
     );
     check("docs/operations.md", place, &table);
 }
 
 /// An alert's cause, with the server's defaults, and what an operator does about it.
-fn explain(kind: AlertKind) -> (String, &'static str) {
+fn explain(kind: ServerAlertKind) -> (String, &'static str) {
+    match kind {
+        ServerAlertKind::Released(kind) => explain_released(kind),
+        ServerAlertKind::Removed => ("This server was removed from the cluster.".into(), "Point its clients to a member, and stop it."),
+        ServerAlertKind::OtherFounding => (
+            "A server has the same cluster id, but another history.".into(),
+            "Copy all data directories, and then [choose one history](#two-histories).",
+        ),
+        ServerAlertKind::BootstrapUnsafe => (
+            "A member has `--bootstrap`, and its `servers` lacks other members. After the loss of its disk, it \
+             could found a second cluster.".into(),
+            "Restart it with all members in `servers`, or without `--bootstrap`.",
+        ),
+        ServerAlertKind::WallClockDiffers => (
+            "A member's wall clock is more than a second from the time by which keys expire. The leader reports \
+             it, from level 2 on.".into(),
+            "Compare the clocks of all servers, and set the wrong one.",
+        ),
+        ServerAlertKind::CertificateEndsSoon => (
+            format!("The server's certificate or its authority ends within {} days.", Monitor::CERTIFICATE_NOTICE.as_micros() / 86_400_000_000),
+            "[Renew it](#renew-certificates).",
+        ),
+        ServerAlertKind::CertificateEnded => (
+            "The certificate has ended. Open connections go on, and new ones fail.".into(),
+            "[Renew it](#renew-certificates), and restart no server before that.",
+        ),
+        ServerAlertKind::RenewalFailed => (
+            "The files with certificates or passwords can't be used, so the server keeps the former ones.".into(),
+            "Correct what the alert names, before the server's next start.",
+        ),
+        ServerAlertKind::QueueEvicted => (
+            format!("The full cache has evicted a list or a stream without an expiry, within the last {} minutes.", Monitor::EVICTION_NOTICE.as_micros() / 60_000_000),
+            "If it held jobs, they are lost. Give [queues](queues.md) the policy `noeviction`.",
+        ),
+        ServerAlertKind::CacheNearlyFull => (
+            format!("The policy is `noeviction`, and the cache has reached {}% of [its bound](#the-bound-of-the-cache).", Monitor::NEARLY_FULL_PERCENT),
+            "Raise the setting that the alert names, or let workers drain their queues.",
+        ),
+        other => panic!("describe the alert {}", other.name()),
+    }
+}
+
+fn explain_released(kind: AlertKind) -> (String, &'static str) {
     let config = flotilla::settings::core_defaults();
     let (alerts, raft) = (&config.alerts, &config.raft);
     let ms = |time: flotilla_core::types::Duration| time.as_micros() / 1_000;
@@ -167,7 +209,7 @@ fn explain(kind: AlertKind) -> (String, &'static str) {
                 "This server has had no leader for {} ms (`alerts.leaderless`).",
                 ms(alerts.leaderless)
             ),
-            "If all servers report it, start the missing ones or repair the network. If their disks are lost, \
+            "If all servers report it, start the missing ones or repair the network. Only if their disks are lost for good, \
              [rescue](#rescue) the cluster. If only this server reports it, check its network and its certificate.",
         ),
         AlertKind::QuorumAtRisk => (
@@ -206,8 +248,8 @@ fn explain(kind: AlertKind) -> (String, &'static str) {
                 "The file system is more than {}% full (`alerts.disk_percent`). A server stops when it is full.",
                 alerts.disk_percent
             ),
-            "Provide [the planned space](server.md#memory-and-disk), and remove \
-             [files that were set aside](storage.md#files-that-were-set-aside).",
+            "Provide [the planned space](server.md#memory-and-disk). Delete nothing in the data directory. \
+             [Files that were set aside](storage.md#files-that-were-set-aside) can move to another disk.",
         ),
         AlertKind::ClockBeyondBound => (
             "The clocks of a follower and the leader drift apart faster than leases allow (`raft.clock_drift_ppm`)."
@@ -230,7 +272,8 @@ fn explain(kind: AlertKind) -> (String, &'static str) {
         ),
         AlertKind::TooManyVotesOnHold => (
             "So many servers have lost data that no leader can be elected.".into(),
-            "[Rescue](#rescue) the most complete data directory, or restore a backup.",
+            "Keep and copy every data directory. If the lost disks can't be brought back, \
+             [rescue](#rescue) the most complete one.",
         ),
     }
 }
