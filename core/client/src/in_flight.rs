@@ -5,6 +5,9 @@ use flotilla_cache::{Apply, Command, Operation, Query, Sequence, SessionId};
 use flotilla_replica::{Consistency, RequestBody};
 use flotilla_types::{Duration, Instant, NodeId, Rng};
 
+const BYTES_PER_TIMEOUT: u64 = 4 << 20;
+const OPERATIONS_PER_TIMEOUT: u64 = 20_000;
+
 #[derive(Clone, Debug)]
 pub(super) struct InFlight {
     pub(super) purpose: Purpose,
@@ -51,6 +54,16 @@ impl Purpose {
             Purpose::Write { call, .. } | Purpose::Read { call, .. } => Some(*call),
             Purpose::OpenSession | Purpose::KeepAlive(_) | Purpose::CloseSession(_) => None,
         }
+    }
+
+    /// How long one attempt may take. A large write takes longer, and each copy of it would be another large entry.
+    pub(super) fn timeout(&self, config: &Config) -> Duration {
+        let Purpose::Write { operation, .. } = self else {
+            return config.timeout;
+        };
+        let more = operation.size() / BYTES_PER_TIMEOUT
+            + operation.count() as u64 / OPERATIONS_PER_TIMEOUT;
+        Duration(config.timeout.0.saturating_mul(1 + more))
     }
 
     /// The only server that the client may ask.

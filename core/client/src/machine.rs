@@ -515,7 +515,7 @@ impl Client {
             }
             _ => (
                 purpose.only_server().unwrap_or(self.target),
-                self.config.timeout,
+                purpose.timeout(&self.config),
             ),
         };
         let (client, id) = (self.id, request);

@@ -198,6 +198,16 @@ mod tests {
                 Ok(Some(Frame::Message(answer.clone())))
             );
         }
+        // What waits behind a large entry never replaces it.
+        let cluster = ClusterId(2);
+        repeater.note(
+            &Envelope {
+                cluster,
+                ..answer.clone()
+            },
+            true,
+        );
+        assert_eq!(lock(&repeater.0).messages[&NodeId(1)].0, answer);
         repeater.turn((Term(2), None));
         assert!(lock(&repeater.0).messages.is_empty());
         Ok(())

@@ -180,3 +180,27 @@ fn clients_leave_open_files_for_snapshots() -> Result<()> {
     })
     .map(drop)
 }
+
+#[test]
+fn what_a_transaction_replaces_is_freed_before_its_end() -> Result<()> {
+    let (mut cluster, _place) = servers(1, &["request_timeout=100s"])?;
+    let mut client = cluster.client(1)?;
+    let members = Vec::from_iter((0..10_000).map(|number| format!("{number:0500}")));
+    client.ask(&Vec::from_iter(
+        ["SADD", "s"]
+            .into_iter()
+            .chain(members.iter().map(String::as_str)),
+    ))?;
+    let before = Usage::of_all(&mut cluster)?.peak_memory;
+    client.ask(&["MULTI"])?;
+    for _ in 0..40 {
+        client.ask(&["ZUNIONSTORE", "d", "1", "s"])?;
+    }
+    assert_eq!(
+        client.ask(&["EXEC"])?,
+        Reply::Array(vec![Reply::Integer(10_000); 40])
+    );
+    let after = Usage::of_all(&mut cluster)?.peak_memory;
+    ensure!(after < before + 80 * MB, "from {before} to {after} bytes");
+    Ok(())
+}

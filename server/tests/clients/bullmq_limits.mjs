@@ -25,12 +25,9 @@ await assert.rejects(async () => {
 
 const acknowledged = waiting.size;
 const worker = new Worker('paint', async (job) => waiting.delete(job.id), { connection, concurrency: 8, runRetryDelay: 100 });
-let wasRefused = false;
-worker.on('error', () => {
-  wasRefused = true;
-});
-while (waiting.size > acknowledged / 2 && !wasRefused) await sleep(10);
-console.log(`${acknowledged} jobs were acknowledged, and ${acknowledged - waiting.size} done in the full cache`);
+// As with Redis, some of its scripts are refused.
+worker.on('error', () => undefined);
+while (waiting.size > acknowledged / 2) await sleep(10);
 await redis.config('SET', 'maxmemory', 0);
 while (waiting.size > 0) await sleep(10);
 await worker.close();

@@ -533,3 +533,17 @@ fn a_shut_down_finishes_requests_and_closes_the_session() {
     assert!(bench.client.has_shut_down());
     assert_eq!(bench.client.deadline(), None);
 }
+
+#[test]
+fn a_large_write_is_repeated_later() {
+    for (bytes, timeouts) in [(1 << 20, 1), (16 << 20, 5)] {
+        let (mut bench, value) = (Bench::with_session(CONFIG), vec![0; bytes].into());
+        bench.call(Call::Write(Operation::Append {
+            key: "a".into(),
+            value,
+        }));
+        let sent = bench.now;
+        assert_eq!(bench.wait().len(), 1);
+        assert_eq!(bench.now.since(sent).0, timeouts * CONFIG.timeout.0);
+    }
+}
