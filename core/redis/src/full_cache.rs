@@ -7,18 +7,21 @@
 
 use crate::arguments::Error;
 use crate::command::{Command, Flag, Run};
+use bytes::Bytes;
 use flotilla_cache::{Keyspace, MIN_EXCESS, Refusal};
 use flotilla_types::Level;
 
-fn denies(row: &Command) -> bool {
-    row.flags.contains(&Flag::DenyOom)
+fn denies(row: &Command, words: &[Bytes]) -> bool {
+    // Of XGROUP, only CREATE and CREATECONSUMER add data.
+    let creates = || words[1].to_ascii_uppercase().starts_with(b"CREATE");
+    row.flags.contains(&Flag::DenyOom) && (row.name != "xgroup" || creates())
 }
 
 /// Outside a script. A write that is not denied adds at most one key.
-pub(crate) fn before_command(keyspace: &mut Keyspace<'_>, row: &Command) {
+pub(crate) fn before_command(keyspace: &mut Keyspace<'_>, row: &Command, words: &[Bytes]) {
     if keyspace.level() >= Level::THREE
         && matches!(row.run, Run::Write(_))
-        && !denies(row)
+        && !denies(row, words)
         && keyspace.beyond_excess() == 0
     {
         keyspace.allow_excess();
@@ -74,9 +77,10 @@ impl Room {
         &mut self,
         keyspace: &mut Keyspace<'_>,
         row: &Command,
+        words: &[Bytes],
         run: impl FnOnce(&mut Keyspace<'_>) -> Result<T, Error>,
     ) -> Result<T, Error> {
-        if !denies(row) {
+        if !denies(row, words) {
             self.allow_excess(keyspace);
         }
         // Also if it would add nothing: a producer that first counts its job must not use up the excess.

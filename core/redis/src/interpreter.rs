@@ -18,7 +18,7 @@ pub fn execute(
 ) -> Bytes {
     let words = &command.words;
     let outcome = find_at(keyspace.level(), words).and_then(|row| {
-        full_cache::before_command(keyspace, row);
+        full_cache::before_command(keyspace, row, words);
         run(keyspace, row, words, engine)
     });
     reply(keyspace, outcome).encoded(Version::of(command))

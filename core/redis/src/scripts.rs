@@ -298,7 +298,7 @@ impl<'a, 'b> Context<'a, 'b> {
             }
             Run::Write(_) => {
                 let write = |keyspace: &mut Keyspace<'_>| run(keyspace, row, words, None);
-                self.room.write(self.keyspace, row, write)
+                self.room.write(self.keyspace, row, words, write)
             }
             Run::Alone(_) | Run::Read(_) => run(self.keyspace, row, words, None),
         }

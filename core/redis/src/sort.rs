@@ -279,14 +279,14 @@ mod tests {
     #[test]
     fn a_repeated_value_does_not_make_a_result_of_any_size() {
         Tester::new(Config {
-            found_bytes: 4_096,
-            value_bytes: 2_048,
+            found_bytes: 65_536,
+
             ..Config::default()
         })
         .check(
             "
             RPUSH l 1 1 1 => 3
-            SETRANGE v1 1999 x => 2000
+            SETRANGE v1 29999 x => 30000
             SORT l GET v* => ERR the result has…
             SORT l GET v* STORE d => ERR the result has…
         ",

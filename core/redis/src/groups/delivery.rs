@@ -170,8 +170,8 @@ impl GroupRead<'_> {
                 break;
             }
             entries.push(entry);
-            delivery.last_delivered = id;
-            delivery.entries_read = history.read_with(delivery.entries_read, id);
+            let last = core::mem::replace(&mut delivery.last_delivered, id);
+            delivery.entries_read = history.read_with(delivery.entries_read, last, id);
             if self.keeps_pending {
                 delivery.given.insert(id, 1);
                 delivery.add_record(Pending::SIZE);

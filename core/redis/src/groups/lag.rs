@@ -1,4 +1,4 @@
-//! How far a group has read, by the rules of Redis 7.2. Redis counts entries as they are added and read, so it loses
+//! How far a group has read, by the rules of Redis 7.2.11. Redis counts entries as they are added and read, so it loses
 //! track where one was deleted in between.
 
 use flotilla_cache::{Collection, Group, Item, StreamId};
@@ -9,51 +9,54 @@ pub(super) struct History {
     last: StreamId,
     len: u64,
     added: u64,
-    /// The highest deleted id, if an entry before it is still there.
-    gap: Option<StreamId>,
+    max_deleted: StreamId,
 }
 
 impl History {
     pub(super) fn of(stream: &Collection) -> History {
-        let (first, deleted) = (stream.get(0).map(Item::id), stream.max_deleted_id());
         History {
-            first: first.unwrap_or(StreamId::MIN),
+            first: stream.get(0).map_or(StreamId::MIN, Item::id),
             last: stream.last_id(),
             len: stream.len() as u64,
             added: stream.entries_added(),
-            gap: first
-                .is_some_and(|first| first <= deleted)
-                .then_some(deleted),
+            max_deleted: stream.max_deleted_id(),
         }
     }
 
+    /// Whether neither this id nor a later one was deleted.
     fn is_whole_from(&self, id: StreamId) -> bool {
-        self.gap.is_none_or(|gap| gap < id)
+        self.max_deleted == StreamId::MIN || self.max_deleted < id
     }
 
-    /// How many entries were added up to this id. It is known only at the ends.
+    /// How many entries were added up to this id, in a stream that has some. It is known only at the ends.
     fn added_up_to(&self, id: StreamId) -> Option<u64> {
-        if self.added == 0 || id == self.last || (self.len == 0 && id < self.last) {
+        if id == self.last {
             return Some(self.added);
         }
-        let removed = self.added.saturating_sub(self.len);
-        (self.gap.is_none() && id <= self.first).then(|| removed + u64::from(id == self.first))
+        (id == self.first && self.is_whole_from(id))
+            .then(|| self.added.saturating_sub(self.len) + 1)
     }
 
-    /// The count of a group that had read `before` entries, and gets this one.
-    pub(super) fn read_with(&self, before: Option<u64>, id: StreamId) -> Option<u64> {
-        let counted = before.filter(|_| self.is_whole_from(id));
+    /// The count of a group that has `read` so many entries up to `last`, and gets `next`.
+    pub(super) fn read_with(
+        &self,
+        read: Option<u64>,
+        last: StreamId,
+        next: StreamId,
+    ) -> Option<u64> {
+        let counted = read.filter(|_| last >= self.first && self.is_whole_from(last));
         counted
             .map(|read| read.saturating_add(1))
-            .or_else(|| self.added_up_to(id))
+            .or_else(|| self.added_up_to(next))
     }
 
     /// It is negative if ENTRIESREAD was too high.
     pub(super) fn lag(&self, group: Group<'_>) -> Option<i64> {
         let id = group.last_delivered;
-        let counted = group
-            .entries_read
-            .filter(|_| self.added > 0 && self.is_whole_from(id));
+        if self.len == 0 || (id < self.first && self.is_whole_from(self.first)) {
+            return Some(self.len as i64);
+        }
+        let counted = group.entries_read.filter(|_| self.is_whole_from(id));
         let read = counted.or_else(|| self.added_up_to(id))?;
         Some(self.added.wrapping_sub(read) as i64)
     }

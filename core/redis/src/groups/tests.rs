@@ -120,19 +120,19 @@ fn the_work_of_a_command_does_not_grow_with_the_pending_entries() {
 #[test]
 fn a_backlog_that_is_larger_than_a_reply_is_read_in_parts() {
     let mut tester = with_jobs(
-        100,
+        1_000,
         Config {
-            found_bytes: 4_096,
-            value_bytes: 2_048,
+            found_bytes: 65_536,
+
             ..Config::default()
         },
     );
     tester.check(
         r#"
         XREADGROUP GROUP g ann STREAMS s > => [["s" [["1-0" …
-        XPENDING s g => [23 "1-0" "23-0" …
-        XREADGROUP GROUP g ann STREAMS s > => [["s" [["24-0" …
-        XAUTOCLAIM s g bob 0 0 => ["24-0" …
+        XPENDING s g => [370 "1-0" "370-0" …
+        XREADGROUP GROUP g ann STREAMS s > => [["s" [["371-0" …
+        XAUTOCLAIM s g bob 0 0 COUNT 999 => ["371-0" …
     "#,
     );
 }
@@ -170,6 +170,7 @@ fn workers_drain_a_stream_however_full_the_cache_is() {
         XACK s g 1 => 1
         XDEL s 1 => 1
         XREADGROUP GROUP g ann STREAMS s > => [["s" [["1000-0" ["n" "1000"]]]]]
+        EVAL "XGROUP DELCONSUMER s g ann" 0 => 999
     "#,
     );
 }
