@@ -4,6 +4,7 @@
 //! `history.rs` turns the traffic into operations. Each other file is one check, which knows its keys by their names.
 
 mod dialogues;
+mod groups;
 mod history;
 mod jobs;
 mod lists;
@@ -39,6 +40,7 @@ pub(super) struct Applications {
     dialogues: dialogues::Dialogues,
     lists: lists::Lists,
     jobs: jobs::Jobs,
+    groups: groups::Groups,
     messages: messages::Messages,
     scans: scans::Scans,
     next_look: Instant,
@@ -97,6 +99,7 @@ impl Applications {
             )?;
             named("Overtaken", progress::look(&self.history, now))?;
             named("Sleeping", self.jobs.look(&self.history, now))?;
+            named("Sleeping", self.groups.look(&self.history, now))?;
             named("Numbered messages", self.messages.look(&self.history, now))?;
         } else {
             let (history, faulty_at) = (&self.history, &mut self.faulty_at);
@@ -123,6 +126,9 @@ impl Applications {
         match *news {
             News::Sent(op) if history[op].topic == Topic::Lists => self.lists.on_sent(&history[op]),
             News::Sent(op) if history[op].topic == Topic::Jobs => self.jobs.on_sent(&history[op]),
+            News::Sent(op) if history[op].topic == Topic::Groups => {
+                self.groups.on_sent(&history[op])
+            }
             News::Ended(op) => {
                 let op = &history[op];
                 named("Watch", transfers::judge_watch(history, op))?;
@@ -130,6 +136,7 @@ impl Applications {
                     Topic::Lists => named("Appends", self.lists.judge(history, op))?,
                     Topic::Accounts => named("Total", transfers::judge_total(op))?,
                     Topic::Jobs => named("Jobs", self.jobs.judge(history, op, is_calm))?,
+                    Topic::Groups => named("Groups", self.groups.judge(history, op, is_calm))?,
                     Topic::Locks => named("Locks", locks::judge(history, op, is_calm))?,
                     Topic::Scans => named("Scans", self.scans.judge(history, op))?,
                     Topic::Shares if is_calm => named("Shares", progress::judge_shares(history))?,

@@ -4,6 +4,7 @@
 //! Programs don't judge their replies. They only name keys and values so that the checks can, by the traffic alone.
 
 mod dialogues;
+mod groups;
 mod jobs;
 mod lists;
 mod others;
@@ -257,7 +258,8 @@ impl Program {
     /// Workers go on waiting for jobs while all others are silent.
     fn is_busy(&self, memory: &Memory) -> bool {
         *memory != Memory::Nothing
-            || self.application == Application::Jobs && jobs::is_worker(&self.draw)
+            || matches!(self.application, Application::Jobs | Application::Groups)
+                && jobs::is_worker(&self.draw)
             || matches!(
                 self.application,
                 Application::Workers | Application::Wakeups
@@ -271,6 +273,7 @@ impl Program {
             Application::Lists => lists::turn(draw),
             Application::Transfers => transfers::turn(draw, memory, replies),
             Application::Jobs => jobs::turn(draw),
+            Application::Groups => groups::turn(draw, replies),
             Application::Workers => jobs::one_after_the_other(draw),
             Application::Messages => others::messages(draw, &memory),
             Application::Locks => others::locks(draw, memory, replies),
@@ -289,6 +292,7 @@ impl Program {
             Application::Lists => lists::read_all(self.until),
             Application::Transfers => transfers::audit(),
             Application::Jobs => jobs::audit(),
+            Application::Groups => groups::audit(),
             _ => Vec::new(),
         }
     }

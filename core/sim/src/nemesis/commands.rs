@@ -24,9 +24,10 @@ const TYPES: [(Family, &str); 5] = [
 ];
 
 /// All runs with commands have these.
-const FAMILIES: [Family; 4] = [
+const FAMILIES: [Family; 5] = [
     Family::String,
     Family::Bitmap,
+    Family::HyperLogLog,
     Family::Generic,
     Family::Server,
 ];

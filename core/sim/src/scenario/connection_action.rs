@@ -82,6 +82,8 @@ pub enum Application {
     Transfers,
     /// Pushes unique jobs, and takes them with blocking commands.
     Jobs,
+    /// Adds unique jobs to a stream, and reads, claims and acknowledges them in a consumer group.
+    Groups,
     /// Waits for jobs with its first connection. Its other ones push jobs one after the other.
     Workers,
     /// Writes one element to each of six keys with its first connection. Its other ones wait for those of another client.

@@ -41,6 +41,7 @@ pub(super) enum Topic {
     Accounts,
     Flags,
     Jobs,
+    Groups,
     Shares,
     Wakeups,
     Messages,
@@ -51,11 +52,12 @@ pub(super) enum Topic {
 
 const RANDOM_DATABASES: [&str; 2] = ["1", "2"];
 
-pub(super) const PREFIXES: [(&str, Topic); 9] = [
+pub(super) const PREFIXES: [(&str, Topic); 10] = [
     ("list:", Topic::Lists),
     ("account:", Topic::Accounts),
     ("flag:", Topic::Flags),
     ("queue:", Topic::Jobs),
+    ("stream:", Topic::Groups),
     ("shared", Topic::Shares),
     ("once:", Topic::Wakeups),
     ("news", Topic::Messages),
@@ -201,7 +203,12 @@ impl Call {
 
     pub fn blocks(&self) -> bool {
         let begins = |prefix: &&str| self.name().starts_with(prefix);
-        ["BL", "BR", "BZ", "XREAD"].iter().any(begins)
+        ["BL", "BR", "BZ"].iter().any(begins) || self.option("BLOCK").is_some()
+    }
+
+    /// The word after this one.
+    pub fn option(&self, name: &str) -> Option<&str> {
+        Some(self.word(1 + self.words.iter().position(|word| word == name)?))
     }
 
     pub fn last_word(&self) -> &str {

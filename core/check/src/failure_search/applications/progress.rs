@@ -1,7 +1,7 @@
 //! Each command gets one reply. While nothing fails, it gets it soon, however many others are sent meanwhile, and
 //! each idle worker gets a share of the jobs.
 
-use super::history::{History, News, Op, Reply, Topic};
+use super::history::{Call, History, News, Op, Reply, Topic};
 use super::{Judged, SOON};
 use flotilla_sim::ClosedBy;
 use flotilla_types::{Duration, Instant};
@@ -24,8 +24,17 @@ fn is_expected(op: &Op, is_calm: bool) -> bool {
         !is_calm
     } else if op.is_random() {
         !has(&["unexpected answer", "not RESP2"])
+    } else if has(&["NOGROUP"]) {
+        // Creating the group may have failed. A consumer waits only after it has found the group.
+        !op.calls.iter().any(Call::blocks)
     } else {
-        has(&["OOM", "EXECABORT", "units of work", "no such key"])
+        has(&[
+            "BUSYGROUP",
+            "OOM",
+            "EXECABORT",
+            "units of work",
+            "no such key",
+        ])
     }
 }
 
@@ -45,7 +54,10 @@ fn judge_reply(op: &Op, is_calm: bool) -> Judged {
         } else {
             call.last_word()
         };
-        let seconds: f64 = timeout.parse().unwrap_or(0.0);
+        let seconds: f64 = match call.option("BLOCK") {
+            Some(milliseconds) => milliseconds.parse().unwrap_or(0.0) / 1_000.0,
+            None => timeout.parse().unwrap_or(0.0),
+        };
         // A server's clock may be fast.
         let earliest = op.sent.time + Duration((seconds * 980_000.0) as u64);
         if seconds == 0.0 || op.ended_at() < Some(earliest) {

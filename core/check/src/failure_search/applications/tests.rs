@@ -61,6 +61,11 @@ fn each_check_tells_a_wrong_history_from_a_right_one() {
         "2 BLPOP shared 0{{}}{}",
         ", 1 BLPOP shared 0 > +job".repeat(150)
     );
+    let (added, job) = ("1 XADD stream:a * job x > +1-0", "*3 +1-0 +job +x");
+    let read = r#"XREADGROUP BLOCK 0 STREAMS stream:a "\x3e""#;
+    let delivered = format!("{added}, 2 {read} > {job}");
+    let done = format!("{delivered}, 2 XACK stream:a g 1-0 > :1");
+    let listing = "1 EVAL 'calls: XINFO stream:a; XPENDING; XRANGE' 0 > *3";
     #[rustfmt::skip]
     let cases = [
         ("Appends", "1 RPUSH list:a x > :1, 2 LRANGE list:a 0 -1 > {}", "*1 +x", "*2 +x +x"),
@@ -70,6 +75,16 @@ fn each_check_tells_a_wrong_history_from_a_right_one() {
         ("Total", &audit, "+-1", "+0"),
         ("Jobs", "1 RPUSH queue:a x > :1, 1 LPOP queue:a > +x, 2 LPOP queue:a > {}", "$-1", "+x"),
         ("Jobs", "1 RPUSH queue:moved x > :1, 2 BLMOVE queue:moved queue:taken, 1 LRANGE queue:taken 0 -1 > {}", "*1 +x", "*0"),
+        ("Groups", &format!("{delivered}, 1 {read} > {{}}"), "*3 +2-0 +job +y", job),
+        ("Groups", &format!("{added}, 1 {read} > {{}}"), job, "*3 +2-0 +job +x"),
+        ("Groups", &format!("{delivered}, {{}}1 XAUTOCLAIM stream:a g c 300 0 > {job}"), "wait, ", ""),
+        ("Groups", &format!("{delivered}, 2 XACK stream:a g 1-0 > {{}}"), ":1", ":0"),
+        ("Groups", &format!("{done}, 1 XACK stream:a g 1-0 > {{}}"), ":0", ":1"),
+        ("Groups", &format!("{done}, 2 XREADGROUP STREAMS stream:a 0 > {{}}"), "*0", job),
+        ("Groups", &format!("{added}, {listing} {{}} *0 {job}"), "+0-0", "+1-0"),
+        ("Groups", &format!("{delivered}, {listing} {{}} +1-0 {job}"), "+1-0", "+0-0"),
+        ("Groups", &format!("{done}, {listing} +1-0 {{}} {job}"), "*0", "+1-0"),
+        ("Sleeping", &format!("2 {read}, {added}, {{}}wait"), &format!("2 > {job}, "), ""),
         ("Numbered messages", published, "1 ! +a, 1 ! +b", "1 ! +b"),
         ("Numbered messages", published, "1 ! +a", "1 ! +a, 1 ! +a"),
         ("Numbered messages", "1 SUBSCRIBE news > +OK, 2 PUBLISH news a > {}, 1 ! +a", ":1", ":0"),

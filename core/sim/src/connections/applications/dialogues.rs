@@ -31,7 +31,7 @@ fn dialogue(draw: &mut Draw) -> Vec<String> {
     let whole = format!("{drawn} | RESET > RESET").replace('@', &prefix);
     let (commands, replies): (Vec<_>, Vec<_>) = whole
         .split(" | ")
-        .filter_map(|it| it.split_once(" > "))
+        .filter_map(|it| it.rsplit_once(" > "))
         .unzip();
     let mut lines = vec![format!("ECHO 'expect:{}'", replies.join("|"))];
     lines.extend(commands.into_iter().map(String::from));

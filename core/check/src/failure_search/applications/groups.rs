@@ -1,0 +1,197 @@
+//! A consumer group delivers each job once as a new one, and keeps it pending until it is acknowledged. While nothing
+//! fails, no job is claimed early, and no consumer sleeps beside one.
+
+use super::history::{Call, History, Op, Outcome, Reply, Topic};
+use super::{Judged, SOON};
+use flotilla_types::{Duration, Instant};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Milliseconds and sequence.
+type Id = (u64, u64);
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Groups {
+    jobs: BTreeMap<Id, Job>,
+    ids: BTreeMap<String, Id>,
+}
+
+/// Its numbers are those of operations.
+#[derive(Clone, Debug, Default)]
+struct Job {
+    name: String,
+    added: Option<usize>,
+    /// As a new one.
+    delivered: Option<usize>,
+    /// Each XACK that was sent, and the one that has counted it.
+    acknowledgements: Vec<usize>,
+    acknowledged: Option<usize>,
+}
+
+fn id(text: &str) -> Option<Id> {
+    let (milliseconds, sequence) = text.split_once('-')?;
+    Some((milliseconds.parse().ok()?, sequence.parse().ok()?))
+}
+
+fn ids(reply: &Reply) -> BTreeSet<Id> {
+    reply.texts().into_iter().filter_map(id).collect()
+}
+
+fn reads_new(call: &Call) -> bool {
+    call.name() == "XREADGROUP" && call.last_word() == ">"
+}
+
+impl Job {
+    /// By another operation than `except`.
+    fn may_be_acknowledged(&self, history: &History, except: &Op) -> bool {
+        let is_unanswered = |ack: &usize| {
+            *ack != except.id && matches!(history[*ack].outcome, Outcome::Open | Outcome::Unknown)
+        };
+        self.acknowledged.is_some() || self.acknowledgements.iter().any(is_unanswered)
+    }
+
+    fn judge_delivery(&mut self, history: &History, op: &Op, call: &Call, is_calm: bool) -> Judged {
+        let (name, first) = (&self.name, self.delivered.map(|first| &history[first]));
+        if self
+            .acknowledged
+            .is_some_and(|ack| history[ack].precedes(op))
+        {
+            return Err(format!("{op} gets the job {name}, which was acknowledged"));
+        }
+        // Log time may advance in steps, so only half of the idle time is demanded.
+        let is_early = |first: &Op| {
+            let idle = Duration::millis(call.word(4).parse().unwrap_or(0) / 2);
+            is_calm && call.name() == "XAUTOCLAIM" && op.ended_at() < Some(first.sent.time + idle)
+        };
+        if let Some(first) = first.filter(|first| reads_new(call) || is_early(first)) {
+            return Err(format!("{op} gets the job {name}, which {first} has got"));
+        }
+        if reads_new(call) {
+            self.delivered = Some(op.id);
+        }
+        Ok(())
+    }
+
+    fn judge_acknowledgement(&mut self, history: &History, op: &Op, reply: &Reply) -> Judged {
+        let is_right = match reply {
+            Reply::Number(1) => self.acknowledged.replace(op.id).is_none(),
+            _ => self.may_be_acknowledged(history, op),
+        };
+        is_right.then_some(()).ok_or_else(|| {
+            format!(
+                "{op} gets {reply:?}, but exactly one XACK counts the job {}",
+                self.name
+            )
+        })
+    }
+}
+
+impl Groups {
+    pub(super) fn on_sent(&mut self, op: &Op) {
+        for id in op.calls_of("XACK").filter_map(|call| id(call.last_word())) {
+            self.jobs
+                .entry(id)
+                .or_default()
+                .acknowledgements
+                .push(op.id);
+        }
+    }
+
+    /// Each job has one id, and each id one job.
+    fn job(&mut self, op: &Op, text: &str, name: &str) -> Result<&mut Job, String> {
+        let wrong = || format!("{op} sees the job {name} under the wrong id {text}");
+        let id = id(text).ok_or_else(wrong)?;
+        let job = self.jobs.entry(id).or_default();
+        if job.name.is_empty() {
+            job.name = name.into();
+        }
+        let is_same = *self.ids.entry(name.into()).or_insert(id) == id && job.name == name;
+        is_same.then_some(job).ok_or_else(wrong)
+    }
+
+    pub(super) fn judge(&mut self, history: &History, op: &Op, is_calm: bool) -> Judged {
+        if !op.is_done() {
+            return Ok(());
+        }
+        for call in &op.calls {
+            let texts = call.reply.texts();
+            for entry in texts.windows(3).filter(|words| words[1] == "job") {
+                let job = self.job(op, entry[0], entry[2])?;
+                if call.name() != "XRANGE" {
+                    job.judge_delivery(history, op, call, is_calm)?;
+                }
+            }
+            match (call.name(), id(call.last_word())) {
+                ("XADD", _) => self.job(op, &texts.concat(), call.last_word())?.added = Some(op.id),
+                ("XACK", Some(id)) => self.jobs.entry(id).or_default().judge_acknowledgement(
+                    history,
+                    op,
+                    &call.reply,
+                )?,
+                _ => {}
+            }
+        }
+        self.judge_listing(history, op)
+    }
+
+    /// If `op` has listed the group's position, its pending entries and the stream at one moment.
+    fn judge_listing(&self, history: &History, op: &Op) -> Judged {
+        let listed = |name: &str| Some(ids(&op.calls_of(name).next()?.reply));
+        let [Some(position), Some(pending), Some(stored)] =
+            ["XINFO", "XPENDING", "XRANGE"].map(listed)
+        else {
+            return Ok(());
+        };
+        let is_before =
+            |other: Option<usize>| other.is_some_and(|other| history[other].precedes(op));
+        for (id, job) in &self.jobs {
+            let is_new = Some(id) > position.first();
+            let is_kept = stored.contains(id) && (is_new || pending.contains(id));
+            let wrong = if is_new && is_before(job.delivered) {
+                "as new, although it was delivered"
+            } else if pending.contains(id) && is_before(job.acknowledged) {
+                "as pending, although it was acknowledged"
+            } else if !is_kept && is_before(job.added) && !job.may_be_acknowledged(history, op) {
+                "neither as new nor as pending, and no worker has acknowledged it"
+            } else {
+                continue;
+            };
+            return Err(format!("{op} shows the job {} {wrong}", job.name));
+        }
+        Ok(())
+    }
+
+    pub(super) fn look(&self, history: &History, now: Instant) -> Judged {
+        let is_old = |at: Instant| at + SOON < now;
+        let reads = history
+            .of(Topic::Groups)
+            .filter(|op| op.calls.iter().any(reads_new));
+        let Some(sleeper) = reads
+            .clone()
+            .find(|op| op.outcome == Outcome::Open && is_old(op.sent.time))
+        else {
+            return Ok(());
+        };
+        let last_left = reads
+            .filter(|op| op.outcome == Outcome::Unknown)
+            .filter_map(Op::ended_at)
+            .max();
+        let is_waiting = |job: &&Job| {
+            let added = job
+                .added
+                .map(|added| &history[added])
+                .filter(|_| job.delivered.is_none());
+            // A consumer that has left may have got it.
+            added.is_some_and(|added| {
+                added.ended_at().is_some_and(is_old)
+                    && last_left.is_none_or(|left| left + SOON < added.sent.time)
+            })
+        };
+        match self.jobs.values().find(is_waiting) {
+            Some(job) => Err(format!(
+                "{sleeper} still waits, although the job {} has been there for {SOON}",
+                job.name
+            )),
+            None => Ok(()),
+        }
+    }
+}
