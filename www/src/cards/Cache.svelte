@@ -61,7 +61,8 @@ const expiryText = (left: number | null | undefined): string =>
       <tbody>
         {#each found.rows as row (row.id)}
           {@const { entry, collection } = row}
-          <tr data-key={entry.key} class:continues={collection?.len}>
+          {@const hasMembers = collection && collection.len + collection.groups.length > 0}
+          <tr data-key={entry.key} class:continues={hasMembers}>
             <td>
               <button class="link" data-tip="Follow this key" onclick={() => keys.follow(row.key)}>
                 {keyLabel(row)}
@@ -76,7 +77,7 @@ const expiryText = (left: number | null | undefined): string =>
             <td>{entry.uses}</td>
             <td>{expiryText(entry.expiresIn)}</td>
           </tr>
-          {#if collection && collection.len > 0}
+          {#if collection && hasMembers}
             <tr>
               <td class="members" colspan="5"><Collection name={keyLabel(row)} {collection} /></td>
             </tr>

@@ -1,7 +1,7 @@
 <script lang="ts">
 import type { CollectionView } from '../core/core';
 
-/** The first members of a hash, a list, a set, a sorted set or a stream. */
+/** The first members of a hash, a list, a set, a sorted set or a stream, and a stream's groups. */
 let { name, collection }: { name: string; collection: CollectionView } = $props();
 const more = $derived(collection.len - collection.items.length);
 </script>
@@ -18,6 +18,9 @@ const more = $derived(collection.len - collection.items.length);
   {#if more > 0}
     <li class="soft more">{more} more</li>
   {/if}
+  {#each collection.groups as { label, text }, place (place)}
+    <li class="more consumers"><span class="soft">{label}</span> {text}</li>
+  {/each}
 </ul>
 
 <style>
@@ -40,5 +43,10 @@ li {
 .more {
   box-shadow: none;
   background: none;
+}
+.consumers {
+  flex-basis: 100%;
+  white-space: normal;
+  overflow-wrap: anywhere;
 }
 </style>

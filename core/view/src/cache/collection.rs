@@ -1,10 +1,11 @@
 //! The first members of a hash, a list, a set, a sorted set or a stream.
 
 use crate::model::{CollectionView, ItemView};
-use flotilla_cache::{Collection, Item, Kind, text};
-use flotilla_redis::Value;
+use flotilla_cache::{Collection, Group, Item, Kind, StreamId, text};
+use flotilla_redis::double_text;
 
 const MAX_ITEMS: usize = 12;
+const MAX_GROUPS: usize = 4;
 const IN_A_LINE: usize = 4;
 
 /// Of a stream's entry, in fields and values.
@@ -16,6 +17,11 @@ pub(super) fn view(collection: &Collection) -> CollectionView {
         kind: kind.name(),
         len: collection.len() as u64,
         items: first.map(|one| item(kind, one)).collect(),
+        groups: if kind == Kind::Stream {
+            groups(collection)
+        } else {
+            Vec::new()
+        },
     }
 }
 
@@ -50,9 +56,46 @@ fn item(kind: Kind, item: &Item) -> ItemView {
     ItemView { label, text }
 }
 
+fn groups(stream: &Collection) -> Vec<ItemView> {
+    let more = stream.groups().len().saturating_sub(MAX_GROUPS);
+    let more = (more > 0).then(|| ItemView {
+        label: None,
+        text: format!("{more} more"),
+    });
+    stream
+        .groups()
+        .take(MAX_GROUPS)
+        .map(group)
+        .chain(more)
+        .collect()
+}
+
+/// `2 new, 1 pending: 5-0 with ann`.
+fn group(group: Group<'_>) -> ItemView {
+    let pending = group.pending(StreamId::ALL);
+    let counts = format!(
+        "{} new, {} pending",
+        group.undelivered().len(),
+        pending.len()
+    );
+    let more = (pending.len() > IN_A_LINE).then(|| "…".into());
+    let first = pending
+        .take(IN_A_LINE)
+        .map(|it| format!("{} with {}", it.id, text(it.consumer())));
+    let first = Vec::from_iter(first.chain(more)).join(", ");
+    ItemView {
+        label: Some(format!("group {}", text(group.name))),
+        text: if first.is_empty() {
+            counts
+        } else {
+            format!("{counts}: {first}")
+        },
+    }
+}
+
 /// As ZSCORE says it.
 fn score(member: &Item) -> String {
-    Value::double(member.score()).to_string()
+    double_text(member.score())
 }
 
 fn fields(entry: &Item) -> String {

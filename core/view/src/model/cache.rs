@@ -61,6 +61,8 @@ border! {
         pub len: u64,
         /// The first ones.
         pub items: Vec<ItemView>,
+        /// A line for each of a stream's first consumer groups.
+        pub groups: Vec<ItemView>,
     }
 
     #[non_exhaustive]

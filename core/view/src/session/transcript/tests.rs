@@ -109,6 +109,30 @@ fn a_blocking_command_waits_for_a_push_at_another_prompt() {
 }
 
 #[test]
+fn a_consumer_waits_for_an_entry_and_the_cache_shows_it_as_pending() {
+    let mut session = start(SCENARIO);
+    let read = "XREADGROUP GROUP workers ann BLOCK 0 STREAMS jobs >";
+    type_lines(
+        &mut session,
+        1,
+        &["XGROUP CREATE jobs workers $ MKSTREAM", read],
+    );
+    assert_eq!(waits_for(&session, 1), Some(Awaited::Element));
+    type_lines(
+        &mut session,
+        2,
+        &["XADD jobs 5 do mail", "XADD jobs 6 do pdf"],
+    );
+    assert!(text(&session, 1).contains("$3 5-0 *2 $2 do $4 mail"));
+    let stream = session
+        .cache_rows(2)
+        .remove(0)
+        .collection
+        .expect("a stream");
+    assert_eq!(stream.groups[0].text, "1 new, 1 pending: 5-0 with ann");
+}
+
+#[test]
 fn a_blocking_command_waits_through_a_change_of_leader() {
     let mut session = start(SCENARIO);
     type_lines(&mut session, 1, &["BLPOP jobs 0"]);
