@@ -13,7 +13,7 @@ env:
 
 jobs:
   test:
-    # It comes with Node.js, Chrome, ChromeDriver and Firefox, and has Redis 7.0 like Debian 12.
+    # It comes with Node.js, Chrome, ChromeDriver and Firefox.
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:
@@ -26,6 +26,8 @@ jobs:
           cargo xtask packages > "$RUNNER_TEMP/packages"
           sudo apt-get update
           xargs sudo apt-get install --yes < "$RUNNER_TEMP/packages"
+      # The tests get Redis 7.2 with it. Ubuntu has 7.0.
+      - uses: mamba-org/setup-micromamba@v2
       - run: cargo xtask test
       # The tests have built the page.
       - uses: actions/upload-artifact@v4

@@ -52,12 +52,23 @@ fn cargo_install(sh: &Shell) -> Cmd<'_> {
     cmd!(sh, "cargo install --debug --root {TOOLS}").env("CARGO_PROFILE_DEV_DEBUG", "false")
 }
 
-/// Where there is micromamba, this saves minutes of compiling. Returns whether `folder` has the program now.
-fn from_conda_forge(sh: &Shell, program: &str, folder: &Path) -> bool {
+/// The Redis that Flotilla claims to be, for the tests to compare with. Without it, they take the system's.
+pub(crate) fn redis_oracle(sh: &Shell) {
+    let folder = sh.current_dir().join(TOOLS).join("redis");
+    if !from_conda_forge(sh, "redis-server=7.2", &folder) {
+        eprintln!(
+            "note: Redis 7.2 could not be installed with micromamba, so the tests compare with the system's Redis"
+        );
+    }
+}
+
+/// Needs micromamba. `package` is a program's name, with `=version` or without. Returns whether `folder` has it.
+fn from_conda_forge(sh: &Shell, package: &str, folder: &Path) -> bool {
+    let program = package.split_once('=').map_or(package, |(name, _)| name);
     let options = ["--yes", "--quiet", "--channel", "conda-forge"];
     let create = cmd!(
         sh,
-        "micromamba create {options...} --prefix {folder} {program}"
+        "micromamba create {options...} --prefix {folder} {package}"
     );
     folder.join("bin").join(program).exists()
         || (on_path(&["micromamba"]).is_some() && create.run().is_ok())

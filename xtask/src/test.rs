@@ -152,6 +152,7 @@ fn install_programs(sh: &Shell, plan: &Plan) -> Result<()> {
     }
     if plan.has("native") {
         install::redis_clients(sh)?;
+        install::redis_oracle(sh);
     }
     Ok(())
 }

@@ -112,6 +112,11 @@ fn rq() -> Result<()> {
 }
 
 #[test]
+fn taskiq() -> Result<()> {
+    with_all_servers("taskiq_tasks.py")
+}
+
+#[test]
 fn bullmq() -> Result<()> {
     with_all_servers("bullmq.mjs")
 }

@@ -7,7 +7,7 @@ use flotilla_soak::client::{Client, Reply};
 use flotilla_soak::cluster::{Cluster, free_ports, wait_for};
 use std::io::{Read, Write};
 use std::net::TcpStream;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 use tempfile::TempDir;
@@ -139,12 +139,24 @@ impl Connection {
     }
 }
 
+/// The program that `FLOTILLA_REDIS` names, or the one that `cargo xtask test` has installed, or the system's.
+fn redis_server() -> PathBuf {
+    let installed =
+        Path::new(env!("CARGO_MANIFEST_DIR")).join("../target/tools/redis/bin/redis-server");
+    let named = std::env::var_os("FLOTILLA_REDIS").map(PathBuf::from);
+    named
+        .or(installed.exists().then_some(installed))
+        .unwrap_or("redis-server".into())
+}
+
 /// A real Redis, and its port.
 pub struct Redis(Child, pub u16);
 
 impl Redis {
     pub fn start() -> Result<Redis> {
-        let (port, mut server) = (free_ports(1)[0], Command::new("redis-server"));
+        let (port, mut server) = (free_ports(1)[0], Command::new(redis_server()));
+        // SORT compares texts by the locale.
+        server.env("LC_ALL", "C");
         server.args([
             "--bind",
             "127.0.0.1",

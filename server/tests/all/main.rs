@@ -20,6 +20,7 @@ mod faults;
 mod flight_recorder;
 mod followers;
 mod formats;
+mod groups;
 mod identity;
 mod import;
 mod killed;
