@@ -24,7 +24,7 @@ fn leader() -> (TestBench, Monitor) {
 fn a_slow_start_raises_nothing_until_a_leader_is_really_missing() {
     let mut bench = TestBench::new(3, |_| {});
     bench.only_these_respond(&[]);
-    bench.now += MS(20_000);
+    bench.now = bench.now + MS(20_000);
     let mut monitor = Monitor::new(&bench.replica, bench.now);
     assert_eq!(names(&mut monitor, &bench), NONE);
     assert_eq!(names(&mut monitor, &bench), NONE);
@@ -58,7 +58,7 @@ fn a_dead_follower_stays_silent_across_pauses_of_the_leader() {
 fn a_pause_of_the_leader_is_no_silence_of_its_followers() {
     let (mut bench, mut monitor) = leader();
     assert_eq!(names(&mut monitor, &bench), NONE);
-    bench.now += MS(5_000);
+    bench.now = bench.now + MS(5_000);
     assert_eq!(names(&mut monitor, &bench), NONE);
     bench.only_these_respond(&[]);
     bench.step(Input::Deadline);
