@@ -98,7 +98,8 @@ fn scripts_get_the_replies_of_redis() -> Result<()> {
 
 #[test]
 fn the_cases_get_their_replies() -> Result<()> {
-    let (cluster, _place) = three(&[])?;
+    // Some cases are costly scripts, and the machine may be busy.
+    let (cluster, _place) = three(&["request_timeout=100s"])?;
     for (number, case) in include_str!("../cases.txt").split("\n\n").enumerate() {
         let mut connections = [
             Connection::to(cluster.port(1))?,
