@@ -6,6 +6,9 @@ use super::{Judged, SOON};
 use flotilla_types::{Duration, Instant};
 use std::collections::{BTreeMap, BTreeSet};
 
+/// This consumer reads only in transactions that fail.
+const UNDONE: &str = "undone";
+
 /// Milliseconds and sequence.
 type Id = (u64, u64);
 
@@ -114,6 +117,9 @@ impl Groups {
         }
         for call in &op.calls {
             let texts = call.reply.texts();
+            if texts.contains(&UNDONE) {
+                return Err(format!("{op} shows a delivery that was undone"));
+            }
             for entry in texts.windows(3).filter(|words| words[1] == "job") {
                 let job = self.job(op, entry[0], entry[2])?;
                 if call.name() != "XRANGE" {

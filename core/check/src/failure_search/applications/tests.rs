@@ -75,6 +75,7 @@ fn each_check_tells_a_wrong_history_from_a_right_one() {
         ("Total", &audit, "+-1", "+0"),
         ("Jobs", "1 RPUSH queue:a x > :1, 1 LPOP queue:a > +x, 2 LPOP queue:a > {}", "$-1", "+x"),
         ("Jobs", "1 RPUSH queue:moved x > :1, 2 BLMOVE queue:moved queue:taken, 1 LRANGE queue:taken 0 -1 > {}", "*1 +x", "*0"),
+        ("Groups", "1 XPENDING stream:a > *2 +1-0 {}", "+ann", "+undone"),
         ("Groups", &format!("{delivered}, 1 {read} > {{}}"), "*3 +2-0 +job +y", job),
         ("Groups", &format!("{added}, 1 {read} > {{}}"), job, "*3 +2-0 +job +x"),
         ("Groups", &format!("{delivered}, {{}}1 XAUTOCLAIM stream:a g c 300 0 > {job}"), "wait, ", ""),

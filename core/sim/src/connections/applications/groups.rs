@@ -56,7 +56,10 @@ fn take(draw: &mut Draw) -> Turn {
         )]),
         2 => Turn::of([script(&[read(draw, count, ">")])]),
         // The second command fails, and undoes the delivery.
-        3 => Turn::of(transaction([read(draw, count, ">"), format!("INCR {KEY}")])),
+        3 => Turn::of(transaction([
+            format!("XREADGROUP GROUP workers undone STREAMS {KEY} >"),
+            format!("INCR {KEY}"),
+        ])),
         _ => {
             let options = format!("{count} BLOCK {}", draw.one_of([0, 0, 0, 50, 500]));
             Turn {
