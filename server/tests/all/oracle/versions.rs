@@ -61,9 +61,7 @@ impl Release {
             // The rules for `lag` differ between the patches of 7.2, and later releases have more fields.
             "xinfo" => self.note(self.number != CLAIMED || self.patch < 11, "XINFO"),
             "xsetid" => self.is_too_old_for("XSETID"),
-            "bitcount" | "bitpos" if words.len() > 2 => {
-                self.is_too_new_for("the arguments of BITCOUNT and BITPOS")
-            }
+            "bitcount" | "bitpos" => self.is_too_new_for("BITCOUNT and BITPOS"),
             "xgroup" if has("CREATECONSUMER") => self.is_too_old_for("XGROUP CREATECONSUMER"),
             _ => false,
         }
