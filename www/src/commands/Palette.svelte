@@ -19,7 +19,10 @@ const found = $derived([...search(page, text), ...(keys?.key === text.trim() ? k
 
 $effect(() => {
   const key = text.trim();
-  void untrack(() => findKeys(page, key)).then((found) => (keys = { key, found }));
+  void untrack(() => findKeys(page, key)).then((found) => {
+    // The search for a part of a name takes longer, so it can end after that for the whole.
+    if (key === text.trim()) keys = { key, found };
+  });
 });
 
 $effect(() => document.getElementById(`${base}-${at}`)?.scrollIntoView({ block: 'nearest' }));
