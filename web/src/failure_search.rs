@@ -81,6 +81,11 @@ impl RuleSearch {
     pub fn report(&self) -> Result<JsValue, JsError> {
         to_js(&self.0.report())
     }
+
+    #[wasm_bindgen(unchecked_return_type = "RuleDifference | null")]
+    pub fn difference(&self) -> Result<JsValue, JsError> {
+        to_js(&self.0.difference())
+    }
 }
 
 /// Shrinks a failed run with at most `max_runs` attempts, and calls `report` after each.

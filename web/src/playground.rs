@@ -124,6 +124,21 @@ impl Playground {
         Ok(serde_json::to_string(&self.0.logs())?)
     }
 
+    /// The same, unless the last call has returned it.
+    #[wasm_bindgen(js_name = changedLogs)]
+    pub fn changed_logs(&mut self) -> Result<Option<String>, JsError> {
+        Ok(self
+            .0
+            .changed_logs()
+            .map(serde_json::to_string)
+            .transpose()?)
+    }
+
+    #[must_use]
+    pub fn changes(&self) -> f64 {
+        self.0.changes() as f64
+    }
+
     /// Like every method with `max_steps`, returns whether it is done. If not, call it again.
     #[wasm_bindgen(js_name = runUntil)]
     pub fn run_until(&mut self, time: f64, max_steps: u32) -> bool {
@@ -323,6 +338,11 @@ impl Playground {
     }
 
     #[must_use]
+    pub fn question(&self, event: f64) -> Option<String> {
+        self.0.question(event as u64)
+    }
+
+    #[must_use]
     #[wasm_bindgen(js_name = commitOf)]
     pub fn commit_of(&self, entry: f64) -> Option<f64> {
         self.0.commit_of(entry as u64).map(|event| event as f64)
@@ -398,6 +418,18 @@ impl Playground {
     ) -> Result<JsValue, JsError> {
         let query: HistoryQuery = serde_wasm_bindgen::from_value(query)?;
         to_js(&self.0.history(&query))
+    }
+
+    #[wasm_bindgen(js_name = labeledHistory, unchecked_return_type = "LabeledHistory")]
+    pub fn labeled_history(
+        &mut self,
+        #[wasm_bindgen(unchecked_param_type = "HistoryQuery")] query: JsValue,
+    ) -> Result<JsValue, JsError> {
+        to_js(
+            &self
+                .0
+                .labeled_history(&serde_wasm_bindgen::from_value(query)?),
+        )
     }
 
     /// In hexadecimal.

@@ -7,6 +7,7 @@
 mod tests;
 mod trial;
 
+use crate::Check;
 use crate::failure_search::Shrinking;
 use flotilla_sim::{RuleRun, Scenario};
 use flotilla_types::{Instant, Mutants};
@@ -69,6 +70,7 @@ pub struct RuleTest {
     max_runs: u64,
     runs: u64,
     runs_that_differ: u64,
+    difference: Option<(Scenario, Decided)>,
     /// The shortest so far, and the number of runs up to the first.
     refuted: Option<(Counterexample, u64)>,
     blocked: Option<Counterexample>,
@@ -84,6 +86,7 @@ impl RuleTest {
             max_runs,
             runs: 0,
             runs_that_differ: 0,
+            difference: None,
             refuted: None,
             blocked: None,
             steps_since_blocked: 0,
@@ -101,11 +104,17 @@ impl RuleTest {
         self.runs_that_differ
     }
 
+    /// Of those runs, the one in which that happened after the fewest steps.
+    #[must_use]
+    pub fn difference(&self) -> Option<&(Scenario, Decided)> {
+        self.difference.as_ref()
+    }
+
     /// Returns false, and does nothing, once no further run is needed.
     pub fn run_next(&mut self) -> bool {
         let is_done = match &self.refuted {
             Some((found, first)) => {
-                found.step <= FEW_STEPS || self.runs >= first + RUNS_FOR_SHORTER
+                difficulty(found) <= (false, FEW_STEPS) || self.runs >= first + RUNS_FOR_SHORTER
             }
             None => self.steps_since_blocked >= STEPS_FOR_UNSAFE,
         };
@@ -121,7 +130,16 @@ impl RuleTest {
             }
         };
         self.runs += 1;
-        self.runs_that_differ += u64::from(trial.differs());
+        if let Some(decided) = trial.difference() {
+            self.runs_that_differ += 1;
+            if self
+                .difference
+                .as_ref()
+                .is_none_or(|known| decided.step < known.1.step)
+            {
+                self.difference = Some((Scenario::clone(run.world().scenario()), decided.clone()));
+            }
+        }
         if self.blocked.is_some() {
             self.steps_since_blocked += run.world().steps();
         }
@@ -140,7 +158,7 @@ impl RuleTest {
             return;
         }
         match &mut self.refuted {
-            Some((known, _)) if found.step < known.step => *known = found,
+            Some((known, _)) if difficulty(&found) < difficulty(known) => *known = found,
             Some(_) => {}
             None => self.refuted = Some((found, self.runs)),
         }
@@ -161,6 +179,12 @@ impl RuleTest {
             (None, None) => RuleVerdict::Survived { runs: self.runs },
         }
     }
+}
+
+/// For a reader. A failure that shows only at a restart looks like the fault of a disk.
+fn difficulty(found: &Counterexample) -> (bool, u64) {
+    let needs_restart = matches!(&found.failure, RuleFailure::CheckFailed(it) if it.check == Check::AcknowledgedSurvives);
+    (needs_restart, found.step)
 }
 
 /// A cluster without a majority commits nothing under any rule. So Raft must pass the same actions.

@@ -25,6 +25,16 @@ pub(super) fn of(what: &SimEventKind) -> Option<Facts> {
                     };
                     Some(Facts::Found { value })
                 }
+                Answer::Reply(ref reply)
+                    if answered.operation.writes() && !reply.starts_with(b"-") =>
+                {
+                    let counts =
+                        matches!(answered.operation.redis_command()?.name, "incr" | "incrby");
+                    match Value::decode(&mut &reply[..])? {
+                        Value::Integer(value) if counts => Some(Facts::Counted { value }),
+                        _ => Some(Facts::Written { version: *index }),
+                    }
+                }
                 _ => None,
             },
             OperationResult::Found { value, .. } => {

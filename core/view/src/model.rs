@@ -35,7 +35,7 @@ pub use cache::{
 pub use causes::{CauseView, CommitView, ExportView, ReasonKind, ReasonView, VoterView, WhyView};
 pub use checks::{
     CheckInfo, CheckStanding, CheckState, CommandView, ContradictionView, FateView, HistoryQuery,
-    HistoryView, KeyView, OperationView,
+    HistoryView, KeyView, LabeledHistory, OperationView, RequestLabel,
 };
 pub use diagram::{ArrowsView, BandRole, BandView, CutSpanView, MarksView, WindowView};
 pub use disk::{
@@ -56,7 +56,9 @@ pub use logs::{
 pub use message::{Field, MessageDetail, MessageView};
 pub use prompt::{ExchangeView, PromptView, RedisCommandInfo};
 pub use recovery::{ComparedView, RecoveryPhase, RecoveryView};
-pub use rules::{RuleDecisionView, RuleError, RuleFailureView, RuleInfo, RuleReport};
+pub use rules::{
+    RuleDecisionView, RuleDifference, RuleError, RuleFailureView, RuleInfo, RuleReport,
+};
 pub use scenario::{
     ActionFacts, ActionView, RecordingView, SavedTest, ScenarioInfo, ScenarioView, SettingChange,
     SettingRefusal, SettingView, SettingsTable,
@@ -69,7 +71,7 @@ pub use server::{
 };
 pub use stage::{
     AppliedBy, EventSubject, FoundKeys, KeyHistory, KeyHistoryRow, KeyName, StageCache,
-    StageClient, StageEntry, StageKey, StageValue, StageView, ValueState,
+    StageClient, StageCommit, StageEntry, StageKey, StageValue, StageView, ValueState,
 };
 pub use story::{StoryRun, StoryStepView, StoryView};
 pub use time::{

@@ -1,8 +1,11 @@
 //! Rules that a reader writes: what they can name, their errors, and the test of one.
 
 use super::explain::rules::{decision, values};
-use super::model::{RuleDecisionView, RuleError, RuleFailureView, RuleInfo, RuleReport};
-use flotilla_check::{Counterexample, Decided, RuleFailure, RuleTest, RuleVerdict};
+use super::model::{
+    RuleDecisionView, RuleDifference, RuleError, RuleFailureView, RuleInfo, RuleReport,
+};
+use flotilla_check::{Check, Counterexample, Decided, RuleFailure, RuleTest, RuleVerdict};
+use flotilla_raft::RuleQuestion;
 use flotilla_sim::{Expect, Scenario};
 use flotilla_types::{ConfigError, Duration, Expression, Mutants, RuleKind, Rules};
 
@@ -55,6 +58,21 @@ impl RuleSearch {
         self.0.run_next()
     }
 
+    /// None if the rule has always decided as Raft does.
+    #[must_use]
+    pub fn difference(&self) -> Option<RuleDifference> {
+        let (scenario, decided) = self.0.difference()?;
+        let scenario = Scenario {
+            name: "Your rule differs".into(),
+            about: "A random run in which your rule decides otherwise than Raft.".into(),
+            ..scenario.clone()
+        };
+        Some(RuleDifference {
+            toml: scenario.to_toml(),
+            decision: decision_view(decided),
+        })
+    }
+
     /// Shrinks the failure, if there is one.
     #[must_use]
     pub fn report(&self) -> RuleReport {
@@ -78,7 +96,9 @@ fn failure(example: Counterexample) -> RuleFailureView {
             format!(
                 "{} fails: {}.",
                 violation.check.name(),
-                violation.seen.trim_end_matches('.')
+                stale_leader(violation.check, example.decided.as_ref())
+                    .as_deref()
+                    .unwrap_or(violation.seen.trim_end_matches('.'))
             ),
         ),
         RuleFailure::Impossible => (
@@ -109,6 +129,24 @@ fn failure(example: Counterexample) -> RuleFailureView {
         time: example.time.0,
         decision: example.decided.as_ref().map(decision_view),
     }
+}
+
+/// This check notices lost entries only at a restart, and its own words blame that. These runs damage no disk.
+fn stale_leader(check: Check, decided: Option<&Decided>) -> Option<String> {
+    let Decided { node, decision, .. } =
+        decided.filter(|_| check == Check::AcknowledgedSurvives)?;
+    let RuleQuestion::Append { leader } = decision.question else {
+        return None;
+    };
+    let term = |name| {
+        values(decision)
+            .find(|it| it.0 == name)?
+            .1
+            .parse::<u64>()
+            .ok()
+    };
+    let (stale, own) = (term("leader_term")?, term("my_term")?);
+    (stale < own).then(|| format!("{node} was in term {own}, but obeyed {leader}, the stale leader of term {stale}. Entries that were acknowledged to a newer leader are gone"))
 }
 
 fn decision_view(decided: &Decided) -> RuleDecisionView {
@@ -146,6 +184,19 @@ mod tests {
                 .find(|event| event.step == decision.step && event.kind == "own-rule");
             assert_eq!(told.expect("an event").caption, decision.caption);
         }
+    }
+
+    #[test]
+    fn entries_lost_to_a_stale_leader_are_not_blamed_on_a_disk() {
+        let text = "leader_term >= my_last_term and my_prev_term == prev_term";
+        let mut search = RuleSearch::new("append", text, 20).expect("a rule");
+        while search.run_next() {}
+        let (_, decided) = search.0.difference().expect("it accepts a stale leader");
+        let told = super::stale_leader(super::Check::AcknowledgedSurvives, Some(decided));
+        assert!(
+            told.expect("an append")
+                .contains("the stale leader of term")
+        );
     }
 
     #[test]

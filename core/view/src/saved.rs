@@ -19,12 +19,7 @@ pub(super) fn as_test(scenario: &Scenario, shown: Instant) -> Result<SavedTest, 
     let last = scenario.actions.last().map_or(Instant::ZERO, |one| one.at);
     scenario.end = scenario.end.max(whole_millisecond(shown.max(last)));
     let (world, checker) = run(&scenario)?;
-    let seen = |rule: &Check| checker.violations().iter().any(|seen| seen.check == *rule);
-    let broken: Vec<String> = Check::ALL
-        .into_iter()
-        .filter(seen)
-        .map(|rule| rule.name().into())
-        .collect();
+    let broken = failed_checks(&checker);
     scenario.expect = observed_expectations(&world);
     let has_bugs = scenario.mutants.any();
     if has_bugs {
@@ -40,6 +35,12 @@ pub(super) fn as_test(scenario: &Scenario, shown: Instant) -> Result<SavedTest, 
         fails: if has_bugs { Vec::new() } else { broken },
         expectations,
     })
+}
+
+pub(super) fn failed_checks(checker: &Checker) -> Vec<String> {
+    let has_failed = |check: &Check| checker.violations().iter().any(|seen| seen.check == *check);
+    let failed = Check::ALL.into_iter().filter(has_failed);
+    failed.map(|check| check.name().into()).collect()
 }
 
 pub(super) fn run(scenario: &Scenario) -> Result<(World, Checker), ConfigError> {

@@ -10,6 +10,7 @@
 
 use super::causes::{self, RunObserver};
 use super::diagram::{Diagram, WindowQuery};
+use super::explain::question::question;
 use super::logs::Logs;
 use super::model::{
     CacheEntryView, CacheRowView, ComparisonView, EventView, ExportView, MessageDetail, SavedTest,
@@ -72,6 +73,7 @@ pub struct Session {
     exercise: Option<OpenExercise>,
     story: Option<OpenStory>,
     keys: WantedKeys,
+    changes: u64,
 }
 
 impl Session {
@@ -83,6 +85,7 @@ impl Session {
     /// Begins again. A recording, an exercise or a story stays.
     fn restart(&mut self, scenario: Scenario) {
         let (story, keys) = (self.story.take(), std::mem::take(&mut self.keys));
+        let changes = self.changes + 1;
         *self = match self.timeline.world().recording() {
             Some(recording) => {
                 Session::of(World::recorded(Arc::new(scenario), Arc::clone(recording)))
@@ -93,7 +96,7 @@ impl Session {
             is_restarted: true,
             ..it
         });
-        self.keys = keys;
+        (self.keys, self.changes) = (keys, changes);
     }
 
     fn of(world: World) -> Session {
@@ -109,6 +112,7 @@ impl Session {
             exercise: None,
             story: None,
             keys: WantedKeys::default(),
+            changes: 0,
         }
     }
 
@@ -127,11 +131,7 @@ impl Session {
                 accepted,
             )));
         }
-        let story = story.map(|file| OpenStory {
-            file,
-            told: scenario.clone(),
-            is_restarted: false,
-        });
+        let story = story.map(|file| OpenStory::new(file, &scenario));
         Ok(Session {
             story,
             ..Session::with_exercise(scenario, exercise)
@@ -251,6 +251,7 @@ impl Session {
         self.log.forget_after(&self.timeline, step);
         self.page.replace_markers();
         self.logs = Logs::default();
+        self.changes += 1;
     }
 
     fn record(&mut self, step: &Step) {
@@ -315,6 +316,18 @@ impl Session {
         causes::why(&self.timeline, event_log::event_place(event)?, max_causes)
     }
 
+    /// What [`Session::why`] answers: `Why did n2 commit entry 13?` Not every event has such a question.
+    #[must_use]
+    pub fn question(&self, event: u64) -> Option<String> {
+        let (number, place) = event_log::event_place(event)?;
+        let mut found = None;
+        self.timeline
+            .replay(number.checked_sub(1)?, number, &mut |_, step| {
+                found = step.events.get(place).and_then(question)
+            });
+        found
+    }
+
     /// The event by which a leader committed an entry, as of the moment shown. None also if that is
     /// too long ago.
     #[must_use]
@@ -342,6 +355,12 @@ impl Session {
         self.timeline
             .replay(before, step, &mut |_, step| events.extend(views(step)));
         events
+    }
+
+    /// Rises whenever [`Session::toml`] may have changed.
+    #[must_use]
+    pub fn changes(&self) -> u64 {
+        self.changes
     }
 
     /// The run as a scenario file, with everything that was done by hand.

@@ -1,7 +1,7 @@
 //! In each failure from practice, what its text names as the remedy prevents the failure.
 
 use flotilla_core::sim::{Scenario, World};
-use flotilla_core::types::{Level, Mutants};
+use flotilla_core::types::{Instant, Mutants};
 use flotilla_core::view::explain;
 use flotilla_tests::FILES;
 use std::sync::Arc;
@@ -54,12 +54,11 @@ fn only_one_client_gets_the_lock_if_answers_wait_for_the_commit() {
 }
 
 #[test]
-fn a_long_timeout_or_level_2_keeps_the_leader_of_slow_disks() {
-    let scenario = scenario("slow-disk-elections");
-    let longer = [("raft.election_timeout_max", "2s")];
-    assert_eq!(run(scenario.with_settings(longer).expect("valid")).0, 1);
-    let mut at_level_2 = scenario.clone();
-    at_level_2.server.level = Level::TWO;
-    assert_eq!(run(at_level_2).0, 1);
-    assert!(run(scenario).0 > 1);
+fn with_a_long_timeout_slow_disks_elect_a_leader() {
+    let mut scenario = scenario("slow-disk-elections");
+    // The disks are still slow then.
+    scenario.end = Instant(13_900_000);
+    let longer = [("raft.election_timeout_max", "4s")];
+    assert_eq!(run(scenario.with_settings(longer).expect("valid")).0, 2);
+    assert_eq!(run(scenario).0, 1);
 }

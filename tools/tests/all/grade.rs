@@ -89,7 +89,7 @@ fn each_exercise_has_a_solution_that_passes_and_an_answer_that_fails() {
 
         file        student  vote rule  points  notes
         right.toml  Ada      pass       1 of 1
-        wrong.toml  Ben      fail       0 of 1  Leader Completeness fails in run 28
+        wrong.toml  Ben      fail       0 of 1  Leader Completeness fails in run 2
 
         Graded: 2 of 2. With all points: 1.
 
@@ -175,7 +175,7 @@ fn the_given_rule_a_missing_one_and_one_that_never_votes_fail() {
         Repair the vote rule
 
         file          student  vote rule  points  notes
-        given.toml             fail       0 of 1  Leader Completeness fails in run 1
+        given.toml             fail       0 of 1  Leader Completeness fails in run 26
         missing.toml           fail       0 of 1  changes ignored: rules; has no vote rule
         never.toml             fail       0 of 1  the rule blocks progress
 

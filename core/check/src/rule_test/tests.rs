@@ -21,7 +21,7 @@ const PARTS: [(&str, &str); 3] = [
 ];
 
 /// The rule, its text, and the check that fails.
-const WRONG: [(&str, &str, &str); 15] = [
+const WRONG: [(&str, &str, &str); 17] = [
     (
         "vote",
         "TERM and FREE and candidate_last_index >= my_last_index",
@@ -52,7 +52,7 @@ const WRONG: [(&str, &str, &str); 15] = [
     (
         "commit",
         "copies >= servers / 2 and entry_term == my_term",
-        "Committed is durable",
+        "Leader Completeness",
     ),
     (
         "commit",
@@ -64,7 +64,17 @@ const WRONG: [(&str, &str, &str); 15] = [
         "copies >= 2 and entry_term == my_term",
         "Committed is durable",
     ),
-    ("commit", "entry_term == my_term", "Committed is durable"),
+    ("commit", "entry_term == my_term", "Leader Completeness"),
+    (
+        "commit",
+        "(copies >= 3 or copies > servers / 2) and entry_term == my_term",
+        "Committed is durable",
+    ),
+    (
+        "commit",
+        "(copies >= 4 or copies > servers / 2) and entry_term == my_term",
+        "Committed is durable",
+    ),
 ];
 
 const BLOCKING: [(&str, &str); 7] = [

@@ -72,8 +72,8 @@ impl Trial {
         }
     }
 
-    pub(super) fn differs(&self) -> bool {
-        self.granted.is_some() || self.refused.is_some()
+    pub(super) fn difference(&self) -> Option<&Decided> {
+        self.granted.as_ref().or(self.refused.as_ref())
     }
 
     /// `None` while the run must go on. `has_all_actions` says that no further action will be added.

@@ -5,13 +5,14 @@
 //! decided otherwise than Raft, they often isolate that server, or leave only a bare majority running.
 
 use super::{in_flight, pick, restarts};
+use crate::MessageKind;
 use crate::network::Address;
 use crate::scenario::{Action, Operation, Scenario, TimedAction};
 use crate::step::{Place, SimEventKind, Step};
 use crate::world::World;
 use flotilla_raft::{Event as RaftEvent, RuleAnswer, RuleDecision, RuleQuestion};
 use flotilla_replica::{ClientId, Event};
-use flotilla_types::{Duration, Fingerprint, Instant, Mutants, NodeId, Rng};
+use flotilla_types::{Duration, Fingerprint, Instant, Level, Mutants, NodeId, Rng};
 use std::sync::Arc;
 
 /// A world with random faults. They end with one last write, while a majority runs and no link is cut.
@@ -36,9 +37,16 @@ impl RuleRun {
     #[must_use]
     pub fn new(seed: u64, mutants: Mutants) -> RuleRun {
         let mut rng = Rng::new(Fingerprint::of(&("rules", seed)));
-        let nodes = pick(&mut rng, &[3, 3, 3, 3, 4, 5, 5]).unwrap_or(3);
+        // Small clusters fail sooner and are easier to read, but a rule can be wrong for large ones alone.
+        let sizes: &[u32] = if seed % 8 == 7 {
+            &[6, 7, 7, 8, 9]
+        } else {
+            &[3, 3, 3, 3, 4, 5, 5]
+        };
+        let nodes = pick(&mut rng, sizes).unwrap_or(3);
         let mut scenario = Scenario::new(format!("rules {seed}"), seed, nodes);
         scenario.mutants = mutants;
+        scenario.server.level = Level::NEWEST;
         scenario.clients.window = 4;
         scenario.clients.timeout = Duration::millis(200);
         if rng.chance(600_000) {
@@ -115,6 +123,7 @@ impl RuleRun {
             };
             let actions = match event {
                 RaftEvent::BecameLeader { .. } => self.after_election(node, step.time),
+                RaftEvent::CommitWithheld { .. } => self.stale_appends(node),
                 RaftEvent::RuleDiffers(decision) => self.after_decision(node, decision),
                 _ => continue,
             };
@@ -142,6 +151,15 @@ impl RuleRun {
             self.next_fault = now + Duration::millis(self.rng.between(40, 400));
         }
         Vec::new()
+    }
+
+    /// The followers have acknowledged entries of older terms, so their logs don't show that `leader` is newer.
+    fn stale_appends(&self, leader: NodeId) -> Vec<Action> {
+        let flying = self.world.network().in_flight();
+        let stale = flying.filter(|it| {
+            it.from != Address::Node(leader) && it.payload.kind() == MessageKind::Append
+        });
+        stale.map(|it| Action::Deliver { message: it.id }).collect()
     }
 
     fn after_decision(&mut self, node: NodeId, decision: &RuleDecision) -> Vec<Action> {

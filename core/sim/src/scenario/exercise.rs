@@ -54,6 +54,8 @@ described! {
         pub choices: Vec<String> = Vec::new(),
         /// Without it, the question is not graded.
         pub right: Option<String> = None,
+        /// For each choice, why it is right or wrong.
+        pub reasons: Vec<String> = Vec::new(),
     }
 }
 
@@ -191,11 +193,12 @@ impl Exercise {
         (task, questions, answer)
     }
 
-    /// Removes the right answers, unless the exercise is for practice.
+    /// Removes the right answers and their reasons, unless the exercise is for practice.
     pub fn hand_out(&mut self) {
         if !self.exercise.show_answers {
             for question in &mut self.questions {
                 question.right = None;
+                question.reasons.clear();
             }
         }
     }
@@ -353,6 +356,17 @@ impl Question {
         }
         for choice in &self.choices {
             check_text("choices", choice.trim(), 1, bounds::NAME)?;
+        }
+        if ![0, self.choices.len()].contains(&self.reasons.len()) {
+            let given = format!("a list of {}", self.reasons.len());
+            return Err(ConfigError::new(
+                "reasons",
+                given,
+                "one text for each of its `choices`, or left out",
+            ));
+        }
+        for reason in &self.reasons {
+            check_text("reasons", reason, 0, bounds::ABOUT)?;
         }
         match &self.right {
             Some(right) if !self.choices.contains(right) => Err(ConfigError::unread(

@@ -58,6 +58,8 @@ described! {
         pub keys: Vec<String> = Vec::new(),
         /// A client that has created this key is drawn as the holder of a lock.
         pub lock: Option<String> = None,
+        /// The text of the scenario that the story tells, if the file has a changed run.
+        pub original: Option<String> = None,
     }
 }
 
@@ -98,6 +100,8 @@ pub struct WhatIf {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Story {
+    /// The run that it tells.
+    pub told: Scenario,
     pub stage: StoryStage,
     pub steps: Vec<StoryStep>,
     pub what_if: Option<WhatIf>,
@@ -123,6 +127,8 @@ impl Story {
         let wrong_in = |name| move |error| SyntaxError::in_table(text, name, &error);
         let stage = file.get("story").map(StoryStage::read).transpose();
         let stage = stage.map_err(wrong_in("story"))?.unwrap_or_default();
+        let told = stage.told(scenario).map_err(wrong_in("story"))?;
+        let scenario = &told;
         let rows = file.get("steps").and_then(Value::as_array);
         let Some(rows) = rows.filter(|rows| (1..=MAX_STEPS).contains(&rows.len())) else {
             let message =
@@ -140,17 +146,22 @@ impl Story {
         let what_if = file.get("what_if").map(|it| WhatIf::read(it, scenario));
         let what_if = what_if.transpose().map_err(wrong_in("what_if"))?;
         Ok(Story {
+            told,
             stage,
             steps,
             what_if,
         })
     }
 
-    /// The text that follows [`Scenario::to_toml`].
+    /// The text that follows [`Scenario::to_toml`] of `run`.
     #[must_use]
-    pub fn to_toml(&self) -> String {
+    pub fn to_toml(&self, run: &Scenario) -> String {
+        let stage = StoryStage {
+            original: (*run != self.told).then(|| self.told.to_toml()),
+            ..self.stage.clone()
+        };
         let mut text = String::new();
-        add_table(&mut text, "story", lines(|to| self.stage.write_fields(to)));
+        add_table(&mut text, "story", lines(|to| stage.write_fields(to)));
         for step in &self.steps {
             add_table(&mut text, "[steps]", lines(|to| step.write_fields(to)));
         }
@@ -163,6 +174,19 @@ impl Story {
 }
 
 impl StoryStage {
+    fn told(&self, of_file: &Scenario) -> Result<Scenario, FieldError> {
+        let told = self
+            .original
+            .as_deref()
+            .map_or_else(|| Ok(of_file.clone()), Scenario::parse);
+        told.map_err(|error| {
+            FieldError::new(
+                "original",
+                format!("`original` must be the text of a scenario: {error}"),
+            )
+        })
+    }
+
     fn read(table: &Value) -> Result<StoryStage, FieldError> {
         let stage = StoryStage::read_fields(Row::table(fields(table, "story")?))?;
         check_texts("keys", &stage.keys, 0, MAX_KEYS).map_err(at_field)?;

@@ -260,6 +260,9 @@ fn work(application: Application) -> &'static str {
         Application::Lists => "appends to lists",
         Application::Transfers => "moves amounts between keys",
         Application::Jobs => "pushes and takes jobs",
+        Application::Workers => "waits for jobs",
+        Application::Wakeups => "wakes connections that wait",
+        Application::Dialogues => "sends commands with known replies",
         Application::Messages => "publishes and subscribes",
         Application::Locks => "takes locks",
         Application::Scans => "adds and scans keys",
@@ -295,6 +298,17 @@ fn clock_set(node: NodeId, forward: Option<Duration>, back: Option<Duration>) ->
 mod tests {
     use super::{label, sentence};
     use flotilla_sim::Scenario;
+
+    #[test]
+    fn each_application_has_its_own_words() {
+        for application in super::Application::ALL {
+            assert_ne!(
+                super::work(*application),
+                "runs an application",
+                "{application:?}"
+            );
+        }
+    }
 
     #[test]
     fn actions_are_told_with_their_numbers() {

@@ -280,7 +280,7 @@ pub(super) fn explain(place: Place, what: &SimEventKind) -> Explanation {
 }
 
 /// Who sends or receives, in a sentence.
-fn name(place: Place) -> String {
+pub(super) fn name(place: Place) -> String {
     match place {
         Place::Model => "the model".into(),
         Place::Node(_) | Place::Client(_) | Place::World => place.to_string(),

@@ -150,15 +150,18 @@ impl Files {
             Err(SnapshotError::Format { .. }) => "another format",
             Err(_) => "damaged",
             Ok(owner) => {
-                let foreign =
-                    |of| BarView::new(last, format!("snapshot of {of}"), BarLook::Foreign);
+                let foreign = |of| BarView::foreign(last, "snapshot", of);
                 return self
                     .stranger(*owner)
                     .map_or(BarView::snapshot(last), foreign);
             }
         };
-        let label = format!("snapshot to {last}, {fault}");
-        BarView::new(last, label, BarLook::Unusable)
+        let short = format!("to {last}, {fault}");
+        let label = format!("snapshot {short}");
+        BarView {
+            short,
+            ..BarView::new(last, label, BarLook::Unusable)
+        }
     }
 
     /// The newest snapshot of another owner, and what their log has after it.
@@ -169,14 +172,15 @@ impl Files {
         let theirs = self.segments.iter().filter(|one| stranger(one).is_some());
         let log = within(&log_of(theirs), covered + 1, u64::MAX);
         let log = self.segments.iter().find_map(stranger).and_then(|owner| {
-            let label = format!("log of {owner}");
             let Some((first, last)) = log.first().zip(log.last()) else {
-                return snapshot.is_none().then(|| BarView::file(label));
+                return snapshot
+                    .is_none()
+                    .then(|| BarView::file(format!("log of {owner}")));
             };
             Some(BarView {
                 first: first.first,
                 is_snapshot: false,
-                ..BarView::new(Index(last.last), label, BarLook::Foreign)
+                ..BarView::foreign(Index(last.last), "log", owner)
             })
         });
         let snapshot = snapshot.map(|one| self.bar(one));

@@ -91,6 +91,7 @@ impl BarView {
             first: last.0.min(1),
             last: last.0,
             label,
+            short: format!("to {last}"),
             look,
             is_snapshot: look != BarLook::File,
             percent: None,
@@ -100,6 +101,14 @@ impl BarView {
 
     pub(crate) fn snapshot(last: Index) -> BarView {
         BarView::new(last, format!("snapshot to {last}"), BarLook::Intact)
+    }
+
+    pub(crate) fn foreign(last: Index, what: &str, owner: String) -> BarView {
+        let label = format!("{what} of {owner}");
+        BarView {
+            short: owner,
+            ..BarView::new(last, label, BarLook::Foreign)
+        }
     }
 
     pub(crate) fn file(label: String) -> BarView {

@@ -2,7 +2,7 @@
 
 use super::entries::{push, range_text};
 use super::short_name;
-use crate::model::{BarLook, BarView, EntriesLook, EntriesView, LogRow, LogRowKind, Tone};
+use crate::model::{BarView, EntriesLook, EntriesView, LogRow, LogRowKind, Tone};
 use crate::screen::stored_last;
 use flotilla_raft::{IncomingSnapshot, Log, Raft};
 use flotilla_replica::Replica;
@@ -65,10 +65,10 @@ fn reference(world: &World) -> Option<&Raft> {
 fn foreign_cache(world: &World, node: &Node, replica: &Replica) -> Option<LogRow> {
     let start = node.last_start()?;
     let (covers, cluster) = start.trusted?;
-    let label = format!("snapshot of cluster {}", short_name(cluster));
+    let owner = format!("cluster {}", short_name(cluster));
     (cluster != start.identity.cluster && replica.applied() == covers).then(|| LogRow {
         kind: LogRowKind::Cache,
-        bars: vec![BarView::new(covers.index, label, BarLook::Foreign)],
+        bars: vec![BarView::foreign(covers.index, "snapshot", owner)],
         applied: Some(covers.index.0),
         note: failed_read(world, node).unwrap_or_else(|| "no key of this cluster".into()),
         tone: Tone::Bad,

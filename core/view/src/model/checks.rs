@@ -48,6 +48,23 @@ border! {
         pub undecided: u64,
     }
 
+    #[non_exhaustive]
+    pub struct LabeledHistory {
+        pub history: HistoryView,
+        /// One for each of its operations.
+        pub labels: Vec<RequestLabel>,
+    }
+
+    #[non_exhaustive]
+    pub struct RequestLabel {
+        /// `set color red`, `get color: red`.
+        pub full: String,
+        /// `set color`.
+        pub short: String,
+        /// What it has written or read.
+        pub value: Option<String>,
+    }
+
     pub struct KeyView {
         pub key: String,
         pub operations: u64,

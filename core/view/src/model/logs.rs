@@ -75,6 +75,8 @@ border! {
         pub last: u64,
         /// `snapshot to 40`.
         pub label: String,
+        /// For a bar without room for its label.
+        pub short: String,
         pub look: BarLook,
         pub is_snapshot: bool,
         /// How much has arrived of a snapshot in transfer.

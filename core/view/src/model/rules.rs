@@ -45,6 +45,13 @@ border! {
         pub decision: Option<RuleDecisionView>,
     }
 
+    /// A run in which the rule decides otherwise than Raft.
+    #[non_exhaustive]
+    pub struct RuleDifference {
+        pub toml: String,
+        pub decision: RuleDecisionView,
+    }
+
     /// Where the rule decided otherwise than Raft.
     pub struct RuleDecisionView {
         pub step: u64,

@@ -22,6 +22,16 @@ border! {
         pub entries: Vec<StageEntry>,
         pub clients: Vec<StageClient>,
         pub subjects: Vec<EventSubject>,
+        /// The last commit before the latest election.
+        pub inherited: Option<StageCommit>,
+    }
+
+    #[derive(Default)]
+    #[non_exhaustive]
+    pub struct StageCommit {
+        pub index: u64,
+        /// Those that had stored the entry, as its leader knew.
+        pub servers: Vec<u32>,
     }
 
     #[non_exhaustive]
@@ -67,6 +77,8 @@ border! {
         pub index: u64,
         pub term: u64,
         pub text: String,
+        /// The first key that it names.
+        pub key: Option<KeyName>,
         /// Whether it names the key that is followed.
         pub is_followed: bool,
     }
@@ -77,6 +89,8 @@ border! {
         pub id: u32,
         /// The one that it waits for, or else its last. Empty before the first.
         pub command: String,
+        /// The open request without its value.
+        pub short: String,
         /// The first key of that command.
         pub key: Option<KeyName>,
         /// The reply, or what it waits for.

@@ -57,6 +57,19 @@ pub(super) fn started(
         first.note = format!("{amount}; nothing deleted");
     }
     let on_hold = recovered.completeness != Completeness::Complete;
+    if let ([(_, AsideReason::SnapshotUnnamed)], [row], false) =
+        (&aside[..], &mut aside_rows[..], on_hold)
+        && let [bar] = &mut row.bars[..]
+        && bar.last > covered(recovered).0
+    {
+        // The server soon takes the same snapshot again, and the two must not look like one.
+        *bar = BarView::new(
+            Index(bar.last),
+            format!("interrupted snapshot to {}", bar.last),
+            BarLook::Unusable,
+        );
+        row.note = "the crash came before the log named it".into();
+    }
     let (own, kept) = (own_row(recovered), kept(recovered));
     let caption = match (&kept, aside.is_empty(), on_hold) {
         (None, false, _) => format!("{node} sets the data aside and deletes nothing."),
@@ -72,10 +85,7 @@ pub(super) fn started(
             format!("It keeps {kept}.")
         })),
         (!aside.is_empty()).then(|| format!("It sets aside {amount}.")),
-        on_hold.then(|| {
-            let incarnation = recovered.identity.incarnation;
-            format!("It may have lost data, so it takes a new identity, incarnation {incarnation}. Its vote is on hold.")
-        }),
+        on_hold.then(|| "It may have lost data, so its vote is on hold.".into()),
     ];
     let decided = decided.into_iter().flatten().collect::<Vec<_>>().join(" ");
     // For data of another cluster, the table of cases only says the same again.
@@ -96,10 +106,10 @@ pub(super) fn trusted(
         (rows[0].note, rows[0].tone) = ("may vote, as if nothing were missing".into(), Tone::Bad);
         "It may vote at once, although it may have lost entries that it had acknowledged.".into()
     } else {
-        let label = format!("snapshot of cluster {}", short_name(cluster));
+        let owner = format!("cluster {}", short_name(cluster));
         rows.push(LogRow {
             kind: LogRowKind::Cache,
-            bars: vec![BarView::new(last, label, BarLook::Foreign)],
+            bars: vec![BarView::foreign(last, "snapshot", owner)],
             applied: Some(last.0),
             note: format!("takes every entry to {last} as applied"),
             tone: Tone::Bad,

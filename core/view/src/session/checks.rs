@@ -2,10 +2,11 @@
 
 use super::commands::redis_keys;
 use super::{CheckedRun, Session};
+use crate::explain::requests;
 use crate::explain::world::result_text;
 use crate::model::{
     CheckInfo, CheckStanding, CheckState, ContradictionView, FateView, HistoryQuery, HistoryView,
-    KeyView, OperationView, ViolationView,
+    KeyView, LabeledHistory, OperationView, ViolationView,
 };
 use flotilla_check::{Call, Check, Checker, Contradiction, OperationStatus, Recorded};
 use flotilla_sim::{OperationResult, ReadPath, Scenario, World};
@@ -97,6 +98,12 @@ impl Session {
     /// The clients' requests until the moment shown.
     #[must_use]
     pub fn history(&mut self, query: &HistoryQuery) -> HistoryView {
+        self.labeled_history(query).history
+    }
+
+    /// The same with labels for a chart.
+    #[must_use]
+    pub fn labeled_history(&mut self, query: &HistoryQuery) -> LabeledHistory {
         let shown = self.timeline.world().steps();
         let checker = &self.log.checks.checker_at(&self.timeline, shown);
         let contradictions = contradictions(checker);
@@ -127,7 +134,14 @@ impl Session {
             .map(|one| self.operation(one))
             .collect();
         number(&mut operations, &fitting[from..until]);
-        HistoryView {
+        let label = |one: &&Recorded| {
+            requests::label(
+                &one.call.operation,
+                one.answer.as_ref().map(|it| &it.1.result),
+            )
+        };
+        let labels = fitting[from..until].iter().map(label).collect();
+        let history = HistoryView {
             operations,
             earlier: from as u64,
             later: (fitting.len() - until) as u64,
@@ -135,7 +149,8 @@ impl Session {
             keys: keys(checker),
             contradictions,
             undecided: checker.undecided(),
-        }
+        };
+        LabeledHistory { history, labels }
     }
 
     fn operation(&self, one: &Recorded) -> OperationView {
@@ -383,6 +398,21 @@ mod tests {
         );
         assert_eq!(of_key.operations.len(), 2);
         assert_eq!(of_key.keys[0].key, "k7", "two operations name it");
+    }
+
+    #[test]
+    fn labels_keep_keys_and_values_that_look_like_a_sentence() {
+        let text = "flotilla = 3\nname = 'x'\nend = '3s'\nnodes = 3\nactions = [
+            { at = '1s', do = 'put', client = 1, key = 'a to b', value = 'c; d' },
+            { at = '2s', do = 'get', client = 1, key = 'a to b', node = 2 } ]";
+        let query = HistoryQuery {
+            limit: 2,
+            ..HistoryQuery::default()
+        };
+        let labels = at_the_end(text).labeled_history(&query).labels;
+        assert_eq!(labels[0].short, "set a to b");
+        assert_eq!(labels[0].value.as_deref(), Some("c; d"));
+        assert_eq!(labels[1].full, "get a to b: c; d");
     }
 
     #[test]

@@ -7,8 +7,8 @@ use crate::model::{ExerciseChoices, ExerciseFiles, ExerciseView, GoalChoice};
 use crate::saved;
 use flotilla_check::Checker;
 use flotilla_sim::{
-    Action, Exercise, Expect, Expectation, Scenario, Task, TimedAction, World, check_expect,
-    observed_expectations, own_actions,
+    Action, Client, Exercise, Expect, Expectation, Scenario, Task, TimedAction, World,
+    check_expect, observed_expectations, own_actions,
 };
 use flotilla_types::{ConfigError, Instant};
 use std::sync::Arc;
@@ -121,6 +121,7 @@ impl Session {
         }
         file.validate(self.timeline.world().scenario())?;
         open.file = file;
+        self.changes += 1;
         Ok(())
     }
 
@@ -165,14 +166,18 @@ impl Session {
     /// # Errors
     /// The end is too far away, or an id is unknown.
     pub fn exercise_choices(&self, solution: &[u32]) -> Result<ExerciseChoices, ConfigError> {
-        let (solved, _) = saved::run(self.timeline.world().scenario())?;
-        let (unsolved, _) = saved::run(&self.without(solution)?)?;
-        let observed = observed_expectations(&solved);
+        let observed = self.achieved()?;
+        let mut without = self.without(solution)?;
+        without.expect = observed.only(&["broken".into()]);
+        let (unsolved, checker) = saved::run(&without)?;
         let mut goals = Vec::new();
         for name in observed.names() {
             let name = String::from(name);
             let goal = observed.only(core::slice::from_ref(&name));
-            let results = check_expect(&goal, &unsolved);
+            let results = match goal.broken.is_empty() {
+                true => check_expect(&goal, &unsolved),
+                false => flotilla_check::expectations(&unsolved, &checker),
+            };
             let sentences: Vec<&str> = results.iter().map(|one| one.what.as_str()).collect();
             goals.push(GoalChoice {
                 name,
@@ -206,8 +211,7 @@ impl Session {
         scenario.about.clear();
         scenario.expect = Expect::default();
         if !goals.is_empty() {
-            let (solved, _) = saved::run(self.timeline.world().scenario())?;
-            scenario.expect = observed_expectations(&solved).only(goals);
+            scenario.expect = self.achieved()?.only(goals);
         }
         scenario.validate()?;
         exercise.validate(&scenario)?;
@@ -215,6 +219,33 @@ impl Session {
         exercise.hand_out();
         let students = scenario.to_toml() + &exercise.to_toml();
         Ok(ExerciseFiles { teachers, students })
+    }
+
+    /// All that `[expect]` can say of the end of this run. Unlike a saved test, it has counts of zero.
+    fn achieved(&self) -> Result<Expect, ConfigError> {
+        let (world, checker) = saved::run(self.timeline.world().scenario())?;
+        let mut all = observed_expectations(&world);
+        all.broken = saved::failed_checks(&checker);
+        let sum = |count: fn(&Client) -> u64| world.clients().iter().map(count).sum::<u64>();
+        let (hits, misses) = (sum(Client::hits), sum(Client::misses));
+        all.hit_percent_at_least = (hits * 100).checked_div(hits + misses).filter(|it| *it > 0);
+        let leader = world.leader().and_then(|id| world.node(id).replica());
+        let further: [&dyn Fn(&mut Expect); 6] = [
+            &|it| it.keys = Some(0),
+            &|it| it.reads_found = Some(0),
+            &|it| it.reads_absent = Some(0),
+            &|it| it.lease_reads = Some(0),
+            &|it| it.elections_at_most = Some(0),
+            &|it| it.voters = leader.map_or(Vec::new(), |it| it.raft().membership().voters.clone()),
+        ];
+        for add in further {
+            let mut tried = all.clone();
+            add(&mut tried);
+            if check_expect(&tried, &world).iter().all(|it| it.met) {
+                all = tried;
+            }
+        }
+        Ok(all)
     }
 
     fn without(&self, ids: &[u32]) -> Result<Scenario, ConfigError> {

@@ -2,7 +2,7 @@
 
 use super::event_log::Recorded;
 use super::{Session, checks, views};
-use crate::model::{EventView, Frame, MessageView, NodeDetail, PageUpdate};
+use crate::model::{EventView, Frame, LogsView, MessageView, NodeDetail, PageUpdate};
 use crate::{cache, screen};
 use flotilla_sim::Step;
 use flotilla_types::{Fingerprint, SmallMap};
@@ -45,6 +45,9 @@ pub(super) struct PageState {
     partial_events: bool,
     /// How many marks are sent; none if they must be replaced.
     sent_markers: Option<usize>,
+    logs: Option<LogsView>,
+    /// The changes, the step shown and the last known step, when the logs were read.
+    pub logs_read_at: Option<[u64; 3]>,
 }
 
 #[derive(Debug)]
@@ -67,6 +70,8 @@ impl Default for PageState {
             events: NewEvents::Replacing(0),
             partial_events: false,
             sent_markers: None,
+            logs: None,
+            logs_read_at: None,
         }
     }
 }
@@ -107,6 +112,20 @@ impl Session {
             details: open.into_iter().chain(details).collect(),
             message: look.message.and_then(|id| self.message(id)),
         }
+    }
+
+    /// [`Session::logs`], unless the last call has returned the same.
+    pub fn changed_logs(&mut self) -> Option<&LogsView> {
+        let now = [
+            self.changes,
+            self.timeline.world().steps(),
+            self.timeline.head_step(),
+        ];
+        if self.page.logs_read_at.replace(now) == Some(now) {
+            return None;
+        }
+        let logs = self.logs();
+        (self.page.logs.as_ref() != Some(&logs)).then(|| &*self.page.logs.insert(logs))
     }
 
     pub fn frame(&mut self) -> Frame {

@@ -24,6 +24,7 @@ impl Session {
             let mut recording = Recording::clone(known);
             recording.extend(frames)?;
             self.timeline.set_recording(&Arc::new(recording));
+            self.page.logs_read_at = None;
         }
         Ok(())
     }

@@ -1,14 +1,16 @@
 //! Which keys the stage shows, and the search for keys.
 
 use super::Session;
-use crate::key::Key;
+use crate::key::{Key, requests};
 use crate::model::{FoundKeys, KeyName, StageClient, StageKey, StageView};
 use crate::stage::caches::{Caches, newest};
 use crate::{cache, stage};
 use flotilla_sim::{Client, Node};
+use flotilla_types::Index;
 
 /// Of more clients, the stage shows only the names.
 const MAX_CLIENTS: usize = 5;
+const MAX_ENTRY_KEYS: usize = 8;
 
 #[derive(Debug, Default)]
 pub(super) struct WantedKeys {
@@ -56,6 +58,7 @@ impl Session {
             entries: recent.entries(followed.as_ref()),
             clients: clients.map(|it| self.stage_client(it)).collect(),
             subjects: recent.subjects(world),
+            inherited: recent.inherited.clone(),
         }
     }
 
@@ -76,6 +79,31 @@ impl Session {
                 .prompt_on_stage(client)
                 .unwrap_or_else(|| stage::client(client, asked))
         }
+    }
+
+    /// The first keys that an entry in a server's log names. None while it is down.
+    #[must_use]
+    pub fn entry_keys(&self, server: u32, index: u64) -> Vec<KeyName> {
+        let node = self
+            .timeline
+            .world()
+            .nodes()
+            .iter()
+            .find(|it| it.id().0 == server);
+        let command = node.and_then(Node::replica).and_then(|replica| {
+            let mut found = replica
+                .raft()
+                .log()
+                .range(Index(index.checked_sub(1)?), Index(index));
+            stage::command_of(found.next()?)
+        });
+        let mut names = Vec::new();
+        for key in command.iter().flat_map(requests).flat_map(Key::all_of) {
+            if names.len() < MAX_ENTRY_KEYS && !names.contains(&key.name()) {
+                names.push(key.name());
+            }
+        }
+        names
     }
 
     /// The first keys that contain a text: of this server, or else of the one that has applied most.

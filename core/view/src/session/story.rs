@@ -12,16 +12,26 @@ const MAX_STEPS: u64 = 100_000;
 #[derive(Debug)]
 pub(super) struct OpenStory {
     pub file: Story,
-    /// The run that it tells.
-    pub told: Scenario,
     /// Whether the session has begun again with another seed or other settings. No branch leads back then.
     pub is_restarted: bool,
 }
 
 impl OpenStory {
+    pub fn new(file: Story, shown: &Scenario) -> OpenStory {
+        // Branches can differ only in these.
+        let mut branch = file.told.clone();
+        branch.actions.clone_from(&shown.actions);
+        branch.mutants = shown.mutants;
+        branch.server.raft.clone_from(&shown.server.raft);
+        OpenStory {
+            file,
+            is_restarted: branch != *shown,
+        }
+    }
+
     fn run(&self, shown: &Scenario) -> StoryRun {
         match &self.file.what_if {
-            _ if *shown == self.told => StoryRun::Told,
+            _ if *shown == self.file.told => StoryRun::Told,
             Some(other) if *shown == other.scenario => StoryRun::WhatIf,
             _ => StoryRun::Changed,
         }
@@ -65,7 +75,7 @@ impl Session {
 
     /// The same for the run that the story tells.
     pub fn return_to_story(&mut self) -> bool {
-        let told = self.story.as_ref().map(|it| it.told.clone());
+        let told = self.story.as_ref().map(|it| it.file.told.clone());
         told.is_some_and(|it| self.continue_with(it, "Story"))
     }
 
@@ -73,7 +83,7 @@ impl Session {
         let restarted = self.story.take_if(|it| it.is_restarted);
         let begins_again = restarted.is_some();
         if let Some(open) = restarted {
-            self.restart(open.told.clone());
+            self.restart(open.file.told.clone());
             self.story = Some(OpenStory {
                 is_restarted: false,
                 ..open
@@ -88,11 +98,10 @@ impl Session {
         begins_again
     }
 
-    /// Empty for another run than the story's, of which its texts may be untrue.
     pub(super) fn story_toml(&self) -> String {
         let shown = self.timeline.world().scenario();
-        let open = self.story.as_ref().filter(|it| it.told == **shown);
-        open.map(|it| it.file.to_toml()).unwrap_or_default()
+        let open = self.story.as_ref();
+        open.map(|it| it.file.to_toml(shown)).unwrap_or_default()
     }
 }
 

@@ -262,3 +262,19 @@ fn an_entry_leads_to_the_event_that_committed_it() {
     session.go_to_step(event / 1_000 - 1);
     assert_eq!(session.commit_of(1), None, "not yet at this moment");
 }
+
+#[test]
+fn the_file_and_the_logs_are_sent_only_after_a_change() {
+    use super::stage::tests::{at, run};
+    let session = &mut run(&[(400, "SET a 1")], "");
+    for (ms, is_new) in [(900, true), (900, false), (1_000, false), (300, true)] {
+        assert_eq!(at(session, ms).changes(), 0);
+        assert_eq!(session.changed_logs().is_some(), is_new, "{ms}");
+    }
+    session
+        .act(flotilla_sim::Action::Heal {})
+        .expect("possible");
+    session.remove_action(1).expect("an action");
+    session.reseed(5).expect("a seed");
+    assert_eq!(session.changes(), 3);
+}

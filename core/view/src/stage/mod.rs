@@ -6,6 +6,7 @@ pub(crate) mod caches;
 mod recent;
 
 use crate::explain::cache::{command_text, told};
+use crate::explain::requests::short;
 use crate::key::{Key, requests};
 use crate::model::{EventSubject, StageClient, StageEntry};
 use flotilla_cache::{Answer, Command, Operation, StampedCommand};
@@ -80,6 +81,11 @@ impl Recent {
                     Payload::Membership(_) => "members".into(),
                     Payload::Command(_) => command.as_ref().map(label).unwrap_or_default(),
                 },
+                key: carried
+                    .clone()
+                    .flat_map(Key::all_of)
+                    .next()
+                    .map(|it| it.name()),
                 is_followed: followed.is_some_and(|key| carried.any(|it| key.is_in(it))),
             }
         };
@@ -141,7 +147,8 @@ pub(crate) fn client(client: &Client, asked: NodeId) -> StageClient {
         view.key = Key::all_of(&request.into()).first().map(Key::name);
     }
     let reply = last.map(|it| told(&it.result));
-    if current.is_some() {
+    if let Some(request) = current {
+        view.short = short(request);
         let is_busy = client.queued() > 0 || client.has_workload();
         (view.told, view.waits) = (format!("waits for {asked}"), true);
         view.previous = reply.filter(|_| is_busy).map(|it| it.0);

@@ -2,6 +2,7 @@
 
 use super::SHOWN_KEYS;
 use crate::key::{Key, requests};
+use crate::model::StageCommit;
 use flotilla_cache::{Answer, Cache, Execution, Operation, RemovalReason};
 use flotilla_raft::{CommitReason, Entry, Event as RaftEvent};
 use flotilla_replica::{ClientId, Event, Replica};
@@ -24,6 +25,9 @@ pub(crate) struct Recent {
     pub(super) applied: SmallMap<NodeId, Advance>,
     /// The latest commit of a single entry by a leader.
     pub(super) commit: Option<(Instant, Index)>,
+    /// The latest commit by a leader, and what that was at the latest election.
+    majority: Option<StageCommit>,
+    pub inherited: Option<StageCommit>,
     pub(super) created: SmallMap<ClientId, Created>,
     /// The newest entry whose keys are in `keys`.
     newest: Index,
@@ -118,9 +122,20 @@ impl Recent {
             Event::Raft(RaftEvent::CommitAdvanced {
                 from,
                 to,
-                why: CommitReason::Quorum { .. },
-            }) if from.next() == *to => {
-                self.commit = Some((now, *to));
+                why: CommitReason::Quorum { matched, .. },
+            }) => {
+                if from.next() == *to {
+                    self.commit = Some((now, *to));
+                }
+                let majority = self.majority.get_or_insert_default();
+                majority.index = to.0;
+                majority.servers.clear();
+                majority
+                    .servers
+                    .extend(matched.iter().filter(|it| it.1 >= *to).map(|it| it.0.0));
+            }
+            Event::Raft(RaftEvent::BecameLeader { .. }) => {
+                self.inherited.clone_from(&self.majority)
             }
             _ => {}
         }

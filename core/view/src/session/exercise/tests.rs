@@ -208,3 +208,41 @@ fn mistakes_in_an_exercise_are_named() {
         `choices` of question 1 is a list of 1, but must be a list of 2 to 20, or left out
     "#]].assert_eq(&errors.concat());
 }
+
+#[test]
+fn reasons_fit_the_choices_and_are_not_handed_out() {
+    let with = |reasons: &str| {
+        format!(
+            "{SCENARIO}[exercise]\ntask = 'x'\n[[questions]]\nask = 'x'\nchoices = ['a', 'b']\nreasons = {reasons}"
+        )
+    };
+    assert!(!open(&with("['secret', '']"), 0).toml().contains("secret"));
+    let error = Session::parse(&with("['one']"))
+        .map(drop)
+        .expect_err("too few");
+    assert!(
+        error.to_string().contains("`reasons` of question 1"),
+        "{error}"
+    );
+}
+
+#[test]
+fn failed_checks_hit_rates_voters_and_counts_of_zero_can_be_goals() {
+    let actions = [
+        (400, "do = 'put', client = 1, key = 'a', value = 'b'"),
+        (600, "do = 'get', client = 1, key = 'a'"),
+    ];
+    let session =
+        crate::session::stage::tests::run(&actions, "mutants = ['answers-before-commit']");
+    let goals = session.exercise_choices(&[1, 2]).expect("short").goals;
+    let is_needed = |name: &str| {
+        goals
+            .iter()
+            .find(|it| it.name == name)
+            .map(|it| !it.is_met_anyway)
+    };
+    assert_eq!(
+        ["broken", "hit_percent_at_least", "voters", "reads_absent"].map(is_needed),
+        [true, true, false, false].map(Some)
+    );
+}

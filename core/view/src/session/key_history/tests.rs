@@ -76,3 +76,31 @@ fn a_busy_key_has_the_rows_around_the_moment_shown() {
         Some(11)
     );
 }
+
+#[test]
+fn a_script_is_listed_for_the_keys_that_it_declares() {
+    let actions = [
+        (400, r#"EVAL "calls: INCR a" 1 a"#),
+        (500, r#"EVAL "calls: INCR b" 1 b a"#),
+    ];
+    let rows = history(at(&mut run(&actions, ""), 1_000));
+    assert!(
+        matches!(&rows[..], [row] if row.starts_with("EVAL") && row.ends_with("|[1]|entry 3")),
+        "{rows:?}"
+    );
+}
+
+#[test]
+fn an_eviction_is_listed_with_the_servers_that_applied_it() {
+    let actions = [
+        (400, "SET a 1"),
+        (500, "do = 'write', client = 1, keys = 100, prefix = 'k'"),
+    ];
+    let session = &mut run(&actions, "[cache]\ncapacity_bytes = 4000\npolicy = 'lru'");
+    let rows = at(session, 4_000).key_history(&KeyName::new(0, b"a")).rows;
+    assert_eq!(
+        Vec::from_iter(rows.iter().map(|it| &it.command)),
+        ["SET a 1", "evicted"]
+    );
+    assert_eq!(rows[1].servers.iter().filter_map(|it| it.time).count(), 3);
+}

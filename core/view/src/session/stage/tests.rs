@@ -116,3 +116,15 @@ fn every_key_can_be_found_and_followed() {
     session.show_keys(Some(&found[0].key), None);
     assert_eq!(session.stage().caches[0].values[0].text, "yes");
 }
+
+#[test]
+fn an_entry_names_each_of_its_keys_once() {
+    let session = &mut run(&[(400, "MSET a 1 b 2 a 3")], "");
+    assert_eq!(
+        at(session, 900).entry_keys(2, 3),
+        [b"a", b"b"].map(|it| KeyName::new(0, it))
+    );
+    for (server, index) in [(2, 0), (2, 1), (2, 99), (9, 3)] {
+        assert_eq!(session.entry_keys(server, index), []);
+    }
+}

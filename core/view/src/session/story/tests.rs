@@ -20,7 +20,13 @@ fn file(id: &str) -> String {
         "{}/../../tests/scenarios/{id}.toml",
         env!("CARGO_MANIFEST_DIR")
     );
-    std::fs::read_to_string(path).expect("a file")
+    // As the page opens it.
+    let text = std::fs::read_to_string(path).expect("a file");
+    text.replacen(
+        "flotilla = 2",
+        &format!("flotilla = {}", flotilla_types::Level::NEWEST),
+        1,
+    )
 }
 
 fn open(text: &str) -> Session {
@@ -62,11 +68,11 @@ fn each_step_shows_what_its_text_says() {
                 .story
                 .map(|it| it.file)
                 .as_ref()
-                .map(|it| (&it.steps, it.to_toml())),
+                .map(|it| (&it.steps, it.to_toml(&it.told))),
             session
                 .story
                 .as_ref()
-                .map(|it| (&it.file.steps, it.file.to_toml())),
+                .map(|it| (&it.file.steps, it.file.to_toml(&it.file.told))),
             "{id} is saved whole"
         );
         tell(session, &mut text);
@@ -76,7 +82,7 @@ fn each_step_shows_what_its_text_says() {
         saved.seek(session.timeline.cursor(), u64::MAX);
         assert_eq!(
             (saved.fingerprint(), saved.story()),
-            (session.fingerprint(), None),
+            (session.fingerprint(), session.story()),
             "{id}"
         );
         session.return_to_story();
@@ -98,9 +104,14 @@ fn a_change_can_prevent_a_step_and_there_is_a_way_back() {
         changed.steps.iter().position(|it| it.time.is_none()),
         Some(4)
     );
+    let mut saved = open(&session.toml());
+    assert_eq!(saved.story(), Some(changed));
+    assert!(!saved.return_to_story());
+    assert_eq!(saved.toml(), open(&file("story-write")).toml());
     assert!(!session.return_to_story());
     assert_eq!(session.story(), told);
     session.reseed(5).expect("a seed");
+    assert!(open(&session.toml()).return_to_story());
     assert!(session.return_to_story());
     assert_eq!(session.story(), told);
 }
@@ -112,6 +123,11 @@ fn an_error_says_what_is_wrong_and_in_which_line() {
             "event = \"durable\"",
             "event = \"saved\"",
             "step 3: `event` is saved, but must be one of asks,",
+        ),
+        (
+            "keys = [",
+            "original = 'x'\nkeys = [",
+            "the text of a scenario",
         ),
         ("on = \"n2\"", "on = \"n4\"", "a server up to \"n3\""),
         (
