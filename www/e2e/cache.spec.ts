@@ -11,6 +11,7 @@ import {
   open,
   panel,
   playUntil,
+  requestForm,
   SMALL,
   test,
 } from './cluster';
@@ -95,7 +96,7 @@ test('a batch is done whole, and every operation has its form', async ({ page })
   await drop(page, 'small.toml', SMALL);
   await goTo(page, 500_000);
   await fasten(page, 16);
-  await page.keyboard.press('Shift+1');
+  await requestForm(page);
   const box = (name: string | RegExp) => panel(page).getByRole('textbox', { name });
   const button = (name: string) => panel(page).getByRole('button', { name, exact: true });
   const operation = (name: string) =>

@@ -18,6 +18,7 @@ import {
   picture,
   playUntil,
   present,
+  requestForm,
   SMALL,
   server,
   settled,
@@ -154,7 +155,7 @@ test('each client keeps its own request form, until another run opens', async ({
   const operation = panel(page).getByRole('combobox', { name: 'Operation' });
   const asked = panel(page).getByRole('combobox', { name: 'Server to ask' });
   const key = panel(page).getByRole('textbox', { name: 'Key' });
-  await page.keyboard.press('Shift+1');
+  await requestForm(page);
   await operation.selectOption('get');
   await key.fill('fruit');
   await asked.selectOption('n3');
@@ -177,7 +178,7 @@ test('a client sets a key and reads it', async ({ page }) => {
   await drop(page, 'small.toml', SMALL);
   await goTo(page, 500_000);
   await fasten(page, 16);
-  await page.locator('[data-client="1"]').click();
+  await requestForm(page);
   const send = panel(page).getByRole('button', { name: 'Send', exact: true });
   await panel(page).getByRole('textbox', { name: 'Key' }).fill('fruit');
   await panel(page).getByRole('textbox', { name: 'Value' }).fill('pear');

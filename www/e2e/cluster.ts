@@ -323,3 +323,9 @@ export async function believe(page: Page): Promise<void> {
   await page.keyboard.press('End');
   await expect(page.locator('[data-status="bad"]')).toBeVisible();
 }
+
+/** Opens the form for requests in the card of c1. */
+export async function requestForm(page: Page): Promise<void> {
+  await page.keyboard.press('Shift+1');
+  await panel(page).getByRole('button', { name: 'Request', exact: true }).click();
+}

@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@playwright/test';
-import type { EventView, MessageView, NodeView, OperationView } from '../src/core/core';
+import type { EventView, MessageView, NodeView,  } from '../src/core/core';
 import {
   badgeOf,
   crownScale,
@@ -21,16 +21,17 @@ import {
   partitionGroups,
   placeGroupLabels,
 } from '../src/drawing/partition';
-import { fitRequests, layoutRequests } from '../src/drawing/request-chart';
+import { fitRequests, type LabeledRequest, layoutRequests } from '../src/drawing/request-chart';
 import { timeAt } from '../src/drawing/time-axis';
-import { lastCommitted, withoutValue } from '../src/drawing/words';
+import { lastCommitted } from '../src/drawing/words';
 import { currentEvent } from '../src/session/history';
 
 test('a write took effect when its answer was sent, not in the middle of the wait', () => {
-  const write = (id: number, began: number, sent: number, ended: number): OperationView => ({
+  const write = (id: number, began: number, sent: number, ended: number): LabeledRequest => ({
     id,
     client: 1,
     text: 'set lamp to lit',
+label: { full: 'set lamp lit', short: 'set lamp', value: 'lit' },
     writes: true,
     began,
     sent,
@@ -52,7 +53,7 @@ test('a write took effect when its answer was sent, not in the middle of the wai
 });
 
 test('the part that shows the requests never jumps back while time runs on', () => {
-  const all = [{ id: 1, began: 2_000_000, ended: 6_000_000 } as OperationView];
+  const all = [{ id: 1, began: 2_000_000, ended: 6_000_000 } as LabeledRequest];
   let shown = { from: 0, to: 500_000 };
   for (let time = 6_000_000; time < 20_000_000; time += 50_000) {
     const next = fitRequests(all, time, 30, shown) ?? shown;
@@ -321,12 +322,6 @@ test('a message ends where its link is cut', () => {
   const cut = { ...route, cut: cutOnRoute(route, line) };
   expect([0.2, 0.6, 1].map((part) => pointOnRoute(cut, part).x)).toEqual([20, 30, 30]);
   expect(pointOnRoute({ ...route, cut: cutOnRoute(route, undefined) }, 1).x).toBe(50);
-});
-
-test('a label never cuts off the server that is asked', () => {
-  expect(withoutValue('set key-10 to v10')).toBe('set key-10');
-  expect(withoutValue('get color from n3')).toBe('get color from n3');
-  expect(withoutValue('get a-very-long-key from n3')).toBe('get a-very-… from n3');
 });
 
 test('of one step, the caption tells what the rest follows from', () => {

@@ -2,6 +2,7 @@
 
 import { readFile } from 'node:fs/promises';
 import { test as bare, type Page } from '@playwright/test';
+import type { Session } from '../src/session/session.svelte';
 import { drop, expect, open, SMALL, server, step, stepUntil, test, time } from './cluster';
 
 /** Presses a key often, before the core can answer once. */
@@ -175,4 +176,16 @@ test('only a page that plays asks for animation frames', async ({ page }) => {
   await expect.poll(asked).toBeGreaterThanOrEqual(9);
   await page.keyboard.press('Space');
   await expect.poll(asked).toBe(0);
+});
+
+test('a question about a run that is replaced meanwhile gets that as its answer', async ({ page }) => {
+  await open(page);
+  await time(page);
+  const answer = await page.evaluate(async () => {
+    const session = (globalThis as unknown as { flotilla: Session }).flotilla;
+    const asked = session.ask('fingerprint');
+    session.run += 1;
+    return String(await asked);
+  });
+  expect(answer).toBe('Symbol(replaced)');
 });

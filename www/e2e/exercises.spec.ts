@@ -82,10 +82,11 @@ test('a teacher makes an exercise of a run, and its link has neither solution no
   await page.getByRole('textbox', { name: 'Question 1' }).fill('Who wins?');
   await page.getByLabel('Choices').fill('n2\nn3\n');
   await page.getByRole('combobox', { name: 'Right answer' }).selectOption('n3');
+  await page.getByLabel('Why "n2" is wrong').fill('It asks later.');
   await expect(page.getByLabel('At least 2 terms with a leader')).toBeChecked();
   await accessible(page);
   const teachers = await saved(page, 'Save your copy');
-  for (const line of ['right = "n3"', 'elections = 2', 'start = "800ms"', 'allow = ["crash"']) {
+  for (const line of ['right = "n3"', 'reasons = ["It asks later.", ""]', 'elections = 2', 'start = "800ms"', 'allow = ["crash"']) {
     expect(teachers).toContain(line);
   }
   expect(teachers).not.toContain('do = "crash"');
@@ -171,4 +172,15 @@ test('a teacher is warned of an exercise without a goal', async ({ page }) => {
   await open(page);
   await command(page, 'Make an exercise');
   await expect(page.getByRole('region', { name: 'Hand out' })).toContainText('has no goal');
+});
+
+test('a wrong prediction gets its reason once the run has ended', async ({ page }) => {
+  await open(page, '?exercise=predict-a-partition');
+  for (const name of ['It refuses it at once', 'One on each side', 'Red: the write is lost'])
+    await page.getByRole('radio', { name }).check();
+  await panel(page).getByRole('button', { name: 'Confirm' }).click();
+  await expect(panel(page)).toContainText('Your predictions');
+  await expect(panel(page)).not.toContainText('check quorum');
+  await page.keyboard.press('End');
+  await expect(panel(page)).toContainText('check quorum');
 });

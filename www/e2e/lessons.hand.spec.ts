@@ -49,6 +49,14 @@ test.describe('with keys only', () => {
     await expect(playButton(page)).toBeVisible();
   }
 
+  /** A line at a client's prompt, which plays by itself. */
+  async function type(page: Page, client: number, line: string): Promise<void> {
+    await press(page, `Shift+${client}`);
+    await expect(page.getByRole('textbox', { name: 'Command' })).toBeFocused();
+    await page.keyboard.type(line);
+    await press(page, 'Enter', 'Escape');
+  }
+
   /** Sends a request from a client's card, closes the card and plays. */
   async function send(
     page: Page,
@@ -76,7 +84,7 @@ test.describe('with keys only', () => {
     await at(page, 2);
     await play(page);
     await at(page, 3);
-    await send(page, 2, 'Get', 'color');
+    await type(page, 2, 'GET color');
     await at(page, 4);
     await play(page);
     await at(page, 5);
@@ -87,7 +95,7 @@ test.describe('with keys only', () => {
     await met(page, 1);
     await press(page, second, 'c');
     await met(page, 2);
-    await send(page, 2, 'Get', 'color');
+    await type(page, 2, 'GET color');
     await complete(page);
   });
 
@@ -118,14 +126,14 @@ test.describe('with keys only', () => {
 
   test('lesson 3: a write', async ({ page }) => {
     await begin(page, 'How a write is stored');
-    await send(page, 1, 'Set', 'fruit', 'pear');
+    await type(page, 1, 'SET fruit fig');
     for (const step of [2, 3, 4, 5, 6]) {
       await at(page, step);
       await play(page);
     }
     const follower = (await leads(page)) === 3 ? 2 : 3;
     await press(page, follower, 'i');
-    await send(page, 1, 'Set', 'fruit', 'plum');
+    await type(page, 1, 'SET fruit plum');
     await complete(page);
   });
 

@@ -64,7 +64,7 @@ async function showGoal(page: Page): Promise<void> {
     // The goal may have been met since it was counted.
     panel.querySelector<HTMLElement>('[aria-pressed="false"]')?.click();
   });
-  await expect(metGoals(page).nth(met).or(button(page, 'Next')).first()).toBeVisible();
+  await expect(metGoals(page).nth(met).or(button(page, 'Next')).first()).toBeAttached();
 }
 
 async function showSteps(page: Page, count: number): Promise<void> {

@@ -195,15 +195,13 @@ test('on a phone, a lesson says above a card that its step is done, and goes on 
   await openLesson(page, 'replication');
   await page.locator('[data-client="1"]').click();
   await page.locator('[data-send]').click();
-  const answer = page.getByRole('button', { name: 'Play to get the answer' });
-  await answer.click();
   const next = lesson(page).getByRole('button', { name: 'Next', exact: true });
   await expect(next).toBeVisible();
   await expect(lesson(page).getByText('Play until the leader has a new entry')).toBeVisible();
   const done = await time(page);
   // What the next step waits for is over before it begins.
-  await answer.click();
-  await expect(page.getByText(/^set fruit to pear: written/)).toBeVisible();
+  await page.getByRole('button', { name: 'Skip' }).click();
+  await expect(page.locator('[data-reply]')).toHaveText('OK');
   await next.click();
   await expect(page.locator('[data-panel]')).toHaveCount(0);
   await expect.poll(() => time(page)).toBeLessThanOrEqual(done);
@@ -246,7 +244,7 @@ test('a key that is pressed while a lesson opens does not stop it on its way', a
   await page.goto('./?lesson=figure-8');
   await expect(lesson(page)).toBeVisible();
   await page.keyboard.press('ArrowRight');
-  await expect.poll(() => time(page)).toBeGreaterThanOrEqual(1_611_000);
+  await expect.poll(() => time(page)).toBeGreaterThanOrEqual(1_592_000);
 });
 
 test('another scenario ends a lesson', async ({ page }) => {

@@ -2,16 +2,19 @@
  * Every lesson is played to its end by its own "Show me" moves, without a page, and no challenge is met
  * while a learner only lets time run. Frames are as far apart as on a slow machine.
  */
+
 import { existsSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from '@playwright/test';
 import type { PageUpdate } from '../src/core/core';
 import { GROUPS, lessonEntry } from '../src/lessons/catalogue';
+import { commandLine } from '../src/lessons/command-line';
 import { Demo } from '../src/lessons/demo';
 import { isQuestion, type Lesson, type Opening, type RunState } from '../src/lessons/lesson';
 import { LessonState } from '../src/lessons/lesson-state';
 import { EMPTY_HISTORY, type History, updateHistory } from '../src/session/history';
 import { updateMessages } from '../src/session/messages';
+import { atNewestLevel } from '../src/share/newest-level';
 import { initSync, Playground } from '../src/wasm/flotilla_web.js';
 
 const near = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
@@ -36,10 +39,16 @@ class Run {
   #playing = false;
   #selected: RunState['selected'];
 
-  constructor({ scenario, at }: Opening) {
+  /** With `types`, requests are typed at the prompt where that is possible. */
+  constructor(
+    { scenario, at }: Opening,
+    private readonly types = false,
+  ) {
     const folders = ['../src/lessons/stages/', '../../tests/scenarios/'];
     const files = folders.map((folder) => near(`${folder}${scenario}.toml`));
-    this.#core = new Playground(readFileSync(files.find(existsSync) ?? scenario, 'utf8'));
+    this.#core = new Playground(
+      atNewestLevel(readFileSync(files.find(existsSync) ?? scenario, 'utf8')),
+    );
     this.#core.runUntil(1_000, 10_000);
     this.state = this.#draw();
     if (at !== undefined) {
@@ -69,6 +78,8 @@ class Run {
       violations: frame.violations,
       service: frame.service,
       details: merge(known?.details, details),
+      // No goal reads it.
+      stage: undefined,
       past: this.#history.past,
       selected: this.#selected,
       playing: this.#playing,
@@ -116,7 +127,9 @@ class Run {
   readonly controls = {
     act: (action: Parameters<Playground['act']>[0]) => {
       this.#playing = false;
-      this.#core.act(action);
+      const line = this.types && commandLine(action);
+      const client = 'client' in action && action.client;
+      this.#core.act(line && client ? { do: 'send', client, lines: [line] } : action);
     },
     select: (what: NonNullable<RunState['selected']>) => {
       this.#selected = what;
@@ -180,13 +193,13 @@ const HABITS: Record<string, (run: Run, lesson: LessonState) => void> = {
   },
 };
 
-function walkThrough(lesson: Lesson, habit?: (typeof HABITS)[string]): string[] {
+function walkThrough(lesson: Lesson, habit?: (typeof HABITS)[string], types = false): string[] {
   const lessonState = new LessonState(lesson);
-  let run = new Run(lesson.opening);
+  let run = new Run(lesson.opening, types);
   const told: string[] = [];
   for (const [place, step] of lesson.steps.entries()) {
     if (place > 0) lessonState.openStep(place);
-    if (step.open) run = new Run(step.open);
+    if (step.open) run = new Run(step.open, types);
     const begin = run.state.step;
     while (!lessonState.stepDone) {
       if (habit && !lessonState.update(run.state)) {
@@ -213,7 +226,9 @@ function walkThrough(lesson: Lesson, habit?: (typeof HABITS)[string]): string[] 
 
 for (const entry of GROUPS.flatMap((group) => group.lessons)) {
   test(`the lesson ${entry.id} can be completed`, async () => {
-    const told = walkThrough(await entry.load());
+    const lesson = await entry.load();
+    const told = walkThrough(lesson);
+    if (!lesson.needsRequests) walkThrough(lesson, undefined, true);
     if (process.env.TELL) console.log([entry.id, ...told].join('\n  '));
   });
 

@@ -25,6 +25,7 @@ const snapshot = (last: number): LogRow['bars'] => [
     first: 1,
     last,
     label: `snapshot to ${last}`,
+    short: `to ${last}`,
     look: 'intact',
     isSnapshot: true,
     percent: undefined,

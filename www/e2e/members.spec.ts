@@ -10,6 +10,7 @@ import {
   open,
   panel,
   playUntil,
+  requestForm,
   SMALL,
   server,
   test,
@@ -60,7 +61,7 @@ test('a leader with a lease answers reads alone', async ({ page }) => {
   await card(page, first);
   await expect(panel(page).locator('dl div', { hasText: 'Lease' })).toHaveText(/^\d+ ms\s*Lease$/);
   await expect(page.locator('[data-lease]')).toBeVisible();
-  await page.keyboard.press('Shift+1');
+  await requestForm(page);
   await panel(page).getByRole('combobox', { name: 'Operation' }).selectOption('get');
   await panel(page).getByRole('button', { name: 'More options' }).click();
   await panel(page).getByRole('combobox', { name: 'Kind of read' }).selectOption('by lease');

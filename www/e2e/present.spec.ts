@@ -90,5 +90,6 @@ test('beside a panel, a lesson shows only its goal, and leaves the cluster its r
   await command(page, 'Present');
   await page.keyboard.press('w');
   await expect(page.locator('[data-why]')).toBeVisible();
+  await expect(page.locator('[data-goal]:visible')).toHaveCount(1);
   await expect(page.locator('main')).toHaveCSS('--left', '0px');
 });

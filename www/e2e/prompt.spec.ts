@@ -75,7 +75,6 @@ async function openSmall(page: Page, level: number): Promise<void> {
 test('at level 1 the prompt asks before it raises the level', async ({ page }) => {
   await openSmall(page, 1);
   await client(page, 1).click();
-  await button(page, 'Command').click();
   await enter(page, 'SET a 1');
   await expect(waiting(page)).toContainText('Send CONFIG SET level 2 first?');
   await button(page, 'Cancel').click();
@@ -100,6 +99,7 @@ test('the lesson on replication follows a typed SET', async ({ page }) => {
     await settled(page);
     await play(page, 'Play').click();
   }
+  await client(page, 1).click();
   await expect(inputs(page)).toHaveText(['c1> SET fruit pear']);
   await expect(replies(page)).toHaveText(['OK']);
 });

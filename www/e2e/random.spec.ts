@@ -10,7 +10,7 @@ const ACTIONS = 120;
 const SEED = Number(process.env.FLOTILLA_SEED ?? 1);
 /** They leave the page or the run, or keep all processors busy. */
 const LEFT_OUT = /^(open|save|find|help|home|failure|rule|bugs|fastest|reopen|cluster-\d)$/;
-const CLICKABLE = `:is([data-panel]:not([data-panel="share"]), [data-lesson], .caption) button:enabled, [data-node], [data-client], [data-cached]`;
+const CLICKABLE = `:is([data-panel]:not([data-panel="share"]), [data-lesson], .caption) button:enabled, [data-node], [data-client], [data-cached], [data-follow]`;
 
 /** Park and Miller's generator. */
 function generator(seed: number): () => number {

@@ -62,16 +62,24 @@ test('a rule that is safe but blocks progress is told so, on a phone', async ({ 
   await fits(page);
 });
 
-test('a right rule in other words survives, which is no proof', async ({ page }) => {
+test('a safe rule survives, which is no proof, and a run in which it differs can be watched', async ({
+  page,
+}) => {
   await open(page);
   await command(page, 'Write a rule');
   await button(page, 'Commit').click();
   await testRule(page, 'true', 'refuted');
   await expect(title(page)).toHaveText('Your rule fails');
-  await testRule(page, '2 * copies > servers && !(entry_term < my_term)', 'survived');
+  await testRule(
+    page,
+    'copies == servers || 2 * copies > servers && !(entry_term < my_term)',
+    'survived',
+  );
   await expect(result(page)).toContainText('survived 1000 runs');
   await expect(result(page)).toContainText('That is no proof');
   await expect(title(page), 'the failure of the first rule is closed').toHaveText('Leader crash');
+  await button(page, 'Watch such a run').click();
+  await expect(present(page)).toContainText('your rule says yes, Raft says no');
 });
 
 test('an error names its column, and a name is inserted by a click', async ({ page }) => {

@@ -3,7 +3,18 @@
  * runs it.
  */
 import { readFile } from 'node:fs/promises';
-import { alertOf, card, drop, expect, leader, open, stepUntil, test, title } from './cluster';
+import {
+  alertOf,
+  card,
+  drop,
+  expect,
+  leader,
+  open,
+  requestForm,
+  stepUntil,
+  test,
+  title,
+} from './cluster';
 
 const START = `flotilla = 1
 name = "Saved from the page"
@@ -29,7 +40,7 @@ test('a run is saved as the very test that the repository has', async ({ page })
   await page.keyboard.press('c');
   await expect(leader(page)).toHaveCount(0);
   await stepUntil(page, '[data-state="leader"]');
-  await page.keyboard.press('Shift+1');
+  await requestForm(page);
   await page.getByLabel('Key', { exact: true }).fill('colour');
   await page.getByLabel('Value', { exact: true }).fill('blue');
   await page.getByRole('button', { name: 'Send' }).click();

@@ -66,6 +66,10 @@ test('a step that the reader has prevented says so, and offers the way back', as
   await openStory(page, 'story-write');
   await command(page, 'Crash the leader');
   await expect(current(page)).toContainText('You have changed the run');
+  await command(page, 'Copy link');
+  await expect(page).toHaveURL(/#s1=/);
+  await page.reload();
+  await expect(current(page)).toContainText('You have changed the run');
   await button(page, 'Next').click();
   await expect(current(page)).toContainText('this step never comes');
   await button(page, 'Back to the story').click();
@@ -101,12 +105,41 @@ test('a key is followed from the stage, from a table and by its name', async ({ 
   await expect(current(page)).toBeVisible();
 });
 
+test('a key is followed from a cell of a log, and from its entry in the card', async ({ page }) => {
+  await openStory(page, 'story-write');
+  await page.locator('[data-log="2"] [data-follow="visits"]').click();
+  await expect(panel(page).getByRole('heading')).toHaveText('visits');
+  await page.locator('[data-log="2"] [data-entry="5"]').click({ position: { x: 8, y: 8 } });
+  await button(page, 'Follow the key user').click();
+  await expect(panel(page).getByRole('heading')).toHaveText('user');
+});
+
+test('a lesson has its steps where a story has them', async ({ page }) => {
+  await openStory(page, 'story-write');
+  const place = await panel(page).boundingBox();
+  await command(page, 'Lesson: How a write is stored');
+  const lesson = page.locator('[data-lesson]');
+  await expect(lesson.locator('[aria-current="step"]')).toContainText('A write arrives');
+  await expect.poll(() => lesson.boundingBox()).toEqual(place);
+});
+
+test('a recovery shows no idle client and no alert, and Enter goes on', async ({ page }) => {
+  await open(page, '?scenario=another-life');
+  await button(page, 'Go to the recovery').click();
+  await expect(current(page)).toContainText('Read what is there');
+  await expect(page.locator('[data-client], [data-status="warn"]')).toHaveCount(0);
+  await page.keyboard.press('Enter');
+  await expect(current(page)).toContainText('Compare');
+  await page.keyboard.press('Escape');
+  await expect(page.locator('[data-client]')).toHaveCount(5);
+});
+
 test('every server has room for a cache, on a laptop and on a phone', () => {
   const laptop = { width: 1248, height: 540, left: 0, right: 0, top: 0, bottom: 0, narrow: false };
   const areas = [
     laptop,
     { ...laptop, right: 372 },
-    { ...laptop, left: 392, notes: true },
+    { ...laptop, right: 372, notes: true },
     { ...laptop, width: 374, height: 680, narrow: true },
   ];
   for (const area of areas)

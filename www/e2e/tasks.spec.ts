@@ -79,6 +79,7 @@ test('a key is read from a certain server', async ({ page }) => {
   const counted = await count(page);
 
   await page.locator('[data-client="1"]').click();
+  await page.getByRole('button', { name: 'Request', exact: true }).click();
   // The lists of the system count no clicks in a test.
   await page.getByRole('combobox', { name: 'Operation' }).selectOption('Get');
   await page.getByRole('textbox', { name: 'Key' }).fill('color');
@@ -87,7 +88,7 @@ test('a key is read from a certain server', async ({ page }) => {
   await page.getByRole('button', { name: 'Play to get the answer' }).click();
 
   await expect(page.getByText('get color from n3: no value')).toBeVisible({ timeout: 20_000 });
-  expect(await counted('Read from n3')).toEqual({ clicks: 3, keys: 0 });
+  expect(await counted('Read from n3')).toEqual({ clicks: 4, keys: 0 });
 });
 
 test('the leader of five is put on the smaller side of a partition', async ({ page }) => {

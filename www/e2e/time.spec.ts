@@ -15,6 +15,7 @@ import {
   panel,
   play,
   present,
+  requestForm,
   SMALL,
   server,
   settled,
@@ -108,7 +109,7 @@ test('keys go to messages and to events on a server, in both directions', async 
 test('a run goes on until it is idle', async ({ page }) => {
   await begin(page, SMALL);
   await goTo(page, 500_000);
-  await page.keyboard.press('Shift+1');
+  await requestForm(page);
   await panel(page).getByRole('button', { name: 'Send', exact: true }).click();
   await page.keyboard.press('q');
   await expect(notice(page)).toContainText('Idle after');

@@ -74,8 +74,8 @@ $effect(() => {
 $effect(() => {
   if (tool.fault && sheets.current) untrack(panel.close);
 });
-/** On medium and small screens and in Present, a panel leaves only space for the current goal of a lesson. */
-const brief = $derived(inLesson && open && (medium.current || presenting.isOn));
+/** Another panel has taken the lesson's place. */
+const brief = $derived(inLesson && open);
 /** On phones, the caption is above the view. */
 const CAPTION_HEIGHT = 60;
 const NOTICE_HEIGHT = 12;
@@ -101,7 +101,9 @@ const aboveLesson = $derived(
 let offerHeight = $state(0);
 let lessonHeight = $state(0);
 let panelHeight = $state(0);
-const sheetHeight = $derived(Math.min((logsOnStage ? (open ? 0.38 : 0.42) : 0.54) * height, 400));
+const sheetHeight = $derived(
+  Math.min((logsOnStage ? 0.36 : inLesson && !open ? 0.44 : 0.54) * height, 400),
+);
 /** An enlarged sheet that is higher covers the cluster. */
 const maxCovered = $derived(0.6 * height);
 /** What lies on the stage, in pixels. */
@@ -112,11 +114,11 @@ const covered = $derived.by(() => {
     const top = brief ? lessonHeight : aboveLesson || (phone.current && asks) ? captionHeight : 0;
     return { left: 0, right: 0, top, bottom };
   }
-  const left = (inLesson && !brief) || offersLesson;
-  if (flat.current) return { left: left ? 308 : 0, right: open ? 308 : 0, top: 0, bottom: 0 };
+  const [left, right] = [offersLesson, open || inLesson];
+  if (flat.current) return { left: left ? 308 : 0, right: right ? 308 : 0, top: 0, bottom: 0 };
   return {
     left: left ? 392 : 0,
-    right: open ? (panel.isWide ? 452 : panel.shown === 'card' ? 352 : 372) : 0,
+    right: right ? (panel.isWide ? 452 : panel.shown === 'card' ? 352 : 372) : 0,
     top: brief ? lessonHeight + 16 : 0,
     bottom: 0,
   };
@@ -231,7 +233,11 @@ function release(event: MouseEvent): void {
       <div class="strip" bind:clientHeight={logsHeight}><LogStrip /></div>
     {/if}
     {#if inLesson}
-      <Lesson {brief} bind:height={lessonHeight} />
+      <Lesson
+        {brief}
+        hasRoom={!medium.current && !flat.current && !presenting.isOn}
+        bind:height={lessonHeight}
+      />
     {/if}
   {/if}
   {#if offersLesson && startError === ''}

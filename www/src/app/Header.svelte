@@ -18,7 +18,7 @@ const { session, panel, lessons } = page;
 
 const isLoading = $derived(session.scenario === undefined);
 /** On phones, a lesson has its number only: there is no room for its name. */
-const title = $derived(phone.current ? page.title.replace(/^(Lesson \d+): .*/, '$1') : page.title);
+const title = $derived(phone.current ? (lessons.name ?? page.title) : page.title);
 const alerts = $derived(session.nodes.reduce((sum, node) => sum + node.alerts.length, 0));
 /** The first that applies. The bug of a lesson stays hidden until its question is answered. */
 const status = $derived.by(() => {
@@ -28,7 +28,9 @@ const status = $derived.by(() => {
     return { says: 'Known bug is on', look: 'bad' };
   }
   if (page.rules.anyInRun) return { says: 'Your rule is on', look: 'warn' };
-  if (alerts > 0) return { says: formatCount(alerts, 'alert'), look: 'warn' };
+  // The steps of a recovery say the same in their order.
+  if (alerts > 0 && page.recovery.view === undefined)
+    return { says: formatCount(alerts, 'alert'), look: 'warn' };
   if (search.busy)
     return { says: `Searching (${formatCount(search.tally.runs, 'run')})`, look: 'soft' };
   return { says: passText(session.connections?.hasRedisCommands === true), look: 'good' };

@@ -73,27 +73,14 @@ $effect(() => {
 </aside>
 
 <style>
-.panel {
-  position: absolute;
-  top: 16px;
-  right: 16px;
-  bottom: 16px;
-  z-index: 3;
-  display: flex;
-  flex-direction: column;
-  width: 340px;
-  max-height: max(620px, 60%);
-  overflow: hidden;
-  outline: none;
-}
-.panel[data-panel="about"] {
+:global(main:not(.sheets)) .panel[data-panel="about"] {
   bottom: auto;
 }
 .panel.card {
-  width: 320px;
+  --width: 320px;
 }
 .panel.wide {
-  width: 420px;
+  --width: 420px;
 }
 :global(main) .panel.home {
   inset: 0;
@@ -101,28 +88,8 @@ $effect(() => {
   height: auto;
   max-height: none;
 }
-:global(.sheets) .panel {
-  inset: auto 0 0;
-  width: auto;
-  height: var(--sheet);
-  max-height: none;
-  border-radius: 20px 20px 0 0;
-}
-:global(.sheets) .panel:is([data-panel="logs"], [data-panel="about"]) {
+:global(.sheets) .panel:is([data-panel="logs"], [data-panel="about"]):not(.tall) {
   height: auto;
   max-height: var(--sheet);
-}
-:global(.sheets) .panel[data-panel="story"] :global(.title) {
-  font-size: 17px;
-}
-:global(.sheets) .panel.tall {
-  height: calc(100% - 8px);
-}
-@media (max-height: 499px) {
-  :global(main) .panel:not(.home) {
-    inset: 8px 8px 8px auto;
-    width: 300px;
-    max-height: none;
-  }
 }
 </style>

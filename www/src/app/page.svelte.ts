@@ -19,7 +19,7 @@ import { Zoom } from '../session/zoom.svelte';
 import { Scenarios } from '../share/scenarios.svelte';
 import { Story } from '../stories/story.svelte';
 import { Panel } from './panel.svelte';
-import { Presenting } from './presenting.svelte';
+import { Presenting, type Stepper } from './presenting.svelte';
 import { Views } from './views.svelte';
 
 /** At a button, or where the pointer was. */
@@ -65,13 +65,7 @@ export class Page {
   readonly focus = new Focus(this.session);
   readonly diagram = new SequenceDiagram(this.session);
   readonly prompt = new Prompt(this.session);
-  readonly presenting = new Presenting(
-    this.session,
-    this.panel,
-    this.recovery,
-    this.lessons,
-    this.story,
-  );
+  readonly presenting = new Presenting(this.session, this.panel, () => this.steps);
   readonly theme = new ThemeChoice();
   readonly offline = new Offline();
 
@@ -109,6 +103,21 @@ export class Page {
     );
   });
 
+  /** The recovery, story or lesson that Next, Enter and Page Down go through. */
+  get steps(): Stepper | undefined {
+    if (this.panel.shown === 'recovery' && !(this.recovery.isOver && this.lessons.lesson))
+      return this.recovery;
+    if (this.panel.has('story')) return this.story;
+    return this.lessons.lesson && this.lessons;
+  }
+
+  /** For the key Enter. It gives away no solution, and goes through nothing that another panel covers. */
+  nextStep(): void {
+    const { steps, lessons, story } = this;
+    if (steps === lessons ? lessons.stepDone : steps !== story || story.isShown)
+      void steps?.forward();
+  }
+
   constructor() {
     const { session, panel, focus, diagram, zoom, views, lessons } = this;
     $effect(() => {
@@ -129,8 +138,11 @@ export class Page {
       });
     });
     $effect(() => {
-      void lessons.step;
-      untrack(() => this.recovery.isOver && panel.back());
+      // A new step has a text to read, in the panel's place.
+      void lessons.isOver;
+      if (lessons.step === undefined) return;
+      untrack(panel.close);
+      panel.clientTab = undefined;
     });
     // A lesson's text is about the cluster. A link into the middle of one has a view of its own.
     $effect(() => {
@@ -150,7 +162,7 @@ export class Page {
   /** No check of the page sees what went wrong for an application: only the text of its scenario says that. */
   async #tellOfApplications(): Promise<void> {
     const { session, panel } = this;
-    const isTold = (await session.ask('hasApplications')) && session.scenario?.about;
+    const isTold = (await session.ask('hasApplications')) === true && session.scenario?.about;
     if (isTold && panel.shown === undefined) panel.open('about');
   }
 
@@ -174,7 +186,7 @@ export class Page {
 
   /** Opens a built-in scenario with its story, or else its description. */
   async openScenario(id: string): Promise<void> {
-    if ((await this.scenarios.openBuiltIn(id)) && !(await this.story.exists()))
+    if ((await this.scenarios.openBuiltIn(id)) && (await this.story.isMissing()))
       this.panel.open('about');
   }
 

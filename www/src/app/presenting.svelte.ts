@@ -1,16 +1,18 @@
 /** Present: the page for a projector. */
 import { untrack } from 'svelte';
 import { innerHeight, innerWidth } from 'svelte/reactivity/window';
-import type { Lessons } from '../lessons/lessons.svelte';
-import type { RecoverySteps } from '../session/recovery.svelte';
 import { seekNext, seekPrevious } from '../session/seek';
 import type { Session } from '../session/session.svelte';
-import type { Story } from '../stories/story.svelte';
 import { scale } from '../ui/scale.svelte';
 import type { Panel } from './panel.svelte';
 
 /** The smallest layout in which the logs have their notes, and a panel fits beside the cluster. */
 const LAYOUT = { width: 1080, height: 600 };
+
+export interface Stepper {
+  forward: () => Promise<void>;
+  back: () => Promise<void>;
+}
 
 export class Presenting {
   isOn = $state(false);
@@ -20,9 +22,7 @@ export class Presenting {
   constructor(
     private readonly session: Session,
     private readonly panel: Panel,
-    private readonly recovery: RecoverySteps,
-    private readonly lessons: Lessons,
-    private readonly story: Story,
+    private readonly steps: () => Stepper | undefined,
   ) {
     $effect(() => {
       const fits = Math.min(
@@ -37,11 +37,6 @@ export class Presenting {
     $effect(() => {
       if (panel.shown === 'share') untrack(() => this.isOn && this.toggle());
     });
-    // A search in the former run never ends.
-    $effect(() => {
-      void session.run;
-      this.#turns = Promise.resolve();
-    });
   }
 
   /** A browser may refuse the full screen. Then the page fills its window. */
@@ -55,25 +50,11 @@ export class Presenting {
 
   /** Goes to the next or previous key event. While the steps of a recovery, a story or a lesson are open, through those. */
   turn(forward: boolean): void {
-    const { session, recovery } = this;
     this.#turns = this.#turns.then(async () => {
-      if (this.panel.shown === 'recovery') await (forward ? recovery.forward() : recovery.back());
-      else if (this.panel.has('story')) await this.#turnStory(forward);
-      else if (this.lessons.lesson) await this.#turnLesson(forward);
-      else await (forward ? seekNext : seekPrevious)(session, 'keyEvent');
+      const steps = this.steps();
+      if (steps === undefined) return (forward ? seekNext : seekPrevious)(this.session, 'keyEvent');
+      if (this.panel.shown !== 'recovery') this.panel.clear();
+      return forward ? steps.forward() : steps.back();
     });
-  }
-
-  #turnStory(forward: boolean): Promise<void> {
-    this.panel.clear();
-    return forward ? this.story.forward() : this.story.back();
-  }
-
-  async #turnLesson(forward: boolean): Promise<void> {
-    const { lessons } = this;
-    const by = forward ? 1 : -1;
-    if (forward && !lessons.stepDone) {
-      if (!lessons.showing) await lessons.show();
-    } else if (lessons.lesson?.steps[(lessons.progress?.at ?? 0) + by]) await lessons.go(by);
   }
 }

@@ -3,6 +3,7 @@ import { getPage } from '../app/page.svelte';
 import type { CacheRowView, FoundKeys, NodeDetail, NodeView } from '../core/core';
 import { collectionText, keyLabel } from '../drawing/cache';
 import { formatCount, formatDuration, formatTime } from '../drawing/words';
+import { REPLACED } from '../session/replaced';
 import CacheMap from './CacheMap.svelte';
 import Collection from './Collection.svelte';
 
@@ -13,7 +14,7 @@ let listed = $state.raw<{ id: number; rows: readonly CacheRowView[] }>();
 $effect(() => {
   const { id } = detail;
   void session.ask('cacheRows', id).then((rows) => {
-    listed = { id, rows };
+    if (rows !== REPLACED) listed = { id, rows };
   });
 });
 const rows = $derived(listed?.id === detail.id ? listed.rows : []);
@@ -23,7 +24,7 @@ let maxRows = $state(PAGE);
 let found: FoundKeys = $state.raw({ rows: [], more: 0 });
 $effect(() => {
   void session.ask('findKeys', wanted, maxRows, detail.id).then((next) => {
-    found = next;
+    if (next !== REPLACED) found = next;
   });
 });
 /** So few keys say more than a map of their sizes, which comes below them. */

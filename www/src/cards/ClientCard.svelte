@@ -1,7 +1,9 @@
 <script lang="ts">
 import Play from '@lucide/svelte/icons/play';
+import { untrack } from 'svelte';
 import { getPage } from '../app/page.svelte';
 import type { ClientView, Operation } from '../core/core';
+import { commandLine } from '../lessons/command-line';
 import Facts from '../ui/Facts.svelte';
 import PanelBody from '../ui/PanelBody.svelte';
 import PanelHeader from '../ui/PanelHeader.svelte';
@@ -18,11 +20,19 @@ const TABS = [
   ['workload', 'Workload'],
 ] as const;
 
-/** Lessons and exercises ask for requests. A recording and a cluster at level 1 take no command. */
-const prefersRequests = $derived(
-  lessons.lesson || session.exercise || session.isReplay || session.connections?.level === 1,
-);
-const shown = $derived(panel.clientTab ?? (prefersRequests ? 'request' : 'command'));
+const wanted = $derived(lessons.requestTo(client.id));
+/** The prompt, unless it can't do what a lesson asks for or an exercise allows. */
+const firstTab = untrack((): (typeof TABS)[number][0] => {
+  if (wanted?.do === 'workload') return 'workload';
+  const allowed = session.exercise?.file.exercise.allow ?? [];
+  const allows = (...verbs: string[]): boolean => verbs.some((verb) => allowed.includes(verb));
+  const needsRequest =
+    lessons.lesson?.needsRequests ||
+    (wanted && !commandLine(wanted)) ||
+    (allows('put', 'get') && !allows('send', 'redis'));
+  return needsRequest || session.isReplay ? 'request' : 'command';
+});
+const shown = $derived(panel.clientTab ?? firstTab);
 const lastWritten = $derived(
   session.details
     .flatMap(({ cache }) => (cache?.lastWritten ? [cache.lastWritten] : []))
@@ -79,7 +89,7 @@ $effect(() => {
   {/each}
 </div>
 {#if shown === 'command'}
-  <Prompt {client} />
+  <Prompt {client} wanted={commandLine(wanted)} />
 {:else}
   <PanelBody label="c{client.id}">
     {#if shown === 'workload'}
@@ -89,7 +99,7 @@ $effect(() => {
         <RequestForm
           owner="{session.run} {client.id}"
           {verbs}
-          wanted={lessons.requestTo(client.id)}
+          {wanted}
           {lastWritten}
           servers={session.nodes.map(({ id }) => [
             id,

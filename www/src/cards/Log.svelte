@@ -1,7 +1,10 @@
 <script lang="ts">
 import { untrack } from 'svelte';
 import { getPage } from '../app/page.svelte';
-import type { NodeDetail, NodeView } from '../core/core';
+import type { KeyName, NodeDetail, NodeView } from '../core/core';
+import { shorten } from '../drawing/words';
+import { keyText } from '../keys/keys.svelte';
+import { REPLACED } from '../session/replaced';
 import EntryCell from '../ui/EntryCell.svelte';
 
 let { node, detail }: { node: NodeView; detail: NodeDetail } = $props();
@@ -31,12 +34,24 @@ const chosen = $derived(entries.find((entry) => entry.index === page.panel.entry
 const committed = $derived(chosen?.committed ? chosen.index : undefined);
 async function findCommit(entry: number): Promise<void> {
   const event = await page.session.ask('commitOf', entry);
-  if (entry === committed) commit = event;
+  if (event !== REPLACED && entry === committed) commit = event;
 }
 $effect(() => {
   const entry = committed;
   commit = undefined;
   if (entry !== undefined) untrack(() => void findCommit(entry));
+});
+/** Those that the chosen entry names. */
+let keys: readonly KeyName[] = $state.raw([]);
+const chosenPlace = $derived(chosen && `${node.id} ${chosen.index} ${chosen.term}`);
+async function findKeys(place: string | undefined): Promise<void> {
+  keys = [];
+  const found = chosen ? await page.session.ask('entryKeys', node.id, chosen.index) : [];
+  if (found !== REPLACED && place === chosenPlace) keys = found;
+}
+$effect(() => {
+  const place = chosenPlace;
+  untrack(() => void findKeys(place));
 });
 </script>
 
@@ -73,6 +88,11 @@ $effect(() => {
       {#if isChosen && commit !== undefined}
         <button class="quiet why" onclick={() => page.why(commit)}>Why is it committed?</button>
       {/if}
+      {#each isChosen ? keys : [] as key, place (place)}
+        <button class="quiet why" onclick={() => page.keys.follow(key)}>
+          Follow the key {shorten(keyText(key), 24)}
+        </button>
+      {/each}
     </li>
   {/each}
 </ol>

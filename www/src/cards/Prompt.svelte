@@ -8,7 +8,12 @@ import { touch } from '../ui/phone';
 import PromptWait from './PromptWait.svelte';
 
 /** A line that takes commands as `redis-cli` does, below the replies to earlier ones. */
-let { client }: { client: ClientView } = $props();
+interface Props {
+  client: ClientView;
+  /** The line that a lesson waits for: the field opens with it. */
+  wanted: string | undefined;
+}
+let { client, wanted }: Props = $props();
 const page = getPage();
 const { session, prompt } = page;
 const id = $props.id();
@@ -23,7 +28,7 @@ const EXAMPLES = [
 ];
 const MAX_COMPLETIONS = 12;
 
-let text = $state('');
+let text = $state(untrack(() => wanted) ?? '');
 let field: HTMLInputElement | undefined = $state();
 let list: HTMLElement | undefined = $state();
 /** How far the arrow keys have gone back in the history, and what was typed before. */
@@ -83,7 +88,12 @@ function onpaste(event: ClipboardEvent): void {
 /** On a phone, the keyboard would cover the cluster and the examples. */
 function ready(input: HTMLInputElement): () => void {
   // After a dialog that opened this card has given its focus back.
-  const timer = setTimeout(() => touch.current || input.focus({ preventScroll: true }));
+  const timer = setTimeout(() => {
+    if (touch.current) return;
+    input.focus({ preventScroll: true });
+    // Typing replaces the line of a lesson.
+    if (text === wanted) input.select();
+  });
   return () => clearTimeout(timer);
 }
 </script>
@@ -122,7 +132,9 @@ function ready(input: HTMLInputElement): () => void {
         {/if}
       </div>
     {/each}
-    {#if lines.length + ahead.length === 0}
+    {#if lines.length + ahead.length === 0 && wanted}
+      <p class="soft small">Send the command below, or type your own.</p>
+    {:else if lines.length + ahead.length === 0}
       <p class="soft small">Type a Redis command, or try one:</p>
       <div class="examples">
         {#each EXAMPLES as example (example)}
@@ -172,7 +184,7 @@ function ready(input: HTMLInputElement): () => void {
       {onpaste}
       {@attach ready}
     >
-    <button class="bare" type="submit" aria-label="Send"><CornerDownLeft /></button>
+    <button class="bare" type="submit" aria-label="Send" data-send><CornerDownLeft /></button>
   </form>
 </div>
 

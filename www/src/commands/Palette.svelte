@@ -20,7 +20,7 @@ const found = $derived([...search(page, text), ...(keys?.key === text.trim() ? k
 $effect(() => {
   const key = text.trim();
   void untrack(() => findKeys(page, key)).then((found) => {
-    // The search for a part of a name takes longer, so it can end after that for the whole.
+    // The answer for an earlier text may come last.
     if (key === text.trim()) keys = { key, found };
   });
 });

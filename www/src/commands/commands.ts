@@ -218,7 +218,7 @@ export const COMMANDS: readonly Command[] = [
     name: 'Next step of the lesson or story',
     icon: GraduationCap,
     key: 'Enter',
-    run: ({ lessons, story }) => (story.isShown ? story.forward() : lessons.nextStep()),
+    run: (page) => page.nextStep(),
   },
   {
     id: 'prompt',

@@ -23,6 +23,8 @@ const BESIDE = 17;
 const HALF_SHAPE = 9;
 /** From a label to what covers the stage. */
 const EDGE = 4;
+/** Two labels in one line that are closer than this read as one. */
+const APART = 28;
 
 export interface Label {
   text: string;
@@ -112,7 +114,7 @@ export function readableLabels(
       const isOutside =
         box.left < stage.left || box.right > stage.right || box.bottom > stage.bottom;
       if (isOutside || !isFree(box)) continue;
-      taken.push(box);
+      taken.push({ ...box, left: box.left - APART, right: box.right + APART });
       shown.set(message.id, label);
       break;
     }

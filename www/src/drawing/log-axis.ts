@@ -162,14 +162,14 @@ export const INDEX_WIDTH = 44;
 
 export function placeBars(row: LogRow, cells: readonly Cell[], axis: LogAxis): Bar[] {
   return row.bars.map((bar) => {
-    const { first, last, label, look } = bar;
+    const { first, last, label, short, look } = bar;
     const x = first <= 1 ? axis.left : axis.end(first - 1);
     const width = look === 'file' ? textWidth(label) + 20 : widthTo(last, x, axis);
     const free = Math.min(x + width, cells[0]?.x ?? Number.POSITIVE_INFINITY);
     const text =
       look === 'foreign'
-        ? fitting(width - INDEX_WIDTH - 12, label, label.replace(/^.* of /, ''))
-        : fitting(free - x, label, label.replace('snapshot ', ''), `to ${last}`, `${last}`);
+        ? fitting(width - INDEX_WIDTH - 12, label, short)
+        : fitting(free - x, label, short, `to ${last}`, `${last}`);
     return { ...bar, x, width, text, free };
   });
 }

@@ -1,7 +1,11 @@
 /** The layout of the view Requests: a row per client, and a bar per request from its start to its answer. */
-import type { ContradictionView, OperationView } from '../core/core';
+import type { ContradictionView, OperationView, RequestLabel } from '../core/core';
 import { pixelAt, type Span, type TimeAxis } from './time-axis';
 import { formatDuration, formatTime, shorten } from './words';
+
+export interface LabeledRequest extends OperationView {
+  label: RequestLabel;
+}
 
 /** How much longer than needed a part may be before it is fitted again, and the steps of its length. */
 const SLACK = 1.25;
@@ -14,7 +18,7 @@ const MIN_LENGTH = 20_000;
  * seldom changes while time runs.
  */
 export function fitRequests(
-  all: readonly OperationView[],
+  all: readonly LabeledRequest[],
   time: number,
   room: number,
   shown: Span,
@@ -39,7 +43,7 @@ export function fitRequests(
 }
 
 export interface Bar {
-  operation: OperationView;
+  operation: LabeledRequest;
   /** Along the time axis, and across it; all in pixels. */
   begin: number;
   /** Beyond the axis if there is no answer yet. */
@@ -49,7 +53,7 @@ export interface Bar {
 
 /** A request and its answer, as far as there is room. */
 export interface Label {
-  operation: OperationView;
+  operation: LabeledRequest;
   text: string;
   /** Where it begins, or ends; `across` is the middle of its bar. */
   along: number;
@@ -71,7 +75,7 @@ export interface RequestChart {
   gap: number;
   breadth: number;
   /** The order that explains the answers, through the moments at which the requests may have taken effect. */
-  order: { operation: OperationView; along: number; across: number }[];
+  order: { operation: LabeledRequest; along: number; across: number }[];
 }
 
 /** Rows come no closer. */
@@ -89,7 +93,7 @@ const MIN_BAR = 7;
 
 /** `first` and `last` are where the outermost rows may be, `now` is the moment shown. */
 export function layoutRequests(
-  operations: readonly OperationView[],
+  operations: readonly LabeledRequest[],
   axis: TimeAxis,
   { first, last }: { first: number; last: number },
   now: number,
@@ -150,8 +154,8 @@ export function layoutRequests(
 }
 
 /** Requests of one client that overlap stand below each other. */
-function stack(operations: readonly OperationView[]): Map<OperationView, number> {
-  const lanes = new Map<OperationView, number>();
+function stack(operations: readonly LabeledRequest[]): Map<LabeledRequest, number> {
+  const lanes = new Map<LabeledRequest, number>();
   const busy = new Map<number, number[]>();
   for (const one of operations) {
     const until = busy.get(one.client) ?? [];
@@ -164,21 +168,11 @@ function stack(operations: readonly OperationView[]): Map<OperationView, number>
   return lanes;
 }
 
-/** `red`, if the answer is `found "red"`, or that with how old it may be. */
-const foundText = (answer: string): string =>
-  /^found "(.*)"/.exec(answer)?.[1] ?? answer.replace(/; .*$/, '');
-
-/** `set color red` or `get color: red`. */
-function requestLabel({ text, answer, writes }: OperationView): string {
-  if (writes) return text.replace(' to ', ' ');
-  const found = answer && foundText(answer);
-  return `${text.replace(/ from n\d+$/, '')}${found === undefined ? '' : `: ${found}`}`;
-}
-
 /** As much of it as has room: the value is left out first, then all. */
-function fittingLabel(operation: OperationView, letters: number): string {
-  const short = operation.text.replace(/ (to|from) .*$/, '');
-  return [requestLabel(operation), short].find(({ length }) => length <= letters) ?? '';
+function fittingLabel(operation: LabeledRequest, letters: number): string {
+  return (
+    [operation.label.full, operation.label.short].find(({ length }) => length <= letters) ?? ''
+  );
 }
 
 /** For a vertical time axis: right of the bars of a row, one below the other. */
@@ -204,7 +198,7 @@ function labelsAlong(row: readonly Bar[], axis: TimeAxis, gap: number, now: numb
     // The line of the moment shown would cross a label.
     const line = begin < now ? now : Number.POSITIVE_INFINITY;
     const until = Math.min(next - 8, line - 7, inside ? end - 6 : next);
-    const full = requestLabel(operation);
+    const full = operation.label.full;
     const width = full.length * LETTER_WIDTH;
     const isLast = next > Math.min(line, axis.end);
     if (!inside && isLast && from + width > until && end >= axis.begin + width) {
@@ -252,15 +246,15 @@ function orderFound(bars: readonly Bar[], axis: TimeAxis): RequestChart['order']
 
 export interface Reason {
   /** The contradicted request, and the one before it that it ignores. */
-  wrong: OperationView;
-  before: OperationView | undefined;
+  wrong: LabeledRequest;
+  before: LabeledRequest | undefined;
   text: string;
 }
 
 /** Why the answers contradict each other, in a few words: `asked 28 ms after blue was written`. */
 export function contradictionReason(
   contradiction: ContradictionView,
-  operations: readonly OperationView[],
+  operations: readonly LabeledRequest[],
 ): Reason | undefined {
   const members = operations.filter(({ id }) => contradiction.operations.includes(id));
   const wrong = members.findLast(({ fate }) => fate === 'contradicted');
@@ -269,18 +263,14 @@ export function contradictionReason(
     .filter(({ ended }) => ended !== undefined && ended <= wrong.began)
     .sort((a, b) => (b.ended ?? 0) - (a.ended ?? 0))[0];
   if (before?.ended === undefined) return { wrong, before: undefined, text: contradiction.why };
-  const value = before.writes
-    ? / to (.*)$/.exec(before.text)?.[1]
-    : before.answer?.startsWith('found ')
-      ? foundText(before.answer)
-      : undefined;
-  const what = value === undefined ? requestLabel(before) : shorten(value, 16);
+  const value = before.label.value ?? undefined;
+  const what = value === undefined ? before.label.full : shorten(value, 16);
   const done = value === undefined ? 'was answered' : before.writes ? 'was written' : 'was read';
   const after = formatDuration(wrong.began - before.ended);
   return { wrong, before, text: `asked ${after} after ${what} ${done}` };
 }
 
-const OUTCOMES: Record<OperationView['fate'], string> = {
+const OUTCOMES: Record<LabeledRequest['fate'], string> = {
   inFlight: 'No answer yet',
   explained: 'This answer fits the order found',
   unknown: 'No answer came, so it may still take effect, or never',
@@ -291,10 +281,10 @@ const OUTCOMES: Record<OperationView['fate'], string> = {
   contradicted: 'No order of the requests explains this answer',
 };
 
-export const outcomeText = (operation: OperationView): string => OUTCOMES[operation.fate];
+export const outcomeText = (operation: LabeledRequest): string => OUTCOMES[operation.fate];
 
 /** For tips: `c1 asked at 0.350 s: set color to red. Answered after 21 ms: done. …` */
-export function requestText(one: OperationView): string {
+export function requestText(one: LabeledRequest): string {
   const answer =
     one.ended === undefined
       ? ''

@@ -12,7 +12,7 @@ import {
   reasonEnds,
 } from './sequence';
 import { pixelAt, ticks } from './time-axis';
-import { CANVAS_FONT, withoutValue } from './words';
+import { CANVAS_FONT, shorten, withoutPadding } from './words';
 
 type Context = CanvasRenderingContext2D;
 
@@ -286,7 +286,7 @@ function sortArrows(
     const group = colors.get(color) ?? { arrived: [], lost: [] };
     colors.set(color, group);
     const client = from >= layout.servers ? 'from' : to >= layout.servers ? 'to' : undefined;
-    const label = withoutValue(arrows.label[at] ?? '');
+    const label = shorten(withoutPadding(arrows.label[at] ?? ''), 18);
     (arrows.fate[at] === 1 ? group.lost : group.arrived).push({ ...ends, label, client });
   }
   return colors;

@@ -62,12 +62,6 @@ export const shorten = (text: string, letters: number): string =>
 /** `set k7 to v17…`: workloads fill their values up with dots. */
 export const withoutPadding = (text: string): string => text.replace(/\.{4,}…?/g, '…');
 
-/** `set key-10`, if the request is `set key-10 to 5`. The server that is asked is never cut off. */
-export function withoutValue(request: string): string {
-  const [, what = request, from = ''] = /^(.*?)( from n\d+)/.exec(request) ?? [];
-  return `${shorten(what.replace(/ to .*$/, ''), from ? 12 : 16)}${from}`;
-}
-
 /** `heartbeat interval`, if the name is `heartbeat_interval`. */
 export const settingName = (name: string): string => capitalize(name.replaceAll('_', ' '));
 
@@ -229,21 +223,4 @@ export function messagesText(messages: readonly MessageView[]): string {
   const sorted = [...kinds].sort(([, one], [, other]) => other - one);
   const listed = sorted.map(([kind, many]) => `${KIND_NAMES[kind]}, ${many}`);
   return `${formatCount(messages.length, 'message')} in flight: ${listed.join('; ')}.`;
-}
-
-/** `commit`, if the verb is `commits`. */
-const infinitive = (verb: string): string =>
-  verb
-    .replace(/ies$/, 'y')
-    .replace(/(ch|sh|ss|x|z)es$/, '$1')
-    .replace(/([^s])s$/, '$1');
-
-/** `Why did n2 commit entry 13?`, if the caption is `n2 commits entry 13: …` */
-export function whyQuestion(caption: string): string {
-  const found = /^([nc]\d+) ([a-z]+s)\b([^:.]*)/.exec(caption);
-  if (found === null) return caption;
-  const [, who, verb = '', rest = ''] = found;
-  if (['is', 'was', 'gets'].includes(verb)) return caption;
-  if (verb === 'has') return `Why has ${who}${rest}?`;
-  return `Why did ${who} ${infinitive(verb)}${rest}?`;
 }

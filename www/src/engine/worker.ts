@@ -27,9 +27,8 @@ const HIDDEN_AFTER = 1_000;
 type AnyFunction = (...args: readonly unknown[]) => unknown;
 
 let playground: Playground | undefined;
-/** The scenario file that the page has. */
-let sentToml = '';
-let sentLogs = '';
+/** The core's count of changes when the page got the scenario file. */
+let sentChanges: number | undefined;
 let sentConnections = '';
 
 /** The `run` request that is being answered. */
@@ -49,8 +48,7 @@ function answer(request: Exclude<CoreRequest, { do: 'run' }>): unknown {
           : Playground.fromRecording(scenario.recording, scenario.isLive);
       playground?.free();
       playground = next;
-      sentToml = '';
-      sentLogs = '';
+      sentChanges = undefined;
       sentConnections = '';
       return updateWithFile(next, undefined, request.options);
     }
@@ -131,19 +129,19 @@ function update(on: Playground, result: unknown, options: UpdateOptions): RawUpd
     update: on.update(servers, message, server, newestOnly),
     stage: on.stage(),
   };
-  const [logs, connections] = [on.logs(), on.connections()];
-  if (logs !== sentLogs) next.logs = logs;
+  const [logs, connections] = [on.changedLogs(), on.connections()];
+  if (logs !== undefined) next.logs = logs;
   if (connections !== sentConnections) next.connections = connections;
-  [sentLogs, sentConnections] = [logs, connections];
+  sentConnections = connections;
   return next;
 }
 
 /** Adds the scenario file if it has changed. */
 function updateWithFile(on: Playground, result: unknown, options: UpdateOptions): RawUpdate {
   const next = update(on, result, options);
+  if (on.changes() === sentChanges) return next;
+  sentChanges = on.changes();
   const toml = on.toml();
-  if (toml === sentToml) return next;
-  sentToml = toml;
   const recording = on.recording() ?? undefined;
   const [scenario, settings, exercise] = [on.scenario(), on.settings(), on.exercise() ?? undefined];
   const actionFacts = on.actionFacts();

@@ -1,5 +1,6 @@
 <script lang="ts">
 import Plus from '@lucide/svelte/icons/plus';
+import { SvelteMap } from 'svelte/reactivity';
 import { choicesOf, draft } from './draft.svelte';
 </script>
 
@@ -29,12 +30,25 @@ import { choicesOf, draft } from './draft.svelte';
           Remove
         </button>
       </div>
+      {#each choices.includes(question.right)
+        ? choices.filter((one) => one !== question.right)
+        : [] as choice (choice)}
+        <label class="labeled">
+          Why "{choice}" is wrong
+          <input
+            placeholder="Shown in an exercise for practice"
+            value={question.reasons.get(choice) ?? ''}
+            oninput={(event) => question.reasons.set(choice, event.currentTarget.value)}
+          >
+        </label>
+      {/each}
     </fieldset>
   {/each}
   <button
     type="button"
     class="quiet"
-    onclick={() => draft.questions.push({ ask: '', choices: '', right: '' })}
+    onclick={() =>
+      draft.questions.push({ ask: '', choices: '', right: '', reasons: new SvelteMap() })}
   >
     <Plus /> Add a question
   </button>

@@ -5,6 +5,7 @@ import type { ExerciseChoices, ExerciseFiles, ExerciseTask, GoalChoice } from '.
 import { errorText } from '../core/error-text';
 import { capitalize, formatTime } from '../drawing/words';
 import { RULES } from '../rules/texts';
+import { ofOpenRun, REPLACED } from '../session/replaced';
 import { copy, saveToml, stem } from '../share/files';
 import { toFragment } from '../share/link';
 import PanelBody from '../ui/PanelBody.svelte';
@@ -36,7 +37,7 @@ $effect(() => {
   if (ids.length === 0) choices = NO_CHOICES;
   else {
     session.ask('exerciseChoices', Uint32Array.from(ids)).then(
-      (found) => (choices = found),
+      (found) => (choices = found === REPLACED ? NO_CHOICES : found),
       (error: unknown) => {
         choices = NO_CHOICES;
         noGoals = `This run is too long for goals: ${errorText(error)}.`;
@@ -44,9 +45,9 @@ $effect(() => {
     );
   }
 });
-/** Alerts depend on how a task is solved, so they would rule out other solutions. */
+/** Alerts and hit rates depend on how a task is solved, so they would rule out other solutions. */
 const isGoal = ({ name, isMetAnyway }: GoalChoice): boolean =>
-  draft.goals[name] ?? (!isMetAnyway && name !== 'alerts');
+  draft.goals[name] ?? (!isMetAnyway && !['alerts', 'hit_percent_at_least'].includes(name));
 const goals = $derived(choices.goals.filter(isGoal));
 const isAllowed = ({ name, verbs }: (typeof VERB_GROUPS)[number]): boolean =>
   draft.groups[name] ?? verbs.some((verb) => choices.verbs.includes(verb));
@@ -74,7 +75,9 @@ function files(): Promise<ExerciseFiles> {
   };
   const file = { exercise, questions: draft.questions.map(toQuestion), answer: {} };
   const names = goals.map(({ name }) => name);
-  return session.ask('asExercise', draft.name.trim(), file, Uint32Array.from(ids), names);
+  return session
+    .ask('asExercise', draft.name.trim(), file, Uint32Array.from(ids), names)
+    .then(ofOpenRun);
 }
 
 /** By the `value` of their button. Each returns what to tell. */

@@ -47,12 +47,16 @@ function submit(event: SubmitEvent): void {
 {:else if file.questions.length > 0}
   <section aria-label="Your predictions">
     <h3>Your predictions</h3>
-    {#each file.questions as { ask, right }, at (at)}
+    {#each file.questions as { ask, right, choices, reasons }, at (at)}
       {@const given = file.answer.predictions?.[at]}
       {@const met = hasEnded && right !== undefined ? given === right : undefined}
+      {@const reason = reasons?.[choices?.indexOf(given ?? '') ?? -1]}
       <Outcome {met}>
         <p class="soft small">{ask}</p>
         <p>{given}</p>
+        {#if met !== undefined && reason}
+          <p class="small">{reason}</p>
+        {/if}
         {#if met === false}
           <p class="small"><b>Right answer:</b> {right}</p>
         {/if}

@@ -5,6 +5,7 @@ import { getPage } from '../app/page.svelte';
 import type { Expectation } from '../core/core';
 import { errorText } from '../core/error-text';
 import { capitalize, formatTime } from '../drawing/words';
+import { REPLACED } from '../session/replaced';
 import { saveToml, stem } from '../share/files';
 import PanelBody from '../ui/PanelBody.svelte';
 import PanelHeader from '../ui/PanelHeader.svelte';
@@ -36,7 +37,7 @@ $effect(() => {
   // A question that waits for a command can be answered after a later one.
   const number = ++asked;
   void session.ask('goals').then((now) => {
-    if (number !== asked && goals.length > 0) return;
+    if (now === REPLACED || (number !== asked && goals.length > 0)) return;
     goals = now;
     areFinal = wasAtEnd && atEnd;
   });

@@ -1,4 +1,5 @@
 /** The exercise that a teacher is writing. It outlasts its panel, so that the run can change meanwhile. */
+import type { SvelteMap } from 'svelte/reactivity';
 import type { Question } from '../core/core';
 
 export interface DraftQuestion {
@@ -6,6 +7,8 @@ export interface DraftQuestion {
   /** One in each line. */
   choices: string;
   right: string;
+  /** By choice. */
+  reasons: SvelteMap<string, string>;
 }
 
 /** What the teacher has switched on or off; the rest has its default. */
@@ -46,5 +49,7 @@ export const choicesOf = ({ choices }: DraftQuestion): string[] => [
 export function toQuestion(question: DraftQuestion): Question {
   const { ask, right } = question;
   const choices = choicesOf(question);
-  return { ask: ask.trim(), choices, ...(choices.includes(right) ? { right } : {}) };
+  if (!choices.includes(right)) return { ask: ask.trim(), choices };
+  const reasons = choices.map((choice) => question.reasons.get(choice)?.trim() ?? '');
+  return { ask: ask.trim(), choices, right, ...(reasons.some(Boolean) && { reasons }) };
 }

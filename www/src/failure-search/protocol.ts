@@ -1,6 +1,7 @@
 /** Messages between the page and a worker of the failure search. A worker does a single task. */
 import type {
   FailureView,
+  RuleDifference,
   RuleReport,
   ScenarioRunReport,
   SearchReport,
@@ -35,6 +36,6 @@ export type Report =
   | { ran: ScenarioRunReport }
   /** With `shrinks`, a run has failed, and only its shrinking is left. */
   | { ruleRuns: number; shrinks: boolean }
-  | { ruleTested: RuleReport }
+  | { ruleTested: RuleReport; difference: RuleDifference | undefined }
   /** The core panicked or refused the task. */
   | { error: string };

@@ -55,7 +55,7 @@ function testRule({ name, text, maxRuns }: Task & { do: 'rule' }): void {
     send({ ruleRuns, shrinks: false });
   }
   send({ ruleRuns, shrinks: ruleRuns < maxRuns });
-  send({ ruleTested: ruleSearch.report() });
+  send({ ruleTested: ruleSearch.report(), difference: ruleSearch.difference() ?? undefined });
 }
 
 self.onmessage = async ({ data: { module, task } }: MessageEvent<Assignment>) => {

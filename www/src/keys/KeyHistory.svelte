@@ -3,6 +3,7 @@ import { untrack } from 'svelte';
 import { getPage } from '../app/page.svelte';
 import type { KeyHistory, KeyName } from '../core/core';
 import { formatTime, shorten, withoutPadding } from '../drawing/words';
+import { REPLACED } from '../session/replaced';
 import PanelBody from '../ui/PanelBody.svelte';
 import PanelHeader from '../ui/PanelHeader.svelte';
 import { keyText } from './keys.svelte';
@@ -21,7 +22,7 @@ $effect(() => {
   if (key === undefined || (session.moving && performance.now() < readAt + READ_EVERY)) return;
   readAt = performance.now();
   void untrack(() => session.ask('keyHistory', key)).then((history) => {
-    shown = { ...history, key };
+    if (history !== REPLACED) shown = { ...history, key };
   });
 });
 const current = $derived(shown?.rows.findLastIndex(({ time }) => time <= session.time) ?? -1);

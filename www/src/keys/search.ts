@@ -1,8 +1,10 @@
 /** Find anything finds keys by their names. */
+
 import KeyRound from '@lucide/svelte/icons/key-round';
 import type { Page } from '../app/page.svelte';
 import type { SearchResult } from '../commands/search';
 import type { KeyName } from '../core/core';
+import { REPLACED } from '../session/replaced';
 import { keyText } from './keys.svelte';
 
 const MAX_KEYS = 4;
@@ -10,15 +12,14 @@ const MAX_KEYS = 4;
 /** A key that is gone is found by its whole name. */
 export async function findKeys({ session, keys }: Page, name: string): Promise<SearchResult[]> {
   if (name === '') return [];
-  const found: KeyName[] = (await session.ask('findKeys', name, MAX_KEYS)).rows.map(
-    ({ key }) => key,
-  );
   const whole: KeyName = { database: 0, name };
-  if (
-    !found.some((key) => key.name === name) &&
-    (await session.ask('keyHistory', whole)).rows.length > 0
-  )
-    found.unshift(whole);
+  const [held, history] = await Promise.all([
+    session.ask('findKeys', name, MAX_KEYS),
+    session.ask('keyHistory', whole),
+  ]);
+  if (held === REPLACED || history === REPLACED) return [];
+  const found = held.rows.map(({ key }) => key);
+  if (history.rows.length > 0 && !found.some((key) => key.name === name)) found.unshift(whole);
   return found.map((key) => ({
     name: `Follow the key ${keyText(key)}`,
     icon: KeyRound,

@@ -105,17 +105,17 @@ export const lesson: Lesson = {
             {
               text: 'Make the servers disagree',
               right: (context) => context.violations.some((one) => one.check === 'Replicas agree'),
-              because: 'No: evictions go through the log, and all servers have the same log.',
+              because: 'Evictions go through the log, and all servers have the same log.',
             },
             {
               text: 'Lose a write that had to stay',
               right: false,
-              because: 'No: this is a cache. Any key may be evicted, and then all servers drop it.',
+              because: 'This is a cache. Any key may be evicted, and then all servers drop it.',
             },
             {
               text: 'Lower the hit rate, and nothing else',
               right: true,
-              because: 'Right: the worst it can do is to evict the wrong key.',
+              because: 'The worst it can do is to evict the wrong key.',
             },
           ],
         },

@@ -136,24 +136,24 @@ export const lesson: Lesson = {
             {
               text: "The snapshot's checksum",
               right: false,
-              because: 'No: the checksum is right. The snapshot is intact, byte for byte.',
+              because: 'The checksum is right. The snapshot is intact, byte for byte.',
             },
             {
               text: 'Which cluster the snapshot belongs to',
               right: true,
               because:
-                'Right: every cluster counts from 1, so an index alone proves nothing. The file must name its cluster.',
+                'Every cluster counts from 1, so an index alone proves nothing. The file must name its cluster.',
             },
             {
               text: 'Whether 1119 is too high',
               right: false,
-              because: "No: a server that was away can't know how far the others are.",
+              because: "A server that was away can't know how far the others are.",
             },
           ],
         },
       ],
       endsOn: ['alert'],
-      hint: 'Click c2, choose Get, enter `new-1-2`, and pick n3 as the server to ask, under More options.',
+      hint: 'Click c2, choose Get, enter `new-1-2`, and pick n3 as the server to ask.',
       speed: 1 / 5,
     },
     {

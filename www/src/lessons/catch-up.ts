@@ -59,7 +59,7 @@ export const lesson: Lesson = {
           highlight: [serverElement(follower)],
         },
       ],
-      hint: 'Click a client and send a Set. Then click a follower and choose Crash.',
+      hint: 'Click a client and send `SET a 1`. Then click a follower and choose Crash.',
       speed: 1 / 30,
     },
     {

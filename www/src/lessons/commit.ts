@@ -29,6 +29,7 @@ export const lesson: Lesson = {
   id: 'commit',
   title: 'How many servers can fail?',
   opening: { scenario: 'lesson-five', at: 600_000 },
+  needsRequests: true,
   steps: [
     {
       title: 'Two servers down',

@@ -19,20 +19,14 @@ export function followedRequest({ past }: RunState): EventView | undefined {
 /** The servers by which the last entry before the election was committed, and those that voted in it. */
 export function majorities(run: RunState): readonly Majority[] {
   const elected = leader(run);
-  const election = run.past.findLastIndex(({ kind }) => kind === 'leader');
-  const commit = run.past.findLast(({ kind }, at) => kind === 'committed' && at < election);
-  // `n1 has stored entry 10, n2 entry 9 and n3 entry 10.`
-  const stored = [...(commit?.reason ?? '').matchAll(/n(\d+)(?: has stored)? entry (\d+)/g)].map(
-    ([, server, index]) => ({ server: Number(server), index: Number(index) }),
-  );
-  const newestFirst = stored.map(({ index }) => index).sort((a, b) => b - a);
-  const index = newestFirst[Math.floor(run.nodes.length / 2)];
-  if (elected === undefined || index === undefined) return [];
+  const commit = run.stage?.inherited;
+  if (elected === undefined || !commit) return [];
+  const { index, servers } = commit;
   const { id, term } = elected;
   const voters = run.nodes.filter((node) => node.term === term && node.votedFor === id);
   return [
     {
-      servers: stored.filter((one) => one.index >= index).map(({ server }) => server),
+      servers,
       term: elected.recentTerms.at(index - elected.last - 1) ?? 0,
       entry: index,
       lines: ['first to store', `entry ${index}`],

@@ -27,14 +27,15 @@ const answerInFlight = (run: RunState): boolean =>
 /** The entry of an increment, counted from the end of the leader's log. */
 const incrementAt = (place: number) =>
   entryElement((run) => {
-    const log = run.details.find(({ id }) => id === leader(run)?.id)?.log;
-    return log?.filter(({ text }) => text.includes('visits')).at(place)?.index;
+    const entries = run.stage?.entries.filter(({ key }) => key?.name === 'visits');
+    return entries?.at(place)?.index;
   });
 
 export const lesson: Lesson = {
   id: 'exactly-once',
   title: 'Count every visit once',
   opening: { scenario: 'lesson-three', at: 500_000 },
+  needsRequests: true,
   steps: [
     {
       title: 'The first visit',
@@ -127,19 +128,18 @@ export const lesson: Lesson = {
             {
               text: 'One too few',
               right: false,
-              because: 'No: only an answer was lost, not the increment.',
+              because: 'Only an answer was lost, not the increment.',
             },
             {
               text: 'One too many',
               right: true,
               because:
-                'Right: the log contains the increment twice, and only its number shows that it is the same one.',
+                'The log contains the increment twice, and only its number shows that it is the same one.',
             },
             {
               text: 'The same',
               right: false,
-              because:
-                'No: without the number, the repeated request is an increment like any other.',
+              because: 'Without the number, the repeated request is an increment like any other.',
             },
           ],
         },

@@ -21,7 +21,7 @@ const lastTermNote = ({ lastTerm }: NodeView): Note => ({ text: `last entry: ter
 export const lesson: Lesson = {
   id: 'figure-8',
   title: 'A majority is not enough',
-  opening: { scenario: 'figure-8', at: 1_611_000 },
+  opening: { scenario: 'figure-8', at: 1_592_000 },
   steps: [
     {
       title: 'An old entry spreads',
@@ -57,18 +57,18 @@ export const lesson: Lesson = {
             {
               text: 'The entry is only in memory',
               right: false,
-              because: 'No: a follower reports an entry only after its disk has stored it.',
+              because: 'A follower reports an entry only after its disk has stored it.',
             },
             {
               text: 'n5 could still become the leader and overwrite it',
               right: true,
               because:
-                "Right: the last entry in n5's log is from a newer term than theirs, so n3 and n4 would vote for n5.",
+                "The last entry in n5's log is from a newer term than theirs, so n3 and n4 would vote for n5.",
             },
             {
               text: 'No client asked for it',
               right: false,
-              because: 'No: that makes no difference.',
+              because: 'That makes no difference.',
             },
           ],
         },

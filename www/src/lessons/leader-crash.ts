@@ -35,7 +35,7 @@ const writeAnswered: Condition = (run) => {
   return (
     (leader(run)?.term ?? 0) > 1 &&
     (run.clients[0]?.current == null ||
-      run.messages.some(({ to, label }) => to === 'c1' && label === 'done') ||
+      run.messages.some(({ from, to }) => to === 'c1' && from === `n${leader(run)?.id}`) ||
       run.past.some(({ id, place, kind }) => id > asked && place === 'c1' && kind === 'answered'))
   );
 };
@@ -97,7 +97,7 @@ export const lesson: Lesson = {
           highlight: [SECOND_CLIENT],
         },
       ],
-      hint: 'In the card of c2, choose Get, enter `color` and send. Then press Play.',
+      hint: 'In the card of c2, send `GET color`.',
       speed: 1 / 20,
     },
     {

@@ -60,6 +60,7 @@ export const lesson: Lesson = {
   id: 'leases',
   title: 'Fast reads, wrong clocks',
   opening: { scenario: 'lesson-leases', at: 600_000 },
+  needsRequests: true,
   steps: [
     {
       title: 'Do I still lead?',
@@ -183,17 +184,17 @@ export const lesson: Lesson = {
             {
               text: 'One term gets two leaders',
               right: false,
-              because: 'No: elections count votes, not time.',
+              because: 'Elections count votes, not time.',
             },
             {
               text: 'Nothing, because Raft needs no clocks',
               right: false,
-              because: "No: logs and elections don't need them, but leases do.",
+              because: "Logs and elections don't need them, but leases do.",
             },
             {
               text: 'Lease reads may be stale, and nothing else breaks',
               right: true,
-              because: 'Right: a slow leader keeps its lease for longer than the others wait.',
+              because: 'A slow leader keeps its lease for longer than the others wait.',
             },
           ],
         },
@@ -236,13 +237,13 @@ export const lesson: Lesson = {
               text: 'Every read sees all writes that were acknowledged before it began',
               right: (context) =>
                 !context.violations.some((one) => one.check === 'Reads are fresh'),
-              because: 'No: your read has just broken this.',
+              because: 'Your read has just broken this.',
             },
             {
               text: 'A term has at most one leader',
               right: (context) =>
                 !context.violations.some((one) => one.check === 'Election Safety'),
-              because: "Right: elections count votes, so wrong clocks can't break them.",
+              because: "Elections count votes, so wrong clocks can't break them.",
             },
           ],
         },

@@ -2,7 +2,9 @@
  * The runs of one lesson. A step belongs to the run that it opens, else to that of the step before. This
  * opens them, one request after the other, and keeps each as it was left.
  */
+
 import type { Session } from '../session/session.svelte';
+import { atNewestLevel } from '../share/newest-level';
 import type { Lesson } from './lesson';
 import type { Moment } from './place';
 
@@ -19,7 +21,7 @@ export async function scenarioText(name: string): Promise<string> {
   const load =
     SCENARIOS[`./stages/${name}.toml`] ?? SCENARIOS[`../../../tests/scenarios/${name}.toml`];
   if (load === undefined) throw new Error(`There is no scenario ${name}.`);
-  return load();
+  return atNewestLevel(await load());
 }
 
 /** The step that opens the run of step `at`. */

@@ -11,6 +11,7 @@ import type {
   NodeDetail,
   NodeView,
   ServiceView,
+  StageView,
   ViolationView,
 } from '../core/core';
 import type { Selected } from '../session/shown-run.svelte';
@@ -26,6 +27,7 @@ export interface RunState {
   readonly violations: readonly ViolationView[];
   readonly service: ServiceView | undefined;
   readonly details: readonly NodeDetail[];
+  readonly stage: StageView | undefined;
   /** The last events, oldest first. */
   readonly past: readonly EventView[];
   readonly selected: Selected;
@@ -139,6 +141,8 @@ export interface Lesson {
   readonly id: string;
   readonly title: string;
   readonly opening: Opening;
+  /** It is about the server that a client asks, its retries, or checks of its answers. So a client's card opens on Request. */
+  readonly needsRequests?: boolean;
   readonly steps: readonly Step[];
   /** What the learner should remember, shown at the end. */
   readonly close: string;

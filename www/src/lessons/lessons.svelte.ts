@@ -55,12 +55,20 @@ export class Lessons {
   readonly met = $derived(this.progress?.met[this.progress.at] ?? 0);
   readonly goal = $derived(this.step?.goals[this.met]);
   readonly stepDone = $derived(this.step !== undefined && this.goal === undefined);
-  /** `Lesson 1: Crash the leader` */
-  readonly title: string | undefined = $derived.by(() => {
-    const all = GROUPS.flatMap((group) => group.lessons);
-    const at = all.findIndex((entry) => entry.id === this.lesson?.id);
-    return at < 0 ? undefined : `Lesson ${at + 1}: ${all[at]?.title}`;
+  /** The last step is open, and done. */
+  readonly isOver: boolean = $derived(
+    this.progress?.over === true && this.step === this.lesson?.steps.at(-1),
+  );
+  /** `Lesson 1` */
+  readonly name: string | undefined = $derived.by(() => {
+    const at = GROUPS.flatMap((group) => group.lessons).findIndex(
+      ({ id }) => id === this.lesson?.id,
+    );
+    return at < 0 ? undefined : `Lesson ${at + 1}`;
   });
+  readonly title: string | undefined = $derived(
+    this.lesson && `${this.name}: ${lessonEntry(this.lesson.id)?.title}`,
+  );
   /** The learner has to find the bug that is on. */
   readonly hidesBug = $derived(this.lesson?.id === 'mistake' && this.progress?.over !== true);
   readonly next: LessonEntry | undefined = $derived.by(() => {
@@ -157,7 +165,7 @@ export class Lessons {
     if (leader === undefined || this.lesson?.id !== FIRST_LESSON) return;
     await this.#session.act({ do: 'crash', node: leader.id });
     this.#updateNow();
-    this.nextStep();
+    if (this.stepDone) void this.go(1);
     if (!this.#session.playing) this.#session.togglePlay();
   }
 
@@ -282,8 +290,14 @@ export class Lessons {
       session.notice = `This step begins at ${formatTime(begin.time)}.`;
   }
 
-  nextStep(): void {
-    if (this.stepDone) void this.go(1);
+  /** The next step; until this one is done, "Show me". */
+  async forward(): Promise<void> {
+    if (this.isOver || this.showing) return;
+    await (this.stepDone ? this.go(1) : this.show());
+  }
+
+  async back(): Promise<void> {
+    if (this.progress?.at) await this.go(-1);
   }
 
   /** The request to a client that the current goal waits for. */
@@ -383,7 +397,7 @@ export class Lessons {
   /** An effect that reads this runs for each moment shown. */
   #run(): RunState {
     const { time, step, nodes, clients, messages, cuts, violations } = this.#session;
-    const { service, details, history, selected, playing } = this.#session;
+    const { service, details, history, selected, playing, stage } = this.#session;
     const { past } = history;
     return {
       time,
@@ -396,6 +410,7 @@ export class Lessons {
       service,
       details,
       past,
+      stage,
       selected,
       playing,
     };

@@ -28,6 +28,7 @@ export const lesson: Lesson = {
   id: 'log-conflict',
   title: 'Two logs disagree',
   opening: { scenario: 'lesson-patient-clients', at: 400_000 },
+  needsRequests: true,
   steps: [
     {
       title: 'Write to a leader that is cut off',

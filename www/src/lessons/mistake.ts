@@ -23,6 +23,7 @@ export const lesson: Lesson = {
   id: 'mistake',
   title: 'Find the bug',
   opening: { scenario: 'lesson-something-is-wrong', at: 600_000 },
+  needsRequests: true,
   steps: [
     {
       title: 'Everything works',
@@ -110,24 +111,24 @@ export const lesson: Lesson = {
               text: 'They vote twice in a term',
               right: (context) =>
                 context.violations.some((one) => one.check === 'One vote per term'),
-              because: 'No: then one term could have two leaders. You saw two terms.',
+              because: 'Then one term could have two leaders. You saw two terms.',
             },
             {
               text: 'They commit entries of older terms by counting copies',
               right: (context) =>
                 context.violations.some((one) => one.check === 'State Machine Safety'),
-              because: 'No: then a committed entry could disappear. None did.',
+              because: 'Then a committed entry could disappear. None did.',
             },
             {
               text: 'A leader answers reads without checking that it still leads',
               right: (context) => context.violations.some((one) => one.check === 'Reads are fresh'),
-              because: 'Right: it may have been replaced. It has to ask a majority first.',
+              because: 'It may have been replaced. It has to ask a majority first.',
             },
             {
               text: 'They report entries that their disks have not stored',
               right: (context) =>
                 context.violations.some((one) => one.check === 'Acknowledged is committed'),
-              because: 'No: no server crashed, so no disk lost anything.',
+              because: 'No server crashed, so no disk lost anything.',
             },
           ],
         },

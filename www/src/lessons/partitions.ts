@@ -52,6 +52,7 @@ export const lesson: Lesson = {
   id: 'partitions',
   title: 'A network cut in two',
   opening: { scenario: 'lesson-five', at: 600_000 },
+  needsRequests: true,
   steps: [
     {
       title: 'All five agree on red',
@@ -146,7 +147,7 @@ export const lesson: Lesson = {
           highlight: [PLAY],
         },
       ],
-      hint: 'Click c1, choose Get, and pick the old leader as the server to ask, under More options.',
+      hint: 'Click c1, choose Get, and pick the old leader as the server to ask.',
       speed: 1 / 10,
     },
     {

@@ -2,6 +2,7 @@
 import { getPage } from '../app/page.svelte';
 import type { EventView, Weight } from '../core/core';
 import { WEIGHTS } from '../drawing/words';
+import { REPLACED } from '../session/replaced';
 import PanelHeader from '../ui/PanelHeader.svelte';
 import Words from '../ui/Words.svelte';
 
@@ -97,7 +98,7 @@ $effect(() => {
   let wanted = true;
   const timer = setTimeout(async () => {
     const answer = await session.ask('why', event, MAX_CAUSES);
-    if (wanted) causes = new Set(answer?.causes.map(({ step }) => step));
+    if (wanted && answer !== REPLACED) causes = new Set(answer?.causes.map(({ step }) => step));
   }, 150);
   return () => {
     wanted = false;

@@ -1,6 +1,5 @@
 <script lang="ts">
 import { getPage } from '../app/page.svelte';
-import PanelHeader from '../ui/PanelHeader.svelte';
 import Steps from '../ui/Steps.svelte';
 import Words from '../ui/Words.svelte';
 
@@ -15,8 +14,8 @@ function result(place: number): 'passed' | 'failed' | undefined {
 }
 </script>
 
-<PanelHeader title="n{recovery.server} {view?.trusted ? 'trusts' : 'checks'} its disk" />
 <Steps
+  title="n{recovery.server} {view?.trusted ? 'trusts' : 'checks'} its disk"
   label="Steps of the recovery"
   titles={view?.phases.map(({ title }) => title) ?? []}
   at={recovery.at}

@@ -3,6 +3,7 @@ import { getPage } from '../app/page.svelte';
 import type { SavedTest } from '../core/core';
 import { errorText } from '../core/error-text';
 import { formatCount, formatTime } from '../drawing/words';
+import { ofOpenRun } from '../session/replaced';
 import { saveToml, stem } from '../share/files';
 import { checkSavable } from '../share/size';
 
@@ -24,7 +25,7 @@ async function make(): Promise<void> {
   made = undefined;
   try {
     session.checkIsScenario();
-    const test = await session.ask('asTest');
+    const test = ofOpenRun(await session.ask('asTest'));
     checkSavable(test.toml);
     made = test;
     name = made.name;

@@ -2,6 +2,7 @@
 import { getPage } from '../app/page.svelte';
 import { errorText } from '../core/error-text';
 import { formatCount } from '../drawing/words';
+import { REPLACED } from '../session/replaced';
 import { copy, save, saveToml, stem } from '../share/files';
 import { findPicture, toPng } from '../share/picture';
 import { traceJsonLines } from '../share/trace';
@@ -17,7 +18,8 @@ let fingerprint = $state('');
 
 $effect(() => {
   void [session.opened, session.step];
-  if (!session.moving) session.ask('fingerprint').then((one) => (fingerprint = one));
+  if (!session.moving)
+    session.ask('fingerprint').then((one) => (fingerprint = one === REPLACED ? '' : one));
 });
 
 async function showResult(row: string, action: () => Promise<string>): Promise<void> {

@@ -4,7 +4,7 @@ import { onMount } from 'svelte';
 import { getPage } from '../app/page.svelte';
 import { takeBackName } from '../commands/commands';
 import type { CauseView, EventView, MarkerKind } from '../core/core';
-import { capitalize, formatTime, ruleText, whyQuestion } from '../drawing/words';
+import { formatTime, ruleText } from '../drawing/words';
 import { ACTION_WAITS } from '../session/actions.svelte';
 import { firstEventOf } from '../session/focus.svelte';
 import EntryCell from '../ui/EntryCell.svelte';
@@ -42,14 +42,9 @@ const action = $derived.by(() => {
     return isNow && (place === 'world' || session.actionFacts.get(one.id)?.place === place);
   });
 });
-const question = $derived(answer ? whyQuestion(answer.event.caption) : 'Why?');
-/** What the caption says beyond the title. */
-const detail = $derived.by(() => {
-  const caption = event?.caption ?? '';
-  if (chosen) return caption;
-  const rest = question === caption ? '' : caption.split(': ').slice(1).join(': ');
-  return capitalize(rest);
-});
+const question = $derived(answer ? (focus.question ?? answer.event.caption) : 'Why?');
+/** The caption, unless that is the title. */
+const detail = $derived(chosen || focus.question ? (event?.caption ?? '') : '');
 /** The last key events besides this one: the reader may mean one of them. */
 const others = $derived(
   session.markers
@@ -149,9 +144,9 @@ function takeBack(id: number): void {
     {#if answer.causes.length > 0}
       <h3>
         {#if chosen}
-          {@const { id, time, caption } = answer.event}
+          {@const { id, time } = answer.event}
           <button class="link" onclick={() => focus.select(id, time)}>
-            {whyQuestion(caption)}
+            {question}
           </button>
         {:else}
           What led here

@@ -2,7 +2,9 @@
  * The prompt of one client in one run. Each line is an action on the client's connection, and the core tells what came
  * of it, so both follow the timeline. As in a terminal, a line that is typed while the client waits is sent after the reply.
  */
+
 import type { PromptState, TranscriptLine } from '../core/core';
+import { REPLACED } from '../session/replaced';
 import type { Session } from '../session/session.svelte';
 import { type CommandRow, commandOf, helpText } from './help';
 import { replyText } from './reply';
@@ -66,7 +68,8 @@ export class Terminal {
   }
 
   async read(): Promise<void> {
-    this.#transcript = (await this.session.ask('transcript', this.client)).map(printed);
+    const lines = await this.session.ask('transcript', this.client);
+    if (lines !== REPLACED) this.#transcript = lines.map(printed);
   }
 
   type(lines: readonly string[]): void {

@@ -61,6 +61,14 @@ $effect(() => {
         failed.
       {/if}
     </p>
+    {#if test?.difference}
+      {@const { difference } = test}
+      <p>
+        <button class="quiet" onclick={() => rules.show(difference, difference.decision)}>
+          Watch such a run
+        </button>
+      </p>
+    {/if}
   {:else if failure}
     {@const { decision } = failure}
     {#if decision}

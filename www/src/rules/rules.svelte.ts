@@ -1,9 +1,11 @@
 /** The rules that the reader writes, those of the open run, and the test of one. */
+
 import { untrack } from 'svelte';
 import type { Panel } from '../app/panel.svelte';
-import type { RuleFailureView, RuleReport } from '../core/core';
+import type { RuleDifference, RuleReport } from '../core/core';
 import type { Report } from '../failure-search/protocol';
 import { Workers } from '../failure-search/workers';
+import { REPLACED } from '../session/replaced';
 import type { Session } from '../session/session.svelte';
 import { RULES, type RuleName } from './texts';
 
@@ -20,6 +22,7 @@ interface Test {
   /** A run has failed, and the core shrinks it. */
   shrinks?: boolean;
   report?: RuleReport;
+  difference?: RuleDifference | undefined;
   error?: string;
 }
 
@@ -54,7 +57,7 @@ export class OwnRules {
       untrack(() => {
         // Most runs have no rules, and need not wait for an answer of the core.
         if (!session.toml().includes('[rules]')) this.inRun = NONE;
-        else void session.ask('rules').then((texts) => this.#adopt(texts));
+        else void session.ask('rules').then((texts) => texts !== REPLACED && this.#adopt(texts));
       });
     });
   }
@@ -101,7 +104,7 @@ export class OwnRules {
     this.#workers.stop();
     if ('error' in report) this.test = { ...test, error: report.error };
     if (!('ruleTested' in report)) return;
-    this.test = { ...test, report: report.ruleTested };
+    this.test = { ...test, report: report.ruleTested, difference: report.difference };
     const { failure } = report.ruleTested;
     if (failure) void this.show(failure, failure.decision ?? failure);
     else if (this.replaced !== undefined) void this.#leaveFailure(test);
@@ -116,13 +119,13 @@ export class OwnRules {
     if (wasShown) this.#panel.open('rule');
   }
 
-  /** Opens the run of a failure at one of its steps. */
-  async show(failure: RuleFailureView, at: { time: number; step: number }): Promise<void> {
+  /** Opens a run that the test has found, at one of its steps. */
+  async show({ toml }: { toml: string }, at: { time: number; step: number }): Promise<void> {
     const session = this.#session;
     const open = { name: session.scenario?.name ?? '', toml: session.toml() };
     const before = this.replaced === undefined ? open : this.#before;
     const opened = session.opened + 1;
-    const done = await session.open(failure.toml, { time: at.time, step: at.step });
+    const done = await session.open(toml, { time: at.time, step: at.step });
     if (done) this.#before = before && { ...before, opened };
   }
 

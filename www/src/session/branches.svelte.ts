@@ -1,7 +1,9 @@
 /** The branches of the run, and how two of them differ. The core keeps them. */
+
 import type { BranchComparison, BranchView } from '../core/core';
 import { errorText } from '../core/error-text';
 import type { Playback } from './playback.svelte';
+import { REPLACED } from './replaced';
 
 export class Branches {
   list: readonly BranchView[] = $state.raw([]);
@@ -24,7 +26,8 @@ export class Branches {
   }
 
   async refresh(): Promise<void> {
-    this.list = await this.session.ask('branches');
+    const list = await this.session.ask('branches');
+    if (list !== REPLACED) this.list = list;
   }
 
   /** Shows another branch, at the moment at which it was left. */
@@ -68,7 +71,8 @@ export class Branches {
   async compare(id: number): Promise<void> {
     this.comparison = undefined;
     if (!(await this.session.way('compare', id))) return;
-    this.comparesRedisCommands = await this.session.ask('comparesRedisCommands');
-    this.comparison = await this.session.ask('branchComparison');
+    this.comparesRedisCommands = (await this.session.ask('comparesRedisCommands')) === true;
+    const comparison = await this.session.ask('branchComparison');
+    if (comparison !== REPLACED) this.comparison = comparison;
   }
 }

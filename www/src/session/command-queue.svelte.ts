@@ -11,6 +11,7 @@ import type {
   Method,
   Result,
 } from '../engine/protocol';
+import { type OrReplaced, REPLACED } from './replaced';
 import { type Selected, ShownRun } from './shown-run.svelte';
 
 /** A moment that `goTo` shall show. */
@@ -63,9 +64,9 @@ export class CommandQueue extends ShownRun {
 
   /**
    * Reads something from the core, after all earlier commands. If another run replaces this one
-   * meanwhile, the promise never resolves.
+   * meanwhile, the result is `REPLACED`.
    */
-  async ask<M extends Method>(method: M, ...args: Args<M>): Promise<Result<M>> {
+  async ask<M extends Method>(method: M, ...args: Args<M>): Promise<OrReplaced<Result<M>>> {
     const copy = withoutProxies(args);
     while (this.queued > 0) await this.#queue;
     const run = this.run;
@@ -75,7 +76,7 @@ export class CommandQueue extends ShownRun {
     } catch (error) {
       if (run === this.run && !(error instanceof CoreStopped)) throw error;
     }
-    return new Promise(() => undefined);
+    return REPLACED;
   }
 
   /**
@@ -186,7 +187,7 @@ export class CommandQueue extends ShownRun {
     if (selected === undefined || !('message' in selected)) return;
     this.ask('message', selected.message).then(
       (message) => {
-        if (this.selected === selected) this.message = message;
+        if (message !== REPLACED && this.selected === selected) this.message = message;
       },
       (error: unknown) => {
         this.problem = { title: "Can't open this", text: String(error) };

@@ -1,6 +1,8 @@
 /** The selected event, in the list and in the diagram, and why it happened. */
+
 import type { EventView, ReasonView, WhyView } from '../core/core';
 import { foldRepetitions, isFault, recentCauses, silencesBeyond } from '../drawing/causes';
+import { REPLACED } from './replaced';
 import type { Session } from './session.svelte';
 
 /** An event's number is its step times this, plus its place in the step. */
@@ -24,6 +26,8 @@ export class Focus {
   /** The event whose causes are shown. */
   askedEvent: number | undefined = $state();
   answer: WhyView | undefined = $state.raw();
+  /** What `answer` answers. Not every event has a question. */
+  question: string | undefined = $state();
   /** True also if the current branch has no such event: then `answer` is undefined. */
   answered = $state(false);
 
@@ -92,8 +96,11 @@ export class Focus {
     const askedEvent = this.askedEvent;
     if (askedEvent === undefined) return;
     const answer = await this.session.ask('why', askedEvent, MAX_CAUSES);
+    if (answer === REPLACED) return;
     const faults = answer ? await this.#faultsOf(answer) : [];
-    if (this.askedEvent !== askedEvent) return;
+    const question = answer && (await this.session.ask('question', askedEvent));
+    if (question === REPLACED || this.askedEvent !== askedEvent) return;
+    this.question = question;
     this.answer = answer;
     this.faults = faults;
     this.answered = true;
@@ -102,7 +109,9 @@ export class Focus {
   async #faultsOf(answer: WhyView): Promise<EventView[]> {
     const faults = recentCauses(answer).flatMap(({ events }) => events.find(isFault) ?? []);
     for (const step of silencesBeyond(answer).slice(0, MAX_FAULTS)) {
-      const event = (await this.session.ask('why', firstEventOf(step), 0))?.event;
+      const cause = await this.session.ask('why', firstEventOf(step), 0);
+      if (cause === REPLACED) break;
+      const event = cause?.event;
       if (event && isFault(event)) faults.push(event);
     }
     return faults.slice(0, MAX_FAULTS);

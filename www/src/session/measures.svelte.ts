@@ -1,6 +1,8 @@
 /** Numbers of all servers, over time or compared with each other. */
+
 import { untrack } from 'svelte';
 import type { ComparisonView, SeriesView } from '../core/core';
+import { REPLACED } from './replaced';
 import type { Session } from './session.svelte';
 
 interface Results {
@@ -41,7 +43,7 @@ export class Measures<K extends keyof Results> {
     this.session
       .ask(method)
       .then((result) => {
-        this.result = result as Results[K];
+        if (result !== REPLACED) this.result = result as Results[K];
       })
       .finally(() => {
         this.#reading = false;

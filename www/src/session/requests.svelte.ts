@@ -1,6 +1,8 @@
 /** The requests that the view Requests shows: the core keeps all, the page reads those of the visible part. */
-import type { HistoryView, OperationView } from '../core/core';
-import { fitRequests } from '../drawing/request-chart';
+
+import type { HistoryView } from '../core/core';
+import { fitRequests, type LabeledRequest } from '../drawing/request-chart';
+import { REPLACED } from './replaced';
 import type { Session } from './session.svelte';
 import { VisiblePart } from './visible-part.svelte';
 
@@ -14,7 +16,7 @@ const INITIAL_LENGTH = 500_000;
 export class RequestHistory extends VisiblePart {
   view: HistoryView | undefined = $state.raw();
   /** Also later ones than the moment shown, if they were shown before. */
-  operations: readonly OperationView[] = $state.raw([]);
+  operations: readonly LabeledRequest[] = $state.raw([]);
   /** Only requests for this key; all if empty. */
   key = $state('');
   /** Only the requests of this contradiction. */
@@ -98,27 +100,31 @@ export class RequestHistory extends VisiblePart {
     this.#asked += 1;
     const asked = this.#asked;
     const { key, contradiction, until, session } = this;
-    const view = await session.ask('history', {
+    const answer = await session.ask('labeledHistory', {
       key: key === '' ? undefined : key,
       contradiction,
       ...(until === undefined ? {} : { until }),
       limit: LIMIT,
     });
     // Only the answer to the last question is shown.
-    if (asked !== this.#asked) return;
+    if (answer === REPLACED || asked !== this.#asked) return;
+    const { history: view, labels } = answer;
+    const labeled = view.operations.flatMap((one, at) =>
+      labels[at] ? [{ ...one, label: labels[at] }] : [],
+    );
     const basis = [session.run, session.scenario?.actions, key, contradiction];
     const isSame = basis.every((one, place) => one === this.#basis[place]);
     const later = isSame ? this.#laterThan(session.time) : [];
     this.#basis = basis;
     this.view = view;
     const replaced = new Set(later.map(({ id }) => id));
-    this.operations = [...view.operations.filter(({ id }) => !replaced.has(id)), ...later].sort(
+    this.operations = [...labeled.filter(({ id }) => !replaced.has(id)), ...later].sort(
       (a, b) => a.id - b.id,
     );
     this.follow();
   }
 
-  #laterThan(time: number): OperationView[] {
+  #laterThan(time: number): LabeledRequest[] {
     const { headTime } = this.session;
     return this.operations.filter(({ began, ended }) => began <= headTime && (ended ?? 0) > time);
   }

@@ -1,5 +1,7 @@
 /** Runs to the next or previous event of a kind, or until the cluster is idle. */
+
 import type { EventFilter } from '../core/core';
+import { REPLACED } from './replaced';
 import type { Session } from './session.svelte';
 
 const SEARCHING = 'Looking …';
@@ -17,7 +19,8 @@ export const runUntilIdle = (session: Session): Promise<void> =>
 /** Shows the result as a notice, unless the caption says it or another command has halted the search. */
 async function showResult(session: Session, search: Promise<boolean>): Promise<void> {
   session.notice = SEARCHING;
-  const sentence = (await search) ? (await session.ask('searchResult'))?.sentence : undefined;
+  const result = (await search) ? await session.ask('searchResult') : undefined;
+  const sentence = result === REPLACED ? undefined : result?.sentence;
   if (sentence !== undefined && sentence !== session.present?.caption) session.notice = sentence;
   else if (session.notice === SEARCHING) session.notice = '';
 }

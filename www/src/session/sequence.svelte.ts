@@ -1,7 +1,9 @@
 /** What the sequence diagram shows: which part of the run, which lanes, which messages. */
+
 import type { WindowView } from '../core/core';
 import { KIND_GROUPS } from '../drawing/kinds';
 import type { Span } from '../drawing/time-axis';
+import { REPLACED } from './replaced';
 import type { Session } from './session.svelte';
 import { VisiblePart } from './visible-part.svelte';
 
@@ -129,6 +131,7 @@ export class SequenceDiagram extends VisiblePart {
     try {
       const query = { ...span, limit: MAX_ARROWS_AND_MARKS, without, traces: this.traces };
       const view = await this.session.ask('window', query);
+      if (view === REPLACED) return;
       this.view = view;
       this.reading = view.readTo < Math.min(span.to, this.session.headTime);
       this.#fetched = { key, version, span };

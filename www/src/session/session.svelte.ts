@@ -14,6 +14,7 @@ import { Catalogue } from './catalogue.svelte';
 import { withoutProxies } from './command-queue.svelte';
 import { EMPTY_HISTORY } from './history';
 import { STARTED_AT } from './playback.svelte';
+import { REPLACED } from './replaced';
 import { ALL_SERVERS, type Selected } from './shown-run.svelte';
 
 interface FormerRun {
@@ -109,7 +110,8 @@ export class Session extends Actions {
 
   /** Keeps these keys on the stage. It halts nothing. */
   async showKeys(followed: KeyName | undefined, ofLesson: string): Promise<void> {
-    this.stageText = await this.ask('showKeys', followed, ofLesson);
+    const stage = await this.ask('showKeys', followed, ofLesson);
+    if (stage !== REPLACED) this.stageText = stage;
   }
 
   /** Continues with another run of the story. Its settings may differ, and with them the number of clients. */

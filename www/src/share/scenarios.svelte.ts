@@ -1,4 +1,5 @@
 /** Opens, saves and shares scenarios: built-in ones, links, files, and the run of the last visit. */
+
 import type { ScenarioInfo } from '../core/core';
 import { errorText } from '../core/error-text';
 import { lessonEntry } from '../lessons/catalogue';
@@ -6,6 +7,7 @@ import type { Lessons } from '../lessons/lessons.svelte';
 import type { Session } from '../session/session.svelte';
 import { copy, saveToml, stem } from './files';
 import { fromFragment, isInLesson, toFragment } from './link';
+import { atNewestLevel, NEWEST_LEVEL } from './newest-level';
 import { liveToken, openAnyFile, openLive } from './recordings';
 import { RunStorage, type SavedRun } from './saved-run';
 import { checkFileSize, tooLargeToSave } from './size';
@@ -104,7 +106,7 @@ export class Scenarios {
 
   /** Opens a cluster on which nothing happens by itself. Returns whether it could be opened. */
   async openNewCluster(servers: number): Promise<boolean> {
-    const file = `flotilla = 3
+    const file = `flotilla = ${NEWEST_LEVEL}
 name = "${servers} servers"
 about = "A new cluster of ${servers} servers with two clients."
 seed = 1
@@ -121,7 +123,7 @@ count = 2
 
   /** Returns whether it could be opened. */
   async openBuiltIn(id: string): Promise<boolean> {
-    const text = this.#session.library('scenarioText', id);
+    const text = this.#session.library('scenarioText', id).then(atNewestLevel);
     if (!(await this.#session.open(text, undefined, id))) return false;
     this.#clearAddress();
     const time = OPENS_AT[id];

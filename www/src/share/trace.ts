@@ -1,5 +1,7 @@
 /** The event log for other programs, as lines of JSON. */
+
 import type { ExportView } from '../core/core';
+import { ofOpenRun } from '../session/replaced';
 import type { Session } from '../session/session.svelte';
 
 /** In characters. Most editors can't open larger files. */
@@ -17,7 +19,7 @@ export async function traceJsonLines(session: Session): Promise<EventLog> {
   const upto = session.step;
   let [after, length] = [0, 0];
   for (;;) {
-    const part: ExportView = await session.ask('traceJsonLines', after, upto);
+    const part: ExportView = ofOpenRun(await session.ask('traceJsonLines', after, upto));
     parts.push(part.text);
     length += part.text.length;
     // At the end, the core returns null.

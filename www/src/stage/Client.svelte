@@ -2,7 +2,7 @@
 import type { ClientView, PromptState, StageClient } from '../core/core';
 import { CARD } from '../drawing/arrangement';
 import type { Point, StageLayout } from '../drawing/geometry';
-import { shorten, withoutValue } from '../drawing/words';
+import { shorten } from '../drawing/words';
 import { press } from '../ui/press';
 import ClientSays from './ClientSays.svelte';
 
@@ -42,9 +42,9 @@ let {
 const Y = { above: -39, stacked: -39, beside: 5, below: 48 } as const;
 const command = $derived(prompt?.open?.input);
 const awaited = $derived(command ?? client.current);
-const request = $derived(
-  command ? shorten(command, requestAt === 'above' ? 16 : 12) : withoutValue(client.current ?? ''),
-);
+const from = $derived(!command && client.readsFrom ? [`from n${client.readsFrom}`] : []);
+const letters = $derived(from.length > 0 || (command && requestAt !== 'above') ? 12 : 16);
+const request = $derived([shorten(command ?? says?.short ?? '', letters), ...from]);
 const repeats = $derived(client.current != null && client.attempts > 1);
 const word = $derived.by((): string => {
   if (prompt?.open && prompt.open.waitsFor !== 'reply') return 'waits';
@@ -55,7 +55,7 @@ const word = $derived.by((): string => {
 });
 /** On phones, the server that is asked has a line of its own. */
 const lines = $derived(
-  requestAt === 'beside' || requestAt === 'stacked' ? request.split(/ (?=from n\d)/) : [request],
+  requestAt === 'beside' || requestAt === 'stacked' ? request : [request.join(' ')],
 );
 </script>
 

@@ -80,7 +80,14 @@ let width = $state(0);
 let height = $state(0);
 let drawing = $state<SVGSVGElement>();
 
-const clients = $derived(session.clients.slice(0, MAX_CLIENTS));
+/** The steps of a recovery leave out the clients until one has a request. */
+const showsRecovery = $derived(recovery.view !== undefined);
+let hadRequest = false;
+const clients = $derived.by(() => {
+  hadRequest =
+    showsRecovery && (hadRequest || session.clients.some(({ current }) => current != null));
+  return showsRecovery && !hadRequest ? [] : session.clients.slice(0, MAX_CLIENTS);
+});
 const clientCount = $derived(clients.length);
 const serverCount = $derived(session.nodes.length);
 const hasNotes = $derived(lessons.picture.hasNotes);
@@ -366,7 +373,8 @@ const stops = $derived([
   ...(service ? ['[data-model]'] : []),
 ]);
 let stop = $state('[data-node="1"]');
-const tabindex = (selector: string): 0 | -1 => (selector === stop ? 0 : -1);
+const tabindex = (selector: string): 0 | -1 =>
+  selector === (stops.includes(stop) ? stop : stops[0]) ? 0 : -1;
 
 function onkeydown(event: KeyboardEvent): void {
   const by = { ArrowRight: 1, ArrowDown: 1, ArrowLeft: -1, ArrowUp: -1 }[event.key];

@@ -1,6 +1,6 @@
 <script lang="ts">
 import { getPage } from '../app/page.svelte';
-import PanelHeader from '../ui/PanelHeader.svelte';
+import Choices from '../ui/Choices.svelte';
 import Prose from '../ui/Prose.svelte';
 import Steps from '../ui/Steps.svelte';
 
@@ -12,8 +12,12 @@ const isReached = $derived(story.at <= story.reached);
 const asks = $derived(Boolean(current?.step.ask) && !isReached && session.playsTo === undefined);
 </script>
 
-<PanelHeader title={session.scenario?.name ?? ''} />
-<Steps label="Steps of the story" titles={story.steps.map(({ step }) => step.title)} at={story.at}>
+<Steps
+  title={session.scenario?.name ?? ''}
+  label="Steps of the story"
+  titles={story.steps.map(({ step }) => step.title)}
+  at={story.at}
+>
   {#snippet step(place: number)}
     {#if place === story.at && current}
       {@const { ask, choices = [], right, text } = current.step}
@@ -28,13 +32,7 @@ const asks = $derived(Boolean(current?.step.ask) && !isReached && session.playsT
           {@const answer = story.answers.get(ask)}
           <p><strong>{ask}</strong></p>
           {#if asks}
-            <div class="choices">
-              {#each choices as choice, number (number)}
-                <button class="quiet" onclick={() => story.answer(ask, choice)}>
-                  {choice}
-                </button>
-              {/each}
-            </div>
+            <Choices {choices} onchoose={(chosen) => story.answer(ask, choices[chosen] ?? '')} />
           {:else if isReached}
             <p class:good={answer === right} data-answer>
               {answer === undefined ? '' : `You said: ${answer}.`}
@@ -80,23 +78,5 @@ strong {
 }
 .good {
   color: var(--good);
-}
-.choices {
-  display: grid;
-  gap: 6px;
-}
-.choices button {
-  height: auto;
-  min-height: var(--target);
-  padding-block: 6px;
-  text-align: left;
-  white-space: normal;
-}
-@media (max-width: 699px) {
-  .choices {
-    grid-template-columns: 1fr 1fr;
-    font-size: 14px;
-    line-height: 1.15;
-  }
 }
 </style>

@@ -1,10 +1,12 @@
 /** The story of the open scenario. The moment shown decides which step is the current one. */
+
 import { untrack } from 'svelte';
 import { prefersReducedMotion } from 'svelte/motion';
 import { SvelteMap } from 'svelte/reactivity';
 import type { Panel } from '../app/panel.svelte';
 import type { EventView, StoryStepView, StoryView } from '../core/core';
 import { STARTED_AT } from '../session/playback.svelte';
+import { REPLACED } from '../session/replaced';
 import type { Session } from '../session/session.svelte';
 
 /** The way to the next step is played at this speed, unless that takes more real microseconds than `LONGEST_WAY`. */
@@ -55,7 +57,9 @@ export class Story {
 
   async #read(): Promise<void> {
     const { session } = this;
-    this.view = await session.ask('story');
+    const view = await session.ask('story');
+    if (view === REPLACED) return;
+    this.view = view;
     this.#stopped = undefined;
     if (this.#opened === session.opened) return;
     this.#opened = session.opened;
@@ -69,9 +73,9 @@ export class Story {
     if (!hasMoved && !this.steps[0]?.step.ask) await this.show(0);
   }
 
-  /** Whether the open scenario has a story, which then opens by itself. */
-  async exists(): Promise<boolean> {
-    return (await this.session.ask('story')) !== undefined;
+  /** Whether the scenario is still open, and has no story. One would open by itself. */
+  async isMissing(): Promise<boolean> {
+    return (await this.session.ask('story')) === undefined;
   }
 
   async show(at: number): Promise<void> {

@@ -12,6 +12,7 @@ import {
   textWidth,
 } from '../drawing/log-axis';
 import { withoutPadding } from '../drawing/words';
+import CommandText from '../keys/CommandText.svelte';
 
 /** The bars and entries of one row of the log strip, from y = 0. */
 interface Props {
@@ -123,7 +124,10 @@ const radius = $derived(compact ? 4 : 5);
         {@const indent = 11 + 8 * cell.text.length}
         <text class="index" x={x + 6} y={baseline}>{cell.text}</text>
         <text class="command" x={x + indent} y={baseline}>
-          {cutTo(withoutPadding(entry.text), width - indent, 11.6)}
+          <CommandText
+            text={cutTo(withoutPadding(entry.text), width - indent, 11.6)}
+            key={entry.key}
+          />
         </text>
       {:else if !compact}
         <text x={x + width / 2} y={baseline}>{cell.text}</text>

@@ -11,9 +11,10 @@ interface Props {
   about?: string;
   /** A button before Close. */
   beside?: Snippet;
+  onclose?: (() => void) | undefined;
   children?: Snippet;
 }
-let { title, about = '', beside, children }: Props = $props();
+let { title, about = '', beside, onclose, children }: Props = $props();
 const { panel } = getPage();
 </script>
 
@@ -28,7 +29,12 @@ const { panel } = getPage();
   {#if beside}
     <div class="beside">{@render beside()}</div>
   {/if}
-  <button class="bare close" aria-label="Close" data-tip="Close (Esc)" onclick={panel.dismiss}>
+  <button
+    class="bare close"
+    aria-label="Close"
+    data-tip={onclose ? 'Close' : 'Close (Esc)'}
+    onclick={onclose ?? panel.dismiss}
+  >
     <X />
   </button>
 </header>

@@ -3,9 +3,13 @@ import Check from '@lucide/svelte/icons/check';
 import X from '@lucide/svelte/icons/x';
 import type { Snippet } from 'svelte';
 import PanelBody from './PanelBody.svelte';
+import PanelHeader from './PanelHeader.svelte';
 
-/** The numbered steps of a story or a recovery, and the buttons that go through them. */
+/** The panel of a story, a recovery or a lesson: its numbered steps, and the buttons that go through them. */
 interface Props {
+  title: string;
+  /** Closes it, if it is not one of the open panels. */
+  onclose?: () => void;
   label: string;
   titles: readonly string[];
   /** From 0. */
@@ -16,51 +20,62 @@ interface Props {
   /** One with the class `wide` has a line of its own. */
   buttons: Snippet;
 }
-let { label, titles, at, result, step, buttons }: Props = $props();
+let { title, onclose, label, titles, at, result, step, buttons }: Props = $props();
 
 /** Again when its text has come. */
 function reveal(item: HTMLElement): () => void {
-  const observer = new ResizeObserver(() => item.scrollIntoView({ block: 'nearest' }));
+  const observer = new ResizeObserver(() => {
+    item.scrollIntoView({ block: 'nearest' });
+  });
   observer.observe(item);
   return () => observer.disconnect();
 }
 </script>
 
-<PanelBody {label}>
-  <ol aria-live="polite">
-    {#each titles as title, place (place)}
-      {@const outcome = result?.(place)}
-      <li
-        class={outcome}
-        class:now={place === at}
-        class:later={place > at}
-        aria-current={place === at ? 'step' : undefined}
-        data-phase={place + 1}
-        {@attach place === at && reveal}
-      >
-        <span class="mark" aria-hidden="true">
-          {#if outcome === 'failed'}
-            <X />
-          {:else if outcome === 'passed'}
-            <Check />
-          {:else}
-            {place + 1}
-          {/if}
-        </span>
-        <h3>{title} <span class="of soft">step {place + 1} of {titles.length}</span></h3>
-        {@render step(place)}
-      </li>
-    {:else}
-      <li class="now"><p class="soft" role="status">The run starts again…</p></li>
-    {/each}
-  </ol>
-</PanelBody>
-<footer>{@render buttons()}</footer>
+<div class="steps">
+  <PanelHeader {title} {onclose} />
+  <PanelBody {label}>
+    <ol aria-live="polite">
+      {#each titles as name, place (place)}
+        {@const outcome = result?.(place)}
+        <li
+          class={outcome}
+          class:now={place === at}
+          class:later={place > at}
+          aria-current={place === at ? 'step' : undefined}
+          data-phase={place + 1}
+          {@attach place === at && reveal}
+        >
+          <span class="mark" aria-hidden="true">
+            {#if outcome === 'failed'}
+              <X />
+            {:else if outcome === 'passed'}
+              <Check />
+            {:else}
+              {place + 1}
+            {/if}
+          </span>
+          <h3>{name} <span class="of soft">step {place + 1} of {titles.length}</span></h3>
+          {@render step(place)}
+        </li>
+      {:else}
+        <li class="now"><p class="soft" role="status">The run starts again…</p></li>
+      {/each}
+    </ol>
+  </PanelBody>
+  <footer>{@render buttons()}</footer>
+</div>
 
 <style>
+.steps {
+  display: contents;
+}
+.steps > :global(header .title) {
+  font-size: 21px;
+}
 ol {
   display: grid;
-  gap: 14px;
+  gap: 12px;
 }
 li {
   display: grid;
@@ -136,6 +151,21 @@ footer :global(.link:hover:not(:disabled)) {
 }
 /* There is room for one step, and one row of buttons. */
 @media (max-width: 699px), (max-height: 499px) {
+  .steps > :global(header) {
+    padding-block: 12px 0;
+    align-items: center;
+  }
+  .steps > :global(header .title) {
+    color: var(--soft);
+    font-size: 13px;
+    font-weight: 400;
+  }
+  .steps > :global(.body) {
+    padding-block: 0 8px;
+  }
+  li > :global(:not(.mark, h3)) {
+    grid-column: 1 / 3;
+  }
   li:not(.now) {
     display: none;
   }

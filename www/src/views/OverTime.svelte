@@ -4,6 +4,7 @@ import { getPage } from '../app/page.svelte';
 import type { EventView, SeriesView } from '../core/core';
 import { formatTime } from '../drawing/words';
 import { Measures } from '../session/measures.svelte';
+import { REPLACED } from '../session/replaced';
 import Chart from './Chart.svelte';
 import ChartTable from './ChartTable.svelte';
 
@@ -46,7 +47,7 @@ $effect(() => {
   if (outdated || (result.until.at(-1) ?? 0) >= known) series = result;
   outdated = false;
   void untrack(() => session.ask('faults', MAX_FAULTS)).then((found) => {
-    allFaults = found;
+    if (found !== REPLACED) allFaults = found;
   });
 });
 </script>

@@ -1,14 +1,13 @@
 <script lang="ts">
-import type { OperationView } from '../core/core';
-import { outcomeText } from '../drawing/request-chart';
+import { type LabeledRequest, outcomeText } from '../drawing/request-chart';
 import { formatTime } from '../drawing/words';
 
 interface Props {
-  operations: readonly OperationView[];
+  operations: readonly LabeledRequest[];
   /** The ids of those that contradict each other. */
   members: ReadonlySet<number>;
   why: string | undefined;
-  onpick: (one: OperationView) => void;
+  onpick: (one: LabeledRequest) => void;
 }
 let { operations, members, why, onpick }: Props = $props();
 </script>

@@ -3,10 +3,10 @@ import ChevronDown from '@lucide/svelte/icons/chevron-down';
 import { untrack } from 'svelte';
 import { getPage } from '../app/page.svelte';
 import type { MenuEntry } from '../commands/menus';
-import type { OperationView } from '../core/core';
 import {
   type Bar,
   contradictionReason,
+  type LabeledRequest,
   layoutRequests,
   requestText,
 } from '../drawing/request-chart';
@@ -158,7 +158,7 @@ const box = (begin: number, end: number, across: number, thickness: number) => (
 const moment = (along: number): string =>
   `M${point(along, vertical ? 26 : 12)}L${point(along, breadth - (vertical ? 60 : 22))}`;
 
-const show = (one: OperationView): void => {
+const show = (one: LabeledRequest): void => {
   void session.goTo(one.ended ?? one.began);
 };
 /** Goes to the answer of a request, or else to the moment under the pointer. */

@@ -3,6 +3,7 @@ import type { EventView, WindowView } from '../core/core';
 import type { Hit, Point } from '../drawing/sequence';
 import { formatCount, formatDuration, formatTime, KIND_NAMES } from '../drawing/words';
 import { stepOf } from '../session/focus.svelte';
+import { REPLACED } from '../session/replaced';
 import type { Session } from '../session/session.svelte';
 
 interface Props {
@@ -64,7 +65,7 @@ $effect(() => {
   let wanted = true;
   const timer = setTimeout(async () => {
     const events = await session.ask('stepEvents', stepOf(id));
-    if (wanted) event = events.find((one) => one.id === id);
+    if (wanted && events !== REPLACED) event = events.find((one) => one.id === id);
   }, 80);
   return () => {
     wanted = false;

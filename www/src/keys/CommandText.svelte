@@ -1,0 +1,40 @@
+<script lang="ts">
+import { getPage } from '../app/page.svelte';
+import type { KeyName } from '../core/core';
+
+/** A command inside an SVG text. A click on its key follows that key; the keyboard does so in a server's Log. */
+let { text, key }: { text: string; key: KeyName | undefined } = $props();
+const { keys, tool } = getPage();
+
+const name = $derived(key?.name ?? '');
+const at = $derived(name === '' ? 0 : `${text} `.indexOf(` ${name} `) + 1);
+
+function onclick(event: MouseEvent): void {
+  if (!key || tool.fault) return;
+  event.stopPropagation();
+  keys.follow(key);
+}
+</script>
+
+<svelte:options namespace="svg" />
+
+{#if at > 0}
+  {text.slice(0, at - 1)}
+  <!-- svelte-ignore a11y_click_events_have_key_events, a11y_no_static_element_interactions -->
+  <tspan data-follow={name} data-tip="Follow the key {name}" {onclick}>
+    {text.slice(at - 1, at + name.length)}
+  </tspan>
+  {text.slice(at + name.length)}
+{:else}
+  {text}
+{/if}
+
+<style>
+tspan {
+  cursor: pointer;
+  pointer-events: all;
+}
+tspan:hover {
+  text-decoration: underline;
+}
+</style>
