@@ -119,7 +119,7 @@ test('Home opens each exercise, and a hidden bug is not named', async ({ page })
   await expect.poll(() => time(page)).toBe(900_000);
   await expect(button(page, 'All checks pass')).toBeVisible();
   await command(page, 'Isolate n3');
-  await goTo(page, 2_000_000);
+  await goTo(page, 2_500_000);
   await command(page, 'Crash n1');
   await command(page, 'Heal network');
   await settled(page);

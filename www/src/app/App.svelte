@@ -90,7 +90,7 @@ const showsLogs = $derived(
 );
 /** On a phone, the logs stay with their cluster, above the text. */
 const logsOnStage = $derived(
-  phone.current && sheets.current && showsLogs && (open ? panel.shown === 'story' : inLesson),
+  phone.current && sheets.current && showsLogs && (panel.shown === 'story' || (inLesson && panel.shown !== 'recovery')),
 );
 let logsHeight = $state(0);
 let height = $state(0);
@@ -101,9 +101,9 @@ const aboveLesson = $derived(
 let offerHeight = $state(0);
 let lessonHeight = $state(0);
 let panelHeight = $state(0);
-const sheetHeight = $derived(
-  Math.min((logsOnStage ? 0.36 : inLesson && !open ? 0.44 : 0.54) * height, 400),
-);
+/** The part of the stage that a sheet may cover. */
+const sheetPart = $derived(!logsOnStage ? 0.54 : panel.shown === 'story' ? 0.36 : open ? 0.46 : 0.42);
+const sheetHeight = $derived(Math.min(sheetPart * height, 400));
 /** An enlarged sheet that is higher covers the cluster. */
 const maxCovered = $derived(0.6 * height);
 /** What lies on the stage, in pixels. */

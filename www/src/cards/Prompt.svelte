@@ -152,7 +152,9 @@ function ready(input: HTMLInputElement): () => void {
   <div class="help soft small" {id} data-help>
     {#if row}
       <p><b>{row.runsHere ? `${row.summary}.` : needsServer(row)}</b></p>
-      <code>{usage(row)}</code>
+      {#if text !== wanted}
+        <code>{usage(row)}</code>
+      {/if}
     {:else if names.length > 0}
       <div class="names">
         {#each names as name (name)}

@@ -84,7 +84,7 @@ li:not([hidden]) {
   height: 16px;
   margin-top: 2px;
   border: 1.5px solid currentColor;
-  border-radius: 5px;
+  border-radius: 50%;
 }
 .met .mark {
   border-color: var(--good);

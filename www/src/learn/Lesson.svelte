@@ -155,6 +155,10 @@ footer {
   justify-content: end;
   gap: 8px;
 }
+:global(.sheets) .panel:not(.tall) {
+  height: auto;
+  max-height: var(--sheet);
+}
 :global(.sheets) .brief {
   inset: 8px 8px auto;
   border-radius: 12px;

@@ -67,7 +67,7 @@ export const lesson: Lesson = {
           highlight: [PLAY],
         },
       ],
-      hint: 'This lasts only a moment. Step forward, or play slowly.',
+      hint: 'Click the leader and choose Isolate. Then press Play.',
       speed: 1 / 50,
     },
     {
@@ -133,7 +133,7 @@ export const lesson: Lesson = {
           ],
         },
       ],
-      hint: 'Which server still has `open`? Read from it while it still believes that it leads, at most 300 ms after you isolated it.',
+      hint: 'Which server still has `open`? Read from it while it still believes that it leads.',
       speed: 1 / 50,
     },
   ],
