@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@playwright/test';
-import type { EventView, MessageView, NodeView,  } from '../src/core/core';
+import type { EventView, MessageView, NodeView } from '../src/core/core';
 import {
   badgeOf,
   crownScale,
@@ -31,7 +31,7 @@ test('a write took effect when its answer was sent, not in the middle of the wai
     id,
     client: 1,
     text: 'set lamp to lit',
-label: { full: 'set lamp lit', short: 'set lamp', value: 'lit' },
+    label: { full: 'set lamp lit', short: 'set lamp', value: 'lit' },
     writes: true,
     began,
     sent,

@@ -178,7 +178,9 @@ test('only a page that plays asks for animation frames', async ({ page }) => {
   await expect.poll(asked).toBe(0);
 });
 
-test('a question about a run that is replaced meanwhile gets that as its answer', async ({ page }) => {
+test('a question about a run that is replaced meanwhile gets that as its answer', async ({
+  page,
+}) => {
   await open(page);
   await time(page);
   const answer = await page.evaluate(async () => {

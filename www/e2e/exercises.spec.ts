@@ -86,11 +86,17 @@ test('a teacher makes an exercise of a run, and its link has neither solution no
   await expect(page.getByLabel('At least 2 terms with a leader')).toBeChecked();
   await accessible(page);
   const teachers = await saved(page, 'Save your copy');
-  for (const line of ['right = "n3"', 'reasons = ["It asks later.", ""]', 'elections = 2', 'start = "800ms"', 'allow = ["crash"']) {
+  for (const line of [
+    'right = "n3"',
+    'reasons = ["It asks later.", ""]',
+    'elections = 2',
+    'start = "800ms"',
+    'allow = ["crash"',
+  ]) {
     expect(teachers).toContain(line);
   }
   expect(teachers).not.toContain('do = "crash"');
-  expect(await saved(page, 'Save file')).toBe(teachers.replace('right = "n3"\n', ''));
+  expect(await saved(page, 'Save file')).toBe(teachers.replace(/^(right|reasons) = .*\n/gm, ''));
 
   await button(page, 'Copy link').click();
   await expect(page.getByText('Link copied')).toBeVisible();

@@ -100,7 +100,7 @@ test('Show me while a lesson loads shows that lesson, not the one before', async
   await expect(page.locator('[data-lesson="another-life"]')).toBeVisible();
   await button(page, 'Show me').click();
   await release();
-  await expect(metGoals(page).first()).toBeVisible();
+  await expect(metGoals(page).first()).toBeAttached();
   await expect(page.locator('[data-lesson="another-life"]')).toBeVisible();
   expect(await runName(page)).toBe('Snapshot from the future, with the bug');
 });

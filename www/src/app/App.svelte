@@ -90,7 +90,10 @@ const showsLogs = $derived(
 );
 /** On a phone, the logs stay with their cluster, above the text. */
 const logsOnStage = $derived(
-  phone.current && sheets.current && showsLogs && (panel.shown === 'story' || (inLesson && panel.shown !== 'recovery')),
+  phone.current &&
+    sheets.current &&
+    showsLogs &&
+    (panel.shown === 'story' || (inLesson && panel.shown !== 'recovery')),
 );
 let logsHeight = $state(0);
 let height = $state(0);
@@ -102,7 +105,9 @@ let offerHeight = $state(0);
 let lessonHeight = $state(0);
 let panelHeight = $state(0);
 /** The part of the stage that a sheet may cover. */
-const sheetPart = $derived(!logsOnStage ? 0.54 : panel.shown === 'story' ? 0.36 : open ? 0.46 : 0.42);
+const sheetPart = $derived(
+  !logsOnStage ? 0.54 : panel.shown === 'story' ? 0.36 : open ? 0.46 : 0.42,
+);
 const sheetHeight = $derived(Math.min(sheetPart * height, 400));
 /** An enlarged sheet that is higher covers the cluster. */
 const maxCovered = $derived(0.6 * height);

@@ -29,6 +29,7 @@ export const lesson: Lesson = {
   id: 'election',
   title: 'Electing a leader',
   opening: { scenario: 'lesson-three' },
+  hidesClients: true,
   steps: [
     {
       title: 'The first timer',

@@ -179,7 +179,7 @@ export const lesson: Lesson = {
           highlight: [BREAK],
         },
         {
-          asks: 'What happens if a clock runs a fifth too slow?',
+          asks: 'What happens if a clock runs much too slowly?',
           choices: [
             {
               text: 'One term gets two leaders',
@@ -216,7 +216,7 @@ export const lesson: Lesson = {
           when: any(checkFailed('Reads are fresh'), checkFailed('Linearizable')),
           show: [
             put(1, 'harbor', 'open', writeAcknowledged),
-            drift(leader, -200_000),
+            drift(leader, -400_000),
             drift(followerAt(0), 500_000),
             drift(followerAt(1), 500_000),
             playUntil((context) => context.time > context.before.time + 250_000),
@@ -248,7 +248,7 @@ export const lesson: Lesson = {
           ],
         },
       ],
-      hint: "Set the leader's clock to −200,000 ppm and the others to +500,000. Isolate the leader, let c2 set `closed`, and read by lease from the old leader. A much slower leader notices that by its calendar clock, and gives no answer.",
+      hint: "Set the leader's clock to −400,000 ppm and the others to +500,000. Isolate the leader, let c2 set `closed`, and read by lease from the old leader. An even slower leader notices that by its calendar clock, and gives no answer.",
       speed: 1 / 50,
     },
   ],

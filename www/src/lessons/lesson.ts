@@ -143,6 +143,8 @@ export interface Lesson {
   readonly opening: Opening;
   /** It is about the server that a client asks, its retries, or checks of its answers. So a client's card opens on Request. */
   readonly needsRequests?: boolean;
+  /** The stage leaves out the clients until one has a request. */
+  readonly hidesClients?: boolean;
   readonly steps: readonly Step[];
   /** What the learner should remember, shown at the end. */
   readonly close: string;

@@ -48,7 +48,9 @@ export class Lessons {
 
   readonly step = $derived(this.lesson?.steps[this.progress?.at ?? 0]);
   /** The key that the caches show first. */
-  readonly key: string | undefined = $derived(this.offered ? FIRST_KEY : this.step?.key);
+  readonly key: string | undefined = $derived(
+    this.offered ? FIRST_KEY : this.progress?.over ? undefined : this.step?.key,
+  );
   /** The speed that the step has set. */
   readonly speed = $derived(this.step && speedOf(this.step));
   /** How many goals of the current step are met. */

@@ -80,13 +80,16 @@ let width = $state(0);
 let height = $state(0);
 let drawing = $state<SVGSVGElement>();
 
-/** The steps of a recovery leave out the clients until one has a request. */
 const showsRecovery = $derived(recovery.view !== undefined);
 let hadRequest = false;
+/** Steps that are not about clients leave them out, until one has a request. */
 const clients = $derived.by(() => {
-  hadRequest =
-    showsRecovery && (hadRequest || session.clients.some(({ current }) => current != null));
-  return showsRecovery && !hadRequest ? [] : session.clients.slice(0, MAX_CLIENTS);
+  const hides = showsRecovery || lessons.lesson?.hidesClients === true;
+  const asks =
+    session.clients.some(({ current }) => current != null) ||
+    Boolean(session.connections?.prompts.some(({ open }) => open));
+  hadRequest = hides && (hadRequest || asks);
+  return hides && !hadRequest ? [] : session.clients.slice(0, MAX_CLIENTS);
 });
 const clientCount = $derived(clients.length);
 const serverCount = $derived(session.nodes.length);
@@ -472,7 +475,7 @@ function onkeydown(event: KeyboardEvent): void {
               ? tool.side.includes(node.id)
               : story.marks.includes(`n${node.id}`)}
             recovering={recovery.checks(node)}
-            showsAlerts={recovery.view === undefined}
+            showsAlerts={!showsRecovery && !story.isShown}
             tabindex={tabindex(`[data-node="${node.id}"]`)}
             onclick={() => page.clickServer(node)}
           />

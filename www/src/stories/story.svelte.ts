@@ -38,7 +38,12 @@ export class Story {
   readonly #present: StoryStepView | undefined = $derived.by(() =>
     this.panel.has('story') ? this.steps.find(({ time }) => time === this.session.time) : undefined,
   );
-  readonly event: EventView | undefined = $derived(this.#present?.event ?? undefined);
+  readonly event: EventView | undefined = $derived.by(() => {
+    const { event, step } = this.#present ?? {};
+    // The number of a disk write would be taken for that of an entry.
+    const isOfDisk = event?.kind === 'write' || event?.kind === 'durable';
+    return isOfDisk ? { ...event, caption: `${step?.title}.` } : (event ?? undefined);
+  });
   /** As the file names them: `n1`, `c1`, `entry 4`. */
   readonly marks: readonly string[] = $derived(this.#present?.step.mark ?? []);
 

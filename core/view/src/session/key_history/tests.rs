@@ -94,9 +94,12 @@ fn a_script_is_listed_for_the_keys_that_it_declares() {
 fn an_eviction_is_listed_with_the_servers_that_applied_it() {
     let actions = [
         (400, "SET a 1"),
-        (500, "do = 'write', client = 1, keys = 100, prefix = 'k'"),
+        (
+            500,
+            "do = 'write', client = 1, keys = 100, prefix = 'a-much-longer-key-'",
+        ),
     ];
-    let session = &mut run(&actions, "[cache]\ncapacity_bytes = 4000\npolicy = 'lru'");
+    let session = &mut run(&actions, "[cache]\ncapacity_bytes = 1024\npolicy = 'lru'");
     let rows = at(session, 4_000).key_history(&KeyName::new(0, b"a")).rows;
     assert_eq!(
         Vec::from_iter(rows.iter().map(|it| &it.command)),
