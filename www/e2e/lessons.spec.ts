@@ -66,8 +66,10 @@ test.describe('on the first visit', () => {
     await expect(page.locator('[data-node]')).toHaveCount(3);
     await expect(page.locator('[data-state="leader"]')).toHaveCount(1);
     const entries = page.locator('[data-log="1"] [data-entry]');
-    const before = await entries.count();
-    await expect.poll(() => entries.count()).toBeGreaterThan(before);
+    const newest = async (): Promise<number> =>
+      Number(await entries.last().getAttribute('data-entry'));
+    const before = await newest();
+    await expect.poll(newest).toBeGreaterThan(before);
     await expect(page.locator('.solid:visible')).toHaveText('Crash the leader');
     await accessible(page);
   });
