@@ -66,7 +66,8 @@ test('a step that the reader has prevented says so, and offers the way back', as
   await openStory(page, 'story-write');
   await command(page, 'Crash the leader');
   await expect(current(page)).toContainText('You have changed the run');
-  await command(page, 'Copy link');
+  await page.getByRole('button', { name: 'Share' }).click();
+  await button(page, 'Copy link').click();
   await expect(page).toHaveURL(/#s1=/);
   await page.reload();
   await expect(current(page)).toContainText('You have changed the run');

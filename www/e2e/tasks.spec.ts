@@ -5,6 +5,7 @@ import {
   command,
   drop,
   expect,
+  goTo,
   leader,
   open,
   panel,
@@ -116,7 +117,8 @@ test('an expert flips a bit on the disk of n3, restarts it, and reads what it fo
   page,
 }) => {
   await open(page);
-  await stepUntil(page, '[data-present="committed"]');
+  // Damage to the last write alone looks like a crash during it, so the log needs several.
+  await goTo(page, 800_000);
   const counted = await count(page);
 
   await server(page, 3).click({ button: 'right' });
