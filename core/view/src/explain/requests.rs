@@ -23,7 +23,7 @@ pub(crate) fn label(request: &Request, result: Option<&OperationResult>) -> Requ
             | Request::PutWhen { value, .. }
             | Request::CompareAndSwap { value, .. },
             _,
-        ) => Some(text(&bytes::Bytes::from(value.clone()))),
+        ) => Some(text(value)),
         (_, Some(OperationResult::Found { value, .. })) => value.as_ref().map(text),
         _ => None,
     };
