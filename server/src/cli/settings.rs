@@ -98,7 +98,7 @@ pub const OWN: &[(&str, &str)] = &[
     ("password_read", "A password that may only read"),
     (
         "password_file",
-        "A file with `password`, or with several, one on each line. The server reads it again when it changes",
+        "A file with `password`, or with several that a line `or` separates. The server reads it again when it changes",
     ),
     ("password_write_file", "A file with `password_write`"),
     ("password_read_file", "A file with `password_read`"),

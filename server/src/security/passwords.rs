@@ -86,14 +86,19 @@ impl Accepted {
         Accepted::of_lines(&read_text(path).map_err(|error| error.to_string())?)
     }
 
-    /// Each line of a file is a password. For release 0.2.0 the whole file was one, which stays valid.
+    /// A line `or` stands between two passwords. A line end alone can't: programs wrap long passwords, and the last
+    /// line of one may be easy to guess. The whole text stays valid, as in release 0.2.0.
     pub(crate) fn of_lines(text: &str) -> Result<Accepted, String> {
-        let mut lines = Vec::from_iter(text.lines().map(str::trim).filter(|line| !line.is_empty()));
-        // A comment must not become a password that is easy to guess.
-        if lines.len() > 1 {
-            lines.retain(|line| *line != "#" && !line.starts_with("# "));
-        }
-        Accepted::new(&lines, text.trim_end_matches(['\r', '\n']))
+        let lines = Vec::from_iter(text.split_inclusive('\n'));
+        let parts = Vec::from_iter(lines.split(|line| line.trim() == "or").map(<[_]>::concat));
+        let passwords = parts
+            .iter()
+            .map(|part| part.trim())
+            .filter(|it| !it.is_empty());
+        Accepted::new(
+            &Vec::from_iter(passwords),
+            text.trim_end_matches(['\r', '\n']),
+        )
     }
 
     fn new(passwords: &[&str], whole: &str) -> Result<Accepted, String> {
@@ -127,7 +132,8 @@ fn digest_of(password: &[u8]) -> Vec<u8> {
 struct Source {
     right: Right,
     file: Option<PathBuf>,
-    count_at_start: usize,
+    /// Within a password, at the start.
+    had_line_end: bool,
     digests: Mutex<Vec<Vec<u8>>>,
 }
 
@@ -151,7 +157,11 @@ impl Passwords {
             right,
             // A pipe can be read only once.
             file: file.filter(|file| file.is_file()),
-            count_at_start: accepted.count,
+            had_line_end: accepted
+                .texts
+                .iter()
+                .take(accepted.count)
+                .any(|it| it.contains('\n')),
             digests: Mutex::new(accepted.digests()),
         }));
     }
@@ -183,14 +193,11 @@ impl Passwords {
     }
 
     pub(crate) fn warnings(&self) -> Vec<String> {
-        let several = self
-            .in_files()
-            .filter(|(source, _)| source.count_at_start > 1);
-        Vec::from_iter(several.map(|(source, file)| {
+        let wrapped = self.in_files().filter(|(source, _)| source.had_line_end);
+        Vec::from_iter(wrapped.map(|(_, file)| {
             format!(
-                "{} has {} lines, and each is a valid password. Keep only one, unless clients are changing theirs",
-                file.display(),
-                source.count_at_start
+                "{} has a password of several lines. If they are several passwords, put a line `or` between them",
+                file.display()
             )
         }))
     }

@@ -68,7 +68,7 @@ fn check_warns_of_probable_mistakes() -> Result<()> {
         ),
         (
             &[&format!("password_file={}", file.display())],
-            "each is a valid password",
+            "put a line `or` between them",
         ),
     ] {
         let text = check(settings)?;

@@ -195,9 +195,10 @@ fn an_old_and_a_new_password_are_valid_together_as_people_save_them() -> Result<
     ensure!(!format!("{backup:?}").contains("rescue"));
     refused(backup, "needs a password");
 
-    fs::write(&file, "# until May\nold\nnew\n")?;
-    cluster.wait_for_log(1, "which has 2")?;
-    ensure!(accepts("old") && accepts("new") && !accepts("# until May"));
+    fs::write(&file, "old\r\nor\r\nnew\nor\nwrapped\nQ==\n")?;
+    cluster.wait_for_log(1, "which has 3")?;
+    ensure!(accepts("old") && accepts("new") && accepts("wrapped\\nQ=="));
+    ensure!(!accepts("or") && !accepts("Q=="));
     fs::rename(&file, &of_tool)?;
     cluster.wait_for_log(1, "No such file")?;
     fs::write(&file, " \n")?;
