@@ -196,7 +196,7 @@ mod tests {
             EXPIRE k -9223372036854776 => ERR invalid expire time in 'expire' command
             GETEX k EX 0 => ERR invalid expire time in 'getex' command
             SET k w EXAT 0 => ERR invalid expire time in 'set' command
-            EXPIRE k 99999999999 => ERR the time to live is 99999999999 seconds, and at most 31622400 are accepted
+            EXPIRE k 99999999999 => ERR the time to live is 99999999999 seconds, and at most 31622400 are accepted (cache.ttl_max)
             TTL k => 200
             PEXPIREAT k 9223372036854775807 => ERR only times before…
             PEXPIREAT k 4102444800123 => 1

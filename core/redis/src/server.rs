@@ -74,12 +74,13 @@ pub(crate) fn replicated_info(keyspace: &Keyspace<'_>, asked: &[Bytes]) -> Value
 mod tests {
     #[test]
     fn a_script_gets_replicated_facts_from_info() {
-        crate::testing::check(
-            r##"
-            EVAL 'WAIT 1 0' 0 => 0
-            SET a 1 EX 5 => OK
-            EVAL 'INFO keyspace SERVER clients' 0 => "# Server\r\nredis_version:7.2.0\r\nredis_mode:standalone\r\n\r\n# Keyspace\r\ndb0:keys=1,expires=1,avg_ttl=0\r\n"
-        "##,
+        let mut tester = crate::testing::Tester::new(Default::default());
+        tester.check("EVAL 'WAIT 1 0' 0 => 0\nSET a 1 EX 5 => OK");
+        let facts = "# Server\r\nredis_version:7.2.0\r\nredis_mode:standalone\r\n\r\n\
+                     # Keyspace\r\ndb0:keys=1,expires=1,avg_ttl=0\r\n";
+        assert_eq!(
+            tester.ask("EVAL 'INFO keyspace SERVER clients' 0"),
+            crate::Value::text(facts)
         );
     }
 
