@@ -2,6 +2,7 @@
 
 pub(crate) mod check;
 pub mod dev;
+mod export;
 pub(crate) mod files;
 mod import;
 mod inspect;
@@ -9,6 +10,7 @@ mod live;
 mod operate;
 pub mod program;
 mod progress;
+pub mod readers;
 mod record;
 mod remote;
 mod restore;

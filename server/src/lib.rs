@@ -22,6 +22,8 @@ mod security;
 
 #[doc(hidden)]
 pub use cli::program::main;
+#[doc(hidden)]
+pub use cli::readers;
 pub use cli::{dev, settings};
 pub use clients::{level_one as commands, resp};
 pub use cluster::peer;

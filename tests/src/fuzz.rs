@@ -15,8 +15,16 @@ use flotilla_core::view;
 
 pub use crate::image::Image as DiskImage;
 #[cfg(not(target_arch = "wasm32"))]
-pub use server::{frame, resp, stream};
+pub use {
+    files::{backup, rdb, recording},
+    scripts::{generated_script, script},
+    server::{frame, resp, stream},
+};
 
+#[cfg(not(target_arch = "wasm32"))]
+mod files;
+#[cfg(not(target_arch = "wasm32"))]
+mod scripts;
 #[cfg(not(target_arch = "wasm32"))]
 mod server;
 
@@ -33,6 +41,14 @@ pub const TARGETS: &[Target] = &[
     ("resp", resp),
     #[cfg(not(target_arch = "wasm32"))]
     ("frame", frame),
+    #[cfg(not(target_arch = "wasm32"))]
+    ("rdb", rdb),
+    #[cfg(not(target_arch = "wasm32"))]
+    ("backup", backup),
+    #[cfg(not(target_arch = "wasm32"))]
+    ("recording", recording),
+    #[cfg(not(target_arch = "wasm32"))]
+    ("script", script),
 ];
 
 /// Writing a decoded record and reading it again gives the same record.

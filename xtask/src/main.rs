@@ -281,7 +281,7 @@ fn fuzz(sh: &Shell, target: Option<String>, seconds: u32) -> Result<()> {
         let corpus = format!("fuzz/corpus/{target}");
         let found = format!("fuzz/target/corpus/{target}");
         sh.create_dir(&found)?;
-        let limits = ["-max_len=8192", "-timeout=10"];
+        let limits = ["-max_len=16384", "-timeout=10"];
         // Stable Rust has no sanitizers, and the core has no unsafe code that they could check.
         cmd!(
             sh,
@@ -289,6 +289,8 @@ fn fuzz(sh: &Shell, target: Option<String>, seconds: u32) -> Result<()> {
         )
         .arg(format!("-max_total_time={seconds}"))
         .env("RUSTC_BOOTSTRAP", "1")
+        // Lua checks its own invariants, and each call of its interface.
+        .env("CFLAGS", "-DLUA_USE_APICHECK -Dlua_assert=assert")
         .run()
         .with_context(|| format!("move the input from fuzz/artifacts to {corpus} as a test"))?;
     }

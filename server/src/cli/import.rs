@@ -1,37 +1,65 @@
 //! `import`: copies the keys of a Redis into a running cluster, with their databases and expiries.
 //!
-//! `rdb.rs` and `live.rs` report what they find, member by member, and `writer.rs` sends it on. So no value is in memory whole.
+//! `rdb.rs` and `live.rs` report what they find, member by member, and `writer.rs` sends it on. The command succeeds only
+//! if the cluster has everything at the end, which `destination.rs` checks.
 
+mod destination;
 mod live;
-mod packed;
-mod rdb;
+pub mod rdb;
+mod slots;
+mod source;
+mod stream;
 mod writer;
 
 use super::progress::Progress;
 use super::remote::Target;
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result, ensure};
 use bytes::Bytes;
+use clap::Args;
+use destination::Destination;
+use flotilla_cache::StreamId;
+use slots::Slots;
+use source::Certificates;
 use std::fmt;
 use std::fs::File;
+use std::io::Seek as _;
+use stream::Stream;
 use writer::Writer;
-
-/// No setting allows a longer key or value.
-const MAX_BYTES: u64 = 16 << 20;
 
 const FIELD_EXPIRY: &str = "Flotilla has no expiry of single fields";
 const FUNCTIONS: &str = "a library of functions: Flotilla has only scripts";
 
+#[derive(Args)]
+pub struct Import {
+    /// An RDB file, redis://HOST:PORT, or rediss://HOST:PORT for TLS. The password of that Redis is read from REDISCLI_AUTH.
+    source: String,
+    /// Accept a source that has only a part of the data, such as one shard of a Redis Cluster.
+    #[arg(long)]
+    partial: bool,
+    /// Go on when the cluster evicts keys, and succeed although imported keys are gone.
+    #[arg(long)]
+    allow_eviction: bool,
+    #[command(flatten)]
+    certificates: Certificates,
+    #[command(flatten)]
+    target: Target,
+}
+
 /// What a source reports, in order.
-enum Found {
+pub enum Found {
+    /// Why the source has only a part of the data, and how to get all of it.
+    Partial(String),
     /// What follows belongs to this key, up to the next one.
     Key(Key),
     String(Bytes),
     /// The command that adds a member to a collection, and its arguments after the key.
     Member(&'static str, Vec<Bytes>),
-    /// After the entries of a stream: the highest id that it has ever had.
-    LastId(Bytes),
-    /// The stream has this many.
-    ConsumerGroups(u64),
+    /// In the place of a field of a hash: when it expires, like [`Key::expires`].
+    ExpiringField(i64),
+    /// Before its entries.
+    Stream(Stream),
+    /// With each field and its value.
+    Entry(StreamId, Vec<Bytes>),
     /// Why the key can't be taken.
     Unusable(String),
     /// Something besides the keys that Flotilla lacks.
@@ -40,51 +68,99 @@ enum Found {
 
 type Each<'a> = &'a mut dyn FnMut(Found) -> Result<()>;
 
-struct Key {
-    database: u64,
-    name: Bytes,
+type Command = Vec<Bytes>;
+
+pub struct Key {
+    pub database: u64,
+    pub name: Bytes,
     /// In milliseconds since 1970.
-    expires: Option<i64>,
+    pub expires: Option<i64>,
 }
 
 impl fmt::Display for Key {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let name = self.name.escape_ascii();
-        write!(f, "\"{name}\" of database {}", self.database)
+        let (shown, rest) = self.name.split_at(self.name.len().min(1 << 10));
+        let (name, more) = (shown.escape_ascii(), if rest.is_empty() { "" } else { "…" });
+        write!(f, "\"{name}{more}\" of database {}", self.database)
     }
 }
 
-fn too_long(bytes: u64) -> Found {
-    Found::Unusable(format!(
-        "it has a string of {bytes} bytes, and at most {MAX_BYTES} are accepted"
-    ))
+/// Like [`Key::expires`].
+pub fn now_ms() -> i64 {
+    (crate::host::timed::calendar().0 / 1_000) as i64
 }
 
-pub fn import(source: &str, target: &Target) -> Result<()> {
-    let mut remote = target.connect()?;
-    remote.ask(&["DBSIZE"])?;
-    let mut writer = Writer::new(remote);
-    match source.split_once("://") {
-        Some(("redis" | "valkey", address)) => live::read(address, &mut |found| writer.add(found))?,
-        Some((other, _)) => bail!(
-            "{other}:// is not supported: use redis://, or save a file with `redis-cli --rdb`"
-        ),
-        None => {
-            // Nothing is taken from a damaged file.
-            check(source).with_context(|| source.to_owned())?;
-            rdb::read(&mut File::open(source)?, &mut |found| writer.add(found))?;
-        }
+fn word(value: impl ToString) -> Bytes {
+    value.to_string().into()
+}
+
+/// The words of `name`, then the arguments.
+fn command<const N: usize>(name: &'static str, arguments: [&Bytes; N]) -> Command {
+    name.split(' ')
+        .map(Bytes::from)
+        .chain(arguments.into_iter().cloned())
+        .collect()
+}
+
+fn transaction(commands: impl IntoIterator<Item = Command>) -> Vec<Command> {
+    let begun = [command("MULTI", [])].into_iter().chain(commands);
+    begun.chain([command("EXEC", [])]).collect()
+}
+
+fn too_long(bytes: u64, limit: u64) -> String {
+    format!("the value has {bytes} bytes, and `cache.value_bytes` allows {limit}")
+}
+
+impl Import {
+    pub fn run(&self) -> Result<()> {
+        self.certificates.check(&self.source)?;
+        let destination = Destination::new(self.target.connect()?)?;
+        let value_bytes = destination.value_bytes;
+        let mut writer = Writer::new(destination, self.allow_eviction);
+        let mut each = |found: Found| match found {
+            Found::Partial(why) => self.accept_part(&why),
+            found => writer.add(found),
+        };
+        let read = if let Some((scheme, address)) = self.source.split_once("://") {
+            let (redis, only) = source::connect(scheme, address, &self.certificates)?;
+            live::read(redis, only, value_bytes, &mut each)
+        } else {
+            let mut file = self.checked_file().with_context(|| self.source.clone())?;
+            rdb::read(&mut file, &mut each)
+        };
+        writer.finish(read)
     }
-    writer.finish()
-}
 
-fn check(file: &str) -> Result<()> {
-    let (mut progress, mut keys) = (Progress::new(), 0_u64);
-    rdb::read(&mut File::open(file)?, &mut |found| {
-        if let Found::Key(_) = found {
-            keys += 1;
-            progress.show(|| format!("checking the file: {keys} keys"));
+    /// Reads all of it once, so that nothing is taken from a damaged file.
+    fn checked_file(&self) -> Result<File> {
+        const PIPE: &str = "it is read twice, so it can't be a pipe: save it as a file";
+        let mut file = File::open(&self.source)?;
+        file.rewind().context(PIPE)?;
+        let (mut progress, mut keys, mut slots) = (Progress::new(), 0_u64, Slots::default());
+        rdb::read(&mut file, &mut |found| {
+            if let Found::Partial(why) = &found {
+                self.accept_part(why)?;
+            } else if let Found::Key(key) = &found {
+                keys += 1;
+                slots.add(key);
+                progress.show(|| format!("checking the file: {keys} keys"));
+            }
+            Ok(())
+        })?;
+        if let Some((first, last)) = slots.gap() {
+            self.accept_part(&format!(
+                "it seems to be one shard of a Redis Cluster, because none of its {keys} keys is in the hash slots {first} to {last}. Import the file of each shard"
+            ))?;
         }
+        file.rewind()?;
+        Ok(file)
+    }
+
+    fn accept_part(&self, why: &str) -> Result<()> {
+        ensure!(
+            self.partial,
+            "{why}. Nothing was imported: pass --partial to import what this source has"
+        );
         Ok(())
-    })
+    }
 }

@@ -6,7 +6,7 @@ use super::live::Page;
 use super::remote::Target;
 use super::settings::{AllSettings, Given, OWN, SettingsError, described_tables, loopback};
 use super::signals::{ignore_hangup, stop_on_signal};
-use super::{import, inspect, operate, record, restore};
+use super::{export, import, inspect, operate, record, restore};
 use crate::host::{model, serve};
 use crate::operators::record::Recording;
 use crate::security::certificates;
@@ -143,12 +143,9 @@ enum Command {
         from: From,
     },
     /// Copy the keys of a Redis into a running cluster, and list what it can't take.
-    Import {
-        /// An RDB file, or redis://HOST:PORT. The password of that Redis is read from REDISCLI_AUTH.
-        source: String,
-        #[command(flatten)]
-        target: Target,
-    },
+    Import(import::Import),
+    /// Write the keys of a running cluster, or of a backup, to an RDB file that Redis and Valkey load.
+    Export(export::Export),
     /// Check a server's folder or a backup, and change nothing.
     Inspect(inspect::Inspect),
     /// What the servers have recorded, with the setting `record_size`.
@@ -405,7 +402,8 @@ fn run(command: Command, verbose: u8) -> Result<()> {
             yes,
             from,
         } => restore::rescue(&folder, yes.then_some(&backup), &from.settings()?.released)?,
-        Command::Import { source, target } => import::import(&source, &target)?,
+        Command::Import(import) => import.run()?,
+        Command::Export(export) => export.run()?,
         Command::Inspect(args) => inspect::inspect(&args)?,
         Command::Record {
             what: Recorded::Save { file, last, folder },

@@ -7,7 +7,7 @@ use super::progress::Progress;
 use super::remote::{Remote, Target};
 use crate::cluster::note::Report;
 use crate::host::timed::calendar;
-use crate::operators::record::Start;
+use crate::operators::record::{Start, unless_impossible};
 use crate::operators::recorder::merge::{Merger, beginning};
 use crate::operators::recorder::parts::Folder;
 use crate::operators::recorder::reader::{Reader, Source};
@@ -324,7 +324,8 @@ pub fn replay(file: &[u8]) -> Result<String> {
             (Record::Step(step), Some((replica, release))) => {
                 scripts.add(&step.scripts);
                 ensure!(
-                    replica.repeat(&step, &scripts, &mut effects),
+                    unless_impossible(|| replica.repeat(&step, &scripts, &mut effects))
+                        == Some(true),
                     differs(step.inputs_in_words(), release)
                 );
                 steps += 1;

@@ -295,8 +295,9 @@ impl<'a> Recording<'a> {
         for (step, number) in decode_steps(self.frames).zip(1..) {
             let step = step.expect("`read` has decoded every step");
             effects.clear();
-            replica.step_all(step.at, step.inputs, &mut effects);
-            if Fingerprint::of(&effects) != step.effects {
+            let stepped =
+                unless_impossible(|| replica.step_all(step.at, step.inputs, &mut effects));
+            if stepped.is_none() || Fingerprint::of(&effects) != step.effects {
                 let at = step.at;
                 return Err(ReplayError::Different { number, at });
             }
@@ -304,6 +305,12 @@ impl<'a> Recording<'a> {
         }
         Ok(replica)
     }
+}
+
+/// A replica trusts its host and the other servers, and asserts what Raft guarantees. A damaged recording can have a
+/// step that breaks this, which is a difference like any other. The replica must not be used afterwards.
+pub(crate) fn unless_impossible<T>(step: impl FnOnce() -> T) -> Option<T> {
+    std::panic::catch_unwind(std::panic::AssertUnwindSafe(step)).ok()
 }
 
 /// [`Recording::read`] and [`Recording::replay`] in one. Also returns the number of steps.

@@ -154,9 +154,12 @@ pub struct Redis(Child, pub u16);
 
 impl Redis {
     pub fn start() -> Result<Redis> {
-        let (port, mut server) = (free_ports(1)[0], Command::new(redis_server()));
         // SORT compares texts by the locale.
-        server.env("LC_ALL", "C");
+        Redis::start_with(Command::new(redis_server()).env("LC_ALL", "C"))
+    }
+
+    pub fn start_with(server: &mut Command) -> Result<Redis> {
+        let port = free_ports(1)[0];
         server.args([
             "--bind",
             "127.0.0.1",
@@ -170,7 +173,10 @@ impl Redis {
             child.context("install redis-server: cargo xtask test --only native")?,
             port,
         );
-        wait_for("Redis to listen", || Connection::to(port).ok())?;
+        let ping = || Connection::to(port)?.text("PING");
+        wait_for("Redis to answer", || {
+            ping().ok().filter(|reply| reply == "PONG")
+        })?;
         Ok(redis)
     }
 }

@@ -12,6 +12,9 @@ pub type Contents = BTreeMap<(u8, Bytes), (String, i64, Vec<Vec<Bytes>>)>;
 /// Expiries are compared in such steps, because a running Redis tells only the time that is left.
 const EXPIRY_STEP_MS: i64 = 100_000;
 
+/// Later times of delivery count as the same, because they depend on when a file was saved.
+const RECENT_MS: i64 = 1_600_000_000_000;
+
 /// Adds a hash, a list, a set, a sorted set and a stream, each with this many members. All but the list expire.
 pub fn add_collections(server: &mut Connection, members: u32) -> Result<()> {
     let script = "for n = 1, ARGV[1] do \
@@ -37,7 +40,7 @@ pub fn contents(port: u16) -> Result<Contents> {
             };
             let kind = ask("TYPE", &[])?.to_string();
             let expiry = ask("PEXPIRETIME", &[])?.to_string().parse::<i64>()?;
-            let members = match (&kind[..], &mut ask) {
+            let mut members = match (&kind[..], &mut ask) {
                 ("string", ask) => vec![strings(ask("GET", &[])?)?],
                 ("list", ask) => groups(ask("LRANGE", &["0", "-1"])?, 1)?,
                 ("set", ask) => sorted(groups(ask("SMEMBERS", &[])?, 1)?),
@@ -53,10 +56,79 @@ pub fn contents(port: u16) -> Result<Contents> {
                     other => bail!("XRANGE got {other}"),
                 },
             };
+            if kind == "stream" {
+                members.extend(consumer_groups(&mut server, &key)?);
+            }
             all.insert((database, key), (kind, expiry / EXPIRY_STEP_MS, members));
         }
     }
     Ok(all)
+}
+
+/// A row for the last id, and for each group, consumer and pending entry.
+fn consumer_groups(server: &mut Connection, key: &Bytes) -> Result<Vec<Vec<Bytes>>> {
+    let info = server.ask(&format!(
+        "XINFO STREAM \"{}\" FULL COUNT 0",
+        key.escape_ascii()
+    ))?;
+    let mut rows: Vec<String> = vec![field(&info, "last-generated-id").to_string()];
+    for group in items(field(&info, "groups")) {
+        rows.push(format!(
+            "{} {}",
+            field(group, "name"),
+            field(group, "last-delivered-id")
+        ));
+        for consumer in items(field(group, "consumers")) {
+            rows.push(format!("{:?}", field(consumer, "name")));
+            for pending in items(field(consumer, "pending")) {
+                let [id, Value::Integer(time), deliveries] = items(pending) else {
+                    bail!("{pending} is no pending entry");
+                };
+                rows.push(format!(
+                    "{id} {} {deliveries}",
+                    RECENT_MS.min(*time) / EXPIRY_STEP_MS
+                ));
+            }
+        }
+    }
+    Ok(rows.into_iter().map(|row| vec![row.into()]).collect())
+}
+
+/// What Redis 6 does not know of the streams in database 0.
+pub fn stream_counts(port: u16) -> Result<BTreeMap<String, String>> {
+    let (mut server, mut all) = (Connection::to(port)?, BTreeMap::new());
+    for key in strings(server.ask("KEYS *stream*")?)? {
+        let key = key.escape_ascii().to_string();
+        let info = server.ask(&format!("XINFO STREAM {key} FULL"))?;
+        let own = [
+            "entries-added",
+            "max-deleted-entry-id",
+            "recorded-first-entry-id",
+        ]
+        .map(|name| field(&info, name));
+        let read = items(field(&info, "groups"))
+            .iter()
+            .map(|group| field(group, "entries-read"));
+        all.insert(
+            key,
+            Value::from_iter(own.into_iter().chain(read).cloned()).to_string(),
+        );
+    }
+    Ok(all)
+}
+
+fn items(reply: &Value) -> &[Value] {
+    match reply {
+        Value::Array(items) => items,
+        other => panic!("{other} is no list"),
+    }
+}
+
+fn field<'a>(reply: &'a Value, name: &str) -> &'a Value {
+    let found = items(reply)
+        .chunks(2)
+        .find(|pair| pair[0] == Value::text(name.to_owned()));
+    &found.unwrap_or_else(|| panic!("{reply} lacks {name}"))[1]
 }
 
 /// Names the first key that differs, and not all the data.

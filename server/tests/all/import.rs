@@ -1,26 +1,57 @@
 //! `flotilla import`, from a real Redis and from its files.
 
-use crate::common::{Connection, Redis, operate, output, refused, servers};
-use crate::contents::{add_collections, assert_same, contents};
+use crate::common::{Connection, Redis, operate, output, program, refused, servers};
+use crate::contents::{add_collections, assert_same, contents, stream_counts};
 use anyhow::{Result, ensure};
 use flotilla_redis::Value;
+use flotilla_soak::cluster::{Cluster, free_ports, wait_for};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use tempfile::TempDir;
 
 fn dumps() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/dumps")
 }
 
-fn cli(redis: &Redis, flag: &str, file: &Path) -> Result<String> {
-    output(
-        Command::new("redis-cli")
-            .args(["-p", &redis.1.to_string(), flag])
-            .arg(file),
+fn dump(name: &str) -> String {
+    format!("{}/{name}.rdb", dumps().display())
+}
+
+pub fn add_every_encoding(port: u16) -> Result<()> {
+    let script = fs::read(dumps().join("keys.lua"))?;
+    let reply = Connection::to(port)?.ask_words(&["EVAL".into(), script.into(), "0".into()])?;
+    ensure!(reply == Value::Nil, "{reply}");
+    Ok(())
+}
+
+/// It keeps its files in `place`.
+fn redis_in(place: &Path, flags: &str) -> Result<Redis> {
+    Redis::start_with(
+        Command::new("redis-server")
+            .current_dir(place)
+            .args(flags.split_whitespace()),
     )
 }
 
-fn run_all(server: &mut Connection, lines: &[&str]) -> Result<()> {
+fn cluster_and_redis(set: &[&str], flags: &str) -> Result<(Cluster, Redis, TempDir)> {
+    let (cluster, place) = servers(1, set)?;
+    Ok((cluster, redis_in(place.path(), flags)?, place))
+}
+
+fn import(cluster: &Cluster, arguments: &str) -> Result<String> {
+    operate(cluster, 1, &format!("import {arguments}"))
+}
+
+#[track_caller]
+fn refused_with_all(result: Result<String>, all: &[&str]) {
+    let said = result.expect_err("something is left out").to_string();
+    for words in all {
+        assert!(said.contains(words), "no {words} in {said}");
+    }
+}
+
+pub fn run_all(server: &mut Connection, lines: &[&str]) -> Result<()> {
     lines.iter().try_for_each(|line| {
         let reply = server.ask(line)?;
         ensure!(!matches!(reply, Value::Error(_)), "{line}: {reply}");
@@ -28,10 +59,10 @@ fn run_all(server: &mut Connection, lines: &[&str]) -> Result<()> {
     })
 }
 
-/// Both ways to name it. The file is written now.
-fn sources(redis: &Redis, place: &Path) -> Result<[String; 2]> {
+/// Both ways to name it. It saves the file now, in its folder `place`.
+pub fn sources(redis: &Redis, place: &Path) -> Result<[String; 2]> {
     let file = place.join("dump.rdb");
-    cli(redis, "--rdb", &file)?;
+    run_all(&mut Connection::to(redis.1)?, &["SAVE"])?;
     Ok([
         file.display().to_string(),
         format!("redis://127.0.0.1:{}", redis.1),
@@ -39,13 +70,20 @@ fn sources(redis: &Redis, place: &Path) -> Result<[String; 2]> {
 }
 
 #[test]
-fn every_encoding_of_redis_6_to_7_2_is_imported_with_its_expiry() -> Result<()> {
-    let ((cluster, place), redis) = (servers(1, &[])?, Redis::start()?);
-    assert_eq!(cli(&redis, "--eval", &dumps().join("keys.lua"))?.trim(), "");
+fn every_encoding_of_redis_and_valkey_is_imported() -> Result<()> {
+    let (cluster, redis, place) = cluster_and_redis(&[], "")?;
+    add_every_encoding(redis.1)?;
     let (expected, mut client) = (contents(redis.1)?, Connection::to(cluster.port(1))?);
-    let older =
-        ["redis-6.rdb", "redis-7.2.rdb"].map(|name| dumps().join(name).display().to_string());
-    for source in sources(&redis, place.path())?.into_iter().chain(older) {
+    let saved = [
+        "redis-6",
+        "redis-7.2",
+        "redis-7.4",
+        "redis-8.6",
+        "redis-8.8",
+        "valkey-9.1",
+    ]
+    .map(dump);
+    for source in sources(&redis, place.path())?.into_iter().chain(saved) {
         run_all(
             &mut client,
             &[
@@ -54,10 +92,17 @@ fn every_encoding_of_redis_6_to_7_2_is_imported_with_its_expiry() -> Result<()> 
                 "RPUSH list former",
             ],
         )?;
-        refused(
-            operate(&cluster, 1, &format!("import {source}")),
-            "not imported: 1 consumer groups of \"stream:groups\" of database 0",
+        import(&cluster, &source)?;
+        let counts = match source == dump("redis-6") {
+            true => r#"[6 "0-0" "210000-0" nil nil]"#,
+            false => r#"[8 "0-0" "210000-0" nil 7]"#,
+        };
+        assert_eq!(
+            stream_counts(cluster.port(1))?["stream:trimmed"],
+            counts,
+            "{source}"
         );
+        assert_eq!(client.text("PFCOUNT hll:sparse hll:sparse")?, "3");
         assert_same(&contents(cluster.port(1))?, &expected);
         // The ids of deleted entries stay used.
         assert_eq!(client.text("XADD stream 24-* a b")?, "24-10", "{source}");
@@ -69,18 +114,28 @@ fn every_encoding_of_redis_6_to_7_2_is_imported_with_its_expiry() -> Result<()> 
 #[test]
 fn a_large_value_arrives_in_bounded_requests() -> Result<()> {
     // Less than the list `heavy` has.
-    let ((cluster, place), redis) = (servers(1, &["cache.batch_bytes=1500000"])?, Redis::start()?);
+    let (cluster, redis, place) = cluster_and_redis(
+        &["cache.batch_bytes=1500000", "cache.value_bytes=1000000"],
+        "",
+    )?;
     let mut source = Connection::to(redis.1)?;
     add_collections(&mut source, 3_000)?;
     let more = "for n = 1, 600 do redis.call('set', n, n) end for n = 1, 9 do redis.call('rpush', 'heavy', string.rep(n, 200000)) end";
-    run_all(&mut source, &[&format!("EVAL \"{more}\" 0")])?;
+    run_all(
+        &mut source,
+        &[
+            &format!("EVAL \"{more}\" 0"),
+            "XGROUP CREATE large:stream group 0",
+            "XREADGROUP GROUP group reader COUNT 2100 STREAMS large:stream >",
+        ],
+    )?;
     let expected = contents(redis.1)?;
     for source in sources(&redis, place.path())? {
         run_all(
             &mut Connection::to(cluster.port(1))?,
             &["FLUSHALL", "SET large:list former EX 1000"],
         )?;
-        let said = operate(&cluster, 1, &format!("import {source}"))?;
+        let said = import(&cluster, &source)?;
         ensure!(said.contains("Imported 606 keys"), "{said}");
         assert_same(&contents(cluster.port(1))?, &expected);
     }
@@ -89,7 +144,7 @@ fn a_large_value_arrives_in_bounded_requests() -> Result<()> {
 
 #[test]
 fn what_cannot_be_taken_is_listed_and_replaces_nothing() -> Result<()> {
-    let ((cluster, place), redis) = (servers(1, &[])?, Redis::start()?);
+    let (cluster, redis, place) = cluster_and_redis(&["cache.value_bytes=1000000"], "")?;
     let late = "for n = 1, 2500 do redis.call('rpush', 'late', n) end redis.call('rpush', 'late', string.rep('x', 2000000))";
     run_all(
         &mut Connection::to(redis.1)?,
@@ -103,18 +158,16 @@ fn what_cannot_be_taken_is_listed_and_replaces_nothing() -> Result<()> {
     let mut client = Connection::to(cluster.port(1))?;
     run_all(&mut client, &["SET late former"])?;
     for source in sources(&redis, place.path())? {
-        let said = operate(&cluster, 1, &format!("import {source}"))
-            .expect_err("some keys are left out")
-            .to_string();
-        for words in [
-            "Imported 1 keys",
-            "2 keys were not",
-            "\"huge\" of database 0: the value has 2000001 bytes",
-            "\"late\" of database 0: the value has 2000000 bytes",
-            "a library of functions",
-        ] {
-            ensure!(said.contains(words), "{said}");
-        }
+        refused_with_all(
+            import(&cluster, &source),
+            &[
+                "Imported 1 keys",
+                "2 keys were not",
+                "\"huge\" of database 0: the value has 2000001 bytes",
+                "\"late\" of database 0: the value has 2000000 bytes",
+                "a library of functions",
+            ],
+        );
         assert_eq!(
             [client.text("DBSIZE")?, client.text("GET late")?],
             ["2", "former"]
@@ -143,7 +196,7 @@ fn nothing_is_taken_from_a_damaged_file() -> Result<()> {
         ),
         (
             b"REDIS0011\x00\x01k\x81\xff\xff\xff\xff\xff\xff\xff\xffa",
-            "cut short",
+            "has a string of 18446744073709551615 bytes",
         ),
         // An intset that promises more than it has.
         (
@@ -158,5 +211,235 @@ fn nothing_is_taken_from_a_damaged_file() -> Result<()> {
         );
     }
     assert_eq!(Connection::to(cluster.port(1))?.text("DBSIZE")?, "0");
+    Ok(())
+}
+
+#[test]
+fn what_only_newer_releases_have_is_imported_or_listed() -> Result<()> {
+    let (cluster, place) = servers(1, &[])?;
+    let mut client = Connection::to(cluster.port(1))?;
+    let of_redis = [
+        "4 keys were not",
+        "\"array\" of database 0: Flotilla has no type array",
+        "\"producers\" of database 0 recognizes",
+    ];
+    for (name, listed) in [
+        ("newer-valkey-9.1", &["2 keys were not"][..]),
+        ("newer-redis-8.8", &of_redis),
+    ] {
+        run_all(&mut client, &["FLUSHALL"])?;
+        let hashes = [
+            "\"expiring:packed\"",
+            "\"expiring:wide\"",
+            "no expiry of single fields",
+        ];
+        refused_with_all(import(&cluster, &dump(name)), &[listed, &hashes].concat());
+        for size in ["packed", "wide"] {
+            assert_eq!(
+                client.text(&format!("HGETALL expired:{size}"))?,
+                r#"["stays" "1"]"#
+            );
+        }
+    }
+    assert_eq!(
+        client.text("XCLAIM released group other 1000000000000 1-1 JUSTID")?,
+        r#"["1-1"]"#
+    );
+
+    // Template 5, a packed and a plain hash of it, and a string with the metadata of a module.
+    let (file, parts): (PathBuf, [&[u8]; 5]) = (
+        place.path().join("templates.rdb"),
+        [
+            b"REDIS0015\xf2\x05\x02\x01a\x01b",
+            b"\x1e\x06packed\x0d\x0d\0\0\0\x03\0\x05\x01\x07\x01\x08\x01\xff",
+            b"\x20\x05plain\x05\x01x\x01y",
+            b"\xf3\x01name\x02\x09\0\0\x01k\x01v",
+            b"\xff\0\0\0\0\0\0\0\0",
+        ],
+    );
+    fs::write(&file, parts.concat())?;
+    refused_with_all(
+        import(&cluster, &file.display().to_string()),
+        &["Imported 3 keys", "the data of a module"],
+    );
+    assert_eq!(client.text("HMGET packed a b")?, r#"["7" "8"]"#);
+    assert_eq!(client.text("HMGET plain a b")?, r#"["x" "y"]"#);
+    Ok(())
+}
+
+#[test]
+fn a_cluster_of_an_earlier_level_takes_what_it_can() -> Result<()> {
+    let (cluster, _place) = servers(1, &["level=1"])?;
+    let mut client = Connection::to(cluster.port(1))?;
+    import(&cluster, &(dump("shard-redis-8.8") + " --partial"))?;
+    assert_eq!(client.text("GET a")?, "1");
+    run_all(&mut client, &["CONFIG SET level 2"])?;
+    refused(
+        import(&cluster, &dump("redis-8.8")),
+        "2 consumer groups of \"stream:deleted\" of database 0: they need level 3",
+    );
+    assert_eq!(client.text("XLEN stream:deleted")?, "3");
+    assert_eq!(client.text("XADD stream:deleted 560000-* a b")?, "560000-1");
+    Ok(())
+}
+
+/// Enough to tell a shard by its keys. A shard refuses those of the others.
+fn add_strings(redis: &Redis) -> Result<()> {
+    let (mut source, value) = (Connection::to(redis.1)?, "x".repeat(100));
+    (0..1_500).try_for_each(|number| {
+        source
+            .ask(&format!("SET user:{{{number}}}:name {value}"))
+            .map(drop)
+    })
+}
+
+#[test]
+fn a_full_cluster_fails_the_import() -> Result<()> {
+    let (cluster, redis, place) = cluster_and_redis(&["cache.capacity_bytes=80000"], "")?;
+    let mut client = Connection::to(cluster.port(1))?;
+    add_strings(&redis)?;
+    let [file, running] = sources(&redis, place.path())?;
+    for source in [&file, &running] {
+        run_all(&mut client, &["FLUSHALL"])?;
+        refused_with_all(
+            import(&cluster, source),
+            &["stopped after 1000 keys", "has evicted"],
+        );
+    }
+    let said = import(&cluster, &format!("{file} --allow-eviction"))?;
+    let left: u32 = client.text("DBSIZE")?.parse()?;
+    let counts = format!(
+        "Imported {left} keys. 0 had expired.\n{} more keys were written",
+        1_500 - left
+    );
+    assert!(said.contains(&counts), "{said}");
+    run_all(
+        &mut client,
+        &["FLUSHALL", "CONFIG SET maxmemory-policy noeviction"],
+    )?;
+    refused(import(&cluster, &file), "can be repeated: OOM");
+    Ok(())
+}
+
+#[test]
+fn one_shard_of_a_redis_cluster_is_imported_only_on_request() -> Result<()> {
+    let bus = free_ports(1)[0];
+    let flags =
+        format!("--cluster-enabled yes --cluster-port {bus} --cluster-require-full-coverage no");
+    let (cluster, redis, place) = cluster_and_redis(&[], &flags)?;
+    let (mut client, mut shard) = (Connection::to(cluster.port(1))?, Connection::to(redis.1)?);
+    run_all(&mut shard, &["CLUSTER ADDSLOTSRANGE 0 8191"])?;
+    wait_for("the shard to serve", || {
+        shard
+            .text("CLUSTER INFO")
+            .ok()
+            .filter(|info| info.contains("state:ok"))
+    })?;
+    add_strings(&redis)?;
+    let [file, running] = sources(&redis, place.path())?;
+    // Each of the saved files is of a server with `cluster-enabled yes`, after `SET a 1`.
+    for source in [
+        &file,
+        &running,
+        &dump("shard-redis-8.8"),
+        &dump("shard-valkey-9.1"),
+    ] {
+        refused_with_all(
+            import(&cluster, source),
+            &["one shard of a Redis Cluster", "--partial"],
+        );
+    }
+    refused(import(&cluster, &running), &format!(":{})", redis.1));
+    assert_eq!(client.text("DBSIZE")?, "0");
+    for source in [&file, &running] {
+        run_all(&mut client, &["FLUSHALL"])?;
+        import(&cluster, &format!("{source} --partial"))?;
+        assert_eq!(client.text("DBSIZE")?, shard.text("DBSIZE")?);
+    }
+    run_all(&mut shard, &["CLUSTER ADDSLOTSRANGE 8192 16383"])?;
+    import(&cluster, &running).map(drop)
+}
+
+#[test]
+fn a_source_that_shows_only_a_part_fails_the_import() -> Result<()> {
+    let (cluster, redis, place) = cluster_and_redis(&[], "--appendonly yes")?;
+    let (mut source, [_, running]) = (Connection::to(redis.1)?, sources(&redis, place.path())?);
+    run_all(
+        &mut source,
+        &[
+            "XGROUP CREATE jobs workers 0 MKSTREAM",
+            "ACL SETUSER default -xinfo",
+        ],
+    )?;
+    refused(
+        import(&cluster, &running),
+        "\"jobs\" of database 0: the source answered NOPERM",
+    );
+    let base = format!(
+        "{}/appendonlydir/appendonly.aof.1.base.rdb",
+        place.path().display()
+    );
+    refused(import(&cluster, &base), "lacks the later writes");
+    let silent_master = std::net::TcpListener::bind("127.0.0.1:0")?;
+    run_all(
+        &mut source,
+        &[&format!(
+            "REPLICAOF 127.0.0.1 {}",
+            silent_master.local_addr()?.port()
+        )],
+    )?;
+    refused(import(&cluster, &running), "a replica without a link");
+    Ok(())
+}
+
+#[test]
+fn a_source_with_tls_is_verified_and_gets_a_certificate_and_a_password() -> Result<()> {
+    let ((cluster, place), port) = (servers(1, &[])?, free_ports(1)[0]);
+    output(program().current_dir(&place).args(["certs", "127.0.0.1"]))?;
+    let files = "--tls-cert-file certs/tls.crt --tls-key-file certs/tls.key --tls-ca-cert-file certs/ca.crt";
+    let redis = redis_in(place.path(), &format!("--tls-port {port} {files}"))?;
+    run_all(
+        &mut Connection::to(redis.1)?,
+        &["SET a 1", "CONFIG SET requirepass secret"],
+    )?;
+    let command = |source: &str, flags: &[&str]| {
+        let line = format!(
+            "import {source}:{port} --address :{} {}",
+            cluster.port(1),
+            flags.join(" ")
+        );
+        let mut command = program();
+        command
+            .current_dir(&place)
+            .env("REDISCLI_AUTH", "secret")
+            .args(line.split_whitespace());
+        command
+    };
+    let (secure, authority, own) = (
+        "rediss://127.0.0.1",
+        "--source-ca certs/ca.crt",
+        "--source-cert certs/tls.crt --source-key certs/tls.key",
+    );
+    for (source, flags, words) in [
+        (secure, &[own][..], "UnknownIssuer"),
+        (
+            secure,
+            &[authority],
+            "--source-cert for a client certificate",
+        ),
+        (
+            secure,
+            &["--source-ca certs/tls.key"],
+            "certs/tls.key has no certificate",
+        ),
+        ("redis://127.0.0.1", &[], "write rediss://"),
+        ("redis://127.0.0.1", &[authority], "begins with rediss://"),
+    ] {
+        refused(output(&mut command(source, flags)), words);
+    }
+    output(&mut command(secure, &[authority, own]))?;
+    // This variable replaces the system's authorities.
+    output(command(secure, &[own]).env("SSL_CERT_FILE", "certs/ca.crt"))?;
+    assert_eq!(Connection::to(cluster.port(1))?.text("GET a")?, "1");
     Ok(())
 }

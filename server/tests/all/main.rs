@@ -16,6 +16,7 @@ mod emergencies;
 mod eviction;
 mod examples;
 mod expiry;
+mod export;
 mod faults;
 mod flight_recorder;
 mod followers;

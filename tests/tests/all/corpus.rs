@@ -1,7 +1,11 @@
 //! Everything that a fuzzer began with or once found is read again, on stable Rust.
 
+use bytes::Bytes;
+use flotilla_core::redis::{ScriptContext, ScriptEngine, Stopped, Value, Version};
 use flotilla_core::storage::Disk;
-use flotilla_tests::fuzz::{DiskImage, TARGETS};
+use flotilla_core::types::Fingerprint;
+use flotilla_lua::Lua;
+use flotilla_tests::fuzz::{DiskImage, TARGETS, generated_script};
 use std::collections::BTreeSet;
 use std::path::Path;
 
@@ -74,5 +78,29 @@ fn every_target_has_a_program_and_no_other_corpus_is_there() {
     for target in targets {
         let program = corpus().join(format!("../fuzz_targets/{target}.rs"));
         assert!(program.is_file(), "{}", program.display());
+    }
+}
+
+/// Otherwise the fuzzer would test only the compiler.
+#[test]
+fn generated_scripts_compile() {
+    struct Unlimited;
+    impl ScriptContext for Unlimited {
+        fn call(&mut self, _: &[Bytes], _: Version) -> Result<Value, Stopped> {
+            Err(Stopped)
+        }
+
+        fn charge(&mut self, _: u64) -> Result<(), Stopped> {
+            Ok(())
+        }
+    }
+    for seed in 0..200_u32 {
+        let choices = (0..100_u32).map(|at| (Fingerprint::of(&(seed, at)) >> 24) as u8);
+        let source = generated_script(&Vec::from_iter(choices));
+        assert_eq!(
+            Lua.compile(source.as_bytes(), &mut Unlimited),
+            Ok(()),
+            "{source}"
+        );
     }
 }

@@ -1,13 +1,18 @@
 //! Reads the keys of a running Redis with SCAN, and their members page by page. Of a key that is written meanwhile, it may
 //! get any mixture of former and new members.
 
-use super::{Each, FIELD_EXPIRY, FUNCTIONS, Found, Key, MAX_BYTES, too_long};
+mod replies;
+mod streams;
+
+use super::source::Info;
+use super::{Command, Each, FIELD_EXPIRY, FUNCTIONS, Found, Key, command, now_ms, too_long, word};
 use crate::cli::remote::Remote;
-use crate::host::timed::calendar;
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Context, Result, ensure};
 use bytes::Bytes;
 use flotilla_redis::Value;
-use std::collections::HashSet;
+use replies::{Unexpected, headed, items, string, strings};
+use std::collections::{BTreeSet, HashSet};
+use std::ops::Range;
 
 /// How many members are asked for at first. Later pages aim at a number of bytes.
 const FIRST_PAGE: usize = 32;
@@ -17,6 +22,8 @@ const PAGE_BYTES: usize = 1 << 20;
 struct Database<'a> {
     redis: &'a mut Remote,
     number: u64,
+    value_bytes: u64,
+    has_groups: bool,
     /// Possible from Redis 7.4 and Valkey 9 on.
     has_expiring_fields: bool,
     each: Each<'a>,
@@ -28,69 +35,81 @@ enum Kind {
     List,
     Set,
     SortedSet,
-    Stream,
 }
 
-pub fn read(address: &str, each: Each<'_>) -> Result<()> {
-    ensure!(
-        !address.contains('@'),
-        "give the password of Redis in REDISCLI_AUTH, as PASSWORD or USER:PASSWORD, not in the address"
-    );
-    let (address, only) = address.split_once('/').unwrap_or((address, ""));
-    let only = (!only.is_empty())
-        .then(|| only.parse::<u64>())
-        .transpose()
-        .context("a database's number may follow the address")?;
-    let mut redis = Remote::connect(
-        &if address.ends_with(']') || !address.contains(':') {
-            format!("{address}:6379")
-        } else {
-            address.into()
-        },
-        None,
-    )?;
-    if let Ok(given) = std::env::var("REDISCLI_AUTH")
-        && let Err(error) = redis.ask(&["AUTH", &given])
-    {
-        let (user, password) = given.split_once(':').ok_or(error)?;
-        redis.ask(&["AUTH", user, password])?;
+/// `only` is a database. Of a string, at most one byte more than `value_bytes` is fetched.
+pub fn read(mut redis: Remote, only: Option<u64>, value_bytes: u64, each: Each<'_>) -> Result<()> {
+    let info =
+        Info::of(&mut redis).context("can't read Redis; its password belongs in REDISCLI_AUTH")?;
+    if let Some(why) = why_partial(&mut redis, &info)? {
+        each(Found::Partial(why))?;
     }
-    let Value::Bulk(info) = redis
-        .ask(&["INFO", "keyspace"])
-        .context("can't read Redis; its password belongs in REDISCLI_AUTH")?
-    else {
-        bail!("{address} is no Redis")
-    };
-    // From Redis 7.0 on.
-    if only.is_none()
-        && let Ok(Value::Array(libraries)) = redis.ask(&["FUNCTION", "LIST"])
-    {
-        libraries
-            .iter()
+    if only.is_none() {
+        (0..info.number("number_of_libraries").unwrap_or(0))
             .try_for_each(|_| each(Found::Other(FUNCTIONS)))?;
     }
-    for line in String::from_utf8_lossy(&info).lines() {
-        let Some((Ok(number), counts)) = line
-            .strip_prefix("db")
-            .and_then(|rest| rest.split_once(':'))
-            .map(|(number, counts)| (number.parse(), counts))
-        else {
-            continue;
+    let listed = info
+        .fields()
+        .filter_map(|(name, _)| name.strip_prefix("db")?.parse().ok());
+    // A proxy may list no database.
+    let all: BTreeSet<u64> = listed.chain([0]).collect();
+    for number in only.map_or(all, |only| [only].into()) {
+        let counts = info.get(&format!("db{number}")).unwrap_or_default();
+        let mut counts = counts.split(',').filter_map(|count| count.split_once('='));
+        let mut database = Database {
+            redis: &mut redis,
+            number,
+            value_bytes,
+            has_groups: info.has_groups(),
+            has_expiring_fields: counts.any(|(name, count)| {
+                matches!(name, "subexpiry" | "keys_with_volatile_items") && count != "0"
+            }),
+            each,
         };
-        if only.is_none_or(|only| only == number) {
-            let mut counts = counts.split(',').filter_map(|count| count.split_once('='));
-            let mut database = Database {
-                redis: &mut redis,
-                number,
-                has_expiring_fields: counts.any(|(name, count)| {
-                    matches!(name, "subexpiry" | "keys_with_volatile_items") && count != "0"
-                }),
-                each,
-            };
-            database.read()?;
-        }
+        database.read()?;
     }
     Ok(())
+}
+
+/// `Err` if the server has no data to read.
+fn why_partial(redis: &mut Remote, info: &Info) -> Result<Option<String>> {
+    ensure!(
+        info.get("redis_mode").or(info.get("server_mode")) != Some("sentinel"),
+        "the source is a Sentinel, which has no keys: import from its master"
+    );
+    ensure!(
+        info.get("loading") != Some("1"),
+        "the source is still loading its data: try again later"
+    );
+    if info.get("master_link_status") == Some("down") {
+        return Ok(Some("the source is a replica without a link to its master, so it may lack keys. Import from the master".into()));
+    }
+    if info.get("cluster_enabled") != Some("1") {
+        return Ok(None);
+    }
+    let mut why = String::from(
+        "the source is one shard of a Redis Cluster. Import from the master of each shard",
+    );
+    if let Ok(Value::Bulk(nodes)) = redis.ask(&["CLUSTER", "NODES"]) {
+        let nodes = String::from_utf8_lossy(&nodes);
+        let mut masters: Vec<&str> = Vec::new();
+        for line in nodes.lines() {
+            match Vec::from_iter(line.split(' '))[..] {
+                [_, _, flags, .., "0-16383"] if flags.contains("myself") => return Ok(None),
+                // Its slots begin in the ninth column.
+                [_, address, _, _, _, _, _, _, _, ..] => masters.extend(address.split('@').next()),
+                _ => {}
+            }
+        }
+        masters.sort_unstable();
+        why += &format!(" ({})", masters.join(", "));
+    }
+    Ok(Some(why))
+}
+
+/// How many members to ask for after this page of `count`.
+fn next_count(count: usize, page: &Value) -> usize {
+    (count * PAGE_BYTES / page.size().max(1)).clamp(1, MAX_PAGE.min(4 * count))
 }
 
 impl Database<'_> {
@@ -100,7 +119,7 @@ impl Database<'_> {
         let (mut cursor, mut seen) = ("0".to_owned(), HashSet::new());
         loop {
             let page = self.redis.ask(&["SCAN", &cursor, "COUNT", "100"])?;
-            let (next, mut names) = scanned(&page).with_context(|| format!("SCAN got {page}"))?;
+            let (next, mut names) = headed(&page, string).context("SCAN")?;
             names.retain(|name| seen.insert(name.clone()));
             self.read_keys(&names)?;
             cursor = String::from_utf8_lossy(&next).into();
@@ -111,17 +130,16 @@ impl Database<'_> {
     }
 
     fn read_keys(&mut self, names: &[Bytes]) -> Result<()> {
-        // A byte more than is accepted shows that a value is too long, without all of it.
-        let last = MAX_BYTES.to_string();
+        let range = [0, self.value_bytes].map(word);
         let commands = |name: &Bytes| {
             [
-                command(&["TYPE"], name, &[]),
-                command(&["STRLEN"], name, &[]),
-                command(&["GETRANGE"], name, &["0", &last]),
-                command(&["PTTL"], name, &[]),
+                command("TYPE", [name]),
+                command("STRLEN", [name]),
+                command("GETRANGE", [name, &range[0], &range[1]]),
+                command("PTTL", [name]),
             ]
         };
-        let now = (calendar().0 / 1_000) as i64;
+        let now = now_ms();
         let replies = self
             .redis
             .ask_all(&Vec::from_iter(names.iter().flat_map(commands)))?;
@@ -138,94 +156,90 @@ impl Database<'_> {
             };
             let found = match (kind, bytes, value) {
                 _ if matches!(left, Value::Error(_)) => Found::Unusable(left.to_string()),
-                (_, Value::Integer(bytes), _) if *bytes as u64 > MAX_BYTES => {
-                    too_long(*bytes as u64)
+                (_, Value::Integer(bytes), _) if *bytes as u64 > self.value_bytes => {
+                    Found::Unusable(too_long(*bytes as u64, self.value_bytes))
                 }
                 (_, _, Value::Bulk(value)) => Found::String(value.clone()),
+                (Value::Status(kind), _, _) if kind == "stream" => {
+                    self.read_key(key, Self::read_stream)?;
+                    continue;
+                }
                 (Value::Status(kind), _, _) if kind != "string" => match Kind::named(kind) {
                     Some(kind) => {
                         collections.push((key, kind));
                         continue;
                     }
-                    None => Found::Unusable(format!(
-                        "Flotilla has no modules, and no type {}",
-                        kind.escape_ascii()
-                    )),
+                    None => {
+                        Found::Unusable(format!("Flotilla has no type {}", kind.escape_ascii()))
+                    }
                 },
                 (_, _, refusal) => Found::Unusable(refusal.to_string()),
             };
             (self.each)(Found::Key(key))?;
             (self.each)(found)?;
         }
-        let first = |(key, kind): &(Key, Kind)| kind.request(&key.name, "0", FIRST_PAGE);
+        let first = |(key, kind): &(Key, Kind)| kind.request(&key.name, &word(0), 0..FIRST_PAGE);
         let pages = self
             .redis
             .ask_all(&Vec::from_iter(collections.iter().map(first)))?;
         for ((key, kind), page) in collections.into_iter().zip(pages) {
-            let name = key.name.clone();
-            (self.each)(Found::Key(key))?;
-            self.read_members(&name, kind, page)?;
+            self.read_key(key, |database, name| {
+                database.read_members(name, kind, page)
+            })?;
         }
         Ok(())
+    }
+
+    fn read_key(
+        &mut self,
+        key: Key,
+        read: impl FnOnce(&mut Self, &Bytes) -> Result<()>,
+    ) -> Result<()> {
+        let name = key.name.clone();
+        (self.each)(Found::Key(key))?;
+        read(self, &name).or_else(|error| {
+            (self.each)(Found::Unusable(error.downcast::<Unexpected>()?.to_string()))
+        })
     }
 
     /// `page` is the first.
     fn read_members(&mut self, name: &Bytes, kind: Kind, mut page: Value) -> Result<()> {
         let (mut count, mut read) = (FIRST_PAGE, 0);
         loop {
-            let Some((cursor, members)) = kind.members(&page) else {
-                return (self.each)(Found::Unusable(page.to_string()));
-            };
-            if kind == Kind::Hash && self.has_expiring_fields && self.any_expires(name, &members)? {
+            let (cursor, members) = kind.members(&page)?;
+            if kind == Kind::Hash && self.any_expires(name, &members)? {
                 return (self.each)(Found::Unusable(FIELD_EXPIRY.into()));
             }
             read += members.len();
-            let next = match kind {
-                Kind::Hash | Kind::Set | Kind::SortedSet => cursor.filter(|cursor| cursor != "0"),
-                _ if members.len() < count => None,
-                Kind::List => Some(read.to_string()),
-                Kind::Stream => members.last().and_then(|entry| id_after(&entry[0])),
+            let is_last = if kind == Kind::List {
+                members.len() < count
+            } else {
+                cursor == "0"
             };
             for words in members {
                 (self.each)(Found::Member(kind.adding(), words))?;
             }
-            let Some(from) = next else { break };
-            count = (count * PAGE_BYTES / page.size()).clamp(1, MAX_PAGE.min(4 * count));
-            page = self.ask(kind.request(name, &from, count))?;
-        }
-        match kind {
-            Kind::Stream => self.read_stream_info(name),
-            _ => Ok(()),
+            if is_last {
+                return Ok(());
+            }
+            count = next_count(count, &page);
+            page = self.ask(kind.request(name, &cursor, read..read + count))?;
         }
     }
 
     fn any_expires(&mut self, name: &Bytes, members: &[Vec<Bytes>]) -> Result<bool> {
-        let mut request = command(&["HPTTL"], name, &["FIELDS", &members.len().to_string()]);
-        request.extend(members.iter().map(|words| words[0].clone()));
-        Ok(matches!(self.ask(request)?, Value::Array(times)
-            if times.iter().any(|left| matches!(left, Value::Integer(0..)))))
-    }
-
-    /// A source without XINFO, such as Flotilla, has no consumer groups, and does not tell the last id.
-    fn read_stream_info(&mut self, name: &Bytes) -> Result<()> {
-        let Value::Array(info) = self.ask(command(&["XINFO", "STREAM"], name, &[]))? else {
-            return Ok(());
-        };
-        for pair in info.as_chunks().0 {
-            match pair {
-                [Value::Bulk(field), Value::Bulk(id)] if field == "last-generated-id" => {
-                    (self.each)(Found::LastId(id.clone()))?
-                }
-                [Value::Bulk(field), Value::Integer(count)] if field == "groups" => {
-                    (self.each)(Found::ConsumerGroups(*count as u64))?
-                }
-                _ => {}
-            }
+        if !self.has_expiring_fields || members.is_empty() {
+            return Ok(false);
         }
-        Ok(())
+        let mut request = command("HPTTL", [name, &word("FIELDS"), &word(members.len())]);
+        request.extend(members.iter().map(|words| words[0].clone()));
+        let times = self.ask(request)?;
+        Ok(items(&times)?
+            .iter()
+            .any(|left| matches!(left, Value::Integer(0..))))
     }
 
-    fn ask(&mut self, command: Vec<Bytes>) -> Result<Value> {
+    fn ask(&mut self, command: Command) -> Result<Value> {
         Ok(self.redis.ask_all(&[command])?.remove(0))
     }
 }
@@ -237,7 +251,6 @@ impl Kind {
             b"list" => Kind::List,
             b"set" => Kind::Set,
             b"zset" => Kind::SortedSet,
-            b"stream" => Kind::Stream,
             _ => return None,
         })
     }
@@ -248,79 +261,33 @@ impl Kind {
             Kind::List => "RPUSH",
             Kind::Set => "SADD",
             Kind::SortedSet => "ZADD",
-            Kind::Stream => "XADD",
         }
     }
 
-    /// Asks for about `count` members. `from` is a cursor, an index or an id.
-    fn request(self, name: &Bytes, from: &str, count: usize) -> Vec<Bytes> {
-        let scan = |scan| command(&[scan], name, &[from, "COUNT", &count.to_string()]);
+    /// A list is asked for these ranks, and another kind for about as many members from the cursor on.
+    fn request(self, name: &Bytes, cursor: &Bytes, ranks: Range<usize>) -> Command {
+        let scan = |scan| command(scan, [name, cursor, &word("COUNT"), &word(ranks.len())]);
         match self {
             Kind::Hash => scan("HSCAN"),
             Kind::Set => scan("SSCAN"),
             Kind::SortedSet => scan("ZSCAN"),
-            Kind::List => {
-                let last = from.parse::<usize>().unwrap_or_default() + count - 1;
-                command(&["LRANGE"], name, &[from, &last.to_string()])
-            }
-            Kind::Stream => command(&["XRANGE"], name, &[from, "+", "COUNT", &count.to_string()]),
+            Kind::List => command("LRANGE", [name, &word(ranks.start), &word(ranks.end - 1)]),
         }
     }
 
-    /// The cursor of a page if it has one, and the arguments that add each member. `None` if the reply is no page.
-    fn members(self, page: &Value) -> Option<(Option<String>, Vec<Vec<Bytes>>)> {
-        let (cursor, words) = match (self, page) {
-            (Kind::Stream, Value::Array(entries)) => {
-                let entry = |entry| scanned(entry).map(|(id, words)| [vec![id], words].concat());
-                return Some((None, entries.iter().map(entry).collect::<Option<_>>()?));
-            }
-            (Kind::List, _) => (None, strings(page)?),
-            _ => scanned(page)
-                .map(|(cursor, words)| (Some(String::from_utf8_lossy(&cursor).into()), words))?,
+    /// The cursor of a page, which is empty for a list, and the arguments that add each member.
+    fn members(self, page: &Value) -> Result<(Bytes, Vec<Vec<Bytes>>)> {
+        let (cursor, words) = match self {
+            Kind::List => (Bytes::new(), strings(page)?),
+            Kind::Hash | Kind::Set | Kind::SortedSet => headed(page, string)?,
         };
         let members = match self {
             Kind::Hash => words.chunks_exact(2).map(<[_]>::to_vec).collect(),
             Kind::SortedSet => (words.as_chunks().0.iter())
                 .map(|[member, score]| vec![score.clone(), member.clone()])
                 .collect(),
-            _ => words.into_iter().map(|word| vec![word]).collect(),
+            Kind::List | Kind::Set => words.into_iter().map(|word| vec![word]).collect(),
         };
-        Some((cursor, members))
+        Ok((cursor, members))
     }
-}
-
-fn command(before: &[&str], key: &Bytes, after: &[&str]) -> Vec<Bytes> {
-    let word = |word: &&str| Bytes::copy_from_slice(word.as_bytes());
-    let begin = before.iter().map(word).chain([key.clone()]);
-    begin.chain(after.iter().map(word)).collect()
-}
-
-fn strings(reply: &Value) -> Option<Vec<Bytes>> {
-    let Value::Array(items) = reply else {
-        return None;
-    };
-    let string = |item: &Value| match item {
-        Value::Bulk(bytes) => Some(bytes.clone()),
-        _ => None,
-    };
-    items.iter().map(string).collect()
-}
-
-/// A string and a list of strings, as in a page of SCAN or an entry of a stream.
-fn scanned(reply: &Value) -> Option<(Bytes, Vec<Bytes>)> {
-    let Value::Array(parts) = reply else {
-        return None;
-    };
-    let [Value::Bulk(first), rest] = &parts[..] else {
-        return None;
-    };
-    Some((first.clone(), strings(rest)?))
-}
-
-/// XRANGE of Redis 6.0 can't exclude the start of its range.
-fn id_after(id: &[u8]) -> Option<String> {
-    let (milliseconds, sequence) = std::str::from_utf8(id).ok()?.split_once('-')?;
-    let id = u128::from(milliseconds.parse::<u64>().ok()?) << 64;
-    let next = (id | u128::from(sequence.parse::<u64>().ok()?)).checked_add(1)?;
-    Some(format!("{}-{}", next >> 64, next as u64))
 }

@@ -2,20 +2,34 @@
 //!
 //! The crate `rdb` would end at the first stream.
 
-use super::packed::{Form, Node, Packed};
-use super::{Each, FIELD_EXPIRY, FUNCTIONS, Found, Key, MAX_BYTES, too_long};
+pub mod packed;
+mod streams;
+mod values;
+
+use super::{Each, FUNCTIONS, Found, Key, word};
 use anyhow::{Context, Error, Result, anyhow, bail, ensure};
 use bytes::Bytes;
-use crc::{CRC_64_REDIS, Crc, Digest};
+use crc::{CRC_64_REDIS, Crc, Digest, Table};
+use std::collections::HashMap;
 use std::io::{BufReader, Read};
 
-static CHECKSUM: Crc<u64> = Crc::<u64>::new(&CRC_64_REDIS);
+pub static CHECKSUM: Crc<u64, Table<16>> = Crc::<u64, Table<16>>::new(&CRC_64_REDIS);
+
+/// Redis packs no more into one string, and by default accepts values of half as much.
+const MAX_STRING_BYTES: u64 = 1 << 30;
+
+const MODULE_DATA: &str = "the data of a module: Flotilla has no modules";
+const SHARD: &str = "it is one shard of a Redis Cluster. Import the file of each shard";
 
 /// The first version with a checksum.
 const CHECKED: u32 = 5;
 
 /// What a byte in the place of a type may say instead.
-mod code {
+pub mod code {
+    pub const TEMPLATE: u8 = 0xf2;
+    /// Redis and Valkey have each given this number a meaning.
+    pub const KEY_METADATA: u8 = 0xf3;
+    pub const SLOT_IMPORT: u8 = 0xf3;
     pub const SLOT: u8 = 0xf4;
     pub const FUNCTION: u8 = 0xf5;
     pub const MODULE: u8 = 0xf7;
@@ -33,8 +47,10 @@ struct Reader<'a> {
     each: Each<'a>,
     file: BufReader<&'a mut dyn Read>,
     offset: u64,
-    checksum: Digest<'static, u64>,
+    checksum: Digest<'static, u64, Table<16>>,
     is_valkey: bool,
+    /// From Redis 8.10 on, hashes can share the names of their fields.
+    templates: HashMap<u64, Vec<Bytes>>,
     /// Of the next key.
     database: u64,
     expires: Option<i64>,
@@ -46,13 +62,6 @@ enum Length {
     Encoding(u8),
 }
 
-/// How a sorted set has its scores.
-#[derive(Clone, Copy)]
-enum Scores {
-    Text,
-    Binary,
-}
-
 pub fn read(file: &mut dyn Read, each: Each<'_>) -> Result<()> {
     let mut reader = Reader {
         each,
@@ -60,6 +69,7 @@ pub fn read(file: &mut dyn Read, each: Each<'_>) -> Result<()> {
         offset: 0,
         checksum: CHECKSUM.digest(),
         is_valkey: false,
+        templates: HashMap::new(),
         database: 0,
         expires: None,
     };
@@ -102,37 +112,62 @@ impl Reader<'_> {
     fn item(&mut self, kind: u8) -> Result<()> {
         match kind {
             code::DATABASE => self.database = self.length()?,
-            code::EXPIRY_MS => self.expires = Some(i64::from_le_bytes(self.array()?)),
+            code::EXPIRY_MS => self.expires = Some(self.time()?),
             code::EXPIRY_SECONDS => {
                 self.expires = Some(i64::from(i32::from_le_bytes(self.array()?)) * 1_000)
             }
-            code::SLOT => self.pass("lll")?,
+            code::SLOT => {
+                self.pass("lll")?;
+                (self.each)(Found::Partial(SHARD.into()))?;
+            }
             code::FUNCTION => {
                 self.pass("s")?;
                 (self.each)(Found::Other(FUNCTIONS))?;
             }
             code::MODULE => {
                 self.pass("lllm")?;
-                (self.each)(Found::Other(
-                    "the data of a module: Flotilla has no modules",
-                ))?;
+                (self.each)(Found::Other(MODULE_DATA))?;
+            }
+            code::SLOT_IMPORT if self.is_valkey => {
+                bail!(
+                    "it is damaged, or was saved while slots were moving to this shard: save it again"
+                )
+            }
+            code::KEY_METADATA => {
+                self.counted(|reader| reader.pass("4m"))?;
+                (self.each)(Found::Other(MODULE_DATA))?;
+            }
+            code::TEMPLATE if !self.is_valkey => {
+                let (number, fields) = (self.length()?, self.list(Self::string)?);
+                self.templates.insert(number, fields);
             }
             code::IDLE => self.pass("l")?,
             code::FREQUENCY => self.pass("1")?,
-            code::FIELD => self.pass("ss")?,
+            code::FIELD => self.auxiliary_field()?,
             code::SIZES => self.pass("ll")?,
+            0x80.. => return Err(self.unknown(kind)),
             kind => {
-                let name = self.string()?;
+                let (name, expires) = (self.string()?, self.expires.take());
                 (self.each)(Found::Key(Key {
                     database: self.database,
-                    name: name.clone().unwrap_or("(a long key)".into()),
-                    expires: self.expires.take(),
+                    name,
+                    expires,
                 }))?;
-                name.map_or_else(|bytes| (self.each)(too_long(bytes)), |_| Ok(()))?;
                 self.value(kind)?;
             }
         }
         Ok(())
+    }
+
+    fn auxiliary_field(&mut self) -> Result<()> {
+        let why = match (&self.string()?[..], &self.string()?[..]) {
+            (b"slot-info", _) => SHARD,
+            (b"aof-base", b"1") => {
+                "it is the base of an append-only file, and lacks the later writes. Load its folder into Redis, and import from there"
+            }
+            _ => return Ok(()),
+        };
+        (self.each)(Found::Partial(why.into()))
     }
 
     fn end(mut self, version: u32) -> Result<()> {
@@ -174,14 +209,29 @@ impl Reader<'_> {
         self.array().map(|[byte]| byte)
     }
 
-    fn skip(&mut self, mut bytes: u64) -> Result<()> {
-        let mut piece = [0; 1 << 10];
-        while bytes > 0 {
-            let len = bytes.min(piece.len() as u64);
-            self.fill(&mut piece[..len as usize])?;
-            bytes -= len;
+    /// In milliseconds since 1970.
+    fn time(&mut self) -> Result<i64> {
+        self.array().map(i64::from_le_bytes)
+    }
+
+    /// Memory grows with what the file has, and not by the length that it states.
+    fn bytes(&mut self, len: u64) -> Result<Bytes> {
+        let (len, mut bytes) = (self.bounded(len)?, Vec::<u8>::new());
+        while bytes.len() < len {
+            let read = bytes.len();
+            bytes.resize(len.min(read + (16 << 10)), 0);
+            self.fill(&mut bytes[read..])?;
         }
-        Ok(())
+        Ok(bytes.into())
+    }
+
+    fn bounded(&self, len: u64) -> Result<usize> {
+        ensure!(
+            len <= MAX_STRING_BYTES,
+            "it is damaged before byte {}, or has a string of {len} bytes there: at most {MAX_STRING_BYTES} are read",
+            self.offset
+        );
+        Ok(len as usize)
     }
 
     fn length_or_encoding(&mut self) -> Result<Length> {
@@ -201,206 +251,52 @@ impl Reader<'_> {
         }
     }
 
-    /// The inner error is the length of one that is too long.
-    fn string(&mut self) -> Result<Result<Bytes, u64>> {
-        let (stored, whole) = match self.length_or_encoding()? {
-            Length::Plain(length) => (length, None),
-            Length::Encoding(0xc0) => {
-                return Ok(Ok(i8::from_le_bytes(self.array()?).to_string().into()));
+    fn string(&mut self) -> Result<Bytes> {
+        match self.length_or_encoding()? {
+            Length::Plain(len) => self.bytes(len),
+            Length::Encoding(0xc0) => Ok(word(i8::from_le_bytes(self.array()?))),
+            Length::Encoding(0xc1) => Ok(word(i16::from_le_bytes(self.array()?))),
+            Length::Encoding(0xc2) => Ok(word(i32::from_le_bytes(self.array()?))),
+            Length::Encoding(0xc3) => {
+                let (stored, whole) = (self.length()?, self.length()?);
+                let bytes = lzf(&self.bytes(stored)?, self.bounded(whole)?).map(Bytes::from);
+                bytes.ok_or_else(|| self.damage("a string can't be decompressed"))
             }
-            Length::Encoding(0xc1) => {
-                return Ok(Ok(i16::from_le_bytes(self.array()?).to_string().into()));
-            }
-            Length::Encoding(0xc2) => {
-                return Ok(Ok(i32::from_le_bytes(self.array()?).to_string().into()));
-            }
-            Length::Encoding(0xc3) => (self.length()?, Some(self.length()?)),
-            Length::Encoding(_) => return Err(self.damage("a string has an unknown encoding")),
-        };
-        let longest = stored.max(whole.unwrap_or(0));
-        if longest > MAX_BYTES {
-            return self.skip(stored).map(|()| Err(longest));
-        }
-        let mut bytes = vec![0; stored as usize];
-        self.fill(&mut bytes)?;
-        match whole {
-            None => Ok(Ok(bytes.into())),
-            Some(whole) => Ok(Ok(lzf(&bytes, whole as usize)
-                .ok_or_else(|| self.damage("a string can't be decompressed"))?
-                .into())),
+            Length::Encoding(_) => Err(self.damage("a string has an unknown encoding")),
         }
     }
 
-    /// Passes items by a layout: `l` is a length, `s` a string, `m` the data of a module, a digit that
-    /// many bytes, and `(…)` a length with that many of the layout in it.
-    fn pass(&mut self, mut layout: &str) -> Result<()> {
-        while let Some(item) = layout.chars().next() {
-            let mut len = 1;
-            match item {
-                'l' => drop(self.length()?),
-                's' => drop(self.string()?),
-                'm' => {
-                    while let kind @ 1.. = self.length()? {
-                        self.pass(
-                            ["l", "l", "4", "8", "s"]
-                                .get(kind as usize - 1)
-                                .ok_or_else(|| {
-                                    self.damage("a module's data has an unknown type")
-                                })?,
-                        )?;
-                    }
-                }
-                '(' => {
-                    let mut depth = 0;
-                    len += layout
-                        .chars()
-                        .position(|item| {
-                            depth += i32::from(item == '(') - i32::from(item == ')');
-                            depth == 0
-                        })
-                        .expect("a layout closes its parentheses");
-                    for _ in 0..self.length()? {
-                        self.pass(&layout[1..len - 1])?;
-                    }
-                }
-                digit => self.skip(
-                    digit
-                        .to_digit(10)
-                        .expect("a layout has no other letters")
-                        .into(),
-                )?,
-            }
-            layout = &layout[len..];
+    /// Passes items by a layout: `l` is a length, `s` a string, `m` the data of a module, and a digit that many bytes.
+    fn pass(&mut self, layout: &str) -> Result<()> {
+        layout.bytes().try_for_each(|item| match item {
+            b'l' => self.length().map(drop),
+            b's' => self.string().map(drop),
+            b'm' => self.pass_module_data(),
+            digit => self.bytes((digit - b'0').into()).map(drop),
+        })
+    }
+
+    fn pass_module_data(&mut self) -> Result<()> {
+        while let kind @ 1.. = self.length()? {
+            let layout = ["l", "l", "4", "8", "s"].get(kind as usize - 1);
+            self.pass(layout.ok_or_else(|| self.damage("a module's data has an unknown type"))?)?;
         }
         Ok(())
-    }
-
-    fn value(&mut self, kind: u8) -> Result<()> {
-        match kind {
-            0 => {
-                let found = self.string()?.map_or_else(too_long, Found::String);
-                (self.each)(found)
-            }
-            1 => self.counted(|reader| reader.member("RPUSH", 1)),
-            2 => self.counted(|reader| reader.member("SADD", 1)),
-            3 => self.counted(|reader| reader.scored(Scores::Text)),
-            4 => self.counted(|reader| reader.member("HSET", 2)),
-            5 => self.counted(|reader| reader.scored(Scores::Binary)),
-            7 => self.leave_out("lm", "Flotilla has no modules"),
-            9 => self.leave_out(
-                "s",
-                "it has an encoding of Redis 2.4: import from the running Redis",
-            ),
-            10 => self.packed(Form::Ziplist, "RPUSH"),
-            11 => self.packed(Form::Intset, "SADD"),
-            12 => self.packed(Form::Ziplist, "ZADD"),
-            13 => self.packed(Form::Ziplist, "HSET"),
-            14 => self.counted(|reader| reader.packed(Form::Ziplist, "RPUSH")),
-            15 => self.stream("", "sll(888l)(s8(88))"),
-            16 => self.packed(Form::Listpack, "HSET"),
-            17 => self.packed(Form::Listpack, "ZADD"),
-            18 => self.counted(|reader| match reader.length()? {
-                1 => reader.member("RPUSH", 1),
-                2 => reader.packed(Form::Listpack, "RPUSH"),
-                _ => Err(reader.damage("a part of a list has an unknown encoding")),
-            }),
-            19 => self.stream("lllll", "slll(888l)(s8(88))"),
-            20 => self.packed(Form::Listpack, "SADD"),
-            21 => self.stream("lllll", "slll(888l)(s88(88))"),
-            22 if self.is_valkey => self.leave_out("(ss8)", FIELD_EXPIRY),
-            24 if !self.is_valkey => self.leave_out("8(lss)", FIELD_EXPIRY),
-            25 if !self.is_valkey => self.leave_out("8s", FIELD_EXPIRY),
-            _ => bail!(
-                "the type {kind} before byte {} is unknown, so the file is damaged or of a newer release: import from the running Redis",
-                self.offset
-            ),
-        }
-    }
-
-    fn leave_out(&mut self, layout: &str, why: &str) -> Result<()> {
-        self.pass(layout)?;
-        (self.each)(Found::Unusable(why.into()))
     }
 
     /// A length, and that many items.
-    fn counted(&mut self, item: impl Fn(&mut Self) -> Result<()>) -> Result<()> {
-        (0..self.length()?).try_for_each(|_| item(self))
+    fn list<T>(&mut self, mut item: impl FnMut(&mut Self) -> Result<T>) -> Result<Vec<T>> {
+        (0..self.length()?).map(|_| item(self)).collect()
     }
 
-    fn member(&mut self, command: &'static str, strings: usize) -> Result<()> {
-        let strings: Vec<_> = (0..strings).map(|_| self.string()).collect::<Result<_>>()?;
-        let words: Result<_, u64> = strings.into_iter().collect();
-        (self.each)(words.map_or_else(too_long, |words| Found::Member(command, words)))
-    }
-
-    fn scored(&mut self, scores: Scores) -> Result<()> {
-        let member = self.string()?;
-        let score = match scores {
-            Scores::Binary => format!("{:e}", f64::from_le_bytes(self.array()?)).into(),
-            Scores::Text => match self.byte()? {
-                253 => "nan".into(),
-                254 => "inf".into(),
-                255 => "-inf".into(),
-                len => {
-                    let mut text = vec![0; len.into()];
-                    self.fill(&mut text).map(|()| text)?.into()
-                }
-            },
-        };
-        (self.each)(member.map_or_else(too_long, |member| {
-            Found::Member("ZADD", vec![score, member])
-        }))
-    }
-
-    fn packed(&mut self, form: Form, command: &'static str) -> Result<()> {
-        const WHAT: &str = "the members of a key can't be unpacked";
-        let mut packed = match self.string()? {
-            Ok(bytes) => Packed::new(form, bytes).ok_or_else(|| self.damage(WHAT))?,
-            Err(bytes) => return (self.each)(too_long(bytes)),
-        };
-        while !packed.is_at_end() {
-            let mut next = || packed.element().ok_or_else(|| self.damage(WHAT));
-            let first = next()?;
-            let words = match command {
-                "HSET" => vec![first, next()?],
-                "ZADD" => vec![next()?, first],
-                _ => vec![first],
-            };
-            (self.each)(Found::Member(command, words))?;
-        }
-        Ok(())
-    }
-
-    /// The layouts are those of the numbers after the last id, and of a consumer group.
-    fn stream(&mut self, numbers: &str, group: &str) -> Result<()> {
-        self.counted(Self::stream_node)?;
-        let (_len, milliseconds, sequence) = (self.length()?, self.length()?, self.length()?);
-        (self.each)(Found::LastId(format!("{milliseconds}-{sequence}").into()))?;
-        self.pass(numbers)?;
-        let groups = self.length()?;
-        (0..groups).try_for_each(|_| self.pass(group))?;
-        (self.each)(Found::ConsumerGroups(groups))
-    }
-
-    fn stream_node(&mut self) -> Result<()> {
-        const WHAT: &str = "the entries of a stream can't be unpacked";
-        let mut node = match (self.string()?.unwrap_or_default(), self.string()?) {
-            (id, Ok(bytes)) => Node::new(&id, bytes).ok_or_else(|| self.damage(WHAT))?,
-            (_, Err(bytes)) => return (self.each)(too_long(bytes)),
-        };
-        while !node.is_at_end() {
-            let entry = node.entry().ok_or_else(|| self.damage(WHAT))?;
-            if !entry.is_deleted {
-                (self.each)(Found::Member("XADD", entry.words))?;
-            }
-        }
-        Ok(())
+    fn counted(&mut self, item: impl FnMut(&mut Self) -> Result<()>) -> Result<()> {
+        self.list(item).map(drop)
     }
 }
 
 /// Each run is some literal bytes, or a copy of earlier ones (<http://oldhome.schmorp.de/marc/liblzf.html>).
 fn lzf(mut input: &[u8], whole: usize) -> Option<Vec<u8>> {
-    let mut output = Vec::with_capacity(whole);
+    let mut output = Vec::with_capacity(input.len());
     while output.len() <= whole
         && let Some(control) = input.split_off_first().map(|byte| usize::from(*byte))
     {
@@ -430,14 +326,14 @@ mod tests {
     #[test]
     fn a_changed_byte_gives_members_or_an_error_and_a_cut_gives_an_error() {
         for file in [
-            &include_bytes!("../../../tests/dumps/redis-6.rdb")[..],
-            include_bytes!("../../../tests/dumps/redis-7.2.rdb"),
+            &include_bytes!("../../../../fuzz/corpus/rdb/redis-6.rdb")[..],
+            include_bytes!("../../../../fuzz/corpus/rdb/redis-8.8.rdb"),
         ] {
             let decode = |mut bytes: &[u8]| read(&mut bytes, &mut |_| Ok(()));
             let unchecked = [&file[..file.len() - 8], &[0; 8]].concat();
             decode(&unchecked).expect("it is sound");
             let mut unpacking = 0;
-            for at in (9..file.len()).step_by(5) {
+            for at in 9..file.len() {
                 let mut changed = unchecked.clone();
                 changed[at] ^= [0xff, 0x80, 0x40, 0x01][at % 4];
                 if let Err(error) = decode(&changed) {

@@ -3,12 +3,12 @@
 //! A key is replaced whole or not at all. A small collection is one transaction. A large one grows under a temporary name,
 //! which expires if the program is interrupted, and is renamed at the end.
 
-use super::{Found, Key};
+use super::destination::Destination;
+use super::stream::{Builder, Stream};
+use super::{Command, FIELD_EXPIRY, Found, Key, command, now_ms, too_long, transaction};
 use crate::cli::program::print;
 use crate::cli::progress::Progress;
-use crate::cli::remote::Remote;
-use crate::host::timed::calendar;
-use anyhow::{Result, bail, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use bytes::Bytes;
 use flotilla_cache::DATABASES;
 use flotilla_redis::Value;
@@ -24,16 +24,20 @@ const PIECE_BYTES: usize = 256 << 10;
 /// How long a temporary key outlives its latest piece.
 const TEMPORARY_SECONDS: &str = "600";
 
-type Command = Vec<Bytes>;
+/// The name of a command that builds a collection, and its arguments after the key.
+pub type Addition = (&'static str, Vec<Bytes>);
 
 pub struct Writer {
-    remote: Remote,
+    destination: Destination,
+    allows_eviction: bool,
     temporary: Bytes,
     /// `None` while the source reports a key that is left out, or has expired.
     open: Option<Open>,
+    /// If the open key is a stream.
+    stream: Option<Builder>,
     waiting: Vec<Whole>,
     waiting_bytes: usize,
-    taken: u64,
+    taken: Vec<Key>,
     expired: u64,
     left_out: u64,
     /// How many things besides keys were left out.
@@ -44,54 +48,28 @@ pub struct Writer {
 /// The key that the source reports now.
 struct Open {
     key: Key,
-    /// Members that are not sent yet: commands without their key.
-    piece: Vec<(&'static str, Vec<Bytes>)>,
+    /// Members that are not sent yet.
+    piece: Vec<Addition>,
     piece_members: usize,
     piece_bytes: usize,
     /// How many members the temporary key has got.
     sent: usize,
-    /// Of the latest entry of a stream.
-    id: Option<Bytes>,
-    consumer_groups: u64,
 }
 
 /// A key with the commands that write all of it.
 struct Whole {
     key: Key,
     commands: Vec<Command>,
-    consumer_groups: u64,
-}
-
-fn command<const N: usize>(name: &'static str, arguments: [&Bytes; N]) -> Command {
-    let arguments = arguments.into_iter().cloned();
-    [name.into()].into_iter().chain(arguments).collect()
-}
-
-fn transaction(commands: impl IntoIterator<Item = Command>) -> Vec<Command> {
-    let begun = [command("MULTI", [])].into_iter().chain(commands);
-    begun.chain([command("EXEC", [])]).collect()
 }
 
 impl Open {
-    fn push(&mut self, name: &'static str, arguments: Vec<Bytes>) {
+    fn push(&mut self, (name, arguments): Addition) {
         self.piece_members += 1;
         self.piece_bytes += arguments.iter().map(Bytes::len).sum::<usize>();
-        if name == "XADD" {
-            self.id = arguments.first().cloned();
-        }
+        let takes_many = matches!(name, "HSET" | "RPUSH" | "SADD" | "ZADD");
         match self.piece.last_mut() {
-            Some((last, all)) if *last == name && name != "XADD" => all.extend(arguments),
+            Some((last, all)) if *last == name && takes_many => all.extend(arguments),
             _ => self.piece.push((name, arguments)),
-        }
-    }
-
-    /// Without XSETID, a stream learns an id from an entry that is deleted again.
-    fn set_last_id(&mut self, id: Bytes) {
-        if self.id.as_ref() != Some(&id) {
-            // No entry can have the id of a stream that never had one.
-            let id = if id == "0-0" { "0-1".into() } else { id };
-            self.push("XADD", vec![id.clone(), Bytes::new(), Bytes::new()]);
-            self.push("XDEL", vec![id]);
         }
     }
 
@@ -110,14 +88,16 @@ impl Open {
 }
 
 impl Writer {
-    pub fn new(remote: Remote) -> Writer {
+    pub fn new(destination: Destination, allows_eviction: bool) -> Writer {
         Writer {
-            remote,
+            destination,
+            allows_eviction,
             temporary: format!("flotilla:import:{:016x}", crate::random()).into(),
             open: None,
+            stream: None,
             waiting: Vec::new(),
             waiting_bytes: 0,
-            taken: 0,
+            taken: Vec::new(),
             expired: 0,
             left_out: 0,
             others: 0,
@@ -128,34 +108,45 @@ impl Writer {
     pub fn add(&mut self, found: Found) -> Result<()> {
         match (found, &mut self.open) {
             (Found::Key(key), _) => self.close().map(|()| self.begin(key))?,
-            (Found::Other(what), _) => {
-                self.others += 1;
-                print(&format!("not imported: {what}\n"));
-            }
-            (_, None) => {}
+            (Found::Other(what), _) => self.leave_out_other(what),
+            (Found::Partial(_), _) | (_, None) => {}
             (Found::String(value), Some(_)) => self.set(value)?,
-            (Found::Member(name, arguments), Some(open)) => {
-                open.push(name, arguments);
-                if open.piece_members >= PIECE_MEMBERS || open.piece_bytes >= PIECE_BYTES {
-                    self.send_piece(Vec::new())?;
-                }
+            (Found::Member(name, arguments), Some(_)) => self.push([(name, arguments)])?,
+            (Found::ExpiringField(at), Some(_)) if at <= now_ms() => {}
+            (Found::ExpiringField(_), Some(_)) => self.give_up(FIELD_EXPIRY)?,
+            (Found::Stream(stream), Some(open)) => {
+                let key = open.key.to_string();
+                self.stream = Some(self.begin_stream(&key, stream));
             }
-            (Found::LastId(id), Some(open)) => open.set_last_id(id),
-            (Found::ConsumerGroups(count), Some(open)) => open.consumer_groups = count,
+            (Found::Entry(id, fields), Some(_)) => {
+                let stream = self.stream.as_mut().expect("a stream precedes its entries");
+                let additions = stream.entry(id, fields);
+                self.push(additions)?;
+            }
             (Found::Unusable(why), Some(_)) => self.give_up(&why)?,
         }
         Ok(())
     }
 
-    pub fn finish(mut self) -> Result<()> {
-        self.close()?;
-        self.send()?;
+    /// `read` says whether the source got to its end.
+    pub fn finish(mut self, read: Result<()>) -> Result<()> {
+        let missing = match read.and_then(|()| self.complete()) {
+            Ok(missing) => missing,
+            Err(error) => return self.stop(error),
+        };
         drop(self.progress);
+        let (present, left_out) = (self.taken.len() as u64 - missing, self.left_out);
         print(&format!(
-            "Imported {} keys. {} had expired.\n",
-            self.taken, self.expired
+            "Imported {present} keys. {} had expired.\n",
+            self.expired
         ));
-        let left_out = self.left_out;
+        if missing > 0 {
+            let gone = format!(
+                "{missing} more keys were written, but have been evicted, or deleted by a client"
+            );
+            ensure!(self.allows_eviction, gone);
+            print(&format!("{gone}.\n"));
+        }
         ensure!(
             left_out == 0,
             "{left_out} keys were not imported; they are listed above"
@@ -164,9 +155,81 @@ impl Writer {
         Ok(())
     }
 
+    /// Writes the rest, and returns how many of all written keys are gone.
+    fn complete(&mut self) -> Result<u64> {
+        self.close()?;
+        self.send()?;
+        let missing = self.destination.missing(&self.taken, &mut self.progress)?;
+        self.check_evictions().map(|()| missing)
+    }
+
+    fn stop(mut self, error: anyhow::Error) -> Result<()> {
+        if let Some(open) = self.open.take().filter(|open| open.sent > 0) {
+            // It expires if this fails too.
+            let _ = self.delete_temporary(open.key.database);
+        }
+        match self.taken.len() {
+            0 => Err(error),
+            keys => Err(error).context(format!("stopped after {keys} keys, and can be repeated")),
+        }
+    }
+
+    /// To go on would also evict the keys that the cluster had before.
+    fn check_evictions(&mut self) -> Result<()> {
+        if !self.allows_eviction
+            && let evicted @ 1.. = self.destination.evicted()?
+        {
+            bail!(
+                "the cluster is full, and has evicted {evicted} keys. Raise `maxmemory` or `cache.capacity_bytes`, or pass --allow-eviction"
+            );
+        }
+        Ok(())
+    }
+
+    fn begin_stream(&mut self, key: &str, stream: Stream) -> Builder {
+        if stream.has_producers {
+            self.leave_out_other(&format!(
+                "the ids by which {key} recognizes a repeated XADD: Flotilla has no IDMP"
+            ));
+        }
+        if self.destination.has_groups {
+            return Builder::new(stream);
+        }
+        if let groups @ 1.. = stream.groups.len() {
+            self.leave_out_other(&format!(
+                "{groups} consumer groups of {key}: they need level 3"
+            ));
+        }
+        Builder::without_groups(stream.last_id)
+    }
+
+    /// A server may close the connection at a word that is far too long.
+    fn check_length(&mut self, word: &Bytes) -> Result<()> {
+        let (bytes, limit) = (word.len() as u64, self.destination.value_bytes);
+        if bytes > limit {
+            self.give_up(&too_long(bytes, limit))
+        } else {
+            Ok(())
+        }
+    }
+
+    fn push(&mut self, additions: impl IntoIterator<Item = Addition>) -> Result<()> {
+        for addition in additions {
+            addition
+                .1
+                .iter()
+                .try_for_each(|word| self.check_length(word))?;
+            let Some(open) = &mut self.open else { break };
+            open.push(addition);
+            if open.piece_members >= PIECE_MEMBERS || open.piece_bytes >= PIECE_BYTES {
+                self.send_piece(Vec::new())?;
+            }
+        }
+        Ok(())
+    }
+
     fn begin(&mut self, key: Key) {
-        let now = (calendar().0 / 1_000) as i64;
-        if key.expires.is_some_and(|at| at <= now) {
+        if key.expires.is_some_and(|at| at <= now_ms()) {
             self.expired += 1;
         } else if key.database >= DATABASES.into() {
             self.leave_out(&key, "Flotilla has the databases 0 to 15");
@@ -177,13 +240,12 @@ impl Writer {
                 piece_members: 0,
                 piece_bytes: 0,
                 sent: 0,
-                id: None,
-                consumer_groups: 0,
             });
         }
     }
 
     fn set(&mut self, value: Bytes) -> Result<()> {
+        self.check_length(&value)?;
         let Some(open) = self.open.take() else {
             return Ok(());
         };
@@ -196,14 +258,15 @@ impl Writer {
 
     /// Ends the open collection.
     fn close(&mut self) -> Result<()> {
+        if let Some(stream) = self.stream.take() {
+            self.push(stream.finish())?;
+        }
         if let Some(open) = self.open.as_ref().filter(|open| open.sent > 0) {
             let rename = command("RENAME", [&self.temporary, &open.key.name]);
             self.send_piece(vec![rename, open.expiry()])?;
-            if let Some(open) = self.open.take() {
-                self.count(&open.key, open.consumer_groups);
-            }
+            self.taken.extend(self.open.take().map(|open| open.key));
         }
-        // Without members, the key has gone from a running Redis meanwhile.
+        // Without members, its fields have expired, or it has gone from a running Redis meanwhile.
         let Some(mut open) = self.open.take().filter(|open| !open.piece.is_empty()) else {
             return Ok(());
         };
@@ -225,25 +288,19 @@ impl Writer {
         commands.extend(open.take_piece(name));
         commands.push(command("EXPIRE", [name, &TEMPORARY_SECONDS.into()]));
         commands.extend(then);
-        let (taken, database) = (self.taken, open.key.database);
+        let (taken, database) = (self.taken.len(), open.key.database);
         self.progress.show(|| {
             format!(
                 "imported {taken} keys, and {} members of the next",
                 open.sent
             )
         });
-        let replies = self.ask(database, transaction(commands))?;
-        match self.refusal(&replies) {
-            Ok(None) => Ok(()),
-            Ok(Some("no such key")) => {
-                self.give_up("it was evicted or deleted while it was written")
-            }
-            Ok(Some(why)) => self.give_up(why),
-            Err(error) => {
-                // It expires if this fails too.
-                let _ = self.delete_temporary(database);
-                Err(error)
-            }
+        let replies = self.destination.ask(database, &transaction(commands))?;
+        self.check_evictions()?;
+        match refusal(&replies)? {
+            None => Ok(()),
+            Some("no such key") => self.give_up("it was evicted or deleted while it was written"),
+            Some(why) => self.give_up(why),
         }
     }
 
@@ -259,8 +316,10 @@ impl Writer {
     }
 
     fn delete_temporary(&mut self, database: u64) -> Result<()> {
-        let replies = self.ask(database, vec![command("DEL", [&self.temporary])])?;
-        self.refusal(&replies).map(drop)
+        let replies = self
+            .destination
+            .ask(database, &[command("DEL", [&self.temporary])])?;
+        refusal(&replies).map(drop)
     }
 
     fn queue(&mut self, open: Open, commands: Vec<Command>) -> Result<()> {
@@ -271,7 +330,6 @@ impl Writer {
         self.waiting.push(Whole {
             key: open.key,
             commands,
-            consumer_groups: open.consumer_groups,
         });
         match self.waiting.len() >= TOGETHER || self.waiting_bytes >= TOGETHER_BYTES {
             true => self.send(),
@@ -281,61 +339,51 @@ impl Writer {
 
     fn send(&mut self) -> Result<()> {
         self.waiting_bytes = 0;
-        let waiting = std::mem::take(&mut self.waiting);
-        for keys in waiting.chunk_by(|one, next| one.key.database == next.key.database) {
+        let mut waiting = std::mem::take(&mut self.waiting);
+        while let Some(database) = waiting.first().map(|one| one.key.database) {
+            let keys: Vec<Whole> = waiting
+                .extract_if(.., |one| one.key.database == database)
+                .collect();
             let commands = keys.iter().flat_map(|one| one.commands.iter().cloned());
-            let replies = self.ask(keys[0].key.database, commands.collect())?;
+            let replies = self.destination.ask(database, &Vec::from_iter(commands))?;
             let mut rest = &replies[..];
             for one in keys {
                 let own;
                 (own, rest) = rest.split_at(one.commands.len());
-                match self.refusal(own)? {
+                match refusal(own)? {
                     Some(why) => self.leave_out(&one.key, why),
-                    None => self.count(&one.key, one.consumer_groups),
+                    None => self.taken.push(one.key),
                 }
             }
         }
         self.progress
-            .show(|| format!("imported {} keys", self.taken));
-        Ok(())
-    }
-
-    fn ask(&mut self, database: u64, commands: Vec<Command>) -> Result<Vec<Value>> {
-        self.remote.ask(&["SELECT", &database.to_string()])?;
-        self.remote.ask_all(&commands)
-    }
-
-    /// Why the cluster has refused a key. `Err` if the next one would fare no better.
-    fn refusal<'a>(&self, replies: &'a [Value]) -> Result<Option<&'a str>> {
-        let Some(Value::Error(error)) = replies.iter().find(|one| matches!(one, Value::Error(_)))
-        else {
-            return Ok(None);
-        };
-        let cause = error
-            .strip_prefix("EXECABORT ")
-            .and_then(|undone| undone.split_once(": "))
-            .map_or(&error[..], |(_, cause)| cause);
-        match cause.strip_prefix("ERR ") {
-            Some(why) => Ok(Some(why)),
-            None => bail!(
-                "stopped after {} keys, and can be repeated: {cause}",
-                self.taken
-            ),
-        }
-    }
-
-    fn count(&mut self, key: &Key, consumer_groups: u64) {
-        self.taken += 1;
-        if consumer_groups > 0 {
-            self.others += 1;
-            print(&format!(
-                "not imported: {consumer_groups} consumer groups of {key}: Flotilla has none. The entries are imported\n"
-            ));
-        }
+            .show(|| format!("imported {} keys", self.taken.len()));
+        self.check_evictions()
     }
 
     fn leave_out(&mut self, key: &Key, why: &str) {
         self.left_out += 1;
         print(&format!("not imported: {key}: {why}\n"));
     }
+
+    fn leave_out_other(&mut self, what: &str) {
+        self.others += 1;
+        print(&format!("not imported: {what}\n"));
+    }
+}
+
+/// Why the cluster has refused a key. `Err` if the next one would fare no better.
+fn refusal(replies: &[Value]) -> Result<Option<&str>> {
+    let Some(Value::Error(error)) = replies.iter().find(|one| matches!(one, Value::Error(_)))
+    else {
+        return Ok(None);
+    };
+    let cause = error
+        .strip_prefix("EXECABORT ")
+        .and_then(|undone| undone.split_once(": "))
+        .map_or(&error[..], |(_, cause)| cause);
+    cause
+        .strip_prefix("ERR ")
+        .map(Some)
+        .with_context(|| cause.to_owned())
 }

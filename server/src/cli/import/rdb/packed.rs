@@ -4,8 +4,9 @@
 //! `None` means damage. Nothing is allocated by a length that the input states.
 
 use bytes::Bytes;
+use flotilla_cache::StreamId;
 
-const END: u8 = 0xff;
+pub const END: u8 = 0xff;
 
 /// In the place of a count that does not fit into two bytes.
 const MANY: u64 = 0xffff;
@@ -102,14 +103,15 @@ impl Packed {
             0xf4 => self.signed(8)?,
             _ => return None,
         };
-        // Its length again, for those who read backwards.
-        self.take(match before - self.rest.len() {
-            0..128 => 1,
-            128..16_383 => 2,
-            16_383..2_097_151 => 3,
-            _ => 4,
-        })?;
-        Some(element)
+        // Its length again, seven bits to a byte. Before https://github.com/redis/redis/pull/15151, a length that
+        // fills two or more bytes exactly, such as 16,383, has a 0 in front.
+        let len = before - self.rest.len();
+        let padding = u64::from(*self.rest.first()? == 0);
+        let trailer = self.take(padding + u64::from(len.ilog2() / 7 + 1))?;
+        let stated = trailer
+            .iter()
+            .fold(0, |high, byte| high << 7 | usize::from(byte & 0x7f));
+        (stated == len).then_some(element)
     }
 
     fn take(&mut self, len: u64) -> Option<Bytes> {
@@ -127,7 +129,7 @@ impl Packed {
         Some(digits(with_sign(self.unsigned(len)?, 8 * len)))
     }
 
-    fn integer(&mut self) -> Option<i64> {
+    pub fn integer(&mut self) -> Option<i64> {
         std::str::from_utf8(&self.element()?).ok()?.parse().ok()
     }
 
@@ -149,37 +151,43 @@ fn digits(number: i64) -> Bytes {
     number.to_string().into()
 }
 
+pub fn stream_id(big_endian: [u8; 16]) -> StreamId {
+    let number = u128::from_be_bytes(big_endian);
+    StreamId {
+        milliseconds: (number >> 64) as u64,
+        sequence: number as u64,
+    }
+}
+
 /// Of one entry of a stream. It bounds the memory for a damaged one.
 const MAX_FIELDS: i64 = 1 << 19;
 
 /// The flags of an entry.
 const DELETED: i64 = 1;
-const SAME_FIELDS: i64 = 2;
+pub const SAME_FIELDS: i64 = 2;
 
 /// Some entries of a stream, in a listpack. They share the high part of their ids, and often their fields.
 pub struct Node {
     packed: Packed,
-    id: [u64; 2],
+    id: StreamId,
     fields: Vec<Bytes>,
 }
 
 pub struct Entry {
     pub is_deleted: bool,
-    /// The id, and each field with its value.
-    pub words: Vec<Bytes>,
+    pub id: StreamId,
+    /// Each with its value.
+    pub fields: Vec<Bytes>,
 }
 
 impl Node {
     pub fn new(id: &[u8], bytes: Bytes) -> Option<Node> {
-        let ([milliseconds, sequence], []) = id.as_chunks() else {
-            return None;
-        };
         let mut packed = Packed::new(Form::Listpack, bytes)?;
         let (_valid, _deleted) = (packed.integer()?, packed.integer()?);
         let fields = packed.counted(1)?;
         (packed.integer()? == 0).then_some(Node {
             packed,
-            id: [*milliseconds, *sequence].map(u64::from_be_bytes),
+            id: stream_id(id.try_into().ok()?),
             fields,
         })
     }
@@ -190,21 +198,28 @@ impl Node {
 
     pub fn entry(&mut self) -> Option<Entry> {
         let flags = self.packed.integer()?;
-        let milliseconds = self.id[0].wrapping_add_signed(self.packed.integer()?);
-        let sequence = self.id[1].wrapping_add_signed(self.packed.integer()?);
-        let mut words = vec![format!("{milliseconds}-{sequence}").into()];
+        let milliseconds = self
+            .id
+            .milliseconds
+            .wrapping_add_signed(self.packed.integer()?);
+        let sequence = self.id.sequence.wrapping_add_signed(self.packed.integer()?);
+        let mut fields = Vec::new();
         if flags & SAME_FIELDS == 0 {
-            words.extend(self.packed.counted(2)?);
+            fields.extend(self.packed.counted(2)?);
         } else {
             for field in &self.fields {
-                words.extend([field.clone(), self.packed.element()?]);
+                fields.extend([field.clone(), self.packed.element()?]);
             }
         }
         // The number of its elements, for those who read backwards.
         self.packed.integer()?;
         Some(Entry {
             is_deleted: flags & DELETED != 0,
-            words,
+            id: StreamId {
+                milliseconds,
+                sequence,
+            },
+            fields,
         })
     }
 }

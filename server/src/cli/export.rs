@@ -1,0 +1,110 @@
+//! `export`: writes the keys of a cluster or a backup as an RDB file. Of a cluster, it fetches a backup first.
+
+mod listpack;
+mod rdb;
+
+pub use listpack::Trailers;
+
+use super::files::Unfinished;
+use super::import::{Key, now_ms};
+use super::operate::fetch_backup;
+use super::program::print;
+use super::progress::Progress;
+use super::remote::Target;
+use crate::operators::backup::{self, Saved};
+use anyhow::{Context, Result, ensure};
+use bytes::Bytes;
+use clap::Args;
+use flotilla_cache::Config;
+use flotilla_types::{Duration, LogTime};
+use std::fs::File;
+use std::io::{Read as _, Write};
+use std::path::{Path, PathBuf};
+
+#[derive(Args)]
+pub struct Export {
+    /// The file to write, like dump.rdb.
+    file: PathBuf,
+    /// Read this file of `flotilla backup`, and ask no server.
+    #[arg(long, value_name = "FILE")]
+    backup: Option<PathBuf>,
+    /// Which releases will load the file. The command asks for this if it makes a difference.
+    #[arg(long)]
+    trailers: Option<Trailers>,
+    #[command(flatten)]
+    target: Target,
+}
+
+impl Export {
+    pub fn run(&self) -> Result<()> {
+        let name = self.file.display();
+        ensure!(
+            may_replace(&self.file),
+            "{name} exists, and is no RDB file: name the file to write. A backup to read belongs after --backup"
+        );
+        let saved = match &self.backup {
+            Some(path) => {
+                let (mut progress, total) = (
+                    Progress::new(),
+                    path.metadata().map_or(0, |found| found.len()),
+                );
+                backup::read(path, Config::default(), |read| {
+                    progress.show_bytes("reading", read, total)
+                })?
+            }
+            None => fetch_backup(&self.target, &self.file)?.1,
+        };
+        let mut new = Unfinished::create(&self.file)?;
+        let keys = write(&saved, now_ms(), self.trailers, &mut new.file)
+            .with_context(|| format!("can't write {name}"))?;
+        new.finish()?;
+        print(&format!(
+            "{name} has {keys} keys: cluster {} after entry {}. {} had expired.\n",
+            saved.cluster,
+            saved.entry,
+            saved.cache.len() - keys
+        ));
+        Ok(())
+    }
+}
+
+/// `flotilla export monday.backup` must not destroy the backup.
+fn may_replace(path: &Path) -> bool {
+    let mut head = Vec::<u8>::new();
+    let mut read = || File::open(path)?.take(5).read_to_end(&mut head);
+    !path.exists()
+        || (path.is_file() && read().is_ok() && matches!(&head[..], b"" | b"REDIS" | b"VALKE"))
+}
+
+/// Returns the number of keys, without those that have expired by `now_ms`.
+pub fn write(
+    saved: &Saved,
+    now_ms: i64,
+    trailers: Option<Trailers>,
+    file: &mut dyn Write,
+) -> Result<usize> {
+    let (cache, mut writer) = (&saved.cache, rdb::Writer::new(file, trailers)?);
+    let (mut progress, mut keys) = (Progress::new(), 0_usize);
+    for (_, entry) in cache.iter() {
+        let key = Key {
+            database: entry.database().into(),
+            name: Bytes::copy_from_slice(entry.key()),
+            expires: entry.expires.map(|time| calendar_ms(saved, time)),
+        };
+        if !entry.is_expired(cache.time()) && key.expires.is_none_or(|at| at > now_ms) {
+            writer.key(&key, entry).with_context(|| key.to_string())?;
+            keys += 1;
+            progress.show(|| format!("writing: {keys} of {} keys", cache.len()));
+        }
+    }
+    writer.finish().map(|()| keys)
+}
+
+fn calendar_ms(saved: &Saved, time: LogTime) -> i64 {
+    let time = match saved.cache.calendar() {
+        Some(calendar) => calendar.time(time),
+        // At level 1, a key has only the time that was left at the backup.
+        None => saved.time + Duration(time.0.saturating_sub(saved.cache.time().0)),
+    };
+    (time.0 / 1_000) as i64
+}

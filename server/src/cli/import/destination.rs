@@ -1,0 +1,91 @@
+//! The cluster that an import writes to: what it accepts, and whether it has kept what it got.
+
+use super::source::Info;
+use super::{Command, Key, command, now_ms, transaction};
+use crate::cli::progress::Progress;
+use crate::cli::remote::Remote;
+use anyhow::{Result, bail};
+use flotilla_redis::Value;
+
+/// For a cluster that does not tell its limit. It refuses what is too long itself.
+const ASSUMED_VALUE_BYTES: u64 = 16 << 20;
+
+/// A key that expires so soon may be gone by the cluster's clock when the question arrives.
+const SOON_MS: i64 = 60_000;
+
+/// How many keys one EXISTS names at most, with how many bytes; and how many keys are asked for together.
+const EXISTS_KEYS: usize = 100;
+const EXISTS_BYTES: usize = 128 << 10;
+const TOGETHER: usize = 5_000;
+
+pub struct Destination {
+    remote: Remote,
+    pub value_bytes: u64,
+    pub has_groups: bool,
+    evicted_before: u64,
+}
+
+impl Destination {
+    pub fn new(mut remote: Remote) -> Result<Destination> {
+        remote.ask(&["DBSIZE"])?;
+        let info = Info::of(&mut remote)?;
+        let limit: Option<u64> = match remote.ask(&["CONFIG", "GET", "cache.value_bytes"]) {
+            Ok(Value::Array(pair)) => match &pair[..] {
+                [_, Value::Bulk(digits)] => String::from_utf8_lossy(digits).parse().ok(),
+                _ => None,
+            },
+            _ => None,
+        };
+        Ok(Destination {
+            remote,
+            value_bytes: limit.unwrap_or(ASSUMED_VALUE_BYTES),
+            has_groups: info.has_groups(),
+            evicted_before: info.number("evicted_keys").unwrap_or(0),
+        })
+    }
+
+    pub fn ask(&mut self, database: u64, commands: &[Command]) -> Result<Vec<Value>> {
+        self.remote.ask(&["SELECT", &database.to_string()])?;
+        self.remote.ask_all(commands)
+    }
+
+    /// Since the import began. A follower may count too few, if it lags or installs a snapshot.
+    pub fn evicted(&mut self) -> Result<u64> {
+        let evicted = Info::of(&mut self.remote)?.number("evicted_keys");
+        Ok(evicted.unwrap_or(0).saturating_sub(self.evicted_before))
+    }
+
+    /// How many of these keys are gone, other than by their expiry. A transaction is never a stale read.
+    pub fn missing(&mut self, keys: &[Key], progress: &mut Progress) -> Result<u64> {
+        let (mut missing, mut checked) = (0_u64, 0_usize);
+        let databases = keys.chunk_by(|one, next| one.database == next.database);
+        for some in databases.flat_map(|keys| keys.chunks(TOGETHER)) {
+            let soon = now_ms() + SOON_MS;
+            let lasting = some
+                .iter()
+                .filter(|key| key.expires.is_none_or(|at| at > soon));
+            let names = Vec::from_iter(lasting.map(|key| key.name.clone()));
+            let longest = names
+                .iter()
+                .fold(1, |longest, name| name.len().max(longest));
+            let commands = names
+                .chunks((EXISTS_BYTES / longest).clamp(1, EXISTS_KEYS))
+                .flat_map(|names| transaction([[&command("EXISTS", []), names].concat()]));
+            let mut present = 0_u64;
+            for reply in self.ask(some[0].database, &Vec::from_iter(commands))? {
+                match &reply {
+                    Value::Status(_) => {}
+                    Value::Array(counts) => match counts[..] {
+                        [Value::Integer(count)] => present += count as u64,
+                        _ => bail!("EXISTS got {reply}"),
+                    },
+                    _ => bail!("the keys were written, but can't be verified: {reply}"),
+                }
+            }
+            missing += (names.len() as u64).saturating_sub(present);
+            checked += some.len();
+            progress.show(|| format!("verifying: {checked} of {} keys", keys.len()));
+        }
+        Ok(missing)
+    }
+}

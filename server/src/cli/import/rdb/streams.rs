@@ -1,0 +1,125 @@
+//! A stream in an RDB file: its nodes, its ids and counts, and its consumer groups.
+
+use super::Reader;
+use super::packed::{Node, stream_id};
+use crate::cli::import::Found;
+use crate::cli::import::stream::{Group, Pending, Stream};
+use anyhow::Result;
+use bytes::Bytes;
+use flotilla_cache::StreamId;
+use std::collections::BTreeMap;
+
+/// Each adds to the one before.
+#[derive(Clone, Copy, PartialEq, PartialOrd)]
+pub enum Format {
+    /// Redis 5.
+    First,
+    /// Redis 7.0: how many entries were added and read.
+    Counts,
+    /// Redis 7.2: when a consumer last got an entry.
+    ActiveTime,
+    /// Redis 8.6: the ids of `XADD … IDMP`.
+    Producers,
+    /// Redis 8.8: the entries of XNACK.
+    Released,
+}
+
+impl Reader<'_> {
+    /// The groups follow the entries, but are reported first. Meanwhile the entries stay packed.
+    pub(super) fn stream(&mut self, format: Format) -> Result<()> {
+        const WHAT: &str = "the entries of a stream can't be unpacked";
+        let nodes: Vec<(Bytes, Bytes)> =
+            self.list(|reader| Ok((reader.string()?, reader.string()?)))?;
+        let (expected, mut entries) = (self.length()?, 0_u64);
+        let stream = self.after_entries(format)?;
+        (self.each)(Found::Stream(stream))?;
+        for (id, bytes) in nodes {
+            let mut node = Node::new(&id, bytes).ok_or_else(|| self.damage(WHAT))?;
+            while !node.is_at_end() {
+                let entry = node.entry().ok_or_else(|| self.damage(WHAT))?;
+                if !entry.is_deleted {
+                    entries += 1;
+                    (self.each)(Found::Entry(entry.id, entry.fields))?;
+                }
+            }
+        }
+        if entries != expected {
+            return Err(self.damage(&format!(
+                "a stream has {entries} entries instead of {expected}"
+            )));
+        }
+        Ok(())
+    }
+
+    fn after_entries(&mut self, format: Format) -> Result<Stream> {
+        let mut stream = Stream {
+            last_id: self.id()?,
+            ..Stream::default()
+        };
+        if format >= Format::Counts {
+            let _first_id = self.id()?;
+            (stream.max_deleted_id, stream.entries_added) = (self.id()?, Some(self.length()?));
+        }
+        stream.groups = self.list(|reader| reader.group(format))?;
+        if format >= Format::Producers {
+            // Two limits; each producer's name, and its ids with their entries; two counts.
+            self.pass("ll")?;
+            for _ in 0..self.length()? {
+                self.pass("s")?;
+                stream.has_producers |= !self.list(|reader| reader.pass("sll"))?.is_empty();
+            }
+            self.pass("ll")?;
+        }
+        Ok(stream)
+    }
+
+    fn group(&mut self, format: Format) -> Result<Group> {
+        let (name, last_delivered) = (self.string()?, self.id()?);
+        let entries_read = (format >= Format::Counts)
+            .then(|| self.length())
+            .transpose()?;
+        let mut pending = BTreeMap::<StreamId, Pending>::new();
+        for _ in 0..self.length()? {
+            let entry = Pending {
+                id: stream_id(self.array()?),
+                consumer: Bytes::new(),
+                delivered_at: self.time()?,
+                deliveries: self.length()?,
+            };
+            pending.insert(entry.id, entry);
+        }
+        let consumers = self.list(|reader| {
+            let name = reader.string()?;
+            reader.pass(if format >= Format::ActiveTime {
+                "88"
+            } else {
+                "8"
+            })?;
+            for _ in 0..reader.length()? {
+                let entry = pending.get_mut(&stream_id(reader.array()?));
+                let entry = entry
+                    .ok_or_else(|| reader.damage("a consumer has an entry that is not pending"))?;
+                entry.consumer = name.clone();
+            }
+            Ok(name)
+        })?;
+        if format >= Format::Released {
+            self.counted(|reader| reader.pass("88"))?;
+        }
+        Ok(Group {
+            name,
+            last_delivered,
+            // Redis stores -1 if it does not know.
+            entries_read: entries_read.filter(|count| *count != u64::MAX),
+            consumers,
+            pending: pending.into_values().collect(),
+        })
+    }
+
+    fn id(&mut self) -> Result<StreamId> {
+        Ok(StreamId {
+            milliseconds: self.length()?,
+            sequence: self.length()?,
+        })
+    }
+}

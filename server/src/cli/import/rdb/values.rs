@@ -1,0 +1,192 @@
+//! The value of a key in an RDB file, by the number of its type. Above 21, Redis and Valkey use the numbers differently.
+
+use super::Reader;
+use super::packed::{Form, Packed};
+use super::streams::Format;
+use crate::cli::import::Found;
+use anyhow::{Error, Result, anyhow};
+use bytes::Bytes;
+
+const UNPACKING: &str = "the members of a key can't be unpacked";
+
+impl Reader<'_> {
+    pub(super) fn value(&mut self, kind: u8) -> Result<()> {
+        match kind {
+            0 => {
+                let value = self.string()?;
+                (self.each)(Found::String(value))
+            }
+            1 => self.counted(|reader| reader.member("RPUSH")),
+            2 => self.counted(|reader| reader.member("SADD")),
+            3 => self.counted(|reader| reader.scored(Self::text_score)),
+            4 => self.counted(|reader| {
+                let pair = [reader.string()?, reader.string()?];
+                reader.field(pair, None)
+            }),
+            5 => self.counted(|reader| reader.scored(Self::binary_score)),
+            7 => self.leave_out("lm", "Flotilla has no modules"),
+            9 => self.leave_out(
+                "s",
+                "it has an encoding of Redis 2.4: import from the running Redis",
+            ),
+            10 => self.packed_members(Form::Ziplist, "RPUSH"),
+            11 => self.packed_members(Form::Intset, "SADD"),
+            12 => self.packed_members(Form::Ziplist, "ZADD"),
+            13 => self.packed_members(Form::Ziplist, "HSET"),
+            14 => self.counted(|reader| reader.packed_members(Form::Ziplist, "RPUSH")),
+            15 => self.stream(Format::First),
+            16 => self.packed_members(Form::Listpack, "HSET"),
+            17 => self.packed_members(Form::Listpack, "ZADD"),
+            18 => self.counted(|reader| match reader.length()? {
+                1 => reader.member("RPUSH"),
+                2 => reader.packed_members(Form::Listpack, "RPUSH"),
+                _ => Err(reader.damage("a part of a list has an unknown encoding")),
+            }),
+            19 => self.stream(Format::Counts),
+            20 => self.packed_members(Form::Listpack, "SADD"),
+            21 => self.stream(Format::ActiveTime),
+            22 if self.is_valkey => self.counted(|reader| {
+                let (pair, expires) = ([reader.string()?, reader.string()?], reader.time()?);
+                reader.field(pair, (expires != -1).then_some(expires))
+            }),
+            _ if self.is_valkey => Err(self.unknown(kind)),
+            24 => self.hash_with_expiries(),
+            25 => self.packed_hash_with_expiries(),
+            26 => self.stream(Format::Producers),
+            27 => self.stream(Format::Released),
+            28 => self.sparse_array(),
+            30 => self.packed_hash_of_template(),
+            32 => {
+                let template = self.length()?;
+                self.hash_of_template(template, Self::string)
+            }
+            _ => Err(self.unknown(kind)),
+        }
+    }
+
+    pub(super) fn unknown(&self, kind: u8) -> Error {
+        anyhow!(
+            "the type {kind} before byte {} is unknown, so the file is damaged or of a newer release: import from the running Redis",
+            self.offset
+        )
+    }
+
+    fn leave_out(&mut self, layout: &str, why: &str) -> Result<()> {
+        self.pass(layout)?;
+        (self.each)(Found::Unusable(why.into()))
+    }
+
+    fn member(&mut self, command: &'static str) -> Result<()> {
+        let member = self.string()?;
+        (self.each)(Found::Member(command, vec![member]))
+    }
+
+    fn scored(&mut self, score: fn(&mut Self) -> Result<Bytes>) -> Result<()> {
+        let (member, score) = (self.string()?, score(self)?);
+        (self.each)(Found::Member("ZADD", vec![score, member]))
+    }
+
+    fn binary_score(&mut self) -> Result<Bytes> {
+        Ok(format!("{:e}", f64::from_le_bytes(self.array()?)).into())
+    }
+
+    fn text_score(&mut self) -> Result<Bytes> {
+        match self.byte()? {
+            253 => Ok("nan".into()),
+            254 => Ok("inf".into()),
+            255 => Ok("-inf".into()),
+            len => self.bytes(len.into()),
+        }
+    }
+
+    fn packed(&mut self, form: Form) -> Result<Packed> {
+        Packed::new(form, self.string()?).ok_or_else(|| self.damage(UNPACKING))
+    }
+
+    fn element(&self, packed: &mut Packed) -> Result<Bytes> {
+        packed.element().ok_or_else(|| self.damage(UNPACKING))
+    }
+
+    fn packed_members(&mut self, form: Form, command: &'static str) -> Result<()> {
+        let mut packed = self.packed(form)?;
+        while !packed.is_at_end() {
+            let first = self.element(&mut packed)?;
+            let words = match command {
+                "HSET" => vec![first, self.element(&mut packed)?],
+                "ZADD" => vec![self.element(&mut packed)?, first],
+                _ => vec![first],
+            };
+            (self.each)(Found::Member(command, words))?;
+        }
+        Ok(())
+    }
+
+    fn field(&mut self, pair: [Bytes; 2], expires: Option<i64>) -> Result<()> {
+        (self.each)(
+            expires.map_or_else(|| Found::Member("HSET", pair.into()), Found::ExpiringField),
+        )
+    }
+
+    /// A field has 0, or 1 more than the time from the earliest expiry to its own.
+    fn hash_with_expiries(&mut self) -> Result<()> {
+        let earliest = self.time()?;
+        self.counted(|reader| {
+            let later = reader.length()?.checked_sub(1);
+            let pair = [reader.string()?, reader.string()?];
+            reader.field(
+                pair,
+                later.map(|later| earliest.saturating_add_unsigned(later)),
+            )
+        })
+    }
+
+    /// A hash keeps this encoding after its last expiry is removed.
+    fn packed_hash_with_expiries(&mut self) -> Result<()> {
+        let (_earliest, mut packed) = (self.time()?, self.packed(Form::Listpack)?);
+        while !packed.is_at_end() {
+            let pair = [self.element(&mut packed)?, self.element(&mut packed)?];
+            let expires = packed.integer().ok_or_else(|| self.damage(UNPACKING))?;
+            self.field(pair, (expires != 0).then_some(expires))?;
+        }
+        Ok(())
+    }
+
+    fn packed_hash_of_template(&mut self) -> Result<()> {
+        let mut packed = self.packed(Form::Listpack)?;
+        let template = packed.integer().ok_or_else(|| self.damage(UNPACKING))?;
+        self.hash_of_template(template as u64, |reader| reader.element(&mut packed))?;
+        packed
+            .is_at_end()
+            .then_some(())
+            .ok_or_else(|| self.damage(UNPACKING))
+    }
+
+    fn hash_of_template(
+        &mut self,
+        template: u64,
+        mut value: impl FnMut(&mut Self) -> Result<Bytes>,
+    ) -> Result<()> {
+        let fields = self.templates.get(&template).cloned();
+        for field in fields.ok_or_else(|| self.damage("a hash has an unknown template"))? {
+            let pair = [field, value(self)?];
+            self.field(pair, None)?;
+        }
+        Ok(())
+    }
+
+    /// Of Redis 8.8: a count, perhaps where to insert next, and each element's index, type and value.
+    fn sparse_array(&mut self) -> Result<()> {
+        let count = self.length()?;
+        if self.length()? != 0 {
+            self.pass("l")?;
+        }
+        for _ in 0..count {
+            match (self.length()?, self.length()?) {
+                (_, 0 | 3) => self.pass("s")?,
+                (_, 1 | 2) => self.pass("8")?,
+                _ => return Err(self.damage("an element of an array has an unknown type")),
+            }
+        }
+        self.leave_out("", "Flotilla has no type array")
+    }
+}

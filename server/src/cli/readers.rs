@@ -1,0 +1,31 @@
+//! The program's readers of files, for the fuzz targets in `tests/src/fuzz`. They are no part of the released interface.
+
+use super::export::{self, Trailers};
+use super::import::{Found, rdb};
+use crate::operators::backup;
+use anyhow::Result;
+use flotilla_cache::Config;
+
+pub use super::record::replay;
+pub use crate::operators::backup::Saved;
+
+/// Reads all of an RDB file, and returns the number of its keys.
+pub fn rdb(mut file: &[u8]) -> Result<usize> {
+    let mut keys: usize = 0;
+    rdb::read(&mut file, &mut |found| {
+        keys += usize::from(matches!(found, Found::Key(_)));
+        Ok(())
+    })?;
+    Ok(keys)
+}
+
+pub fn backup(file: &[u8]) -> Result<Saved> {
+    backup::decode(file, file.len() as u64, Config::default(), |_| {})
+}
+
+/// An RDB file, and the number of its keys.
+pub fn export(saved: &Saved) -> Result<(Vec<u8>, usize)> {
+    let mut file = Vec::new();
+    let keys = export::write(saved, 0, Some(Trailers::Short), &mut file)?;
+    Ok((file, keys))
+}

@@ -1,0 +1,67 @@
+//! The files that an operator gives to the program. No fuzzer guesses a checksum, so each target puts the right ones in.
+
+use bytes::Bytes;
+use flotilla::readers;
+use flotilla_core::cache::{Cache, Config};
+use flotilla_core::replica::recording::{MAGIC, Record, Timed, decode, encode, frame};
+use flotilla_core::sim::Recording;
+
+/// A recorded file may end with gigabytes of zeros, which only take time.
+const MAX_ZEROS: u64 = 1 << 12;
+
+/// A file that is accepted is refused without its last byte.
+pub fn rdb(bytes: &[u8]) {
+    // A checksum of 0 is not compared.
+    let file = [&bytes[..bytes.len().saturating_sub(8)], &[0; 8]].concat();
+    if readers::rdb(&file).is_ok() {
+        assert!(readers::rdb(&file[..file.len() - 1]).is_err());
+    }
+}
+
+/// A backup that is accepted gives a valid cache, from which a server can start, and whose export can be read.
+pub fn backup(bytes: &[u8]) {
+    let content = &bytes[..bytes.len().saturating_sub(4)];
+    let Ok(saved) = readers::backup(&[content, &crc32c::crc32c(content).to_le_bytes()].concat())
+    else {
+        return;
+    };
+    saved.cache.check_invariants();
+    let again = Cache::restore(Config::default(), &saved.cache.snapshot());
+    assert_eq!(again.map(|cache| cache.digest()), Ok(saved.cache.digest()));
+    if let Ok((file, keys)) = readers::export(&saved) {
+        assert_eq!(readers::rdb(&file).expect("it was just written"), keys);
+    }
+}
+
+/// Opening a recording as the page does, and replaying one of either format as the program does, ends with a result or
+/// an error.
+pub fn recording(bytes: &[u8]) {
+    let Some(mut frames) = bytes.strip_prefix(MAGIC) else {
+        let _ = flotilla::record::replay(bytes, |_| {});
+        return;
+    };
+    let mut file = MAGIC.to_vec();
+    while let Some((&[a, b, c, d, ..], rest)) = frames.split_first_chunk::<8>() {
+        let content: &[u8];
+        (content, frames) =
+            rest.split_at(rest.len().min(u32::from_le_bytes([a, b, c, d]) as usize));
+        frame(&mut file, |out| match with_few_zeros(content) {
+            Some(timed) => encode(&timed, out),
+            None => out.extend(content),
+        });
+    }
+    let _ = readers::replay(&file);
+    let _ = Recording::open_live(&Bytes::from(file)).map(|recording| recording.scenario());
+}
+
+/// `None` unless it is the beginning of a server.
+fn with_few_zeros(record: &[u8]) -> Option<Timed> {
+    let mut timed: Timed = decode(record)?;
+    let Record::Begin(begin) = &mut timed.record else {
+        return None;
+    };
+    for file in &mut begin.files {
+        file.len = file.len.min(file.bytes.len() as u64 + MAX_ZEROS);
+    }
+    Some(timed)
+}
