@@ -6,7 +6,9 @@
 use crate::host::timed::calendar;
 use anyhow::{Context, Result, bail, ensure};
 use bytes::Bytes;
-use flotilla_cache::{Cache, Config, SnapshotReader, SnapshotWriter};
+use flotilla_cache::{
+    Cache, Collection, Config, Group, Kind, SnapshotReader, SnapshotWriter, StreamId,
+};
 use flotilla_types::{CalendarTime, ClusterId, Index};
 use std::fs::File;
 use std::io::Read;
@@ -134,10 +136,37 @@ pub fn decode(
         end == checksum.to_le_bytes(),
         "it is damaged or cut short: its checksum is wrong"
     );
+    let cache = reader.finish().context("it is damaged")?;
+    let streams = cache
+        .iter()
+        .filter_map(|(_, entry)| entry.collection())
+        .filter(|collection| collection.kind() == Kind::Stream);
+    ensure!(
+        streams.flat_map(Collection::groups).all(is_consistent),
+        "it is damaged: a consumer group and its consumers have different pending entries"
+    );
     Ok(Saved {
         cluster: ClusterId(cluster),
         entry: Index(entry),
         time: CalendarTime(time),
-        cache: reader.finish().context("it is damaged")?,
+        cache,
     })
+}
+
+/// Whether each pending entry belongs to exactly one consumer. The reader of snapshots can't afford this check, because
+/// a server runs it in short steps.
+fn is_consistent(group: Group<'_>) -> bool {
+    let mut owned: Vec<(StreamId, &[u8])> = Vec::new();
+    for consumer in group.consumers() {
+        owned.extend(
+            consumer
+                .pending(StreamId::ALL)
+                .map(|pending| (pending.id, consumer.name)),
+        );
+    }
+    owned.sort_unstable();
+    group
+        .pending(StreamId::ALL)
+        .map(|pending| (pending.id, pending.consumer()))
+        .eq(owned)
 }

@@ -5,6 +5,7 @@ use flotilla::readers;
 use flotilla_core::cache::{Cache, Config};
 use flotilla_core::replica::recording::{MAGIC, Record, Timed, decode, encode, frame};
 use flotilla_core::sim::Recording;
+use flotilla_core::types::Level;
 
 /// A recorded file may end with gigabytes of zeros, which only take time.
 const MAX_ZEROS: u64 = 1 << 12;
@@ -25,7 +26,10 @@ pub fn backup(bytes: &[u8]) {
     else {
         return;
     };
-    saved.cache.check_invariants();
+    // At level 1, the invariants include limits that a backup does not have.
+    if saved.cache.level() > Level::ONE {
+        saved.cache.check_invariants();
+    }
     let again = Cache::restore(Config::default(), &saved.cache.snapshot());
     assert_eq!(again.map(|cache| cache.digest()), Ok(saved.cache.digest()));
     if let Ok((file, keys)) = readers::export(&saved) {
