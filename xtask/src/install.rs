@@ -62,6 +62,20 @@ pub(crate) fn redis_oracle(sh: &Shell) {
     }
 }
 
+/// They load what `flotilla export` writes. Without them, only the system's Redis does.
+pub(crate) fn newer_servers(sh: &Shell) {
+    for (folder, package) in [
+        ("newer-redis", "redis-server=8.8"),
+        ("valkey", "valkey-server=9.1"),
+    ] {
+        if !from_conda_forge(sh, package, &sh.current_dir().join(TOOLS).join(folder)) {
+            eprintln!(
+                "note: {package} could not be installed with micromamba, so it gets no export to load"
+            );
+        }
+    }
+}
+
 /// Needs micromamba. `package` is a program's name, with `=version` or without. Returns whether `folder` has it.
 fn from_conda_forge(sh: &Shell, package: &str, folder: &Path) -> bool {
     let program = package.split_once('=').map_or(package, |(name, _)| name);

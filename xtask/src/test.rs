@@ -153,6 +153,7 @@ fn install_programs(sh: &Shell, plan: &Plan) -> Result<()> {
     if plan.has("native") {
         install::redis_clients(sh)?;
         install::redis_oracle(sh);
+        install::newer_servers(sh);
     }
     Ok(())
 }

@@ -1,9 +1,13 @@
 //! Everything that a fuzzer began with or once found is read again, on stable Rust.
 
 use bytes::Bytes;
+use flotilla::readers;
+use flotilla_core::raft::Message;
 use flotilla_core::redis::{ScriptContext, ScriptEngine, Stopped, Value, Version};
+use flotilla_core::replica::Input;
+use flotilla_core::replica::recording::{Record, Timed, decode, encode, frame, frame_at, header};
 use flotilla_core::storage::Disk;
-use flotilla_core::types::Fingerprint;
+use flotilla_core::types::{Fingerprint, Term};
 use flotilla_lua::Lua;
 use flotilla_tests::fuzz::{DiskImage, TARGETS, generated_script};
 use std::collections::BTreeSet;
@@ -102,5 +106,59 @@ fn generated_scripts_compile() {
             Ok(()),
             "{source}"
         );
+    }
+}
+
+fn input(name: &str) -> Vec<u8> {
+    std::fs::read(corpus().join(name)).expect("it is in the corpus")
+}
+
+#[test]
+fn a_backup_whose_consumer_has_an_entry_that_is_not_pending_is_refused() {
+    let mut file = input("backup/level-3");
+    readers::backup(&file).expect("it is sound");
+    // The id 3-0 stands last in the list of its consumer.
+    let id = (3_u128 << 64).to_be_bytes();
+    let at = file
+        .windows(16)
+        .rposition(|bytes| bytes == id)
+        .expect("it is pending");
+    file[at + 15] = 1;
+    file.truncate(file.len() - 4);
+    file.extend(crc32c::crc32c(&file).to_le_bytes());
+    let error = readers::backup(&file)
+        .err()
+        .expect("it is refused")
+        .to_string();
+    assert!(error.contains("different pending entries"), "{error}");
+}
+
+#[test]
+fn a_recorded_step_that_raft_rules_out_is_a_difference() {
+    let file = input("recording/three-servers");
+    readers::replay(&file).expect("it is sound");
+    let (_, mut offset) = header(&file).expect("it was replayed");
+    let mut changed = file[..offset].to_vec();
+    while let Ok((bytes, next)) = frame_at(&file, offset) {
+        let mut timed: Timed = decode(bytes).expect("it was replayed");
+        if let Record::Step(step) = &mut timed.record {
+            step.inputs.iter_mut().for_each(append_lower_term);
+        }
+        frame(&mut changed, |out| encode(&timed, out));
+        offset = next;
+    }
+    let error = readers::replay(&changed)
+        .expect_err("it differs")
+        .to_string();
+    assert!(error.contains("with a message from"), "{error}");
+}
+
+fn append_lower_term(input: &mut Input) {
+    if let Input::Message(envelope) = input
+        && let Message::AppendRequest(append) = &mut envelope.message
+        && let Some(mut entry) = append.entries.last().cloned()
+    {
+        (entry.position.term, entry.position.index) = (Term(0), entry.position.index.next());
+        append.entries.push(entry);
     }
 }
