@@ -3,6 +3,7 @@
 //! `connection.rs` reads and writes a socket. The core's `Connections` has all rules between commands and replies, and
 //! leaves the commands about this server to `session.rs`, `config.rs`, `registry.rs` and `slowlog.rs`.
 
+pub(crate) mod announce;
 pub(crate) mod budget;
 mod config;
 pub(crate) mod connection;
@@ -12,3 +13,4 @@ pub(crate) mod registry;
 pub mod resp;
 pub(crate) mod session;
 mod slowlog;
+pub(crate) mod timeouts;

@@ -14,6 +14,7 @@ pub mod serve;
 mod sockets;
 pub(crate) mod timed;
 
+use crate::clients::announce::SentinelReport;
 use crate::clients::registry::Registry;
 use crate::clients::session::Session;
 use crate::cluster::peer::{Connection, Frame, Link, Traffic};
@@ -79,6 +80,8 @@ pub struct Host {
     /// For the next step of the replica.
     inputs: Inputs,
     connections: Connections<Session>,
+    /// As the other servers were told.
+    sentinel: SentinelReport,
     /// The connections to other servers.
     peers: BTreeMap<(NodeId, Traffic), Link>,
     /// The newest connection over which another server passes on requests. Their answers go back
@@ -96,10 +99,11 @@ impl Host {
         core: TimedReplica,
         clock: Clock,
         (disk, threads): (DiskThreads, Threads),
-        connections: Connections<Session>,
+        (mut connections, sentinel): (Connections<Session>, SentinelReport),
         clients: Arc<Registry>,
         operations: Operations,
     ) -> Host {
+        connections.announce(core.replica().id(), sentinel.announcement());
         Host {
             cluster,
             node: core.replica().id(),
@@ -111,6 +115,7 @@ impl Host {
             operations,
             inputs: Inputs::default(),
             connections,
+            sentinel,
             peers: BTreeMap::new(),
             askers: BTreeMap::new(),
             ends_by: None,
@@ -330,6 +335,10 @@ impl Host {
             }
             // Keeps the buffers.
             self.core.effects = effects;
+        }
+        if self.connections.has_sentinel_clients() && !self.sentinel.has_clients {
+            self.sentinel.has_clients = true;
+            self.send_reports();
         }
         self.pass_output();
         self.answer_order();

@@ -188,12 +188,14 @@ pub enum Operation {
 }
 
 /// A command as a Redis client sent it.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct RedisCommand {
     pub database: u8,
     /// Whether the reply is encoded in RESP3, and not in RESP2.
     pub resp3: bool,
+    /// Its client has asked for CLIENT NO-TOUCH. Level 3.
+    pub no_touch: bool,
     /// The name and the arguments.
     pub words: Arc<[Bytes]>,
 }
@@ -205,8 +207,19 @@ impl RedisCommand {
         RedisCommand {
             database: 0,
             resp3: false,
+            no_touch: false,
             words: words.into(),
         }
+    }
+
+    /// Whether the eviction policy learns of the keys that it reads.
+    #[must_use]
+    pub fn touches(&self) -> bool {
+        !self.no_touch
+            || self
+                .words
+                .first()
+                .is_some_and(|name| name.eq_ignore_ascii_case(b"TOUCH"))
     }
 
     /// The bytes of its arguments.

@@ -22,6 +22,7 @@ pub mod naive;
 mod nesting;
 mod notice;
 mod query;
+mod redis_command;
 mod refusal;
 mod scripts;
 mod session;

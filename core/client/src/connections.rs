@@ -12,7 +12,9 @@ mod commands;
 mod connection;
 mod exec;
 mod host;
+mod modes;
 mod question;
+mod sentinel;
 #[cfg(test)]
 mod tests;
 mod transaction;
@@ -23,6 +25,7 @@ pub use host::{
     ConnectionState, Finished, Handled, Sent, Translated,
 };
 pub use question::transaction_undone;
+pub use sentinel::Announcement;
 
 use crate::{
     Answered, Asked, Calls, Client, Config, Event, SubscriberTicket, Subscribers, WaitTicket, Waits,
@@ -34,6 +37,7 @@ use flotilla_raft::Standing;
 use flotilla_redis::{Error, Value};
 use flotilla_replica::{ClientId, Consistency, Outcome, Replica, Request, Response};
 use flotilla_types::{CalendarTime, Duration, Index, Instant, Level, NodeId, Rng};
+use sentinel::Sentinel;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// How many requests may be in flight. Questions that come meanwhile form the next ones.
@@ -56,6 +60,8 @@ pub struct ConnectionsConfig {
     pub reads: Consistency,
     /// After this time, a command gets CLUSTERDOWN or UNCERTAIN.
     pub request_timeout: Duration,
+    /// What clients of Sentinel ask for.
+    pub master_name: String,
 }
 
 impl ConnectionsConfig {
@@ -68,10 +74,12 @@ impl ConnectionsConfig {
             limits,
             reads: Consistency::Quorum,
             request_timeout: ConnectionsConfig::REQUEST_TIMEOUT,
+            master_name: ConnectionsConfig::MASTER_NAME.into(),
         }
     }
 
     pub const REQUEST_TIMEOUT: Duration = Duration::secs(4);
+    pub const MASTER_NAME: &str = "flotilla";
 
     fn of_client(&self) -> Config {
         Config {
@@ -107,6 +115,7 @@ struct Shared {
     calls: Calls<Waiter>,
     waits: Waits<ConnectionId>,
     subscribers: Subscribers<ConnectionId>,
+    sentinel: Sentinel,
     /// When WAIT asks again.
     timers: BTreeSet<(Instant, ConnectionId)>,
     /// Those whose blocking command may still take something, although their input has ended.
@@ -116,6 +125,8 @@ struct Shared {
     calendar: CalendarTime,
     /// The newest, as long as this server has no entries.
     level: Level,
+    /// All servers can read what this one has.
+    applied_level: Level,
     /// As this server has applied them.
     limits: ClusterSettings,
     /// They only tell which commands are worth trying as reads, so they may be outdated.
@@ -156,6 +167,7 @@ impl<H: ConnectionHost> Connections<H> {
                 calls: Calls::new(client, config.limits.clone(), config.reads),
                 waits: Waits::default(),
                 subscribers: Subscribers::new(config.server),
+                sentinel: Sentinel::new(config.server, config.master_name.clone()),
                 timers: BTreeSet::new(),
                 last_tries: BTreeSet::new(),
                 rng,
@@ -165,6 +177,7 @@ impl<H: ConnectionHost> Connections<H> {
                 limits: config.limits.clone().into(),
                 scripts: Scripts::default(),
                 voters: config.servers as usize,
+                applied_level: Level::ONE,
                 has_stopped: false,
             },
             touched: Vec::new(),
@@ -264,6 +277,7 @@ impl<H: ConnectionHost> Connections<H> {
         if shared.scripts.bytes() != cache.scripts().bytes() {
             shared.scripts = cache.scripts().clone();
         }
+        shared.applied_level = cache.level();
         shared.has_stopped = replica.has_shut_down();
     }
 
@@ -271,12 +285,14 @@ impl<H: ConnectionHost> Connections<H> {
         if response.outcome == (Outcome::NotLeader { leader: None }) {
             self.end_last_tries();
         }
+        self.shared.sentinel.on_response(from);
         self.shared.calls.on_response(now, from, response);
     }
 
     /// See [`Calls::on_unreachable`].
     pub fn on_unreachable(&mut self, now: Instant, server: NodeId, request: &Request) {
         self.end_last_tries();
+        self.shared.sentinel.on_unreachable(server);
         self.shared.calls.on_unreachable(now, server, request);
     }
 
@@ -307,6 +323,7 @@ impl<H: ConnectionHost> Connections<H> {
     pub fn advance(&mut self, now: Instant, calendar: CalendarTime, replica: &Replica) {
         (self.shared.now, self.shared.calendar) = (now, calendar);
         self.on_time(replica);
+        self.advance_sentinel(replica);
         loop {
             self.pass_answers();
             self.advance_touched();
@@ -333,6 +350,7 @@ impl<H: ConnectionHost> Connections<H> {
         let all = [
             shared.calls.deadline(),
             shared.waits.deadline(),
+            shared.sentinel.deadline(),
             shared.timers.first().map(|(at, _)| *at),
             anyone_waits.then_some(self.next_review),
         ];

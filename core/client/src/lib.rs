@@ -35,7 +35,7 @@ mod waits;
 pub use call::{Call, CallError, CallId, CallResult, Config, Event, Output, Reply, RetryReason};
 pub use calls::{Answered, Answers, Asked, Calls, ReadKind};
 pub use connections::{
-    Caller, Closing, CommandNumber, ConnectionHost, ConnectionId, ConnectionOutput,
+    Announcement, Caller, Closing, CommandNumber, ConnectionHost, ConnectionId, ConnectionOutput,
     ConnectionState, Connections, ConnectionsConfig, Finished, Handled, Sent, Translated,
     transaction_undone,
 };

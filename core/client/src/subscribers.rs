@@ -4,6 +4,7 @@
 //! exactly the messages of the entries between its SUBSCRIBE and its UNSUBSCRIBE, and those are the ones that have
 //! counted it. Whenever that can't be kept up, the connection is closed.
 
+mod local;
 #[cfg(test)]
 mod tests;
 
@@ -205,7 +206,9 @@ impl<W: Clone> Subscribers<W> {
         for (names, by_name) in own.names.iter().zip(&mut self.by_name) {
             names.iter().for_each(|it| remove(by_name, it, subscriber));
         }
-        self.remove_from_cluster(subscriber);
+        if !own.is_local() {
+            self.remove_from_cluster(subscriber);
+        }
     }
 
     /// This server follows no log, so its subscribers miss messages.
@@ -418,7 +421,7 @@ impl<W: Clone> Subscribers<W> {
                 }
                 return;
             };
-            if !own.is_changed_by(first) {
+            if !own.is_changed_by(first) || own.stays_local(first) {
                 let Subscribing { adds, scope, names } = first.clone();
                 self.apply(subscriber, (adds, scope), &names);
                 continue;

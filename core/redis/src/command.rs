@@ -93,6 +93,8 @@ pub enum Run {
     Write(fn(&mut Keyspace<'_>, &[Bytes]) -> Outcome),
     Script(fn(&mut Keyspace<'_>, &[Bytes], &dyn ScriptEngine) -> Outcome),
     Server(ServerCommand),
+    /// The server that gets it answers from what it knows of the leader.
+    Sentinel,
 }
 
 /// A command about a connection or a server. The server that gets it has its function.

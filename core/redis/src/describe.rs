@@ -71,7 +71,7 @@ fn info(row: &Command) -> Value {
         (writes, "write"),
         (reads, "readonly"),
         (
-            matches!(row.run, Run::Script(_) | Run::Server(_)),
+            matches!(row.run, Run::Script(_) | Run::Server(_) | Run::Sentinel),
             "noscript",
         ),
         (has(Flag::Fast), "fast"),

@@ -74,7 +74,9 @@ pub(crate) fn run(
             let engine = engine.ok_or_else(crate::scripts::no_engine)?;
             function(keyspace, &words[1..], engine)
         }
-        Run::Alone(_) | Run::Read(_) | Run::Server(_) => run_read(keyspace, row, words),
+        Run::Alone(_) | Run::Read(_) | Run::Server(_) | Run::Sentinel => {
+            run_read(keyspace, row, words)
+        }
     }
 }
 
@@ -83,7 +85,7 @@ fn run_read(keyspace: &Keyspace<'_>, row: &Command, words: &[Bytes]) -> Outcome 
     let reply = match row.run {
         Run::Alone(function) => function(&words[1..])?,
         Run::Read(function) => function(keyspace, &words[1..])?,
-        Run::Write(_) | Run::Script(_) | Run::Server(_) => {
+        Run::Write(_) | Run::Script(_) | Run::Server(_) | Run::Sentinel => {
             return Err(Error::new(format_args!(
                 "the command '{}' is not allowed here",
                 row.name

@@ -7,10 +7,15 @@ use flotilla_types::Level;
 
 /// The lowest level that has a row for these words. If none has, every level gives an error.
 fn command_level(command: &RedisCommand) -> Level {
-    let levels = (Level::TWO.number()..).map_while(Level::new);
+    let least = if command.no_touch {
+        Level::THREE
+    } else {
+        Level::TWO
+    };
+    let levels = (least.number()..).map_while(Level::new);
     let mut levels = levels.filter(|_| !command.words.is_empty());
     let lowest = levels.find(|level| find_at(*level, &command.words).is_ok());
-    lowest.unwrap_or(Level::TWO)
+    lowest.unwrap_or(least)
 }
 
 /// [`Operation::level`], or the higher level of a Redis command in it.

@@ -293,7 +293,7 @@ impl<'a, 'b> Context<'a, 'b> {
             Run::Server(ServerCommand::Wait) if self.keyspace.level() >= Level::THREE => {
                 Ok(Value::Integer(0))
             }
-            Run::Script(_) | Run::Server(_) => {
+            Run::Script(_) | Run::Server(_) | Run::Sentinel => {
                 Err(Error::new("This Redis command is not allowed from script"))
             }
             Run::Write(_) => {

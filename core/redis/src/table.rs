@@ -6,7 +6,7 @@
 
 use crate::blocking::{timeout_first, timeout_last};
 use crate::combine::Combination::{Difference, Intersection, Union};
-use crate::command::Run::{Alone, Read, Script, Server, Write};
+use crate::command::Run::{Alone, Read, Script, Sentinel, Server, Write};
 use crate::command::ServerCommand::{
     Auth, Client, Config, Discard, Exec, Flotilla, Hello, Info, Monitor, Multi, Quit, Reset,
     Select, Slowlog, Subscribe, Unsubscribe, Unwatch, Wait, WaitAof, Watch,
@@ -454,7 +454,7 @@ pub static COMMANDS: &[Command] = table! {
         "auth"        -2 NONE        [Fast]        1 => Server(Auth),
             "[username] password", "Gives the connection the rights of a password";
         "client"      -2 NONE        []            1 => Server(Client),
-            "<ID|INFO|GETNAME|SETNAME name|SETINFO attribute value|LIST [TYPE type|ID id ...]|KILL filter ...|UNBLOCK id [TIMEOUT|ERROR]>", "Names, lists and closes the connections of this server";
+            "<ID|INFO|GETNAME|SETNAME name|SETINFO attribute value|LIST [TYPE type|ID id ...]|KILL filter ...|UNBLOCK id [TIMEOUT|ERROR]|REPLY <ON|OFF|SKIP>|NO-EVICT <ON|OFF>|NO-TOUCH <ON|OFF>>", "Names, lists and closes the connections of this server";
         "echo"         2 NONE        [Fast]        1 => Alone(server::echo),
             "value", "Returns its argument";
         "hello"       -1 NONE        [Fast]        1 => Server(Hello),
@@ -476,7 +476,7 @@ pub static COMMANDS: &[Command] = table! {
         "command"     -1 NONE        []            1 => Alone(|args| describe::command(Level::NEWEST, args)),
             "[COUNT|LIST|INFO [name] ...|DOCS [name] ...|GETKEYS name [argument] ...]", "Describes commands";
         "config"      -2 NONE        []            1 => Server(Config),
-            "<GET pattern ...|SET <name value> ...>", "Reads and changes settings";
+            "<GET pattern ...|SET <name value> ...|RESETSTAT>", "Reads and changes settings";
         "dbsize"       1 NONE        [Fast]        1 => Read(keys::dbsize),
             "", "Counts the keys of the database";
         "flotilla"    -2 NONE        []            1 => Server(Flotilla),
@@ -493,6 +493,8 @@ pub static COMMANDS: &[Command] = table! {
             "", "Shows the commands that this server's clients send";
         "role"         1 NONE        [Fast]        1 => Alone(server::role),
             "", "Says `master`: every server takes writes";
+        "sentinel"    -2 NONE        [Varies]      3 => Sentinel,
+            "<MASTERS|MASTER name|GET-MASTER-ADDR-BY-NAME name|SENTINELS name|REPLICAS name|SLAVES name>", "Names the leader, as a Sentinel names the master. It also works at lower levels";
         "slowlog"     -2 NONE        []            1 => Server(Slowlog),
             "<GET [count]|LEN|RESET>", "Lists the commands whose clients waited long";
         "swapdb"       3 NONE        []            3 => Write(keys::swapdb),
@@ -517,7 +519,13 @@ const BELOW_THREE: &[Command] = table! {
         "zrevrank"     3 ONE         [Fast]        2 => Read(|keyspace, args| sorted_sets::rank(keyspace, args, Right)),
             "key member", "Returns the rank of a member, from the highest score";
     }
+    Connection {
+        "client"      -2 NONE        []            1 => Server(Client),
+            "<ID|INFO|GETNAME|SETNAME name|SETINFO attribute value|LIST [TYPE type|ID id ...]|KILL filter ...|UNBLOCK id [TIMEOUT|ERROR]>", "Names, lists and closes the connections of this server";
+    }
     Server {
+        "config"      -2 NONE        []            1 => Server(Config),
+            "<GET pattern ...|SET <name value> ...>", "Reads and changes settings";
         "command"     -1 NONE        []            1 => Alone(|args| describe::command(Level::TWO, args)),
             "[COUNT|LIST|INFO [name] ...|DOCS [name] ...|GETKEYS name [argument] ...]", "Describes commands";
     }

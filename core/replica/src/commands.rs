@@ -93,8 +93,10 @@ impl Replica {
             self.read_digest.record_read(entry, &self.config.digest);
         }
         if self.leads_in().is_some() && self.learns() {
-            let answered = &commands[..replied.replies.len()];
-            self.record_requested_keys(&Vec::from_iter(answered.iter().flat_map(keys_of).cloned()));
+            let answered = commands[..replied.replies.len()]
+                .iter()
+                .filter(|it| it.touches());
+            self.record_requested_keys(&Vec::from_iter(answered.flat_map(keys_of).cloned()));
         }
         Found::Replies(replied.replies)
     }

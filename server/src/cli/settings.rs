@@ -150,6 +150,22 @@ pub const OWN: &[(&str, &str)] = &[
         "How many clients may be connected, 10000 by default",
     ),
     (
+        "timeout",
+        "After this many seconds, an idle client is closed, unless it waits or has subscribed. 0, the default, for never",
+    ),
+    (
+        "tcp-keepalive",
+        "After this many seconds of silence, TCP tests whether a client's machine is still there. 300 by default, 0 for never",
+    ),
+    (
+        "announce",
+        "The host, or host:port, by which SENTINEL names this server. Without it, `listen`, with this server's host in `servers` in place of 0.0.0.0 or [::]",
+    ),
+    (
+        "sentinel.name",
+        "The name of the master that clients of Sentinel ask for, flotilla by default. All servers need the same",
+    ),
+    (
         "model.url",
         "The service that scores keys for the policy `learned`. Without it, the model runs in the server",
     ),

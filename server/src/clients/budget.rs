@@ -2,8 +2,9 @@
 //!
 //! Above half of the limit, connections that use much begin no more commands. Above the limit, the largest is closed.
 
+use super::registry::lock;
 use crate::host::ToSocket;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 use tokio::sync::mpsc::UnboundedSender;
@@ -20,6 +21,8 @@ pub struct Budget {
     total: AtomicUsize,
     /// The bytes of each connection that is not being closed.
     shares: Mutex<BTreeMap<i64, (usize, UnboundedSender<ToSocket>)>>,
+    /// By CLIENT NO-EVICT.
+    spared: Mutex<BTreeSet<i64>>,
 }
 
 /// What one connection uses.
@@ -36,6 +39,7 @@ impl Budget {
             limit,
             total: AtomicUsize::new(0),
             shares: Mutex::default(),
+            spared: Mutex::default(),
         })
     }
 
@@ -47,6 +51,17 @@ impl Budget {
             id,
             bytes: 0,
         }
+    }
+
+    pub fn set_spared(&self, id: i64, is_spared: bool) {
+        match is_spared && self.shares().contains_key(&id) {
+            true => lock(&self.spared).insert(id),
+            false => lock(&self.spared).remove(&id),
+        };
+    }
+
+    pub fn spares(&self, id: i64) -> bool {
+        lock(&self.spared).contains(&id)
     }
 
     pub fn used(&self) -> usize {
@@ -64,15 +79,21 @@ impl Budget {
     }
 
     fn remove(&self, id: i64) -> Option<UnboundedSender<ToSocket>> {
+        self.set_spared(id, false);
         let (bytes, socket) = self.shares().remove(&id)?;
         self.total.fetch_sub(bytes, Ordering::Relaxed);
         Some(socket)
     }
 
+    /// A connection is spared as long as closing the others can keep the limit.
     fn close_largest(&self) {
+        let spared = lock(&self.spared).clone();
+        let bytes_of = |id| self.shares().get(id).map_or(0, |(bytes, _)| *bytes);
+        let can_spare = spared.iter().map(bytes_of).sum::<usize>() <= self.limit;
         let largest = self
             .shares()
             .iter()
+            .filter(|(id, _)| spared.contains(id) != can_spare)
             .max_by_key(|(_, (bytes, _))| *bytes)
             .map(|(id, _)| *id);
         if let Some(socket) = largest.and_then(|id| self.remove(id)) {
@@ -122,6 +143,20 @@ impl Drop for Share {
 #[cfg(test)]
 mod tests {
     use super::{Budget, ToSocket};
+
+    #[test]
+    fn a_spared_connection_is_closed_only_if_nothing_else_helps() {
+        let budget = Budget::new(100 << 20);
+        let (socket, _) = tokio::sync::mpsc::unbounded_channel();
+        let mut shares = [1, 2, 3].map(|id| budget.share(id, socket.clone()));
+        budget.set_spared(2, true);
+        for (share, megabytes) in shares.iter_mut().zip([30, 60, 20]) {
+            share.set(megabytes << 20);
+        }
+        assert_eq!(budget.shares().keys().collect::<Vec<_>>(), [&2, &3]);
+        shares[1].set(101 << 20);
+        assert_eq!(budget.shares().keys().collect::<Vec<_>>(), [&3]);
+    }
 
     #[test]
     fn the_largest_is_closed_first_whoever_grows() {

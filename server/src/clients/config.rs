@@ -1,6 +1,7 @@
 //! CONFIG: the settings of the cache and the level, which the cluster replicates, and some of this server.
 
-use super::registry::Registry;
+use super::registry::{Registry, lock};
+use super::timeouts::Timeouts;
 use crate::cli::settings::{REDIS_NAMES, from_redis};
 use bytes::Bytes;
 use flotilla_cache::{ClusterSettings, Config, DATABASES, NamedSettings, Operation};
@@ -29,8 +30,8 @@ pub fn config(args: &[Bytes], registry: &Registry) -> Result<Handled, Error> {
         }
         (b"GET", patterns @ [_, ..]) => Ok(Handled::Reply(reply(patterns, registry, None))),
         (b"SET", pairs) => match pairs.as_chunks() {
-            ([[name, value]], []) if registry.slowlog.has_setting(name) => {
-                registry.slowlog.set(name, integer(value)?);
+            (pairs @ [_, ..], []) if pairs.iter().all(|[name, _]| is_own(name, registry)) => {
+                set_own(pairs, registry)?;
                 Ok(Handled::Reply(Value::OK))
             }
             (pairs @ [_, ..], []) => change(pairs).map(Handled::Configure),
@@ -38,6 +39,30 @@ pub fn config(args: &[Bytes], registry: &Registry) -> Result<Handled, Error> {
         },
         _ => Err(Error::subcommand("config", &args[0])),
     }
+}
+
+fn is_own(name: &[u8], registry: &Registry) -> bool {
+    registry.slowlog.has_setting(name)
+        || Timeouts::NAMES.contains(&&*quoted(name).to_ascii_lowercase())
+}
+
+/// After an error, nothing has changed.
+fn set_own(pairs: &[[Bytes; 2]], registry: &Registry) -> Result<(), Error> {
+    let (mut timeouts, mut of_slowlog) = (*lock(&registry.timeouts), Vec::new());
+    for [name, value] in pairs {
+        if registry.slowlog.has_setting(name) {
+            of_slowlog.push((name, integer(value)?));
+        } else {
+            let (name, value) = (quoted(name).to_ascii_lowercase(), quoted(value));
+            let set = timeouts.set(&name, &value);
+            set.map_err(|accepted| Error::new(ConfigError::unread(&name, &value, accepted)))?;
+        }
+    }
+    for (name, value) in of_slowlog {
+        registry.slowlog.set(name, value);
+    }
+    registry.set_timeouts(timeouts);
+    Ok(())
 }
 
 fn is_asked(patterns: &[Bytes], name: &str) -> bool {
@@ -53,13 +78,15 @@ fn own(registry: &Registry) -> impl Iterator<Item = (&'static str, String)> {
         ("appendonly", "yes".into()),
         ("appendfsync", "always".into()),
         ("databases", DATABASES.to_string()),
-        ("timeout", "0".into()),
         ("bind", registry.address.ip().to_string()),
         ("port", registry.address.port().to_string()),
         ("maxclients", registry.maxclients.to_string()),
         ("maxmemory-clients", registry.budget.limit().to_string()),
     ];
-    all.into_iter().chain(registry.slowlog.settings())
+    let timeouts = lock(&registry.timeouts).settings();
+    all.into_iter()
+        .chain(timeouts)
+        .chain(registry.slowlog.settings())
 }
 
 pub fn reply(
@@ -94,7 +121,7 @@ fn change(pairs: &[[Bytes; 2]]) -> Result<Operation, Error> {
             None => {
                 return Err(Error::new(format_args!(
                     "`{name}` can't be set while the cluster runs: only `{LEVEL}`, the settings that \
-                     `CONFIG GET {TABLE}*` lists, and one of `slowlog-*` at a time"
+                     `CONFIG GET {TABLE}*` lists, and, in a command of their own, `timeout`, `tcp-keepalive` and `slowlog-*`"
                 )));
             }
         }

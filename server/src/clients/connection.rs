@@ -3,13 +3,13 @@
 mod output;
 
 use super::budget::Share;
-use super::registry::{Client, Registry};
+use super::registry::{Client, Registry, lock};
 use super::resp::Parser;
 use super::session::Session;
 use crate::host::{Event, FromSocket, ToSocket};
 use crate::security::tls::{Reader, Writer};
 use bytes::{Buf, Bytes, BytesMut};
-use flotilla_client::{Closing, ConnectionId, ConnectionState, Sent};
+use flotilla_client::{Closing, ConnectionId, ConnectionOutput, ConnectionState, Sent};
 use flotilla_redis::{Error, Value, Version};
 use output::Output;
 use std::collections::VecDeque;
@@ -31,6 +31,7 @@ const MAX_COMMAND_BYTES: usize = 32 << 20;
 /// before they read, and would never read if it were longer. So they are cut off after a while.
 const MAX_REPLY_BYTES: usize = 256 << 20;
 const UNREAD_TIMEOUT: Duration = Duration::from_secs(30);
+const LATE_TIMER: Duration = Duration::from_millis(100);
 const READ_BYTES: usize = 16 << 10;
 
 /// How long a client that is closed for its memory may go on sending. Unread bytes would reset the connection, and
@@ -55,6 +56,7 @@ async fn send(to: &mut Writer, output: &mut Output) -> io::Result<usize> {
 enum Timer {
     Stranger,
     Unread,
+    Idle,
 }
 
 /// Most connections have no timer. The box keeps their tasks small, so that many fit into the processor's cache.
@@ -98,8 +100,9 @@ pub struct Connection {
     /// As the loop has told it last.
     state: ConnectionState,
     is_stranger: bool,
-    /// When the latest input or reply came.
+    /// When the latest input or reply came. With an `idle_timeout`, also when output left.
     now: Instant,
+    idle_timeout: Option<Duration>,
     /// The client has closed its sending side, and may still wait for replies.
     has_input_ended: bool,
     /// The rest of the input is no command.
@@ -138,6 +141,7 @@ impl Connection {
             state: ConnectionState::default(),
             is_stranger: session.is_stranger(),
             now: Instant::now(),
+            idle_timeout: lock(&registry.timeouts).idle(),
             has_input_ended: false,
             is_input_invalid: false,
             closing: None,
@@ -215,25 +219,31 @@ impl Connection {
             let timers = [
                 is_stranger.then(|| (known_at + STRANGER_TIME, Timer::Stranger)),
                 is_unread.then(|| (Instant::now() + UNREAD_TIMEOUT, Timer::Unread)),
+                self.idle_until().map(|at| (at, Timer::Idle)),
             ];
             let first = timers.into_iter().flatten().min_by_key(|(at, _)| *at);
             tokio::select! {
                 biased;
                 Some(timer) = expired(first), if first.is_some() => match timer {
                     Timer::Stranger => return Ok(Some(format!("it has given no password within {STRANGER_TIME:?}"))),
+                    // After a long step of this server, input may wait that came in time.
+                    Timer::Idle if first.is_some_and(|(at, _)| at.elapsed() > LATE_TIMER) => self.now = Instant::now(),
+                    Timer::Idle => return Ok(None),
                     Timer::Unread => {
                         return Ok(Some(format!("it has read no replies for {UNREAD_TIMEOUT:?}, and {} bytes wait", self.reply_bytes)));
                     }
                 },
                 written = send(to, &mut self.output), if must_flush || !self.output.is_empty() => {
                     let written = written?;
+                    if self.idle_timeout.is_some() {
+                        self.now = Instant::now();
+                    }
                     must_flush = is_buffered && written > 0;
                     self.registry.counts.output_bytes.add(written as u64);
                 }
                 // It gets the replies that its socket takes at once.
                 () = ready(()), if self.closing.is_some_and(|how| how != Closing::Finished) => return Ok(None),
                 Some(news) = self.from_loop.recv() => {
-                    self.now = Instant::now();
                     self.on_news(news);
                     while let Ok(news) = self.from_loop.try_recv() {
                         self.on_news(news);
@@ -250,6 +260,15 @@ impl Connection {
                 }
             }
         }
+    }
+
+    /// As in Redis, a client that waits for a reply or for messages is not idle.
+    fn idle_until(&self) -> Option<Instant> {
+        let until = self.now + self.idle_timeout?;
+        let waits = !self.unanswered.is_empty()
+            || self.state.subscriptions != [0; 3]
+            || self.registry.is_monitor(&self.client);
+        (!waits).then_some(until)
     }
 
     /// For another command. A stranger has one at a time, because it may be the password.
@@ -324,14 +343,18 @@ impl Connection {
     }
 
     fn on_news(&mut self, news: ToSocket) {
-        let ToSocket::Output {
-            output,
-            is_stranger,
-        } = news
-        else {
-            self.is_too_large = true;
-            return;
-        };
+        match news {
+            ToSocket::Output {
+                output,
+                is_stranger,
+            } => self.on_output(output, is_stranger),
+            ToSocket::TooLarge => self.is_too_large = true,
+            ToSocket::IdleTimeout(timeout) => self.idle_timeout = timeout,
+        }
+    }
+
+    fn on_output(&mut self, output: ConnectionOutput, is_stranger: bool) {
+        self.now = Instant::now();
         (self.state, self.closing, self.is_stranger) = (output.state, output.closing, is_stranger);
         for sent in output.sent {
             if matches!(sent, Sent::Reply(_)) {

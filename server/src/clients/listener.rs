@@ -1,7 +1,7 @@
 //! Accepts Redis clients, as many as `maxclients` allows.
 
 use super::connection::{Connection, LAST_WORDS, STRANGER_TIME, say_why};
-use super::registry::Registry;
+use super::registry::{Registry, lock};
 use crate::accept;
 use crate::security::tls::{self, Caller, Tls};
 use flotilla_client::ConnectionId;
@@ -15,12 +15,17 @@ use tracing::debug;
 pub async fn accept(listener: TcpListener, tls: Option<Arc<Tls>>, registry: Arc<Registry>) {
     let places = Arc::new(Semaphore::new(registry.maxclients as usize));
     for id in 1.. {
-        let (socket, address) = accept::next(&listener, "a client").await;
+        let (socket, mut address) = accept::next(&listener, "a client").await;
         let Ok(place) = Arc::clone(&places).try_acquire_owned() else {
             registry.counts.rejected_connections.add(1);
             refuse(socket);
             continue;
         };
+        if let Err(error) = lock(&registry.timeouts).keep_alive(&socket) {
+            debug!("can't set `tcp-keepalive` for the client at {address}: {error}");
+        }
+        // A socket for both families shows an IPv4 address in the form of IPv6.
+        address.set_ip(address.ip().to_canonical());
         let connection = Connection::new(ConnectionId(id), address, &registry);
         let tls = tls.clone();
         tokio::spawn(async move {

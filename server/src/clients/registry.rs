@@ -2,6 +2,7 @@
 
 use super::budget::Budget;
 use super::slowlog::Slowlog;
+use super::timeouts::Timeouts;
 use crate::host::timed::calendar;
 use crate::host::{Event, Inbox, ToSocket};
 use crate::operators::stats::Histogram;
@@ -22,6 +23,7 @@ pub struct Registry {
     pub address: SocketAddr,
     pub maxclients: u64,
     pub budget: Arc<Budget>,
+    pub timeouts: Mutex<Timeouts>,
     pub slowlog: Slowlog,
     pub passwords: Passwords,
     pub counts: Counts,
@@ -31,7 +33,7 @@ pub struct Registry {
     has_monitors: AtomicBool,
 }
 
-/// Since the start.
+/// Since the start, or since CONFIG RESETSTAT.
 #[derive(Debug, Default)]
 pub struct Counts {
     pub connections: Counter,
@@ -59,6 +61,10 @@ pub struct Counter(AtomicU64);
 impl Counter {
     pub fn add(&self, more: u64) {
         self.0.store(self.get() + more, Relaxed);
+    }
+
+    pub fn reset(&self) {
+        self.0.store(0, Relaxed);
     }
 
     pub fn get(&self) -> u64 {
@@ -106,6 +112,22 @@ impl Client {
 }
 
 impl Counts {
+    /// Of what INFO shows.
+    pub fn reset(&self) {
+        let own = [
+            &self.connections,
+            &self.rejected_connections,
+            &self.input_bytes,
+            &self.output_bytes,
+            &self.errors,
+        ];
+        let of_commands = self
+            .commands
+            .iter()
+            .flat_map(|it| [&it.calls, &it.failed, &it.micros]);
+        of_commands.chain(own).for_each(Counter::reset);
+    }
+
     pub fn commands_processed(&self) -> u64 {
         self.commands.iter().map(|counts| counts.calls.get()).sum()
     }
@@ -126,6 +148,7 @@ impl Registry {
             budget,
             passwords,
             slowlog: Slowlog::new(),
+            timeouts: Mutex::default(),
             counts: Counts {
                 commands,
                 ..Counts::default()
@@ -171,6 +194,18 @@ impl Registry {
     pub fn remove(&self, client: &Client) {
         self.stop_monitor(client);
         lock(&self.clients).remove(&client.id);
+    }
+
+    pub fn set_timeouts(&self, timeouts: Timeouts) {
+        *lock(&self.timeouts) = timeouts;
+        for client in self.all() {
+            // It may have left.
+            let _ = client.socket.send(ToSocket::IdleTimeout(timeouts.idle()));
+        }
+    }
+
+    pub fn is_monitor(&self, client: &Client) -> bool {
+        lock(&self.monitors).contains_key(&client.id)
     }
 
     pub fn start_monitor(&self, client: &Arc<Client>) {
@@ -236,10 +271,7 @@ impl Registry {
 
     /// A line of CLIENT LIST.
     pub fn describe(&self, client: &Client) -> String {
-        let (monitors, is_subscribed) = (
-            lock(&self.monitors).contains_key(&client.id),
-            client.is_subscribed(),
-        );
+        let (monitors, is_subscribed) = (self.is_monitor(client), client.is_subscribed());
         let Details {
             name,
             library: [library, release],
@@ -249,6 +281,7 @@ impl Registry {
                     version,
                     queued,
                     is_blocked,
+                    no_touch,
                     subscriptions: [channels, patterns, shards],
                     ..
                 },
@@ -261,6 +294,8 @@ impl Registry {
             (is_subscribed, 'P'),
             (queued.is_some(), 'x'),
             (*is_blocked, 'b'),
+            (self.budget.spares(client.id.0), 'e'),
+            (*no_touch, 'T'),
         ];
         let flags = String::from_iter(flags.iter().filter(|(has, _)| *has).map(|(_, flag)| flag));
         format!(

@@ -47,6 +47,12 @@ impl ConnectionHost for Session {
         let reply = match command {
             ServerCommand::Auth => self.auth(args).map(|()| Value::OK),
             ServerCommand::Client => self.client_command(args, caller.state),
+            ServerCommand::Config
+                if args.len() == 1 && args[0].eq_ignore_ascii_case(b"RESETSTAT") =>
+            {
+                self.registry.counts.reset();
+                return Ok(self.inquire(Inquiry::ResetStats, caller));
+            }
             ServerCommand::Config => return config::config(args, &self.registry),
             ServerCommand::Flotilla => return self.operator_command(args, caller),
             ServerCommand::Hello => self.hello(args, caller),
@@ -93,6 +99,7 @@ impl ConnectionHost for Session {
     fn reset(&mut self) {
         (self.right, self.backup) = (self.registry.passwords.first_right(), None);
         self.client.details().name.clear();
+        self.registry.budget.set_spared(self.client.id.0, false);
         self.registry.stop_monitor(&self.client);
     }
 
@@ -273,6 +280,12 @@ impl Session {
                     .filter(|name| !name.is_empty())
                     .map_or(Value::Nil, Value::text));
             }
+            (b"NO-EVICT", [switch]) => match &switch.to_ascii_uppercase()[..] {
+                switch @ (b"ON" | b"OFF") => {
+                    registry.budget.set_spared(client.id.0, switch == b"ON")
+                }
+                _ => return Err(Error::syntax()),
+            },
             (b"SETNAME", [given]) => client.details().name = name(given)?,
             (b"SETINFO", [what, given]) if what.eq_ignore_ascii_case(b"LIB-NAME") => {
                 client.details().library[0] = name(given)?

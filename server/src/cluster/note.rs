@@ -2,6 +2,7 @@
 //! ignores a note that it can't read, and takes a missing field for empty.
 
 use super::peer::{Frame, Link};
+use crate::clients::announce::SentinelReport;
 use crate::operators::limits::Limits;
 use flotilla_replica::PeerReport;
 use flotilla_types::{ClusterId, Index};
@@ -35,6 +36,7 @@ pub struct Report {
     pub address: String,
     /// Where it listens for clients.
     pub listen: String,
+    pub sentinel: Option<SentinelReport>,
     pub version: String,
     pub level: u8,
     /// How many servers founded its cluster.

@@ -156,6 +156,8 @@ pub enum ToSocket {
     },
     /// The clients exceed their budget, and this one needs most.
     TooLarge,
+    /// The setting `timeout` has changed.
+    IdleTimeout(Option<std::time::Duration>),
 }
 
 /// What only the loop can answer.
@@ -163,6 +165,7 @@ pub enum ToSocket {
 pub enum Inquiry {
     /// With the names of sections.
     Info(Vec<Bytes>),
+    ResetStats,
     Status,
     Order(Order),
     /// Of a state that has this entry.

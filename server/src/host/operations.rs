@@ -4,6 +4,7 @@ use super::orders::Orders;
 use super::timed::calendar;
 use super::{Asker, Host, Inbox, Inquiry, folder};
 use crate::cli::settings::Settings;
+use crate::clients::announce::announcement;
 use crate::cluster::network::Network;
 use crate::cluster::note::{Note, Report};
 use crate::cluster::peer::Traffic;
@@ -115,6 +116,11 @@ impl Host {
                 &self.core.stats,
                 &self.clients,
             )),
+            Inquiry::ResetStats => {
+                let keys = self.core.replica().key_stats();
+                self.core.stats.reset(keys);
+                asker.reply(Value::OK);
+            }
             Inquiry::Status => asker.reply(Value::text(
                 serde_json::to_string(&self.status()).expect("it can be encoded"),
             )),
@@ -190,6 +196,9 @@ impl Host {
             .learn(from, &report.address, &operations.inbox);
         let mut peer = PeerReport::from(&report);
         peer.has_removed_receiver = report.removed.contains(&self.node.0);
+        if let Some(announcement) = announcement(&report) {
+            self.connections.announce(from, announcement);
+        }
         if let Some(other) = Founders::new(operations.founders).corrected_by(&peer, last) {
             operations.other_founders = Some(other.count());
         }
@@ -217,6 +226,10 @@ impl Host {
         operations.next_report = now + PeerReport::PAUSE;
         operations.observe(self.core.replica(), now);
         operations.orders.give_up(now);
+        self.send_reports();
+    }
+
+    pub(super) fn send_reports(&mut self) {
         let note = Note::Report(self.report().into());
         let links = self
             .peers
@@ -258,6 +271,7 @@ impl Host {
             node: self.node.0,
             address: operations.network.address(self.node),
             listen: self.clients.address.to_string(),
+            sentinel: Some(self.sentinel.clone()),
             version: env!("CARGO_PKG_VERSION").into(),
             level: replica.level().number(),
             founders: operations.founders,

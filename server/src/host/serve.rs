@@ -6,6 +6,7 @@ use super::ports::Port;
 use crate::accept;
 use crate::cli::check;
 use crate::cli::settings::{AllSettings, Settings};
+use crate::clients::announce::SentinelReport;
 use crate::clients::budget::Budget;
 use crate::clients::listener;
 use crate::clients::registry::Registry;
@@ -279,6 +280,7 @@ async fn run(
         settings.passwords.clone(),
         inbox.clone(),
     );
+    registry.set_timeouts(settings.added.timeouts);
     tokio::spawn(listener::accept(
         clients,
         tls.filter(|_| settings.tls_clients),
@@ -309,7 +311,7 @@ async fn run(
         replica,
         clock,
         (disk, threads),
-        connections,
+        (connections, SentinelReport::new(settings)),
         registry,
         operations,
     );
@@ -364,5 +366,6 @@ fn connections(settings: &AllSettings) -> Connections<Session> {
     let (servers, limits) = (settings.servers.len() as u32, settings.core.cache.clone());
     let mut config = ConnectionsConfig::new(settings.node, servers, limits);
     (config.reads, config.request_timeout) = (settings.reads, settings.request_timeout);
+    config.master_name.clone_from(&settings.added.master_name);
     Connections::new(&config, Rng::new(crate::random()))
 }

@@ -35,7 +35,7 @@ impl Host {
             });
         }
         for (why, count) in cut_off {
-            warn!("closed the connections of subscribers ({count}): {why}");
+            warn!("closed the connections of clients ({count}): {why}");
         }
     }
 }

@@ -167,10 +167,11 @@ fn stats(info: &mut Info<'_>) {
     info.add("total_net_input_bytes", counts.input_bytes.get());
     info.add("total_net_output_bytes", counts.output_bytes.get());
     info.add("rejected_connections", counts.rejected_connections.get());
-    info.add("expired_keys", keys.expired);
-    info.add("evicted_keys", keys.evicted);
-    info.add("keyspace_hits", keys.hits);
-    info.add("keyspace_misses", keys.misses);
+    let before = info.stats.keys_at_reset;
+    info.add("expired_keys", keys.expired - before.expired);
+    info.add("evicted_keys", keys.evicted - before.evicted);
+    info.add("keyspace_hits", keys.hits - before.hits);
+    info.add("keyspace_misses", keys.misses - before.misses);
     info.add("total_error_replies", counts.errors.get());
 }
 

@@ -1,7 +1,7 @@
 //! What a server measures about its own work.
 
 use crate::clients::registry::Counter;
-use flotilla_replica::Event;
+use flotilla_replica::{Event, KeyStats};
 use flotilla_types::{Duration, Instant};
 
 #[derive(Debug, Default)]
@@ -20,6 +20,8 @@ pub struct Stats {
     pub model_chosen: u64,
     pub model_unusable: u64,
     pub command_rate: Rate,
+    /// At the latest CONFIG RESETSTAT.
+    pub keys_at_reset: KeyStats,
 }
 
 /// The upper bounds of its buckets, in microseconds.
@@ -67,13 +69,23 @@ impl Rate {
         let passed = now.since(self.sampled.0);
         if passed >= Duration::secs(1) {
             let count = count();
-            self.per_second = (count - self.sampled.1) * 1_000_000 / passed.as_micros();
+            self.per_second = count.saturating_sub(self.sampled.1) * 1_000_000 / passed.as_micros();
             self.sampled = (now, count);
         }
     }
 }
 
 impl Stats {
+    /// Of what INFO shows.
+    pub fn reset(&mut self, keys: KeyStats) {
+        *self = Stats {
+            log_syncs: std::mem::take(&mut self.log_syncs),
+            slow_write_logged: self.slow_write_logged,
+            keys_at_reset: keys,
+            ..Stats::default()
+        };
+    }
+
     pub fn count(&mut self, event: &Event) {
         match event {
             Event::ModelAnswered { chosen, .. } => self.model_chosen += chosen,

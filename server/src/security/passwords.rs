@@ -35,6 +35,7 @@ impl Right {
         Some(match row.run {
             Run::Server(Own::Auth | Own::Hello | Own::Quit | Own::Reset) => return None,
             Run::Server(Own::Config) if is("GET") => Right::Read,
+            Run::Server(Own::Client) if is("NO-EVICT") => Right::Operate,
             Run::Server(Own::Client) if !is("LIST") && !is("KILL") && !is("UNBLOCK") => Right::Read,
             Run::Server(Own::Flotilla) if is("STATUS") => Right::Read,
             Run::Server(
@@ -53,6 +54,7 @@ impl Right {
                 | Own::WaitAof
                 | Own::Watch,
             )
+            | Run::Sentinel
             | Run::Alone(_)
             | Run::Read(_) => Right::Read,
             Run::Script(_) if row.name.ends_with("_ro") => Right::Read,

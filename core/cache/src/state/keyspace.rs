@@ -446,6 +446,9 @@ impl State {
         (*applying.notices, applying.compiled) = (keyspace.notices, keyspace.compiled);
         let when_full = keyspace.when_full;
         applying.work = applying.work_limit - keyspace.work_left.get();
+        if !command.touches() {
+            keyspace.used.get_mut().clear();
+        }
         for id in keyspace.used.into_inner() {
             // A write has counted its use already.
             if self
@@ -501,7 +504,12 @@ impl Cache {
         for command in commands {
             keyspace.database = command.database;
             keyspace.work_left.set(max_work);
+            let (used, misses) = (keyspace.used.get_mut().len(), keyspace.misses.get());
             let reply = interpreter(&mut keyspace, command);
+            if !command.touches() {
+                keyspace.used.get_mut().truncate(used);
+                keyspace.misses.set(misses);
+            }
             bytes += reply.iter().map(|piece| piece.len() as u64).sum::<u64>();
             work += max_work - keyspace.work_left.get();
             replies.push(reply);

@@ -17,6 +17,7 @@ mod tests;
 mod transfers;
 mod wakeups;
 
+use super::discovery::{Discovery, is_sentinel_message};
 use flotilla_replica::ClientId;
 use flotilla_sim::{ConnectionEvent, RunMode, World, all_faults_undone};
 use flotilla_types::{Duration, Instant};
@@ -36,6 +37,7 @@ type Judged = Result<(), String>;
 pub(super) struct Applications {
     /// Nothing fails.
     is_calm: bool,
+    pub discovery: Discovery,
     history: History,
     dialogues: dialogues::Dialogues,
     lists: lists::Lists,
@@ -79,7 +81,7 @@ impl Applications {
         events: &[ConnectionEvent],
         is_served: impl Fn(ClientId) -> bool,
     ) -> Result<(), (&'static str, String)> {
-        for event in events {
+        for event in events.iter().filter(|it| !is_sentinel_message(it)) {
             if let Some(judged) = self.dialogues.judge(event, self.is_calm) {
                 named("Dialogues", judged)?;
                 continue;

@@ -12,6 +12,7 @@ mod commands;
 mod contents;
 mod coverage;
 mod departures;
+mod discovery;
 mod disks;
 mod expiry;
 mod folders;
@@ -268,6 +269,11 @@ impl CheckedRun {
                 })
         {
             return Some(wrong);
+        }
+        if let Some(applications) = &mut self.applications
+            && let Some(wrong) = applications.discovery.observe(world)
+        {
+            return Some(("Discovery", wrong));
         }
         let is_survivable = self.mode.is_none_or(RunMode::is_survivable);
         let clocks_keep_bound = self.mode != Some(RunMode::ClocksBeyond);

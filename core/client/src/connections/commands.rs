@@ -5,6 +5,7 @@ use super::Shared;
 use super::connection::{Connection, Pause};
 use super::exec::check_queued;
 use super::host::{Caller, Closing, CommandNumber, ConnectionHost, Handled};
+use super::modes::{Replies, is_mode};
 use super::question::{Copies, Purpose, Question};
 use super::transaction::Transaction;
 use super::waiting::{is_unblock, reply_to_subscriber, unblock};
@@ -29,7 +30,9 @@ impl<H: ConnectionHost> Connection<H> {
     pub(super) fn begin(&mut self, row: &'static Command, words: Vec<Bytes>, shared: &mut Shared) {
         let mut command = RedisCommand::new(words);
         (command.database, command.resp3) = (self.database, self.version == Version::Resp3);
+        command.no_touch = self.no_touch && shared.applied_level >= Level::THREE;
         let number = self.open(Some((row, Arc::clone(&command.words))), shared.now);
+        self.slot(number).is_silent = self.replies.skips();
         let begun = self.run(number, row, command, shared);
         // HELLO and RESET reply in the version that they choose.
         self.slot(number).version = self.version;
@@ -43,6 +46,7 @@ impl<H: ConnectionHost> Connection<H> {
                 if question.pauses() {
                     self.pause = Pause::Answer;
                 }
+                self.needs_cluster = true;
                 self.questions.push_back(question);
             }
             Ok(Begun::Later) => {}
@@ -81,6 +85,7 @@ impl<H: ConnectionHost> Connection<H> {
         Ok(match row.run {
             Run::Alone(function) => Begun::Reply(function(&command.words[1..])?),
             Run::Server(own) => self.run_own(number, own, &command.words[1..], shared)?,
+            Run::Sentinel => Begun::Reply(shared.sentinel.command(&command.words[1..])?),
             Run::Read(_) => Begun::Ask(read(number, Operation::Redis(command), Purpose::Reply)),
             Run::Script(_)
                 if shared.level >= Level::THREE
@@ -104,7 +109,9 @@ impl<H: ConnectionHost> Connection<H> {
         let is_open = self.transaction.queued().is_some();
         match command {
             Client if is_unblock(args) => return unblock(&args[1..], shared).map(Begun::Reply),
+            Client if is_mode(args) => return self.set_mode(number, args).map(Begun::Reply),
             Auth | Client | Config | Flotilla | Hello | Info | Monitor | Slowlog => {
+                self.needs_cluster &= !matches!(command, Flotilla | Monitor);
                 return self.run_in_host(number, command, args);
             }
             ServerCommand::Discard if !is_open => return Err(Error::new("DISCARD without MULTI")),
@@ -120,6 +127,8 @@ impl<H: ConnectionHost> Connection<H> {
             ServerCommand::Quit => self.closing = Some(Closing::Finished),
             ServerCommand::Reset => {
                 (self.version, self.database, self.transaction) = Default::default();
+                self.no_touch = false;
+                self.set_replies(number, Replies::On);
                 self.unsubscribe_all(shared);
                 self.host.reset();
                 return Ok(Begun::Reply(Value::status("RESET")));

@@ -5,6 +5,7 @@ use super::exec::Executing;
 use super::host::{
     Closing, ConnectionHost, ConnectionId, ConnectionOutput, ConnectionState, Finished, Sent,
 };
+use super::modes::Replies;
 use super::question::{Question, Words};
 use super::transaction::Transaction;
 use crate::Subscribed;
@@ -19,6 +20,8 @@ pub(super) struct Connection<H> {
     pub host: H,
     pub version: Version,
     pub database: u8,
+    pub replies: Replies,
+    pub no_touch: bool,
     pub transaction: Transaction,
     pub executing: Option<Box<Executing>>,
     /// Its number in the cluster, from its first SUBSCRIBE on.
@@ -48,6 +51,9 @@ pub(super) struct Connection<H> {
     /// The cluster has said that it is at level 1, before this server knew.
     pub was_too_new: bool,
 
+    /// It has read, written, waited or subscribed, and has sent no command of an operator since.
+    pub needs_cluster: bool,
+    pub was_open_at_cut_off: bool,
     pub has_input_ended: bool,
     /// No further command begins.
     pub closing: Option<Closing>,
@@ -77,6 +83,8 @@ pub(super) struct Slot {
     /// Until it has a reply.
     command: Option<Words>,
     pub began: Instant,
+    /// By CLIENT REPLY.
+    pub is_silent: bool,
     /// The last piece of its reply.
     reply: Option<Sent>,
     /// The pieces before that.
@@ -91,6 +99,8 @@ impl<H: ConnectionHost> Connection<H> {
             host,
             version: Version::Resp2,
             database: 0,
+            replies: Replies::On,
+            no_touch: false,
             transaction: Transaction::default(),
             executing: None,
             subscriber: None,
@@ -107,6 +117,8 @@ impl<H: ConnectionHost> Connection<H> {
             asked: 0,
             is_resting: false,
             was_too_new: false,
+            needs_cluster: false,
+            was_open_at_cut_off: false,
             has_input_ended: false,
             closing: None,
             is_closed: false,
@@ -125,6 +137,7 @@ impl<H: ConnectionHost> Connection<H> {
             while self.translate(shared) {
                 self.begin_commands(shared);
             }
+            self.close_if_cut_off(shared);
             self.ask_next(shared);
         }
         self.release_replies();
@@ -149,6 +162,7 @@ impl<H: ConnectionHost> Connection<H> {
         ConnectionState {
             database: self.database,
             version: self.version,
+            no_touch: self.no_touch,
             queued: self.transaction.queued(),
             is_blocked: matches!(self.pause, Pause::Blocked(_)),
             subscriptions: self.subscribed.counts,
@@ -207,6 +221,7 @@ impl<H: ConnectionHost> Connection<H> {
         }
         self.transaction.refused();
         let number = self.open(None, now);
+        self.slot(number).is_silent = self.replies.skips();
         self.finish_with(number, &error.into(), now);
     }
 
@@ -217,6 +232,7 @@ impl<H: ConnectionHost> Connection<H> {
             version: self.version,
             command,
             began: now,
+            is_silent: false,
             reply: None,
             pieces: Vec::new(),
             bytes: 0,
@@ -248,15 +264,18 @@ impl<H: ConnectionHost> Connection<H> {
         self.fill(number, pieces, last, now);
     }
 
-    fn fill(&mut self, number: u64, pieces: Vec<Bytes>, last: Sent, now: Instant) {
+    fn fill(&mut self, number: u64, mut pieces: Vec<Bytes>, mut last: Sent, now: Instant) {
         let slot = &mut self.slots[(number - self.first) as usize];
-        let (Sent::Piece(end) | Sent::Reply(end) | Sent::Message(end)) = &last;
+        let (Sent::Piece(end) | Sent::Reply(end) | Sent::Message(end)) = &mut last;
         let command = slot.command.take();
         self.host.finished(Finished {
             command: command.as_ref().map(|(row, words)| (*row, &words[..])),
             reply: pieces.first().unwrap_or(end),
             took: now.since(slot.began),
         });
+        if slot.is_silent {
+            (pieces, *end) = Default::default();
+        }
         slot.bytes = size_of::<Slot>() + end.len() + pieces.iter().map(Bytes::len).sum::<usize>();
         (slot.pieces, slot.reply) = (pieces, Some(last));
         self.reply_bytes += slot.bytes;

@@ -4,6 +4,7 @@ use super::Shared;
 use super::commands::Begun;
 use super::connection::{Connection, Pause};
 use super::host::ConnectionHost;
+use super::modes::is_reply_mode;
 use super::question::{Purpose, Words, plain, transaction_undone};
 use super::waiting::is_unblock;
 use bytes::Bytes;
@@ -139,6 +140,8 @@ pub(super) fn check_queued(row: &Command, words: &[Bytes], level: Level) -> Resu
         Client, Config, Flotilla, Hello, Info, Monitor, Subscribe, Unsubscribe, Wait, WaitAof,
     };
     match row.run {
+        Run::Sentinel => Err(not_in_transaction()),
+        Run::Server(Client) if is_reply_mode(&words[1..]) => Err(not_in_transaction()),
         Run::Server(Client) if is_unblock(&words[1..]) => Err(not_in_transaction()),
         Run::Server(Config) if words[1].eq_ignore_ascii_case(b"GET") => Ok(()),
         Run::Server(Info | Wait | WaitAof) if level >= Level::THREE => Ok(()),

@@ -140,7 +140,7 @@ pub struct ConnectionOutput {
 pub enum Sent {
     /// A piece of the next reply or message.
     Piece(Bytes),
-    /// The reply to the oldest command that has none, or its last piece.
+    /// The reply to the oldest command that has none, or its last piece. Empty if CLIENT REPLY has turned it off.
     Reply(Bytes),
     /// What no command has asked for, or its last piece.
     Message(Bytes),
@@ -163,6 +163,7 @@ pub struct ConnectionState {
     /// The commands in its open transaction.
     pub queued: Option<usize>,
     pub is_blocked: bool,
+    pub no_touch: bool,
     /// By scope.
     pub subscriptions: [usize; 3],
     /// Bytes for its transaction, its subscriptions, and replies that wait for earlier ones.
@@ -176,6 +177,6 @@ pub enum Closing {
     Finished,
     /// By CLIENT KILL. The host need not wait until the client has read its replies.
     Killed,
-    /// The same for a subscriber that would miss messages, for this reason.
+    /// The same for a subscriber that would miss messages, or a client that must find another server, for this reason.
     CutOff(&'static str),
 }

@@ -44,7 +44,7 @@ impl<H: ConnectionHost> Connection<H> {
         shared: &mut Shared,
     ) -> Result<Begun, Error> {
         check_count(blocking.keys.len(), shared)?;
-        self.pause = Pause::Blocked(number);
+        (self.pause, self.needs_cluster) = (Pause::Blocked(number), true);
         let (connection, command) = ((self.id.0, self.written), (command, blocking));
         shared.waits.begin(shared.now, connection, command, self.id);
         if self.has_input_ended {
@@ -103,6 +103,10 @@ impl<H: ConnectionHost> Connection<H> {
         shared: &mut Shared,
     ) -> Result<Begun, Error> {
         check_count(wanted.names.len(), shared)?;
+        self.needs_cluster = true;
+        shared.sentinel.has_clients |= wanted.adds_only_sentinel();
+        // As in Redis, confirmations count as messages.
+        self.slot(number).is_silent = false;
         match &mut self.pause {
             Pause::Subscribing(changes) => changes.push_back(number),
             other => *other = Pause::Subscribing([number].into()),

@@ -5,6 +5,7 @@
 
 mod dialogues;
 mod groups;
+mod discovery;
 mod jobs;
 mod lists;
 mod others;
@@ -276,6 +277,7 @@ impl Program {
             Application::Groups => groups::turn(draw, replies),
             Application::Workers => jobs::one_after_the_other(draw),
             Application::Messages => others::messages(draw, &memory),
+            Application::Discovery => discovery::turn(draw, &memory),
             Application::Locks => others::locks(draw, memory, replies),
             Application::Scans => others::scans(draw, &memory, replies),
             Application::Load => others::load(draw),

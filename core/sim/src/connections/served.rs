@@ -9,7 +9,7 @@ use crate::scenario::{ConnectionAction, MAX_CONNECTIONS, ReadPath};
 use bytes::Bytes;
 use flotilla_cache::Notice;
 use flotilla_client::{
-    CallId, Closing, ConnectionId, ConnectionOutput, ConnectionState, Connections,
+    Announcement, CallId, Closing, ConnectionId, ConnectionOutput, ConnectionState, Connections,
     ConnectionsConfig, Event, Sent,
 };
 use flotilla_redis::split_line;
@@ -18,6 +18,8 @@ use flotilla_types::{Duration, Instant, NodeId, Rng, SmallMap};
 
 /// [`Connections`] numbers its requests from here on, and a client that asks by itself from 1.
 const FIRST_REQUEST: u64 = 1 << 32;
+/// SENTINEL names a simulated server like `n1 6379`.
+const PORT: u16 = 6379;
 
 #[derive(Clone, Debug)]
 pub(crate) struct Served {
@@ -280,10 +282,14 @@ impl Served {
         (config.client, config.reads) = (self.client, self.reads);
         config.request_timeout = self.request_timeout;
         self.latest = Some(node.id());
+        let mut connections = Connections::new(&config, Rng::new(self.rng.below(u64::MAX)));
+        for server in nodes.iter().map(Node::id) {
+            connections.announce(server, Announcement::new(server.to_string(), PORT));
+        }
         self.serving = Some(Serving {
             server: node.id(),
             run: node.runs(),
-            connections: Connections::new(&config, Rng::new(self.rng.below(u64::MAX))),
+            connections,
             sockets: SmallMap::new(),
             last_socket: 0,
             inputs: Vec::new(),

@@ -92,6 +92,8 @@ pub enum Application {
     Dialogues,
     /// Publishes numbered messages, and subscribes to them.
     Messages,
+    /// Asks its server for the master, as a client of Sentinel does, and listens for a new one.
+    Discovery,
     /// Takes locks that expire, and looks at them.
     Locks,
     /// Adds keys and members, some of them for good, and scans them.

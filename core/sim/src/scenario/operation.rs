@@ -374,7 +374,7 @@ impl Operation {
 fn row(line: &str) -> Result<&'static Command, String> {
     let words = split_line(line.as_bytes()).filter(|words| !words.is_empty());
     match find(&words.ok_or("words, whose quotes are closed")?) {
-        Ok(row) if matches!(row.run, Run::Server(_)) => {
+        Ok(row) if matches!(row.run, Run::Server(_) | Run::Sentinel) => {
             Err("a command about keys, because a simulated client has no connection".into())
         }
         found => {

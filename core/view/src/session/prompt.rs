@@ -278,7 +278,7 @@ pub fn redis_commands() -> Vec<RedisCommandInfo> {
         blocks: row.flags.contains(&Flag::Blocking),
         runs: match row.run {
             Run::Script(_) => "script",
-            Run::Server(_) => "connection",
+            Run::Server(_) | Run::Sentinel => "connection",
             _ => "cache",
         },
     };

@@ -3,6 +3,9 @@
 //! A new one needs a row in [`OWN`](super::OWN), a field here, and a line in `Given::added`.
 
 use super::{Given, Settings, SettingsError};
+use crate::clients::announce;
+use crate::clients::timeouts::Timeouts;
+use flotilla_client::ConnectionsConfig;
 use flotilla_replica::CacheOverrides;
 use std::ops::Deref;
 
@@ -17,7 +20,12 @@ pub struct AllSettings {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
-pub struct AddedSettings {}
+pub struct AddedSettings {
+    /// A host, and maybe a port.
+    pub(crate) announce: Option<(String, Option<u16>)>,
+    pub(crate) master_name: String,
+    pub(crate) timeouts: Timeouts,
+}
 
 impl Given {
     /// Checks all settings.
@@ -30,7 +38,19 @@ impl Given {
     }
 
     fn added(&mut self) -> Result<AddedSettings, SettingsError> {
-        Ok(AddedSettings {})
+        let mut timeouts = Timeouts::default();
+        for name in Timeouts::NAMES {
+            self.optional(name, (), |text| timeouts.set(name, text))?;
+        }
+        Ok(AddedSettings {
+            announce: self.optional("announce", None, |text| announce::parse(text).map(Some))?,
+            master_name: self.optional(
+                "sentinel.name",
+                ConnectionsConfig::MASTER_NAME.into(),
+                announce::master_name,
+            )?,
+            timeouts,
+        })
     }
 }
 

@@ -44,6 +44,11 @@ impl Dialogues {
                 self.open.get_mut(&key)?.unanswered.push_back(line);
                 Some(Ok(()))
             }
+            Traffic::Reply(bytes) if bytes.is_empty() => Some(
+                self.open
+                    .get_mut(&key)?
+                    .judge(&Reply::Text("none".into()), is_calm),
+            ),
             Traffic::Reply(bytes) => {
                 Some(self.open.get_mut(&key)?.judge(&Reply::of(bytes), is_calm))
             }

@@ -1,0 +1,61 @@
+//! The encoding of a [`RedisCommand`]. Its switches share the byte in which level 2 has only `resp3`, so a command
+//! of that level keeps its bytes and its hash.
+
+use crate::RedisCommand;
+use bytes::Bytes;
+use core::hash::{Hash, Hasher};
+use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error};
+use std::sync::Arc;
+
+const RESP3: u8 = 1;
+const NO_TOUCH: u8 = 2;
+
+/// For formats with names, such as JSON.
+#[derive(Serialize, Deserialize)]
+#[serde(remote = "RedisCommand")]
+struct Named {
+    database: u8,
+    resp3: bool,
+    #[serde(default, skip_serializing_if = "core::ops::Not::not")]
+    no_touch: bool,
+    words: Arc<[Bytes]>,
+}
+
+impl RedisCommand {
+    fn switches(&self) -> u8 {
+        u8::from(self.resp3) * RESP3 + u8::from(self.no_touch) * NO_TOUCH
+    }
+}
+
+impl Hash for RedisCommand {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        (self.database, self.switches(), &self.words).hash(state);
+    }
+}
+
+impl Serialize for RedisCommand {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        if serializer.is_human_readable() {
+            return Named::serialize(self, serializer);
+        }
+        (self.database, self.switches(), &self.words).serialize(serializer)
+    }
+}
+
+impl<'de> Deserialize<'de> for RedisCommand {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<RedisCommand, D::Error> {
+        if deserializer.is_human_readable() {
+            return Named::deserialize(deserializer);
+        }
+        let (database, switches, words) = <(_, u8, _)>::deserialize(deserializer)?;
+        if switches > RESP3 + NO_TOUCH {
+            return Err(D::Error::custom("a command has an unknown switch"));
+        }
+        Ok(RedisCommand {
+            database,
+            resp3: switches & RESP3 != 0,
+            no_touch: switches & NO_TOUCH != 0,
+            words,
+        })
+    }
+}

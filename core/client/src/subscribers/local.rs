@@ -1,0 +1,59 @@
+//! The channels of Sentinel. Their messages come from this server, and their subscribers need no leader.
+
+use super::{Subscriber, Subscribers, Subscribing};
+use bytes::Bytes;
+use flotilla_cache::Scope;
+use flotilla_redis::matches;
+
+/// What clients subscribe to, without the sign. Only the first two get messages.
+const EVENTS: [&str; 7] = [
+    "switch-master",
+    "sdown",
+    "odown",
+    "sentinel",
+    "slave",
+    "slave-reconf-done",
+    "replica-reconf-done",
+];
+
+/// A wider pattern such as `*` belongs to an application, which expects only its own messages.
+fn is_of_sentinel(scope: Scope, name: &[u8]) -> bool {
+    let signs: &[&str] = match scope {
+        Scope::Channel => &["+", "-"],
+        Scope::Pattern => &["+", "-", "[-+]", "[+-]", "?", "*"],
+        Scope::Shard => &[],
+    };
+    let mut rests = (signs.iter()).filter_map(|sign| name.strip_prefix(sign.as_bytes()));
+    // node-redis leaves out this sign.
+    (scope == Scope::Pattern && name == b"switch-master")
+        || rests.any(|rest| EVENTS.iter().any(|event| event.as_bytes() == rest))
+}
+
+impl Subscribing {
+    pub(crate) fn adds_only_sentinel(&self) -> bool {
+        self.adds && self.names.iter().all(|it| is_of_sentinel(self.scope, it))
+    }
+}
+
+impl<W> Subscriber<W> {
+    /// Whether the cluster knows nothing of it.
+    pub(super) fn is_local(&self) -> bool {
+        self.session.is_none() && self.pending.is_none()
+    }
+
+    pub(super) fn stays_local(&self, wanted: &Subscribing) -> bool {
+        self.is_local() && (!wanted.adds || wanted.adds_only_sentinel())
+    }
+}
+
+impl<W: Clone> Subscribers<W> {
+    pub(crate) fn publish_locally(&mut self, channel: &'static str, message: String) {
+        let (channel, message) = (Bytes::from(channel), Bytes::from(message));
+        self.deliver(Scope::Channel, "message", &[&channel, &message]);
+        let patterns = self.by_name[Scope::Pattern as usize].keys();
+        let fits = |it: &&Bytes| is_of_sentinel(Scope::Pattern, it) && matches(it, &channel);
+        for pattern in Vec::from_iter(patterns.filter(fits).cloned()) {
+            self.deliver(Scope::Pattern, "pmessage", &[&pattern, &channel, &message]);
+        }
+    }
+}
