@@ -1,5 +1,7 @@
 //! What clients see on their connections to three simulated servers with the settings of real ones. n1 leads.
 
+mod sentinel;
+
 use flotilla_core::cache::{Command, PolicyKind};
 use flotilla_core::replica::{Config, Event};
 use flotilla_core::sim::{ClosedBy, Place, Scenario, SimEventKind, Traffic, World};

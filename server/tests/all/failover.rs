@@ -1,0 +1,70 @@
+//! Clients find a server by Sentinel. The times of the rule are tested in the simulator.
+
+use crate::common::{Connection, output, restart, three};
+use anyhow::{Result, ensure};
+use flotilla_redis::Value;
+use flotilla_soak::cluster::{free_ports, wait_for};
+use std::path::Path;
+use std::process::Command;
+
+#[test]
+fn five_libraries_go_on_when_their_server_is_killed_or_cut_off() -> Result<()> {
+    let server = Path::new(env!("CARGO_MANIFEST_DIR"));
+    let mut python = Command::new(server.join("../target/tools/python/bin/python"));
+    python.arg("-B").arg(server.join("tests/failover/run.py"));
+    python.arg(env!("CARGO_BIN_EXE_flotilla"));
+    python.args(["kill", "cut-off", "--seconds=0", "--ports"]);
+    python.args(free_ports(9).iter().map(u16::to_string));
+    println!("{}", output(&mut python)?);
+    Ok(())
+}
+
+#[test]
+fn servers_are_named_as_they_announce_themselves_also_at_level_one() -> Result<()> {
+    let (mut cluster, _place) = three(&["level=1", "sentinel.name=jobs", "announce=localhost"])?;
+    restart(&mut cluster, 2, &["announce=[::1]:7"])?;
+    let mut client = Connection::to(cluster.port(1))?;
+    wait_for("n2 to be the master", || {
+        client.ask("FLOTILLA TRANSFER 2").ok()?;
+        let master = client.text("sentinel get-master-addr-by-name jobs").ok()?;
+        (master == r#"["::1" "7"]"#).then_some(())
+    })?;
+    let third = format!(r#""ip" "localhost" "port" "{}""#, cluster.port(3));
+    wait_for("n3 to be a Sentinel", || {
+        let others = client.text("SENTINEL SENTINELS jobs").ok()?;
+        others.contains(&third).then_some(())
+    })?;
+    client.ask("HELLO 3")?;
+    wait_for("a map", || {
+        matches!(client.ask("SENTINEL MASTER jobs"), Ok(Value::Map(_))).then_some(())
+    })?;
+    assert_eq!(
+        client.ask("SENTINEL GET-MASTER-ADDR-BY-NAME flotilla")?,
+        Value::Nil
+    );
+    ensure!(
+        client
+            .text("SENTINEL MASTER flotilla")?
+            .contains("`sentinel.name` is 'jobs'")
+    );
+    Ok(())
+}
+
+#[test]
+fn a_server_without_a_leader_closes_a_client_that_has_asked_another_one() -> Result<()> {
+    let (mut cluster, _place) = three(&["request_timeout=60s"])?;
+    let (mut client, mut operator) = (
+        Connection::to(cluster.port(1))?,
+        Connection::to(cluster.port(1))?,
+    );
+    Connection::to(cluster.port(2))?.ask("SENTINEL MASTERS")?;
+    wait_for("all servers to know", || {
+        let status = operator.text("FLOTILLA STATUS").ok()?;
+        (status.matches(r#""has_clients":true"#).count() == 3).then_some(())
+    })?;
+    cluster.kill(2).and(cluster.kill(3))?;
+    ensure!(client.ask("GET k").is_err());
+    cluster.wait_for_log(1, "must find another one")?;
+    assert_eq!(operator.text("SENTINEL MASTERS")?, "[]");
+    Ok(())
+}

@@ -1,0 +1,160 @@
+"""Three servers with TLS and a password, of Flotilla or of Redis with Sentinel, and the ways in which one fails."""
+
+import asyncio
+import contextlib
+import signal
+import ssl
+import subprocess
+import threading
+from abc import ABC, abstractmethod
+from functools import partial
+from pathlib import Path
+
+import redis
+
+HOST, NAME, PASSWORD = "127.0.0.1", "flotilla", "secret"
+NODES = range(3)
+
+
+class Store(ABC):
+    """`folder` has the certificates. The first three `ports` are for clients."""
+
+    sentinels: list[int]
+
+    def __init__(self, program: str, folder: Path, ports: list[int]) -> None:
+        self.program, self.folder, self.ports = program, folder, ports
+        self.processes: dict[int, subprocess.Popen[bytes]] = {}
+        authority = str(folder / "ca.crt")
+        self.clients = [
+            redis.Redis(HOST, port, password=PASSWORD, ssl=True, ssl_ca_certs=authority, socket_timeout=30)
+            for port in ports
+        ]
+
+    @abstractmethod
+    def arguments(self, node: int) -> list[str]: ...
+
+    @abstractmethod
+    def set_cut_off(self, node: int, is_cut_off: bool) -> None: ...
+
+    @abstractmethod
+    def is_whole(self) -> bool: ...
+
+    def start(self, node: int) -> None:
+        with open(self.folder / f"server{node}.log", "ab") as log:
+            self.processes[node] = subprocess.Popen([self.program, *self.arguments(node)], stdout=log, stderr=log)
+
+    def kill(self, node: int) -> None:
+        self.processes[node].kill()
+        self.processes[node].wait()
+
+    def fail(self, node: int, fault: str) -> None:
+        if fault == "kill":
+            self.kill(node)
+        elif fault == "pause":
+            self.processes[node].send_signal(signal.SIGSTOP)
+        else:
+            self.set_cut_off(node, True)
+
+    def repair(self, node: int, fault: str) -> None:
+        if fault == "kill":
+            self.start(node)
+        elif fault == "pause":
+            self.processes[node].send_signal(signal.SIGCONT)
+        else:
+            self.set_cut_off(node, False)
+
+    def close(self) -> None:
+        for node in self.processes:
+            self.kill(node)
+
+
+class Flotilla(Store):
+    """Its servers reach each other through relays, which silently drop the bytes of one that is cut off."""
+
+    def __init__(self, program: str, folder: Path, ports: list[int]) -> None:
+        super().__init__(program, folder, ports)
+        self.sentinels = ports[:3]
+        self.cut_off: int | None = None
+        self.accepting = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
+        self.connecting = ssl.create_default_context(cafile=folder / "ca.crt")
+        for context in self.accepting, self.connecting:
+            context.load_cert_chain(folder / "tls.crt", folder / "tls.key")
+        loop = asyncio.new_event_loop()
+        for node in NODES:
+            relay = asyncio.start_server(partial(self.relay, node), HOST, ports[3 + node], ssl=self.accepting)
+            loop.run_until_complete(relay)
+        threading.Thread(target=loop.run_forever, daemon=True).start()
+        for node in NODES:
+            self.start(node)
+
+    def arguments(self, node: int) -> list[str]:
+        return [
+            *("serve", "--bootstrap", f"--cluster={1:016}", f"--node={node + 1}", f"--dir={self.folder}/n{node + 1}"),
+            f"--listen={HOST}:{self.ports[node]}",
+            "--servers=" + ",".join(f"{HOST}:{port}" for port in self.ports[3:6]),
+            f"--set=peer_listen={HOST}:{self.ports[6 + node]}",
+            *(f"--set=tls.dir={self.folder}", f"--set=password={PASSWORD}", "--set=maxmemory-policy=noeviction"),
+        ]
+
+    async def relay(self, node: int, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        async def copy(source: asyncio.StreamReader, sink: asyncio.StreamWriter, data: bytes) -> None:
+            has_dropped = False
+            with contextlib.closing(sink), contextlib.suppress(OSError):
+                while (data := data or await source.read(1 << 16)) and not sink.is_closing():
+                    has_dropped |= self.cut_off in (sender, node)
+                    if not has_dropped:
+                        sink.write(data)
+                    data = b""
+
+        with contextlib.closing(writer), contextlib.suppress(OSError, EOFError):
+            # The magic, the length and the kind of the first frame, the cluster's id, and the sender.
+            greeting = await reader.readexactly(9 + 4 + 1 + 1 + 1)
+            sender = greeting[-1] - 1
+            assert sender in NODES, f"the greeting has changed: {greeting!r}"
+            answers, onward = await asyncio.open_connection(HOST, self.ports[6 + node], ssl=self.connecting)
+            await asyncio.gather(copy(reader, onward, greeting), copy(answers, writer, b""))
+
+    def set_cut_off(self, node: int, is_cut_off: bool) -> None:
+        self.cut_off = node if is_cut_off else None
+
+    def is_whole(self) -> bool:
+        return all(client.set("whole", 1) and client.sentinel_masters() for client in self.clients[:3])
+
+
+class Redis(Store):
+    """Replicas and Sentinels log in as the user `peer`. A server is cut off while that user may run no command."""
+
+    def __init__(self, program: str, folder: Path, ports: list[int]) -> None:
+        super().__init__(program, folder, ports)
+        self.sentinels = ports[3:6]
+        for node in range(6):
+            (folder / str(node)).mkdir()
+            lines = [f"dir {folder}/{node}", f"bind {HOST}", "port 0", f"tls-port {ports[node]}"]
+            lines += [f"requirepass {PASSWORD}", "tls-replication yes", "tls-auth-clients no"]
+            lines += [f"tls-cert-file {folder}/tls.crt", f"tls-key-file {folder}/tls.key"]
+            lines += [f"tls-ca-cert-file {folder}/ca.crt"]
+            if node in NODES:
+                lines += ["appendonly yes", "appendfsync always", 'save ""', "repl-diskless-sync-delay 0"]
+                lines += [f"user peer on >{PASSWORD} ~* &* +@all", "masteruser peer", f"masterauth {PASSWORD}"]
+                lines += [f"replicaof {HOST} {ports[0]}"] if node else []
+            else:
+                settings = {"monitor": f"{HOST} {ports[0]} 2", "auth-user": "peer", "auth-pass": PASSWORD}
+                settings |= {"down-after-milliseconds": "1000", "failover-timeout": "5000"}
+                lines += [f"sentinel {name} {NAME} {value}" for name, value in settings.items()]
+            (folder / f"{node}.conf").write_text("\n".join(lines))
+            self.start(node)
+
+    def arguments(self, node: int) -> list[str]:
+        return [f"{self.folder}/{node}.conf", *([] if node in NODES else ["--sentinel"])]
+
+    def set_cut_off(self, node: int, is_cut_off: bool) -> None:
+        self.clients[node].execute_command("ACL SETUSER", "peer", "-@all" if is_cut_off else "+@all")
+        self.clients[node].client_kill_filter(user="peer")
+
+    def is_whole(self) -> bool:
+        links = [client.info("replication").get("master_link_status") for client in self.clients[:3]]
+        return links.count("up") == 2 and all(
+            len(sentinel.sentinel_sentinels(NAME)) == 2
+            and [replica["master-link-status"] for replica in sentinel.sentinel_slaves(NAME)] == ["ok", "ok"]
+            for sentinel in self.clients[3:6]
+        )

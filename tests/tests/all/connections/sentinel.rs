@@ -1,0 +1,91 @@
+//! What clients of Sentinel see when the leader changes, and when their server is cut off.
+
+use super::{ClosedBy, run, send};
+
+const ASK: &str = "SENTINEL GET-MASTER-ADDR-BY-NAME flotilla";
+
+#[test]
+fn a_new_leader_is_published_outside_the_log_and_closes_no_connection() {
+    let run = run(&[
+        send(1_000, (1, 1), &[ASK, "BLPOP jobs 0"]),
+        send(1_000, (2, 1), &["SUBSCRIBE +switch-master"]),
+        send(
+            1_000,
+            (3, 1),
+            &["PSUBSCRIBE switch-master [-+]sdown +slave"],
+        ),
+        "{ at = '2s', do = 'transfer_leadership', to = 2 },".into(),
+        send(3_000, (1, 2), &[ASK]),
+        send(3_000, (2, 1), &["UNSUBSCRIBE"]),
+        send(3_000, (3, 1), &["RESET"]),
+    ]);
+    assert_eq!(run.replies(1), ["*2 $2 n1 $4 6379", "*2 $2 n2 $4 6379"]);
+    assert!(run.replies(2)[1].ends_with("+switch-master $24 flotilla n1 6379 n2 6379"));
+    assert!(run.replies(3)[1].ends_with("+sdown $23 master flotilla n1 6379"));
+    assert_eq!((run.operations, run.closings(1)), (0, vec![]));
+}
+
+#[test]
+fn other_subscriptions_work_beside_those_of_sentinel_and_get_none_of_its_messages() {
+    let run = run(&[
+        send(1_000, (2, 1), &["SUBSCRIBE +sdown", "PSUBSCRIBE *"]),
+        "{ at = '2s', do = 'transfer_leadership', to = 2 },".into(),
+        send(3_000, (3, 1), &["PUBLISH news hello"]),
+        send(4_000, (2, 1), &["PUNSUBSCRIBE", "UNSUBSCRIBE"]),
+        send(5_000, (3, 1), &["PUBLISH news late"]),
+    ]);
+    let replies = run.replies(2);
+    let ends = Vec::from_iter(replies.iter().filter_map(|it| it.rsplit(' ').next()));
+    assert_eq!(ends, [":1", ":2", "6379", "hello", ":1", ":0"]);
+    assert_eq!(run.replies(3), [":1", ":0"]);
+}
+
+#[test]
+fn a_server_that_is_cut_off_names_no_master_until_it_is_back() {
+    let run = run(&[
+        "{ at = '2s', do = 'isolate', node = 2 },".into(),
+        send(2_010, (2, 1), &["PSUBSCRIBE [-+]sdown"]),
+        send(2_700, (2, 2), &[ASK]),
+        send(3_500, (2, 2), &[ASK, "SENTINEL MASTERS"]),
+        "{ at = '3600ms', do = 'heal' },".into(),
+        send(5_000, (2, 2), &[ASK]),
+    ]);
+    let replies = run.replies(2);
+    let expected = [":1", "$2 n1", "+sdown", "*-1", "*0", "-sdown", "$2 n1"];
+    let met = replies
+        .iter()
+        .zip(expected)
+        .filter(|(reply, part)| reply.contains(part));
+    assert_eq!(met.count(), expected.len(), "{replies:?}");
+    assert_eq!(run.closings(2), []);
+}
+
+#[test]
+fn it_closes_connections_only_if_sentinel_is_used_and_then_sends_none_of_their_writes() {
+    for (first, closed, count) in [(ASK, 2, "$1 1"), ("PING", 0, "$1 2")] {
+        let run = run(&[
+            send(1_000, (2, 1), &[first]),
+            send(1_000, (2, 2), &["INCR count"]),
+            send(1_000, (2, 3), &["BLPOP jobs 0"]),
+            "{ at = '2s', do = 'isolate', node = 2 },".into(),
+            send(3_500, (2, 2), &["INCR count"]),
+            send(4_700, (2, 4), &["SET later 1"]),
+            "{ at = '5s', do = 'heal' },".into(),
+            send(8_000, (3, 1), &["GET count", "GET later"]),
+        ]);
+        let closings = run.closings(2);
+        assert!(closings.iter().all(|by| matches!(by, ClosedBy::CutOff(_))));
+        assert_eq!(closings.len(), closed);
+        assert_eq!(run.replies(3), [count, "$1 1"]);
+    }
+}
+
+#[test]
+fn a_long_pause_of_the_server_closes_no_connection() {
+    let run = run(&[
+        send(1_000, (1, 1), &[ASK, "BLPOP jobs 0"]),
+        "{ at = '2s', do = 'pause', node = 1 }, { at = '7s', do = 'resume', node = 1 },".into(),
+        send(8_000, (3, 1), &["RPUSH jobs job"]),
+    ]);
+    assert!(run.time_of(1, "job").is_some());
+}
