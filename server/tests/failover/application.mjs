@@ -94,7 +94,7 @@ repeat(async (number) => {
     await add(queue, number);
     console.log(queue, number);
   }
-  await sleep(50);
+  await sleep(100);
 });
 await text(process.stdin);
 process.stdout.write((await read()).map((number) => `has ${number}\n`).join(''), () => process.exit());

@@ -9,15 +9,13 @@ import threading
 import time
 from collections.abc import Callable, Iterable
 
-from redis.backoff import ConstantBackoff
-from redis.retry import Retry
 from redis.sentinel import Sentinel
 
 library, database, authority, password, *ports = sys.argv[1:]
 timeouts = {"socket_timeout": 5, "socket_connect_timeout": 5}
 access = {"password": password, "ssl": True, "ssl_ca_certs": authority, **timeouts}
 sentinel = Sentinel([("127.0.0.1", int(port)) for port in ports], sentinel_kwargs=access, **access)
-client = sentinel.master_for("flotilla", db=int(database), retry=Retry(ConstantBackoff(0.1), 50))
+client = sentinel.master_for("flotilla", db=int(database))
 
 
 def say(kind: str, number: int) -> None:
@@ -29,7 +27,7 @@ def repeat(step: Callable[[int], None]) -> None:
         try:
             step(number)
         except Exception as error:
-            print(repr(error), file=sys.stderr)
+            print(error, file=sys.stderr)
             time.sleep(0.1)
 
 
@@ -38,7 +36,7 @@ def start(add: Callable[[str, int], object], read: Callable[[], Iterable[int]]) 
         for queue in "kept", "queued":
             add(queue, number)
             say(queue, number)
-        time.sleep(0.05)
+        time.sleep(0.1)
 
     def finish() -> None:
         sys.stdin.read()

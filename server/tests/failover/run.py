@@ -24,7 +24,7 @@ from stores import NODES, PASSWORD, Flotilla, Redis, Store
 HERE = Path(__file__).resolve().parent
 PYTHON, NODE = [sys.executable, HERE / "application.py"], ["node", HERE / "application.mjs"]
 LIBRARIES = {"redis-py": PYTHON, "ioredis": NODE, "node-redis": NODE, "Celery": PYTHON, "BullMQ": NODE}
-PATIENCE = 120
+PATIENCE = 90
 
 
 class Application:

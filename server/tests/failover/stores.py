@@ -75,6 +75,8 @@ class Flotilla(Store):
         super().__init__(program, folder, ports)
         self.sentinels = ports[:3]
         self.cut_off: int | None = None
+        # The loop keeps only weak references to its tasks.
+        self.relays: list[asyncio.Task[None] | None] = []
         self.accepting = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
         self.connecting = ssl.create_default_context(cafile=folder / "ca.crt")
         for context in self.accepting, self.connecting:
@@ -106,6 +108,7 @@ class Flotilla(Store):
                         sink.write(data)
                     data = b""
 
+        self.relays.append(asyncio.current_task())
         with contextlib.closing(writer), contextlib.suppress(OSError, EOFError):
             # The magic, the length and the kind of the first frame, the cluster's id, and the sender.
             greeting = await reader.readexactly(9 + 4 + 1 + 1 + 1)

@@ -153,6 +153,7 @@ impl<H: ConnectionHost> Connection<H> {
     }
 
     fn fail(&mut self, asked: usize, error: &CallError, shared: &mut Shared) {
+        self.leaves_at_cut_off = true;
         for question in Vec::from_iter(self.questions.drain(..asked)) {
             let error = match question.writes {
                 true => error.clone(),

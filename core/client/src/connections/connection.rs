@@ -53,7 +53,8 @@ pub(super) struct Connection<H> {
 
     /// It has read, written, waited or subscribed, and has sent no command of an operator since.
     pub needs_cluster: bool,
-    pub was_open_at_cut_off: bool,
+    /// It was open when this server became cut off, or the cluster has failed to answer it.
+    pub leaves_at_cut_off: bool,
     pub has_input_ended: bool,
     /// No further command begins.
     pub closing: Option<Closing>,
@@ -118,7 +119,7 @@ impl<H: ConnectionHost> Connection<H> {
             is_resting: false,
             was_too_new: false,
             needs_cluster: false,
-            was_open_at_cut_off: false,
+            leaves_at_cut_off: false,
             has_input_ended: false,
             closing: None,
             is_closed: false,

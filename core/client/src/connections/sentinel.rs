@@ -92,8 +92,9 @@ impl Sentinel {
         self.has_clients.then_some(self.next_count)
     }
 
-    pub fn is_cut_off(&self) -> bool {
-        self.without_leader >= CLOSES_AFTER
+    /// Without clients of Sentinel, connections stay and get errors.
+    pub fn closes_connections(&self) -> bool {
+        self.has_clients && self.without_leader >= CLOSES_AFTER
     }
 
     pub fn on_unreachable(&mut self, server: NodeId) {
@@ -253,24 +254,27 @@ impl<H: ConnectionHost> Connections<H> {
 
     pub(super) fn advance_sentinel(&mut self, replica: &Replica) {
         let shared = &mut self.shared;
-        let (was_cut_off, is_asking) = (shared.sentinel.is_cut_off(), !shared.calls.are_idle());
+        let (closed_before, is_asking) = (
+            shared.sentinel.closes_connections(),
+            !shared.calls.are_idle(),
+        );
         shared.sentinel.follow(shared.now, replica, is_asking);
         for (channel, text) in shared.sentinel.take_messages() {
             shared.subscribers.publish_locally(channel, text);
         }
-        if shared.sentinel.is_cut_off() && !was_cut_off && shared.sentinel.has_clients {
+        if shared.sentinel.closes_connections() && !closed_before {
             for id in Vec::from_iter(self.all.keys().copied()) {
-                self.change(id, |one, _| one.was_open_at_cut_off = true);
+                self.change(id, |one, _| one.leaves_at_cut_off = true);
             }
         }
     }
 }
 
 impl<H: ConnectionHost> Connection<H> {
-    /// Clients ask a Sentinel again when their connection ends, and not after an error. One that connects later has
-    /// not come by Sentinel, and stays.
+    /// Clients ask a Sentinel again when their connection ends, and not after an error. One that connects later may
+    /// know no other server, so it gets its error first. It may also be redis-py, which retries at the same address.
     pub(super) fn close_if_cut_off(&mut self, shared: &mut Shared) {
-        if self.was_open_at_cut_off && self.needs_cluster && shared.sentinel.is_cut_off() {
+        if self.leaves_at_cut_off && self.needs_cluster && shared.sentinel.closes_connections() {
             let why = "this server is cut off from the cluster, and clients of Sentinel must find another one";
             self.close(Closing::CutOff(why), shared);
             self.questions.truncate(self.asked);

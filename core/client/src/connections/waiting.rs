@@ -81,6 +81,7 @@ impl<H: ConnectionHost> Connection<H> {
             return;
         };
         (self.pause, self.written) = (Pause::None, self.written.max(index));
+        self.leaves_at_cut_off |= answers.is_err();
         let reply = match answers.map(|mut all| all.pop()) {
             Ok(None) => Vec::new(),
             Ok(Some(Answer::Found(Found::Replies(all)))) => all.concat(),

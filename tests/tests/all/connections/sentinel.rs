@@ -89,3 +89,15 @@ fn a_long_pause_of_the_server_closes_no_connection() {
     ]);
     assert!(run.time_of(1, "job").is_some());
 }
+
+#[test]
+fn a_client_that_returns_to_a_server_that_is_cut_off_is_closed_after_its_error() {
+    let run = run(&[
+        send(1_000, (2, 1), &[ASK]),
+        "{ at = '1s', do = 'isolate', node = 2 },".into(),
+        send(3_600, (2, 2), &["GET k"]),
+        send(3_600, (2, 3), &["BLPOP jobs 1"]),
+    ]);
+    let errors = run.replies(2).concat().matches("-CLUSTERDOWN").count();
+    assert_eq!((errors, run.closings(2).len()), (2, 2));
+}
