@@ -1,4 +1,5 @@
 # Three servers on one machine, with TLS and a password. README.md has the commands.
+# Sentinel names the published ports. For clients in other containers, remove the servers' `command`.
 name: flotilla
 
 x-server: &server
@@ -30,16 +31,19 @@ services:
   n1:
     <<: *server
     hostname: n1
+    command: [serve, --set, "announce=127.0.0.1:7001"]
     ports: ["127.0.0.1:7001:6379"]
     volumes: ["n1:/data", "tls:/tls:ro"]
   n2:
     <<: *server
     hostname: n2
+    command: [serve, --set, "announce=127.0.0.1:7002"]
     ports: ["127.0.0.1:7002:6379"]
     volumes: ["n2:/data", "tls:/tls:ro"]
   n3:
     <<: *server
     hostname: n3
+    command: [serve, --set, "announce=127.0.0.1:7003"]
     ports: ["127.0.0.1:7003:6379"]
     volumes: ["n3:/data", "tls:/tls:ro"]
 

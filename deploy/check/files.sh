@@ -39,6 +39,21 @@ for bad in replicas=2 replica=3 clusterId=xyz maxmemory=lots maxmemoryPolicy=ran
   [[ ${said//\//.} == *"${bad%%=*}"* ]] || fail "the refusal of $bad doesn't name the value: $said"
 done
 
+# 1gb needs 2,751 MiB.
+for case in 8gb,3Gi,1 1gb,3Gi,0 1GiB,2750Mi,1 1024mb,2751Mi,0 1gb,2.8G,1 1gb,3000000000,0 8gb,null,0; do
+  IFS=, read -r size limit expected <<<"$case"
+  said=$(helm template "${chart[@]}" --set "maxmemory=$size,resources.limits.memory=$limit")
+  [[ $(grep -c WARNING <<<"$said") == "$expected" ]] || fail "$size with a limit of $limit: not $expected warnings"
+done
+mkdir -p "$work/parent/charts"
+cp -r helm/flotilla "$work/parent/charts"
+echo '{ apiVersion: v2, name: parent, version: 1.0.0,
+  dependencies: [{ name: flotilla, version: "*", condition: flotilla.enabled }] }' >"$work/parent/Chart.yaml"
+for case in true,1 false,0; do
+  said=$(helm template "$work/parent" --set "flotilla.image.repository=flotilla,flotilla.enabled=${case%,*}")
+  [[ $(grep -c 'kind: StatefulSet' <<<"$said") == "${case#*,}" ]] || fail "as a subchart with enabled=${case%,*}"
+done
+
 echo "== Kubernetes"
 token=$(openssl rand -hex 16)
 echo "$token,check,check,system:masters" >"$work/tokens"

@@ -9,14 +9,16 @@ import http.client
 import os
 import signal
 import subprocess
+import time
 from dataclasses import dataclass
+from ipaddress import IPv4Network, IPv6Network
 from pathlib import Path
 from typing import Any
 
 import yaml
 
 CHART = Path(__file__).parent.parent / "helm" / "flotilla"
-SUBNET = "10.213.0"
+IPV4, IPV6 = IPv4Network("10.213.0.0/24"), IPv6Network("fd00:213::/64")
 CLONE_NEWNET = 0x40000000
 
 
@@ -31,14 +33,19 @@ def ip(arguments: str) -> None:
     run("ip", *arguments.split())
 
 
-def enter_private_network() -> None:
+def add_address(subnet: IPv4Network | IPv6Network, number: int) -> str:
+    """Arguments of `ip`. With nodad, an IPv6 address can be used at once."""
+    return f"address add {subnet[number]}/{subnet.prefixlen} {'nodad' if subnet.version == 6 else ''}"
+
+
+def enter_private_network(subnet: IPv4Network | IPv6Network) -> None:
     """Moves this process into a new namespace with a bridge, so that the machine's own network never changes."""
     if ctypes.CDLL(None, use_errno=True).unshare(CLONE_NEWNET):
         raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()))
     ip("link add pods type bridge")
     # Otherwise the bridge takes the address of one of its ports, which come and go.
     ip("link set pods address 02:00:00:00:00:01 up")
-    ip(f"address add {SUBNET}.1/24 dev pods")
+    ip(f"{add_address(subnet, 1)} dev pods")
 
 
 @dataclass
@@ -63,8 +70,8 @@ class Pod:
 
 
 class Release:
-    def __init__(self, binary: Path, folder: Path) -> None:
-        self.binary, self.folder = binary, folder
+    def __init__(self, binary: Path, folder: Path, subnet: IPv4Network | IPv6Network) -> None:
+        self.binary, self.folder, self.subnet = binary, folder, subnet
         self.pods: list[Pod] = []
         self.secrets: dict[str, dict[str, bytes]] = {}
         self.next_address = 2
@@ -98,10 +105,10 @@ class Release:
         """Gives the pod an address that no pod had before, as each new pod gets."""
         if pod.address:
             ip(f"link delete {pod.name}")
-        pod.address = f"{SUBNET}.{self.next_address}"
-        self.next_address += 1
+        pod.address = str(self.subnet[self.next_address])
         ip(f"link add {pod.name} up master pods type veth peer name eth0 netns {pod.namespace}")
-        ip(f"-n {pod.namespace} address add {pod.address}/24 dev eth0")
+        ip(f"-n {pod.namespace} {add_address(self.subnet, self.next_address)} dev eth0")
+        self.next_address += 1
         ip(f"-n {pod.namespace} link set eth0 up")
         hosts = "".join(f"{each.address} {each.name}.{self.domain}\n" for each in self.pods if each.address)
         for each in self.pods:
@@ -113,25 +120,40 @@ class Release:
         group = self.spec["securityContext"]["fsGroup"]
         for volume in self.spec["volumes"] + [{"name": "data"}, {"name": "data/lost+found"}]:
             folder = pod.folder / volume["name"]
-            if folder.exists():
-                continue
-            folder.mkdir(parents=True)
+            folder.mkdir(parents=True, exist_ok=True)
             os.chown(folder, 0, group)
             folder.chmod(0o2775)
             if secret := volume.get("secret"):
+                # The kubelet replaces all files at once, by one symbolic link.
+                (version := folder / f"..{time.time_ns()}").mkdir()
                 for key, value in self.secrets[secret["secretName"]].items():
-                    (folder / key).write_bytes(value)
-                    (folder / key).chmod(secret["defaultMode"])
+                    (version / key).write_bytes(value)
+                    (version / key).chmod(secret["defaultMode"])
+                    if not (folder / key).is_symlink():
+                        (folder / key).symlink_to(f"..data/{key}")
+                (folder / "..next").symlink_to(version.name)
+                (folder / "..next").replace(folder / "..data")
+
+    def change_secret(self, name: str, data: dict[str, bytes]) -> None:
+        """Pods get it one after the other."""
+        self.secrets[name] |= data
+        for pod in self.pods:
+            self.mount_volumes(pod)
+            time.sleep(1)
 
     def command(self, pod: Pod, *arguments: str) -> list[str]:
         """Runs `flotilla` in the pod, as its container or `kubectl exec` would."""
         folders = {mount["mountPath"]: pod.folder / mount["name"] for mount in self.container["volumeMounts"]}
         environment = [f"HOSTNAME={pod.name}"]
         for variable in self.container["env"]:
-            if source := variable.get("valueFrom", {}).get("secretKeyRef"):
-                value = self.secrets[source["name"]][source["key"]].decode()
+            if source := variable.get("valueFrom"):
+                value = {"metadata.name": pod.name}[source["fieldRef"]["fieldPath"]]
             else:
-                value = str(folders.get(variable["value"], variable["value"]))
+                value = variable["value"]
+            for name, _, earlier in (each.partition("=") for each in environment):
+                value = value.replace(f"$({name})", earlier)
+            if mount := next(filter(Path(value).is_relative_to, folders), None):
+                value = str(folders[mount] / Path(value).relative_to(mount))
             environment.append(f"{variable['name']}={value}")
         user = self.spec["securityContext"]
         return [

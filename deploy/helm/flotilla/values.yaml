@@ -1,3 +1,6 @@
+# Only for a parent chart that has this one as a dependency, with `condition: flotilla.enabled`.
+enabled: true
+
 image:
   # Required. Build deploy/Dockerfile, and push it to a registry that your nodes reach.
   repository: ""
@@ -16,6 +19,10 @@ clusterId: ""
 maxmemory: 1gb
 # Locks need noeviction.
 maxmemoryPolicy: s3-fifo
+
+sentinel:
+  # The name of the master that clients of Sentinel ask for.
+  name: flotilla
 
 # Any other setting that `flotilla settings` lists, such as `raft.heartbeat_interval: 50ms`.
 settings: {}
@@ -36,8 +43,11 @@ storage:
 # Without an existingSecret, the chart generates one and keeps it across upgrades. Tools that
 # only render the chart (`helm template`, Argo CD) would generate a new one each time: give them both.
 passwords:
-  # Has the key `password`, and maybe `password_write` and `password_read`.
+  # Has the key `password`, and maybe `password_write` and `password_read`. Each may have several
+  # passwords, one in each line. Servers use a changed secret without a restart.
   existingSecret: ""
+  # Which of the two optional keys it has. One that is not listed has one password, which is read at the start.
+  existingKeys: []
 tls:
   # Has ca.crt, tls.crt and tls.key. The certificate is for server and client use, and names
   # *.NAME-peers.NAMESPACE.svc.CLUSTERDOMAIN, localhost, 127.0.0.1 and what clients connect to.

@@ -40,3 +40,8 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- define "flotilla.tlsSecret" -}}
 {{ .Values.tls.existingSecret | default (printf "%s-tls" (include "flotilla.name" .)) }}
 {{- end -}}
+
+{{/* After `helm upgrade --reuse-values` from 0.2.0, the value is absent. */}}
+{{- define "flotilla.masterName" -}}
+{{ (.Values.sentinel).name | default "flotilla" }}
+{{- end -}}

@@ -32,7 +32,7 @@ data:
   {{- /* The wildcard covers servers that are added later; operators' commands connect to localhost. */}}
   {{- $hosts := list (printf "*.%s" (include "flotilla.peerDomain" .)) "localhost" $name $service (printf "%s.svc" $service) (printf "%s.svc.%s" $service .Values.clusterDomain) }}
   {{- $ca := genCA (printf "%s CA" $name) 3650 }}
-  {{- $certificate := genSignedCert $name (list "127.0.0.1") $hosts 3650 $ca }}
+  {{- $certificate := genSignedCert $name (list "127.0.0.1" "::1") $hosts 3650 $ca }}
   ca.crt: {{ $ca.Cert | b64enc }}
   tls.crt: {{ $certificate.Cert | b64enc }}
   tls.key: {{ $certificate.Key | b64enc }}

@@ -5,6 +5,7 @@ metadata:
   namespace: {{ .Release.Namespace | quote }}
   labels: {{- include "flotilla.labels" . | nindent 4 }}
 spec:
+  ipFamilyPolicy: PreferDualStack
   selector: {{- include "flotilla.selector" . | nindent 4 }}
   ports:
     - { name: redis, port: 6379, targetPort: redis }
@@ -21,5 +22,6 @@ spec:
   publishNotReadyAddresses: true
   selector: {{- include "flotilla.selector" . | nindent 4 }}
   ports:
+    - { name: redis, port: 6379, targetPort: redis }
     - { name: peers, port: 7101, targetPort: peers }
     - { name: http, port: 9121, targetPort: http }

@@ -2,8 +2,10 @@
   "bootstrap" "true"
   "cluster" (include "flotilla.clusterId" .)
   "servers" (include "flotilla.servers" .)
-  "listen" "0.0.0.0:6379"
-  "http" "0.0.0.0:9121"
+  "listen" "[::]:6379"
+  "announce" (printf "$(POD_NAME).%s" (include "flotilla.peerDomain" .))
+  "sentinel.name" (include "flotilla.masterName" .)
+  "http" "[::]:9121"
   "dir" "/data"
   "tls.dir" "/tls"
   "maxmemory" .Values.maxmemory
@@ -18,6 +20,11 @@ metadata:
   name: {{ include "flotilla.name" . }}
   namespace: {{ .Release.Namespace | quote }}
   labels: {{- include "flotilla.labels" . | nindent 4 }}
+  {{- /* Helm shows no notes of a subchart, and none in `helm template`. */}}
+  {{- with include "flotilla.memoryWarning" . }}
+  annotations:
+    flotilla/warning: {{ quote . }}
+  {{- end }}
 spec:
   replicas: {{ .Values.replicas }}
   serviceName: {{ include "flotilla.name" . }}-peers
@@ -52,17 +59,25 @@ spec:
           image: "{{ required "Set image.repository to where you pushed the image of deploy/Dockerfile." .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           env:
+            - name: POD_NAME
+              valueFrom: { fieldRef: { fieldPath: metadata.name } }
             {{- range $name, $value := $environment }}
             - name: FLOTILLA_{{ $name | upper | replace "." "_" | replace "-" "_" }}
               value: {{ quote $value }}
             {{- end }}
             {{- range list "password" "password_write" "password_read" }}
+            {{- /* A file is read again when it changes, but it must exist. */}}
+            {{- if or (eq . "password") (not $.Values.passwords.existingSecret) (has . $.Values.passwords.existingKeys) }}
+            - name: FLOTILLA_{{ upper . }}_FILE
+              value: /passwords/{{ . }}
+            {{- else }}
             - name: FLOTILLA_{{ upper . }}
               valueFrom:
                 secretKeyRef:
                   name: {{ include "flotilla.passwordSecret" $ | quote }}
                   key: {{ . }}
-                  optional: {{ ne . "password" }}
+                  optional: true
+            {{- end }}
             {{- end }}
           ports:
             - { name: redis, containerPort: 6379 }
@@ -110,6 +125,7 @@ spec:
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: tls, mountPath: /tls, readOnly: true }
+            - { name: passwords, mountPath: /passwords, readOnly: true }
             # For backups on their way out or in.
             - { name: tmp, mountPath: /tmp }
       volumes:
@@ -117,6 +133,10 @@ spec:
           secret:
             secretName: {{ include "flotilla.tlsSecret" . | quote }}
             defaultMode: 288 # 0440
+        - name: passwords
+          secret:
+            secretName: {{ include "flotilla.passwordSecret" . | quote }}
+            defaultMode: 288
         - name: tmp
           emptyDir: {}
       {{- $pods := dict "matchLabels" (include "flotilla.selector" . | fromYaml) | toJson }}
