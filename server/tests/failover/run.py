@@ -127,6 +127,7 @@ def main() -> None:
     parser.add_argument("flotilla", help="the server's binary")
     parser.add_argument("faults", nargs="+", choices=["kill", "cut-off", "pause"])
     parser.add_argument("--redis", metavar="REDIS_SERVER", help="run this Redis with Sentinel instead")
+    parser.add_argument("--set", action="append", default=[], metavar="NAME=VALUE", help="a setting of Flotilla")
     parser.add_argument("--rounds", type=int, default=1)
     parser.add_argument("--seconds", type=float, default=6, help="how long a fault lasts at least")
     parser.add_argument("--ports", type=int, nargs=9, default=list(range(24_500, 24_509)))
@@ -134,7 +135,10 @@ def main() -> None:
     with contextlib.ExitStack() as stack:
         folder = Path(stack.enter_context(tempfile.TemporaryDirectory()))
         subprocess.run([given.flotilla, "certs", "--dir", folder, "localhost"], check=True, stdout=subprocess.DEVNULL)
-        store = (Redis if given.redis else Flotilla)(given.redis or given.flotilla, folder, given.ports)
+        if given.redis:
+            store: Store = Redis(given.redis, folder, given.ports)
+        else:
+            store = Flotilla(given.flotilla, folder, given.ports, given.set)
         stack.callback(store.close)
         try:
             wait_until("the servers are ready", store.is_whole)

@@ -71,9 +71,9 @@ class Store(ABC):
 class Flotilla(Store):
     """Its servers reach each other through relays, which silently drop the bytes of one that is cut off."""
 
-    def __init__(self, program: str, folder: Path, ports: list[int]) -> None:
+    def __init__(self, program: str, folder: Path, ports: list[int], settings: list[str]) -> None:
         super().__init__(program, folder, ports)
-        self.sentinels = ports[:3]
+        self.sentinels, self.settings = ports[:3], settings
         self.cut_off: int | None = None
         # The loop keeps only weak references to its tasks.
         self.relays: list[asyncio.Task[None] | None] = []
@@ -96,6 +96,7 @@ class Flotilla(Store):
             "--servers=" + ",".join(f"{HOST}:{port}" for port in self.ports[3:6]),
             f"--set=peer_listen={HOST}:{self.ports[6 + node]}",
             *(f"--set=tls.dir={self.folder}", f"--set=password={PASSWORD}", "--set=maxmemory-policy=noeviction"),
+            *(f"--set={setting}" for setting in self.settings),
         ]
 
     async def relay(self, node: int, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:

@@ -1,6 +1,8 @@
 //! What clients of Sentinel see when the leader changes, and when their server is cut off.
 
-use super::{ClosedBy, run, send};
+use super::{ClosedBy, Config, Scenario, application, run, send};
+use flotilla_core::check::{CheckedRun, Verdict};
+use flotilla_core::sim::RunMode;
 
 const ASK: &str = "SENTINEL GET-MASTER-ADDR-BY-NAME flotilla";
 
@@ -100,4 +102,21 @@ fn a_client_that_returns_to_a_server_that_is_cut_off_is_closed_after_its_error()
     ]);
     let errors = run.replies(2).concat().matches("-CLUSTERDOWN").count();
     assert_eq!((errors, run.closings(2).len()), (2, 2));
+}
+
+/// Only some random runs have this application together with such long faults.
+#[test]
+fn clients_of_sentinel_pass_the_checks_of_random_runs() {
+    let clients = [1, 2, 3]
+        .map(|client| application("discovery", client, 3, "7s"))
+        .concat();
+    let text = format!(
+        "flotilla = 3\nname = 'n'\nend = '30s'\nnodes = 3\nclients.count = 3\nnetwork.latency = '1ms'
+        actions = [{{ at = '500ms', do = 'transfer_leadership', to = 1 }}, {clients}
+            {{ at = '2s', do = 'isolate', node = 1 }}, {{ at = '6s', do = 'heal' }}]"
+);
+    let mut scenario = Scenario::parse(&text).expect("a scenario");
+    scenario.server = Config::for_servers();
+    let verdict = CheckedRun::replay_in_mode(scenario, Some(RunMode::Shipped)).finish();
+    assert_eq!(verdict, Verdict::Passed);
 }
