@@ -15,9 +15,10 @@ fn five_libraries_go_on_when_their_server_is_killed_or_cut_off() -> Result<()> {
     python.arg(env!("CARGO_BIN_EXE_flotilla"));
     python.args(["kill", "cut-off", "--seconds=0", "--ports"]);
     python.args(free_ports(9).iter().map(u16::to_string));
-    // On a busy machine, the relays between the servers pause for longer than the usual timeouts.
+    // On a busy machine, the servers and the relays between them pause for longer than the usual timeouts.
     python.args([
         "--set=raft.heartbeat_interval=150ms",
+        "--set=raft.clock_jump_bound=250ms",
         "--set=raft.election_timeout_min=500ms",
         "--set=raft.election_timeout_max=700ms",
     ]);

@@ -135,6 +135,8 @@ def main() -> None:
     with contextlib.ExitStack() as stack:
         folder = Path(stack.enter_context(tempfile.TemporaryDirectory()))
         subprocess.run([given.flotilla, "certs", "--dir", folder, "localhost"], check=True, stdout=subprocess.DEVNULL)
+        # Otherwise Python reads all authorities of the system for each connection.
+        os.environ["SSL_CERT_FILE"] = str(folder / "ca.crt")
         if given.redis:
             store: Store = Redis(given.redis, folder, given.ports)
         else:
@@ -149,7 +151,7 @@ def main() -> None:
             exercise(store, applications, given.faults * given.rounds, given.seconds)
         except Exception:
             for log in sorted(folder.glob("*.log")):
-                print(f"== {log.name}\n{log.read_text()[-2000:]}", file=sys.stderr)
+                print(f"== {log.name}\n{log.read_text()[-1000:]}", file=sys.stderr)
             raise
 
 

@@ -1,7 +1,7 @@
 //! What clients of Sentinel see when the leader changes, and when their server is cut off.
 
 use super::{ClosedBy, Config, Scenario, application, run, send};
-use flotilla_core::check::{CheckedRun, Verdict};
+use flotilla_core::check::failure_search::{CheckedRun, Verdict};
 use flotilla_core::sim::RunMode;
 
 const ASK: &str = "SENTINEL GET-MASTER-ADDR-BY-NAME flotilla";
