@@ -235,14 +235,15 @@ impl Session {
             }
         };
         let mut options = args.get(1..).unwrap_or_default();
+        // A HELLO that fails changes nothing.
+        let (mut credentials, mut new_name) = (None, None);
         while let Some(option) = options.split_off_first() {
             match &option.to_ascii_uppercase()[..] {
                 b"AUTH" if options.len() >= 2 => {
-                    self.auth(options.split_off(..2).unwrap_or_default())?
+                    credentials = options.split_off(..2);
                 }
                 b"SETNAME" if !options.is_empty() => {
-                    self.client.details().name =
-                        name(options.split_off_first().map_or(&[], |name| name))?
+                    new_name = options.split_off_first().map(|it| name(it)).transpose()?;
                 }
                 _ => {
                     return Err(Error::new(format_args!(
@@ -252,7 +253,11 @@ impl Session {
                 }
             }
         }
+        credentials.map(|given| self.auth(given)).transpose()?;
         self.right.ok_or_else(no_password)?;
+        if let Some(name) = new_name {
+            self.client.details().name = name;
+        }
         caller.version = version;
         Ok(Value::fields([
             ("server", Value::text("flotilla")),

@@ -128,3 +128,23 @@ fn with_no_touch_only_touch_keeps_a_key_from_eviction() -> Result<()> {
     );
     Ok(())
 }
+
+#[test]
+fn a_hello_that_fails_changes_nothing() -> Result<()> {
+    let (mut cluster, _place) = servers(1, &[])?;
+    cluster
+        .stop(1)
+        .and(cluster.start_with(1, &["--set=password=right"]))?;
+    let mut client = wait_for("the server", || Connection::to(cluster.port(1)).ok())?;
+    for options in [
+        "SETNAME a",
+        "SETNAME a AUTH default wrong",
+        "AUTH default right BOGUS",
+    ] {
+        client.ask(&format!("HELLO 3 {options}"))?;
+        ensure!(client.text("PING")?.starts_with("NOAUTH"), "{options}");
+    }
+    client.ask("HELLO 3 AUTH default right")?;
+    assert_eq!(client.text("CLIENT GETNAME")?, "nil");
+    Ok(())
+}

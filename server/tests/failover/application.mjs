@@ -9,7 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 const require = createRequire(`${process.env.NODE_MODULES}/`);
 const [library, database, authority, password, ...ports] = process.argv.slice(2);
 const sentinels = ports.map((port) => ({ host: '127.0.0.1', port: Number(port) }));
-const tls = { ca: readFileSync(authority) };
+const tls = authority ? { ca: readFileSync(authority) } : undefined;
 
 /** @typedef {{ add(queue: string, number: string): Promise<unknown>, read(): Promise<string[]> }} Queues */
 
@@ -56,7 +56,7 @@ async function ioredis() {
 /** @returns {Promise<Queues>} */
 async function nodeRedis() {
   const { createSentinel } = require('redis');
-  const access = { password, pingInterval: 1000, socket: { tls: true, ...tls, socketTimeout: 5000 } };
+  const access = { password, pingInterval: 1000, socket: { tls: Boolean(tls), ...tls, socketTimeout: 5000 } };
   const [writer, worker] = [3, 2].map((RESP) =>
     createSentinel({
       RESP,

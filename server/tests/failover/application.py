@@ -13,7 +13,8 @@ from redis.sentinel import Sentinel
 
 library, database, authority, password, *ports = sys.argv[1:]
 timeouts = {"socket_timeout": 5, "socket_connect_timeout": 5}
-access = {"password": password, "ssl": True, "ssl_ca_certs": authority, **timeouts}
+tls = {"ssl": True, "ssl_ca_certs": authority} if authority else {}
+access = {"password": password, **tls, **timeouts}
 sentinel = Sentinel([("127.0.0.1", int(port)) for port in ports], sentinel_kwargs=access, **access)
 client = sentinel.master_for("flotilla", db=int(database))
 
@@ -66,7 +67,8 @@ def celery() -> None:
     servers = ";".join(f"sentinel://:{password}@127.0.0.1:{port}/{database}" for port in ports)
     app = Celery(broker=servers)
     app.conf.broker_transport_options = {"master_name": "flotilla", "sentinel_kwargs": access, **timeouts}
-    app.conf.broker_use_ssl = {"ssl_ca_certs": authority, "ssl_cert_reqs": ssl.CERT_REQUIRED}
+    if authority:
+        app.conf.broker_use_ssl = {"ssl_ca_certs": authority, "ssl_cert_reqs": ssl.CERT_REQUIRED}
     app.conf.broker_channel_error_retry = True
 
     @app.task(name="take", lazy=False)

@@ -35,7 +35,7 @@ class Application:
         self.numbers: dict[str, list[int]] = defaultdict(list)
         self.times: dict[str, list[float]] = defaultdict(list)
         self.pauses: dict[str, list[float]] = defaultdict(list)
-        arguments = [library, database, store.folder / "ca.crt", PASSWORD, *store.sentinels]
+        arguments = [library, database, store.authority, PASSWORD, *store.sentinels]
         with open(store.folder / f"{library}.log", "ab") as log:
             self.process = subprocess.Popen(
                 [*LIBRARIES[library], *map(str, arguments)],
@@ -125,7 +125,7 @@ def exercise(store: Store, applications: list[Application], faults: list[str], s
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("flotilla", help="the server's binary")
-    parser.add_argument("faults", nargs="+", choices=["kill", "cut-off", "pause"])
+    parser.add_argument("faults", nargs="+", choices=["kill", "cut-off", "pause"], help="with TLS, unless one is cut-off")
     parser.add_argument("--redis", metavar="REDIS_SERVER", help="run this Redis with Sentinel instead")
     parser.add_argument("--set", action="append", default=[], metavar="NAME=VALUE", help="a setting of Flotilla")
     parser.add_argument("--rounds", type=int, default=1)
@@ -134,9 +134,11 @@ def main() -> None:
     given = parser.parse_args()
     with contextlib.ExitStack() as stack:
         folder = Path(stack.enter_context(tempfile.TemporaryDirectory()))
-        subprocess.run([given.flotilla, "certs", "--dir", folder, "localhost"], check=True, stdout=subprocess.DEVNULL)
-        # Otherwise Python reads all authorities of the system for each connection.
-        os.environ["SSL_CERT_FILE"] = str(folder / "ca.crt")
+        # To cut a server off, the relays must read which one has connected.
+        if "cut-off" not in given.faults:
+            subprocess.check_output([given.flotilla, "certs", "--dir", folder, "localhost"])
+            # Otherwise Python reads all authorities of the system for each connection.
+            os.environ["SSL_CERT_FILE"] = str(folder / "ca.crt")
         if given.redis:
             store: Store = Redis(given.redis, folder, given.ports)
         else:
@@ -151,7 +153,8 @@ def main() -> None:
             exercise(store, applications, given.faults * given.rounds, given.seconds)
         except Exception:
             for log in sorted(folder.glob("*.log")):
-                print(f"== {log.name}\n{log.read_text()[-1000:]}", file=sys.stderr)
+                lines = [line for line in log.read_text().splitlines() if "alert=" not in line]
+                print(f"== {log.name}", *lines[-15:], sep="\n", file=sys.stderr)
             raise
 
 

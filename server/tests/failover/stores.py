@@ -1,9 +1,8 @@
-"""Three servers with TLS and a password, of Flotilla or of Redis with Sentinel, and the ways in which one fails."""
+"""Three servers with a password, of Flotilla or of Redis with Sentinel, and the ways in which one fails."""
 
 import asyncio
 import contextlib
 import signal
-import ssl
 import subprocess
 import threading
 from abc import ABC, abstractmethod
@@ -17,18 +16,16 @@ NODES = range(3)
 
 
 class Store(ABC):
-    """`folder` has the certificates. The first three `ports` are for clients."""
+    """It uses TLS if `folder` has certificates. The first three `ports` are for clients."""
 
     sentinels: list[int]
 
     def __init__(self, program: str, folder: Path, ports: list[int]) -> None:
         self.program, self.folder, self.ports = program, folder, ports
         self.processes: dict[int, subprocess.Popen[bytes]] = {}
-        authority = str(folder / "ca.crt")
-        self.clients = [
-            redis.Redis(HOST, port, password=PASSWORD, ssl=True, ssl_ca_certs=authority, socket_timeout=30)
-            for port in ports
-        ]
+        self.authority = str(folder / "ca.crt") if (folder / "ca.crt").exists() else ""
+        tls = {"ssl": True, "ssl_ca_certs": self.authority} if self.authority else {}
+        self.clients = [redis.Redis(HOST, port, password=PASSWORD, socket_timeout=30, **tls) for port in ports]
 
     @abstractmethod
     def arguments(self, node: int) -> list[str]: ...
@@ -69,7 +66,7 @@ class Store(ABC):
 
 
 class Flotilla(Store):
-    """Its servers reach each other through relays, which silently drop the bytes of one that is cut off."""
+    """Without TLS, its servers reach each other through relays, which drop the bytes of one that is cut off."""
 
     def __init__(self, program: str, folder: Path, ports: list[int], settings: list[str]) -> None:
         super().__init__(program, folder, ports)
@@ -77,14 +74,9 @@ class Flotilla(Store):
         self.cut_off: int | None = None
         # The loop keeps only weak references to its tasks.
         self.relays: list[asyncio.Task[None] | None] = []
-        self.accepting = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
-        self.connecting = ssl.create_default_context(cafile=folder / "ca.crt")
-        for context in self.accepting, self.connecting:
-            context.load_cert_chain(folder / "tls.crt", folder / "tls.key")
         loop = asyncio.new_event_loop()
-        for node in NODES:
-            relay = asyncio.start_server(partial(self.relay, node), HOST, ports[3 + node], ssl=self.accepting)
-            loop.run_until_complete(relay)
+        for node in [] if self.authority else NODES:
+            loop.run_until_complete(asyncio.start_server(partial(self.relay, node), HOST, ports[3 + node]))
         threading.Thread(target=loop.run_forever, daemon=True).start()
         for node in NODES:
             self.start(node)
@@ -94,8 +86,8 @@ class Flotilla(Store):
             *("serve", "--bootstrap", f"--cluster={1:016}", f"--node={node + 1}", f"--dir={self.folder}/n{node + 1}"),
             f"--listen={HOST}:{self.ports[node]}",
             "--servers=" + ",".join(f"{HOST}:{port}" for port in self.ports[3:6]),
-            f"--set=peer_listen={HOST}:{self.ports[6 + node]}",
-            *(f"--set=tls.dir={self.folder}", f"--set=password={PASSWORD}", "--set=maxmemory-policy=noeviction"),
+            f"--set=tls.dir={self.folder}" if self.authority else f"--set=peer_listen={HOST}:{self.ports[6 + node]}",
+            *(f"--set=password={PASSWORD}", "--set=maxmemory-policy=noeviction"),
             *(f"--set={setting}" for setting in self.settings),
         ]
 
@@ -115,7 +107,7 @@ class Flotilla(Store):
             greeting = await reader.readexactly(9 + 4 + 1 + 1 + 1)
             sender = greeting[-1] - 1
             assert sender in NODES, f"the greeting has changed: {greeting!r}"
-            answers, onward = await asyncio.open_connection(HOST, self.ports[6 + node], ssl=self.connecting)
+            answers, onward = await asyncio.open_connection(HOST, self.ports[6 + node])
             await asyncio.gather(copy(reader, onward, greeting), copy(answers, writer, b""))
 
     def set_cut_off(self, node: int, is_cut_off: bool) -> None:
@@ -133,10 +125,11 @@ class Redis(Store):
         self.sentinels = ports[3:6]
         for node in range(6):
             (folder / str(node)).mkdir()
-            lines = [f"dir {folder}/{node}", f"bind {HOST}", "port 0", f"tls-port {ports[node]}"]
-            lines += [f"requirepass {PASSWORD}", "tls-replication yes", "tls-auth-clients no"]
-            lines += [f"tls-cert-file {folder}/tls.crt", f"tls-key-file {folder}/tls.key"]
-            lines += [f"tls-ca-cert-file {folder}/ca.crt"]
+            lines = [f"dir {folder}/{node}", f"bind {HOST}", f"port {ports[node]}", f"requirepass {PASSWORD}"]
+            if self.authority:
+                lines += ["port 0", f"tls-port {ports[node]}", "tls-replication yes", "tls-auth-clients no"]
+                lines += [f"tls-cert-file {folder}/tls.crt", f"tls-key-file {folder}/tls.key"]
+                lines += [f"tls-ca-cert-file {self.authority}"]
             if node in NODES:
                 lines += ["appendonly yes", "appendfsync always", 'save ""', "repl-diskless-sync-delay 0"]
                 lines += [f"user peer on >{PASSWORD} ~* &* +@all", "masteruser peer", f"masterauth {PASSWORD}"]

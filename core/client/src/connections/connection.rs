@@ -246,8 +246,19 @@ impl<H: ConnectionHost> Connection<H> {
     }
 
     pub fn push(&mut self, encoded: Bytes, now: Instant) {
+        self.push_in_pieces(Vec::new(), encoded, now);
+    }
+
+    pub fn push_in_pieces(&mut self, pieces: Vec<Bytes>, last: Bytes, now: Instant) {
         let number = self.open(None, now);
-        self.fill(number, Vec::new(), Sent::Message(encoded), now);
+        self.fill(number, pieces, Sent::Message(last), now);
+    }
+
+    /// Whether a write of its own is in flight, or an earlier message still waits.
+    pub fn holds_messages(&self) -> bool {
+        let is_message = |slot: &Slot| matches!(slot.reply, Some(Sent::Message(_)));
+        self.questions.front().is_some_and(|first| first.writes)
+            || self.slots.iter().rev().any(is_message)
     }
 
     pub fn finish_with(&mut self, number: u64, reply: &Value, now: Instant) {

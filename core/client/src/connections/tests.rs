@@ -3,7 +3,7 @@
 use super::{
     Caller, ConnectionHost, ConnectionId, Connections, ConnectionsConfig, Handled, Translated,
 };
-use crate::{Answers, CallError};
+use crate::{Answers, CallError, Delivery};
 use bytes::Bytes;
 use flotilla_cache::{Answer, Config, Found, NamedSettings, Operation, Refusal, Seen};
 use flotilla_redis::{Error, ServerCommand, Value, Version, split_line};
@@ -126,6 +126,20 @@ fn commands_that_arrive_before_an_answer_form_the_next_question() {
         "read GET a in database 1, GET b in database 1"
     );
     assert_eq!(client.replies(), ":1 :2 :3 :4 +OK :5 +PONG ");
+}
+
+#[test]
+fn messages_keep_their_order_behind_the_reply_to_a_write() {
+    let mut client = Client::new();
+    client.send("PUBLISH news 1\nGET k\n");
+    for (message, reply) in [("*1\r\n+a\r\n", ":1"), ("*1\r\n+b\r\n", ":2")] {
+        client.connections.change(ID, |one, shared| {
+            (one.version, one.subscriber) = (Version::Resp3, Some(1));
+            one.on_delivery(Delivery::Message(message.into()), shared);
+        });
+        client.answer(Ok(replies(reply)));
+    }
+    assert_eq!(client.replies(), ":1 :2 >1 +a >1 +b ");
 }
 
 #[test]

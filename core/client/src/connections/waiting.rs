@@ -132,6 +132,11 @@ impl<H: ConnectionHost> Connection<H> {
             // It was in flight at RESET, or when the connection was closed.
             _ if self.subscriber.is_none() => {}
             Delivery::Message(_) if self.closing.is_some() || self.has_input_ended => {}
+            // As in Redis, a client that publishes to itself gets the reply first.
+            Delivery::Message(array) if self.holds_messages() => {
+                let (kind, rest) = as_push(array, version);
+                self.push_in_pieces(Vec::from_iter(kind), rest, now);
+            }
             // It follows the replies that are there, and does not wait for the others.
             Delivery::Message(array) => {
                 self.release_replies();
