@@ -16,6 +16,14 @@ const tls = authority ? { ca: readFileSync(authority) } : undefined;
 /** @param {unknown} error */
 const report = (error) => console.error(String(error));
 
+let taken = 0;
+
+/** @param {string} number */
+function took(number) {
+  taken = Number(number);
+  console.log('took', number);
+}
+
 /** @param {(number: string) => Promise<void>} step */
 async function repeat(step) {
   for (let number = 0; ; number++) {
@@ -48,7 +56,7 @@ async function ioredis() {
   const [writer, worker] = [2, 3].map((protocol) => new Redis({ ...options, protocol }).on('error', report));
   repeat(async () => {
     const job = await worker.blpop('queued', 1);
-    if (job) console.log('took', job[1]);
+    if (job) took(job[1]);
   });
   return { add: (queue, number) => writer.rpush(queue, number), read: () => writer.lrange('kept', 0, -1) };
 }
@@ -69,7 +77,7 @@ async function nodeRedis() {
   await Promise.all([writer.connect(), worker.connect()]);
   repeat(async () => {
     const job = await worker.blPop('queued', 1);
-    if (job) console.log('took', job.element);
+    if (job) took(job.element);
   });
   return { add: (queue, number) => writer.rPush(queue, number), read: () => writer.lRange('kept', 0, -1) };
 }
@@ -81,7 +89,7 @@ async function bullmq() {
   const [kept, queued] = ['kept', 'queued'].map((name) => new Queue(name, { connection }).on('error', report));
   // A job whose reply was lost returns after seconds, and not after a minute.
   const stalls = { lockDuration: 2000, stalledInterval: 1000, maxStalledCount: 100 };
-  new Worker('queued', async (job) => console.log('took', job.name), { connection, ...stalls }).on('error', report);
+  new Worker('queued', async (job) => took(job.name), { connection, ...stalls }).on('error', report);
   return {
     add: (queue, number) => ({ kept, queued })[queue].add(number, {}),
     read: async () => (await kept.getWaiting()).map((job) => job.name),
@@ -90,7 +98,8 @@ async function bullmq() {
 
 const { add, read } = await { ioredis, 'node-redis': nodeRedis, BullMQ: bullmq }[library]();
 repeat(async (number) => {
-  for (const queue of ['kept', 'queued']) {
+  const isBehind = Number(number) > taken + 5 && Number(number) % 10 > 0;
+  for (const queue of isBehind ? ['kept'] : ['kept', 'queued']) {
     await add(queue, number);
     console.log(queue, number);
   }

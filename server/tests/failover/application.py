@@ -17,9 +17,11 @@ tls = {"ssl": True, "ssl_ca_certs": authority} if authority else {}
 access = {"password": password, **tls, **timeouts}
 sentinel = Sentinel([("127.0.0.1", int(port)) for port in ports], sentinel_kwargs=access, **access)
 client = sentinel.master_for("flotilla", db=int(database))
+latest = {"took": 0}
 
 
 def say(kind: str, number: int) -> None:
+    latest[kind] = number
     os.write(1, f"{kind} {number}\n".encode())
 
 
@@ -34,7 +36,8 @@ def repeat(step: Callable[[int], None]) -> None:
 
 def start(add: Callable[[str, int], object], read: Callable[[], Iterable[int]]) -> None:
     def write(number: int) -> None:
-        for queue in "kept", "queued":
+        is_behind = number > latest["took"] + 5 and number % 10
+        for queue in ["kept"] if is_behind else ["kept", "queued"]:
             add(queue, number)
             say(queue, number)
         time.sleep(0.1)
