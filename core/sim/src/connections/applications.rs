@@ -4,8 +4,8 @@
 //! Programs don't judge their replies. They only name keys and values so that the checks can, by the traffic alone.
 
 mod dialogues;
-mod groups;
 mod discovery;
+mod groups;
 mod jobs;
 mod lists;
 mod others;
