@@ -155,7 +155,7 @@ def change_passwords(release: Release, clients: Clients) -> None:
 
     old = dict(release.secrets["flotilla-passwords"])
     new = {key: os.urandom(16).hex().encode() for key in old}
-    release.change_secret("flotilla-passwords", {key: old[key] + b"\n" + new[key] for key in old})
+    release.change_secret("flotilla-passwords", {key: old[key] + b"\nor\n" + new[key] for key in old})
     wait_until("all passwords are valid", lambda: all(all_answer(it, "+OK") for it in [*old.values(), *new.values()]))
     clients.password = new["password_write"].decode()
     release.change_secret("flotilla-passwords", new)
