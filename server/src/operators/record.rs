@@ -252,6 +252,7 @@ impl<'a> Recording<'a> {
             _ => return Err(ReadError::NoRecording),
         };
         let first = next_frame(&mut frames).and_then(decode_start);
+        let first = first.filter(|(start, ..)| start.config.validate().is_ok());
         let (start, overrides, release) = first.ok_or(ReadError::DamagedStart)?;
         let mut number = 0;
         for step in decode_steps(frames) {
