@@ -263,6 +263,8 @@ fn work(application: Application) -> &'static str {
         Application::Workers => "waits for jobs",
         Application::Wakeups => "wakes connections that wait",
         Application::Dialogues => "sends commands with known replies",
+        Application::Groups => "reads a stream in a consumer group",
+        Application::Discovery => "asks Sentinel for the leader",
         Application::Messages => "publishes and subscribes",
         Application::Locks => "takes locks",
         Application::Scans => "adds and scans keys",
