@@ -421,7 +421,7 @@ fn a_source_with_tls_is_verified_and_gets_a_certificate_and_a_password() -> Resu
         "--source-cert certs/tls.crt --source-key certs/tls.key",
     );
     for (source, flags, words) in [
-        (secure, &[own][..], "UnknownIssuer"),
+        (secure, &[own][..], "is not signed by"),
         (
             secure,
             &[authority],

@@ -41,7 +41,11 @@ fn no_script_makes_servers_differ() -> Result<()> {
 
 #[test]
 fn an_error_keeps_a_scripts_writes_and_a_limit_undoes_them() -> Result<()> {
-    let (cluster, _place) = three(&["reads=stale", "request_timeout=60s"])?;
+    let (cluster, _place) = three(&[
+        "reads=stale",
+        "request_timeout=60s",
+        "cache.script_bytes=64mb",
+    ])?;
     let (mut client, term) = (
         Connection::to(cluster.port(1))?,
         number(&cluster, 1, "raft_term")?,

@@ -283,7 +283,6 @@ fn a_kept_script_that_only_reads_needs_no_entry() {
             (2, 1),
             &["SET a blue PX 3000", "SCRIPT LOAD 'calls: PING'"],
         ),
-        send(1_000, (3, 1), &["PING"]),
         // The first run of each goes through the log, which keeps it.
         send(1_500, (2, 1), &[get, flagged]),
         send(2_000, (3, 1), &[get, flagged, ping]),
@@ -291,10 +290,11 @@ fn a_kept_script_that_only_reads_needs_no_entry() {
     ]);
     assert_eq!(run.replies(2)[2..], ["*1 $4 blue", "*1 :4"]);
     assert_eq!(
-        run.replies(3)[1..],
+        run.replies(3),
         ["*1 $4 blue", "*1 :4", "*1 +PONG", "*1 $-1"]
     );
-    assert_eq!(run.operations, 4);
+    // Those of client 2, whose SET counts as two.
+    assert_eq!(run.operations, 5);
 }
 
 #[test]

@@ -100,7 +100,7 @@ fn waiting_writes_nothing_to_the_log_and_one_element_one_attempt() -> Result<()>
 
 #[test]
 fn a_wait_ends_with_its_client_and_by_an_operator() -> Result<()> {
-    let (mut cluster, _place) = servers(1, &[])?;
+    let (mut cluster, _place) = servers(1, &["cache.batch_operations=10000"])?;
     let port = cluster.port(1);
     let blocked = |behind: &str| -> Result<(Client, String)> {
         let mut client = Client::to(port)?;
