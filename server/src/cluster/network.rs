@@ -25,12 +25,14 @@ pub struct NoConnection {
     pub is_refusal: bool,
 }
 
+/// An address, and what makes an attempt to connect to it begin again.
+type Destination = (Arc<Lookup>, Arc<Notify>);
+
 pub struct Network {
     cluster: ClusterId,
     pub node: NodeId,
     pub tls: Option<Arc<Tls>>,
-    /// Each with what makes an attempt to connect begin again.
-    addresses: Mutex<BTreeMap<NodeId, (Arc<Lookup>, Arc<Notify>)>>,
+    addresses: Mutex<BTreeMap<NodeId, Destination>>,
     failures: Mutex<BTreeMap<u32, NoConnection>>,
 }
 
