@@ -15,7 +15,7 @@ use std::io::{BufReader, Read};
 
 pub static CHECKSUM: Crc<u64, Table<16>> = Crc::<u64, Table<16>>::new(&CRC_64_REDIS);
 
-/// Redis packs no more into one string, and by default accepts values of half as much.
+/// The most that Redis packs into one string. By default, it accepts values of half as much.
 const MAX_STRING_BYTES: u64 = 1 << 30;
 
 const MODULE_DATA: &str = "the data of a module: Flotilla has no modules";
