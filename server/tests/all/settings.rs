@@ -110,11 +110,18 @@ fn the_capacity_of_a_new_cluster_follows_maxmemory_and_a_new_disk_undoes_no_sett
 
 #[test]
 fn a_cluster_that_rises_keeps_its_limits_and_gets_the_settings_of_its_files() -> Result<()> {
-    let (mut cluster, _place) = three(&["level=2", "cache.work_units=5000000"])?;
+    let (mut cluster, _place) = three(&[
+        "level=2",
+        "cache.work_units=5000000",
+        "raft.election_timeout_max=1s",
+    ])?;
     cluster
         .nodes()
         .try_for_each(|node| restart(&mut cluster, node, &["level=3"]))?;
     assert_eq!(setting(&cluster, "work_units")?, "");
+    // The leader must reach n3 again, which has restarted last.
+    write(&cluster, 3, "key", 2)?;
+    wait_for_keys(&cluster, 2)?;
     for change in ["level 3", "maxmemory 4gb cache.subscriptions 7"] {
         assert_eq!(ask(&cluster, 1, &format!("CONFIG SET {change}"))?, "OK");
     }
