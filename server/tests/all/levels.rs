@@ -38,6 +38,8 @@ fn new_commands_wait_for_their_level_which_outlasts_restarts() -> Result<()> {
     ensure!(refusal.contains("n3 has not said"), "{refusal}");
     assert_eq!(ask(&cluster, 1, "CONFIG GET level")?, "level 2");
     cluster.start(3)?;
+    // With a new entry, n3 is whole only once the leader reaches it again.
+    ask(&cluster, 3, "DEL absent")?;
     cluster.wait_until_whole()?;
     for line in [
         "CONFIG SET level 3",
