@@ -101,6 +101,12 @@ impl Session {
         SESSION_MEMORY + self.answers.values().map(answer_memory).sum::<u64>()
     }
 
+    /// As long as it is remembered.
+    #[must_use]
+    pub fn answer(&self, sequence: Sequence) -> Option<&Answer> {
+        self.answers.get(&sequence.0)
+    }
+
     /// The highest request number that was applied.
     #[must_use]
     pub fn newest(&self) -> u64 {

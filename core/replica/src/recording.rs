@@ -6,11 +6,14 @@
 //! The file is [`MAGIC`] and [frames](frame): a [`Header`], then [`Timed`] records in the order of one common clock, the
 //! last of which is [`Record::End`]. All are in postcard's format.
 //!
-//! `checkpoint.rs` encodes a running replica, and `scripts.rs` repeats scripts without their engine.
+//! `checkpoint.rs` encodes a running replica, `scripts.rs` repeats scripts without their engine, and `notes.rs` has the
+//! commands of clients.
 
 mod checkpoint;
+mod notes;
 mod scripts;
 
+pub use notes::{Note, words_digest};
 pub use scripts::{RecordedScripts, ScriptRun};
 
 use crate::{CacheOverrides, Config, Effects, Envelope, Input, Member, Replica, StartError};
@@ -65,7 +68,7 @@ pub enum Record {
     End,
 }
 
-/// One call of [`Replica::step_all`].
+/// One call of [`Replica::step_all`], or [notes](Step::notes).
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Step {
     /// By the server's own clock.
@@ -358,6 +361,9 @@ impl Replica {
     /// Does again what a recorded server did. `scripts` has those of the step. Returns whether the effects are the
     /// recorded ones.
     pub fn repeat(&mut self, step: &Step, scripts: &RecordedScripts, out: &mut Effects) -> bool {
+        if step.notes().is_some() {
+            return true;
+        }
         if !step.scripts.is_empty() {
             self.use_scripts(scripts);
         }

@@ -69,7 +69,7 @@ pub use nemesis::{
 pub use network::{Address, InFlight, MessageId, Network, NetworkConfig, Payload};
 pub use node::{Failure, LastCrash, Node, Status};
 pub use observed::observed_expectations;
-pub use recorded::{OpenError, Recording};
+pub use recorded::{OpenError, Recording, Rerun, RerunResult};
 pub use released::Mode;
 pub use scenario::{
     Action, DiskConfig, Distribution, Expect, Field, FieldKind, Gaps, Keep, Operation, ReadPath,

@@ -5,13 +5,15 @@
 //! message has any effect of its own: only the next record moves a server.
 //!
 //! `file.rs` reads the recording, `clients.rs` shows requests as operations of clients, and `take_over.rs` continues
-//! as a simulation.
+//! as a simulation. `rerun.rs` plays a part of it in a new cluster.
 
 mod clients;
 mod file;
+mod rerun;
 mod take_over;
 
 pub use file::{OpenError, Recording};
+pub use rerun::{Rerun, RerunResult};
 
 use crate::network::{Address, MessageId, Payload};
 use crate::node::Status;
@@ -20,7 +22,7 @@ use crate::step::{Cause, LossReason, Place, SimEventKind};
 use crate::world::{Due, World};
 use clients::OpenRequests;
 use flotilla_replica::recording::{
-    Begin, BeginError, Record, RecordedScripts, Step, Timed, digest, message_key,
+    Begin, BeginError, Record, RecordedScripts, ScriptRun, Step, Timed, digest, message_key,
 };
 use flotilla_replica::{DiskQueue, Effects, Input, Write};
 use flotilla_storage::Identity;
@@ -108,6 +110,20 @@ impl World {
     #[must_use]
     pub fn recording(&self) -> Option<&Arc<Recording>> {
         self.playback.as_ref().map(|playback| &playback.recording)
+    }
+
+    /// The encoded notes with this number, from 0, if the replay has passed them.
+    #[must_use]
+    pub fn recorded_notes(&self, number: usize) -> Option<(Instant, NodeId, &[u8])> {
+        let playback = self.playback.as_ref()?;
+        let notes = playback.recording.notes.get(number)?;
+        (notes.place < playback.place).then_some((notes.time, notes.node, &notes.encoded))
+    }
+
+    /// One that the replay has passed, by [`ScriptRun::key`].
+    #[must_use]
+    pub fn recorded_script(&self, key: u64) -> Option<Arc<ScriptRun>> {
+        self.playback.as_ref()?.scripts.get(key).cloned()
     }
 
     /// When the simulation has taken over from a recording.

@@ -19,6 +19,9 @@ pub struct ScriptRun {
     reply: Result<Bytes, ScriptError>,
 }
 
+/// The key of a run that is no script, and has notes as its reply.
+const NOTES: u64 = 0;
+
 fn key(script: &Script<'_>) -> u64 {
     Fingerprint::of(&(script.sha1, script.keys, script.arguments, script.seed))
 }
@@ -44,6 +47,30 @@ impl ScriptContext for Watched<'_> {
 }
 
 impl ScriptRun {
+    /// Names it among all runs.
+    #[must_use]
+    pub fn key(&self) -> u64 {
+        self.key
+    }
+
+    /// The words of each.
+    pub fn calls(&self) -> impl Iterator<Item = &[Bytes]> {
+        self.calls.iter().map(|(_, words, _)| &words[..])
+    }
+
+    pub(super) fn carrying(notes: Bytes) -> ScriptRun {
+        ScriptRun {
+            key: NOTES,
+            calls: Vec::new(),
+            work: 0,
+            reply: Ok(notes),
+        }
+    }
+
+    pub(super) fn carried(&self) -> Option<&Bytes> {
+        self.reply.as_ref().ok().filter(|_| self.key == NOTES)
+    }
+
     /// [`ScriptEngine::run`], with what it did.
     pub fn of(
         engine: &dyn ScriptEngine,
@@ -100,6 +127,12 @@ pub struct RecordedScripts(NumberMap<Arc<ScriptRun>>);
 impl core::panic::RefUnwindSafe for RecordedScripts {}
 
 impl RecordedScripts {
+    /// By [`ScriptRun::key`].
+    #[must_use]
+    pub fn get(&self, key: u64) -> Option<&Arc<ScriptRun>> {
+        self.0.get(key)
+    }
+
     pub fn add(&mut self, runs: &[ScriptRun]) {
         for run in runs {
             self.0.insert(run.key, Arc::new(run.clone()));

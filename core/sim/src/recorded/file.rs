@@ -15,6 +15,7 @@ use std::sync::Arc;
 pub struct Recording {
     header: Header,
     records: List<Bytes>,
+    pub(super) notes: List<Notes>,
     /// Of the file so far, and with the zeros at the ends of the servers' files.
     bytes: u64,
     unpacked_bytes: u64,
@@ -23,6 +24,16 @@ pub struct Recording {
     /// With the settings of the first server.
     scenario: Option<Arc<Scenario>>,
     releases: SmallMap<NodeId, String>,
+}
+
+/// They move no server, so they are no steps of a world.
+#[derive(Clone, Debug)]
+pub(super) struct Notes {
+    /// Of the record that follows.
+    pub place: usize,
+    pub time: Instant,
+    pub node: NodeId,
+    pub encoded: Bytes,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -85,6 +96,7 @@ impl Recording {
         let mut recording = Recording {
             header,
             records: List::new(),
+            notes: List::new(),
             bytes: offset as u64,
             unpacked_bytes: 0,
             end: Instant::ZERO,
@@ -123,8 +135,24 @@ impl Recording {
                     && timed.time >= self.end
                     && !self.is_complete
             };
-            self.note(decode(frame).filter(is_possible).ok_or(damaged)?)?;
-            self.records.push_back(frames.slice_ref(frame));
+            let timed = decode(frame).filter(is_possible).ok_or(damaged)?;
+            if let Record::Step(step) = &timed.record
+                && let Some(encoded) = step.notes()
+            {
+                let (place, time) = (
+                    self.records.len(),
+                    timed.time.min(Instant::ZERO + bounds::END),
+                );
+                self.notes.push_back(Notes {
+                    place,
+                    time,
+                    node: timed.node,
+                    encoded: encoded.clone(),
+                });
+            } else {
+                self.note(timed)?;
+                self.records.push_back(frames.slice_ref(frame));
+            }
             offset = next;
         }
         Ok(())

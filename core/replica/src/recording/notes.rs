@@ -1,0 +1,90 @@
+//! What a server knows beside the steps of its replica: the commands of its clients, and how long work took.
+//!
+//! From level 3 on, a recording has notes. [`Record`](super::Record) is closed, so they travel in a [`Step`] without
+//! inputs, which a replica does not repeat.
+
+use super::{ScriptRun, Step, take};
+use bytes::Bytes;
+use core::hash::{Hash, Hasher};
+use flotilla_types::{Duration, Fingerprint, Instant};
+use serde::{Deserialize, Serialize};
+use std::borrow::Cow;
+
+/// Connections have the numbers that CLIENT ID shows.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum Note<'a> {
+    /// Before its first note after a checkpoint, and when its name may have changed.
+    Connection {
+        connection: u64,
+        address: String,
+        name: String,
+        database: u8,
+        /// How many of its earlier commands have no reply yet.
+        unanswered: u64,
+    },
+    /// The server has read a command. A long one is cut.
+    Sent {
+        connection: u64,
+        words: Cow<'a, [Bytes]>,
+    },
+    /// To the oldest command that has none. A long one is cut.
+    Reply {
+        connection: u64,
+        reply: Cow<'a, Bytes>,
+    },
+    Closed {
+        connection: u64,
+    },
+    /// The step before has run a script.
+    Script {
+        /// The [digest](words_digest) of its keys and arguments.
+        arguments: u64,
+        /// See [`ScriptRun::key`].
+        run: u64,
+        took: Duration,
+    },
+    /// The step before took long, and used the processor for that.
+    LongStep {
+        took: Duration,
+    },
+}
+
+/// The same for words that are whole and for words that a recording has cut.
+pub fn words_digest(words: &mut dyn Iterator<Item = &Bytes>) -> u64 {
+    const WORDS: usize = 32;
+    const WORD_BYTES: usize = 256;
+    let mut digest = Fingerprint::default();
+    for word in words.take(WORDS) {
+        word[..word.len().min(WORD_BYTES)].hash(&mut digest);
+    }
+    digest.finish()
+}
+
+impl Note<'_> {
+    /// Up to the first one that this release does not know.
+    pub fn decode_all(mut encoded: &[u8]) -> impl Iterator<Item = Note<'static>> {
+        core::iter::from_fn(move || take(&mut encoded))
+    }
+}
+
+impl Step {
+    /// `encoded` has one [encoded](super::encode) note after the other.
+    #[must_use]
+    pub fn of_notes(at: Instant, encoded: Bytes) -> Step {
+        Step {
+            at,
+            scripts: vec![ScriptRun::carrying(encoded)],
+            ..Step::default()
+        }
+    }
+
+    /// `None` for a step of a replica.
+    #[must_use]
+    pub fn notes(&self) -> Option<&Bytes> {
+        self.scripts
+            .first()
+            .filter(|_| self.inputs.is_empty())?
+            .carried()
+    }
+}
