@@ -19,6 +19,7 @@ mod rules;
 mod scenarios;
 mod stage;
 mod story;
+mod summary;
 
 pub use lists::*;
 pub use playground::*;

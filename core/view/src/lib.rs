@@ -8,6 +8,7 @@
 //! - `logs/` draws what each server has, `recovery/` what it does with its disk when it starts.
 //! - `stage/` has the keys and commands that the drawing shows, and `key.rs` finds the keys of a command.
 //! - `explain/` has the texts for events, `causes/` finds out why they happened.
+//! - `summary/` finds the incidents of a whole run, and lists the commands of its clients.
 //! - `diagram/` draws the run as a sequence diagram.
 //! - `failure_search.rs` searches random runs for failed checks, `rules.rs` tests a reader's own rule.
 //! - `saved.rs` makes a test of a run, `export.rs` and `record.rs` write its events.
@@ -37,6 +38,7 @@ mod series;
 mod session;
 mod settings;
 mod stage;
+mod summary;
 
 pub use diagram::WindowQuery;
 pub use explain::{CAPTION_WORDS, Explanation, explain};

@@ -25,6 +25,7 @@ mod series;
 mod server;
 mod stage;
 mod story;
+mod summary;
 mod time;
 mod transcript;
 
@@ -74,6 +75,10 @@ pub use stage::{
     StageClient, StageCommit, StageEntry, StageKey, StageValue, StageView, ValueState,
 };
 pub use story::{StoryRun, StoryStepView, StoryView};
+pub use summary::{
+    Affected, EstimatePlan, IncidentStep, IncidentView, LatestWrite, Phrase, SentList, SentQuery,
+    SentRow, SummaryBar, SummaryView, Waits,
+};
 pub use time::{
     BranchComparison, BranchView, OwnAction, SearchResult, ServerDifference, ServerState, SideView,
 };

@@ -49,7 +49,7 @@ struct Counts {
     received: u64,
     /// Answers that reached their clients.
     answers: u64,
-    /// How long the clients have waited for them, in microseconds.
+    /// The longest wait for one of them, in microseconds.
     waited: u64,
     /// Keys that reads have found.
     hits: u64,
@@ -107,7 +107,9 @@ impl Series {
                     let (hits, misses) = answered.hits_and_misses();
                     let counts = self.of(node);
                     counts.answers += 1;
-                    counts.waited += answered.answered_at.since(answered.invoked_at).0;
+                    counts.waited = counts
+                        .waited
+                        .max(answered.answered_at.since(answered.invoked_at).0);
                     counts.hits += hits;
                     counts.misses += misses;
                 }
@@ -195,7 +197,7 @@ impl Sum for Counts {
             sent: sum.sent + one.sent,
             received: sum.received + one.received,
             answers: sum.answers + one.answers,
-            waited: sum.waited + one.waited,
+            waited: sum.waited.max(one.waited),
             hits: sum.hits + one.hits,
             misses: sum.misses + one.misses,
             disk_writes: sum.disk_writes + one.disk_writes,

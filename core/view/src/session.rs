@@ -5,7 +5,7 @@
 //! `actions.rs` takes actions back, `branches.rs` keeps other histories of the run, `comparison.rs`
 //! compares two of them, `recovery.rs` has logs and recoveries, `exercise.rs` a student's task,
 //! `connections.rs` the clients' connections, `transcript.rs` a client's prompt, `stage.rs` the keys on the stage,
-//! `key_history.rs` what happened to one of them, `story.rs` the steps of a story, and
+//! `key_history.rs` what happened to one of them, `story.rs` the steps of a story, `summary.rs` its incidents, and
 //! `checks.rs` has checks, clients' requests and known bugs.
 
 use super::causes::{self, RunObserver};
@@ -41,6 +41,7 @@ mod recovery;
 mod search;
 mod stage;
 mod story;
+mod summary;
 #[cfg(test)]
 mod tests;
 pub(super) mod transcript;
@@ -167,7 +168,7 @@ impl Session {
 
     #[must_use]
     pub fn settings(&self) -> Vec<SettingsTable> {
-        settings::tables(self.timeline.world().scenario())
+        settings::of_world(self.timeline.world())
     }
 
     /// Runs until `time`, but at most `max_steps`. Returns whether `time` is reached.
@@ -263,7 +264,9 @@ impl Session {
     #[must_use]
     pub fn series(&self) -> SeriesView {
         let (world, now) = (self.timeline.world(), self.timeline.cursor());
-        self.timeline.observer().series.view(world, now)
+        let mut series = self.timeline.observer().series.view(world, now);
+        self.log.summary.add_waits(&mut series);
+        series
     }
 
     /// The newest faults of servers, disks, clocks and links in all that was played, at most `max`, oldest first.

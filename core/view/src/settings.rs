@@ -1,10 +1,30 @@
 //! A scenario's settings, for the page to offer.
 
 use super::model::{SettingRefusal, SettingView, SettingsTable};
-use flotilla_sim::Scenario;
+use flotilla_sim::{Scenario, World};
 use flotilla_types::{ConfigError, Settings};
 
-pub(super) fn tables(scenario: &Scenario) -> Vec<SettingsTable> {
+/// The defaults of a recording are those of real servers.
+pub(super) fn of_world(world: &World) -> Vec<SettingsTable> {
+    let mut all = tables(world.scenario());
+    if let Some(recording) = world.recording() {
+        let usual = tables(&Scenario {
+            server: flotilla_replica::Config::for_servers(),
+            ..recording.scenario()
+        });
+        let usual = usual.into_iter().flat_map(|table| table.settings);
+        for (own, usual) in all
+            .iter_mut()
+            .flat_map(|table| &mut table.settings)
+            .zip(usual)
+        {
+            own.setting.default = usual.setting.given;
+        }
+    }
+    all
+}
+
+fn tables(scenario: &Scenario) -> Vec<SettingsTable> {
     let table = |(name, table): (&str, &dyn Settings)| SettingsTable {
         name: name.into(),
         about: table.about(),

@@ -53,6 +53,14 @@ impl Logs {
             Some(replica) => running::rows(world, node, replica),
             None => self.on_disk(world, node).clone(),
         };
+        // A real disk may have stored a write that its server did not live to see.
+        if let Some(own) = rows
+            .first_mut()
+            .filter(|_| world.is_replay() && node.replica().is_none())
+            && own.note.starts_with(|it: char| it.is_ascii_digit())
+        {
+            own.note.insert_str(0, "at least ");
+        }
         let recovery = self.recovery(node);
         // The files of another cluster that were set aside in it tell nothing of this one.
         let recovery = recovery.filter(|recovery| recovery.cluster() == world.cluster());

@@ -137,6 +137,8 @@ border! {
         /// The event by which it began.
         pub event: u64,
         pub client: Option<u32>,
+        /// In its place, the name or address of a recorded connection.
+        pub sender: Option<String>,
         pub command: String,
         pub reply: String,
         /// `entry 13`, `never applied`.

@@ -73,8 +73,8 @@ const CHARTS: [Chart; 10] = [
         id: "answer",
         name: "Time to answer",
         unit: "ms",
-        help: "From a client's request to the server's answer, on average",
-        value: |at| ratio(at.recent.waited, 1_000.0 * at.recent.answers as f64),
+        help: "From a client's request to the server's answer, for the slowest one",
+        value: |at| ratio(at.recent.waited, 1_000.0).filter(|_| at.recent.answers > 0),
     },
     Chart {
         id: "waiting",

@@ -10,6 +10,7 @@ use super::transcript::Transcripts;
 use crate::causes::RunObserver;
 use crate::explain::{Explanation, actions, alerts, explain, weight};
 use crate::model::{EventView, KeyRecovery, Marker, MarkerKind, Weight};
+use crate::summary::Summary;
 use crate::{facts, recovery};
 use flotilla_raft::{CommitReason, Event as RaftEvent};
 use flotilla_replica::Event as ReplicaEvent;
@@ -31,6 +32,7 @@ pub(super) struct EventLog {
     pub(super) checks: CheckedRun,
     pub(super) commands: Commands,
     pub(super) journal: Journal,
+    pub(super) summary: Summary,
     pub(super) exchanges: Exchanges,
     pub(super) transcripts: Transcripts,
     /// Without those of single messages.
@@ -146,6 +148,9 @@ impl EventLog {
         }
         self.commands.observe(step);
         self.journal.observe(step);
+        if world.recording().is_some() {
+            self.summary.observe(world, step);
+        }
         self.exchanges.observe(step);
         self.transcripts.observe(world, step);
         let is_marked = |event: &SimEvent| is_fault(&event.kind) && !is_about_message(&event.kind);
@@ -195,6 +200,9 @@ impl EventLog {
         self.key_recoveries.retain(|one| one.time <= time.0);
         self.commands.forget_after(step);
         self.journal.forget_after(time);
+        if step < self.summary.steps {
+            self.summary = Summary::default();
+        }
         self.exchanges.forget_after(step);
         self.transcripts.forget_after(step);
         self.faults.retain(|fault| fault.step <= step);

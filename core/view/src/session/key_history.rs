@@ -4,6 +4,7 @@
 //! request that may have been applied.
 
 mod journal;
+mod recorded;
 #[cfg(test)]
 mod tests;
 
@@ -104,6 +105,9 @@ impl Session {
     #[must_use]
     pub fn key_history(&self, key: &KeyName) -> KeyHistory {
         let (key, now) = (Key::named(key), self.timeline.cursor());
+        if let Some(history) = self.recorded_key_history(&key) {
+            return history;
+        }
         let all = &self.log.journal.records;
         let (past, future) = all.split_at(all.partition_point(|it| it.time <= now));
         let mut records = Vec::from_iter(

@@ -1,0 +1,130 @@
+//! The summary of a run, the commands that its clients sent, and an estimate for other settings.
+
+use super::{KeyName, Tone, border};
+use serde::{Deserialize, Serialize};
+
+border! {
+    #[non_exhaustive]
+    pub struct SummaryView {
+        pub title: String,
+        pub about: String,
+        /// What the recording does not have.
+        pub lacks: Vec<String>,
+        pub end: u64,
+        /// For equal parts of the time until `end`.
+        pub bars: Vec<SummaryBar>,
+        /// The worst first.
+        pub incidents: Vec<IncidentView>,
+        /// How many smaller ones are left out.
+        pub more: usize,
+    }
+
+    #[derive(Default)]
+    #[non_exhaustive]
+    pub struct SummaryBar {
+        /// Of the commands that were sent in this part.
+        pub slowest: u64,
+        /// The one for which that command waited.
+        pub incident: Option<usize>,
+    }
+
+    #[non_exhaustive]
+    pub struct IncidentView {
+        pub title: String,
+        pub time: u64,
+        pub lines: Vec<Vec<Phrase>>,
+        /// Their times rise.
+        pub steps: Vec<IncidentStep>,
+    }
+
+    #[non_exhaustive]
+    pub struct Phrase {
+        pub text: String,
+        /// The commands of the incident that it is about.
+        pub commands: Option<Affected>,
+    }
+
+    #[derive(Copy, Deserialize)]
+    #[non_exhaustive]
+    pub enum Affected {
+        Waited,
+        AppliedWithoutReply,
+        NotApplied,
+    }
+
+    #[non_exhaustive]
+    pub struct IncidentStep {
+        pub time: u64,
+        pub title: String,
+        pub text: String,
+        pub server: Option<u32>,
+    }
+
+    #[derive(Default, Deserialize)]
+    #[non_exhaustive]
+    pub struct SentQuery {
+        /// Each of its words must be in the arguments, the reply, a script's calls or the connection's name.
+        pub text: String,
+        pub connection: Option<usize>,
+        /// By its place in the latest summary.
+        pub incident: Option<(usize, Affected)>,
+        pub slowest_first: bool,
+        /// How many to leave out. Without it, those around the moment shown, or the slowest.
+        pub skip: Option<usize>,
+        pub limit: usize,
+    }
+
+    #[non_exhaustive]
+    pub struct SentList {
+        pub rows: Vec<SentRow>,
+        pub skipped: usize,
+        pub total: usize,
+    }
+
+    /// A command, with all that is known of it by the end of the run.
+    #[non_exhaustive]
+    pub struct SentRow {
+        pub id: usize,
+        pub time: u64,
+        pub took: u64,
+        pub connection: usize,
+        /// The connection's name, or else its address.
+        pub sender: String,
+        pub server: Option<u32>,
+        pub command: String,
+        pub key: Option<KeyName>,
+        /// Of a script.
+        pub calls: Vec<String>,
+        pub reply: String,
+        /// `entry 13`, `never applied`.
+        pub outcome: String,
+        pub tone: Tone,
+        /// Its time includes a wait that its client has asked for.
+        pub blocks: bool,
+    }
+
+    #[non_exhaustive]
+    pub struct LatestWrite {
+        pub row: SentRow,
+        /// When the last server so far applied it.
+        pub applied_at: u64,
+    }
+
+    /// What is played of a recording, and how that part really went.
+    #[non_exhaustive]
+    pub struct EstimatePlan {
+        pub from: u64,
+        pub until: u64,
+        pub real: Waits,
+        /// How the simulation differs from the real cluster.
+        pub limits: Vec<String>,
+    }
+
+    #[non_exhaustive]
+    pub struct Waits {
+        pub longest: u64,
+        /// How many commands count as having waited.
+        pub waited: usize,
+        pub elections: u64,
+    }
+}

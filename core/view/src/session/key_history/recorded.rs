@@ -1,0 +1,88 @@
+//! The history of a key in a recording that has the commands of its clients.
+
+use super::ROWS;
+use crate::explain::cache::removal_text;
+use crate::key::Key;
+use crate::model::{KeyHistory, KeyHistoryRow};
+use crate::session::{Session, event_id};
+use flotilla_types::{Index, Instant};
+
+/// The items before the moment shown and after it, with one more than is shown on each side.
+fn around<T>(all: &[T], past: usize) -> &[T] {
+    &all[past.saturating_sub(ROWS + 1)..all.len().min(past + ROWS + 1)]
+}
+
+impl Session {
+    /// Unlike in a simulation, each row tells how its command ended, whatever moment is shown.
+    pub(super) fn recorded_key_history(&self, key: &Key) -> Option<KeyHistory> {
+        let (summary, now) = (&self.log.summary, self.timeline.cursor());
+        let all = &summary.commands.all;
+        if summary.commands.noted.is_empty() || summary.steps < self.timeline.head_step() {
+            return None;
+        }
+        let ids = Vec::from_iter((0..all.len()).filter(|id| all[*id].is_about(key)));
+        let mut rows = Vec::new();
+        for &id in around(&ids, ids.partition_point(|id| all[*id].sent <= now)) {
+            let row = summary.row(id);
+            rows.push(KeyHistoryRow {
+                sender: Some(row.sender),
+                command: row.command,
+                reply: row.reply,
+                outcome: row.outcome,
+                tone: row.tone,
+                ..self.recorded_row(all[id].sent, all[all[id].exec.unwrap_or(id)].entry)
+            });
+        }
+        let removals = Vec::from_iter(
+            summary
+                .commands
+                .removals
+                .iter()
+                .filter(|it| it.2.key == key.bytes),
+        );
+        for (time, index, removed) in around(&removals, removals.partition_point(|it| it.0 <= now))
+        {
+            let row = KeyHistoryRow {
+                command: removal_text(removed.why).into(),
+                outcome: format!("entry {index}"),
+                ..self.recorded_row(*time, Some((*index, *time)))
+            };
+            rows.insert(rows.partition_point(|it| it.time <= time.0), row);
+        }
+        let past = rows.partition_point(|it| it.time <= now.0);
+        Some(KeyHistory {
+            about: self.about(key),
+            has_earlier: past > ROWS,
+            has_later: past + ROWS < rows.len(),
+            rows: rows
+                .drain(past.saturating_sub(ROWS)..rows.len().min(past + ROWS))
+                .collect(),
+        })
+    }
+
+    fn recorded_row(&self, time: Instant, entry: Option<(Index, Instant)>) -> KeyHistoryRow {
+        let mut row = KeyHistoryRow {
+            time: time.0,
+            event: event_id(self.timeline.step_at(time), 0),
+            ..KeyHistoryRow::default()
+        };
+        if let Some((index, applied)) = entry.filter(|it| it.1 <= self.timeline.cursor()) {
+            let records = &self.log.journal.records;
+            let later = records[records.partition_point(|it| it.time < applied)..].iter();
+            if let Some(record) = later
+                .take_while(|it| it.time == applied)
+                .find(|it| it.index() == Some(index))
+            {
+                row.event = record.event;
+                row.servers = self
+                    .timeline
+                    .world()
+                    .nodes()
+                    .iter()
+                    .map(|node| self.applied_by(node, record, time))
+                    .collect();
+            }
+        }
+        row
+    }
+}

@@ -1,0 +1,74 @@
+//! The summary of all that was played. A recording is followed as it is replayed; a simulation only when asked.
+
+use super::Session;
+use crate::model::{
+    EstimatePlan, LatestWrite, SentList, SentQuery, SettingChange, SummaryView, Waits,
+};
+use flotilla_types::ConfigError;
+
+impl Session {
+    /// Prepares [`Session::summary`] and [`Session::sent`] in parts. Returns whether it is done.
+    pub fn summarize(&mut self, max_steps: u64) -> bool {
+        let (summary, head) = (&mut self.log.summary, self.timeline.head_step());
+        if summary.steps < head {
+            let (after, upto) = (summary.steps, summary.steps.saturating_add(max_steps));
+            self.timeline
+                .replay(after, upto, &mut |world, step| summary.observe(world, step));
+        }
+        summary.steps >= head
+    }
+
+    pub fn summary(&mut self) -> SummaryView {
+        self.summarize(u64::MAX);
+        self.log
+            .summary
+            .view(self.timeline.world(), self.timeline.head())
+    }
+
+    /// The commands that clients sent.
+    pub fn sent(&mut self, query: &SentQuery) -> SentList {
+        self.summarize(u64::MAX);
+        self.log.summary.list(query, self.timeline.cursor())
+    }
+
+    /// Of a recording.
+    #[must_use]
+    pub fn latest_write(&self) -> Option<LatestWrite> {
+        self.log.summary.latest_write()
+    }
+
+    /// What [`Session::estimate`] plays for an incident of the latest summary.
+    #[must_use]
+    pub fn estimate_plan(&self, incident: usize) -> EstimatePlan {
+        self.log.summary.plan(incident)
+    }
+
+    /// Simulates an incident of a recording with other settings.
+    ///
+    /// # Errors
+    /// A setting is unknown or out of range, the simulation does not finish, or this is no recording.
+    pub fn estimate(
+        &self,
+        incident: usize,
+        changes: &[SettingChange],
+        seed: u64,
+    ) -> Result<Waits, ConfigError> {
+        let (summary, world) = (&self.log.summary, self.timeline.world());
+        let recorded = summary
+            .recorded_scenario(world)
+            .ok_or_else(|| ConfigError::new("the run", "a simulation", "a recording"))?;
+        let mut scenario = recorded.with_settings(
+            changes
+                .iter()
+                .map(|it| (it.path.as_str(), it.value.as_str())),
+        )?;
+        scenario.seed = seed;
+        summary.estimate(world, incident, scenario).ok_or_else(|| {
+            ConfigError::new(
+                "the simulation",
+                "too long with these settings",
+                "one in which a leader is elected and answers",
+            )
+        })
+    }
+}

@@ -1,0 +1,569 @@
+//! The commands that clients sent, each with its reply and its entry.
+//!
+//! They come from a recording's notes, from simulated connections, or else from the requests of clients. An entry
+//! doesn't name its connection: it belongs to the oldest equal command that its server has open.
+
+use crate::explain::cache::told;
+use crate::key::requests;
+use bytes::Bytes;
+use flotilla_cache::{Answer, Command as Entry, Execution, Operation, Removed};
+use flotilla_redis::{Flag, Run, blocking, find, number};
+use flotilla_replica::recording::{Note, ScriptRun, words_digest};
+use flotilla_replica::{ClientId, Event, Replica, RequestBody};
+use flotilla_sim::{
+    Answered, ClientEvent, ClosedBy, ConnectionEvent, Operation as Request, OperationResult,
+    Payload, Place, SimEventKind, Step, Traffic, World,
+};
+use flotilla_types::{Duration, Fingerprint, Index, Instant, Level, NodeId, SmallMap};
+use std::collections::{BTreeSet, VecDeque};
+use std::sync::Arc;
+
+/// The connection that stands for the requests of a client.
+const REQUESTS: u64 = u64::MAX;
+
+#[derive(Debug, Default)]
+pub(crate) struct Commands {
+    /// In the order in which they were sent.
+    pub all: Vec<Command>,
+    pub connections: Vec<Connection>,
+    /// Of a recording with notes: the keys that expired or were evicted.
+    pub removals: Vec<(Instant, Index, Removed)>,
+    /// The servers whose recording has notes.
+    pub noted: Vec<NodeId>,
+    /// The newest command with an entry, and when a server last applied that.
+    pub latest_write: Option<(usize, Instant)>,
+    pub has_met_full_cache: bool,
+    /// By client and number. In a recording, a server is the client with its number.
+    open: SmallMap<(u32, u64), usize>,
+    /// Writes that may still get an entry, after their digests.
+    unapplied: BTreeSet<(u64, usize)>,
+    /// By client: how often its server has ended.
+    runs: SmallMap<u32, u64>,
+    sessions: SmallMap<u64, Sender>,
+    newest_entry: Index,
+    /// Scripts that this server has applied, and not noted yet.
+    scripts: VecDeque<(NodeId, usize)>,
+}
+
+/// A client, and the run of its server.
+type Sender = (u32, u64);
+
+#[derive(Debug, Default)]
+pub(crate) struct Connection {
+    pub name: String,
+    pub address: String,
+    pub server: Option<NodeId>,
+    pub closed_at: Option<Instant>,
+    /// It stands for the requests of a client, whose answers come in any order.
+    pub is_client: bool,
+    sender: Sender,
+    database: u8,
+    /// Commands from before the recording, whose replies come first.
+    unknown: u64,
+    unanswered: VecDeque<usize>,
+    transaction: Option<Vec<usize>>,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct Command {
+    pub connection: usize,
+    pub database: u8,
+    /// Empty if it was sent before the recording.
+    pub words: Vec<Bytes>,
+    pub sent: Instant,
+    /// With its reply, or with its connection.
+    pub ended: Option<Instant>,
+    pub reply: Option<Bytes>,
+    pub writes: bool,
+    /// It may wait because its client wants that, or stands behind such a command.
+    pub blocks: bool,
+    /// With the time at which a server first applied it.
+    pub entry: Option<(Index, Instant)>,
+    /// What the entry answered, as long as the client has not got that.
+    pub result: Option<Bytes>,
+    pub script: Option<(Arc<ScriptRun>, Duration)>,
+    /// The EXEC of a queued command, and the queued commands of an EXEC.
+    pub exec: Option<usize>,
+    pub queued: Vec<usize>,
+    digest: u64,
+}
+
+fn row(words: &[Bytes]) -> Option<&'static flotilla_redis::Command> {
+    words.first().and_then(|_| find(words).ok())
+}
+
+fn writes(words: &[Bytes]) -> bool {
+    row(words).is_some_and(|row| matches!(row.run, Run::Write(_) | Run::Script(_)))
+}
+
+/// A transaction has that of its first write.
+fn digest(operation: &Operation) -> u64 {
+    let first = match operation {
+        Operation::Batch(all) => all
+            .iter()
+            .find(|one| matches!(one, Operation::Redis(it) if writes(&it.words))),
+        _ => None,
+    };
+    match first.unwrap_or(operation) {
+        Operation::Redis(command) => words_digest(&mut command.words.iter()),
+        typed => Fingerprint::of(typed),
+    }
+}
+
+impl Command {
+    pub fn row(&self) -> Option<&'static flotilla_redis::Command> {
+        row(&self.words)
+    }
+
+    pub fn is_script(&self) -> bool {
+        self.row().is_some_and(|row| row.name.starts_with("eval"))
+    }
+
+    pub fn took(&self, now: Instant) -> Duration {
+        self.ended.unwrap_or(now).max(self.sent).since(self.sent)
+    }
+
+    /// Its client will never learn what became of it.
+    pub fn is_uncertain(&self) -> bool {
+        self.ended.is_some()
+            && self
+                .reply
+                .as_ref()
+                .is_none_or(|it| it.starts_with(b"-UNCERTAIN"))
+    }
+
+    pub fn has_met_full_cache(&self) -> bool {
+        self.reply
+            .as_ref()
+            .is_some_and(|it| it.starts_with(b"-OOM"))
+    }
+
+    /// Of a script.
+    pub fn calls(&self) -> impl Iterator<Item = &[Bytes]> {
+        self.script.iter().flat_map(|(run, _)| run.calls())
+    }
+}
+
+impl Commands {
+    pub(super) fn on_note(&mut self, world: &World, time: Instant, node: NodeId, note: Note<'_>) {
+        if !self.noted.contains(&node) {
+            self.noted.push(node);
+        }
+        match note {
+            Note::Connection {
+                connection,
+                address,
+                name,
+                database,
+                unanswered,
+            } => {
+                let (known, at) = (self.connections.len(), self.connection(node.0, connection));
+                let own = &mut self.connections[at];
+                if at == known || time == Instant::ZERO {
+                    (own.database, own.unknown) = (database, unanswered);
+                }
+                (own.server, own.address, own.name) = (Some(node), address, name);
+            }
+            Note::Sent { connection, words } => {
+                let at = self.connection(node.0, connection);
+                self.send(time, at, words.into_owned());
+            }
+            Note::Reply { connection, reply } => {
+                let at = self.connection(node.0, connection);
+                self.reply(time, at, reply.into_owned());
+            }
+            Note::Closed { connection } => self.close(time, (node.0, connection)),
+            Note::Script {
+                arguments,
+                run,
+                took,
+            } => {
+                let is_it = |(by, id): &(NodeId, usize)| {
+                    *by == node
+                        && words_digest(&mut self.all[*id].words.iter().skip(3)) == arguments
+                };
+                if let Some(at) = self.scripts.iter().position(is_it) {
+                    self.all[self.scripts[at].1].script =
+                        world.recorded_script(run).map(|run| (run, took));
+                    self.scripts.drain(..=at);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    pub(super) fn observe(&mut self, world: &World, step: &Step) {
+        let (time, known) = (step.time, self.newest_entry);
+        for event in &step.events {
+            match (event.place, &event.kind) {
+                (Place::Client(client), SimEventKind::Client(ClientEvent::Invoked(it))) => {
+                    self.on_request(world, client, it)
+                }
+                (Place::Client(client), SimEventKind::Client(ClientEvent::Answered(it))) => {
+                    self.on_answer(client, it)
+                }
+                (Place::Client(client), SimEventKind::Sent { message, .. }) => {
+                    if let Some(Payload::Request(request)) =
+                        world.network().get(*message).map(|it| &it.payload)
+                        && let RequestBody::Command(Entry::Apply(apply)) = &request.body
+                    {
+                        let sender = self.sender(client.0);
+                        self.sessions.get_or_insert_with(apply.session.0, || sender);
+                    }
+                }
+                (
+                    Place::Node(node),
+                    SimEventKind::Replica(Event::Applied {
+                        index,
+                        command,
+                        taken,
+                    }),
+                ) => {
+                    if *index > known
+                        && *taken == Execution::Done
+                        && let Some(replica) = world.node(node).replica()
+                    {
+                        self.on_entry(time, replica, *index, command);
+                    }
+                    self.newest_entry = self.newest_entry.max(*index);
+                    if let Some((id, at)) = &mut self.latest_write
+                        && self.all[*id].entry.is_some_and(|it| it.0 == *index)
+                    {
+                        *at = time;
+                    }
+                }
+                (_, SimEventKind::Replica(Event::KeysRemoved { index, removed }))
+                    if *index > known && !self.noted.is_empty() =>
+                {
+                    self.removals
+                        .extend(removed.iter().map(|it| (time, *index, it.clone())));
+                }
+                (
+                    Place::Node(node),
+                    SimEventKind::Killed { .. }
+                    | SimEventKind::Stopped { .. }
+                    | SimEventKind::NotRecorded
+                    | SimEventKind::Started { .. },
+                ) if world.is_replay() => {
+                    self.close_all(time, node);
+                }
+                (_, SimEventKind::SimulationBegins) => world
+                    .nodes()
+                    .iter()
+                    .for_each(|it| self.close_all(time, it.id())),
+                (_, SimEventKind::ClusterRecreated { .. }) => {
+                    (self.newest_entry, self.sessions) = Default::default()
+                }
+                _ => {}
+            }
+        }
+        for event in world.connection_events() {
+            self.on_traffic(time, event);
+        }
+    }
+
+    fn on_traffic(&mut self, time: Instant, event: &ConnectionEvent) {
+        let (client, number) = (event.client, event.connection);
+        let at = self.connection(client.0, number.into());
+        match &event.traffic {
+            Traffic::Opened { server, .. } => {
+                let own = &mut self.connections[at];
+                (own.server, own.name) = (Some(*server), format!("{client} #{number}"));
+            }
+            Traffic::Sent(words) => self.send(time, at, words.clone()),
+            Traffic::Reply(reply) => self.reply(time, at, reply.clone()),
+            Traffic::Closed(by) => {
+                *self.runs.get_or_default(client.0) += u64::from(*by == ClosedBy::ServerDown);
+                self.close(time, (client.0, number.into()));
+            }
+            _ => {}
+        }
+    }
+
+    fn sender(&self, client: u32) -> Sender {
+        (client, self.runs.get(&client).copied().unwrap_or(0))
+    }
+
+    fn connection(&mut self, client: u32, number: u64) -> usize {
+        let sender = self.sender(client);
+        *self.open.get_or_insert_with((client, number), || {
+            self.connections.push(Connection {
+                sender,
+                ..Connection::default()
+            });
+            self.connections.len() - 1
+        })
+    }
+
+    fn send(&mut self, sent: Instant, connection: usize, words: Vec<Bytes>) {
+        let (own, id) = (&mut self.connections[connection], self.all.len());
+        let name = row(&words).map_or("", |row| row.name);
+        if name == "select"
+            && let Some(database) = number(&words[1]).and_then(|it| u8::try_from(it).ok())
+        {
+            own.database = database;
+        }
+        if sent == Instant::ZERO {
+            own.unknown += 1;
+            return;
+        }
+        let mut command = Command {
+            connection,
+            database: own.database,
+            sent,
+            writes: writes(&words),
+            blocks: matches!(name, "wait" | "waitaof" | "flotilla")
+                || (!name.is_empty() && own.transaction.is_none() && blocking(&words).is_some())
+                || own
+                    .unanswered
+                    .back()
+                    .is_some_and(|earlier| self.all[*earlier].blocks),
+            digest: words_digest(&mut words.iter()),
+            words,
+            ..Command::default()
+        };
+        match (name, &mut own.transaction) {
+            ("multi", None) => own.transaction = Some(Vec::new()),
+            ("discard" | "reset", _) => own.transaction = None,
+            ("exec", _) => {
+                command.queued = own.transaction.take().unwrap_or_default();
+                for queued in command.queued.iter().rev() {
+                    let queued = &mut self.all[*queued];
+                    queued.exec = Some(id);
+                    if writes(&queued.words) {
+                        (command.writes, command.digest) = (true, queued.digest);
+                    }
+                }
+            }
+            (_, Some(queued)) => {
+                queued.push(id);
+                command.writes = false;
+            }
+            (_, None) => {}
+        }
+        self.add(command);
+    }
+
+    fn add(&mut self, command: Command) {
+        self.connections[command.connection]
+            .unanswered
+            .push_back(self.all.len());
+        if command.writes {
+            self.unapplied.insert((command.digest, self.all.len()));
+        }
+        self.all.push(command);
+    }
+
+    fn reply(&mut self, time: Instant, connection: usize, reply: Bytes) {
+        let own = &mut self.connections[connection];
+        if own.unknown > 0 {
+            own.unknown -= 1;
+            if time > Instant::ZERO {
+                self.all.push(Command {
+                    connection,
+                    sent: time,
+                    ended: Some(time),
+                    reply: Some(reply),
+                    blocks: true,
+                    ..Command::default()
+                });
+            }
+        } else if let Some(id) = own.unanswered.pop_front() {
+            self.end(time, id, Some(reply));
+        }
+    }
+
+    fn end(&mut self, time: Instant, id: usize, reply: Option<Bytes>) {
+        let command = &mut self.all[id];
+        (command.ended, command.reply) = (Some(time), reply);
+        self.has_met_full_cache |= command.has_met_full_cache();
+        if !command.is_uncertain() {
+            command.result = None;
+            self.unapplied.remove(&(command.digest, id));
+        }
+    }
+
+    fn close(&mut self, time: Instant, key: (u32, u64)) {
+        if let Some(at) = self.open.remove(&key) {
+            self.connections[at].closed_at = Some(time);
+            for id in std::mem::take(&mut self.connections[at].unanswered) {
+                self.end(time, id, None);
+            }
+        }
+    }
+
+    fn close_all(&mut self, time: Instant, server: NodeId) {
+        *self.runs.get_or_default(server.0) += 1;
+        for key in Vec::from_iter(self.open.keys().copied().filter(|key| key.0 == server.0)) {
+            self.close(time, key);
+        }
+    }
+
+    fn on_request(&mut self, world: &World, client: ClientId, request: &Request) {
+        let server = world.is_replay().then_some(NodeId(client.0));
+        let is_of_connection = match server {
+            Some(server) => self.noted.contains(&server),
+            None => {
+                world.has_connected(client)
+                    && matches!(request, Request::Redis { .. } | Request::Batch { .. })
+            }
+        };
+        if is_of_connection {
+            return;
+        }
+        let (connection, operation) = (
+            self.connection(client.0, REQUESTS),
+            Operation::from(request),
+        );
+        let own = &mut self.connections[connection];
+        (own.name, own.server, own.is_client) = (
+            server.map_or(client.to_string(), |_| "all clients".into()),
+            server,
+            true,
+        );
+        let (database, words) = match &operation {
+            Operation::Redis(command) => (command.database, command.words.to_vec()),
+            typed => (
+                0,
+                typed
+                    .to_string()
+                    .split(' ')
+                    .map(|word| Bytes::copy_from_slice(word.as_bytes()))
+                    .collect(),
+            ),
+        };
+        // Of level 1, a recording shows only descriptions, which no entry equals.
+        let mut replicas = world.nodes().iter().filter_map(|it| it.replica());
+        let writes =
+            request.writes() && (server.is_none() || replicas.any(|it| it.level() > Level::ONE));
+        self.add(Command {
+            connection,
+            database,
+            words,
+            sent: world.now(),
+            writes,
+            digest: digest(&operation),
+            ..Command::default()
+        });
+    }
+
+    fn on_answer(&mut self, client: ClientId, answer: &Answered) {
+        let Some(&at) = self.open.get(&(client.0, REQUESTS)) else {
+            return;
+        };
+        let (open, wanted) = (
+            &mut self.connections[at].unanswered,
+            (answer.invoked_at, digest(&(&*answer.operation).into())),
+        );
+        let place = open
+            .iter()
+            .position(|id| (self.all[*id].sent, self.all[*id].digest) == wanted);
+        let reply = match &answer.result {
+            OperationResult::GivenUp { .. } => None,
+            OperationResult::Applied {
+                answer: Answer::Reply(reply),
+                ..
+            } => Some(reply.clone()),
+            other => Some(format!("+{}\r\n", told(other).0).into()),
+        };
+        if let Some(id) = place.and_then(|place| open.remove(place)) {
+            self.end(answer.answered_at, id, reply);
+        }
+    }
+
+    fn on_entry(&mut self, time: Instant, replica: &Replica, index: Index, entry: &Entry) {
+        let Entry::Apply(apply) = entry else { return };
+        let session = replica
+            .cache()
+            .sessions()
+            .find(|(id, _)| *id == apply.session);
+        let answers = session
+            .and_then(|(_, it)| it.answer(apply.sequence))
+            .map(|answer| match answer {
+                Answer::Series(all) => &all[..],
+                one => core::slice::from_ref(one),
+            });
+        let sender = self.sessions.get(&apply.session.0);
+        // Operations behind the last answer did not run.
+        for (place, operation) in requests(entry)
+            .iter()
+            .enumerate()
+            .take(answers.map_or(usize::MAX, <[Answer]>::len))
+        {
+            let digest = digest(operation);
+            let equal = self
+                .unapplied
+                .range((digest, 0)..=(digest, usize::MAX))
+                .map(|it| it.1);
+            let mut own = equal.filter(|id| {
+                sender.is_none_or(|it| *it == self.connections[self.all[*id].connection].sender)
+            });
+            let Some(id) = own
+                .clone()
+                .find(|id| self.all[*id].ended.is_none())
+                .or_else(|| own.next_back())
+            else {
+                continue;
+            };
+            let command = &mut self.all[id];
+            let may_block = command
+                .row()
+                .is_some_and(|row| row.flags.contains(&Flag::Blocking));
+            command.result = match answers.map(|all| &all[place]) {
+                Some(Answer::Refused(_) | Answer::BatchNotDone { .. }) => continue,
+                // It has found nothing, and waits on.
+                Some(Answer::Reply(reply))
+                    if may_block && matches!(&reply[..], b"$-1\r\n" | b"*-1\r\n" | b"_\r\n") =>
+                {
+                    continue;
+                }
+                Some(Answer::Reply(reply)) if reply.starts_with(b"-NOSCRIPT") => continue,
+                Some(Answer::Reply(reply)) => Some(reply.clone()),
+                _ => None,
+            };
+            command.entry = Some((index, time));
+            self.unapplied.remove(&(digest, id));
+            self.latest_write = Some((id, time));
+            let scripts = self.all[id]
+                .queued
+                .iter()
+                .chain([&id])
+                .filter(|id| self.all[**id].is_script());
+            self.scripts.extend(scripts.map(|id| (replica.id(), *id)));
+        }
+    }
+
+    /// The open commands that may have made a step take so long: a script that did, or one of each name whose time
+    /// grows with the data.
+    pub(super) fn suspects(&self, took: Duration) -> Vec<usize> {
+        let mut found: Vec<usize> = Vec::new();
+        let open = self
+            .open
+            .values()
+            .flat_map(|at| &self.connections[*at].unanswered);
+        for &id in open.flat_map(|id| self.all[*id].queued.iter().chain([id])) {
+            let command = &self.all[id];
+            if command
+                .script
+                .as_ref()
+                .is_some_and(|(_, own)| own.0 >= took.0 / 2)
+            {
+                return vec![id];
+            }
+            let may_be_long = command.row().is_some_and(|row| {
+                matches!(row.run, Run::Read(_) | Run::Write(_))
+                    && !row.flags.contains(&Flag::Fast)
+                    && row.name != "set"
+            });
+            if may_be_long
+                && !command.blocks
+                && found
+                    .iter()
+                    .all(|other| self.all[*other].words[0] != command.words[0])
+            {
+                found.push(id);
+            }
+        }
+        found
+    }
+}

@@ -1,0 +1,536 @@
+//! Finds faults and elections in the steps of a run. A simulation announces most faults; a recording shows only
+//! their effects.
+
+use flotilla_cache::RemovalReason;
+use flotilla_raft::{CampaignReason, Event as RaftEvent, FollowReason};
+use flotilla_replica::{DiskQueue, Event};
+use flotilla_sim::{Address, Node, Place, SimEventKind, Step, World};
+use flotilla_types::{Duration, Index, Instant, NodeId, Term};
+
+/// A real server whose timer is so late has not run.
+const LATE: Duration = Duration::millis(80);
+/// Servers are read one after the other, so their recordings end at slightly different times.
+const ENDS_EARLY: Duration = Duration::secs(1);
+const SLOW_SYNC: Duration = Duration::millis(50);
+/// A server that runs, and that gets none of the messages to it for so long, is cut off.
+const UNHEARD: Duration = Duration::millis(150);
+/// Fewer may never have left a sender that stopped.
+const UNHEARD_MESSAGES: u32 = 4;
+/// Slow syncs, long steps and evictions that are closer together are one fault.
+const GAP: Duration = Duration::secs(1);
+/// A server that lacks fewer entries at its start has nothing to catch up on that is worth telling.
+const FAR_BEHIND: u64 = 100;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Kind {
+    Stopped,
+    ShutDown,
+    RecordingEnds,
+    Paused,
+    /// It took no step, for an unknown reason.
+    StoodStill,
+    CutOff,
+    LongStep,
+    SlowDisk,
+    SlowServer,
+    CatchUp,
+    Snapshot,
+    FullCache,
+    /// These two are what no other fault explains.
+    Election,
+    Waits,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Fault {
+    pub kind: Kind,
+    pub server: Option<NodeId>,
+    pub led: bool,
+    pub from: Instant,
+    pub until: Option<Instant>,
+    /// The other servers that were out when it began.
+    pub others_out: Vec<NodeId>,
+    /// Slow syncs, missing entries, bytes of a snapshot, evicted keys, or the microseconds of the step with `suspects`.
+    pub count: u64,
+    /// Of those syncs or steps.
+    pub longest: Duration,
+    pub total: Duration,
+    /// The commands that may have made a step long.
+    pub suspects: Vec<usize>,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Election {
+    pub time: Instant,
+    pub leader: NodeId,
+    pub term: Term,
+    pub former: Option<NodeId>,
+    /// When the winner's timer ran out, and after how long. Without a wait, the former leader asked it.
+    pub campaign: Option<(Instant, Option<Duration>)>,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Faults {
+    all: Vec<Fault>,
+    pub elections: Vec<Election>,
+    pub leader: Option<NodeId>,
+    pub voters: usize,
+    /// The highest entry that a server has applied, and when one first did.
+    pub applied: (Index, Instant),
+    term: Term,
+    servers: Vec<Server>,
+    /// The number of those that were not slow, and their microseconds.
+    syncs: (u64, u64),
+}
+
+#[derive(Clone, Debug, Default)]
+struct Server {
+    changes: u64,
+    active_at: Instant,
+    /// Of its timer.
+    due: Option<Instant>,
+    leads: bool,
+    syncs_since: Option<Instant>,
+    /// When the first message was sent to it since it last got one, and how many there were.
+    unheard_since: Option<Instant>,
+    unheard: u32,
+    misses_others: bool,
+    campaign: Option<(Instant, Option<Duration>)>,
+    catches_up_to: Option<Index>,
+}
+
+impl Kind {
+    /// The server takes no part in the cluster.
+    pub fn is_outage(self) -> bool {
+        matches!(
+            self,
+            Kind::Stopped
+                | Kind::ShutDown
+                | Kind::RecordingEnds
+                | Kind::Paused
+                | Kind::StoodStill
+                | Kind::CutOff
+        )
+    }
+}
+
+impl Fault {
+    pub fn new(kind: Kind, server: Option<NodeId>, from: Instant) -> Fault {
+        Fault {
+            kind,
+            server,
+            led: false,
+            from,
+            until: None,
+            others_out: Vec::new(),
+            count: 0,
+            longest: Duration::ZERO,
+            total: Duration::ZERO,
+            suspects: Vec::new(),
+        }
+    }
+}
+
+impl Server {
+    fn is_late(&self, now: Instant, by: Duration) -> bool {
+        self.due
+            .is_some_and(|due| due.max(self.active_at) + by < now)
+    }
+
+    /// What it has waited for until then is not the fault of its disk or its links.
+    fn continues_at(&mut self, time: Instant) {
+        (self.active_at, self.syncs_since, self.unheard_since) = (time, None, None);
+    }
+}
+
+impl Faults {
+    pub fn observe(&mut self, world: &World, step: &Step) {
+        self.servers.resize(world.nodes().len(), Server::default());
+        let now = step.time;
+        for node in world.nodes().iter().filter(|_| world.is_replay()) {
+            if self.server(node.id()).changes != node.changes() {
+                self.infer_faults(node.id(), now);
+            }
+        }
+        for event in &step.events {
+            match event.place {
+                Place::Node(node) => self.on_server_event(world, node, &event.kind),
+                _ => self.on_other_event(world, &event.kind),
+            }
+        }
+        for node in world.nodes() {
+            if std::mem::replace(&mut self.server(node.id()).changes, node.changes())
+                != node.changes()
+            {
+                self.follow(node, step);
+            }
+        }
+    }
+
+    /// With those that only the end of a recording shows.
+    pub fn found(&self, world: &World, now: Instant) -> Vec<Fault> {
+        let mut all = self.all.clone();
+        for (server, id) in self.servers.iter().zip(1..) {
+            if world.is_replay() && server.is_late(now, ENDS_EARLY) {
+                all.push(Fault {
+                    led: server.leads,
+                    ..Fault::new(Kind::RecordingEnds, Some(NodeId(id)), server.active_at)
+                });
+            }
+        }
+        all
+    }
+
+    pub fn was_recorded(&self, node: NodeId) -> bool {
+        self.servers
+            .get((node.0 as usize).wrapping_sub(1))
+            .is_some_and(|it| it.active_at > Instant::ZERO)
+    }
+
+    pub fn usual_sync(&self) -> Duration {
+        Duration(
+            self.syncs
+                .1
+                .checked_div(self.syncs.0)
+                .unwrap_or(1_000)
+                .max(100),
+        )
+    }
+
+    fn server(&mut self, node: NodeId) -> &mut Server {
+        &mut self.servers[node.0 as usize - 1]
+    }
+
+    /// Before a step of a recorded server.
+    fn infer_faults(&mut self, node: NodeId, now: Instant) {
+        let server = self.server(node).clone();
+        if server.is_late(now, LATE) {
+            self.begin(Kind::StoodStill, Some(node), server.active_at)
+                .until = Some(now);
+            self.server(node).continues_at(now);
+        } else if let Some(since) = server.unheard_since.filter(|since| {
+            server.misses_others
+                && server.unheard >= UNHEARD_MESSAGES
+                && *since + UNHEARD < server.active_at
+        }) && !self
+            .all
+            .iter()
+            .any(|it| (it.kind, it.server, it.until) == (Kind::CutOff, Some(node), None))
+        {
+            let led = self.leader_at(since) == Some(node);
+            self.begin(Kind::CutOff, Some(node), since).led = led;
+        }
+    }
+
+    pub fn leader_at(&self, time: Instant) -> Option<NodeId> {
+        self.elections
+            .iter()
+            .find(|it| it.time > time)
+            .map_or(self.leader, |next| next.former)
+    }
+
+    /// After a step of this server.
+    fn follow(&mut self, node: &Node, step: &Step) {
+        let (id, now) = (node.id(), step.time);
+        let due = node.deadline().filter(|_| !node.input_queue().is_paused());
+        self.server(id).due = due.map(|due| node.clock().when(due));
+        let Some(replica) = node.replica() else {
+            return;
+        };
+        let (leader, term, applied) = (
+            replica.raft().leader(),
+            replica.term(),
+            replica.applied().index,
+        );
+        let server = self.server(id);
+        (server.active_at, server.leads) = (now, leader == Some(id));
+        let campaign = server
+            .campaign
+            .take_if(|_| leader.is_some())
+            .filter(|_| leader == Some(id));
+        if server
+            .catches_up_to
+            .take_if(|goal| *goal <= applied)
+            .is_some()
+        {
+            self.end(&[Kind::CatchUp, Kind::Snapshot], Some(id), now);
+        }
+        if let Some(leader) = leader
+            && (term > self.term || self.leader.is_none())
+        {
+            if step.number > 1 {
+                self.elections.push(Election {
+                    time: now,
+                    leader,
+                    term,
+                    former: self.leader,
+                    campaign,
+                });
+            }
+            (self.leader, self.term) = (Some(leader), term);
+        }
+        if leader.is_some() && applied > self.applied.0 {
+            (self.applied, self.voters) =
+                ((applied, now), replica.raft().membership().voters.len());
+        }
+    }
+
+    fn on_server_event(&mut self, world: &World, node: NodeId, event: &SimEventKind) {
+        let (now, own) = (world.now(), Some(node));
+        match event {
+            SimEventKind::Killed { .. }
+            | SimEventKind::Crashed { .. }
+            | SimEventKind::Stopped { .. } => self.stop(Kind::Stopped, node, now),
+            SimEventKind::Replica(Event::ShutdownStarted { .. }) => {
+                self.stop(Kind::ShutDown, node, now)
+            }
+            SimEventKind::NotRecorded => self.stop(Kind::RecordingEnds, node, now),
+            SimEventKind::Started { .. } | SimEventKind::RecordingBegins => {
+                self.end(
+                    &[Kind::Stopped, Kind::ShutDown, Kind::RecordingEnds],
+                    own,
+                    now,
+                );
+                self.server(node).continues_at(now);
+            }
+            SimEventKind::Replica(Event::Started { last, .. })
+                if last.index.0 + FAR_BEHIND <= self.applied.0.0 =>
+            {
+                self.catch_up(Kind::CatchUp, node, now, self.applied.0.0 - last.index.0);
+            }
+            SimEventKind::Paused => {
+                self.begin(Kind::Paused, own, now);
+                self.server(node).due = None;
+            }
+            SimEventKind::Resumed { .. } => {
+                self.end(&[Kind::Paused], own, now);
+                self.server(node).continues_at(now);
+            }
+            SimEventKind::ServerSlowed { factor } => {
+                self.end(&[Kind::SlowServer], own, now);
+                if *factor > 1 {
+                    self.begin(Kind::SlowServer, own, now).longest =
+                        Duration::millis((*factor).into());
+                }
+            }
+            SimEventKind::Sent {
+                to: Address::Node(to),
+                ..
+            } => {
+                if let Some(receiver) = self.servers.get_mut(to.0 as usize - 1) {
+                    receiver.unheard = receiver.unheard_since.map_or(1, |_| receiver.unheard + 1);
+                    receiver
+                        .unheard_since
+                        .get_or_insert(now.max(receiver.active_at));
+                }
+            }
+            SimEventKind::Delivered {
+                from: Address::Node(_),
+                ..
+            } if world.is_replay() => {
+                self.server(node).unheard_since = None;
+                if std::mem::take(&mut self.server(node).misses_others) {
+                    self.end(&[Kind::CutOff], own, now);
+                }
+            }
+            SimEventKind::WriteIssued { write, .. } if write.queue == DiskQueue::Log => {
+                self.server(node).syncs_since = Some(now)
+            }
+            SimEventKind::WriteDurable { write } if write.queue == DiskQueue::Log => {
+                match self.server(node).syncs_since.take() {
+                    Some(since) if now.since(since) >= SLOW_SYNC => {
+                        self.extend(Kind::SlowDisk, own, since, now).count += 1
+                    }
+                    Some(since) => {
+                        self.syncs = (self.syncs.0 + 1, self.syncs.1 + now.since(since).0)
+                    }
+                    None => {}
+                }
+            }
+            SimEventKind::Replica(Event::KeysRemoved { index, removed })
+                if *index > self.applied.0 =>
+            {
+                let evicted = removed
+                    .iter()
+                    .filter(|it| it.why != RemovalReason::Expired)
+                    .count();
+                if evicted > 0 {
+                    self.on_full_cache(now, evicted as u64);
+                }
+            }
+            SimEventKind::Replica(Event::Raft(event)) => self.on_raft_event(node, now, event),
+            _ => {}
+        }
+    }
+
+    fn on_raft_event(&mut self, node: NodeId, now: Instant, event: &RaftEvent) {
+        let server = self.server(node);
+        match event {
+            RaftEvent::BecamePreCandidate { why, .. } | RaftEvent::BecameCandidate { why, .. } => {
+                match why {
+                    CampaignReason::NoLeader { waited }
+                    | CampaignReason::NoMajority { waited, .. } => {
+                        server.campaign.get_or_insert((now, Some(*waited)));
+                        server.misses_others = true;
+                    }
+                    CampaignReason::AskedByLeader { .. } => server.campaign = Some((now, None)),
+                    CampaignReason::PreVoteWon { .. } => {}
+                }
+            }
+            RaftEvent::BecameFollower {
+                why: FollowReason::QuorumLost { .. },
+                ..
+            } => server.misses_others = true,
+            RaftEvent::SnapshotReceiveStarted { bytes, .. } => {
+                self.catch_up(Kind::Snapshot, node, now, *bytes)
+            }
+            _ => {}
+        }
+    }
+
+    fn on_other_event(&mut self, world: &World, event: &SimEventKind) {
+        let (now, nodes) = (world.now(), world.nodes().iter().map(Node::id));
+        let is_cut = |from, to| {
+            world
+                .network()
+                .is_cut(Address::Node(from), Address::Node(to))
+        };
+        let cuts = |node| {
+            nodes
+                .clone()
+                .filter(|other| is_cut(node, *other) || is_cut(*other, node))
+                .count()
+        };
+        match event {
+            SimEventKind::NetworkCut { .. } => {
+                let server = nodes.clone().find(|node| cuts(*node) + 1 == nodes.len());
+                match self
+                    .all
+                    .iter_mut()
+                    .find(|it| it.kind == Kind::CutOff && it.until.is_none())
+                {
+                    Some(open) => open.server = open.server.filter(|known| Some(*known) == server),
+                    None => _ = self.begin(Kind::CutOff, server, now),
+                }
+            }
+            SimEventKind::NetworkHealed { .. } | SimEventKind::NetworkMended { .. }
+                if nodes.clone().all(|node| cuts(node) == 0) =>
+            {
+                self.end(&[Kind::CutOff], None, now);
+            }
+            SimEventKind::ClusterRecreated { .. } => {
+                (self.leader, self.applied) = (None, (Index::ZERO, now))
+            }
+            _ => {}
+        }
+    }
+
+    /// Each server applies the same command, so their long steps are one fault.
+    pub fn on_long_step(
+        &mut self,
+        time: Instant,
+        node: NodeId,
+        took: Duration,
+        suspects: Vec<usize>,
+    ) {
+        if let Some(server) = self.servers.get_mut(node.0 as usize - 1) {
+            server.continues_at(time + took);
+        }
+        let fault = self.extend(Kind::LongStep, None, time, time + took);
+        // A server that repeats the command takes about as long as the first one.
+        if fault.count == 0 || (2 * took.0 > 3 * fault.count && !suspects.is_empty()) {
+            (fault.server, fault.suspects, fault.count) = (Some(node), suspects, took.0);
+        }
+    }
+
+    pub fn on_full_cache(&mut self, now: Instant, evicted: u64) {
+        self.extend(Kind::FullCache, None, now, now).count += evicted;
+    }
+
+    fn catch_up(&mut self, kind: Kind, node: NodeId, now: Instant, count: u64) {
+        let goal = self.applied.0;
+        if self.server(node).catches_up_to.replace(goal).is_none() {
+            self.begin(kind, Some(node), now);
+        }
+        let is_own = |it: &&mut Fault| {
+            it.server == Some(node) && matches!(it.kind, Kind::CatchUp | Kind::Snapshot)
+        };
+        if let Some(fault) = self.all.iter_mut().rfind(is_own) {
+            (fault.kind, fault.count, fault.led) = (kind, count, false);
+        }
+    }
+
+    fn stop(&mut self, kind: Kind, node: NodeId, now: Instant) {
+        self.end(
+            &[
+                Kind::Paused,
+                Kind::SlowServer,
+                Kind::Stopped,
+                Kind::ShutDown,
+            ],
+            Some(node),
+            now,
+        );
+        self.begin(kind, Some(node), now);
+        self.servers
+            .iter_mut()
+            .for_each(|it| it.unheard_since = None);
+        let server = self.server(node);
+        (server.due, server.campaign, server.misses_others) = (None, None, false);
+    }
+
+    fn begin(&mut self, kind: Kind, server: Option<NodeId>, from: Instant) -> &mut Fault {
+        let out = self
+            .all
+            .iter()
+            .filter(|it| it.kind.is_outage() && it.until.is_none() && it.server != server);
+        let mut others_out = Vec::from_iter(out.filter_map(|it| it.server));
+        others_out.dedup();
+        let (led, at) = (
+            server.is_some_and(|node| self.server(node).leads),
+            self.all.len(),
+        );
+        self.all.push(Fault {
+            led,
+            others_out,
+            ..Fault::new(kind, server, from)
+        });
+        &mut self.all[at]
+    }
+
+    /// Without a server, those of all.
+    fn end(&mut self, kinds: &[Kind], server: Option<NodeId>, now: Instant) {
+        for fault in self
+            .all
+            .iter_mut()
+            .filter(|it| kinds.contains(&it.kind) && (server.is_none() || it.server == server))
+        {
+            fault.until.get_or_insert(now);
+        }
+    }
+
+    /// Continues a recent fault of this kind, or begins one. A cache that was full once stays nearly so.
+    fn extend(
+        &mut self,
+        kind: Kind,
+        server: Option<NodeId>,
+        from: Instant,
+        until: Instant,
+    ) -> &mut Fault {
+        let is_recent =
+            |it: &Fault| kind == Kind::FullCache || it.until.is_some_and(|end| from <= end + GAP);
+        let fault = match self.all.iter().rposition(|it| {
+            it.kind == kind && (server.is_none() || it.server == server) && is_recent(it)
+        }) {
+            Some(at) => &mut self.all[at],
+            None => self.begin(kind, server, from),
+        };
+        let took = until.since(from);
+        (fault.until, fault.longest, fault.total) = (
+            fault.until.max(Some(until)),
+            fault.longest.max(took),
+            fault.total + took,
+        );
+        fault
+    }
+}

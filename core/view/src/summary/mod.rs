@@ -1,0 +1,72 @@
+//! What happened to the clients of a whole run, recorded or simulated.
+//!
+//! `commands.rs` and `faults.rs` follow the steps. `incidents.rs` finds the commands that each fault affected, and
+//! `words.rs` tells that. `list.rs` searches the commands, and `estimate.rs` plays them with other settings.
+
+pub(crate) mod commands;
+mod estimate;
+mod faults;
+mod incidents;
+mod list;
+mod words;
+
+use commands::Commands;
+use faults::Faults;
+use flotilla_replica::recording::Note;
+use flotilla_sim::{SimEventKind, Step, World};
+use flotilla_types::{Duration, Instant};
+use incidents::Incident;
+
+#[derive(Debug, Default)]
+pub(crate) struct Summary {
+    /// How many it has followed, and the time of the last one.
+    pub steps: u64,
+    now: Instant,
+    notes_read: usize,
+    /// The replay has stopped at a difference.
+    has_diverged: bool,
+    pub commands: Commands,
+    faults: Faults,
+    /// As of the latest view, the worst first.
+    incidents: Vec<Incident>,
+    /// A command that takes longer has waited.
+    patience: Duration,
+}
+
+impl Summary {
+    /// Ignores all but the next step. `world` is the state after it.
+    pub fn observe(&mut self, world: &World, step: &Step) {
+        if step.number != self.steps + 1 {
+            return;
+        }
+        (self.steps, self.now) = (step.number, step.time);
+        while let Some((time, node, notes)) = world.recorded_notes(self.notes_read) {
+            self.notes_read += 1;
+            for note in Note::decode_all(notes) {
+                match note {
+                    Note::LongStep { took } if time > Instant::ZERO => {
+                        let took = took.min(flotilla_sim::bounds::END);
+                        self.faults
+                            .on_long_step(time, node, took, self.commands.suspects(took));
+                    }
+                    note => self.commands.on_note(world, time, node, note),
+                }
+            }
+        }
+        self.has_diverged |= step
+            .events
+            .iter()
+            .any(|it| matches!(it.kind, SimEventKind::ReplayDiffers { .. }));
+        self.commands.observe(world, step);
+        self.faults.observe(world, step);
+        if std::mem::take(&mut self.commands.has_met_full_cache) {
+            self.faults.on_full_cache(step.time, 0);
+        }
+    }
+}
+
+/// The numbers, by rising rank.
+fn ranked(mut all: Vec<(u64, usize)>) -> Vec<usize> {
+    all.sort_unstable();
+    all.into_iter().map(|(_, number)| number).collect()
+}
