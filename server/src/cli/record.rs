@@ -217,7 +217,7 @@ pub fn save(target: &Target, folders: &[PathBuf], last: Duration, path: &Path) -
         }
     };
     print(&format!(
-        "{said}{} has {:.1} s of cluster {} in {} bytes.{older}\nIt holds keys and values: guard it like a backup.\n{opens}\n",
+        "{said}{} has {:.1} s of cluster {} in {} bytes.{older}\nIt holds keys and values, and the commands, replies and addresses of clients, but no passwords: guard it like a backup.\n{opens}\n",
         path.display(),
         end.0 as f64 / 1e6,
         first.cluster,
@@ -321,7 +321,7 @@ pub fn replay(file: &[u8]) -> Result<String> {
         };
         let mut effects = Effects::default();
         match (record, replicas.get_mut(&node)) {
-            (Record::Step(step), Some((replica, release))) => {
+            (Record::Step(step), Some((replica, release))) if step.notes().is_none() => {
                 scripts.add(&step.scripts);
                 ensure!(
                     unless_impossible(|| replica.repeat(&step, &scripts, &mut effects))

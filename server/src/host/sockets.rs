@@ -8,6 +8,15 @@ use tracing::warn;
 
 impl Host {
     pub(super) fn on_socket(&mut self, id: ConnectionId, news: FromSocket) {
+        if let Some(notes) = self.core.client_notes() {
+            match (&news, self.connections.host_mut(id)) {
+                (FromSocket::Commands(commands), Some(session)) => {
+                    notes.on_commands(&session.client, commands)
+                }
+                (FromSocket::Closed, _) => notes.on_closed(id),
+                _ => {}
+            }
+        }
         match news {
             FromSocket::Opened(session) => self.connections.open(id, *session),
             FromSocket::Commands(commands) => self.connections.receive(id, commands),
@@ -19,7 +28,16 @@ impl Host {
 
     pub(super) fn pass_output(&mut self) {
         let mut cut_off = BTreeMap::new();
-        for output in self.connections.take_output() {
+        let all = self.connections.take_output();
+        if let Some(notes) = self.core.client_notes() {
+            for output in &all {
+                if let Some(session) = self.connections.host_mut(output.connection) {
+                    notes.on_output(&session.client, &output.sent);
+                }
+            }
+        }
+        self.core.write_steps();
+        for output in all {
             let Some(session) = self.connections.host_mut(output.connection) else {
                 continue;
             };

@@ -2,7 +2,7 @@
 
 use crate::host::disk::DiskThreads;
 use crate::operators::record::{Recorder, Start};
-use crate::operators::recorder::FlightRecorder;
+use crate::operators::recorder::{ClientNotes, FlightRecorder};
 use crate::operators::stats::Stats;
 use flotilla_cache::Notice;
 use flotilla_replica::{CacheOverrides, Effects, Inputs, Replica, StartError};
@@ -12,6 +12,11 @@ use std::time;
 
 /// The longest step may seem longer by this much.
 const STEP_PRECISION: Duration = Duration::millis(1);
+
+/// A recording notes a step that used the processor for so long, unless it took so many times longer: then the process
+/// was paused in it.
+const LONG_STEP: Duration = Duration::millis(20);
+const MOSTLY_PAUSED: u64 = 32;
 
 pub struct TimedReplica {
     replica: Replica,
@@ -139,10 +144,16 @@ impl TimedReplica {
             std::mem::swap(earlier, &mut self.effects);
         }
         let passed = self.now().since(now);
-        if passed > self.stats.longest_step {
+        if passed > self.stats.longest_step.min(LONG_STEP) {
             let used =
                 Duration::micros(processor_time().saturating_sub(self.used.0).as_micros() as u64);
             self.stats.longest_step = self.stats.longest_step.max(used.min(passed));
+            if let Some(recorder) = &mut self.flight_recorder
+                && used >= LONG_STEP
+                && passed.0 < MOSTLY_PAUSED * used.0
+            {
+                recorder.note_long_step(now, passed, &self.replica);
+            }
         }
     }
 
@@ -152,6 +163,17 @@ impl TimedReplica {
 
     pub fn is_recorded(&self) -> bool {
         self.flight_recorder.is_some()
+    }
+
+    pub fn client_notes(&mut self) -> Option<&mut ClientNotes> {
+        self.flight_recorder.as_mut().map(|it| &mut it.clients)
+    }
+
+    /// Before replies and messages leave.
+    pub fn write_steps(&mut self) {
+        if let Some(recorder) = &mut self.flight_recorder {
+            recorder.flush(&self.replica);
+        }
     }
 
     /// When all effects are carried out.

@@ -5,32 +5,38 @@
 //! it as it was.
 //!
 //! `parts.rs` has the folder, `reader.rs` reads it, and `merge.rs` makes one recording of all servers.
+//! `clients.rs` and `scripts.rs` make the notes.
 
+mod clients;
 pub mod merge;
 pub mod parts;
 pub mod reader;
+mod scripts;
+
+pub use clients::ClientNotes;
 
 use super::record::Start;
 use crate::cli::files::create_private;
 use crate::host::disk::DiskThreads;
 use crate::host::timed::{Clock, calendar};
-use flotilla_redis::{Script, ScriptContext, ScriptEngine, ScriptError, Value};
+use flotilla_redis::ScriptEngine;
 use flotilla_replica::recording::{
-    self, Begin, File as KeptFile, MAX_PAGE_BYTES, ScriptRun, Step, encode, frame,
+    self, Begin, File as KeptFile, MAX_PAGE_BYTES, Note, Step, encode, frame,
 };
 use flotilla_replica::{CacheOverrides, Effects, Input, Replica};
 use flotilla_storage::{Directory, Disk as _};
-use flotilla_types::{Duration, Instant};
+use flotilla_types::{Duration, Instant, Level};
 use parts::{Folder, Head};
+use scripts::WatchedScripts;
 use std::fs::File;
 use std::io::{self, Write as _};
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
-use std::sync::{Arc, Mutex, mpsc};
+use std::sync::{Arc, Once, mpsc};
 use tracing::warn;
 
 pub const MIN_SIZE: u64 = 16 << 20;
 
-/// A part has at least so many bytes of steps, and twice as many as the checkpoint before it.
+/// A part has at least so many bytes of steps.
 const MIN_PART: u64 = MIN_SIZE / PARTS;
 
 /// A part has at most this share of the size.
@@ -39,7 +45,13 @@ const PARTS: u64 = 16;
 /// After the disk has refused a write.
 const RETRY_PAUSE: Duration = Duration::secs(10);
 
-/// The size of a checkpoint that is still being written.
+/// A checkpoint costs about as much as writing its bytes several times. But a saved file has all steps since one.
+const STEPS_PER_STATE: u64 = 16;
+const MAX_INTERVAL: u64 = 32 << 20;
+
+const TOO_LARGE: &str = "the page can't open the recording, because all servers' files and state exceed 300 MB. `flotilla replay` can";
+
+/// The interval after a checkpoint that is still being written.
 const UNKNOWN: u64 = u64::MAX;
 
 pub struct FlightRecorder {
@@ -49,7 +61,10 @@ pub struct FlightRecorder {
     /// After a failure, when to try again.
     steps: Result<File, Instant>,
     bytes: u64,
-    checkpoint_bytes: Arc<AtomicU64>,
+    /// Bytes of steps, and how many of them the next checkpoint waits for.
+    since_checkpoint: u64,
+    interval: Arc<AtomicU64>,
+    pub clients: ClientNotes,
     scripts: Arc<WatchedScripts>,
     buffer: Vec<u8>,
     checkpoints: mpsc::Sender<Option<Checkpoint>>,
@@ -57,8 +72,7 @@ pub struct FlightRecorder {
     first_files: Option<Files>,
 }
 
-/// `None` if they are too large.
-type Files = io::Result<Option<Vec<KeptFile>>>;
+type Files = io::Result<Vec<KeptFile>>;
 
 struct Checkpoint {
     number: u64,
@@ -74,42 +88,8 @@ struct Keeper {
     size: u64,
     /// Without files and checkpoint.
     begin: Begin,
-    /// The warning that is still true.
-    said: &'static str,
-}
-
-#[derive(Debug)]
-struct WatchedScripts {
-    engine: flotilla_lua::Lua,
-    runs: Mutex<Vec<ScriptRun>>,
-}
-
-impl WatchedScripts {
-    fn note<T>(&self, (result, run): (T, ScriptRun)) -> T {
-        self.runs
-            .lock()
-            .expect("nothing panics with the lock")
-            .push(run);
-        result
-    }
-
-    fn take(&self) -> Vec<ScriptRun> {
-        std::mem::take(&mut self.runs.lock().expect("nothing panics with the lock"))
-    }
-}
-
-impl ScriptEngine for WatchedScripts {
-    fn compile(&self, source: &[u8], context: &mut dyn ScriptContext) -> Result<(), ScriptError> {
-        self.note(ScriptRun::of_compiling(&self.engine, source, context))
-    }
-
-    fn run(
-        &self,
-        script: &Script<'_>,
-        context: &mut dyn ScriptContext,
-    ) -> Result<Value, ScriptError> {
-        self.note(ScriptRun::of(&self.engine, script, context))
-    }
+    /// Each is logged once in a run.
+    warnings: Arc<[Once; 3]>,
 }
 
 impl FlightRecorder {
@@ -140,16 +120,16 @@ impl FlightRecorder {
             files: Vec::new(),
         };
         let (checkpoints, waiting) = mpsc::channel();
-        let (keeper, checkpoint_bytes) = (
+        let (keeper, interval) = (
             Keeper {
                 folder,
                 size,
                 begin,
-                said: "",
+                warnings: Arc::new([const { Once::new() }; 3]),
             },
-            Arc::new(AtomicU64::new(0)),
+            Arc::new(AtomicU64::new(MIN_PART)),
         );
-        let (mut own, bytes) = (keeper.clone(), Arc::clone(&checkpoint_bytes));
+        let (own, bytes) = (keeper.clone(), Arc::clone(&interval));
         std::thread::Builder::new()
             .name("recorder".into())
             .spawn(move || waiting.iter().for_each(|next| own.work(next, &bytes)))?;
@@ -160,11 +140,10 @@ impl FlightRecorder {
             number,
             steps: Err(Instant::ZERO),
             bytes: 0,
-            checkpoint_bytes,
-            scripts: Arc::new(WatchedScripts {
-                engine: flotilla_lua::Lua,
-                runs: Mutex::default(),
-            }),
+            interval,
+            scripts: Arc::default(),
+            clients: ClientNotes::default(),
+            since_checkpoint: 0,
             buffer: Vec::new(),
             checkpoints,
         })
@@ -181,7 +160,7 @@ impl FlightRecorder {
         let step = Step {
             at,
             inputs: Vec::new(),
-            scripts: self.scripts.take(),
+            scripts: self.scripts.take(&mut Vec::new()),
             digest,
             sent: recording::sent(effects),
         };
@@ -191,27 +170,62 @@ impl FlightRecorder {
         self.begin_part(at, true);
     }
 
-    /// Writes the step before its effects leave, so that a kill loses none that another server has seen.
+    /// Effects for the disk leave at once, so their step is written at once. Other steps wait for [`Self::flush`].
     pub fn step(
         &mut self,
         replica: &mut Replica,
         (at, inputs): (Instant, Vec<Input>),
         effects: &mut Effects,
     ) {
-        self.buffer.clear();
+        self.frame_notes(at, replica);
         // The fields of a `Step`, without a copy of the inputs.
         frame(&mut self.buffer, |out| {
             encode(&(at, &inputs), out);
             replica.step_all(at, inputs, effects);
-            encode(&(self.scripts.take(), recording::digest(effects)), out);
+            encode(
+                &(
+                    self.scripts.take(&mut self.clients.notes),
+                    recording::digest(effects),
+                ),
+                out,
+            );
             encode(&recording::sent(effects), out);
         });
-        self.write(at);
+        self.frame_notes(at, replica);
+        if !effects.writes.is_empty() {
+            self.write(at);
+        }
+    }
+
+    /// Right after that step.
+    pub fn note_long_step(&mut self, at: Instant, took: Duration, replica: &Replica) {
+        encode(&Note::LongStep { took }, &mut self.clients.notes);
+        self.frame_notes(at, replica);
+    }
+
+    /// Before messages and replies leave, so that a kill loses no step that another process has seen.
+    pub fn flush(&mut self, replica: &Replica) {
+        let now = self.clock.now();
+        self.frame_notes(now, replica);
+        self.write(now);
+    }
+
+    /// Below level 3, the recording stays one that release 0.2.0 reads.
+    fn frame_notes(&mut self, at: Instant, replica: &Replica) {
+        if self.clients.notes.is_empty() {
+            return;
+        }
+        if replica.level() >= Level::THREE {
+            let notes = Step::of_notes(at, self.clients.notes.clone().into());
+            frame(&mut self.buffer, |out| encode(&notes, out));
+        }
+        self.clients.clear(replica.level() >= Level::THREE);
     }
 
     fn write(&mut self, now: Instant) {
         if let Ok(file) = &mut self.steps {
             self.bytes += self.buffer.len() as u64;
+            self.since_checkpoint += self.buffer.len() as u64;
             if let Err(error) = file.write_all(&self.buffer) {
                 self.fail(now, &error);
             }
@@ -253,18 +267,18 @@ impl FlightRecorder {
 
     /// Between two steps, when all writes so far are in the queues of the disk.
     pub fn begin_part_if_due(&mut self, now: Instant, replica: &Replica, disk: &DiskThreads) {
-        let former = self.checkpoint_bytes.load(Relaxed);
-        let can_begin = former != UNKNOWN && replica.has_checkpoint();
+        let interval = self.interval.load(Relaxed);
+        let is_wanted =
+            self.since_checkpoint >= interval || (self.steps.is_err() && interval != UNKNOWN);
+        let can_begin = is_wanted && replica.has_checkpoint();
         let is_due = match self.steps {
-            Ok(_) => {
-                self.bytes >= self.keeper.size / PARTS
-                    || (can_begin && self.bytes >= MIN_PART.max(2 * former))
-            }
+            Ok(_) => can_begin || self.bytes >= self.keeper.size / PARTS,
             Err(retry_at) => can_begin && now >= retry_at,
         };
         if !is_due {
             return;
         }
+        self.flush(replica);
         self.number += 1;
         self.begin_part(now, false);
         let checkpoint = can_begin.then(|| {
@@ -273,7 +287,9 @@ impl FlightRecorder {
             disk.between_writes(move |directory| {
                 drop(kept.send(keeper.keep_files(number, directory)))
             });
-            self.checkpoint_bytes.store(UNKNOWN, Relaxed);
+            self.interval.store(UNKNOWN, Relaxed);
+            self.since_checkpoint = 0;
+            self.clients.begin_again();
             Checkpoint {
                 number,
                 at: now,
@@ -286,31 +302,26 @@ impl FlightRecorder {
 }
 
 impl Keeper {
-    /// A beginning may take half of the size.
+    /// Keeps none if they are too large.
     fn keep_files(&self, number: u64, disk: &Directory) -> Files {
         let files = disk.list();
-        if files.iter().map(|file| file.len).sum::<u64>() > self.size / 2 {
-            return Ok(None);
+        if self.fits(files.iter().map(|file| file.len).sum()) {
+            // The log waits for this, so `make_room` usually removes enough. The last eighth is for the steps until then.
+            self.folder.shrink_to(self.size / 8 * 7, &files);
+            for file in &files {
+                self.folder
+                    .keep(number, &disk.path().join(&file.name), &file.name)?;
+            }
         }
-        // The log waits for this, so `make_room` usually removes enough. The last eighth is for the steps until then.
-        self.folder.shrink_to(self.size / 8 * 7, &files);
-        let keep = |file: flotilla_storage::FileInfo| {
-            self.folder
-                .keep(number, &disk.path().join(&file.name), &file.name)?;
-            Ok(KeptFile {
-                name: file.name,
-                len: file.len,
-                bytes: Default::default(),
-            })
+        let named = |file: flotilla_storage::FileInfo| KeptFile {
+            name: file.name,
+            len: file.len,
+            bytes: Default::default(),
         };
-        files
-            .into_iter()
-            .map(keep)
-            .collect::<io::Result<_>>()
-            .map(Some)
+        Ok(files.into_iter().map(named).collect())
     }
 
-    fn work(&mut self, checkpoint: Option<Checkpoint>, bytes: &AtomicU64) {
+    fn work(&self, checkpoint: Option<Checkpoint>, interval: &AtomicU64) {
         let Some(Checkpoint {
             number,
             at,
@@ -320,13 +331,19 @@ impl Keeper {
         else {
             return self.make_room(0);
         };
-        let files = files.recv().unwrap_or(Ok(None));
-        let state = match files {
-            Ok(Some(_)) => replica.checkpoint(),
-            Ok(None) | Err(_) => None,
-        };
-        let len = state.as_ref().map_or(self.size, |state| state.len() as u64);
+        let files = files
+            .recv()
+            .unwrap_or_else(|_| Err(io::Error::other("the disk's thread has ended")));
+        let state = files
+            .as_ref()
+            .ok()
+            .filter(|files| self.fits(bytes_of(files)))
+            .and_then(|_| replica.checkpoint());
         drop(replica);
+        let next = match (&files, &state) {
+            (Ok(files), Some(state)) => self.interval(bytes_of(files), state.len() as u64),
+            _ => self.size / PARTS,
+        };
         self.write_begin(
             number,
             files,
@@ -336,7 +353,21 @@ impl Keeper {
             },
             state,
         );
-        bytes.store(len, Relaxed);
+        interval.store(next, Relaxed);
+    }
+
+    /// A beginning may take half of the size.
+    fn fits(&self, bytes: u64) -> bool {
+        bytes <= self.size / 2
+    }
+
+    /// The bytes of steps from a checkpoint to the next one. Two beginnings and their steps should have room.
+    fn interval(&self, files: u64, state: u64) -> u64 {
+        let room = (self.size / 8 * 3).saturating_sub(files + state);
+        let most = room
+            .min(MAX_INTERVAL)
+            .max((2 * state).min(self.size / PARTS));
+        (STEPS_PER_STATE * state).min(most).max(MIN_PART)
     }
 
     /// The last quarter is for what grows until the next part: its steps, and the segment of the log.
@@ -345,30 +376,51 @@ impl Keeper {
             .shrink_to((self.size / 4 * 3).saturating_sub(bytes), &[]);
     }
 
-    fn write_begin(&mut self, number: u64, files: Files, step: Step, checkpoint: Option<Vec<u8>>) {
+    fn write_begin(&self, number: u64, files: Files, step: Step, checkpoint: Option<Vec<u8>>) {
         let state = checkpoint.as_ref().map_or(0, Vec::len) as u64;
-        let bytes = |files: &[KeptFile]| state + files.iter().map(|file| file.len).sum::<u64>();
+        let [too_small, too_large, failed] = &*self.warnings;
         let written = files.and_then(|files| {
-            let Some(files) = files.filter(|files| bytes(files) <= self.size / 2) else {
+            let bytes = state + bytes_of(&files);
+            if !self.fits(bytes) {
                 self.make_room(0);
-                return Ok("the recording can't be opened, because the server's files and state need more than half of `record_size`: raise it");
-            };
-            let is_too_large = bytes(&files) * self.begin.voters.len() as u64 > MAX_PAGE_BYTES;
+                too_small.call_once(|| self.warn_of_size(bytes));
+                return Ok(());
+            }
+            if bytes * self.begin.voters.len() as u64 > MAX_PAGE_BYTES {
+                too_large.call_once(|| warn!("{TOO_LARGE}"));
+            }
             self.make_room(state);
             let checkpoint = checkpoint.map(Into::into);
-            self.folder.write_begin(number, &Begin { checkpoint, step, files, ..self.begin.clone() })?;
-            Ok(match is_too_large {
-                true => "the page can't open the recording, because all servers' files and state exceed 300 MB. `flotilla replay` can",
-                false => "",
-            })
+            self.folder.write_begin(
+                number,
+                &Begin {
+                    checkpoint,
+                    step,
+                    files,
+                    ..self.begin.clone()
+                },
+            )
         });
-        match written {
-            Ok(warning)
-                if std::mem::replace(&mut self.said, warning) == warning || warning.is_empty() => {}
-            Ok(warning) => warn!("{warning}"),
-            Err(error) => warn!("can't write a checkpoint to {}: {error}", self.folder),
+        if let Err(error) = written {
+            failed.call_once(|| warn!("can't write a checkpoint to {}: {error}", self.folder));
         }
     }
+
+    /// The log grows and shrinks with each snapshot, so the advice has room for its largest size.
+    fn warn_of_size(&self, bytes: u64) {
+        let log = self
+            .begin
+            .config()
+            .map_or(0, |it| it.snapshot.log_bytes.saturating_mul(8));
+        let enough = log.saturating_add(2 * bytes).div_ceil(32 << 20) * 64;
+        warn!(
+            "the recording can't be opened while the server's files and state need more than half of `record_size`: set record_size={enough}mb"
+        );
+    }
+}
+
+fn bytes_of(files: &[KeptFile]) -> u64 {
+    files.iter().map(|file| file.len).sum()
 }
 
 #[cfg(test)]
@@ -398,7 +450,7 @@ mod tests {
                 step: Step::default(),
                 files: Vec::new(),
             },
-            said: "",
+            warnings: Arc::new([const { Once::new() }; 3]),
         };
         keeper.folder.create()?;
         for number in 1..=12 {

@@ -215,11 +215,16 @@ fn it_needs_the_setting_enough_room_and_the_operators_password() -> Result<()> {
             "password_write=some",
         ],
     )?;
-    cluster.wait_for_log(1, "more than half of `record_size`")?;
+    cluster.wait_for_log(1, "more than half of `record_size`: set record_size=")?;
     let mut connection = wait_for("the server", || Connection::to(cluster.port(1)).ok())?;
     connection.ask("AUTH some")?;
     assert!(connection.text("FLOTILLA RECORD")?.contains("NOPERM"));
     connection.ask("AUTH all")?;
+    // Each of these leads to another checkpoint.
+    for _ in 0..4 {
+        connection.ask(&format!("SET 0 {value}"))?;
+    }
+    assert_eq!(cluster.log(1)?.matches("set record_size=").count(), 1);
     assert!(
         connection
             .text("FLOTILLA RECORD ../servers 0 9")?

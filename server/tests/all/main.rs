@@ -25,6 +25,7 @@ mod formats;
 mod groups;
 mod identity;
 mod import;
+mod incidents;
 mod killed;
 mod levels;
 mod limits;

@@ -1,0 +1,176 @@
+//! Notes the commands of clients and their replies, without credentials.
+
+use crate::clients::registry::Client;
+use bytes::Bytes;
+use flotilla_client::{ConnectionId, Sent};
+use flotilla_redis::{Family, find};
+use flotilla_replica::recording::{Note, encode};
+use std::borrow::Cow;
+use std::collections::{BTreeMap, VecDeque};
+
+/// More of a command or a reply is left out.
+const MAX_WORDS: usize = 256;
+const MAX_WORD_BYTES: usize = 1 << 10;
+const MAX_REPLY_BYTES: usize = 4 << 10;
+
+#[derive(Default)]
+pub struct ClientNotes {
+    connections: BTreeMap<ConnectionId, Connection>,
+    beginning: u64,
+    /// Encoded, and not in a frame yet.
+    pub(super) notes: Vec<u8>,
+}
+
+#[derive(Default)]
+struct Connection {
+    /// The beginning since which a note has described it.
+    described: Option<u64>,
+    /// For each command without a reply, whether that is private.
+    unanswered: VecDeque<bool>,
+    /// Since its latest MULTI. The reply to EXEC includes those of its commands.
+    had_private: bool,
+    /// The first pieces of the next reply or message.
+    pieces: Vec<u8>,
+}
+
+/// How many words are kept of a command whose other words, or whose reply, may have a password.
+fn public_words(words: &[Bytes]) -> Option<usize> {
+    let Ok(row) = find(words) else {
+        return Some(1);
+    };
+    match (row.family, row.name) {
+        (
+            _,
+            "ping" | "echo" | "select" | "dbsize" | "flushall" | "flushdb" | "swapdb" | "time"
+            | "wait" | "waitaof",
+        ) => None,
+        (_, "auth" | "hello") => Some(1),
+        (_, "config" | "client") => Some(3),
+        (Family::Connection | Family::Server, _) => Some(2),
+        _ => None,
+    }
+}
+
+fn cut(words: &[Bytes], most: usize) -> Cow<'_, [Bytes]> {
+    if words.len() <= most && words.iter().all(|word| word.len() <= MAX_WORD_BYTES) {
+        return words.into();
+    }
+    let kept = words
+        .iter()
+        .take(most)
+        .map(|word| word.slice(..word.len().min(MAX_WORD_BYTES)));
+    kept.chain((words.len() > most).then(|| "…".into()))
+        .collect()
+}
+
+/// An error may quote the command, so only its code stays.
+fn without_content(reply: &[u8]) -> Bytes {
+    match reply {
+        b"+OK\r\n" | b"+QUEUED\r\n" => Bytes::copy_from_slice(reply),
+        [b'-', rest @ ..] => {
+            let code = rest
+                .iter()
+                .take_while(|byte| byte.is_ascii_uppercase())
+                .count();
+            [&reply[..=code], b"\r\n"].concat().into()
+        }
+        _ => "+(not recorded)\r\n".into(),
+    }
+}
+
+impl Connection {
+    fn describe(&mut self, client: &Client, beginning: u64, notes: &mut Vec<u8>) {
+        if self.described.replace(beginning) != Some(beginning) {
+            let details = client.details();
+            let note = Note::Connection {
+                connection: client.id.0 as u64,
+                address: client.address.to_string(),
+                name: details.name.clone(),
+                database: details.state.database,
+                unanswered: self.unanswered.len() as u64,
+            };
+            encode(&note, notes);
+        }
+    }
+
+    fn add_piece(&mut self, piece: &[u8]) {
+        let room = MAX_REPLY_BYTES - self.pieces.len();
+        self.pieces
+            .extend_from_slice(&piece[..piece.len().min(room)]);
+    }
+}
+
+impl ClientNotes {
+    pub fn on_commands(&mut self, client: &Client, commands: &[Vec<Bytes>]) {
+        let own = self.connections.entry(client.id).or_default();
+        own.describe(client, self.beginning, &mut self.notes);
+        for words in commands {
+            let (public, is) = (public_words(words), |name: &[u8]| {
+                words[0].eq_ignore_ascii_case(name)
+            });
+            own.had_private = public.is_some() || (own.had_private && !is(b"multi"));
+            own.unanswered
+                .push_back(public.is_some() || (own.had_private && is(b"exec")));
+            let (connection, words) = (client.id.0 as u64, cut(words, public.unwrap_or(MAX_WORDS)));
+            encode(&Note::Sent { connection, words }, &mut self.notes);
+        }
+    }
+
+    pub fn on_output(&mut self, client: &Client, output: &[Sent]) {
+        let Some(own) = self.connections.get_mut(&client.id) else {
+            return;
+        };
+        for sent in output {
+            match (sent, own.unanswered.front().copied()) {
+                (Sent::Piece(piece), _) => own.add_piece(piece),
+                (Sent::Reply(last), Some(is_private)) => {
+                    // Those that change its name are private.
+                    own.described.take_if(|_| is_private);
+                    own.describe(client, self.beginning, &mut self.notes);
+                    own.unanswered.pop_front();
+                    let mut reply = Cow::Borrowed(last);
+                    if !own.pieces.is_empty() || last.len() > MAX_REPLY_BYTES {
+                        own.add_piece(last);
+                        reply = Cow::Owned(std::mem::take(&mut own.pieces).into());
+                    }
+                    if is_private {
+                        reply = Cow::Owned(without_content(&reply));
+                    }
+                    encode(
+                        &Note::Reply {
+                            connection: client.id.0 as u64,
+                            reply,
+                        },
+                        &mut self.notes,
+                    );
+                }
+                _ => own.pieces.clear(),
+            }
+        }
+    }
+
+    pub fn on_closed(&mut self, id: ConnectionId) {
+        if self.connections.remove(&id).is_some() {
+            encode(
+                &Note::Closed {
+                    connection: id.0 as u64,
+                },
+                &mut self.notes,
+            );
+        }
+    }
+
+    /// After the notes were written, or dropped.
+    pub(super) fn clear(&mut self, is_written: bool) {
+        self.notes.clear();
+        self.notes.shrink_to(super::MIN_PART as usize);
+        if !is_written {
+            self.begin_again();
+        }
+    }
+
+    /// A reader may lack all notes so far.
+    pub(super) fn begin_again(&mut self) {
+        self.beginning += 1;
+    }
+}
