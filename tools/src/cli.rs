@@ -34,6 +34,10 @@ pub enum Command {
     /// Exit code 0: all expectations are met, and no other check failed. 1: a failure. 2: the file can't
     /// be read.
     Run(RunArgs),
+    /// Print the incidents of a recording or a scenario, the worst first
+    ///
+    /// Exit code 0: it was printed. 2: the file can't be read.
+    Summary(SummaryArgs),
     /// Print what a server's data directory contains, without changing it
     ///
     /// Exit code 0: the data is sound. 1: it is damaged, or can't be trusted. 2: it can't be read, or is
@@ -155,6 +159,16 @@ impl LongArgs {
             between_requests: Duration::secs(2),
         }
     }
+}
+
+#[derive(Debug, Args)]
+pub struct SummaryArgs {
+    /// A file of `flotilla record save`, or a scenario file; `-` reads standard input
+    #[arg(value_name = "FILE")]
+    pub file: PathBuf,
+    /// Also list the commands whose arguments or replies have this text
+    #[arg(long, value_name = "TEXT")]
+    pub find: Option<String>,
 }
 
 #[derive(Debug, Args)]

@@ -7,16 +7,20 @@ use std::path::Path;
 
 /// The text without byte order marks, with `\n` at the end of each line. `-` stands for standard input.
 pub fn read(file: &Path) -> Result<String> {
-    let text = bytes(file).map_err(Into::into).and_then(decode);
-    let text = text.with_context(|| format!("can't read {}", file.display()))?;
-    let text = text.replace("\r\n", "\n").replace('\r', "\n");
+    let text = bytes(file).map_err(Into::into).and_then(text);
+    text.with_context(|| format!("can't read {}", file.display()))
+}
+
+/// The same for a file that is read already.
+pub fn text(bytes: Vec<u8>) -> Result<String> {
+    let text = decode(bytes)?.replace("\r\n", "\n").replace('\r', "\n");
     // Files that were joined have a mark at the start of each part.
     Ok(text
         .trim_start_matches('\u{feff}')
         .replace("\n\u{feff}", "\n"))
 }
 
-fn bytes(file: &Path) -> io::Result<Vec<u8>> {
+pub fn bytes(file: &Path) -> io::Result<Vec<u8>> {
     if file.as_os_str() != "-" {
         return fs::read(file);
     }

@@ -2,4 +2,5 @@
 
 mod grade;
 mod inspect;
+mod summary;
 mod sweep;

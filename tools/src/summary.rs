@@ -1,0 +1,98 @@
+//! `summary`: prints the incidents of a recording or a scenario.
+
+use crate::cli::SummaryArgs;
+use crate::file;
+use anyhow::{Context, Result};
+use flotilla_core::sim::Recording;
+use flotilla_core::types::Instant;
+use flotilla_core::view::{Affected, SentQuery, Session};
+use std::path::Path;
+
+/// Of one list.
+const MAX_COMMANDS: usize = 50;
+
+fn open(path: &Path) -> Result<Session> {
+    let bytes = file::bytes(path)?;
+    if bytes.starts_with(b"FLOT")
+        || path
+            .extension()
+            .is_some_and(|it| it != "toml" && it != "txt")
+    {
+        return Ok(Session::recorded(Recording::open(&bytes.into())?));
+    }
+    Ok(Session::parse(&file::text(bytes)?)?)
+}
+
+pub fn run(args: &SummaryArgs) -> Result<bool> {
+    let mut session =
+        open(&args.file).with_context(|| format!("can't read {}", args.file.display()))?;
+    let end = session.frame().end_time;
+    session.seek(Instant(end), u64::MAX);
+    let summary = session.summary();
+    println!("{}\n{}", summary.title, summary.about);
+    summary.lacks.iter().for_each(|text| println!("{text}"));
+    for (at, incident) in summary.incidents.iter().enumerate() {
+        println!(
+            "\n{}. {}, at {}",
+            at + 1,
+            incident.title,
+            moment(&session, incident.time)
+        );
+        for line in &incident.lines {
+            println!(
+                "   {}",
+                String::from_iter(line.iter().map(|it| it.text.as_str()))
+            );
+        }
+        let mut query = SentQuery::default();
+        query.incident = Some((at, Affected::AppliedWithoutReply));
+        print_commands(&mut session, query);
+    }
+    if summary.more > 0 {
+        println!("\nSmaller incidents that are left out: {}.", summary.more);
+    }
+    if let Some(text) = &args.find {
+        println!("\nCommands with {text}:");
+        let mut query = SentQuery::default();
+        query.text.clone_from(text);
+        if print_commands(&mut session, query) == 0 {
+            println!("   none");
+        }
+    }
+    Ok(true)
+}
+
+/// Returns how many there are.
+fn print_commands(session: &mut Session, mut query: SentQuery) -> usize {
+    (query.skip, query.limit) = (Some(0), MAX_COMMANDS);
+    let list = session.sent(&query);
+    for row in &list.rows {
+        let line = format!(
+            "{}  {}  {} -> {}  {}",
+            moment(session, row.time),
+            row.sender,
+            row.command,
+            row.reply,
+            row.outcome
+        );
+        println!("   {}", line.replace(char::is_control, " ").trim_end());
+    }
+    if list.total > list.rows.len() {
+        println!("   and {} more", list.total - list.rows.len());
+    }
+    list.total
+}
+
+fn moment(session: &Session, time: u64) -> String {
+    let Some(recording) = session.recording() else {
+        return format!("{:.3} s", time as f64 / 1e6);
+    };
+    let ms = recording.began.saturating_add(time) / 1_000;
+    format!(
+        "{:02}:{:02}:{:02}.{:03} UTC",
+        ms / 3_600_000 % 24,
+        ms / 60_000 % 60,
+        ms / 1_000 % 60,
+        ms % 1_000
+    )
+}
