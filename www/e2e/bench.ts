@@ -361,7 +361,7 @@ test('recording', async ({ page }) => {
     await page.getByRole('button', { name: 'Run: Recording' }).waitFor();
     const first = (performance.now() - began) / 1000;
     row('first picture of a recorded minute', `${first.toFixed(1)} s`, '5 s', first <= 5);
-    await page.locator('[data-present="recording-ends"]').waitFor({ timeout: 500_000 });
+    await page.getByRole('region', { name: 'Incidents' }).waitFor({ timeout: 500_000 });
     const { all } = await memory(page, await page.context().newCDPSession(page));
     console.log(
       `replayed whole after ${((performance.now() - began) / 1000).toFixed(0)} s, with ${all.toFixed(0)} MB: ${await page.locator('[data-status]').getAttribute('aria-label')}`,

@@ -144,8 +144,7 @@ test('earlier requests stay while time goes on', async ({ page }) => {
 
 test('all requests stand in a list', async ({ page }) => {
   await openMany(page);
-  await menu(page).click();
-  await choose(page, 'As a list');
+  await page.getByRole('button', { name: 'As a list' }).click();
   const list = requests(page).getByRole('region', { name: 'List of requests' });
   await expect(list.getByRole('row')).toHaveCount(112);
   await expect(list.getByRole('row').last()).toContainText('get k7');
@@ -218,8 +217,7 @@ for (const [theme, width] of [
       await fits(page);
     };
     await check();
-    await menu(page).click();
-    await choose(page, 'As a list');
+    await page.getByRole('button', { name: 'As a list' }).click();
     await check();
   });
 }

@@ -84,5 +84,7 @@ test('a recording of 0.2.0 opens with its three servers', async ({ page }) => {
   const mimeType = 'application/octet-stream';
   await (await chooser).setFiles({ name: 'cluster.flotilla', mimeType, buffer });
   await expect(title(page)).not.toHaveText(before);
+  await expect(page.getByRole('region', { name: 'Incidents' })).toContainText('lacks connections');
+  await page.keyboard.press('v');
   await expect(page.locator('[data-node]')).toHaveCount(3);
 });

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import type { Page } from '@playwright/test';
 import type { Session } from '../src/session/session.svelte';
 import {
+  accessible,
   alertOf,
   card,
   command,
@@ -50,6 +51,8 @@ async function choose(page: Page, name: string, buffer: Buffer): Promise<void> {
   await page.keyboard.press('Control+o');
   await (await chooser).setFiles({ name, mimeType: 'application/octet-stream', buffer });
 }
+
+const summary = (page: Page) => page.getByRole('region', { name: 'Incidents' });
 
 const progress = ({ term, last, committed, applied, keys }: Report) => [
   term,
@@ -102,6 +105,8 @@ test('a real cluster whose leader is killed under load opens as it was', async (
 
     await open(page);
     await choose(page, 'incident.flotilla', readFileSync(file));
+    await expect(summary(page)).toContainText(`n${killed} stopped`);
+    await command(page, 'Show Cluster');
     await expect(present(page)).toHaveText('The recording ends.');
     await expect(title(page)).toHaveText('Recording');
     await expect(page.getByLabel('Time', { exact: true }).locator('output')).toHaveText(
@@ -146,6 +151,18 @@ test('a real cluster whose leader is killed under load opens as it was', async (
       .getByRole('button', { name: /SET color:7 blue OK/ })
       .click();
     await expect.poll(() => time(page)).toBeLessThan(kill);
+    await expect(present(page)).toContainText('sends SET color:7 blue');
+
+    await page.keyboard.press('Control+k');
+    await page.keyboard.type('job:5');
+    await page.getByRole('option', { name: '4 commands with job:5' }).click();
+    const list = page.getByRole('region', { name: 'List of requests' });
+    await expect(list.locator('tbody tr')).toHaveCount(4);
+    await page.getByRole('searchbox').fill('eval');
+    await expect(list).toContainText('incr scripted');
+    await command(page, 'Settings');
+    await expect(panel(page)).toContainText('Heartbeat interval');
+    await expect(panel(page)).not.toContainText('not at default');
   } finally {
     await cluster.stop();
   }
@@ -175,6 +192,7 @@ test('the recorded incident shows in every view, continues as a simulation, and 
 
   // Would there have been an election with a longer timeout?
   await goTo(page, (kill?.time ?? Number.NaN) + 1_000);
+  await page.getByRole('button', { name: 'What if…' }).click();
   await page.getByRole('button', { name: 'Continue as a simulation' }).click();
   await expect(page.getByRole('button', { name: 'Break something' })).toBeVisible();
   await goTo(page, (kill?.time ?? 0) + 1_000_000);
@@ -203,6 +221,51 @@ test('the recorded incident shows in every view, continues as a simulation, and 
   }
 });
 
+test('a recording opens on its summary, tells an incident in steps, and estimates other settings', async ({
+  page,
+}) => {
+  await open(page);
+  await choose(page, 'example.flotilla', EXAMPLE);
+  await expect(summary(page).getByRole('listitem').first()).toContainText(/The leader n\d stopped/);
+  await accessible(page);
+  await page.emulateMedia({ reducedMotion: 'reduce' });
+  await page.getByRole('button', { name: 'Show the steps' }).first().click();
+  for (const [name, leaders] of [
+    ['Just before', 1],
+    ['stopped', 0],
+    ['asked for votes', 0],
+    ['was elected', 1],
+  ] as const) {
+    await expect(panel(page).locator('[aria-current="step"]')).toContainText(name);
+    await expect(leader(page)).toHaveCount(leaders);
+    await panel(page).getByRole('button', { name: 'Next' }).click();
+  }
+
+  await command(page, 'Show Requests');
+  await page.getByRole('button', { name: 'Duration' }).click();
+  await expect
+    .poll(async () => {
+      const took = (await page.locator('td.took').allTextContents()).map(Number.parseFloat);
+      return took.length > 30 && took.every((one, at) => one >= (took[at + 1] ?? 0));
+    })
+    .toBe(true);
+
+  await page.getByRole('button', { name: 'What if…' }).click();
+  await panel(page).getByLabel('Election timeout min').fill('2s');
+  await page.keyboard.press('Enter');
+  await expect(panel(page).getByRole('alert')).toContainText('election_timeout');
+  await panel(page).getByLabel('Election timeout max').fill('3s');
+  await page.keyboard.press('Enter');
+  await expect(panel(page).locator('li circle')).toHaveCount(11);
+  await expect(panel(page).getByRole('listitem')).toContainText([
+    /Real.* ms/,
+    /recorded.* ms/,
+    /your settings.* s to/,
+  ]);
+  await expect(panel(page)).toContainText('This is an estimate');
+  await accessible(page);
+});
+
 test('the live view follows a real cluster, and crashes its servers', async ({ page }) => {
   const cluster = new RealCluster(1);
   try {
@@ -212,6 +275,13 @@ test('the live view follows a real cluster, and crashes its servers', async ({ p
     const keys = async () => (await state(page)).nodes.map((node) => node.keys);
     expect(await cluster.send(1, 'set color blue')).toBe('+OK');
     await expect.poll(keys).toEqual([1, 1, 1]);
+    await expect(
+      page.locator('[data-cached="color"]').getByText('blue', { exact: true }),
+    ).toHaveCount(3);
+    await page.getByRole('button', { name: 'Play slowly: set color blue' }).click();
+    await expect.poll(keys).toEqual([0, 0, 0]);
+    await expect.poll(keys, { timeout: 60_000 }).toEqual([1, 1, 1]);
+    await page.getByRole('button', { name: 'Back to live' }).click();
 
     await play(page, 'Pause').click();
     await settled(page);

@@ -62,6 +62,7 @@ const STATES: Record<string, (page: Page) => Promise<unknown>> = {
   },
   requests: (page) => page.keyboard.press('v'),
   charts: (page) => page.keyboard.press('v'),
+  summary: (page) => page.keyboard.press('v'),
   find: async (page) => {
     await page.keyboard.press('v');
     await page.keyboard.press('Control+k');
@@ -107,7 +108,8 @@ const GUIDE: Record<string, (page: Page) => Promise<unknown>> = {
     await page.getByRole('button', { name: 'A real incident' }).click();
     await page.locator('[data-mark$="restarted"]').waitFor({ state: 'attached' });
     await settled(page);
-    await command(page, 'Next election');
+    await command(page, 'Show Cluster');
+    await command(page, 'Previous election');
     await page.keyboard.press('w');
   },
   partition: async (page) => {

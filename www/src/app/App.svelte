@@ -81,6 +81,14 @@ const CAPTION_HEIGHT = 60;
 const NOTICE_HEIGHT = 12;
 const captionHeight = $derived(CAPTION_HEIGHT + (session.notice === '' ? 0 : NOTICE_HEIGHT));
 const asks = $derived(tool.fault !== undefined || session.problem !== undefined);
+/** In a narrow window, a simulation has its summary in Find anything. */
+const offersSummary = $derived(
+  !medium.current || session.recording !== undefined || views.shown === 'summary',
+);
+/** The summary is about no single moment. */
+const hasCaption = $derived(
+  views.shown !== 'summary' || asks || session.notice !== '' || session.underway,
+);
 /** Small screens have room for the logs only while a text is about them. */
 const showsLogs = $derived(
   (!phone.current && !flat.current) ||
@@ -200,7 +208,7 @@ function release(event: MouseEvent): void {
   aria-busy={startError === '' && (isLoading || session.busy > 0)}
   bind:clientHeight={height}
   class:sheets={sheets.current}
-  style:--switch="{open || inLesson || flat.current ? 184 : 352}px"
+  style:--switch="{open || inLesson || flat.current ? 184 : offersSummary ? 444 : 352}px"
   style:--sheet="{sheetHeight}px"
   style:--left="{covered.left}px"
   style:--right="{covered.right}px"
@@ -215,12 +223,17 @@ function release(event: MouseEvent): void {
     {#if views.shown === 'cluster'}
       <Stage {page} inset={covered} {narrow} explains={explained === 'timer' && !open} />
       <Changes />
+      {#if session.actOnCluster && session.isReplay}
+        {#await import('../summary/LiveWrite.svelte') then { default: LiveWrite }}
+          <LiveWrite />
+        {/await}
+      {/if}
     {:else}
-      <div class="view">
+      <div class="view" class:whole={!hasCaption && !brief}>
         <View />
       </div>
     {/if}
-    {#if (covered.bottom === 0 && !(flat.current && brief)) || aboveLesson || asks}
+    {#if (hasCaption && covered.bottom === 0 && !(flat.current && brief)) || aboveLesson || asks}
       <div class="caption"><Caption /></div>
     {/if}
     {#if covered.bottom === 0 && !inLesson && !tool.fault && !presenting.isOn}
@@ -232,7 +245,9 @@ function release(event: MouseEvent): void {
       covered.bottom === 0 &&
       !brief &&
       !(flat.current && (open || inLesson))}
-      <div class="switch"><ViewSwitch small={open || inLesson || flat.current} /></div>
+      <div class="switch">
+        <ViewSwitch {offersSummary} small={open || inLesson || flat.current} />
+      </div>
     {/if}
     {#if logsOnStage}
       <div class="strip" bind:clientHeight={logsHeight}><LogStrip /></div>
@@ -323,6 +338,10 @@ main {
   inset: var(--top) var(--right) max(64px, var(--bottom)) var(--left);
   display: flex;
   flex-direction: column;
+}
+.view.whole {
+  top: 0;
+  bottom: var(--bottom);
 }
 footer {
   display: grid;

@@ -18,6 +18,7 @@ import { ThemeChoice } from '../session/theme.svelte';
 import { Zoom } from '../session/zoom.svelte';
 import { Scenarios } from '../share/scenarios.svelte';
 import { Story } from '../stories/story.svelte';
+import { Incidents } from '../summary/incidents.svelte';
 import { Panel } from './panel.svelte';
 import { Presenting, type Stepper } from './presenting.svelte';
 import { Views } from './views.svelte';
@@ -60,6 +61,7 @@ export class Page {
   readonly keys = new Keys(this.session, this.panel, this.lessons);
   readonly rules = new OwnRules(this.session, this.panel);
   readonly views = new Views();
+  readonly incidents: Incidents = new Incidents(this);
   readonly tool = new FaultTool(this.session, this.recovery);
   readonly zoom = new Zoom(this.session);
   readonly focus = new Focus(this.session);

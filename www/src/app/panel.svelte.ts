@@ -13,6 +13,8 @@ export type PanelId =
   /** What a student has to do in an exercise. */
   | 'task'
   | 'make-exercise'
+  /** An incident of a recording with other settings. */
+  | 'what-if'
   | 'why'
   /** The steps of a recovery. */
   | 'recovery'
@@ -45,9 +47,17 @@ export const SECTIONS = [
 export type Section = (typeof SECTIONS)[number];
 
 /** What they tell is over once another run is open. */
-const OF_ONE_RUN: readonly PanelId[] = ['why', 'about', 'story', 'key', 'events', 'messages'];
+const OF_ONE_RUN: readonly PanelId[] = [
+  'why',
+  'what-if',
+  'about',
+  'story',
+  'key',
+  'events',
+  'messages',
+];
 
-const WIDE: readonly (PanelId | undefined)[] = ['branches', 'failure', 'rule'];
+const WIDE: readonly (PanelId | undefined)[] = ['branches', 'what-if', 'failure', 'rule'];
 
 export class Panel {
   #open: readonly PanelId[] = $state.raw([]);

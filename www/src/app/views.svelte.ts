@@ -4,6 +4,7 @@ export const VIEWS = [
   { id: 'sequence', name: 'Sequence' },
   { id: 'requests', name: 'Requests' },
   { id: 'charts', name: 'Charts' },
+  { id: 'summary', name: 'Summary' },
 ] as const;
 type ViewId = (typeof VIEWS)[number]['id'];
 

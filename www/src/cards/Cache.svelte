@@ -2,6 +2,7 @@
 import { getPage } from '../app/page.svelte';
 import type { CacheRowView, FoundKeys, NodeDetail, NodeView } from '../core/core';
 import { collectionText, keyLabel } from '../drawing/cache';
+import { ofLogTime } from '../drawing/time-of-day';
 import { formatCount, formatDuration, formatTime } from '../drawing/words';
 import { REPLACED } from '../session/replaced';
 import CacheMap from './CacheMap.svelte';
@@ -115,7 +116,7 @@ const expiryText = (left: number | null | undefined): string =>
             <td>{known.id}</td>
             <td>{known.newest}</td>
             <td>{known.remembered}</td>
-            <td>{formatTime(known.active)}</td>
+            <td>{formatTime(ofLogTime(known.active))}</td>
           </tr>
         {/each}
       </tbody>

@@ -1,5 +1,6 @@
 <script lang="ts">
 import { getPage } from '../app/page.svelte';
+import RecordedClient from '../summary/RecordedClient.svelte';
 import ClientCard from './ClientCard.svelte';
 import MessageCard from './MessageCard.svelte';
 import ModelCard from './ModelCard.svelte';
@@ -17,6 +18,8 @@ const client = $derived(
 
 {#if session.selectedNode}
   <ServerCard node={session.selectedNode} />
+{:else if client && session.isReplay}
+  <RecordedClient id={client.id} />
 {:else if client}
   {#key client.id}
     <ClientCard {client} />

@@ -30,7 +30,7 @@ const firstTab = untrack((): (typeof TABS)[number][0] => {
     lessons.lesson?.needsRequests ||
     (wanted && !commandLine(wanted)) ||
     (allows('put', 'get') && !allows('send', 'redis'));
-  return needsRequest || session.isReplay ? 'request' : 'command';
+  return needsRequest ? 'request' : 'command';
 });
 const shown = $derived(panel.clientTab ?? firstTab);
 const lastWritten = $derived(
@@ -70,7 +70,7 @@ $effect(() => {
 <PanelHeader title="c{client.id}" about={client.paused ? 'client, paused' : 'client'}>
   {#snippet beside()}
     <!-- It doesn't stop a connection. -->
-    {#if client.session !== undefined && !client.paused && shown !== 'command' && !session.isReplay}
+    {#if client.session !== undefined && !client.paused && shown !== 'command'}
       <button
         class="quiet"
         data-tip="It stops until the cluster has closed its session, then it resumes"

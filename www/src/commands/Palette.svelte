@@ -4,6 +4,7 @@ import { Dialog } from 'bits-ui';
 import { untrack } from 'svelte';
 import { getPage } from '../app/page.svelte';
 import { findKeys } from '../keys/search';
+import { findValue } from '../summary/search';
 import { type SearchResult, search } from './search';
 
 /** Find anything: a field, at most eight results, and the keys with that name. */
@@ -19,9 +20,9 @@ const found = $derived([...search(page, text), ...(keys?.key === text.trim() ? k
 
 $effect(() => {
   const key = text.trim();
-  void untrack(() => findKeys(page, key)).then((found) => {
+  void untrack(() => Promise.all([findKeys(page, key), findValue(page, key)])).then((found) => {
     // The answer for an earlier text may come last.
-    if (key === text.trim()) keys = { key, found };
+    if (key === text.trim()) keys = { key, found: found.flat() };
   });
 });
 

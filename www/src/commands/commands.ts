@@ -399,12 +399,24 @@ export const COMMANDS: readonly Command[] = [
     }),
   ),
   {
+    id: 'what-if',
+    name: 'What if…',
+    icon: GitBranch,
+    tip: 'Estimates the waits with other settings',
+    keywords: 'recording estimate timeout',
+    run: ({ panel }) => panel.toggle('what-if'),
+    isDisabled: ({ session }) => !session.isReplay,
+  },
+  {
     id: 'simulate',
     name: 'Continue as a simulation',
     icon: GitBranch,
     tip: 'From this moment on, anything can be tried',
     keywords: 'recording what if',
-    run: ({ session }) => session.act({ do: 'simulate' }),
+    run: ({ session, views }) => {
+      if (views.shown === 'summary') views.show('cluster');
+      return session.act({ do: 'simulate' });
+    },
     isDisabled: ({ session }) => !session.isReplay,
   },
   {
@@ -441,6 +453,7 @@ export const COMMANDS: readonly Command[] = [
         sequence: 'space-time diagram',
         requests: 'clients history order contradictions',
         charts: 'over time metrics',
+        summary: 'incidents waits slowest reply',
       }[id],
       run: ({ views }) => views.show(id),
     }),
@@ -529,3 +542,11 @@ export const nameWithKey = (id: string): string => {
   const { name, key } = command(id);
   return key ? `${name} (${key})` : name;
 };
+
+const OF_RECORDINGS: readonly string[] = ['simulate', 'what-if'];
+/** They need a scenario file. */
+const OF_SCENARIOS: readonly string[] = ['save', 'reseed', 'make-exercise'];
+
+/** Menus and Find anything leave out what can't work in this run. */
+export const isOffered = ({ session }: Page, id: string): boolean =>
+  OF_RECORDINGS.includes(id) ? session.isReplay : !(session.recording && OF_SCENARIOS.includes(id));

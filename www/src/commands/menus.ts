@@ -7,7 +7,7 @@ import type { Action, ClientView, MessageView, NodeView, RecordingView } from '.
 import { KIND_GROUPS } from '../drawing/kinds';
 import type { Icon } from '../ui/icon';
 import { flat, phone } from '../ui/phone';
-import { CLUSTER_SIZES, command } from './commands';
+import { CLUSTER_SIZES, command, isOffered } from './commands';
 import {
   faultName,
   MESSAGE_FAULTS,
@@ -38,7 +38,8 @@ function item(page: Page, id: string): Item {
   const { name, icon, key, tip, run, isDisabled } = command(id);
   return { name, icon, key, tip, run: () => run(page), disabled: isDisabled?.(page) ?? false };
 }
-const items = (page: Page, ...ids: readonly string[]): Item[] => ids.map((id) => item(page, id));
+const items = (page: Page, ...ids: readonly string[]): Item[] =>
+  ids.filter((id) => isOffered(page, id)).map((id) => item(page, id));
 
 const aboutRecording = ({ began, release }: RecordingView): string =>
   `Real servers of release ${release} did this on ${new Date(began / 1000).toLocaleDateString('en', { dateStyle: 'long' })}. The page runs the same code on their inputs, and compares what it does.`;
@@ -48,7 +49,7 @@ export const liveMenu = (page: Page): MenuEntry[] => [
   { heading: 'Real servers' },
   ...items(page, 'crash', 'pause'),
   'line',
-  item(page, 'simulate'),
+  ...items(page, 'what-if', 'simulate'),
 ];
 
 export const runMenu = (page: Page): MenuEntry[] => [
@@ -256,7 +257,11 @@ export function linkMenu({ session }: Page, a: number, b: number): MenuEntry[] {
   ];
 }
 
-export function clientMenu({ session, panel, keys }: Page, { id }: ClientView): MenuEntry[] {
+export function clientMenu(
+  { session, panel, keys, incidents }: Page,
+  { id }: ClientView,
+): MenuEntry[] {
+  if (session.isReplay) return [{ name: 'Show the commands', run: () => incidents.list({}) }];
   const key = session.stage?.clients[id - 1]?.key;
   const open = (tab: typeof panel.clientTab) => () => {
     panel.clientTab = tab;

@@ -16,7 +16,7 @@ import { EXERCISES } from '../exercises/catalogue';
 import { GROUPS } from '../lessons/catalogue';
 import { withRedisCommand } from '../prompt/search';
 import type { Icon } from '../ui/icon';
-import { COMMANDS, command, takeBackName } from './commands';
+import { COMMANDS, command, isOffered, takeBackName } from './commands';
 import { faultName, SERVER_FAULTS } from './faults';
 
 export interface SearchResult {
@@ -114,9 +114,7 @@ function serverResults(page: Page, node: NodeView): SearchResult[] {
 
 function allResults(page: Page): SearchResult[] {
   const { session, panel, scenarios, lessons } = page;
-  const commands = COMMANDS.filter(
-    ({ id }) => id !== 'find' && (id !== 'simulate' || session.isReplay),
-  ).map(
+  const commands = COMMANDS.filter(({ id }) => id !== 'find' && isOffered(page, id)).map(
     ({ id, name, nameNow, icon, key, keywords, run }): SearchResult => ({
       name: nameNow?.(page) ?? name,
       icon,
@@ -133,7 +131,7 @@ function allResults(page: Page): SearchResult[] {
       },
     }),
   );
-  const clients = session.clients.flatMap(({ id }) =>
+  const clients = (session.isReplay ? [] : session.clients).flatMap(({ id }) =>
     [false, true].map((workload) => ({
       name: workload ? `c${id}: Workload` : `c${id}: Send a request`,
       icon: Send,
@@ -253,7 +251,10 @@ export function search(page: Page, text: string): SearchResult[] {
       const { run, ...rest } = command(id);
       return { ...rest, run: () => run(page) };
     });
-    const usual = ['crash', 'partition', 'reseed', 'home', 'failure', 'help'].map((id) => {
+    const first = page.session.isReplay
+      ? ['view-summary', 'view-requests', 'what-if']
+      : ['crash', 'partition', 'reseed'];
+    const usual = [...first, 'home', 'failure', 'help'].map((id) => {
       const { run, ...rest } = command(id);
       return { ...rest, run: () => run(page) };
     });

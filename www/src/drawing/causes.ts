@@ -74,3 +74,9 @@ export function silencesBeyond(why: WhyView): number[] {
   const beyond = reasons.filter(({ kind, cause }) => kind === 'silence' && cause < oldest);
   return [...new Set(beyond.map(({ cause }) => cause))].sort((a, b) => b - a);
 }
+
+/** In a busy cluster, some command has always set a timer last. The story starts with the fault, not with that. */
+export function sinceFault(why: WhyView, faults: readonly EventView[]): WhyView {
+  const oldest = why.causes.findIndex(({ step }) => step === faults.at(-1)?.step);
+  return oldest < 0 ? why : { ...why, causes: why.causes.slice(0, oldest + 1), more: false };
+}

@@ -22,3 +22,7 @@ export function timeOfDay(time: number, digits: number): string | undefined {
     .slice(0, digits);
   return digits > 0 ? `${whole}.${fraction}` : whole;
 }
+
+/** From level 2 on, the log time of real servers counts from 1970. */
+export const ofLogTime = (time: number): number =>
+  began !== undefined && time > began / 2 ? time - began : time;

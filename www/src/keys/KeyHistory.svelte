@@ -9,7 +9,7 @@ import PanelHeader from '../ui/PanelHeader.svelte';
 import { keyText } from './keys.svelte';
 
 /** What happened to the followed key, around the moment shown. */
-const { session, keys, focus } = getPage();
+const { session, keys, focus, incidents } = getPage();
 
 /** While time runs, in milliseconds. */
 const READ_EVERY = 200;
@@ -45,10 +45,18 @@ const reveal = (row: HTMLElement): void => row.scrollIntoView({ block: 'nearest'
         aria-current={at === current}
         {@attach at === current && reveal}
       >
-        <button class="request" onclick={() => focus.select(row.event, row.time)}>
+        <button
+          class="request"
+          onclick={() =>
+            row.sender == null
+              ? focus.select(row.event, row.time)
+              : incidents.showCommand(row.sender, row)}
+        >
           <span>
             {#if row.client != null}
               <b>c{row.client}</b>
+            {:else if row.sender != null}
+              <b>{shorten(row.sender, 24)}</b>
             {/if}
             {withoutPadding(row.command)}
           </span>

@@ -36,7 +36,7 @@ onMount(() => {
 });
 $effect(() => {
   // What was opened begins with its servers, whatever the last run was seen as.
-  if (session.opened !== opened) page.views.show('cluster');
+  if (session.opened !== opened && !session.recording) page.views.show('cluster');
   if (session.opened !== opened || (session.problem && session.problem !== problem)) panel.close();
 });
 /** A lesson that is open goes on where it was. */

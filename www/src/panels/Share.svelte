@@ -73,47 +73,52 @@ async function open(): Promise<void> {
 
 <PanelHeader title="Share" />
 <PanelBody label="Share">
-  {@render row(
-    'link',
-    'Link',
-    'The link contains everything up to this moment. Nothing is uploaded.',
-    'Copy link',
-    () => scenarios.share(),
-  )}
-  {#if !session.moving && fingerprint !== ''}
-    <p class="soft small">
-      The same run has the same fingerprint everywhere: <code data-fingerprint>{fingerprint}</code>
-    </p>
+  {#if session.recording}
+    <p class="soft">To share a recording, pass on its file. It holds keys and values.</p>
+  {:else}
+    {@render row(
+      'link',
+      'Link',
+      'The link contains everything up to this moment. Nothing is uploaded.',
+      'Copy link',
+      () => scenarios.share(),
+    )}
+    {#if !session.moving && fingerprint !== ''}
+      <p class="soft small">
+        The same run has the same fingerprint everywhere:
+        <code data-fingerprint>{fingerprint}</code>
+      </p>
+    {/if}
+    {@render row(
+      'embed',
+      'Embed',
+      'The cluster and its timeline, small enough for an article.',
+      'Copy code',
+      embed,
+    )}
+    {@render row(
+      'file',
+      'Scenario file',
+      `Text that you can read and change, with ${formatCount(session.scenario?.actions.length ?? 0, 'action')}.`,
+      'Save file',
+      async () => {
+        session.checkIsScenario();
+        saveToml(scenarios.stem, session.toml());
+        return 'Saved';
+      },
+    )}
+    <SaveAsTest />
+    {@render row(
+      'exercise',
+      'Exercise',
+      'This run with a task, questions and goals, for students.',
+      'Make one',
+      async () => {
+        panel.open('make-exercise');
+        return '';
+      },
+    )}
   {/if}
-  {@render row(
-    'embed',
-    'Embed',
-    'The cluster and its timeline, small enough for an article.',
-    'Copy code',
-    embed,
-  )}
-  {@render row(
-    'file',
-    'Scenario file',
-    `Text that you can read and change, with ${formatCount(session.scenario?.actions.length ?? 0, 'action')}.`,
-    'Save file',
-    async () => {
-      session.checkIsScenario();
-      saveToml(scenarios.stem, session.toml());
-      return 'Saved';
-    },
-  )}
-  <SaveAsTest />
-  {@render row(
-    'exercise',
-    'Exercise',
-    'This run with a task, questions and goals, for students.',
-    'Make one',
-    async () => {
-      panel.open('make-exercise');
-      return '';
-    },
-  )}
   {@render row(
     'picture',
     'Picture',

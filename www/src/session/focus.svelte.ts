@@ -1,7 +1,13 @@
 /** The selected event, in the list and in the diagram, and why it happened. */
 
 import type { EventView, ReasonView, WhyView } from '../core/core';
-import { foldRepetitions, isFault, recentCauses, silencesBeyond } from '../drawing/causes';
+import {
+  foldRepetitions,
+  isFault,
+  recentCauses,
+  silencesBeyond,
+  sinceFault,
+} from '../drawing/causes';
 import { REPLACED } from './replaced';
 import type { Session } from './session.svelte';
 
@@ -101,7 +107,7 @@ export class Focus {
     const question = answer && (await this.session.ask('question', askedEvent));
     if (question === REPLACED || this.askedEvent !== askedEvent) return;
     this.question = question;
-    this.answer = answer;
+    this.answer = answer && this.session.recording ? sinceFault(answer, faults) : answer;
     this.faults = faults;
     this.answered = true;
   }

@@ -13,8 +13,6 @@ const MAX_BYTES = 300_000_000;
 const MAGIC = 'FLOTCLU';
 /** In milliseconds. */
 const ASK_EVERY = 200;
-/** The example opens so long before its leader is killed, in microseconds. */
-const BEFORE_KILL = 10_000;
 /** What `flotilla dev` does to a process for an action. */
 const REAL_ACTIONS: Record<string, string> = {
   crash: 'crash',
@@ -53,7 +51,7 @@ async function read(file: Blob): Promise<{ recording: Uint8Array; isLive: false 
 
 /**
  * Opens a scenario or a recording, and returns whether it could. A recording is replayed to its end, so that the
- * timeline has all marks.
+ * summary and the timeline have all of it.
  */
 export async function openAnyFile(
   session: Session,
@@ -68,15 +66,11 @@ export async function openAnyFile(
   return true;
 }
 
-export async function openExample(session: Session): Promise<boolean> {
+export function openExample(session: Session): Promise<boolean> {
   const file = fetch(example).then(
     async (response) => new File([await response.blob()], 'example.flotilla'),
   );
-  if (!(await openAnyFile(session, file, "Can't open the recording"))) return false;
-  const killed = session.markers.find(({ kind }) => kind === 'crash');
-  if (killed && session.recording && session.time >= session.endTime)
-    await session.goTo(killed.time - BEFORE_KILL);
-  return true;
+  return openAnyFile(session, file, "Can't open the recording");
 }
 
 /** The token, if this is the address that `flotilla dev` has printed. */

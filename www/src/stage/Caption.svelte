@@ -97,7 +97,7 @@ const sentence = $derived.by(() => {
   const hidden = isUsual && offered?.steps.step === event?.step ? offered?.steps : undefined;
   const phase = recovery.phase ?? (hidden?.isKeyEvent ? hidden.phases[1] : undefined);
   const ofPrompt = event && promptCaption(session.connections?.prompts ?? [], event);
-  return phase?.caption ?? ofPrompt ?? event?.caption ?? '';
+  return page.incidents.caption ?? phase?.caption ?? ofPrompt ?? event?.caption ?? '';
 });
 const subject = $derived(
   sentence === event?.caption && !phone.current

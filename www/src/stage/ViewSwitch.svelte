@@ -5,7 +5,7 @@ import { VIEWS } from '../app/views.svelte';
 import { viewMenu } from '../commands/menus';
 
 /** One button while something else needs the room. */
-let { small }: { small: boolean } = $props();
+let { small, offersSummary }: { small: boolean; offersSummary: boolean } = $props();
 const page = getPage();
 const { views } = page;
 const shown = $derived(VIEWS.find(({ id }) => id === views.shown)?.name);
@@ -22,7 +22,7 @@ const shown = $derived(VIEWS.find(({ id }) => id === views.shown)?.name);
   </button>
 {:else}
   <div class="choice" role="group" aria-label="View">
-    {#each VIEWS as { id, name } (id)}
+    {#each VIEWS.filter(({ id }) => offersSummary || id !== 'summary') as { id, name } (id)}
       <button aria-pressed={views.shown === id} onclick={() => views.show(id)}>{name}</button>
     {/each}
   </div>

@@ -4,16 +4,21 @@ import Choices from '../ui/Choices.svelte';
 import Prose from '../ui/Prose.svelte';
 import Steps from '../ui/Steps.svelte';
 
-const { story, session, panel } = getPage();
+const { story, session, panel, views } = getPage();
 const run = $derived(story.view?.run);
 const current = $derived(story.steps[story.at]);
 const neverComes = $derived(current !== undefined && current.time == null);
 const isReached = $derived(story.at <= story.reached);
 const asks = $derived(Boolean(current?.step.ask) && !isReached && session.playsTo === undefined);
+
+function done(): void {
+  if (story.incident !== undefined) views.show('summary');
+  panel.close();
+}
 </script>
 
 <Steps
-  title={session.scenario?.name ?? ''}
+  title={story.incident ?? session.scenario?.name ?? ''}
   label="Steps of the story"
   titles={story.steps.map(({ step }) => step.title)}
   at={story.at}
@@ -40,7 +45,10 @@ const asks = $derived(Boolean(current?.step.ask) && !isReached && session.playsT
             </p>
           {/if}
         {/if}
-        {#if isReached}
+        {#if isReached && story.incident !== undefined}
+          <!-- It quotes commands, which are no markup. -->
+          <p style:overflow-wrap="anywhere">{text}</p>
+        {:else if isReached}
           <Prose {text} />
         {/if}
         {#if run === 'changed'}
@@ -65,7 +73,7 @@ const asks = $derived(Boolean(current?.step.ask) && !isReached && session.playsT
       {run === 'whatIf' ? 'Back to the story' : 'Back'}
     </button>
     {#if story.isOver}
-      <button class="quiet" onclick={panel.close}>Done</button>
+      <button class="quiet" onclick={done}>Done</button>
     {:else if !neverComes}
       <button class={asks ? 'quiet' : 'solid'} onclick={() => story.forward()}>Next</button>
     {/if}

@@ -15,6 +15,8 @@ const LONGEST_WAY = 3_000_000;
 
 export class Story {
   view: StoryView | undefined = $state.raw();
+  /** The title of the incident whose steps are told in the place of the scenario's. */
+  incident: string | undefined = $state();
   /** What the reader has chosen, by question. */
   readonly answers = new SvelteMap<string, string>();
   /** The step before which the story has stopped at this time: it has a question, or never comes. */
@@ -54,6 +56,9 @@ export class Story {
     $effect(() => {
       if (session.scenario) untrack(() => void this.#read());
     });
+    $effect(() => {
+      if (this.incident !== undefined && !panel.has('story')) untrack(() => void this.#read());
+    });
   }
 
   #lastUntil(moment: number): number {
@@ -64,6 +69,8 @@ export class Story {
     const { session } = this;
     const view = await session.ask('story');
     if (view === REPLACED) return;
+    if (this.incident !== undefined) this.panel.drop('story');
+    this.incident = undefined;
     this.view = view;
     this.#stopped = undefined;
     if (this.#opened === session.opened) return;
@@ -76,6 +83,14 @@ export class Story {
     this.panel.open('story');
     // A link has a moment of its own.
     if (!hasMoved && !this.steps[0]?.step.ask) await this.show(0);
+  }
+
+  async tell(incident: string, steps: StoryStepView[]): Promise<void> {
+    this.incident = incident;
+    this.view = { run: 'told', steps, whatIf: undefined };
+    this.panel.close();
+    this.panel.open('story');
+    await this.show(0);
   }
 
   /** Whether the scenario is still open, and has no story. One would open by itself. */

@@ -8,7 +8,6 @@ import { getPage } from '../app/page.svelte';
 import { command, nameWithKey } from '../commands/commands';
 import { breakMenu, goMenu, liveMenu } from '../commands/menus';
 import { formatTime, speedText } from '../drawing/words';
-import { phone } from '../ui/phone';
 import PlayButton from './PlayButton.svelte';
 import Timeline from './Timeline.svelte';
 
@@ -72,11 +71,11 @@ function go(event: MouseEvent & { currentTarget: HTMLElement }, forward: boolean
       <button
         class="quiet"
         data-break
-        data-tip={command('simulate').tip}
-        onclick={() => command('simulate').run(page)}
+        data-tip={command('what-if').tip}
+        onclick={() => command('what-if').run(page)}
       >
         <GitBranch />
-        {phone.current ? 'Simulate' : 'Continue as a simulation'}
+        What if…
       </button>
     {:else}
       <button

@@ -2,6 +2,7 @@
 import type { ChartView, EventView } from '../core/core';
 import { layoutChart, measureText, spanAt } from '../drawing/charts';
 import { pixelAt, type Span, ticks } from '../drawing/time-axis';
+import { timeOfDay } from '../drawing/time-of-day';
 import { formatTime } from '../drawing/words';
 import { pointIn } from '../ui/scale.svelte';
 
@@ -29,6 +30,7 @@ let { chart, until, servers, chosen, span, time, faults, isDown, ontime, ontable
 const NAMES = 24;
 /** From one time on the axis to the next, at least. */
 const TICK_ROOM = 44;
+const SHORT_TICK_ROOM = 36;
 let boxWidth = $state(0);
 let height = $state(0);
 const width = $derived(Math.max(1, boxWidth - NAMES));
@@ -38,7 +40,10 @@ const axis = $derived({ span, begin: 0, end: width, vertical: false });
 const now = $derived(pixelAt(axis, time));
 /** Times with many digits need more room. */
 const times = $derived(
-  ticks(axis, Math.max(TICK_ROOM, 8 * (ticks(axis, TICK_ROOM).at(-1)?.text.length ?? 0))),
+  // A whole time of day would leave room for one label.
+  timeOfDay(0, 0)
+    ? ticks({ ...axis, vertical: true }, SHORT_TICK_ROOM)
+    : ticks(axis, Math.max(TICK_ROOM, 8 * (ticks(axis, TICK_ROOM).at(-1)?.text.length ?? 0))),
 );
 const isEmpty = $derived(drawn.lines.every(({ path }) => path === ''));
 /** The chosen server's line lies on top. */

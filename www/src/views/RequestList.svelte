@@ -1,6 +1,6 @@
 <script lang="ts">
 import { type LabeledRequest, outcomeText } from '../drawing/request-chart';
-import { formatTime } from '../drawing/words';
+import { formatDuration, formatTime } from '../drawing/words';
 
 interface Props {
   operations: readonly LabeledRequest[];
@@ -10,6 +10,11 @@ interface Props {
   onpick: (one: LabeledRequest) => void;
 }
 let { operations, members, why, onpick }: Props = $props();
+
+let slowestFirst = $state(false);
+const took = ({ began, ended }: LabeledRequest): number =>
+  (ended ?? Number.MAX_SAFE_INTEGER) - began;
+const rows = $derived(slowestFirst ? operations.toSorted((a, b) => took(b) - took(a)) : operations);
 </script>
 
 <!-- A long list is scrolled, by keyboard too. -->
@@ -23,19 +28,21 @@ let { operations, members, why, onpick }: Props = $props();
       <tr>
         <th scope="col">Client</th>
         <th scope="col">Request</th>
-        <th scope="col">From</th>
-        <th scope="col">To</th>
+        <th scope="col">Time</th>
+        <th scope="col" aria-sort={slowestFirst ? 'descending' : undefined}>
+          <button class="link" onclick={() => (slowestFirst = !slowestFirst)}>Duration</button>
+        </th>
         <th scope="col">Answer</th>
         <th scope="col">Order</th>
       </tr>
     </thead>
     <tbody>
-      {#each operations as one (one.id)}
+      {#each rows as one (one.id)}
         <tr class:member={members.has(one.id)}>
           <td>c{one.client}</td>
           <td><button class="link" onclick={() => onpick(one)}>{one.text}</button></td>
-          <td>{formatTime(one.began)}</td>
-          <td>{one.ended === undefined ? '–' : formatTime(one.ended)}</td>
+          <td class="num">{formatTime(one.began)}</td>
+          <td class="num">{one.ended == null ? '–' : formatDuration(took(one))}</td>
           <td>{one.answer ?? outcomeText(one)}</td>
           <td>{one.place ?? '–'}</td>
         </tr>
@@ -49,6 +56,14 @@ div {
   grid-area: 2 / 1 / 4 / -1;
   padding: 0 40px;
   overflow: auto;
+}
+th,
+.num {
+  white-space: nowrap;
+}
+td .link {
+  text-align: left;
+  white-space: normal;
 }
 .member td {
   color: var(--bad);

@@ -1,5 +1,6 @@
 <script lang="ts">
 import ChevronDown from '@lucide/svelte/icons/chevron-down';
+import List from '@lucide/svelte/icons/list';
 import { untrack } from 'svelte';
 import { getPage } from '../app/page.svelte';
 import type { MenuEntry } from '../commands/menus';
@@ -201,7 +202,6 @@ function menu(): MenuEntry[] {
       : []),
     ...(found.length > 0 ? [{ name: 'Contradictions', entries: found }] : []),
     'line',
-    { name: 'As a list', checked: asList, run: () => (asList = !asList) },
     { name: 'Newest requests', run: () => requests.fit() },
     { name: 'Earlier requests', run: () => requests.pan(requests.span.from - requests.span.to) },
     { name: 'Whole run', run: () => requests.show(requests.whole) },
@@ -246,6 +246,15 @@ function menu(): MenuEntry[] {
     >
       <span class="key">{requests.key === '' ? 'All keys' : requests.key}</span>
       <ChevronDown />
+    </button>
+    <button
+      class="lifted"
+      aria-label="As a list"
+      data-tip="As a list"
+      aria-pressed={asList}
+      onclick={() => (asList = !asList)}
+    >
+      <List />{viewWidth > 900 ? 'As a list' : ''}
     </button>
   </ViewHeader>
   {#if requests.operations.length === 0}

@@ -2,7 +2,7 @@
 import { getPage } from '../app/page.svelte';
 
 /** What takes the place of the cluster. Each view loads when it is first shown. */
-const { views } = getPage();
+const { views, session, incidents } = getPage();
 </script>
 
 {#snippet missing()}
@@ -12,6 +12,18 @@ const { views } = getPage();
 {#if views.shown === 'sequence'}
   {#await import('./Sequence.svelte') then { default: Sequence }}
     <Sequence />
+  {:catch}
+    {@render missing()}
+  {/await}
+{:else if views.shown === 'summary'}
+  {#await import('../summary/RunSummary.svelte') then { default: RunSummary }}
+    <RunSummary />
+  {:catch}
+    {@render missing()}
+  {/await}
+{:else if views.shown === 'requests' && (session.isReplay || incidents.filter)}
+  {#await import('../summary/CommandList.svelte') then { default: CommandList }}
+    <CommandList />
   {:catch}
     {@render missing()}
   {/await}

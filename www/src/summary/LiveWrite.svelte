@@ -1,0 +1,71 @@
+<script lang="ts">
+import Play from '@lucide/svelte/icons/play';
+import { untrack } from 'svelte';
+import { getPage } from '../app/page.svelte';
+import type { LatestWrite } from '../core/core';
+import { shorten } from '../drawing/words';
+import { REPLACED } from '../session/replaced';
+
+/** Offers to play the newest write of a live cluster slowly. */
+const { session, incidents } = getPage();
+
+/** Real microseconds until its reply, and from there until the last server has applied it. */
+const TO_REPLY = 6_000_000;
+const TO_LAST_SERVER = 2_000_000;
+
+let write: LatestWrite | undefined = $state.raw();
+let rest: { from: number; until: number } | undefined = $state.raw();
+const isLive = $derived(session.playing && session.playsTo === undefined && session.speed >= 1);
+
+incidents.follow(async () => {
+  const latest = await session.ask('latestWrite');
+  if (latest !== REPLACED) write = latest;
+});
+
+async function playSlowly({ row, appliedAt }: LatestWrite): Promise<void> {
+  const latest = await session.ask('latestWrite');
+  const until = latest !== REPLACED && latest?.row.id === row.id ? latest.appliedAt : appliedAt;
+  await incidents.showCommand(row.sender, row);
+  rest = { from: row.time + row.took, until };
+  session.playTo(rest.from, Math.max(1, row.took) / TO_REPLY);
+}
+
+$effect(() => {
+  if (session.playing || session.time !== rest?.from) return;
+  const { from, until } = rest;
+  rest = undefined;
+  if (until > from) untrack(() => session.playTo(until, (until - from) / TO_LAST_SERVER));
+});
+
+function followLive(): void {
+  if (session.playing) session.togglePlay();
+  session.speed = 1;
+  session.togglePlay();
+}
+</script>
+
+<div class="offer">
+  {#if write}
+    {@const shown = write}
+    <button class="lifted" onclick={() => playSlowly(shown)}>
+      <Play /> Play slowly: {shorten(shown.row.command, 24)}
+    </button>
+  {:else}
+    <p class="soft small">Type <code>set color blue</code> in redis-cli.</p>
+  {/if}
+  {#if !isLive}
+    <button class="quiet" onclick={followLive}>Back to live</button>
+  {/if}
+</div>
+
+<style>
+.offer {
+  position: absolute;
+  top: calc(var(--top) + 16px);
+  left: calc(var(--left) + 16px);
+  z-index: 1;
+  display: grid;
+  gap: 8px;
+  justify-items: start;
+}
+</style>

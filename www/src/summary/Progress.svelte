@@ -1,0 +1,29 @@
+<script lang="ts">
+import { getPage } from '../app/page.svelte';
+
+const { session } = getPage();
+</script>
+
+<div>
+  <label class="soft">
+    {session.recording ? 'Reading the recording…' : 'Reading the run…'}
+    <progress value={Math.min(1, session.headTime / Math.max(1, session.endTime))}></progress>
+  </label>
+</div>
+
+<style>
+div {
+  display: grid;
+  flex: 1;
+  place-content: center;
+}
+label {
+  display: grid;
+  gap: 8px;
+  justify-items: center;
+}
+progress {
+  width: 240px;
+  accent-color: var(--ink);
+}
+</style>

@@ -1,0 +1,106 @@
+/** The summary of the open run, and what the list of commands shows. */
+import { untrack } from 'svelte';
+import type { Page } from '../app/page.svelte';
+import type { Affected, IncidentView, SentQuery, SummaryView } from '../core/core';
+import { shorten } from '../drawing/words';
+import { REPLACED } from '../session/replaced';
+
+/** The core answers other questions after so many steps. */
+const STEPS_PER_CALL = 10_000;
+/** While time runs, in milliseconds. */
+const READ_EVERY = 1_000;
+
+export const ALL_COMMANDS: SentQuery = {
+  text: '',
+  connection: undefined,
+  incident: undefined,
+  slowestFirst: false,
+  skip: undefined,
+  limit: 100,
+};
+
+export class Incidents {
+  summary: SummaryView | undefined = $state.raw();
+  /** In a simulation, Requests lists commands only while it is set. `name` stands for its incident or connection. */
+  filter: { query: SentQuery; name?: string | undefined } | undefined = $state.raw();
+  /** A recording is replayed to its end before anything is said of it. */
+  readonly isLoading: boolean = $derived.by(() => {
+    const { recording, target, headTime } = this.page.session;
+    return recording?.isLive === false && target !== undefined && target > headTime;
+  });
+
+  constructor(private readonly page: Page) {
+    const { session, views } = page;
+    let wasFile = false;
+    const isFile = $derived(session.recording?.isLive === false);
+    $effect(() => {
+      void [session.opened, isFile];
+      untrack(() => {
+        this.summary = undefined;
+        this.filter = undefined;
+        this.#told = undefined;
+        if (isFile) views.show('summary');
+        else if (wasFile && views.shown === 'summary') views.show('cluster');
+        wasFile = isFile;
+      });
+    });
+  }
+
+  /** For a component: calls `read` when more of the run is known. */
+  follow(read: () => Promise<unknown>): void {
+    const { session } = this.page;
+    let readAt = Number.NEGATIVE_INFINITY;
+    const known = $derived(`${session.run} ${session.headTime} ${session.playing}`);
+    $effect(() => {
+      void [known, session.scenario];
+      if (this.isLoading || (session.playing && performance.now() < readAt + READ_EVERY)) return;
+      readAt = performance.now();
+      untrack(() => void read());
+    });
+  }
+
+  readSummary = async (): Promise<void> => {
+    const { session } = this.page;
+    while ((await session.ask('summarize', STEPS_PER_CALL)) === false);
+    const summary = await session.ask('summary');
+    if (summary !== REPLACED) this.summary = summary;
+  };
+
+  async showSteps({ title, steps }: IncidentView): Promise<void> {
+    this.page.views.show('cluster');
+    await this.page.story.tell(
+      title,
+      steps.map(({ time, title, text, server }) => ({
+        step: { title, text, mark: server == null ? [] : [`n${server}`] },
+        time,
+        event: undefined,
+      })),
+    );
+  }
+
+  list(query: Partial<SentQuery>, name?: string): void {
+    this.filter = { query: { ...ALL_COMMANDS, ...query }, name };
+    this.page.views.show('requests');
+  }
+
+  listAffected(incident: number, how: Affected, name: string): void {
+    this.list({ incident: [incident, how], slowestFirst: how === 'waited', skip: 0 }, name);
+  }
+
+  /** No event stands for one command of a connection, so it gets a caption of its own. */
+  async showCommand(sender: string, row: { time: number; command: string }): Promise<void> {
+    const { session } = this.page;
+    await session.goTo(row.time);
+    this.#told = {
+      time: row.time,
+      text: `${shorten(sender, 24)} sends ${shorten(row.command, 48)}`,
+    };
+  }
+
+  #told: { time: number; text: string } | undefined = $state.raw();
+
+  /** The caption, while the moment of a chosen command is shown. */
+  get caption(): string | undefined {
+    return this.#told?.time === this.page.session.time ? this.#told.text : undefined;
+  }
+}

@@ -1,0 +1,24 @@
+/** Find anything finds a value in the commands of a recording. */
+import List from '@lucide/svelte/icons/list';
+import type { Page } from '../app/page.svelte';
+import type { SearchResult } from '../commands/search';
+import { formatCount, shorten } from '../drawing/words';
+import { REPLACED } from '../session/replaced';
+import { ALL_COMMANDS } from './incidents.svelte';
+
+export async function findValue(
+  { session, incidents }: Page,
+  text: string,
+): Promise<SearchResult[]> {
+  if (text.length < 2 || !session.recording) return [];
+  const found = await session.ask('sent', { ...ALL_COMMANDS, text, limit: 0 });
+  if (found === REPLACED || found.total === 0) return [];
+  return [
+    {
+      name: `${formatCount(found.total, 'command')} with ${shorten(text, 40)}`,
+      about: 'In arguments and replies',
+      icon: List,
+      run: () => incidents.list({ text }),
+    },
+  ];
+}
