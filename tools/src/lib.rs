@@ -5,6 +5,8 @@
 //!
 //! Read `cli.rs` (the command line), `pool.rs` (many runs at once), `sweep.rs`,
 //! `mutants.rs`, `long.rs`, `report.rs` (what is printed), `link.rs` (how a scenario becomes a link to the page).
+//!
+//! Print with the macros of `anstream`: those of `std` panic when a pipe is closed, as by `head`.
 
 mod check_history;
 mod cli;
@@ -22,6 +24,7 @@ mod run;
 mod summary;
 mod sweep;
 
+use anstream::eprintln;
 use clap::Parser;
 use cli::{Cli, Command};
 use std::process::ExitCode;

@@ -3,6 +3,7 @@
 use crate::cli::LongArgs;
 use crate::decisions::Decisions;
 use crate::report;
+use anstream::println;
 use anyhow::Result;
 use console::style;
 use flotilla_core::check::failure_search::{CheckedRun, Failure, Verdict};

@@ -2,6 +2,7 @@
 
 use crate::cli::MutantsArgs;
 use crate::pool::{self, Job, Problem};
+use anstream::println;
 use anyhow::Result;
 use console::style;
 use flotilla_core::check::failure_search::Failure;

@@ -3,6 +3,7 @@
 use crate::cli::SweepArgs;
 use crate::pool::Tally;
 use crate::sweep::Found;
+use anstream::println;
 use console::style;
 use flotilla_core::check::failure_search::{Counts, Coverage};
 use serde_json::{Map, Value, json};

@@ -2,6 +2,7 @@
 
 use crate::cli::{RunArgs, Tell};
 use crate::file;
+use anstream::println;
 use anyhow::{Context, Result};
 use flotilla_core::check::{self, Check, Checker};
 use flotilla_core::sim::{Scenario, Timeline};

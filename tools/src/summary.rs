@@ -2,6 +2,7 @@
 
 use crate::cli::SummaryArgs;
 use crate::file;
+use anstream::println;
 use anyhow::{Context, Result};
 use flotilla_core::sim::Recording;
 use flotilla_core::types::Instant;

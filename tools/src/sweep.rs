@@ -5,6 +5,7 @@ use crate::file;
 use crate::link;
 use crate::pool::{self, Job, Problem, Tally};
 use crate::report;
+use anstream::eprintln;
 use anyhow::{Context, Result};
 use flotilla_core::check::failure_search::{CheckedRun, Counts, Shrinking};
 use flotilla_core::sim::{RunMode, Scenario};
