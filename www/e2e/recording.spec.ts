@@ -163,6 +163,9 @@ test('a real cluster whose leader is killed under load opens as it was', async (
     await command(page, 'Settings');
     await expect(panel(page)).toContainText('Heartbeat interval');
     await expect(panel(page)).not.toContainText('not at default');
+    await page.getByRole('button', { name: 'Share' }).click();
+    await expect(panel(page)).toContainText('pass on its file');
+    await expect(page.getByRole('button', { name: 'Copy link' })).toHaveCount(0);
   } finally {
     await cluster.stop();
   }
@@ -241,11 +244,19 @@ test('a recording opens on its summary, tells an incident in steps, and estimate
     await panel(page).getByRole('button', { name: 'Next' }).click();
   }
 
-  await command(page, 'Show Requests');
+  await command(page, 'Show Summary');
+  await page.getByRole('button', { name: /applied without a reply/ }).click();
+  await expect(page.locator('tbody tr')).toHaveText(
+    /billing.*LPOP invoices.*lost: "invoice:7".*applied, reply lost/s,
+  );
+  await accessible(page);
+  await page.getByRole('button', { name: /applied without a reply/ }).click();
   await page.getByRole('button', { name: 'Duration' }).click();
   await expect
     .poll(async () => {
-      const took = (await page.locator('td.took').allTextContents()).map(Number.parseFloat);
+      const took = (await page.locator('td.took:not(.soft)').allTextContents()).map(
+        Number.parseFloat,
+      );
       return took.length > 30 && took.every((one, at) => one >= (took[at + 1] ?? 0));
     })
     .toBe(true);

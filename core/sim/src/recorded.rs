@@ -22,7 +22,7 @@ use crate::step::{Cause, LossReason, Place, SimEventKind};
 use crate::world::{Due, World};
 use clients::OpenRequests;
 use flotilla_replica::recording::{
-    Begin, BeginError, Record, RecordedScripts, ScriptRun, Step, Timed, digest, message_key,
+    Begin, BeginError, Note, Record, RecordedScripts, ScriptRun, Step, Timed, digest, message_key,
 };
 use flotilla_replica::{DiskQueue, Effects, Input, Write};
 use flotilla_storage::Identity;
@@ -34,6 +34,9 @@ const LOST_AFTER: Duration = Duration::millis(1);
 
 /// As in the log of a real server.
 const SLOW_SYNC: Duration = Duration::millis(100);
+
+/// It bounds the work of one step.
+const MAX_NOTES_SEARCHED: usize = 2_000;
 
 /// Where a world is in its recording.
 #[derive(Clone, Debug)]
@@ -59,6 +62,28 @@ enum State {
     /// At the end, or at a difference.
     Stopped,
     SimulatedSince(Instant),
+}
+
+impl Playback {
+    /// Of one server, from the next record backwards.
+    fn notes_since(&self, server: NodeId, since: Instant) -> impl Iterator<Item = Note<'static>> {
+        let all = &self.recording.notes;
+        let (mut passed, mut end) = (0, all.len());
+        while passed < end {
+            let middle = passed.midpoint(end);
+            match all.get(middle).is_some_and(|it| it.place <= self.place) {
+                true => passed = middle + 1,
+                false => end = middle,
+            }
+        }
+        (0..passed)
+            .rev()
+            .take(MAX_NOTES_SEARCHED)
+            .filter_map(|at| all.get(at))
+            .take_while(move |it| it.time >= since)
+            .filter(move |it| it.node == server)
+            .flat_map(|it| Note::decode_all(&it.encoded))
+    }
 }
 
 impl World {
@@ -354,10 +379,15 @@ impl World {
                     Place::Node(id),
                     SimEventKind::WriteDurable { write: *write },
                 );
-                let took = self
-                    .now()
-                    .since(self.playback().log_writes[id.0 as usize - 1]);
-                if write.queue == DiskQueue::Log && took > SLOW_SYNC {
+                let issued = self.playback().log_writes[id.0 as usize - 1];
+                let took = self.now().since(issued);
+                // During a long step, a server does not hear from its disk.
+                let is_cause =
+                    |note| matches!(note, Note::LongStep { took: own } if own.0 > took.0 / 2);
+                if write.queue == DiskQueue::Log
+                    && took > SLOW_SYNC
+                    && !self.playback().notes_since(id, issued).any(is_cause)
+                {
                     self.record(Place::Node(id), SimEventKind::SyncWasSlow { took });
                 }
                 Some(Cause::Disk(id, write.queue))

@@ -10,7 +10,7 @@ use flotilla_replica::{Consistency, Outcome, RequestBody, Scored};
 use flotilla_sim::{InFlight, MessageId, Payload, SimEventKind, Step, World};
 use std::sync::Arc;
 
-pub(super) fn message(message: &InFlight, kind: MessageKind) -> MessageView {
+pub(super) fn message(world: &World, message: &InFlight, kind: MessageKind) -> MessageView {
     let term = match &message.payload {
         Payload::Peer(envelope) => Some(envelope.message.term().0),
         _ => None,
@@ -20,7 +20,7 @@ pub(super) fn message(message: &InFlight, kind: MessageKind) -> MessageView {
         from: message.from.to_string(),
         to: message.to.to_string(),
         kind,
-        label: label(&message.payload),
+        label: label(world, &message.payload),
         term,
         sent_at: message.sent_at.0,
         arrives_at: message.arrives_at.0,
@@ -37,17 +37,18 @@ pub(super) fn new_labels(
         | SimEventKind::MessageDuplicated { copy: message, .. } => world.network().get(message),
         _ => None,
     });
-    sent.map(labeled)
+    sent.map(|it| labeled(world, it))
 }
 
-pub(super) fn labeled(message: &InFlight) -> (MessageId, Arc<str>) {
-    (message.id, label(&message.payload).into())
+pub(super) fn labeled(world: &World, message: &InFlight) -> (MessageId, Arc<str>) {
+    (message.id, label(world, &message.payload).into())
 }
 
 /// What a message says, in a word or two.
-fn label(payload: &Payload) -> String {
+fn label(world: &World, payload: &Payload) -> String {
     match payload {
         Payload::Peer(envelope) => peer_label(&envelope.message),
+        Payload::Request(request) if world.is_own_read(request) => "anything to pop?".into(),
         Payload::Request(request) => request_label(&request.body),
         Payload::Response(response) => outcome_label(&response.outcome),
         Payload::Question(question) => format!("{} keys?", question.candidates.len()),
@@ -131,8 +132,8 @@ fn outcome_label(outcome: &Outcome) -> String {
 }
 
 /// A message opened for reading.
-pub(super) fn message_detail(sent: &InFlight, kind: MessageKind) -> MessageDetail {
-    let view = message(sent, kind);
+pub(super) fn message_detail(world: &World, sent: &InFlight, kind: MessageKind) -> MessageDetail {
+    let view = message(world, sent, kind);
     let (sentence, mut fields) = match &sent.payload {
         Payload::Peer(envelope) => peer_detail(sent, &envelope.message),
         Payload::Request(request) => {
@@ -147,7 +148,13 @@ pub(super) fn message_detail(sent: &InFlight, kind: MessageKind) -> MessageDetai
                     format!("{query}{how}")
                 }
             };
-            let sentence = format!("{} asks {}: {what}", sent.from, sent.to);
+            let sentence = match world.is_own_read(request) {
+                true => format!(
+                    "n{} asks {} whether a blocking command has to wait: {what}",
+                    request.client.0, sent.to
+                ),
+                false => format!("{} asks {}: {what}", sent.from, sent.to),
+            };
             (sentence, vec![field("request", request.id)])
         }
         Payload::Response(response) => {

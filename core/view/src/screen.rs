@@ -267,7 +267,7 @@ pub(super) fn client(client: &Client, asked: Option<NodeId>) -> ClientView {
 pub(super) fn messages(world: &World, causes: &OpenCauses) -> Vec<MessageView> {
     let messages = world.network().in_flight();
     messages
-        .map(|message| messages::message(message, causes.kind(message)))
+        .map(|message| messages::message(world, message, causes.kind(message)))
         .collect()
 }
 

@@ -309,7 +309,11 @@ impl Session {
     pub fn message(&self, id: u64) -> Option<MessageDetail> {
         let message = self.timeline.world().network().get(MessageId(id))?;
         let kind = self.timeline.observer().open_causes.kind(message);
-        Some(messages::message_detail(message, kind))
+        Some(messages::message_detail(
+            self.timeline.world(),
+            message,
+            kind,
+        ))
     }
 
     /// Why an event happened, with at most `max_causes` steps that led to it. None if no such event

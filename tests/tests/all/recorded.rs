@@ -1,11 +1,11 @@
-//! The recorded incident of the page's Home: it replays, and no change to it goes unnoticed.
+//! A recorded incident of level 2: it replays, and no change to it goes unnoticed.
 
 use flotilla_core::replica::recording::{Record, Timed, decode, encode, frame, frame_at, header};
 use flotilla_core::sim::Recording;
 use flotilla_core::types::{Instant, NodeId};
 use flotilla_core::view::{Frame, MarkerKind, Session};
 
-const FILE: &[u8] = include_bytes!("../../../www/src/recordings/leader-killed.flotilla");
+const FILE: &[u8] = include_bytes!("../../recordings/level-2.flotilla");
 
 fn open(file: &[u8]) -> Result<Session, String> {
     Recording::open(&file.to_vec().into())

@@ -1,16 +1,23 @@
 //! `summary` names the faults of simulated runs, and an estimate follows a recording's settings.
 
 use expect_test::expect;
-use flotilla_core::sim::Recording;
+use flotilla_core::replica::recording::{Record, Timed, decode, encode, frame, frame_at, header};
+use flotilla_core::sim::{ClientEvent, Recording, SimEventKind, World};
 use flotilla_core::types::Instant;
 use flotilla_core::view::{Session, SettingChange};
 use std::fs;
 use std::path::Path;
 use std::process::Command;
+use std::sync::Arc;
 
 const EXAMPLE: &str = concat!(
     env!("CARGO_MANIFEST_DIR"),
     "/../www/src/recordings/leader-killed.flotilla"
+);
+
+const LEVEL_2: &str = concat!(
+    env!("CARGO_MANIFEST_DIR"),
+    "/../tests/recordings/level-2.flotilla"
 );
 
 fn summary(file: &Path, options: &[&str]) -> String {
@@ -153,7 +160,7 @@ fn a_recording_of_an_earlier_release_has_a_summary_that_says_what_it_lacks() {
 
         Commands with order:1:
            13:07:43.935 UTC  all clients  SET order:1 paid -> OK  entry 6
-    "#]].assert_eq(&summary(Path::new(EXAMPLE), &["--find", "order:1"]));
+    "#]].assert_eq(&summary(Path::new(LEVEL_2), &["--find", "order:1"]));
 }
 
 #[test]
@@ -174,7 +181,7 @@ fn the_last_message_of_a_killed_leader_does_not_make_its_receiver_cut_off() {
 
 #[test]
 fn an_estimate_keeps_the_kill_and_the_load_and_follows_the_election_timeout() {
-    let file = fs::read(EXAMPLE).expect("it is there");
+    let file = fs::read(LEVEL_2).expect("it is there");
     let mut session = Session::recorded(Recording::open(&file.into()).expect("it opens"));
     session.seek(Instant(u64::MAX), u64::MAX);
     session.summary();
@@ -197,4 +204,94 @@ fn an_estimate_keeps_the_kill_and_the_load_and_follows_the_election_timeout() {
         .estimate(0, &timeouts("3s", "2s"), 1)
         .expect_err("they contradict each other");
     assert!(refusal.field.contains("election_timeout"), "{refusal}");
+}
+
+/// docs/recording.md says how to record it again.
+#[test]
+fn the_example_of_home_replays_whole_and_has_a_pop_that_lost_its_reply() {
+    let text = summary(Path::new(EXAMPLE), &[]);
+    assert!(
+        text.contains("1. The leader n")
+            && text.contains(r#"billing  LPOP invoices -> lost: "invoice:7""#),
+        "{text}"
+    );
+    assert!(
+        !text.contains("lacks") && !text.contains("differs"),
+        "{text}"
+    );
+}
+
+#[test]
+fn the_reads_of_a_server_for_blocking_commands_are_not_shown_as_those_of_a_client() {
+    let file = fs::read(EXAMPLE).expect("it is there");
+    assert!(file.windows(6).any(|it| it == b"EXISTS"));
+    let recording = Recording::open(&file.into()).expect("it opens");
+    let mut world = World::recorded(Arc::new(recording.scenario()), Arc::new(recording));
+    let mut asked = String::new();
+    while let Some(step) = world.step() {
+        for event in &step.events {
+            if let SimEventKind::Client(ClientEvent::Invoked(operation)) = &event.kind {
+                asked += &operation.to_string();
+            }
+        }
+    }
+    assert!(
+        asked.contains("GET sent") && !asked.contains("EXISTS"),
+        "{asked}"
+    );
+}
+
+#[test]
+fn a_recording_that_ends_during_a_script_names_it() {
+    let whole = fs::read(EXAMPLE).expect("it is there");
+    let (_, mut at) = header(&whole).expect("it opens");
+    let mut last = loop {
+        let (bytes, next) = frame_at(&whole, at).expect("a script runs");
+        let timed: Timed = decode(bytes).expect("it is a record");
+        if matches!(&timed.record, Record::Step(step) if step.notes().is_none() && !step.scripts.is_empty())
+        {
+            break timed;
+        }
+        at = next;
+    };
+    (last.record, last.time) = (Record::End, Instant(last.time.0 + 2_000_000));
+    last.delays.clear();
+    let mut file = whole[..at].to_vec();
+    frame(&mut file, |out| encode(&last, out));
+    let saved = tempfile::NamedTempFile::new().expect("a temporary file");
+    fs::write(&saved, file).expect("writable");
+    let text = summary(saved.path(), &[]);
+    assert!(
+        text.contains("A script may still be running")
+            && text.contains("have EVAL \"if redis.call"),
+        "{text}"
+    );
+}
+
+#[test]
+fn a_closed_pipe_does_not_change_the_exit_code() {
+    let scenario = tempfile::NamedTempFile::new().expect("a temporary file");
+    fs::write(
+        &scenario,
+        "flotilla = 2\nname = \"a\"\nseed = 1\nnodes = 3\nend = \"1s\"\n",
+    )
+    .expect("writable");
+    for (command, file, code) in [
+        ("run", scenario.path(), 0),
+        ("summary", scenario.path(), 0),
+        ("run", Path::new("missing.toml"), 2),
+    ] {
+        let (_, closed) = std::io::pipe().expect("a pipe");
+        let status = Command::new(env!("CARGO_BIN_EXE_flotilla-tools"))
+            .arg(command)
+            .arg(file)
+            .stderr(closed.try_clone().expect("a copy"))
+            .stdout(closed)
+            .status();
+        assert_eq!(
+            status.expect("the program is built").code(),
+            Some(code),
+            "{command}"
+        );
+    }
 }

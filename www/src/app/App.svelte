@@ -85,10 +85,13 @@ const asks = $derived(tool.fault !== undefined || session.problem !== undefined)
 const offersSummary = $derived(
   !medium.current || session.recording !== undefined || views.shown === 'summary',
 );
-/** The summary is about no single moment. */
-const hasCaption = $derived(
-  views.shown !== 'summary' || asks || session.notice !== '' || session.underway,
+/** The summary is about no single moment, nor is a recording's list until a command is chosen. */
+const isAboutMoment = $derived(
+  views.shown === 'requests' && session.isReplay
+    ? page.incidents.caption !== undefined
+    : views.shown !== 'summary',
 );
+const hasCaption = $derived(isAboutMoment || asks || session.notice !== '' || session.underway);
 /** Small screens have room for the logs only while a text is about them. */
 const showsLogs = $derived(
   (!phone.current && !flat.current) ||
@@ -229,7 +232,7 @@ function release(event: MouseEvent): void {
         {/await}
       {/if}
     {:else}
-      <div class="view" class:whole={!hasCaption && !brief}>
+      <div class="view" class:whole={views.shown === 'summary' && !hasCaption && !brief}>
         <View />
       </div>
     {/if}

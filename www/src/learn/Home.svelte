@@ -195,7 +195,7 @@ const openedForScenarios = page.allScenarios;
       {@render card(
         'leader-crash',
         'A real incident',
-        'The recording of three real servers whose leader is killed.',
+        'Three real servers run a queue, and their leader is killed.',
         () => openExample(session),
       )}
       {@render card('failure', 'Find a failure', 'Search thousands of random runs.', () =>

@@ -121,7 +121,13 @@ function change(changes: Partial<SentQuery>): void {
           {#each list.rows as row (row.id)}
             {@const { key, sender, connection } = row}
             <tr aria-current={row === current}>
-              <td class="time num soft">{formatTime(row.time)}</td>
+              <td class="time num soft">
+                {formatTime(row.time)}
+                {#if row.blocks && row.took >= 1_000 && query.text !== ''}
+                  <!-- It may have got what a later command has added. -->
+                  <p class="small">to {formatTime(row.time + row.took)}</p>
+                {/if}
+              </td>
               <td class="sender">
                 <button
                   class="link"
@@ -257,15 +263,18 @@ td .link:not(:hover) {
   width: 14px;
   height: 24px;
 }
+.command > .link:first-child {
+  max-width: calc(100% - 30px);
+}
 .key {
   justify-content: center;
 }
 .time {
-  width: 116px;
+  width: 124px;
   white-space: nowrap;
 }
 .sender {
-  width: 180px;
+  width: 19%;
 }
 .reply {
   width: 27%;
@@ -287,7 +296,7 @@ td .link:not(:hover) {
 .warn {
   color: var(--warn);
 }
-@container (max-width: 760px) {
+@container (max-width: 700px) {
   table,
   thead,
   tbody {

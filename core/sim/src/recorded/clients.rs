@@ -2,15 +2,18 @@
 
 use crate::client::shown::{operations, results};
 use crate::world::World;
+use flotilla_cache::Query;
 use flotilla_client::{CallId, CallResult};
-use flotilla_replica::{ClientId, Request, Response};
+use flotilla_redis::blocking;
+use flotilla_replica::recording::Note;
+use flotilla_replica::{ClientId, Request, RequestBody, Response};
 use flotilla_types::{Duration, Instant, NodeId, SmallMap};
 
 /// A request without an answer is shown as given up after this time. By default a server waits for 4 s.
 const PATIENCE: Duration = Duration::secs(5);
 
-/// By client and the request's number: since when, and a call for each operation.
-pub(super) type OpenRequests = SmallMap<(ClientId, u64), (Instant, Vec<CallId>)>;
+/// By client and the request's number: since when, and a call for each operation that a client has sent.
+pub(super) type OpenRequests = SmallMap<(ClientId, u64), (Instant, Vec<Option<CallId>>)>;
 
 impl World {
     pub(super) fn show_request(&mut self, request: &Request) {
@@ -18,15 +21,57 @@ impl World {
         self.end_requests(&|_, since| now.since(since) > PATIENCE);
         if !self.playback().requests.contains_key(&key) {
             let mut calls = Vec::new();
-            self.with_client(request.client, |client, now, out| {
-                calls.extend(
-                    operations(&request.body)
-                        .into_iter()
-                        .map(|one| client.show_invoked(now, one, out)),
-                );
-            });
+            for (place, operation) in operations(&request.body).into_iter().enumerate() {
+                let mut call = None;
+                if !self.is_for_blocking(request, place) {
+                    self.with_client(request.client, |client, now, out| {
+                        call = Some(client.show_invoked(now, operation, out))
+                    });
+                }
+                calls.push(call);
+            }
             self.playback().requests.insert(key, (now, calls));
         }
+    }
+
+    /// A server reads EXISTS for a command that blocks. Its latest command with these keys tells that from a client's.
+    fn is_for_blocking(&mut self, request: &Request, place: usize) -> bool {
+        let RequestBody::Read {
+            query: Query::Redis(commands),
+            ..
+        } = &request.body
+        else {
+            return false;
+        };
+        let read = &commands[place].words[..];
+        if read.first().is_none_or(|name| name != "EXISTS") {
+            return false;
+        }
+        let mut notes = self
+            .playback()
+            .notes_since(NodeId(request.client.0), Instant::ZERO);
+        notes
+            .find_map(|note| match note {
+                Note::Sent { words, .. } if *words == *read => Some(false),
+                Note::Sent { words, .. } if !words.is_empty() => blocking(&words)?
+                    .ok()?
+                    .keys
+                    .iter()
+                    .eq(&read[1..])
+                    .then_some(true),
+                _ => None,
+            })
+            .unwrap_or(false)
+    }
+
+    /// Whether a recorded server has made this open request only to look at the keys of blocking commands.
+    #[must_use]
+    pub fn is_own_read(&self, request: &Request) -> bool {
+        let open = self
+            .playback
+            .as_ref()
+            .and_then(|it| it.requests.get(&(request.client, request.id)));
+        open.is_some_and(|(_, calls)| !calls.is_empty() && calls.iter().all(Option::is_none))
     }
 
     pub(super) fn show_response(&mut self, response: Response) {
@@ -58,6 +103,12 @@ impl World {
         may_have_been_applied: bool,
     ) {
         let (_, calls) = self.playback().requests.remove(&key).unwrap_or_default();
+        let results = results
+            .into_iter()
+            .zip(&calls)
+            .filter_map(|(result, call)| call.and(Some(result)))
+            .collect();
+        let calls = calls.into_iter().flatten().collect();
         self.with_client(key.0, |client, now, out| {
             client.show_answered(now, calls, results, may_have_been_applied, out);
         });

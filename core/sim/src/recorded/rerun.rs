@@ -13,7 +13,7 @@ use std::sync::Arc;
 /// From the first election to the first command.
 const SETTLING: Duration = Duration::millis(200);
 /// Settings can keep a cluster from ever answering.
-const MAX_STEPS: u64 = 400_000;
+const MAX_STEPS: u64 = 1_200_000;
 
 /// Its times count from its own beginning.
 #[derive(Clone, Debug, Default)]

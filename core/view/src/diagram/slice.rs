@@ -211,7 +211,11 @@ impl Writer {
             lanes: Lanes::of(world),
             states: slice.states.clone(),
             cuts: slice.cuts.clone(),
-            labels: world.network().in_flight().map(labeled).collect(),
+            labels: world
+                .network()
+                .in_flight()
+                .map(|it| labeled(world, it))
+                .collect(),
             slice,
         }
     }

@@ -605,7 +605,7 @@ fn result(of: &OperationResult) -> (String, Option<Staleness>) {
         OperationResult::GivenUp {
             may_have_been_applied: true,
         } => (
-            "no answer in time, and the write may still be applied".into(),
+            "no answer in time, so the client can't know whether it was applied".into(),
             None,
         ),
         OperationResult::GivenUp {

@@ -16,7 +16,7 @@ const MARGIN: Duration = Duration::millis(500);
 const MAX_LENGTH: Duration = Duration::secs(30);
 /// Commands before and after its beginning. The page waits for each run.
 const MAX_BEFORE: usize = 500;
-const MAX_AFTER: usize = 3_000;
+const MAX_AFTER: usize = 10_000;
 /// Requests without a known connection are spread over so many.
 const LANES: usize = 64;
 /// It goes through the log, and changes nothing.
@@ -25,6 +25,8 @@ const EMPTY_WRITE: &str = "DEL \"\"";
 struct Part<'a> {
     from: Instant,
     until: Instant,
+    /// The incident goes on after it.
+    is_cut: bool,
     commands: Vec<&'a Command>,
 }
 
@@ -88,6 +90,7 @@ impl Summary {
         Part {
             from,
             until,
+            is_cut: until < ended.min(self.now),
             commands: all
                 .iter()
                 .filter(|it| (from..=until).contains(&it.sent) && is_played(it))
@@ -107,6 +110,7 @@ impl Summary {
         let Part {
             from,
             until,
+            is_cut,
             commands,
         } = self.part(incident);
         let waits = Vec::from_iter(
@@ -126,6 +130,13 @@ impl Summary {
             counted(commands.len(), "command", "commands"),
             span(self.faults.usual_sync()),
         )];
+        if is_cut {
+            limits.insert(
+                0,
+                "Only this first part fits into a simulation, and all rows count only that part."
+                    .into(),
+            );
+        }
         limits.push(match commands.iter().filter(|it| it.is_script()).count() {
             0 => "No script ran in that time.".into(),
             _ if self.commands.noted.is_empty() => {

@@ -57,6 +57,8 @@ pub(super) struct Fault {
     pub total: Duration,
     /// The commands that may have made a step long.
     pub suspects: Vec<usize>,
+    /// A server took the time that it had missed for a jump of its clock.
+    pub seemed_clock_jump: bool,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -127,6 +129,7 @@ impl Fault {
             longest: Duration::ZERO,
             total: Duration::ZERO,
             suspects: Vec::new(),
+            seemed_clock_jump: false,
         }
     }
 }
@@ -171,7 +174,16 @@ impl Faults {
     pub fn found(&self, world: &World, now: Instant) -> Vec<Fault> {
         let mut all = self.all.clone();
         for (server, id) in self.servers.iter().zip(1..) {
-            if world.is_replay() && server.is_late(now, ENDS_EARLY) {
+            // Saving waits for a server that is in a long step, and has read the others before.
+            let delays_saving = |it: &Fault| {
+                it.kind == Kind::LongStep
+                    && it.from <= server.active_at
+                    && it.until.is_some_and(|end| now <= end + ENDS_EARLY)
+            };
+            if world.is_replay()
+                && server.is_late(now, ENDS_EARLY)
+                && !self.all.iter().any(delays_saving)
+            {
                 all.push(Fault {
                     led: server.leads,
                     ..Fault::new(Kind::RecordingEnds, Some(NodeId(id)), server.active_at)
@@ -381,6 +393,16 @@ impl Faults {
                 why: FollowReason::QuorumLost { .. },
                 ..
             } => server.misses_others = true,
+            RaftEvent::ClockJumped { .. } => {
+                let is_cause = |it: &&mut Fault| {
+                    (it.kind == Kind::LongStep
+                        || (it.kind, it.server) == (Kind::StoodStill, Some(node)))
+                        && it.until.is_some_and(|end| now <= end + LATE)
+                };
+                if let Some(fault) = self.all.iter_mut().rfind(is_cause) {
+                    fault.seemed_clock_jump = true;
+                }
+            }
             RaftEvent::SnapshotReceiveStarted { bytes, .. } => {
                 self.catch_up(Kind::Snapshot, node, now, *bytes)
             }

@@ -2,12 +2,14 @@
 //!
 //! `commands.rs` and `faults.rs` follow the steps. `incidents.rs` finds the commands that each fault affected, and
 //! `words.rs` tells that. `list.rs` searches the commands, and `estimate.rs` plays them with other settings.
+//! `unfinished.rs` has the scripts that may still run when a recording ends.
 
 pub(crate) mod commands;
 mod estimate;
 mod faults;
 mod incidents;
 mod list;
+mod unfinished;
 mod words;
 
 use commands::Commands;
@@ -27,6 +29,8 @@ pub(crate) struct Summary {
     has_diverged: bool,
     pub commands: Commands,
     faults: Faults,
+    /// At the end of a recording: the first scripts in the log that no server has applied.
+    unapplied_scripts: Vec<String>,
     /// As of the latest view, the worst first.
     incidents: Vec<Incident>,
     /// A command that takes longer has waited.
@@ -59,6 +63,13 @@ impl Summary {
             .any(|it| matches!(it.kind, SimEventKind::ReplayDiffers { .. }));
         self.commands.observe(world, step);
         self.faults.observe(world, step);
+        if step
+            .events
+            .iter()
+            .any(|it| matches!(it.kind, SimEventKind::RecordingEnds))
+        {
+            self.unapplied_scripts = unfinished::scripts_after(world, self.faults.applied.0);
+        }
         if std::mem::take(&mut self.commands.has_met_full_cache) {
             self.faults.on_full_cache(step.time, 0);
         }

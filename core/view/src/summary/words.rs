@@ -11,7 +11,7 @@ use flotilla_types::words::number;
 use flotilla_types::{Duration, Instant, Level, NodeId};
 
 /// Of a command in a sentence.
-const LETTERS: usize = 60;
+pub(super) const LETTERS: usize = 60;
 
 /// `1 command`, `48,210 commands`.
 pub(super) fn counted(count: usize, one: &str, many: &str) -> String {
@@ -119,6 +119,10 @@ impl Summary {
 
     pub(super) fn incident_view(&self, incident: &Incident, world: &World) -> IncidentView {
         let (title, mut cause) = self.cause(incident, world);
+        cause.extend(self.unfinished_script(&incident.fault));
+        if incident.fault.seemed_clock_jump {
+            cause += " That also explains the alert \"clock jumped\".";
+        }
         let mut lead = [cause.clone(), self.leadership(incident)];
         if matches!(incident.fault.kind, Kind::Stopped | Kind::ShutDown) {
             lead.reverse();
@@ -308,7 +312,9 @@ impl Summary {
         match suspects.first() {
             Some(first) if first.script.is_some() => (
                 format!("A script ran for {took}"),
-                format!("It was {named}. Each server runs it, and nothing else meanwhile."),
+                format!(
+                    "It was {named}. The leader runs it first and then the others, and each does nothing else meanwhile."
+                ),
             ),
             Some(_) => (
                 format!("{server} worked on one step for {took}"),

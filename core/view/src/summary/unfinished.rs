@@ -1,0 +1,60 @@
+//! A step is recorded when it ends. Of a script that still runs, a recording has only the entry in the logs.
+
+use super::Summary;
+use super::faults::{Fault, Kind};
+use super::list::line;
+use super::words::LETTERS;
+use crate::explain::{list, span};
+use crate::key::requests;
+use crate::stage::command_of;
+use flotilla_cache::Operation;
+use flotilla_sim::World;
+use flotilla_types::{Duration, Index};
+
+const MAX_SCRIPTS: usize = 3;
+/// A cluster that has applied none of its entries for so long is stuck.
+const STUCK: Duration = Duration::millis(300);
+
+/// In the longest log, each script once.
+pub(super) fn scripts_after(world: &World, applied: Index) -> Vec<String> {
+    let logs = world
+        .nodes()
+        .iter()
+        .filter_map(|it| Some(it.replica()?.raft().log()));
+    let longest = logs
+        .max_by_key(|log| log.last().index)
+        .filter(|log| log.last().index > applied);
+    let entries = longest
+        .into_iter()
+        .flat_map(|log| log.range(applied, log.last().index));
+    let mut scripts = Vec::new();
+    for entry in entries.filter_map(command_of) {
+        let operations = requests(&entry).iter().flat_map(|it| match it {
+            Operation::Batch(all) => &all[..],
+            one => core::slice::from_ref(one),
+        });
+        for operation in operations {
+            if let Operation::Redis(command) = operation
+                && let Some(words) = command.words.get(..2)
+                && words[0].to_ascii_lowercase().starts_with(b"eval")
+            {
+                let script = line(words, LETTERS);
+                if scripts.len() < MAX_SCRIPTS && !scripts.contains(&script) {
+                    scripts.push(script);
+                }
+            }
+        }
+    }
+    scripts
+}
+
+impl Summary {
+    /// For an incident without a known cause that lasts until the end.
+    pub(super) fn unfinished_script(&self, fault: &Fault) -> Option<String> {
+        let since = self.faults.applied.1;
+        let is_open = matches!(fault.kind, Kind::Waits | Kind::RecordingEnds)
+            && fault.until.is_none_or(|end| end > since + STUCK);
+        (is_open && since + STUCK < self.now && !self.unapplied_scripts.is_empty()).then(|| format!(
+" A script may still be running: nothing was applied in the last {}, and the next entries have {}.", span(self.now.since(since)), list(&self.unapplied_scripts)))
+    }
+}
