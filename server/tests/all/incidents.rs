@@ -158,3 +158,23 @@ fn a_paused_leader_and_a_killed_one_are_told_apart_with_the_fate_of_an_open_writ
     );
     Ok(())
 }
+
+#[test]
+fn each_of_two_equal_pops_has_the_entry_that_gave_its_reply() -> Result<()> {
+    let (cluster, _place) = servers(1, &["record_size=16mb"])?;
+    ask(&cluster, 1, "RPUSH jobs job:1")?;
+    // The older pop stands behind a command that blocks.
+    let mut older = Connection::to(cluster.port(1))?;
+    older.ask_bytes(b"PING\r\nBLPOP none 0\r\nLPOP jobs\r\n")?;
+    ask(&cluster, 1, "LPOP jobs")?;
+    write(&cluster, 1, "later", 1)?;
+    let pops = find(&mut saved(&cluster, 1)?.0, "lpop");
+    let told = pops
+        .iter()
+        .map(|it| (&*it.reply, it.outcome.starts_with("entry")));
+    assert_eq!(
+        Vec::from_iter(told),
+        [("waits", false), ("\"job:1\"", true)]
+    );
+    Ok(())
+}

@@ -64,7 +64,7 @@ def operate(*words: str) -> str:
 
 
 def record(processes: dict[int, int]) -> None:
-    Client(1, "setup").ask("RPUSH invoices invoice:7 invoice:8")
+    Client(1, "setup").ask("RPUSH invoices invoice:6 invoice:7 invoice:8")
     while not (leaders := [one["node"] for one in json.loads(operate("status", "--json"))["servers"] if one["role"] == "leader"]):
         time.sleep(0.1)
     leader = leaders[0]
@@ -77,6 +77,7 @@ def record(processes: dict[int, int]) -> None:
         thread.start()
         time.sleep(0.03)
     billing = Client(leader, "billing")
+    billing.ask("LPOP invoices")
     time.sleep(1.2)
 
     # The followers stop for a moment, so that the kill comes between the pop's entry and its reply.

@@ -1,15 +1,17 @@
 //! The commands that clients sent, each with its reply and its entry.
 //!
 //! They come from a recording's notes, from simulated connections, or else from the requests of clients. An entry
-//! doesn't name its connection: it belongs to the oldest equal command that its server has open.
+//! doesn't name its connection: it belongs to the oldest equal command that its server has open,
+//! unless the replies show otherwise.
+
+mod entries;
 
 use crate::explain::cache::told;
-use crate::key::requests;
 use bytes::Bytes;
 use flotilla_cache::{Answer, Command as Entry, Execution, Operation, Removed};
 use flotilla_redis::{Flag, Run, blocking, find, number};
 use flotilla_replica::recording::{Note, ScriptRun, words_digest};
-use flotilla_replica::{ClientId, Event, Replica, RequestBody};
+use flotilla_replica::{ClientId, Event, RequestBody};
 use flotilla_sim::{
     Answered, ClientEvent, ClosedBy, ConnectionEvent, Operation as Request, OperationResult,
     Payload, Place, SimEventKind, Step, Traffic, World,
@@ -37,6 +39,8 @@ pub(crate) struct Commands {
     open: SmallMap<(u32, u64), usize>,
     /// Writes that may still get an entry, after their digests.
     unapplied: BTreeSet<(u64, usize)>,
+    /// Writes with an entry and without a reply, likewise.
+    unconfirmed: BTreeSet<(u64, usize)>,
     /// By client: how often its server has ended.
     runs: SmallMap<u32, u64>,
     sessions: SmallMap<u64, Sender>,
@@ -369,6 +373,7 @@ impl Commands {
                 });
             }
         } else if let Some(id) = own.unanswered.pop_front() {
+            self.correct_entry(id, &reply);
             self.end(time, id, Some(reply));
         }
     }
@@ -377,6 +382,7 @@ impl Commands {
         let command = &mut self.all[id];
         (command.ended, command.reply) = (Some(time), reply);
         self.has_met_full_cache |= command.has_met_full_cache();
+        self.unconfirmed.remove(&(command.digest, id));
         if !command.is_uncertain() {
             command.result = None;
             self.unapplied.remove(&(command.digest, id));
@@ -468,68 +474,6 @@ impl Commands {
         };
         if let Some(id) = place.and_then(|place| open.remove(place)) {
             self.end(answer.answered_at, id, reply);
-        }
-    }
-
-    fn on_entry(&mut self, time: Instant, replica: &Replica, index: Index, entry: &Entry) {
-        let Entry::Apply(apply) = entry else { return };
-        let session = replica
-            .cache()
-            .sessions()
-            .find(|(id, _)| *id == apply.session);
-        let answers = session
-            .and_then(|(_, it)| it.answer(apply.sequence))
-            .map(|answer| match answer {
-                Answer::Series(all) => &all[..],
-                one => core::slice::from_ref(one),
-            });
-        let sender = self.sessions.get(&apply.session.0);
-        // Operations behind the last answer did not run.
-        for (place, operation) in requests(entry)
-            .iter()
-            .enumerate()
-            .take(answers.map_or(usize::MAX, <[Answer]>::len))
-        {
-            let digest = digest(operation);
-            let equal = self
-                .unapplied
-                .range((digest, 0)..=(digest, usize::MAX))
-                .map(|it| it.1);
-            let mut own = equal.filter(|id| {
-                sender.is_none_or(|it| *it == self.connections[self.all[*id].connection].sender)
-            });
-            let Some(id) = own
-                .clone()
-                .find(|id| self.all[*id].ended.is_none())
-                .or_else(|| own.next_back())
-            else {
-                continue;
-            };
-            let command = &mut self.all[id];
-            let may_block = command
-                .row()
-                .is_some_and(|row| row.flags.contains(&Flag::Blocking));
-            command.result = match answers.map(|all| &all[place]) {
-                Some(Answer::Refused(_) | Answer::BatchNotDone { .. }) => continue,
-                // It has found nothing, and waits on.
-                Some(Answer::Reply(reply))
-                    if may_block && matches!(&reply[..], b"$-1\r\n" | b"*-1\r\n" | b"_\r\n") =>
-                {
-                    continue;
-                }
-                Some(Answer::Reply(reply)) if reply.starts_with(b"-NOSCRIPT") => continue,
-                Some(Answer::Reply(reply)) => Some(reply.clone()),
-                _ => None,
-            };
-            command.entry = Some((index, time));
-            self.unapplied.remove(&(digest, id));
-            self.latest_write = Some((id, time));
-            let scripts = self.all[id]
-                .queued
-                .iter()
-                .chain([&id])
-                .filter(|id| self.all[**id].is_script());
-            self.scripts.extend(scripts.map(|id| (replica.id(), *id)));
         }
     }
 
