@@ -187,6 +187,10 @@ test('the recorded incident shows in every view, continues as a simulation, and 
     await command(page, `Show ${view}`);
     await fits(page, view);
   }
+  await command(page, 'Select n1');
+  await expect(panel(page)).toContainText('Last entry');
+  await expect(panel(page).locator('[data-fault]')).toHaveCount(0);
+  await page.keyboard.press('Escape');
   await command(page, 'Crash the leader');
   await expect(notice(page)).toContainText('This is a recording');
   await page.keyboard.press('Control+s');

@@ -87,7 +87,7 @@ const offersSummary = $derived(
 );
 /** The summary is about no single moment, nor is a recording's list until a command is chosen. */
 const isAboutMoment = $derived(
-  views.shown === 'requests' && session.isReplay
+  views.shown === 'requests' && session.isReplay && !phone.current
     ? page.incidents.caption !== undefined
     : views.shown !== 'summary',
 );

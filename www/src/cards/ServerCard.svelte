@@ -136,34 +136,36 @@ const rows = $derived(
     {:else if View}
       <p class="soft">Press Play to start.</p>
     {:else}
-      <div class="actions">
-        {#each mainFaults as fault (fault.id)}
-          {@const Icon = fault.icon}
-          {@const name = faultName(fault, faultContext)}
+      {#if !session.isReplay || session.actOnCluster}
+        <div class="actions">
+          {#each mainFaults as fault (fault.id)}
+            {@const Icon = fault.icon}
+            {@const name = faultName(fault, faultContext)}
+            <button
+              class={fault.id === 'crash' && !up && !lessons.lesson ? 'solid' : 'quiet'}
+              disabled={!up && fault.id === 'pause'}
+              data-fault={fault.id}
+              data-tip={up ? fault.tip : undefined}
+              onclick={({ detail: clicks }) => {
+                // A double click would undo what it has just done.
+                if (clicks < 2) void tool.useOnServer(fault, node, '');
+              }}
+            >
+              <Icon />
+              {fault.id === 'isolate' && isIsolated(faultContext) ? 'Heal' : name}
+            </button>
+          {/each}
           <button
-            class={fault.id === 'crash' && !up && !lessons.lesson ? 'solid' : 'quiet'}
-            disabled={!up && fault.id === 'pause'}
-            data-fault={fault.id}
-            data-tip={up ? fault.tip : undefined}
-            onclick={({ detail: clicks }) => {
-              // A double click would undo what it has just done.
-              if (clicks < 2) void tool.useOnServer(fault, node, '');
-            }}
+            class="quiet"
+            aria-haspopup="menu"
+            onclick={(event) =>
+              page.toggleMenu(event.currentTarget, `n${node.id}`, serverMenu(page, node))}
           >
-            <Icon />
-            {fault.id === 'isolate' && isIsolated(faultContext) ? 'Heal' : name}
+            <Ellipsis />
+            More
           </button>
-        {/each}
-        <button
-          class="quiet"
-          aria-haspopup="menu"
-          onclick={(event) =>
-            page.toggleMenu(event.currentTarget, `n${node.id}`, serverMenu(page, node))}
-        >
-          <Ellipsis />
-          More
-        </button>
-      </div>
+        </div>
+      {/if}
       {#if node.failure}
         <p class="bad" data-failure>{node.failure}</p>
       {/if}

@@ -77,6 +77,8 @@ const asked = (): EventView | undefined =>
 const summary = $derived.by(() => {
   if (!session.playing || session.speed < FAST || session.time < session.slowUntil || recovery.view)
     return undefined;
+  // A live write is played slowly, whatever the speed is.
+  if (session.actOnCluster && session.playsTo !== undefined) return undefined;
   const commit = lastCommitted(session.nodes);
   const committed = commit > 0 ? ` Entry ${commit} is committed.` : '';
   return `${leadersText(session.nodes)}${committed}`;

@@ -48,7 +48,7 @@ function followLive(): void {
   {#if write}
     {@const shown = write}
     <button class="lifted" onclick={() => playSlowly(shown)}>
-      <Play /> Play slowly: {shorten(shown.row.command, 24)}
+      <Play /> <span>Play slowly: {shorten(shown.row.command, 24)}</span>
     </button>
   {:else}
     <p class="soft small">Type <code>set color blue</code> in redis-cli.</p>
@@ -61,11 +61,20 @@ function followLive(): void {
 <style>
 .offer {
   position: absolute;
-  top: calc(var(--top) + 16px);
-  left: calc(var(--left) + 16px);
+  top: calc(var(--top) + 6px);
+  left: calc(var(--left) + 6px);
   z-index: 1;
-  display: grid;
+  display: flex;
   gap: 8px;
-  justify-items: start;
+  align-items: center;
+  max-width: calc(100% - 12px);
+}
+.lifted {
+  flex-shrink: 1;
+  min-width: 0;
+}
+span {
+  overflow: hidden;
+  text-overflow: ellipsis;
 }
 </style>

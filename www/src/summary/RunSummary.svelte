@@ -45,7 +45,7 @@ async function listAt(time: number): Promise<void> {
               </h3>
               {#each incident.lines as line, row (row)}
                 <!-- biome-ignore format: white space would show -->
-                <p>{#each line as { text, commands }, place (place)}{#if commands}<button class="link" onclick={() => incidents.listAffected(at, commands, text)}>{text}</button>{:else}{text.replace(/(\d) (?=m?s\b)/g, '$1\u00a0')}{/if}{/each}</p>
+                <p>{#each line as { text, commands }, place (place)}{#if commands}<button class="link" onclick={() => incidents.listAffected(at, commands, text)}>{text}</button>{:else}{text.replace(/(\d) (?=m?s\b|connection)/g, '$1\u00a0')}{/if}{/each}</p>
               {/each}
             </div>
             <button
