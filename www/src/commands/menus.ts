@@ -81,7 +81,8 @@ export function moreMenu(page: Page): MenuEntry[] {
       ? [
           ...items(page, 'find', 'share', 'logs'),
           { heading: 'View' },
-          ...viewMenu(page),
+          // As in a narrow window, a simulation has its summary in Find anything.
+          ...viewMenu(page, page.session.recording !== undefined || page.views.shown === 'summary'),
           'line' as const,
         ]
       : []),
@@ -171,8 +172,8 @@ export const goMenu = (page: Page, forward: boolean): MenuEntry[] =>
         'start',
       );
 
-export const viewMenu = (page: Page): MenuEntry[] =>
-  VIEWS.map(({ id, name }) => ({
+export const viewMenu = (page: Page, offersSummary = true): MenuEntry[] =>
+  VIEWS.filter(({ id }) => offersSummary || id !== 'summary').map(({ id, name }) => ({
     name,
     checked: page.views.shown === id,
     run: () => page.views.show(id),

@@ -97,7 +97,8 @@ export function layoutStage(area: StageArea, servers: number, clients: number): 
         : clamp(Math.min(height / 580, free / 850), 1, 1.6);
   const room = (area.height - area.top - area.bottom) / (area.bottom > 0 ? 300 : 400);
   const small = clamp(Math.min(room, free / 400), 0.6, 1.3);
-  let radius = usual * (area.narrow ? small : grown);
+  // Panels can leave less than no room.
+  let radius = Math.max(1, usual * (area.narrow ? small : grown));
   let layout = layoutWithRadius(area, radius, servers, clients);
   while (radius > MIN_RADIUS && overlaps(layout)) {
     radius *= 0.95;
