@@ -58,9 +58,10 @@ Usage: cargo xtask COMMAND
                   Measure the simulation, native and in WebAssembly
   bench hit-ratio Measure eviction policies
   bench server    Measure three servers beside etcd and Redis
-    --work          Only their processor time, memory, messages and longest steps
+    --work          Only their processor time, messages and failover
     --against PROGRAM
                     Only the loads, in turn with another build of the server, or with `redis`
+  bench scale     Measure a million keys and ten million, beside Redis. It needs 16 GB of memory
   bench types     Measure large hashes, lists, sets, sorted sets and streams, beside Redis
     --members N     Only with N members (without it: 100,000 and a million)
   bench trace FILE
@@ -109,12 +110,13 @@ fn run() -> Result<()> {
             return delegate("flotilla-soak", "release", None, args);
         }
         "bench" => match args.subcommand()? {
-            Some(what) if what == "server" || what == "trace" => {
-                require(&[&C_COMPILER, &REDIS, &ETCD])?;
+            Some(what) if what == "server" => {
+                require(&[&C_COMPILER, &REDIS, &ETCD, &NODE, &system::PYTHON])?;
+                install::redis_clients(&in_project()?)?;
                 build_server()?;
                 return delegate("flotilla-bench", "release", Some(what), args);
             }
-            Some(what) if what == "types" => {
+            Some(what) if ["scale", "trace", "types"].contains(&&*what) => {
                 require(&[&C_COMPILER, &REDIS])?;
                 build_server()?;
                 return delegate("flotilla-bench", "release", Some(what), args);
@@ -201,10 +203,14 @@ fn run() -> Result<()> {
         rest.is_empty(),
         "`{command}` does not take {rest:?}; see `cargo xtask help`"
     );
+    task(&in_project()?)
+}
+
+fn in_project() -> Result<Shell> {
     let sh = Shell::new()?;
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent();
     sh.change_dir(root.context("xtask is a folder of the project")?);
-    task(&sh)
+    Ok(sh)
 }
 
 fn require(needs: &[&Need]) -> Result<()> {

@@ -13,7 +13,7 @@ const OPERATIONS: &str = "batch_operations";
 const MAX_OPERATIONS_AT_LEVEL_TWO: u64 = 65_536;
 
 settings! {
-    /// Limits that are settings from level 3 on. Lower levels have their defaults.
+    /// The settings that level 3 adds. Lower levels have their defaults.
     pub struct AddedConfig => non_exhaustive {
         /// The most work of a command, a transaction or a script. A unit is about one instruction of Lua. It needs level 3.
         work_units: u64 = MAX_WORK, in 1_000_000..=1_000_000_000, "units";
@@ -21,6 +21,9 @@ settings! {
         script_bytes: u64 = 128 << 20, in 1 << 20..=512 << 20, "bytes";
         /// The maximum number of subscriptions on all servers together. It needs level 3.
         subscriptions: u64 = 100_000, in 1..=10_000_000, "subscriptions";
+        /// Whether the learned policy lets a model score single keys, as it does with `model.url`. Otherwise it chooses the
+        /// parameters of S3-FIFO. It needs level 3.
+        model_scores: bool = true;
     }
 }
 

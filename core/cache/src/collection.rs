@@ -6,13 +6,14 @@
 
 mod groups;
 mod item;
+mod packed;
 mod records;
 #[cfg(test)]
 mod tests;
 mod tree;
 
 pub use groups::{Consumer, ConsumerId, Group, GroupMut, Pending};
-pub use item::{Item, StreamId};
+pub use item::{Item, ItemRef, StreamId};
 pub(crate) use tree::Leaves;
 
 use bytes::Bytes;
@@ -20,6 +21,7 @@ use core::hash::{Hash, Hasher};
 use core::ops::Range;
 use flotilla_types::Fingerprint;
 use item::score_order;
+use packed::Slot;
 use serde::{Deserialize, Serialize};
 use tree::Tree;
 
@@ -63,6 +65,9 @@ impl Kind {
 }
 
 /// Cloning is cheap.
+///
+/// Lists and streams pack their items. A method that returns `&Item` keeps an unpacked copy of them, so use those that
+/// return [`ItemRef`] for these two kinds.
 #[derive(Clone, Debug)]
 pub struct Collection {
     kind: Kind,
@@ -149,7 +154,34 @@ impl Collection {
 
     #[must_use]
     pub fn get(&self, rank: usize) -> Option<&Item> {
-        self.ranked().get(rank)
+        self.ranked().slot(rank).map(Slot::item)
+    }
+
+    /// Like [`Collection::items`].
+    #[must_use]
+    pub fn read(
+        &self,
+        ranks: Range<usize>,
+    ) -> impl DoubleEndedIterator<Item = ItemRef<'_>> + ExactSizeIterator {
+        self.ranked().slots(ranks).map(Slot::read)
+    }
+
+    #[must_use]
+    pub fn read_all(&self) -> impl DoubleEndedIterator<Item = ItemRef<'_>> + ExactSizeIterator {
+        self.read(0..self.len())
+    }
+
+    #[must_use]
+    pub fn read_at(&self, rank: usize) -> Option<ItemRef<'_>> {
+        self.ranked().slot(rank).map(Slot::read)
+    }
+
+    /// Of a stream.
+    #[must_use]
+    pub fn read_entry(&self, id: StreamId) -> Option<ItemRef<'_>> {
+        place(&self.items, id.milliseconds, &id.name())
+            .1
+            .map(Slot::read)
     }
 
     fn order(&self, name: &[u8]) -> u64 {
@@ -163,7 +195,7 @@ impl Collection {
     /// Not for a list.
     #[must_use]
     pub fn find(&self, name: &[u8]) -> Option<&Item> {
-        place(&self.items, self.order(name), name).1
+        place(&self.items, self.order(name), name).1.map(Slot::item)
     }
 
     /// Of a member of a sorted set.
@@ -210,7 +242,7 @@ impl Collection {
         }
         (self.bytes, self.changes) = (self.bytes + item.len(), self.changes + 1);
         if is_new {
-            self.items.insert(rank, item);
+            self.insert_item(rank, item);
         } else {
             let former = self.items.replace(rank, item);
             self.forget(&former);
@@ -236,8 +268,13 @@ impl Collection {
 
     /// Adds to a list.
     pub fn insert(&mut self, rank: usize, element: &[u8]) {
-        self.items.insert(rank, Item::new(0, element, &[]));
+        self.insert_item(rank, Item::new(0, element, &[]));
         (self.bytes, self.changes) = (self.bytes + element.len() as u64, self.changes + 1);
+    }
+
+    fn insert_item(&mut self, rank: usize, item: Item) {
+        let packed = matches!(self.kind, Kind::List | Kind::Stream).then_some(self.kind);
+        self.items.insert_and_pack(rank, item, packed);
     }
 
     /// Not for a list. Returns whether the name was there.
@@ -328,16 +365,16 @@ impl Collection {
 }
 
 /// The rank that an item has or would have in a sorted tree, and the item if it is there.
-fn place<'a>(tree: &'a Tree, order: u64, name: &[u8]) -> (usize, Option<&'a Item>) {
+fn place<'a>(tree: &'a Tree, order: u64, name: &[u8]) -> (usize, Option<Slot<'a>>) {
     let (rank, item) = tree.search(order, &|item| item.name() < name);
-    let is_it = |item: &&Item| item.order == order && item.name() == name;
+    let is_it = |slot: &Slot<'_>| slot.read().order == order && slot.read().name == name;
     (rank, item.filter(is_it))
 }
 
 impl PartialEq for Collection {
     fn eq(&self, other: &Collection) -> bool {
         (self.kind, self.last_id) == (other.kind, other.last_id)
-            && self.iter().eq(other.iter())
+            && self.read_all().eq(other.read_all())
             && self.records(0).eq(other.records(0))
     }
 }
@@ -349,7 +386,7 @@ impl Hash for Collection {
     fn hash<H: Hasher>(&self, state: &mut H) {
         state.write(self.kind.name().as_bytes());
         state.write(&self.last_id.name());
-        for item in self.iter() {
+        for item in self.read_all() {
             state.write_u64(item.name().len() as u64);
             state.write(item.name());
             state.write(item.value());

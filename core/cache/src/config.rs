@@ -81,7 +81,7 @@ pub enum PolicyKind {
     #[serde(rename = "s3-fifo")]
     #[strum(serialize = "s3-fifo")]
     S3Fifo,
-    /// A model learns which keys clients request again; S3-FIFO decides if it does not answer.
+    /// S3-FIFO with parameters that the leader learns, or with a model that scores keys.
     Learned,
     /// From level 2 on: evicts nothing, and refuses a write that doesn't fit.
     #[serde(rename = "noeviction")]

@@ -131,7 +131,7 @@ impl FrozenContents {
     fn read_items(&mut self, id: EntryId, first: usize, until: u64) -> Place {
         let collection = self.entries[id.0].collection();
         let collection = collection.expect("only a collection has items");
-        for (item, rank) in collection.items(first..collection.len()).zip(first..) {
+        for (item, rank) in collection.read(first..collection.len()).zip(first..) {
             if self.rows.work >= until {
                 return Place::Items(id, rank);
             }

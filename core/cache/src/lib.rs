@@ -35,7 +35,7 @@ mod text;
 pub use candidate::Candidate;
 pub use cluster_settings::{AUTO_CAPACITY, AddedConfig, ClusterSettings};
 pub use collection::{
-    Collection, Consumer, ConsumerId, Group, GroupMut, Item, Kind, Pending, StreamId,
+    Collection, Consumer, ConsumerId, Group, GroupMut, Item, ItemRef, Kind, Pending, StreamId,
 };
 pub use command::{
     Answer, Apply, Command, Condition, Configure, DecodeError, EntryId, Expiry, Operation,

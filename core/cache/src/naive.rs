@@ -214,6 +214,12 @@ impl NaiveCache {
                 let changed = self.change_settings(&founding.settings, evicted);
                 changed.map_err(|_| Incomparable::wrong(TOO_FULL))?
             }
+            command
+                if self.level >= Level::THREE
+                    && crate::eviction::Parameters::of(command).is_some() =>
+            {
+                Answer::Configured
+            }
             Command::Restarted(restarted) => {
                 let changed = self.change_settings(&restarted.agreed, evicted);
                 changed.map_err(|_| Incomparable::wrong(TOO_FULL))?

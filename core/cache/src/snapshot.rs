@@ -161,6 +161,8 @@ pub struct SnapshotWriter {
     /// Without the collections whose turn has come.
     entries: Entries,
     keys: u64,
+    /// Of keys and values.
+    bytes: usize,
     items: ItemWriter,
     config: Config,
     place: Place,
@@ -182,6 +184,7 @@ impl SnapshotWriter {
             },
             entries: cache.state.store.entries.clone(),
             keys: cache.len() as u64,
+            bytes: cache.bytes() as usize,
             items: ItemWriter::default(),
             place: Place::Head,
             config: cache.config.clone(),
@@ -195,6 +198,8 @@ impl SnapshotWriter {
     pub fn next_piece(&mut self, max_bytes: usize) -> Option<Bytes> {
         let max_bytes = max_bytes.max(1);
         if self.encoded.len() < max_bytes {
+            // With room for the row that ends beyond the piece, the buffer is seldom moved.
+            self.rest.reserve(max_bytes.min(self.bytes) / 8 * 9);
             self.rest.extend_from_slice(&self.encoded);
             while self.rest.len() < max_bytes && self.place != Place::Nothing {
                 self.encode_rows(max_bytes);
@@ -416,7 +421,9 @@ impl SnapshotReader {
         let fits = self.cache.bytes() <= self.cache.capacity() || self.cache.policy().refuses();
         let has_settings = self.cache.calendar().is_some();
         let needs_settings = self.cache.level() > Level::ONE;
-        if !fits || has_settings != needs_settings || !self.cache.state.eviction.is_whole() {
+        let is_policy_whole = self.cache.state.eviction.is_whole()
+            && self.cache.parameters().is_some() == self.cache.wants_parameters();
+        if !fits || has_settings != needs_settings || !is_policy_whole {
             return Err(RestoreError::Contradiction);
         }
         Ok(self.cache)

@@ -4,7 +4,7 @@ use super::candidate::Candidate;
 use super::command::SessionId;
 use super::command::{Answer, Apply, Command, EntryId, Operation, StampedCommand, Victim};
 use super::config::{Config, PolicyKind};
-use super::eviction::{Eviction, Features};
+use super::eviction::{Eviction, Features, Parameters};
 use super::key_index::HashSecret;
 use super::level::Calendar;
 use super::notice::Notice;
@@ -203,7 +203,13 @@ impl Cache {
             Command::Evict(chosen) => self.evict_chosen(chosen, &mut out),
             Command::Configure(change) => self.configure(*change, &mut out),
             Command::Found(founding) => self.found(founding, &mut out),
-            Command::Restarted(restarted) => self.change_settings(&restarted.agreed, &mut out),
+            Command::Restarted(restarted) => match Parameters::of(&stamped.command) {
+                Some(parameters) if self.level() >= Level::THREE => {
+                    self.state.eviction.set_parameters(parameters);
+                    Answer::Configured
+                }
+                _ => self.change_settings(&restarted.agreed, &mut out),
+            },
             Command::Ahead(by) => self.set_ahead(*by),
         };
         // An item takes more than a unit of work to make, so garbage can't pile up.
@@ -625,8 +631,8 @@ use room::WhenFull;
 pub(super) use watch::Removals;
 pub use watch::Seen;
 
-pub(super) use room::Limits;
 pub use room::MIN_EXCESS;
+pub(super) use room::{Limits, Size};
 
 #[cfg(test)]
 mod properties;

@@ -2,11 +2,11 @@
 
 use crate::arguments::{Error, Options, Outcome, at_least, integer};
 use crate::blocking::{first_with_items, multiple_pop};
-use crate::members::{PASS_WORK, bulk, growth, name, ranks, remove_ranks, reply};
+use crate::members::{PASS_WORK, bulk, growth, listed, ranks, remove_ranks};
 use crate::value::Value;
 use bytes::Bytes;
 use core::ops::Range;
-use flotilla_cache::{Collection, Keyspace, Kind::List, Refusal};
+use flotilla_cache::{Collection, ItemRef, Keyspace, Kind::List, Refusal};
 
 /// Of a sorted set, `Left` has the lowest score.
 #[derive(Clone, Copy, PartialEq)]
@@ -69,12 +69,16 @@ pub(crate) fn pushx(keyspace: &mut Keyspace<'_>, args: &[Bytes], end: End) -> Ou
     }
 }
 
+fn name(element: ItemRef<'_>) -> Value {
+    bulk(element.name())
+}
+
 /// `None` if the key is absent.
 fn take(keyspace: &mut Keyspace<'_>, key: &[u8], end: End) -> Result<Option<Value>, Refusal> {
     let mut element = None;
     keyspace.change(key, List, 0, &mut |list| {
         let rank = end.ranks(1, list.len()).start;
-        element = list.get(rank).map(name);
+        element = list.read_at(rank).map(name);
         list.remove_at(rank);
     })?;
     Ok(element)
@@ -86,7 +90,10 @@ fn take_many(keyspace: &mut Keyspace<'_>, key: &[u8], end: End, count: u64) -> O
         return Ok(Value::NilArray);
     }
     let mut ranks = end.ranks(count, list.len());
-    let elements = reply(keyspace, &mut end.first(list.items(ranks.clone())), None)?;
+    let elements = Value::Array(listed(
+        keyspace,
+        &mut end.first(list.read(ranks.clone())).map(name),
+    )?);
     remove_ranks(keyspace, key, List, &mut ranks).and(Ok(elements))
 }
 
@@ -127,33 +134,31 @@ pub(crate) fn ends(words: &[Bytes]) -> Result<(End, End), Error> {
 pub(crate) fn lmove(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let (source, destination, (from, to)) = (&args[0], &args[1], ends(&args[2..])?);
     let list = keyspace.collection(source, List)?;
-    let Some(element) = list.get(from.ranks(1, list.len()).start).cloned() else {
+    let Some(element) = list.read_at(from.ranks(1, list.len()).start) else {
         return Ok(Value::Nil);
     };
+    let element = Bytes::copy_from_slice(element.name());
     if source == destination {
         keyspace.change(source, List, 0, &mut |list| {
             list.remove_at(from.ranks(1, list.len()).start);
-            to.push(list, element.name());
+            to.push(list, &element);
         })?;
     } else {
         // What may be refused comes first.
-        let growth = List.size(1, element.name().len() as u64);
+        let growth = List.size(1, element.len() as u64);
         keyspace.change(destination, List, growth, &mut |list| {
-            to.push(list, element.name())
+            to.push(list, &element)
         })?;
         take(keyspace, source, from)?;
     }
-    Ok(name(&element))
+    Ok(Value::Bulk(element))
 }
 
 pub(crate) fn lrange(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let (start, stop) = (integer(&args[1])?, integer(&args[2])?);
     let list = keyspace.collection(&args[0], List)?;
-    reply(
-        keyspace,
-        &mut list.items(ranks(start, stop, list.len())),
-        None,
-    )
+    let mut elements = list.read(ranks(start, stop, list.len())).map(name);
+    Ok(Value::Array(listed(keyspace, &mut elements)?))
 }
 
 pub(crate) fn ltrim(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
@@ -179,7 +184,7 @@ pub(crate) fn lindex(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
     if list.is_empty() {
         return Ok(Value::Nil);
     }
-    let element = rank(list, &args[1])?.and_then(|rank| list.get(rank));
+    let element = rank(list, &args[1])?.and_then(|rank| list.read_at(rank));
     Ok(element.map_or(Value::Nil, name))
 }
 
@@ -205,7 +210,7 @@ fn search(
     (count, within): (u64, u64),
 ) -> Result<Vec<usize>, Refusal> {
     let (ranks, mut found) = (end.ranks(within, list.len()), Vec::new());
-    for (item, rank) in end.first(list.items(ranks.clone()).zip(ranks)) {
+    for (item, rank) in end.first(list.read(ranks.clone()).zip(ranks)) {
         keyspace.count_bytes(element.len().min(item.name().len()));
         keyspace.charge(PASS_WORK)?;
         found.extend((item.name() == element).then_some(rank));

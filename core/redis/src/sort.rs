@@ -7,7 +7,7 @@ use crate::members::{FIND_WORK, PASS_WORK, bulk, listed};
 use crate::value::Value;
 use bytes::Bytes;
 use core::cmp::Ordering;
-use flotilla_cache::{Collection, Item, Keyspace, Kind, Refusal};
+use flotilla_cache::{Collection, ItemRef, Keyspace, Kind, Refusal};
 
 /// For each member, in each of the log₂ n rounds of a sort.
 const COMPARE_WORK: u64 = 2;
@@ -157,12 +157,16 @@ impl<'a> Sorting<'a> {
                 End::Left => start..end,
                 End::Right => all.len() - end..all.len() - start,
             };
-            return Ok(self.from.first(all.items(ranks)).map(Item::name).collect());
+            return Ok(self
+                .from
+                .first(all.read(ranks))
+                .map(ItemRef::name)
+                .collect());
         }
         let rounds = all.len().max(1).ilog2() + 1;
         keyspace.charge(COMPARE_WORK * u64::from(rounds) * all.len() as u64)?;
         let mut weighted = Vec::with_capacity(all.len());
-        for member in all.iter().map(Item::name) {
+        for member in all.read_all().map(ItemRef::name) {
             let text = self.by.find(keyspace, member);
             let bytes = member.len().max(text.map_or(0, <[u8]>::len));
             keyspace.count_bytes(bytes.saturating_mul(rounds as usize));

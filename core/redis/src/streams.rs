@@ -8,7 +8,7 @@ use crate::members::{FIND_WORK, bulk, growth, listed};
 use crate::value::Value;
 use bytes::Bytes;
 use core::ops::Range;
-use flotilla_cache::{Collection, Item, Keyspace, Kind::Stream, StreamId};
+use flotilla_cache::{Collection, ItemRef, Keyspace, Kind::Stream, StreamId};
 use flotilla_types::{Duration, Level};
 
 /// With `~`, Redis removes whole blocks of this many entries, and by default at most a hundred blocks.
@@ -63,7 +63,7 @@ pub(crate) fn existing<'a>(
         .ok_or_else(|| Error::new("no such key"))
 }
 
-pub(crate) fn entry(item: &Item) -> Value {
+pub(crate) fn entry(item: ItemRef<'_>) -> Value {
     let fields = item.fields().into_iter().map(Value::Bulk).collect();
     Value::Array(vec![id_text(item.id()), fields])
 }
@@ -75,7 +75,7 @@ fn entries(
     ranks: Range<usize>,
     (from, count): (End, u64),
 ) -> Outcome {
-    let items = from.first(stream.items(ranks));
+    let items = from.first(stream.read(ranks));
     let mut entries = items
         .take(count.min(stream.len() as u64) as usize)
         .map(entry);
@@ -282,7 +282,7 @@ pub(crate) fn xsetid(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
         "current max_deleted_entry_id",
     )?;
     not_below(
-        stream.iter().next_back().map(Item::id),
+        stream.read_all().next_back().map(ItemRef::id),
         "the target stream top item",
     )?;
     let added = added.unwrap_or(stream.entries_added());

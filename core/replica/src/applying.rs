@@ -96,6 +96,7 @@ impl Replica {
             self.applied_work += work;
         }
         self.apply_beside_cache(index, &stamped.command, out);
+        self.learn_from_entry(&stamped.command, &applied, out);
         self.bound_frozen_contents(out);
         if is_comparison && level >= Level::THREE {
             self.freeze_contents(out);

@@ -33,7 +33,7 @@ impl CacheOverrides {
         ];
         CacheOverrides {
             in_new_cluster: defaults.map(|(name, value)| (name.into(), value)).into(),
-            from_level_three: Vec::new(),
+            from_level_three: vec![("model_scores".into(), "false".into())],
         }
     }
 

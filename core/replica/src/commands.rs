@@ -90,7 +90,7 @@ impl Replica {
         self.key_stats.hits += replied.used.len() as u64;
         self.key_stats.misses += replied.misses;
         for entry in replied.used {
-            self.read_digest.record_read(entry, &self.config.digest);
+            self.record_use(entry);
         }
         if self.leads_in().is_some() && self.learns() {
             let answered = commands[..replied.replies.len()]

@@ -32,7 +32,8 @@ pub struct Config {
 settings! {
     /// When a server takes snapshots, and how it writes them.
     pub struct SnapshotConfig {
-        /// A server takes a snapshot after it has applied this many entries since the last one.
+        /// A server takes a snapshot after it has applied this many entries since the last one. From level 3 on, a
+        /// large cache waits for this many for each 64 MiB that it has.
         entries: u64 = 1_000, in 1..=100_000_000, "entries";
         /// It also takes one after it has applied this many payload bytes, because a start has to
         /// apply them again. From level 2 on, 4/9 of the largest snapshot are added, and writers are

@@ -8,7 +8,7 @@ use crate::{
     log_clock, log_queue, log_time, model_service, observations, pacing, read_digest, requests,
     snapshot_queue, status, term_history,
 };
-use flotilla_cache::eviction::{Feedback, Sample};
+use flotilla_cache::eviction::{Feedback, Sample, Shadows};
 use flotilla_cache::{Candidate, Command, EntryId, NamedSettings, Query, StampedCommand};
 use flotilla_raft::{ClockJump, Raft, ReadId};
 use flotilla_storage::{DiskOp, Quarantine, Record, SnapshotMark, Wal};
@@ -58,6 +58,7 @@ pub(crate) struct LevelThree {
     pub(crate) follower_time: follower_time::FollowerTime,
     pub(crate) commit_waits_since: Option<Instant>,
     pub(crate) applied_work: u64,
+    pub(crate) shadows: Option<Box<Shadows>>,
 }
 
 #[derive(Serialize, Deserialize)]

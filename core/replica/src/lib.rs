@@ -31,6 +31,7 @@ mod format;
 mod founding;
 mod inputs;
 mod io;
+mod learning;
 mod log_clock;
 mod log_queue;
 mod log_time;

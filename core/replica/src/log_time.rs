@@ -14,7 +14,7 @@ use super::server::Replica;
 use flotilla_cache::{Command, Query, StampedCommand};
 use flotilla_raft::Role;
 use flotilla_types::{
-    Duration, Index, Instant, LogTime, Mutant, Term, earlier, encoded_as, settings,
+    Duration, Index, Instant, Level, LogTime, Mutant, Term, earlier, encoded_as, settings,
 };
 
 settings! {
@@ -122,9 +122,19 @@ impl Replica {
 
     /// Adds the log time and the digest of reads, which only the leader knows.
     pub(super) fn stamped(&mut self, now: Instant, command: Command) -> StampedCommand {
+        let mut digest = self.config.digest.clone();
+        if let Command::Apply(apply) = &command
+            && self.level() >= Level::THREE
+            && self.cache.bytes_to_free(500_000) > 0
+        {
+            // Or the policy would learn of fewer reads, the more writes share an entry.
+            digest.keys_per_entry = digest
+                .keys_per_entry
+                .saturating_mul(apply.operation.count() as u32);
+        }
         StampedCommand {
             time: self.stamp_time(now),
-            reads: self.read_digest.take_next(&self.config.digest),
+            reads: self.read_digest.take_next(&digest),
             command,
         }
     }

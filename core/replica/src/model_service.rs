@@ -204,7 +204,7 @@ impl Replica {
             let waited = now.since(question.at);
             self.on_unusable_answer(now, question.id, AnswerFlaw::Late { waited }, out);
         }
-        if self.cache.policy() == PolicyKind::Learned
+        if self.learns()
             && self.model_client.question.is_none()
             && self.model_client.eviction_in_flight.is_none()
             && self
@@ -220,7 +220,7 @@ impl Replica {
 
     /// Whether the model service needs to know which keys are used.
     pub(super) fn learns(&self) -> bool {
-        self.cache.policy() == PolicyKind::Learned
+        self.cache.policy() == PolicyKind::Learned && self.cache.parameters().is_none()
     }
 
     /// Requests show the leader whether earlier candidates were used again.

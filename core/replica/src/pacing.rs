@@ -26,6 +26,9 @@ const SNAPSHOT_WORK: u64 = 300_000_000;
 /// For each byte of the cache. So snapshots take a small share of the time, however large they are.
 const WORK_PER_BYTE: u64 = 4;
 
+/// From level 3 on, `snapshot.entries` counts for each so many bytes of the cache.
+const BYTES_PER_THRESHOLD: u64 = 64 << 20;
+
 /// Beyond these, requests are refused, and their clients ask again.
 const MAX_HELD: usize = 10_000;
 const MAX_HELD_BYTES: u64 = 48 << 20;
@@ -60,7 +63,7 @@ impl Pacing {
     }
 }
 
-fn snapshot_bytes(cache: &Cache) -> u64 {
+pub(super) fn snapshot_bytes(cache: &Cache) -> u64 {
     cache.bytes() + ROW_BYTES * cache.len() as u64
 }
 
@@ -81,6 +84,15 @@ impl Replica {
             .max()
             .filter(|_| self.founded.is_some());
         self.config.snapshot.log_bytes + largest.unwrap_or(0) / 9 * 4
+    }
+
+    /// The same for their number.
+    pub(super) fn entries_interval(&self) -> u64 {
+        let times = match self.level() >= Level::THREE {
+            true => snapshot_bytes(&self.cache) / BYTES_PER_THRESHOLD,
+            false => 1,
+        };
+        self.config.snapshot.entries * times.max(1)
     }
 
     /// The same for their work.

@@ -14,7 +14,8 @@ settings! {
     pub struct DigestConfig {
         /// The leader records one of this many reads.
         one_in: u32 = 1, in 1..=1_000_000, "reads";
-        /// How many keys a log entry may report; 0 reports none.
+        /// How many keys a log entry may report; 0 reports none. From level 3 on, in a cache that is half full, it
+        /// may report this many for each of its commands.
         keys_per_entry: u32 = 32, in 0..=4_096, "keys";
         /// How many recorded keys may wait for the next entry. The leader ignores reads of other
         /// keys beyond that.

@@ -29,6 +29,7 @@ use super::snapshot_queue::SnapshotQueue;
 use super::snapshots::{RestoredState, restore_file};
 use super::status::Statuses;
 use flotilla_cache::Cache;
+use flotilla_cache::eviction::Shadows;
 use flotilla_raft::{EventLevel, Membership, Message, Output, Raft, ReadOutcome, Restored, Role};
 use flotilla_redis::ScriptEngine;
 use flotilla_storage::{self, Disk, DiskError, Quarantine, SnapshotMark, Wal};
@@ -96,6 +97,7 @@ pub struct Replica {
     pub(super) time_advance: TimeAdvance,
     pub(super) read_digest: ReadDigest,
     pub(super) model_client: ModelClient,
+    pub(super) shadows: Option<Box<Shadows>>,
     /// The last entry in this server's newest snapshot.
     pub(super) snapshot_at: Index,
     pub(super) snapshot_refusals: Refusals,
@@ -245,6 +247,7 @@ impl Replica {
             time_advance: TimeAdvance::default(),
             read_digest: ReadDigest::default(),
             model_client: ModelClient::new(seed),
+            shadows: None,
             snapshot_at: applied.index,
             snapshot_refusals: Refusals::default(),
             failed: None,

@@ -4,7 +4,7 @@ use super::event::{Event, OperatorRefusal};
 use super::io::{Busy, Consistency, Effects, Outcome, Request, RequestBody, Staleness};
 use super::requests::RequestOrigin;
 use super::server::Replica;
-use flotilla_cache::{Command, Configure, Found, Query, Refusal};
+use flotilla_cache::{Command, Configure, EntryId, Found, Query, ReadCount, Refusal};
 use flotilla_raft::{EventLevel, ProposeRefusal, ReadVia, Role};
 use flotilla_types::{Index, Instant, Level, LogTime};
 
@@ -163,9 +163,14 @@ impl Replica {
         }
         for key in query.keys() {
             if let Some(entry) = self.cache.entry_of(key) {
-                self.read_digest.record_read(entry, &self.config.digest);
+                self.record_use(entry);
             }
         }
+    }
+
+    pub(super) fn record_use(&mut self, entry: EntryId) {
+        self.read_digest.record_read(entry, &self.config.digest);
+        self.learn_from_read(ReadCount { entry, times: 1 });
     }
 
     /// How many servers have the entry on their disks. `None` unless this one leads.

@@ -20,7 +20,7 @@ impl Replica {
     /// A follower that catches up delays the leader's next snapshot, but not beyond the limits in bytes and work.
     pub(super) fn snapshot_if_due(&mut self, out: &mut Effects) {
         let entries = self.applied.index.since(self.snapshot_at);
-        let (threshold, limit) = (self.config.snapshot.entries, self.snapshot_interval());
+        let (threshold, limit) = (self.entries_interval(), self.snapshot_interval());
         let bytes = self.applied_bytes;
         let why = if bytes >= limit {
             SnapshotReason::LogBytes { bytes, limit }

@@ -256,6 +256,7 @@ impl Replica {
             self.status.forget_time();
             (self.status.digests, self.status.proposed) = Default::default();
             self.status.content_digests = Digests::default();
+            self.shadows = None;
         }
     }
 
@@ -396,6 +397,7 @@ impl Replica {
     fn on_report(&mut self, now: Instant, from: NodeId, report: Report) {
         for read in report.reads {
             self.read_digest.add(read, &self.config.digest);
+            self.learn_from_read(read);
             if let Some(key) = self.cache.key_of(read.entry).filter(|_| self.learns()) {
                 self.record_requested_keys(&[Bytes::copy_from_slice(key)]);
             }
@@ -460,6 +462,9 @@ impl Replica {
             if self.status.proposed <= self.applied.index {
                 self.compare_contents_if_due(now);
             }
+        }
+        if self.status.proposed <= self.applied.index {
+            self.propose_parameters(now);
         }
         for request in std::mem::take(&mut self.status.held) {
             self.on_request(now, request, out);

@@ -184,14 +184,35 @@ impl TestCluster {
     }
 
     /// Through the leader.
-    pub(super) fn write(&mut self, words: &[&str]) {
+    fn apply(&mut self, operation: Operation) -> Outcome {
         let apply = Command::Apply(Apply {
             session: self.session,
             sequence: Sequence(self.requests),
             acknowledged: Sequence(self.requests),
-            operation: Operation::Redis(command(words)),
+            operation,
         });
-        let outcome = self.request(self.leader(), RequestBody::Command(apply));
+        self.request(self.leader(), RequestBody::Command(apply))
+    }
+
+    pub(super) fn configure(&mut self, settings: &[(&str, &str)]) {
+        let named = settings
+            .iter()
+            .map(|&(name, value)| (name.into(), value.into()));
+        let outcome = self.apply(Operation::Configure(named.collect()));
+        assert!(
+            matches!(
+                outcome,
+                Outcome::Applied {
+                    answer: Answer::Configured,
+                    ..
+                }
+            ),
+            "{outcome:?}"
+        );
+    }
+
+    pub(super) fn write(&mut self, words: &[&str]) {
+        let outcome = self.apply(Operation::Redis(command(words)));
         assert!(
             matches!(&outcome, Outcome::Applied { answer: Answer::Reply(it), .. } if it[0] != b'-'),
             "{outcome:?}"

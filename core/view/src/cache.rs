@@ -4,7 +4,7 @@ mod collection;
 
 use super::model::{
     CacheEntryView, CacheRowView, CacheView, FoundKeys, HitsView, KeyName, ModelView,
-    ServiceModeView, ServiceView, SessionView,
+    ServiceModeView, ServiceView, SessionView, ShadowView,
 };
 use flotilla_cache::{Cache, Entry, EntryId, PolicyKind, text};
 use flotilla_replica::Replica;
@@ -37,7 +37,7 @@ pub(super) fn cache(node: &Node) -> Option<CacheView> {
             .last_written()
             .map(|entry| (entry.version, text(entry.key()))),
         sessions: sessions.collect(),
-        model: (cache.policy() == PolicyKind::Learned).then(|| model(node, replica)),
+        model: asks_model(replica).then(|| model(node, replica)),
     })
 }
 
@@ -86,6 +86,24 @@ fn entry(cache: &Cache, (id, entry): (EntryId, &Entry), victims: &[EntryId]) -> 
     }
 }
 
+fn asks_model(replica: &Replica) -> bool {
+    replica.cache().policy() == PolicyKind::Learned && replica.cache().parameters().is_none()
+}
+
+/// Those of the leader.
+pub(super) fn shadows(world: &World) -> Option<Vec<ShadowView>> {
+    let leader = world.node(world.leader()?).replica()?;
+    let all = leader
+        .shadows()?
+        .miss_ratios()
+        .map(|(parameters, per_mille)| ShadowView {
+            parameters: parameters.to_string(),
+            miss_percent: (per_mille + 5) / 10,
+            is_used: leader.cache().parameters() == Some(parameters),
+        });
+    Some(all.collect())
+}
+
 fn model(node: &Node, replica: &Replica) -> ModelView {
     let state = replica.model_state();
     ModelView {
@@ -109,7 +127,6 @@ pub(super) fn hits(world: &World) -> HitsView {
 pub(super) fn service(world: &World) -> ServiceView {
     let service = world.service();
     let mut running = world.nodes().iter().filter_map(Node::replica);
-    let learned = |replica: &Replica| replica.cache().policy() == PolicyKind::Learned;
     let modes = ServiceMode::ALL.iter().map(|mode| ServiceModeView {
         mode: *mode,
         description: mode.description().into(),
@@ -118,7 +135,7 @@ pub(super) fn service(world: &World) -> ServiceView {
         mode: service.mode(),
         description: service.mode().description().into(),
         modes: modes.collect(),
-        used: running.any(learned),
+        used: running.any(asks_model),
         asked: service.asked(),
         answered: service.answered(),
         pending: service.thinking(),

@@ -167,7 +167,7 @@ pub const OWN: &[(&str, &str)] = &[
     ),
     (
         "model.url",
-        "The service that scores keys for the policy `learned`. Without it, the model runs in the server",
+        "The service that scores keys for the policy `learned`. Without it, the leader learns the parameters of S3-FIFO",
     ),
 ];
 

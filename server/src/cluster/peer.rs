@@ -23,6 +23,7 @@ use bytes::{Buf, BytesMut};
 use flotilla_replica::{Envelope, Request, Response};
 use flotilla_types::{ClusterId, NodeId};
 pub(crate) use outgoing::connect;
+use postcard::ser_flavors::Size;
 use serde::{Deserialize, Serialize};
 use std::io;
 
@@ -112,12 +113,11 @@ pub enum FrameError {
 
 /// Appends a frame to `out`.
 pub fn encode(frame: &Frame, out: &mut Vec<u8>) {
-    let start = out.len();
-    out.extend_from_slice(&[0; 4]);
-    let encoded = postcard::to_extend(frame, std::mem::take(out));
-    *out = encoded.expect("every frame can be encoded");
-    let len = (out.len() - start - 4) as u32;
-    out[start..start + 4].copy_from_slice(&len.to_le_bytes());
+    let len: usize = postcard::serialize_with_flavor(frame, Size::default())
+        .expect("every frame can be encoded");
+    out.reserve(4 + len);
+    out.extend_from_slice(&(len as u32).to_le_bytes());
+    postcard::to_io(frame, out).expect("every frame can be encoded");
 }
 
 /// Removes the next frame from `input`. Returns `None` if it is not complete.

@@ -22,7 +22,7 @@ pub struct DiskThreads {
 }
 
 /// For such writes, a segment of zeros saves less than it costs to write it.
-const LARGE_WRITE: u64 = 256 << 10;
+const LARGE_WRITE: u64 = 128 << 10;
 
 enum Task {
     Write(Write),

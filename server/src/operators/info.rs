@@ -247,6 +247,9 @@ fn cache(info: &mut Info<'_>) {
     info.add("cache_keys", cache.len());
     info.add("cache_bytes", cache.bytes());
     info.add("cache_sessions", cache.session_count());
+    if let Some(parameters) = cache.parameters() {
+        info.add("eviction_parameters", parameters);
+    }
 }
 
 fn work(info: &mut Info<'_>) {

@@ -1,6 +1,7 @@
 //! Which events of the core a server logs, and in which words.
 
 use super::advice;
+use flotilla_cache::eviction::Parameters;
 use flotilla_client::Event as ClientEvent;
 use flotilla_raft::{Event as RaftEvent, FollowReason};
 use flotilla_replica::{Event, Replica};
@@ -48,6 +49,9 @@ pub fn event(event: &Event, cluster: ClusterId, replica: &Replica) {
         Event::ShutDown => info!("all data is stored"),
         Event::LevelReached { level, index } => {
             info!("the cluster has level {level} from entry {index} on")
+        }
+        Event::SettingChanged { name, value } if name == Parameters::SETTING => {
+            tracing::debug!("evicts by: {value}")
         }
         Event::SettingChanged { name, value } => info!("cache.{name} is now {value}"),
         Event::SettingDiffers { name, own, used } => warn!(

@@ -85,8 +85,31 @@ fn write_until_more(cluster: &Cluster, next: &mut u32, name: &str) -> Result<()>
 }
 
 #[test]
-fn the_model_runs_in_the_server_by_default() -> Result<()> {
+fn without_a_service_it_holds_as_many_keys_as_s3_fifo_and_can_still_score_them() -> Result<()> {
     let (cluster, _place) = servers(1, &LEARNED)?;
+    let mut held = Vec::new();
+    for (policy, parameters) in [("s3-fifo", None), ("learned", Some("plain S3-FIFO"))] {
+        assert_eq!(
+            ask(
+                &cluster,
+                1,
+                &format!("CONFIG SET maxmemory-policy {policy}")
+            )?,
+            "OK"
+        );
+        assert_eq!(ask(&cluster, 1, "FLUSHALL")?, "OK");
+        fill(&mut cluster.client(1)?, 0..5_000, "1")?;
+        assert_eq!(
+            cluster.info(1, "eviction_parameters").as_deref(),
+            parameters
+        );
+        held.push(number(&cluster, 1, "cache_keys")?);
+    }
+    ensure!(held[0] > 500 && held[1] >= held[0] * 95 / 100, "{held:?}");
+    assert_eq!(
+        ask(&cluster, 1, "CONFIG SET cache.model_scores true")?,
+        "OK"
+    );
     write_until_more(&cluster, &mut 0, "model_keys_chosen")
 }
 

@@ -6,6 +6,7 @@ import { ofLogTime } from '../drawing/time-of-day';
 import { formatCount, formatDuration, formatTime } from '../drawing/words';
 import { REPLACED } from '../session/replaced';
 import CacheMap from './CacheMap.svelte';
+import Shadows from './Shadows.svelte';
 import Collection from './Collection.svelte';
 
 let { node, detail }: { node: NodeView; detail: NodeDetail } = $props();
@@ -99,6 +100,9 @@ const expiryText = (left: number | null | undefined): string =>
   {/if}
   {#if cache.keys <= FEW}
     <CacheMap {cache} {rows} />
+  {/if}
+  {#if node.id === session.leader?.id}
+    <Shadows />
   {/if}
   {#if cache.sessions.length > 0}
     <table aria-label="Client sessions">

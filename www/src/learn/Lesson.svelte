@@ -1,5 +1,6 @@
 <script lang="ts">
 import { getPage } from '../app/page.svelte';
+import Shadows from '../cards/Shadows.svelte';
 import { isQuestion } from '../lessons/lesson';
 import Prose from '../ui/Prose.svelte';
 import { phone } from '../ui/phone';
@@ -47,6 +48,9 @@ const reveal = (element: HTMLElement): void => element.scrollIntoView({ block: '
   {#each hasText ? texts : [] as text (text)}
     <Prose {text} />
   {/each}
+  {#if hasText && step?.shadows}
+    <Shadows best={isSmall ? 1 : 3} />
+  {/if}
   <Goals onlyCurrent={brief || isSmall || lessons.isOver} />
   {#if (hintShown || lessons.missed) && step?.hint && !lessons.stepDone}
     <div data-hint {@attach reveal}>

@@ -1,4 +1,4 @@
-/** A model that says which keys to evict, and gives bad advice. */
+/** The leader learns how to evict. Then a model service says which keys to evict, and gives bad advice. */
 import type { NodeView, ServiceMode } from '../core/core';
 import { act, all, happened, inFlight, MODEL, messageElement, PLAY, server } from './conditions';
 import type { Condition, DemoStep, Lesson, Note, RunState } from './lesson';
@@ -35,12 +35,32 @@ function cacheNote({ id }: NodeView, { details }: RunState): Note | undefined {
 export const lesson: Lesson = {
   id: 'advisor',
   title: 'A cache that gets bad advice',
-  opening: { scenario: 'lesson-model', at: 3_000_000 },
+  opening: { scenario: 'lesson-learned', at: 1_500_000 },
   steps: [
     {
-      title: 'The cache is full',
+      title: 'The leader tries ten ways to evict',
       text: [
-        'The cache is almost full, so new keys push out old ones. The leader asks a **model** which keys are worth least. Click the model and watch.',
+        'The cache is full, so new keys push out old ones. The leader plays each request on ten **shadow caches**, which hold no values and evict by different parameters. When one clearly misses less, the leader writes its parameters to the log.',
+      ],
+      source: 'Flotilla architecture, eviction',
+      endsOn: ['new-parameters'],
+      note: cacheNote,
+      shadows: true,
+      goals: [
+        {
+          says: 'Play until all three servers have new parameters',
+          when: all(...[1, 2, 3].map((id) => happened('new-parameters', server(id)))),
+          highlight: [PLAY],
+        },
+      ],
+      hint: 'Values differ much in size here, and one large value takes the room of many small ones.',
+      speed: 1,
+    },
+    {
+      title: 'A model can choose the keys',
+      open: { scenario: 'lesson-model', at: 3_000_000 },
+      text: [
+        'A server can use a service of yours instead. The leader then asks this **model** which keys are worth least. Click the model and watch.',
       ],
       source: 'Flotilla architecture, eviction',
       endsOn: ['model-answered'],

@@ -115,8 +115,8 @@ export const GROUPS: readonly LessonGroup[] = [
       {
         id: 'advisor',
         title: 'A cache that gets bad advice',
-        about: 'A model says which keys to drop. Then it starts to lie.',
-        minutes: 4,
+        about: 'The leader learns which keys to drop. Then a model lies to it.',
+        minutes: 5,
         load: () => import('./advisor').then((module) => module.lesson),
       },
       {

@@ -117,6 +117,8 @@ export interface Step {
   readonly speed?: number;
   /** The text is about logs, entries or snapshots: phones show the logs, too. */
   readonly logs?: boolean;
+  /** The leader's shadow caches stand below the text. */
+  readonly shadows?: boolean;
   /** The caches on the stage show this key first. */
   readonly key?: string;
   /** What stands below each server. */

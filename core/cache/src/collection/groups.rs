@@ -4,7 +4,7 @@
 //! entries. Times are milliseconds since 1970.
 
 use super::records::{Section, numbers, record_size};
-use super::{Collection, Item, StreamId};
+use super::{Collection, Item, ItemRef, StreamId};
 use core::ops::RangeInclusive;
 
 /// Stands for `None` in a record.
@@ -111,9 +111,9 @@ impl<'a> Group<'a> {
 
     /// The entries after the last delivered one.
     #[must_use]
-    pub fn undelivered(self) -> impl ExactSizeIterator<Item = &'a Item> {
+    pub fn undelivered(self) -> impl ExactSizeIterator<Item = ItemRef<'a>> {
         let stream = self.stream;
-        stream.items(stream.up_to_id(self.last_delivered)..stream.len())
+        stream.read(stream.up_to_id(self.last_delivered)..stream.len())
     }
 
     /// In the order of their names.
@@ -200,7 +200,7 @@ impl<'a> Pending<'a> {
     #[must_use]
     pub fn consumer(self) -> &'a [u8] {
         let (_, record) = self.stream.second.search(self.consumer.0, &|_| false);
-        record.map_or(&[], Item::name)
+        record.map_or(&[], |it| it.read().name())
     }
 }
 

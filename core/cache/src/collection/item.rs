@@ -84,6 +84,15 @@ impl Item {
         }
     }
 
+    pub(super) fn read(&self) -> ItemRef<'_> {
+        let (name, value) = self.bytes.split_at(self.name_len as usize);
+        ItemRef {
+            name,
+            value,
+            order: self.order,
+        }
+    }
+
     /// The same bytes, for the other tree of a sorted set.
     pub(super) fn by_score(&self) -> Item {
         Item {
@@ -105,7 +114,7 @@ impl Item {
     /// The member of a set has the score 1, as in ZUNION.
     #[must_use]
     pub fn score(&self) -> f64 {
-        self.value().try_into().map_or(1.0, f64::from_le_bytes)
+        self.read().score()
     }
 
     #[must_use]
@@ -116,7 +125,7 @@ impl Item {
     /// Each field is followed by its value.
     #[must_use]
     pub fn fields(&self) -> Vec<Bytes> {
-        postcard::from_bytes(self.value()).unwrap_or_default()
+        self.read().fields()
     }
 
     /// For an item of [`Collection::scan`](super::Collection::scan): where a scan begins to find it.
@@ -127,6 +136,41 @@ impl Item {
 
     pub(super) fn len(&self) -> u64 {
         self.bytes.len() as u64
+    }
+}
+
+/// The parts of an [`Item`], wherever they are stored.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct ItemRef<'a> {
+    pub(super) name: &'a [u8],
+    pub(super) value: &'a [u8],
+    pub(super) order: u64,
+}
+
+impl<'a> ItemRef<'a> {
+    #[must_use]
+    pub fn name(self) -> &'a [u8] {
+        self.name
+    }
+
+    #[must_use]
+    pub fn value(self) -> &'a [u8] {
+        self.value
+    }
+
+    #[must_use]
+    pub fn score(self) -> f64 {
+        self.value.try_into().map_or(1.0, f64::from_le_bytes)
+    }
+
+    #[must_use]
+    pub fn id(self) -> StreamId {
+        StreamId::named(self.name)
+    }
+
+    #[must_use]
+    pub fn fields(self) -> Vec<Bytes> {
+        postcard::from_bytes(self.value).unwrap_or_default()
     }
 }
 

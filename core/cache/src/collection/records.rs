@@ -15,7 +15,7 @@
 //!
 //! A stream has no records below level 3. As in Redis, WATCH does not notice their changes.
 
-use super::{Collection, ITEM_BYTES, Item, Kind, StreamId, place};
+use super::{Collection, ITEM_BYTES, Item, Kind, Slot, StreamId, place};
 use core::ops::{Range, RangeInclusive};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -119,7 +119,7 @@ impl Collection {
     }
 
     pub(super) fn record(&self, section: Section, name: &[u8]) -> Option<&Item> {
-        place(&self.second, section.0, name).1
+        place(&self.second, section.0, name).1.map(Slot::item)
     }
 
     /// The ranks of its records.
@@ -166,7 +166,7 @@ impl Collection {
     /// Removes the first record of a section.
     pub(super) fn pop_record(&mut self, section: Section) -> Option<Item> {
         let (rank, first) = self.second.search(section.0, &|_| false);
-        (first?.order == section.0).then(|| self.remove_record_at(rank))
+        (first?.read().order == section.0).then(|| self.remove_record_at(rank))
     }
 
     fn remove_record_at(&mut self, rank: usize) -> Item {

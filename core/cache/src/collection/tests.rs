@@ -1,4 +1,4 @@
-use super::{Collection, Kind, Leaves};
+use super::{Collection, Kind, Leaves, StreamId};
 use flotilla_types::Rng;
 use std::collections::BTreeMap;
 
@@ -34,6 +34,7 @@ fn a_list_agrees_with_a_vector_and_leaves_its_clones_alone() {
         assert!(list.iter().map(|item| item.name()).eq(&naive));
         let backwards = list.iter().rev().map(|item| item.name());
         assert!(backwards.eq(naive.iter().rev()));
+        assert!(list.read_all().map(|item| item.name()).eq(&naive));
         assert_eq!(list.size(), 192 + 60 * naive.len() as u64);
     }
 }
@@ -73,6 +74,40 @@ fn a_list_that_grows_at_its_ends_has_full_leaves() {
     let mut list = list(30_000);
     (0..30_000).for_each(|_| list.insert(0, b"x"));
     assert_eq!(list.items.shape().1, 2_000);
+    assert_eq!(list.items.packed_items(), 60_000 - 60);
+}
+
+#[test]
+fn a_packed_stream_finds_and_removes_its_entries() {
+    let id = |at: usize| StreamId {
+        milliseconds: 1 + at as u64 / 70,
+        sequence: 2 * at as u64,
+    };
+    let fields = |at: usize| {
+        vec![
+            "f".into(),
+            "x".repeat(if at == 100 { 300 } else { at % 40 }).into(),
+        ]
+    };
+    let mut stream = Collection::new(Kind::Stream);
+    (0..3_000).for_each(|at| stream.put_entry(id(at), &fields(at)));
+    assert_eq!(stream.items.packed_items(), 3_000 - 60);
+    for at in 0..3_000 {
+        assert_eq!(stream.below_id(id(at)), at);
+        assert_eq!(stream.read_entry(id(at)).unwrap().fields(), fields(at));
+        assert_eq!(stream.read_entry(id(at).next().unwrap()), None);
+    }
+    assert!(
+        (0..3_000)
+            .step_by(50)
+            .all(|at| stream.remove(&id(at).name()))
+    );
+    assert!(
+        stream
+            .iter()
+            .map(|item| item.id())
+            .eq((0..3_000).filter(|at| at % 50 > 0).map(id))
+    );
 }
 
 #[test]

@@ -1,8 +1,10 @@
 //! A B+tree of items that knows their ranks. Clones share their nodes, and a change copies one path.
 
-use super::item::Item;
+use super::packed::{Leaf, Packed, Slot};
+use super::{Item, ItemRef, Kind};
 use core::ops::Range;
 use ecow::EcoVec;
+use std::sync::Arc;
 
 /// A node is split when it has this many items or children. With its header, a leaf then takes 1 KiB.
 const FULL: usize = 31;
@@ -19,7 +21,13 @@ pub(super) struct Tree {
 #[derive(Clone, Debug)]
 enum Node {
     Leaf(EcoVec<Item>),
+    Packed(Arc<Packed>),
     Branch(EcoVec<Tree>),
+}
+
+enum NodeMut<'a> {
+    Leaf(&'a mut EcoVec<Item>),
+    Branch(&'a mut EcoVec<Tree>),
 }
 
 impl Tree {
@@ -33,8 +41,8 @@ impl Tree {
 
     fn of(node: Node) -> Tree {
         let len = match &node {
-            Node::Leaf(items) => items.len(),
             Node::Branch(children) => children.iter().map(|child| child.len).sum(),
+            leaf => leaf.width(),
         };
         let last = node.last();
         Tree { node, len, last }
@@ -45,32 +53,40 @@ impl Tree {
     }
 
     /// The leaf that has this rank, and the rank of its first item.
-    fn leaf(&self, rank: usize) -> (&[Item], usize) {
+    fn leaf(&self, rank: usize) -> (Leaf<'_>, usize) {
         let (mut tree, mut within) = (self, rank);
         loop {
             match &tree.node {
-                Node::Leaf(items) => return (items, rank - within),
+                Node::Leaf(items) => return (Leaf::Items(items), rank - within),
+                Node::Packed(packed) => return (Leaf::Packed(packed), rank - within),
                 Node::Branch(children) => tree = &children[child_at(children, &mut within)],
             }
         }
     }
 
-    pub(super) fn get(&self, rank: usize) -> Option<&Item> {
-        let (items, first) = self.leaf(rank);
-        items.get(rank - first)
+    pub(super) fn slot(&self, rank: usize) -> Option<Slot<'_>> {
+        let (leaf, first) = self.leaf(rank);
+        leaf.slot(rank - first)
+    }
+
+    pub(super) fn slots(
+        &self,
+        ranks: Range<usize>,
+    ) -> impl DoubleEndedIterator<Item = Slot<'_>> + ExactSizeIterator {
+        let (mut leaf, mut first) = (Leaf::Items(&[]), 0);
+        (ranks.start..ranks.end.min(self.len)).map(move |rank| {
+            if !(first..first + leaf.len()).contains(&rank) {
+                (leaf, first) = self.leaf(rank);
+            }
+            leaf.slot(rank - first).expect("the leaf has the rank")
+        })
     }
 
     pub(super) fn items(
         &self,
         ranks: Range<usize>,
     ) -> impl DoubleEndedIterator<Item = &Item> + ExactSizeIterator {
-        let (mut items, mut first): (&[Item], _) = (&[], 0);
-        (ranks.start..ranks.end.min(self.len)).map(move |rank| {
-            if !(first..first + items.len()).contains(&rank) {
-                (items, first) = self.leaf(rank);
-            }
-            &items[rank - first]
-        })
+        self.slots(ranks).map(Slot::item)
     }
 
     /// In a sorted tree, the first item that is not below `order`, and its rank. `is_below` decides for items of
@@ -78,22 +94,33 @@ impl Tree {
     pub(super) fn search(
         &self,
         order: u64,
-        is_below: &dyn Fn(&Item) -> bool,
-    ) -> (usize, Option<&Item>) {
+        is_below: &dyn Fn(ItemRef<'_>) -> bool,
+    ) -> (usize, Option<Slot<'_>>) {
         let (mut tree, mut rank) = (self, 0);
         loop {
             match &tree.node {
                 Node::Leaf(items) => {
                     let at = items.partition_point(|item| {
+                        item.order < order || (item.order == order && is_below(item.read()))
+                    });
+                    return (rank + at, Leaf::Items(items).slot(at));
+                }
+                Node::Packed(packed) => {
+                    let places: [usize; FULL] = core::array::from_fn(|at| at);
+                    let at = places[..packed.len()].partition_point(|at| {
+                        let item = packed.read(*at);
                         item.order < order || (item.order == order && is_below(item))
                     });
-                    return (rank + at, items.get(at));
+                    return (rank + at, Leaf::Packed(packed).slot(at));
                 }
                 Node::Branch(children) => {
                     let at = children[..children.len() - 1].partition_point(|child| {
                         child.last < order
                             || (child.last == order
-                                && child.get(child.len - 1).is_some_and(is_below))
+                                && child
+                                    .slot(child.len - 1)
+                                    .map(Slot::read)
+                                    .is_some_and(is_below))
                     });
                     rank += children[..at].iter().map(|child| child.len).sum::<usize>();
                     tree = &children[at];
@@ -103,33 +130,48 @@ impl Tree {
     }
 
     pub(super) fn insert(&mut self, rank: usize, item: Item) {
+        self.insert_and_pack(rank, item, None);
+    }
+
+    /// With the kind of a list or a stream, it packs a full leaf that a split leaves behind.
+    pub(super) fn insert_and_pack(&mut self, rank: usize, item: Item, kind: Option<Kind>) {
         // A list or a stream grows at an end, and leaves full nodes behind.
         let cut = match rank {
             0 => 1,
             _ if rank == self.len => FULL - 1,
             _ => FULL / 2,
         };
-        if let Some(right) = self.insert_below(rank, item, cut) {
+        if let Some(right) = self.insert_below(rank, item, cut, kind) {
             let left = core::mem::replace(self, Tree::new());
             *self = Tree::of(Node::Branch([left, right].into()));
         }
     }
 
     /// Returns the new right neighbor, if this node was split.
-    fn insert_below(&mut self, mut rank: usize, item: Item, cut: usize) -> Option<Tree> {
-        let right = match &mut self.node {
-            Node::Leaf(items) => {
+    fn insert_below(
+        &mut self,
+        mut rank: usize,
+        item: Item,
+        cut: usize,
+        kind: Option<Kind>,
+    ) -> Option<Tree> {
+        let mut right = match self.node.unpacked() {
+            NodeMut::Leaf(items) => {
                 reserve(items, 1).insert(rank, item);
                 split(items, cut).map(Node::Leaf)
             }
-            Node::Branch(children) => {
+            NodeMut::Branch(children) => {
                 let at = child_at(children, &mut rank);
-                if let Some(right) = children.make_mut()[at].insert_below(rank, item, cut) {
+                if let Some(right) = children.make_mut()[at].insert_below(rank, item, cut, kind) {
                     reserve(children, 1).insert(at + 1, right);
                 }
                 split(children, cut).map(Node::Branch)
             }
         };
+        if let (Some(right), Some(kind)) = (&mut right, kind) {
+            self.node.pack(kind);
+            right.pack(kind);
+        }
         let right = right.map(Tree::of);
         self.len = self.len + 1 - right.as_ref().map_or(0, Tree::len);
         self.last = self.node.last();
@@ -138,9 +180,9 @@ impl Tree {
 
     /// `item` has the order of the one that it replaces.
     pub(super) fn replace(&mut self, mut rank: usize, item: Item) -> Item {
-        match &mut self.node {
-            Node::Leaf(items) => core::mem::replace(&mut items.make_mut()[rank], item),
-            Node::Branch(children) => {
+        match self.node.unpacked() {
+            NodeMut::Leaf(items) => core::mem::replace(&mut items.make_mut()[rank], item),
+            NodeMut::Branch(children) => {
                 let at = child_at(children, &mut rank);
                 children.make_mut()[at].replace(rank, item)
             }
@@ -158,9 +200,9 @@ impl Tree {
     }
 
     fn remove_below(&mut self, mut rank: usize) -> Item {
-        let item = match &mut self.node {
-            Node::Leaf(items) => items.remove(rank),
-            Node::Branch(children) => {
+        let item = match self.node.unpacked() {
+            NodeMut::Leaf(items) => items.remove(rank),
+            NodeMut::Branch(children) => {
                 let at = child_at(children, &mut rank);
                 let item = children.make_mut()[at].remove_below(rank);
                 if children[at].len == 0 {
@@ -179,9 +221,30 @@ impl Tree {
 }
 
 impl Node {
+    fn pack(&mut self, kind: Kind) {
+        if let Node::Leaf(items) = self
+            && items.len() == FULL - 1
+            && let Some(packed) = Packed::of(items, kind)
+        {
+            *self = Node::Packed(packed.into());
+        }
+    }
+
+    fn unpacked(&mut self) -> NodeMut<'_> {
+        match self {
+            Node::Leaf(items) => NodeMut::Leaf(items),
+            Node::Branch(children) => NodeMut::Branch(children),
+            Node::Packed(packed) => {
+                *self = Node::Leaf(packed.unpack());
+                self.unpacked()
+            }
+        }
+    }
+
     fn last(&self) -> u64 {
         match self {
             Node::Leaf(items) => items.last().map_or(0, |item| item.order),
+            Node::Packed(packed) => packed.read(packed.len() - 1).order,
             Node::Branch(children) => children.last().map_or(0, |child| child.last),
         }
     }
@@ -189,6 +252,7 @@ impl Node {
     fn width(&self) -> usize {
         match self {
             Node::Leaf(items) => items.len(),
+            Node::Packed(packed) => packed.len(),
             Node::Branch(children) => children.len(),
         }
     }
@@ -236,7 +300,7 @@ fn merge(children: &mut EcoVec<Tree>, right: usize) {
     match (&mut left.node, &gone.node) {
         (Node::Leaf(items), Node::Leaf(more)) => reserve(items, more.len()).extend_from_slice(more),
         (Node::Branch(all), Node::Branch(more)) => reserve(all, more.len()).extend_from_slice(more),
-        _ => unreachable!("all leaves are equally deep"),
+        _ => unreachable!("all leaves are equally deep, and a packed one is too full to be joined"),
     }
     (left.len, left.last) = (left.len + gone.len, gone.last);
 }
@@ -259,6 +323,7 @@ impl Leaves {
         loop {
             match self.0.pop()?.node {
                 Node::Leaf(items) => return Some(items),
+                Node::Packed(packed) => return Some(packed.unpack()),
                 Node::Branch(children) => self.0.extend(children.iter().rev().cloned()),
             }
         }
@@ -281,6 +346,12 @@ impl Leaves {
 
 #[cfg(test)]
 impl Tree {
+    pub(super) fn packed_items(&self) -> usize {
+        self.slots(0..self.len)
+            .filter(|slot| matches!(slot, Slot::Packed(..)))
+            .count()
+    }
+
     /// Checks the invariants. Returns the depth and the number of leaves.
     pub(super) fn shape(&self) -> (usize, usize) {
         let fresh = Tree::of(self.node.clone());

@@ -16,7 +16,7 @@ pub(super) struct Ghosts {
 }
 
 impl Ghosts {
-    /// Remembers a key, and forgets the oldest ones beyond `bound` bytes. A key that is remembered
+    /// Remembers a key, unless it alone exceeds `bound` bytes. A key that is remembered
     /// already keeps its place.
     pub(super) fn insert(&mut self, key_hash: u64, size: u64, bound: u64) {
         if size <= bound && !self.places.contains_key(&key_hash) {
@@ -25,7 +25,6 @@ impl Ghosts {
             self.next += 1;
             self.bytes += size;
         }
-        self.shrink(bound);
     }
 
     /// The first key at `place` or after it: its place, hash and size.
@@ -62,10 +61,11 @@ impl Ghosts {
         true
     }
 
-    /// Forgets the oldest keys beyond `bound` bytes.
-    pub(super) fn shrink(&mut self, bound: u64) {
-        while self.bytes > bound {
-            let (_, (oldest, _)) = self.order.first().expect("bytes belong to keys");
+    /// Forgets the oldest keys beyond so many `bytes` or `keys`, but at most `at_once`.
+    pub(super) fn shrink(&mut self, (bytes, keys): (u64, u64), at_once: u64) {
+        let kept = self.len().saturating_sub(at_once);
+        while self.len() > kept && (self.bytes > bytes || self.len() > keys) {
+            let (_, (oldest, _)) = self.order.first().expect("it has keys");
             let oldest = *oldest;
             self.take(oldest);
         }

@@ -1,11 +1,12 @@
 //! Chooses which keys to evict when room is needed.
 //!
 //! [`Eviction`] is replicated state: every server reports the same uses in the same order, so all
-//! evict the same keys. It contains one classic policy, and with the learned policy also the usage
-//! history that its model needs. The learned policy has two halves. Before room is needed, the leader asks a model
-//! about [`Eviction::candidates`] and evicts its choice through the log. If the model does not
-//! answer in time, S3-FIFO decides, on every server alike. What the model learns from
-//! ([`Feedback`]) stays on the leader.
+//! evict the same keys. The learned policy is S3-FIFO with one of two additions:
+//!
+//! - From level 3 on, its [`Parameters`] can change. The leader chooses them from its [`Shadows`].
+//! - Or a model scores keys by their usage history. Before room is needed, the leader asks it about
+//!   [`Eviction::candidates`] and evicts its choice through the log. What the model learns from ([`Feedback`]) stays
+//!   on the leader.
 //!
 //! It knows entries by id, size and key hash, and does not know keys, values or the log. What a policy notes
 //! about an entry is its [`Position`], which the cache keeps in the entry itself. Start with `lru.rs`,
@@ -17,20 +18,24 @@ mod former;
 mod ghosts;
 mod history;
 mod lru;
+mod parameters;
 mod queue;
 mod s3_fifo;
+mod shadows;
 mod snapshot;
 
 pub use feedback::{Feedback, Outcome, Sample};
 pub(super) use former::{FormerEviction, FormerKept};
 pub use history::{Features, GAPS};
+pub use parameters::Parameters;
+pub use shadows::Shadows;
 pub(super) use snapshot::{Cursor, Kept, Remnant};
 
 use super::{EntryId, PolicyKind};
-use flotilla_types::SmallSet;
+use flotilla_types::{Level, SmallSet};
 use history::History;
 use lru::Lru;
-use s3_fifo::S3Fifo;
+use s3_fifo::{Fixed, S3Fifo};
 use serde::{Deserialize, Serialize};
 
 /// The place of an entry in a policy: the queue, the place in it, and the uses that count.
@@ -53,6 +58,8 @@ pub trait Entries {
 }
 
 const GHOST_MEMORY: u64 = 64;
+/// From level 3 on, so much of the usage history does not count towards `maxmemory`.
+const UNCOUNTED_HISTORY: u64 = 32 << 20;
 
 /// An eviction policy.
 trait Policy {
@@ -97,7 +104,7 @@ pub struct Eviction {
     kind: PolicyKind,
     capacity: u64,
     active: ActivePolicy,
-    /// Only for the learned policy: it costs as much as the rest.
+    /// Only if a model scores keys: it costs as much as the rest.
     history: Option<History>,
 }
 
@@ -105,13 +112,14 @@ pub struct Eviction {
 enum ActivePolicy {
     Lru(Lru),
     S3Fifo(S3Fifo),
+    Learned(S3Fifo<Parameters>),
 }
 
 impl ActivePolicy {
     fn new(kind: PolicyKind, capacity: u64) -> ActivePolicy {
         match kind {
             PolicyKind::Lru => ActivePolicy::Lru(Lru::default()),
-            _ => ActivePolicy::S3Fifo(S3Fifo::new(capacity)),
+            _ => ActivePolicy::S3Fifo(S3Fifo::with(Fixed, capacity)),
         }
     }
 
@@ -119,6 +127,7 @@ impl ActivePolicy {
         match self {
             ActivePolicy::Lru(active) => active,
             ActivePolicy::S3Fifo(active) => active,
+            ActivePolicy::Learned(active) => active,
         }
     }
 
@@ -126,6 +135,7 @@ impl ActivePolicy {
         match self {
             ActivePolicy::Lru(active) => active,
             ActivePolicy::S3Fifo(active) => active,
+            ActivePolicy::Learned(active) => active,
         }
     }
 }
@@ -246,14 +256,49 @@ impl Eviction {
     }
 
     /// What it needs beyond a place for each entry, by the formula of `maxmemory`.
-    pub(super) fn memory(&self) -> u64 {
+    pub(super) fn memory(&self, level: Level) -> u64 {
+        let uncounted = if level >= Level::THREE {
+            UNCOUNTED_HISTORY
+        } else {
+            0
+        };
         GHOST_MEMORY * self.active.as_policy().ghosts()
-            + self.history.as_ref().map_or(0, History::memory)
+            + self
+                .history
+                .as_ref()
+                .map_or(0, History::memory)
+                .saturating_sub(uncounted)
     }
 
     /// Forgets all entries.
     pub(super) fn clear(&mut self) {
+        let had_parameters = self.parameters().is_some();
         *self = Eviction::new(self.kind, self.capacity);
+        if had_parameters {
+            self.learn_parameters();
+        }
+    }
+
+    /// Turns S3-FIFO, with or without a usage history, into the learned policy that has parameters.
+    pub(super) fn learn_parameters(&mut self) {
+        if let ActivePolicy::S3Fifo(active) = &self.active {
+            self.active = ActivePolicy::Learned(active.clone().with_parameters());
+            (self.kind, self.history) = (PolicyKind::Learned, None);
+        }
+    }
+
+    pub(super) fn parameters(&self) -> Option<Parameters> {
+        match &self.active {
+            ActivePolicy::Learned(active) => Some(active.learned),
+            _ => None,
+        }
+    }
+
+    /// Does nothing if the policy has none.
+    pub(super) fn set_parameters(&mut self, parameters: Parameters) {
+        if let ActivePolicy::Learned(active) = &mut self.active {
+            active.learned = parameters;
+        }
     }
 
     pub fn set_capacity(&mut self, capacity: u64) {

@@ -52,6 +52,14 @@ impl Queue {
         self.bytes
     }
 
+    pub(super) fn len(&self) -> u64 {
+        self.order.len() as u64
+    }
+
+    pub(super) fn is_in_newest_quarter(&self, place: u64) -> bool {
+        self.next - place <= self.len() / 4
+    }
+
     pub(super) fn is_empty(&self) -> bool {
         self.order.is_empty()
     }

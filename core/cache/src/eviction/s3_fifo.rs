@@ -7,16 +7,15 @@
 //! The numbers are those of libCacheSim: the small queue has a tenth of the capacity, and ghosts
 //! stand for nine tenths of it. As there, new entries that do not fit into the small queue enter
 //! the main queue until the first eviction: a cache that fills for the first time says little about
-//! its keys.
+//! its keys. The learned policy chooses other [`Parameters`].
 
 use super::ghosts::Ghosts;
 use super::queue::Queue;
-use super::{Entries, Policy, Position, Remnant};
+use super::{Entries, Parameters, Policy, Position, Remnant};
 use crate::EntryId;
+use crate::state::Size;
 use serde::{Deserialize, Serialize};
 
-/// Uses with part an entry moves from the small queue to the main queue.
-const USES_TO_STAY: u8 = 2;
 /// Uses are counted in two bits.
 const USES_COUNTED: u8 = 3;
 
@@ -24,29 +23,73 @@ const USES_COUNTED: u8 = 3;
 const SMALL: u8 = 0;
 const MAIN: u8 = 1;
 
+/// The most uses that a key gets or needs for its size.
+const USES_FOR_SIZE: u8 = 8;
+/// New parameters may have no room for any ghost, and no step may take long.
+const FORGOTTEN_AT_ONCE: u64 = 256;
+
+/// In the place of [`Parameters`] that never change. It adds nothing to a snapshot or a digest.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(super) struct Fixed;
+
+impl From<Fixed> for Option<Parameters> {
+    fn from(_: Fixed) -> Option<Parameters> {
+        None
+    }
+}
+
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub(super) struct S3Fifo {
+pub(super) struct S3Fifo<P = Fixed> {
     capacity: u64,
     small: Queue,
     main: Queue,
     ghosts: Ghosts,
     /// Whether any entry was ever evicted.
     evicted: bool,
+    #[serde(default)]
+    pub(super) learned: P,
 }
 
 impl S3Fifo {
-    pub(super) fn new(capacity: u64) -> S3Fifo {
+    /// The same queues.
+    pub(super) fn with_parameters(self) -> S3Fifo<Parameters> {
+        S3Fifo {
+            capacity: self.capacity,
+            small: self.small,
+            main: self.main,
+            ghosts: self.ghosts,
+            evicted: self.evicted,
+            learned: Parameters::USUAL,
+        }
+    }
+}
+
+impl<P: Copy + Into<Option<Parameters>>> S3Fifo<P> {
+    pub(super) fn with(learned: P, capacity: u64) -> S3Fifo<P> {
         S3Fifo {
             capacity,
             small: Queue::default(),
             main: Queue::default(),
             ghosts: Ghosts::default(),
             evicted: false,
+            learned,
+        }
+    }
+
+    fn parameters(&self) -> Parameters {
+        self.learned.into().unwrap_or_default()
+    }
+
+    pub(super) fn size(&self) -> Size {
+        Size {
+            keys: self.small.len() + self.main.len(),
+            bytes: self.small.bytes() + self.main.bytes(),
         }
     }
 
     fn small_bound(&self) -> u64 {
-        self.capacity / 10
+        let percent = u64::from(self.parameters().small_percent);
+        self.capacity / 100 * percent + self.capacity % 100 * percent / 100
     }
 
     fn main_bound(&self) -> u64 {
@@ -54,7 +97,43 @@ impl S3Fifo {
     }
 
     fn ghost_bound(&self) -> u64 {
-        self.capacity / 10 * 9
+        if self.parameters().has_ghosts {
+            self.capacity / 10 * 9
+        } else {
+            0
+        }
+    }
+
+    fn shrink_ghosts(&mut self) {
+        let keys = match self.parameters().prefers_small {
+            true => self.size().keys * 9 / 10,
+            false => u64::MAX,
+        };
+        let at_once = self.learned.into().map_or(u64::MAX, |_| FORGOTTEN_AT_ONCE);
+        self.ghosts.shrink((self.ghost_bound(), keys), at_once);
+    }
+
+    pub(super) fn halve_ghosts(&mut self) {
+        self.ghosts
+            .shrink((u64::MAX, self.ghosts.len() / 2), u64::MAX);
+    }
+
+    /// The uses that a key of this size gets, and those that it needs in addition. One of both is 0.
+    fn uses_for(&self, size: u64) -> (u8, u8) {
+        if !self.parameters().prefers_small {
+            return (0, 0);
+        }
+        let (own, mean) = (
+            Size::of_key(size).memory(),
+            self.size().memory() / self.size().keys,
+        );
+        // 10/7 is about the root of 2, so the logarithm is rounded.
+        let doublings =
+            |from: u64, to: u64| (to * 10 / 7 / from).checked_ilog2().unwrap_or(0) as u8;
+        (
+            doublings(own, mean).min(USES_FOR_SIZE),
+            doublings(mean, own).min(USES_FOR_SIZE),
+        )
     }
 
     fn queue(&mut self, name: u8) -> &mut Queue {
@@ -65,7 +144,7 @@ impl S3Fifo {
     }
 }
 
-impl Policy for S3Fifo {
+impl<P: Copy + Into<Option<Parameters>>> Policy for S3Fifo<P> {
     fn insert(&mut self, entry: EntryId, key_hash: u64, size: u64) -> Position {
         let known = self.ghosts.take(key_hash);
         let filling = !self.evicted && self.small.bytes() >= self.small_bound();
@@ -78,8 +157,11 @@ impl Policy for S3Fifo {
     }
 
     fn access(&mut self, _: EntryId, (_, position): (u64, Position)) -> Position {
+        let is_ignored = self.parameters().ignores_bursts
+            && position.queue == SMALL
+            && self.small.is_in_newest_quarter(position.place);
         Position {
-            uses: (position.uses + 1).min(USES_COUNTED),
+            uses: position.uses + u8::from(position.uses < USES_COUNTED && !is_ignored),
             ..position
         }
     }
@@ -99,13 +181,20 @@ impl Policy for S3Fifo {
             let queue = if from_main { &self.main } else { &self.small };
             let entry = queue.oldest()?;
             let (size, position) = entries.known(entry);
-            let uses = match (from_main, position.uses) {
-                (true, 0) => return Some(entry),
-                (true, uses) => uses - 1,
-                (false, USES_TO_STAY..) => 0,
-                (false, _) => {
+            let (given, needed) = self.uses_for(size);
+            let uses = match from_main {
+                true if position.uses <= needed => return Some(entry),
+                true => position.uses - needed - 1,
+                false
+                    if position.uses + given
+                        >= self.parameters().uses_to_stay.saturating_add(needed) =>
+                {
+                    given
+                }
+                false => {
                     let bound = self.ghost_bound();
                     self.ghosts.insert(entries.key_hash(entry), size, bound);
+                    self.shrink_ghosts();
                     return Some(entry);
                 }
             };
@@ -118,12 +207,13 @@ impl Policy for S3Fifo {
 
     fn set_capacity(&mut self, capacity: u64) {
         self.capacity = capacity;
-        self.ghosts.shrink(self.ghost_bound());
+        self.shrink_ghosts();
     }
 
     fn restore(&mut self, entry: EntryId, (size, position): (u64, Position)) -> bool {
         let Position { queue, place, uses } = position;
-        let possible = queue <= MAIN && uses <= USES_COUNTED;
+        let most = self.learned.into().map_or(USES_COUNTED, |_| USES_FOR_SIZE);
+        let possible = queue <= MAIN && uses <= most;
         possible && self.queue(queue).restore(place, entry, size)
     }
 
@@ -154,6 +244,9 @@ impl Policy for S3Fifo {
     }
 
     fn is_whole(&self) -> bool {
-        self.ghosts.bytes() <= self.ghost_bound()
+        match self.learned.into() {
+            Some(parameters) => parameters.are_possible(),
+            None => self.ghosts.bytes() <= self.ghost_bound(),
+        }
     }
 }

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Kept {
     pub(crate) position: Position,
-    /// Only with the learned policy.
+    /// Only if a model scores keys.
     pub(super) usage: Option<Usage>,
 }
 
@@ -90,7 +90,7 @@ impl Eviction {
     /// Whether the restored parts are consistent.
     pub(crate) fn is_whole(&self) -> bool {
         let learned = self.kind == PolicyKind::Learned;
-        self.history.is_some() == learned
+        self.history.is_some() == (learned && self.parameters().is_none())
             && self.history.as_ref().is_none_or(History::is_whole)
             && self.active.is_of(self.kind)
             && self.active.as_policy().is_whole()
@@ -100,6 +100,9 @@ impl Eviction {
 impl ActivePolicy {
     /// Whether `kind` uses this policy.
     fn is_of(&self, kind: PolicyKind) -> bool {
+        if let ActivePolicy::Learned(_) = self {
+            return kind == PolicyKind::Learned;
+        }
         let other = ActivePolicy::new(kind, 0);
         core::mem::discriminant(self) == core::mem::discriminant(&other)
     }

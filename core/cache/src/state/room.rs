@@ -59,18 +59,18 @@ impl Limits {
 
 /// Some keys, and the bytes of keys and values.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct Size {
-    pub(super) keys: u64,
-    pub(super) bytes: u64,
+pub(crate) struct Size {
+    pub(crate) keys: u64,
+    pub(crate) bytes: u64,
 }
 
 impl Size {
-    pub(super) fn of_key(bytes: u64) -> Size {
+    pub(crate) fn of_key(bytes: u64) -> Size {
         Size { keys: 1, bytes }
     }
 
     /// An allocator rounds sizes up, by an eighth on average.
-    pub(super) fn memory(self) -> u64 {
+    pub(crate) fn memory(self) -> u64 {
         self.keys * KEY_MEMORY + self.bytes + self.bytes / 8
     }
 }
@@ -85,7 +85,7 @@ impl State {
     }
 
     fn memory(&self, size: Size) -> u64 {
-        size.memory() + self.sessions.memory() + self.eviction.memory()
+        size.memory() + self.sessions.memory() + self.eviction.memory(self.level)
     }
 
     pub(super) fn used_memory(&self) -> u64 {

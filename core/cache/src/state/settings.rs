@@ -3,7 +3,8 @@
 
 use super::room::{Limits, Size};
 use super::{Applied, Cache, State};
-use crate::{Answer, Calendar, ClusterSettings, Config, Configure, Founding};
+use crate::eviction::Parameters;
+use crate::{Answer, Calendar, ClusterSettings, Config, Configure, Founding, PolicyKind};
 use flotilla_types::{Duration, Level};
 
 impl State {
@@ -34,20 +35,40 @@ impl Cache {
         self.state.calendar
     }
 
+    /// Those of the learned policy. `None` with another policy, and if a model scores keys.
+    #[must_use]
+    pub fn parameters(&self) -> Option<Parameters> {
+        self.state.eviction.parameters()
+    }
+
+    pub(crate) fn wants_parameters(&self) -> bool {
+        self.config.policy == PolicyKind::Learned && !self.state.limits.added.model_scores
+    }
+
+    fn set_policy(&mut self, policy: PolicyKind) {
+        // Policies that refuse use the queues of S3-FIFO.
+        let keeps_queues = (policy.refuses() || self.policy().refuses())
+            && policy.tracked() == self.state.eviction.kind();
+        self.config.policy = policy;
+        let wants_parameters = self.wants_parameters();
+        let (eviction, entries) = (&mut self.state.eviction, &mut self.state.store.entries);
+        if wants_parameters {
+            if eviction.kind() == PolicyKind::Lru {
+                eviction.switch(PolicyKind::S3Fifo, entries);
+            }
+            eviction.learn_parameters();
+        } else if !keeps_queues {
+            eviction.switch(policy.tracked(), entries);
+        }
+    }
+
     pub(super) fn configure(&mut self, change: Configure, out: &mut Applied) -> Answer {
         if let Some(refusal) = Config::configure_refusal(&change) {
             return Answer::Refused(refusal);
         }
-        if let Some(policy) = change.policy {
-            // Policies that refuse use the queues of S3-FIFO.
-            let keeps_queues = (policy.refuses() || self.policy().refuses())
-                && policy.tracked() == self.state.eviction.kind();
-            self.config.policy = policy;
-            if !keeps_queues {
-                self.state
-                    .eviction
-                    .switch(policy.tracked(), &mut self.state.store.entries);
-            }
+        let is_outdated = self.parameters().is_some() != self.wants_parameters();
+        if let Some(policy) = change.policy.or(is_outdated.then_some(self.config.policy)) {
+            self.set_policy(policy);
         }
         if let Some(capacity) = change.capacity {
             (self.config.capacity_bytes, self.state.capacity) = (capacity, capacity);

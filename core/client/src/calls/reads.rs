@@ -178,7 +178,9 @@ fn joined<W>(questions: &[Question<Query, W>]) -> Query {
             Query::Redis(commands) => &commands[..],
             _ => &[],
         });
-        return Query::Redis(commands.cloned().collect());
+        let mut joined = Vec::with_capacity(questions.iter().map(|one| one.parts.len()).sum());
+        joined.extend(commands.cloned());
+        return Query::Redis(joined);
     }
     let keys = all.flat_map(|query| query.keys()).cloned().collect();
     match kind {

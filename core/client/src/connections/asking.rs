@@ -43,7 +43,8 @@ impl<H: ConnectionHost> Connection<H> {
                     MAX_ASKED
                 };
                 let alike = queries.take_while(|query| ReadKind::of(query) == kind);
-                let all = Vec::from_iter(alike.take(most));
+                let mut all = Vec::with_capacity(most.min(self.questions.len()));
+                all.extend(alike.take(most));
                 self.asked = all.len();
                 Asked::Read(all)
             }

@@ -80,7 +80,7 @@ impl Queue {
         let is_ready = match (key.kind, &key.group) {
             // Without its group, a wait ends with the error that its attempt gets.
             (_, Some(_)) => key.elements(cache).is_none_or(|count| count > self.claimed),
-            (Kind::Stream, None) => key.collection(cache)?.iter().next_back()?.id() > *seen,
+            (Kind::Stream, None) => key.collection(cache)?.read_all().next_back()?.id() > *seen,
             _ => key.elements(cache)? > self.claimed,
         };
         is_ready.then_some(*number)

@@ -9,7 +9,7 @@ use crate::members::FIND_WORK;
 use crate::streams::{bound, entry, id, id_text};
 use crate::value::Value;
 use bytes::Bytes;
-use flotilla_cache::{Item, Keyspace, Pending, StreamId};
+use flotilla_cache::{ItemRef, Keyspace, Pending, StreamId};
 
 /// As in Redis, XAUTOCLAIM looks at so many pending entries for each that it may claim.
 const LOOKS_PER_CLAIM: u64 = 10;
@@ -38,7 +38,7 @@ impl Claim {
         self.now_ms.saturating_sub(delivered_ms) >= self.min_idle_ms
     }
 
-    fn reply(&self, item: &Item) -> Value {
+    fn reply(&self, item: ItemRef<'_>) -> Value {
         if self.only_ids {
             id_text(item.id())
         } else {
@@ -103,7 +103,7 @@ pub(crate) fn xclaim(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let (mut claimed, mut bytes) = (Vec::new(), 0);
     for id in ids {
         keyspace.charge(2 * FIND_WORK)?;
-        let Some(item) = stream.find(&id.name()) else {
+        let Some(item) = stream.read_entry(id) else {
             delivery.dropped.push(id);
             continue;
         };
@@ -169,7 +169,7 @@ pub(crate) fn xautoclaim(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome
             break;
         }
         keyspace.charge(FIND_WORK)?;
-        let item = stream.find(&pending.id.name());
+        let item = stream.read_entry(pending.id);
         if item.is_some() && !claim.is_due(pending.delivered_ms) {
             continue;
         }

@@ -194,7 +194,7 @@ impl GroupRead<'_> {
         let own = group.consumer(self.consumer).zip(after.next()).into_iter();
         let own = own.flat_map(|(consumer, first)| consumer.pending(first..=StreamId::MAX));
         for pending in own.take(self.count) {
-            let item = stream.find(&pending.id.name());
+            let item = stream.read_entry(pending.id);
             let entry = item.map_or_else(
                 || Value::Array(vec![id_text(pending.id), Value::NilArray]),
                 entry,

@@ -192,14 +192,14 @@ fn stream_info(keyspace: &Keyspace<'_>, stream: &Collection, options: &[Bytes]) 
     match full_count(options)? {
         None => fields.extend([
             ("groups", stream.groups().len().into()),
-            ("first-entry", stream.get(0).map_or(Value::Nil, entry)),
+            ("first-entry", stream.read_at(0).map_or(Value::Nil, entry)),
             (
                 "last-entry",
-                stream.iter().next_back().map_or(Value::Nil, entry),
+                stream.read_all().next_back().map_or(Value::Nil, entry),
             ),
         ]),
         Some(count) => {
-            let entries = each(keyspace, stream.iter().take(count), |it| Ok(entry(it)))?;
+            let entries = each(keyspace, stream.read_all().take(count), |it| Ok(entry(it)))?;
             let groups = each(keyspace, stream.groups(), |it| {
                 full_group(keyspace, stream, it, count)
             })?;

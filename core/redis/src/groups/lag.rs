@@ -1,7 +1,7 @@
 //! How far a group has read, by the rules of Redis 7.2.11. Redis counts entries as they are added and read, so it loses
 //! track where one was deleted in between.
 
-use flotilla_cache::{Collection, Group, Item, StreamId};
+use flotilla_cache::{Collection, Group, ItemRef, StreamId};
 
 /// What those rules know about a stream.
 pub(super) struct History {
@@ -15,7 +15,7 @@ pub(super) struct History {
 impl History {
     pub(super) fn of(stream: &Collection) -> History {
         History {
-            first: stream.get(0).map_or(StreamId::MIN, Item::id),
+            first: stream.read_at(0).map_or(StreamId::MIN, ItemRef::id),
             last: stream.last_id(),
             len: stream.len() as u64,
             added: stream.entries_added(),

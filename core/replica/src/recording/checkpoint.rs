@@ -5,14 +5,18 @@
 //! bytes.
 
 use super::{encode, take};
+use crate::pacing::snapshot_bytes;
 use crate::{Config, DiskQueue, Member, Replica, WriteId, format};
-use flotilla_cache::Cache;
+use flotilla_cache::{Cache, SnapshotWriter};
 use flotilla_raft::Output;
 use flotilla_types::{Level, Mutants};
 use std::sync::Arc;
 
 /// Precedes [`format::LevelThree`]. A snapshot begins with its format, and none has this one.
 const LEVEL_THREE: &[u8] = &[0, 0];
+
+/// A piece stays in the processor's cache until it is copied.
+const PIECE_BYTES: usize = 32 << 10;
 
 macro_rules! checkpoint {
     ($($field:ident)+) => {
@@ -28,7 +32,11 @@ macro_rules! checkpoint {
                         out.extend_from_slice(LEVEL_THREE);
                         encode(&self.level_three(), &mut out);
                     }
-                    out.extend_from_slice(&self.cache.snapshot());
+                    out.reserve(snapshot_bytes(&self.cache) as usize);
+                    let mut writer = SnapshotWriter::new(&self.cache);
+                    while let Some(piece) = writer.next_piece(PIECE_BYTES) {
+                        out.extend_from_slice(&piece);
+                    }
                     out
                 })
             }
@@ -45,6 +53,7 @@ macro_rules! checkpoint {
                     cache: Cache::restore(config.cache.clone(), bytes).ok()?,
                     contents: added.contents,
                     applied_work: added.applied_work,
+                    shadows: added.shadows,
                     overrides: Arc::default(),
                     scripts: None,
                     notices: Default::default(),
@@ -80,6 +89,7 @@ impl Replica {
             follower_time: self.status.follower_time.clone(),
             commit_waits_since: self.log_queue.commit_waits_since,
             applied_work: self.applied_work,
+            shadows: self.shadows.clone(),
         }
     }
 

@@ -22,6 +22,18 @@ pub(super) fn raise(world: &World, highest: Level, rng: &mut Rng) -> Option<Faul
     (leader.level() < highest).then(|| (vec![raise.of(client)], Vec::new()))
 }
 
+/// Switches the learned policy between scores and parameters, if the cluster has that policy and level 3.
+fn other_way_to_learn(world: &World) -> Option<(String, String)> {
+    let cache = world.node(world.leader()?).replica()?.cache();
+    let can_switch = cache.policy() == PolicyKind::Learned && cache.level() >= Level::THREE;
+    can_switch.then(|| {
+        (
+            "model_scores".into(),
+            cache.parameters().is_some().to_string(),
+        )
+    })
+}
+
 /// `None` if nothing in this world fits the fault now.
 pub(super) fn draw(kind: FaultKind, world: &World, rng: &mut Rng) -> Option<Fault> {
     let all: Vec<NodeId> = world.nodes().iter().map(Node::id).collect();
@@ -56,7 +68,7 @@ pub(super) fn draw(kind: FaultKind, world: &World, rng: &mut Rng) -> Option<Faul
             Some((set.collect(), all.into_iter().map(right_calendar).collect()))
         }
         FaultKind::SetSetting => {
-            let (name, value) = setting(rng);
+            let (name, value) = other_way_to_learn(world).unwrap_or(setting(rng));
             let set = Operation::SetSetting { name, value };
             Some((
                 vec![set.of(requests::client_without_queue(world, rng)?)],

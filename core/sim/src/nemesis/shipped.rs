@@ -4,7 +4,9 @@ use super::mode::{FaultKind, RunMode};
 use super::pick;
 use crate::connections::WAITERS;
 use crate::latency::Latency;
-use crate::scenario::{Action, Application, ConnectionAction, ReadPath, Scenario, TimedAction};
+use crate::scenario::{
+    Action, Application, ConnectionAction, Operation, ReadPath, Scenario, TimedAction,
+};
 use flotilla_cache::PolicyKind;
 use flotilla_client::ConnectionsConfig;
 use flotilla_replica::{CacheOverrides, ClientId, Config};
@@ -68,6 +70,8 @@ pub(super) fn settings(mode: RunMode, kinds: &[FaultKind], scenario: &mut Scenar
     }
     if rng.chance(850_000) {
         cache.policy = PolicyKind::NoEviction;
+    } else if !scenario.seed.is_multiple_of(3) {
+        cache.policy = PolicyKind::Learned;
     }
 }
 
@@ -111,6 +115,15 @@ pub(super) fn applications(
         false => ConnectionsConfig::REQUEST_TIMEOUT,
     };
     let mut actions = Vec::new();
+    if scenario.server.cache.policy == PolicyKind::Learned {
+        // As on a server without `model.url`.
+        let (name, value) = ("model_scores".into(), "false".into());
+        let action = Operation::SetSetting { name, value }.of(ClientId(1));
+        actions.push(TimedAction {
+            at: APPLICATIONS_BEGIN,
+            action,
+        });
+    }
     for application in Vec::from_iter(drawn) {
         let pause = Duration::millis(u64::from(scenario.nodes) * rng.between(20, 80));
         let loaded = NodeId(rng.between(1, scenario.nodes.into()) as u32);

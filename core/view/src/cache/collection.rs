@@ -1,7 +1,7 @@
 //! The first members of a hash, a list, a set, a sorted set or a stream.
 
 use crate::model::{CollectionView, ItemView};
-use flotilla_cache::{Collection, Group, Item, Kind, StreamId, text};
+use flotilla_cache::{Collection, Group, ItemRef, Kind, StreamId, text};
 use flotilla_redis::double_text;
 
 const MAX_ITEMS: usize = 12;
@@ -12,7 +12,7 @@ const IN_A_LINE: usize = 4;
 const MAX_WORDS: usize = 6;
 
 pub(super) fn view(collection: &Collection) -> CollectionView {
-    let (kind, first) = (collection.kind(), collection.iter().take(MAX_ITEMS));
+    let (kind, first) = (collection.kind(), collection.read_all().take(MAX_ITEMS));
     CollectionView {
         kind: kind.name(),
         len: collection.len() as u64,
@@ -29,7 +29,7 @@ pub(super) fn view(collection: &Collection) -> CollectionView {
 pub(super) fn line(collection: &Collection) -> String {
     let kind = collection.kind();
     let members = collection
-        .iter()
+        .read_all()
         .take(IN_A_LINE)
         .map(|one| match item(kind, one) {
             ItemView {
@@ -46,7 +46,7 @@ pub(super) fn line(collection: &Collection) -> String {
     }
 }
 
-fn item(kind: Kind, item: &Item) -> ItemView {
+fn item(kind: Kind, item: ItemRef<'_>) -> ItemView {
     let (label, text) = match kind {
         Kind::Hash => (Some(text(item.name())), text(item.value())),
         Kind::SortedSet => (Some(score(item)), text(item.name())),
@@ -94,11 +94,11 @@ fn group(group: Group<'_>) -> ItemView {
 }
 
 /// As ZSCORE says it.
-fn score(member: &Item) -> String {
+fn score(member: ItemRef<'_>) -> String {
     double_text(member.score())
 }
 
-fn fields(entry: &Item) -> String {
+fn fields(entry: ItemRef<'_>) -> String {
     let words = entry.fields();
     let shown = Vec::from_iter(words.iter().take(MAX_WORDS).map(text));
     shown.join(" ") + if words.len() > MAX_WORDS { " …" } else { "" }

@@ -2,6 +2,7 @@
 
 use super::world::result_text;
 use crate::model::Tone;
+use flotilla_cache::eviction::Parameters;
 use flotilla_cache::{Answer, Command, Configure, Found, RemovalReason, text};
 use flotilla_redis::Value;
 use flotilla_sim::OperationResult;
@@ -18,7 +19,10 @@ pub(crate) fn command_text(command: &Command) -> String {
             format!("record that the cluster has level {}", founding.level)
         }
         Command::Found(_) => "record the cluster's identity and settings".into(),
-        Command::Restarted(_) => "record the settings that servers have started with".into(),
+        Command::Restarted(_) => match Parameters::of(command) {
+            Some(parameters) => format!("evict by new parameters: {parameters}"),
+            None => "record the settings that servers have started with".into(),
+        },
         Command::Ahead(by) => format!("record that the log's time is {by} ahead of the calendar"),
         Command::Evict(chosen) => {
             format!("evict {} that the model suggested", key_count(chosen.len()))

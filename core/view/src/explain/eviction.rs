@@ -180,3 +180,12 @@ pub(super) fn model_back(node: NodeId) -> Explanation {
     )
     .by(RULE, SOURCE)
 }
+
+pub(super) fn new_parameters(node: NodeId, parameters: &str) -> Explanation {
+    story(
+        "new-parameters",
+        format!("{node} evicts by new parameters: {parameters}."),
+        Some("They had fewer misses in the leader's shadow caches.".into()),
+    )
+    .by("The leader chooses the parameters of eviction, and all servers change them at the same entry.", SOURCE)
+}

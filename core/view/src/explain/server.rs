@@ -6,6 +6,7 @@ use super::{
     Explanation, consensus, count, detail, dissertation, end, ends, entry, eviction, known_bugs,
     ms, paper, quote, recovery, rejoin, sentence, size, story, trace,
 };
+use flotilla_cache::eviction::Parameters;
 use flotilla_cache::{Command, Execution};
 use flotilla_raft::{CommittedConflict, Contact};
 use flotilla_replica::{Busy, Event, OperatorRefusal, SnapshotReason, Staleness};
@@ -84,6 +85,7 @@ pub(super) fn explain(node: NodeId, event: &Event) -> Explanation {
         ),
         Event::Stopped(error) => operators::stopped(node, error),
         Event::LevelReached { level, index } => operators::level_reached(node, *level, *index),
+Event::SettingChanged { name, value } if name == Parameters::SETTING => eviction::new_parameters(node, value),
         Event::SettingChanged { name, value } => operators::setting_changed(node, name, value),
         Event::SettingDiffers { name, own, used } => operators::setting_differs(node, name, (own, used)),
         Event::CalendarsDisagree => operators::calendars_disagree(node),

@@ -94,6 +94,16 @@ border! {
         pub paused_until: Option<u64>,
     }
 
+    /// A shadow cache of the learned policy.
+    #[non_exhaustive]
+    pub struct ShadowView {
+        pub parameters: String,
+        /// Of its recent requests.
+        pub miss_percent: u32,
+        /// Whether the real cache has these parameters.
+        pub is_used: bool,
+    }
+
     pub struct ServiceView {
         pub mode: ServiceMode,
         /// Follows "the model service".

@@ -1,6 +1,6 @@
 //! What caches, entries and clients hold, and the history of one key.
 
-use super::{CacheRowView, Tone, border};
+use super::{CacheRowView, ShadowView, Tone, border};
 use serde::{Deserialize, Serialize};
 
 border! {
@@ -24,6 +24,7 @@ border! {
         pub subjects: Vec<EventSubject>,
         /// The last commit before the latest election.
         pub inherited: Option<StageCommit>,
+        pub shadows: Vec<ShadowView>,
     }
 
     #[derive(Default)]

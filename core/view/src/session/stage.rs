@@ -59,6 +59,7 @@ impl Session {
             clients: clients.map(|it| self.stage_client(it)).collect(),
             subjects: recent.subjects(world),
             inherited: recent.inherited.clone(),
+            shadows: crate::cache::shadows(world).unwrap_or_default(),
         }
     }
 

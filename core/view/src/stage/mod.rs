@@ -9,6 +9,7 @@ use crate::explain::cache::{command_text, told};
 use crate::explain::requests::short;
 use crate::key::{Key, requests};
 use crate::model::{EventSubject, StageClient, StageEntry};
+use flotilla_cache::eviction::Parameters;
 use flotilla_cache::{Answer, Command, Operation, StampedCommand};
 use flotilla_raft::{Entry, Payload};
 use flotilla_sim::{Client, Operation as Request, OperationResult, World};
@@ -30,6 +31,7 @@ fn label(command: &Command) -> String {
     match command {
         Command::OpenSession => "open a session".into(),
         Command::Advance => "time passes".into(),
+        _ if Parameters::of(command).is_some() => "parameters".into(),
         Command::Found(_) | Command::Restarted(_) => "settings".into(),
         many if requests(many).len() > 1 => format!("{} commands", requests(many).len()),
         Command::Apply(apply) => request_label(&apply.operation),

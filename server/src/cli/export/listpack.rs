@@ -4,7 +4,7 @@ use crate::cli::import::rdb::packed::{END, SAME_FIELDS};
 use anyhow::{Context, Result, ensure};
 use bytes::Bytes;
 use clap::ValueEnum;
-use flotilla_cache::{Item, StreamId};
+use flotilla_cache::{ItemRef, StreamId};
 
 /// An element is followed by its length. For three lengths, releases disagree on how many bytes that takes, and misread
 /// each other's files (<https://github.com/redis/redis/pull/15151>).
@@ -26,7 +26,7 @@ struct Listpack {
 }
 
 /// Each entry is stored by how it differs from the first. There is at least one.
-pub fn node(entries: &[&Item], trailers: Option<Trailers>) -> Result<Vec<u8>> {
+pub fn node(entries: &[ItemRef<'_>], trailers: Option<Trailers>) -> Result<Vec<u8>> {
     let mut pack = Listpack {
         bytes: vec![0; HEAD_BYTES],
         elements: 0,
@@ -38,13 +38,13 @@ pub fn node(entries: &[&Item], trailers: Option<Trailers>) -> Result<Vec<u8>> {
     names.iter().try_for_each(|name| pack.string(name))?;
     pack.integers(&[0]);
     for entry in entries {
-        pack.entry(entry, entries[0].id(), &names)?;
+        pack.entry(*entry, entries[0].id(), &names)?;
     }
     pack.finish()
 }
 
 impl Listpack {
-    fn entry(&mut self, entry: &Item, first: StreamId, names: &[Bytes]) -> Result<()> {
+    fn entry(&mut self, entry: ItemRef<'_>, first: StreamId, names: &[Bytes]) -> Result<()> {
         let (id, words, before) = (entry.id(), entry.fields(), self.elements);
         ensure!(
             !words.is_empty() && words.len().is_multiple_of(2),

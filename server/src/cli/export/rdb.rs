@@ -6,7 +6,7 @@ use crate::cli::import::Key;
 use crate::cli::import::rdb::{CHECKSUM, code};
 use anyhow::{Result, bail};
 use crc::{Digest, Table};
-use flotilla_cache::{Collection, Entry, Group, Item, Kind, StreamId};
+use flotilla_cache::{Collection, Entry, Group, ItemRef, Kind, StreamId};
 use std::io::{BufWriter, Write};
 
 /// The version of Redis 7.0: the first with the counts from which a consumer group knows its lag.
@@ -56,7 +56,7 @@ impl<'a> Writer<'a> {
         match entry.collection() {
             None => self.string(entry.value()),
             Some(stream) if stream.kind() == Kind::Stream => self.stream(stream),
-            Some(collection) => self.counted(collection.iter(), |writer, item| {
+            Some(collection) => self.counted(collection.read_all(), |writer, item| {
                 writer.string(item.name())?;
                 match collection.kind() {
                     Kind::Hash => writer.string(item.value()),
@@ -81,7 +81,7 @@ impl<'a> Writer<'a> {
         })?;
         self.length(stream.len() as u64)?;
         self.id(stream.last_id())?;
-        self.id(stream.get(0).map_or(StreamId::MIN, Item::id))?;
+        self.id(stream.read_at(0).map_or(StreamId::MIN, ItemRef::id))?;
         self.id(stream.max_deleted_id())?;
         self.length(stream.entries_added())?;
         self.counted(stream.groups(), Self::group)
@@ -141,9 +141,9 @@ impl<'a> Writer<'a> {
     }
 }
 
-fn nodes(stream: &Collection) -> Vec<Vec<&Item>> {
-    let (mut nodes, mut bytes) = (Vec::<Vec<&Item>>::new(), 0_usize);
-    for entry in stream.iter() {
+fn nodes(stream: &Collection) -> Vec<Vec<ItemRef<'_>>> {
+    let (mut nodes, mut bytes) = (Vec::<Vec<ItemRef<'_>>>::new(), 0_usize);
+    for entry in stream.read_all() {
         bytes += entry.value().len();
         match nodes.last_mut() {
             Some(node) if node.len() < NODE_ENTRIES && bytes <= NODE_BYTES => node.push(entry),

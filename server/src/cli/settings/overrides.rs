@@ -10,6 +10,15 @@ impl Given {
     /// a new cluster.
     pub(super) fn cache_overrides(&mut self) -> Result<CacheOverrides, SettingsError> {
         let mut overrides = CacheOverrides::for_servers();
+        if self
+            .texts
+            .get("model.url")
+            .is_some_and(|(url, _)| !url.is_empty())
+        {
+            overrides
+                .from_level_three
+                .push(("model_scores".into(), "true".into()));
+        }
         for (name, _) in ClusterSettings::default().named() {
             let path = format!("cache.{name}");
             let Some((text, source)) = self.texts.get(&path).cloned() else {

@@ -43,7 +43,7 @@ impl Output {
                 self.0.push_back(piece);
             } else {
                 if copied.is_empty() {
-                    copied.reserve(bytes.min(SHARED_BYTES / 4));
+                    copied.reserve(bytes.min(SHARED_BYTES));
                 }
                 copied.extend_from_slice(&piece);
             }

@@ -94,7 +94,8 @@ impl Folder {
     }
 
     pub(super) fn write_begin(&self, number: u64, begin: &Begin) -> io::Result<()> {
-        let mut bytes = Vec::new();
+        let state = begin.checkpoint.as_ref().map_or(0, |state| state.len());
+        let mut bytes = Vec::with_capacity(state + state / 8);
         frame(&mut bytes, |out| encode(begin, out));
         replace(&self.0.join(name(number, "begin")), &bytes)
             .map_err(|error| io::Error::other(error.root_cause().to_string()))

@@ -23,7 +23,7 @@ use trace::Trace;
 #[derive(Debug, Parser)]
 #[command(name = "cargo xtask bench hit-ratio")]
 struct Arguments {
-    /// A trace: libCacheSim's oracleGeneral (24 bytes for each request), or CSV if it is named .csv, with
+    /// A trace: libCacheSim's oracleGeneral (24 bytes for each request), cache2k's keys if it is named .trace, or CSV if it is named .csv, with
     /// the columns `object`, `object,size` or `time,object,size` [default: synthetic traces]
     #[arg(long, value_name = "FILE")]
     trace: Option<PathBuf>,
@@ -35,7 +35,7 @@ struct Arguments {
         default_value = "1%,10%"
     )]
     sizes: Vec<Percent>,
-    /// Policies: lru, s3-fifo, learned [default: all]
+    /// Policies: lru, s3-fifo, and learned with a model that scores keys [default: all]
     #[arg(long, value_name = "NAME,...", value_delimiter = ',', value_parser = policy)]
     policies: Vec<PolicyKind>,
 }
@@ -84,9 +84,9 @@ impl Contender {
     fn name(self) -> String {
         match self {
             Contender::Policy(kind) => kind.name().into(),
-            Contender::Learned(Service::After(0)) => "learned".into(),
-            Contender::Learned(Service::After(late)) => format!("learned, {late} requests late"),
-            Contender::Learned(Service::Down) => "learned, service down".into(),
+            Contender::Learned(Service::After(0)) => "model scores".into(),
+            Contender::Learned(Service::After(late)) => format!("scores, {late} requests late"),
+            Contender::Learned(Service::Down) => "scores, service down".into(),
             Contender::Belady => "Belady".into(),
             Contender::SizeAware => "Belady by size".into(),
         }

@@ -39,7 +39,7 @@ const RECORD_BYTES: usize = 4 + 8 + 4 + 8;
 const CSV_COLUMNS: &str = "time,object,size, or object,size, or object";
 
 impl Trace {
-    /// Reads a trace: CSV if the name ends in `.csv`, libCacheSim's oracleGeneral otherwise.
+    /// Reads a trace: CSV if the name ends in `.csv`, that of cache2k if in `.trace`, and libCacheSim's oracleGeneral otherwise.
     pub(crate) fn read(path: &Path) -> Result<Trace, TraceError> {
         let wrong = |place: Option<String>, what: String| TraceError {
             path: path.to_path_buf(),
@@ -48,13 +48,12 @@ impl Trace {
         };
         let bytes =
             std::fs::read(path).map_err(|error| wrong(None, format!("cannot be read: {error}")))?;
-        let is_csv = path
-            .extension()
-            .is_some_and(|ending| ending.eq_ignore_ascii_case("csv"));
-        let requests = if is_csv {
-            csv(&bytes)
-        } else {
-            oracle_general(&bytes)
+        let ending = path.extension().unwrap_or_default().to_ascii_lowercase();
+        let requests = match ending.to_str() {
+            Some("csv") => csv(&bytes),
+            Some("trace") => cache2k(&bytes),
+            Some("xz" | "gz" | "zst") => Err((None, "is compressed: unpack it first".into())),
+            _ => oracle_general(&bytes),
         };
         let requests = requests.map_err(|(place, what)| wrong(place, what))?;
         if requests.is_empty() {
@@ -86,6 +85,21 @@ impl Trace {
 }
 
 type Wrong = (Option<String>, String);
+
+/// It has only keys. Each gets a value of 100 bytes.
+fn cache2k(bytes: &[u8]) -> Result<Vec<Request>, Wrong> {
+    let (keys, []) = bytes.as_chunks() else {
+        return Err((
+            None,
+            "ends in the middle of a key: a trace of cache2k has 4 bytes for each request".into(),
+        ));
+    };
+    let request = |key: &[u8; 4]| Request {
+        object: u32::from_be_bytes(*key).into(),
+        size: 100,
+    };
+    Ok(keys.iter().map(request).collect())
+}
 
 fn oracle_general(bytes: &[u8]) -> Result<Vec<Request>, Wrong> {
     let (records, rest) = bytes.as_chunks::<RECORD_BYTES>();
@@ -189,6 +203,7 @@ mod tests {
     fn both_forms_tell_the_same() {
         let binary = [record(5, 10, 2), record(6, 20, -1), record(5, 10, -1)].concat();
         let binary = read("t.bin", &binary).expect("it is a trace");
+        assert_eq!(read("t.trace", &[0, 0, 1, 2]), read("t.csv", b"258,100"));
         assert_eq!(binary.footprint(), 30);
         assert_eq!(binary.next_requests(), [Some(2), None, None]);
         for text in [
@@ -208,6 +223,8 @@ mod tests {
             let error = read(name, bytes).expect_err("it is no trace");
             assert!(error.starts_with(expected), "{error}");
         };
+        check("t.trace", &[0; 5], "t.trace: ends in the middle of a key");
+        check("t.trace.xz", &[0; 24], "t.trace.xz: is compressed");
         check("t.bin", &[], "t.bin: it holds no request");
         let torn = &record(5, 10, -1)[..23];
         check(

@@ -140,7 +140,7 @@ async fn ask(
     let begin = Instant::now();
     let (method, message) = match operation {
         Operation::Set => ("Put", fields(&[key.as_bytes(), &[b'x'; VALUE]])),
-        Operation::Get | Operation::LeaseGet | Operation::Script => {
+        Operation::Get | Operation::LeaseGet | Operation::Script | Operation::Job => {
             ("Range", fields(&[key.as_bytes()]))
         }
     };

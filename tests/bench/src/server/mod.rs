@@ -8,6 +8,7 @@ mod etcd;
 mod pairs;
 mod process;
 mod redis;
+pub mod scale;
 pub mod trace;
 pub mod types;
 mod work;
@@ -17,6 +18,8 @@ use flotilla_soak::cluster::{Cluster, built_server};
 use process::{Child, Usage};
 use std::path::Path;
 use std::process::Command;
+
+const TARGET: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../target");
 
 /// Bytes of each value, unless a row names others.
 const VALUE: usize = 100;
@@ -37,6 +40,8 @@ enum Operation {
     LeaseGet,
     /// A rate limit on one key.
     Script,
+    /// BullMQ adds a job, and its worker completes it.
+    Job,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -73,15 +78,14 @@ struct Subject {
     name: &'static str,
     /// Of the leader.
     port: u16,
+    /// That of the port is the first.
     processes: Vec<u32>,
     run: fn(port: u16, load: Load) -> Result<Seen>,
 }
 
 pub fn run() -> Result<()> {
     println!("{}\n", conditions()?);
-    // Temporary folders may be in memory.
-    let target = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../target");
-    let place = tempfile::tempdir_in(&target)?;
+    let place = place()?;
     if let Some(other) = std::env::args().skip_while(|arg| arg != "--against").nth(1) {
         return pairs::run(place.path(), &other);
     }
@@ -92,15 +96,24 @@ pub fn run() -> Result<()> {
     work::run(&place.path().join("work"))
 }
 
+/// The usual temporary folders may be in memory.
+fn place() -> Result<tempfile::TempDir> {
+    Ok(tempfile::tempdir_in(TARGET)?)
+}
+
 /// A cluster for each way of reading. One of them has work at a time.
 struct Clusters([Cluster; 2]);
 
 impl Clusters {
-    fn start(program: &Path, place: &Path) -> Result<Clusters> {
+    fn start(program: &Path, place: &Path, servers: u16) -> Result<Clusters> {
         let start = |reads: &str| -> Result<Cluster> {
             std::fs::create_dir_all(place.join(reads))?;
-            let mut cluster =
-                Cluster::new(program, &place.join(reads), 3, &[&format!("reads={reads}")])?;
+            let mut cluster = Cluster::new(
+                program,
+                &place.join(reads),
+                servers,
+                &[&format!("reads={reads}")],
+            )?;
             cluster.start_all()?;
             cluster.wait_until_whole()?;
             Ok(cluster)
@@ -124,15 +137,22 @@ impl Clusters {
 /// The leader and a follower.
 fn subjects_of(cluster: &Cluster) -> Result<[Subject; 2]> {
     let leader = cluster.wait_for_leader()?;
-    let subject = |name, node| Subject {
-        name,
-        port: cluster.port(node),
-        processes: cluster.processes(),
-        run: redis::run,
+    let subject = |name, node: usize| {
+        let mut processes = cluster.processes();
+        processes.swap(0, node - 1);
+        Subject {
+            name,
+            port: cluster.port(node),
+            processes,
+            run: redis::run,
+        }
     };
     Ok([
         subject("flotilla, 3 servers", leader),
-        subject("flotilla, at a follower", leader % 3 + 1),
+        subject(
+            "flotilla, at a follower",
+            leader % cluster.nodes().count() + 1,
+        ),
     ])
 }
 
@@ -156,7 +176,11 @@ fn loads() -> Vec<(Load, bool)> {
             }
         }
     }
-    let more = [(Operation::LeaseGet, 1), (Operation::Script, 50)];
+    let more = [
+        (Operation::LeaseGet, 1),
+        (Operation::Script, 50),
+        (Operation::Job, 50),
+    ];
     loads.extend(more.map(|(operation, connections)| {
         (
             Load {
@@ -179,6 +203,7 @@ fn cells(load: Load) -> String {
         Operation::Get => "GET",
         Operation::LeaseGet => "GET by lease",
         Operation::Script => "EVAL",
+        Operation::Job => "BullMQ job",
     };
     format!(
         "| {operation} | {} | {} | {} |",
@@ -187,7 +212,7 @@ fn cells(load: Load) -> String {
 }
 
 fn compare(place: &Path) -> Result<()> {
-    let flotilla = Clusters::start(&built_server()?, place)?;
+    let flotilla = Clusters::start(&built_server()?, place, 3)?;
     let (etcd, etcd_port) = etcd::start(&place.join("etcd"), 3)?;
     let redis = redis::start(place)?;
     let others = [

@@ -1,7 +1,7 @@
 //! Runs each load on this server and on another in turn, so that both meet the same machine.
 
 use super::process::Usage;
-use super::{Clusters, Load, Operation, Subject, VALUE, cells, loads, redis};
+use super::{Clusters, Load, Operation, Seen, Subject, VALUE, cells, loads, redis};
 use anyhow::Result;
 use flotilla_soak::cluster::built_server;
 use std::path::Path;
@@ -12,63 +12,111 @@ use std::time::Duration;
 const SMALL: (usize, f64) = (12, 0.6);
 const LARGE: (usize, f64) = (4, 3.0);
 
-/// `other` is a build of Flotilla, or `redis`.
+/// `other` is a build of Flotilla, or `redis`. Beside Redis, a cluster of one server runs too.
 pub fn run(place: &Path, other: &str) -> Result<()> {
-    let own = Clusters::start(&built_server()?, &place.join("own"))?;
+    let own = Clusters::start(&built_server()?, &place.join("own"), 3)?;
     let redis = (other == "redis")
         .then(|| redis::start(place))
         .transpose()?;
-    let other = redis
-        .is_none()
-        .then(|| Clusters::start(Path::new(other), &place.join("other")))
-        .transpose()?;
+    let second = match redis {
+        Some(_) => Clusters::start(&built_server()?, &place.join("alone"), 1)?,
+        None => Clusters::start(Path::new(other), &place.join("other"), 3)?,
+    };
     println!(
-        "| request | bytes | connections | pipeline | server | requests/s | the other | ratio | its quartiles |"
+        "| request | bytes | connections | pipeline | servers | requests/s | ratio | its quartiles | ratio of 99% ms | leader's processor us/request | its ratio |"
     );
-    println!("|---|--:|--:|--:|---|--:|--:|--:|--:|");
-    for (load, at_follower) in loads() {
-        // An earlier release may have no scripts.
-        if load.operation == Operation::Script && other.is_some() {
-            continue;
-        }
-        for server in 0..=usize::from(at_follower && other.is_some()) {
-            let side =
-                |clusters: &Clusters| clusters.subjects(load).map(|both| both[server].clone());
-            let theirs = other.as_ref().map(side).transpose()?;
-            let theirs = theirs.or_else(|| Some(redis::subject(redis.as_ref()?)));
-            let sides = [side(&own)?].into_iter().chain(theirs);
-            println!("{}", line(&Vec::from_iter(sides), load)?);
+    println!("|---|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|");
+    for (load, _) in loads().into_iter().filter(|(load, _)| is_paired(*load)) {
+        let ([own, _], [second, _]) = (own.subjects(load)?, second.subjects(load)?);
+        let sides = Vec::from_iter(
+            [own, second]
+                .into_iter()
+                .chain(redis.as_ref().map(redis::subject)),
+        );
+        // An earlier release may lack the commands.
+        let runs = match in_turn(&sides, load) {
+            Err(error) if matches!(load.operation, Operation::Script | Operation::Job) => {
+                eprintln!("{} {error:#}", cells(load));
+                continue;
+            }
+            runs => runs?,
+        };
+        let (theirs, ours) = runs.split_last().expect("there are two or three");
+        for (side, runs) in sides.iter().zip(ours) {
+            println!(
+                "{} {} | {} |",
+                cells(load),
+                side.processes.len(),
+                compare(runs, theirs)
+            );
         }
     }
     Ok(())
 }
 
-/// The medians, and the quartiles of the ratios.
-fn line(sides: &[Subject], load: Load) -> Result<String> {
-    let (pairs, seconds) = if load.value == VALUE { SMALL } else { LARGE };
+fn is_paired(load: Load) -> bool {
+    matches!((load.connections, load.pipeline), (1, 1) | (50, _))
+        && (load.value == VALUE || load.operation == Operation::Set)
+}
+
+#[derive(Clone, Copy)]
+struct Run {
+    seen: Seen,
+    /// Of the leader, for each request.
+    processor_us: f64,
+}
+
+/// The runs of each side. All have the same number of requests.
+fn in_turn(sides: &[Subject], load: Load) -> Result<Vec<Vec<Run>>> {
+    let is_short = load.value == VALUE && load.operation != Operation::Job;
+    let (pairs, seconds) = if is_short { SMALL } else { LARGE };
     let mut requests = u64::MAX;
     for side in sides {
         requests = requests.min(redis::requests_for(side.port, load, seconds)?);
         wait_until_idle(side)?;
     }
-    let mut rates = [Vec::new(), Vec::new()];
-    for turn in 0..2 * pairs {
-        // Each is first as often as the other.
-        let side = turn.div_ceil(2) % 2;
-        rates[side].push(redis::benchmark(sides[side].port, load, requests)?.per_second);
-        wait_until_idle(&sides[side])?;
+    let mut runs = vec![Vec::new(); sides.len()];
+    // Each is first in turn.
+    for at in (0..pairs).flat_map(|first| (first..first + sides.len()).map(|at| at % sides.len())) {
+        let (side, leader) = (&sides[at], &sides[at].processes[..1]);
+        let before = Usage::of(leader)?.processor;
+        let seen = redis::benchmark(side.port, load, requests)?;
+        wait_until_idle(side)?;
+        let processor_us =
+            (Usage::of(leader)?.processor - before).as_micros() as f64 / requests as f64;
+        runs[at].push(Run { seen, processor_us });
     }
-    let ratios = rates[0].iter().zip(&rates[1]);
-    let mut ratios = Vec::from_iter(ratios.map(|(own, other)| own / other));
-    ratios.sort_by(f64::total_cmp);
-    let (low, high) = (ratios[pairs / 4], ratios[pairs - 1 - pairs / 4]);
-    let ratio = ratios[(pairs - 1) / 2].midpoint(ratios[pairs / 2]);
-    let [own, other] = rates.map(crate::median);
-    Ok(format!(
-        "{} {} | {own:.0} | {other:.0} | {ratio:.2} | {low:.2} to {high:.2} |",
-        cells(load),
-        sides[0].name
-    ))
+    Ok(runs)
+}
+
+fn compare(ours: &[Run], theirs: &[Run]) -> String {
+    let own = |of: fn(&Run) -> f64| quartiles(ours.iter().map(of).collect())[1];
+    let ratio = |of: fn(&Run) -> f64| {
+        quartiles(
+            ours.iter()
+                .zip(theirs)
+                .map(|(own, other)| of(own) / of(other))
+                .collect(),
+        )
+    };
+    let [low, middle, high] = ratio(|run| run.seen.per_second);
+    format!(
+        "{:.0} | {middle:.2} | {low:.2} to {high:.2} | {:.2} | {:.1} | {:.2}",
+        own(|run| run.seen.per_second),
+        ratio(|run| run.seen.slow_ms)[1],
+        own(|run| run.processor_us),
+        ratio(|run| run.processor_us)[1],
+    )
+}
+
+fn quartiles(mut all: Vec<f64>) -> [f64; 3] {
+    all.sort_by(f64::total_cmp);
+    let len = all.len();
+    [
+        all[len / 4],
+        all[(len - 1) / 2].midpoint(all[len / 2]),
+        all[len - 1 - len / 4],
+    ]
 }
 
 /// A snapshot that goes on after one side's run would slow the other side.

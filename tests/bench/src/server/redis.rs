@@ -1,7 +1,7 @@
 //! Redis, and its own benchmark, which also measures Flotilla.
 
 use super::process::Child;
-use super::{Load, Operation, SECONDS, Seen, Subject};
+use super::{Load, Operation, SECONDS, Seen, Subject, TARGET};
 use anyhow::{Context, Result, ensure};
 use flotilla_soak::client::Client;
 use flotilla_soak::cluster::{PATIENCE, free_ports, wait_for};
@@ -64,6 +64,7 @@ pub fn benchmark(port: u16, load: Load, requests: u64) -> Result<Seen> {
     let what: &[&str] = match load.operation {
         Operation::Set => &["-t", "set"],
         Operation::Get | Operation::LeaseGet => &["-t", "get"],
+        Operation::Job => return jobs(port, load, requests),
         Operation::Script => &["EVAL", SCRIPT, "1", "limit:__rand_int__"],
     };
     let mut command = Command::new("redis-benchmark");
@@ -77,7 +78,19 @@ pub fn benchmark(port: u16, load: Load, requests: u64) -> Result<Seen> {
     ] {
         command.args([flag, &number.to_string()]);
     }
-    let output = command.args(what).output()?;
+    measure(command.args(what), requests)
+}
+
+fn jobs(port: u16, load: Load, jobs: u64) -> Result<Seen> {
+    let mut command = Command::new("node");
+    command.env("NODE_MODULES", format!("{TARGET}/tools/node/node_modules"));
+    command.arg(concat!(env!("CARGO_MANIFEST_DIR"), "/src/server/jobs.mjs"));
+    command.args([port.into(), jobs, load.connections.into()].map(|number| number.to_string()));
+    measure(&mut command, jobs)
+}
+
+fn measure(command: &mut Command, requests: u64) -> Result<Seen> {
+    let output = command.output()?;
     let text = String::from_utf8_lossy(&output.stdout);
     let errors = String::from_utf8_lossy(&output.stderr);
     ensure!(output.status.success(), "{command:?}: {text}{errors}");

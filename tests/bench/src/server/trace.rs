@@ -2,17 +2,19 @@
 
 use super::redis;
 use crate::hit_ratio::trace::Trace;
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use flotilla_soak::client::{Client, Reply};
 use flotilla_soak::cluster::{Cluster, PATIENCE, built_server};
 use std::collections::BTreeSet;
 use std::path::Path;
 
-/// Sizes are divided by this, so that a replay takes a minute.
-const SCALE: u64 = 8;
+/// So that a replay takes about a minute, later requests are left out, and large objects are scaled to this sum.
+const MAX_REQUESTS: usize = 500_000;
+const MAX_BYTES: u64 = 256_000_000;
 
-/// `maxmemory`, in percent of all distinct bytes.
-const PERCENTS: [u64; 2] = [10, 20];
+/// `maxmemory`, in percent of what all objects need, each with so many bytes besides its value.
+const PERCENTS: [u64; 3] = [5, 20, 40];
+const KEY_BYTES: u64 = 200;
 
 /// How many requests are sent together.
 const PIPELINE: usize = 16;
@@ -21,35 +23,52 @@ pub fn run() -> Result<()> {
     let file = std::env::args()
         .nth(2)
         .context("name a trace: cargo xtask bench trace FILE")?;
-    let trace = Trace::read(Path::new(&file))?;
-    println!("| server | policy | maxmemory | miss ratio |\n|---|---|--:|--:|");
+    let mut trace = Trace::read(Path::new(&file))?;
+    trace.requests.truncate(MAX_REQUESTS);
+    let scale = trace.footprint().div_ceil(MAX_BYTES);
+    trace
+        .requests
+        .iter_mut()
+        .for_each(|request| request.size /= scale);
+    let objects = BTreeSet::from_iter(trace.requests.iter().map(|request| request.object));
+    let whole = trace.footprint() + KEY_BYTES * objects.len() as u64;
+    println!("Miss ratios, each with the number of keys at the end.\n");
+    println!("| maxmemory | s3-fifo | learned | Redis, LRU | Redis, LFU |\n|--:|--:|--:|--:|--:|");
     for percent in PERCENTS {
-        let memory = (trace.footprint() / SCALE * percent / 100).to_string();
-        for policy in ["lru", "s3-fifo", "learned"] {
+        let (memory, mut cells) = (whole * percent / 100, Vec::new());
+        for policy in ["s3-fifo", "learned"] {
             let place = tempfile::tempdir()?;
             let mut cluster = Cluster::new(&built_server()?, place.path(), 3, &[])?;
             cluster.start_all()?;
-            let client = cluster.client(cluster.wait_for_leader()?)?;
-            println!(
-                "| Flotilla | {policy} | {percent}% | {:.3} |",
-                replay(client, &trace, &memory, policy)?
-            );
+            cells.push(replay(
+                cluster.client(cluster.wait_for_leader()?)?,
+                &trace,
+                memory,
+                policy,
+            )?);
         }
         for policy in ["allkeys-lru", "allkeys-lfu"] {
             let place = tempfile::tempdir()?;
             let (_server, port) = redis::start(place.path())?;
-            let client = Client::connect(port, PATIENCE)?;
-            println!(
-                "| Redis | {policy} | {percent}% | {:.3} |",
-                replay(client, &trace, &memory, policy)?
-            );
+            cells.push(replay(
+                Client::connect(port, PATIENCE)?,
+                &trace,
+                memory,
+                policy,
+            )?);
         }
+        println!(
+            "| {percent}%, {} kB | {} |",
+            memory / 1_000,
+            cells.join(" | ")
+        );
     }
     Ok(())
 }
 
-/// Returns the miss ratio.
-fn replay(mut client: Client, trace: &Trace, memory: &str, policy: &str) -> Result<f64> {
+/// Returns a cell of the table. `memory` is added to what the empty server uses: for Redis, about a megabyte.
+fn replay(mut client: Client, trace: &Trace, memory: u64, policy: &str) -> Result<String> {
+    let memory = &(memory + client.info("used_memory")?.parse::<u64>()?).to_string();
     let set = client.ask(&[
         "CONFIG",
         "SET",
@@ -61,25 +80,33 @@ fn replay(mut client: Client, trace: &Trace, memory: &str, policy: &str) -> Resu
     ensure!(set == Reply::Status("OK".into()), "{set:?}");
     let mut misses = 0;
     for requests in trace.requests.chunks(PIPELINE) {
-        for request in requests {
-            client.send(&["GET", &request.object.to_string()])?;
-        }
+        let reads = requests
+            .iter()
+            .map(|request| ["GET".into(), request.object.to_string()]);
+        client.send_all(&Vec::from_iter(reads))?;
         // Without a pipeline, a repeated request would have been a hit.
         let (mut missed, mut writes) = (BTreeSet::new(), Vec::new());
         for request in requests {
             if client.receive()? == Reply::Nil && missed.insert(request.object) {
-                writes.push(request);
+                writes.push([
+                    "SET".into(),
+                    request.object.to_string(),
+                    "x".repeat(request.size as usize),
+                ]);
             }
         }
-        for request in &writes {
-            let value = "x".repeat((request.size / SCALE) as usize);
-            client.send(&["SET", &request.object.to_string(), &value])?;
-        }
+        client.send_all(&writes)?;
         for _ in &writes {
             let reply = client.receive()?;
             ensure!(matches!(reply, Reply::Status(_)), "{reply:?}");
         }
         misses += writes.len();
     }
-    Ok(misses as f64 / trace.requests.len() as f64)
+    let Reply::Integer(keys) = client.ask(&["DBSIZE"])? else {
+        bail!("DBSIZE gave no number");
+    };
+    Ok(format!(
+        "{:.3} ({keys})",
+        misses as f64 / trace.requests.len() as f64
+    ))
 }

@@ -134,14 +134,7 @@ pub fn run() -> Result<()> {
     for kind in &TYPES {
         for size in &sizes {
             eprintln!("a {} with {size} members", kind.name);
-            // Temporary folders may be in memory.
-            let target = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../target");
-            measure(
-                kind,
-                *size,
-                tempfile::tempdir_in(target)?.path(),
-                &mut tables,
-            )?;
+            measure(kind, *size, super::place()?.path(), &mut tables)?;
         }
     }
     println!(

@@ -1,17 +1,16 @@
-//! What Flotilla's servers use under load and with many keys. Redis does the same work right afterwards,
+//! What Flotilla's servers use under load. Redis does the same work right afterwards,
 //! which shows how fast the machine is.
 
 use super::process::Usage;
 use super::{Load, Operation, redis};
 use anyhow::{Context, Result, ensure};
 use flotilla_soak::client::{Client, Reply};
-use flotilla_soak::cluster::{Cluster, PATIENCE, built_server, wait_for};
+use flotilla_soak::cluster::{Cluster, built_server};
 use std::fs::{self, File};
 use std::io::{Seek, Write};
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-const KEYS: u32 = 1_000_000;
 /// In one MSET.
 const BATCH: u32 = 100;
 /// Commands that are sent before their replies are read.
@@ -34,11 +33,9 @@ pub fn run(place: &Path) -> Result<()> {
     println!("| three Flotilla servers | |");
     println!("|---|--:|");
     under_load(&place.join("load"))?;
-    with_many_keys(&place.join("keys"))?;
     println!("\n| one Redis server | |");
     println!("|---|--:|");
-    redis_under_load(&place.join("redis-load"))?;
-    redis_with_many_keys(&place.join("redis-keys"))
+    redis_under_load(&place.join("redis-load"))
 }
 
 fn redis_under_load(place: &Path) -> Result<()> {
@@ -50,30 +47,9 @@ fn redis_under_load(place: &Path) -> Result<()> {
     Ok(())
 }
 
-fn redis_with_many_keys(place: &Path) -> Result<()> {
-    fs::create_dir(place)?;
-    let (server, port) = redis::start(place)?;
-    let before = Usage::of(&[server.id()])?;
-    let mut client = Client::connect(port, PATIENCE)?;
-    fill(&mut client)?;
-    memory_row(Usage::of(&[server.id()])?.memory - before.memory);
-    wait_for("the snapshot of Redis", || {
-        (client.info("aof_rewrite_in_progress").ok()? == "0").then_some(())
-    })?;
-    drop(server);
-    let (server, port) = redis::start(place)?;
-    let mut client = Client::connect(port, PATIENCE)?;
-    wait_for("all keys", || {
-        (client.ask(&["DBSIZE"]).ok()? == Reply::Integer(KEYS.into())).then_some(())
-    })?;
-    start_row(Usage::of(&[server.id()])?.processor);
-    Ok(())
-}
-
 fn new_cluster(place: &Path) -> Result<Cluster> {
     fs::create_dir(place)?;
-    // So that the servers take a few snapshots while the keys arrive.
-    let mut cluster = Cluster::new(&built_server()?, place, 3, &["snapshot.entries=4000"])?;
+    let mut cluster = Cluster::new(&built_server()?, place, 3, &[])?;
     cluster.start_all()?;
     cluster.wait_until_whole()?;
     Ok(cluster)
@@ -118,34 +94,6 @@ fn under_load(place: &Path) -> Result<()> {
     Ok(())
 }
 
-/// The cluster is new: after other work, it would have some of the keys and their memory already.
-fn with_many_keys(place: &Path) -> Result<()> {
-    let mut cluster = new_cluster(place)?;
-    let leader = cluster.wait_for_leader()?;
-    let before = Usage::of(&cluster.processes())?;
-    fill(&mut cluster.client(leader)?)?;
-    cluster.wait_until_whole()?;
-    let more = Usage::of(&cluster.processes())?.memory - before.memory;
-    row(
-        &format!("longest step while {KEYS} keys arrive, in processor time"),
-        longest_step(&cluster)?,
-    );
-    memory_row(more / 3);
-    let other = cluster.nodes().find(|node| *node != leader);
-    let other = other.context("there are three")?;
-    cluster.stop(other)?;
-    start_row(start(&mut cluster, other)?);
-    cluster.kill(other)?;
-    fs::remove_dir_all(cluster.folder(other))?;
-    start(&mut cluster, other)?;
-    cluster.wait_until_whole()?;
-    row(
-        "longest step while an empty server gets them, in processor time",
-        longest_step(&cluster)?,
-    );
-    Ok(())
-}
-
 fn row(what: &str, value: String) {
     println!("| {what} | {value} |");
 }
@@ -162,30 +110,6 @@ fn time_of_write_row(load: Load, used: Duration, writes: u64) {
         &format!("processor time for each write, {}", name(load)),
         format!("{:.1} us", used.as_micros() as f64 / writes as f64),
     );
-}
-
-fn memory_row(bytes: u64) {
-    row(
-        &format!("memory of one server for each of {KEYS} keys with 116 bytes of data"),
-        format!("{} bytes", bytes / u64::from(KEYS)),
-    );
-}
-
-fn start_row(used: Duration) {
-    row(
-        "processor time of a start with them",
-        format!("{:.2} s", used.as_secs_f64()),
-    );
-}
-
-/// Returns the processor time until the server has all keys. It answers before that.
-fn start(cluster: &mut Cluster, node: usize) -> Result<Duration> {
-    cluster.start(node)?;
-    let has_all = |keys: &u64| *keys == u64::from(KEYS);
-    wait_for("all keys", || {
-        number(cluster, node, "cache_keys").ok().filter(has_all)
-    })?;
-    Ok(Usage::of(&[cluster.process(node)?.id()])?.processor)
 }
 
 /// In microseconds. The file has its blocks already, like a segment of the log.
@@ -238,14 +162,16 @@ fn messages(cluster: &Cluster, load: Load) -> Result<(u64, u64)> {
     Ok((sent()? - before, seen.requests))
 }
 
-fn fill(client: &mut Client) -> Result<()> {
+pub fn key(number: u32) -> String {
+    format!("key:{number:012}")
+}
+
+pub fn fill(client: &mut Client, keys: u32) -> Result<()> {
     let value = "x".repeat(super::VALUE);
-    for first in (0..KEYS).step_by((BATCH * PIPELINE) as usize) {
+    for first in (0..keys).step_by((BATCH * PIPELINE) as usize) {
         for batch in 0..PIPELINE {
             let from = first + batch * BATCH;
-            let keys: Vec<String> = (from..from + BATCH)
-                .map(|key| format!("key:{key:012}"))
-                .collect();
+            let keys: Vec<String> = (from..from + BATCH).map(key).collect();
             let pairs = keys.iter().flat_map(|key| [key.as_str(), &value]);
             client.send(&["MSET"].into_iter().chain(pairs).collect::<Vec<_>>())?;
         }
@@ -257,7 +183,7 @@ fn fill(client: &mut Client) -> Result<()> {
     Ok(())
 }
 
-fn longest_step(cluster: &Cluster) -> Result<String> {
+pub fn longest_step(cluster: &Cluster) -> Result<String> {
     let all = cluster.nodes();
     let longest: Result<Vec<u64>> = all
         .map(|node| number(cluster, node, "longest_step_us"))
@@ -269,7 +195,7 @@ fn millis(micros: u64) -> String {
     format!("{:.1} ms", micros as f64 / 1_000.0)
 }
 
-fn number(cluster: &Cluster, node: usize, name: &str) -> Result<u64> {
+pub fn number(cluster: &Cluster, node: usize, name: &str) -> Result<u64> {
     let text = cluster.info(node, name);
     Ok(text.with_context(|| format!("n{node}: {name}"))?.parse()?)
 }

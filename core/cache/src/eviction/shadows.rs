@@ -1,0 +1,238 @@
+//! Learns which [`Parameters`] miss least, from shadow caches.
+//!
+//! A shadow cache has no values. It gets the requests for a sample of the keys, and the same share of the limits, so
+//! it misses about as often as the whole cache would with its parameters (Waldspurger and others, "Cache Modeling and
+//! Optimization using Miniature Simulations", ATC 2017). Only the leader has them, and nothing here is replicated.
+
+mod scores;
+mod stored;
+#[cfg(test)]
+mod tests;
+
+use super::history::mix;
+use super::s3_fifo::S3Fifo;
+use super::{Entries, GHOST_MEMORY, Parameters, Policy, Position};
+use crate::{Config, EntryId};
+use flotilla_types::Map;
+use scores::Scores;
+use serde::{Deserialize, Serialize};
+
+const COUNT: usize = 10;
+
+/// The usual ones, and then from those that favor frequent keys to those that favor recent ones.
+const TRIED: [Parameters; COUNT] = {
+    const fn with(small_percent: u8, has_ghosts: bool, ignores_bursts: bool) -> Parameters {
+        Parameters {
+            small_percent,
+            uses_to_stay: 1,
+            has_ghosts,
+            ignores_bursts,
+            prefers_small: false,
+        }
+    }
+    const fn by_size(other: Parameters) -> Parameters {
+        Parameters {
+            prefers_small: true,
+            ..other
+        }
+    }
+    [
+        Parameters::USUAL,
+        with(2, true, false),
+        by_size(with(2, true, false)),
+        with(10, false, false),
+        by_size(with(10, false, false)),
+        with(30, false, true),
+        with(30, true, true),
+        by_size(with(30, true, true)),
+        with(70, false, false),
+        by_size(with(70, false, false)),
+    ]
+};
+const USUAL: usize = 0;
+
+/// The sample is halved when the usual shadow cache has more keys, or all together remember more.
+const MAX_KEYS: u64 = 4_096;
+const MAX_REMEMBERED: u64 = 50_000;
+/// It is doubled when they are full with fewer.
+const MIN_KEYS: usize = 512;
+/// With this many, the share of any limit is 0.
+const MAX_HALVINGS: u8 = 48;
+
+/// The choice is reviewed whenever misses have replaced this part of a shadow cache.
+const REVIEWED_PART: u64 = 8;
+const MIN_MISSES: u64 = 16;
+
+/// Cloning is cheap.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(into = "stored::Stored", try_from = "stored::Stored")]
+pub struct Shadows {
+    /// The sample has the keys whose hashes end with so many zero bits.
+    halvings: u8,
+    /// By their hashes, which are also their ids. At least one shadow cache has each.
+    keys: Map<u64, Key>,
+    policies: [S3Fifo<Parameters>; COUNT],
+    scores: Scores,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+struct Key {
+    size: u32,
+    positions: [Option<Position>; COUNT],
+}
+
+/// The keys, as the shadow cache with this number sees them.
+struct KeysOf<'a>(usize, &'a mut Map<u64, Key>);
+
+impl Entries for KeysOf<'_> {
+    fn known(&self, entry: EntryId) -> (u64, Position) {
+        let key = &self.1[&entry.0];
+        (
+            key.size.into(),
+            key.positions[self.0].expect("it is in a queue"),
+        )
+    }
+
+    fn key_hash(&self, entry: EntryId) -> u64 {
+        entry.0
+    }
+
+    fn set_position(&mut self, entry: EntryId, position: Position) {
+        self.1
+            .get_mut(&entry.0)
+            .expect("it is in a queue")
+            .positions[self.0] = Some(position);
+    }
+}
+
+impl Shadows {
+    /// For a cache with so many keys. Its parameters stay until others prove better.
+    #[must_use]
+    pub fn new(present: Parameters, keys: u64) -> Shadows {
+        let chosen = TRIED.iter().position(|tried| *tried == present);
+        Shadows {
+            halvings: (keys / MAX_KEYS).checked_ilog2().unwrap_or(0) as u8,
+            keys: Map::new(),
+            policies: TRIED.map(|parameters| S3Fifo::with(parameters, u64::MAX)),
+            scores: Scores::new(chosen.unwrap_or(USUAL)),
+        }
+    }
+
+    #[must_use]
+    pub fn chosen(&self) -> Parameters {
+        TRIED[self.scores.chosen]
+    }
+
+    /// The parameters of each shadow cache, and how many of a thousand recent requests it has missed.
+    pub fn miss_ratios(&self) -> impl Iterator<Item = (Parameters, u32)> {
+        TRIED.into_iter().zip(self.scores.miss_ratios())
+    }
+
+    /// Whether requests for this key count.
+    #[must_use]
+    pub fn samples(&self, key_hash: u64) -> bool {
+        mix(key_hash).trailing_zeros() >= self.halvings.into()
+    }
+
+    /// A client has found or written a key of `size` bytes. A miss counts through the write that follows it.
+    pub fn request(&mut self, key_hash: u64, size: u64, limits: &Config) {
+        if !self.samples(key_hash) {
+            return;
+        }
+        // Like the cache, they refuse what can never fit.
+        let smallest = self
+            .share(limits.maxmemory)
+            .min(self.share(limits.capacity_bytes));
+        let Some(size) = u32::try_from(size).ok().filter(|_| size <= smallest) else {
+            return self.remove(key_hash);
+        };
+        let before = self.use_key(key_hash, size);
+        let missed = before.positions.map(|position| position.is_none());
+        let mut is_full = false;
+        for shadow in (0..COUNT).filter(|shadow| missed[*shadow] || size > before.size) {
+            is_full |= self.make_room(shadow, limits);
+        }
+        self.scores.count(missed);
+        let usual_keys = self.policies[USUAL].size().keys;
+        self.scores
+            .review_after(MIN_MISSES.max(usual_keys / REVIEWED_PART));
+        if usual_keys > MAX_KEYS || self.remembered() > MAX_REMEMBERED {
+            self.halve_sample();
+        } else if is_full && self.keys.len() < MIN_KEYS && self.remembered() < MAX_KEYS {
+            self.halvings = self.halvings.saturating_sub(1);
+        }
+    }
+
+    /// The key was deleted, or has expired.
+    pub fn remove(&mut self, key_hash: u64) {
+        let key = self.keys.remove(&key_hash).unwrap_or_default();
+        for (policy, position) in self.policies.iter_mut().zip(key.positions) {
+            if let Some(position) = position {
+                policy.remove((key.size.into(), position));
+            }
+        }
+    }
+
+    /// 0 means no limit.
+    fn share(&self, limit: u64) -> u64 {
+        if limit == 0 {
+            u64::MAX
+        } else {
+            limit >> self.halvings
+        }
+    }
+
+    fn remembered(&self) -> u64 {
+        self.keys.len() as u64 + self.policies.iter().map(Policy::ghosts).sum::<u64>()
+    }
+
+    /// Afterwards all shadow caches have the key. Returns what they had before.
+    fn use_key(&mut self, key_hash: u64, size: u32) -> Key {
+        let before = self.keys.get(&key_hash).copied().unwrap_or_default();
+        let (entry, bytes) = (EntryId(key_hash), u64::from(size));
+        let positions = core::array::from_fn(|shadow| {
+            let policy = &mut self.policies[shadow];
+            let Some(position) = before.positions[shadow] else {
+                return Some(policy.insert(entry, key_hash, bytes));
+            };
+            policy.resize(position, before.size.into(), bytes);
+            Some(policy.access(entry, (bytes, position)))
+        });
+        self.keys.insert(key_hash, Key { size, positions });
+        before
+    }
+
+    /// Returns whether a key had to go.
+    fn make_room(&mut self, shadow: usize, limits: &Config) -> bool {
+        let (bytes, memory) = (
+            self.share(limits.capacity_bytes),
+            self.share(limits.maxmemory),
+        );
+        let policy = &mut self.policies[shadow];
+        let before = policy.size();
+        while policy.size().bytes > bytes
+            || policy.size().memory() + GHOST_MEMORY * policy.ghosts() > memory
+        {
+            policy.set_capacity(policy.size().bytes);
+            let Some(victim) = policy.victim(&mut KeysOf(shadow, &mut self.keys)) else {
+                break;
+            };
+            let key = self.keys.get_mut(&victim.0).expect("it is in a queue");
+            let position = key.positions[shadow].take().expect("it is in this queue");
+            policy.remove((key.size.into(), position));
+            if key.positions == [None; COUNT] {
+                self.keys.remove(&victim.0);
+            }
+        }
+        policy.size() != before
+    }
+
+    fn halve_sample(&mut self) {
+        self.halvings = MAX_HALVINGS.min(self.halvings + 1);
+        let others = self.keys.keys().copied().filter(|key| !self.samples(*key));
+        for key in Vec::from_iter(others) {
+            self.remove(key);
+        }
+        self.policies.iter_mut().for_each(S3Fifo::halve_ghosts);
+    }
+}
