@@ -6,8 +6,8 @@ import { ofLogTime } from '../drawing/time-of-day';
 import { formatCount, formatDuration, formatTime } from '../drawing/words';
 import { REPLACED } from '../session/replaced';
 import CacheMap from './CacheMap.svelte';
-import Shadows from './Shadows.svelte';
 import Collection from './Collection.svelte';
+import Shadows from './Shadows.svelte';
 
 let { node, detail }: { node: NodeView; detail: NodeDetail } = $props();
 const cache = $derived(detail.cache ?? undefined);
