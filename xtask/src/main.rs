@@ -69,8 +69,7 @@ Usage: cargo xtask COMMAND
   bench page      Measure the page in a browser
     --minutes N     Watch its memory for N minutes (without it: 1)
     --only NAME     Run only the measurements with NAME in their title
-  fuzz [TARGET]   Give generated input to one or all of the targets in fuzz/fuzz_targets.
-                  None reads scripts, RDB files, backups or recordings
+  fuzz [TARGET]   Give generated input to one or all of the targets in fuzz/fuzz_targets
     --seconds N     Seconds for each target (without it: 30)
 
   bless           Record the expected results and the generated tables again

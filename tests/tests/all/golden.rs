@@ -4,6 +4,7 @@ use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use expect_test::expect_file;
 use flate2::read::DeflateDecoder;
+use flotilla_core::cache::eviction::Parameters;
 use flotilla_core::raft::{self, CommittedConflict, Membership};
 use flotilla_core::replica::{self, StartError, StopError};
 use flotilla_core::sim::{
@@ -159,6 +160,10 @@ fn rare() -> Vec<SimEvent> {
             error: "it is too short".into(),
         }),
         SimEventKind::Replica(Replica::UnknownCommand { index: Index(13) }),
+        SimEventKind::Replica(Replica::SettingChanged {
+            name: Parameters::SETTING.into(),
+            value: Parameters::USUAL.to_string(),
+        }),
         SimEventKind::Replica(Replica::LevelReached {
             level: Level::TWO,
             index: Index(1),

@@ -20,19 +20,15 @@ fn the_choice_follows_the_load() {
     let (mut shadows, mut rng) = (Shadows::new(Parameters::USUAL, 0), Rng::new(1));
     request(&mut shadows, 100_000, (0..5_000).map(|key| (key, 100)));
     assert_eq!(shadows.chosen(), Parameters::USUAL);
-    request(&mut shadows, 100_000, twice(10_000..20_000, 280));
-    assert!(
-        !shadows.chosen().has_ghosts && !shadows.chosen().prefers_small,
-        "{}",
-        shadows.chosen()
-    );
     let keys = (0..30_000).map(|_| rng.below(600));
     request(
         &mut shadows,
         100_000,
         keys.map(|key| (key, 10 + key % 2 * 3_000)),
     );
-    assert!(shadows.chosen().prefers_small);
+    assert!(shadows.chosen().prefers_small && shadows.chosen().small_percent < 70);
+    request(&mut shadows, 100_000, twice(10_000..20_000, 80));
+    assert_eq!(shadows.chosen().small_percent, 70);
 }
 
 #[test]
