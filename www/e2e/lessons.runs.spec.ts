@@ -45,7 +45,8 @@ async function beginAt(
   at: number,
   goal: number,
 ): Promise<void> {
-  const { scenario, at: time = 0 } = steps[at]?.open ?? opening;
+  const opener = steps.slice(0, at + 1).findLast((one) => one.open !== undefined);
+  const { scenario, at: time = 0 } = opener?.open ?? opening;
   const file = new URL(`../src/lessons/stages/${scenario}.toml`, import.meta.url);
   const toml = await readFile(file, 'utf8');
   const met = [...steps.slice(0, at).map(({ goals }) => goals.length), goal];

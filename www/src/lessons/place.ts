@@ -36,17 +36,22 @@ export function parsePlace(json: string): LessonPlace {
   });
 }
 
-/** Links of 0.1.0 and 0.2.0 count five steps in this lesson, without the one at `at`. */
-const ADDED = { id: 'catch-up', formerSteps: 5, at: 3 };
+/** Links of 0.1.0 and 0.2.0 count five steps in these lessons, without the one at `at`. */
+const ADDED: readonly { id: string; at: number }[] = [
+  { id: 'catch-up', at: 3 },
+  { id: 'advisor', at: 0 },
+];
+const FORMER_STEPS = 5;
 
 function withAddedStep(place: LessonPlace): LessonPlace {
-  if (place.id !== ADDED.id || place.met.length !== ADDED.formerSteps) return place;
-  const moved = (step: number): number => (step < ADDED.at ? step : step + 1);
+  const added = ADDED.find(({ id }) => id === place.id);
+  if (added === undefined || place.met.length !== FORMER_STEPS) return place;
+  const moved = (step: number): number => (step < added.at ? step : step + 1);
   const movedKey = (key: string): string => key.replace(/^\d+/, (step) => `${moved(Number(step))}`);
   const byStep = <T>(all: Readonly<Record<string, T>>): Record<string, T> =>
     Object.fromEntries(Object.entries(all).map(([key, one]) => [movedKey(key), one]));
   const met = [...place.met];
-  met.splice(ADDED.at, 0, place.at < ADDED.at ? (met[ADDED.at] ?? 0) : 1);
+  met.splice(added.at, 0, place.at < added.at ? (met[added.at] ?? 0) : 1);
   return {
     ...place,
     at: moved(place.at),

@@ -15,6 +15,10 @@ fn twice(keys: std::ops::Range<u64>, gap: u64) -> impl Iterator<Item = (u64, u64
     keys.flat_map(move |key| [(key + gap, 100), (key, 100)])
 }
 
+fn scan_and_loop() -> impl Iterator<Item = (u64, u64)> {
+    (0..10_000).flat_map(|at| [(1_000 + at, 100), (at % 200, 100)])
+}
+
 #[test]
 fn the_choice_follows_the_load() {
     let (mut shadows, mut rng) = (Shadows::new(Parameters::USUAL, 0), Rng::new(1));
@@ -26,17 +30,24 @@ fn the_choice_follows_the_load() {
         100_000,
         keys.map(|key| (key, 10 + key % 2 * 3_000)),
     );
-    assert!(shadows.chosen().prefers_small && shadows.chosen().small_percent < 70);
-    request(&mut shadows, 100_000, twice(10_000..20_000, 80));
-    assert_eq!(shadows.chosen().small_percent, 70);
+    assert!(shadows.chosen().prefers_small, "{}", shadows.chosen());
+    request(&mut shadows, 100_000, scan_and_loop());
+    assert!(shadows.chosen().small_percent <= 30, "{}", shadows.chosen());
+    request(&mut shadows, 100_000, twice(20_000..30_000, 80));
+    // Only the first of each key's two requests must miss.
+    let ratios = Vec::from_iter(shadows.miss_ratios().map(|(_, ratio)| ratio));
+    let chosen = ratios[shadows.scores.chosen];
+    assert!(
+        chosen < 550 && ratios[USUAL] > 900,
+        "{chosen} of {ratios:?}"
+    );
 }
 
 #[test]
 fn parameters_that_miss_more_than_the_usual_ones_are_given_up() {
     let mut shadows = Shadows::new(TRIED[8], 0);
     assert_eq!(shadows.chosen(), TRIED[8]);
-    let scan_and_loop = (0..10_000).flat_map(|at| [(1_000 + at, 100), (at % 200, 100)]);
-    request(&mut shadows, 100_000, scan_and_loop);
+    request(&mut shadows, 100_000, scan_and_loop());
     assert!(shadows.chosen().has_ghosts, "{}", shadows.chosen());
 }
 
