@@ -47,6 +47,7 @@ td {
 tr > :last-child {
   padding-left: 12px;
   text-align: right;
+  white-space: nowrap;
   font-variant-numeric: tabular-nums;
 }
 .used {

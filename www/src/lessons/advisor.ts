@@ -40,7 +40,7 @@ export const lesson: Lesson = {
     {
       title: 'The leader tries ten ways to evict',
       text: [
-        'The cache is full, so new keys push out old ones. The leader plays each request on ten **shadow caches**, which hold no values and evict by different parameters. When one clearly misses less, the leader writes its parameters to the log.',
+        'The cache is full. The leader also plays each request on ten **shadow caches** without values. If one clearly misses less, its parameters go into the log.',
       ],
       source: 'Flotilla architecture, eviction',
       endsOn: ['new-parameters'],
