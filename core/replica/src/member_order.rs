@@ -15,6 +15,8 @@ pub struct MemberOrder {
     pub remove: Vec<NodeId>,
     /// Those to add from which the host has a recent report. Raft knows nothing of them yet.
     pub connected: Vec<NodeId>,
+    /// The members from which it has none. After an election or a pause, Raft counts all of them as just heard.
+    pub unreachable: Vec<NodeId>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -81,7 +83,7 @@ impl Replica {
         let is_missing = |node: &NodeId| {
             *node != self.id()
                 && self.raft.membership().is_voter(*node)
-                && (on_hold.contains(node) || !answers(*node))
+                && (on_hold.contains(node) || order.unreachable.contains(node) || !answers(*node))
         };
         let quorum = Voters {
             incoming: &voters,
@@ -146,6 +148,7 @@ mod tests {
             add: nodes(add),
             remove: nodes(remove),
             connected: nodes(&[4]),
+            unreachable: Vec::new(),
         };
         match bench.replica.plan_change(bench.now, &order) {
             Ok(change) => list(&change.voters),
@@ -176,6 +179,19 @@ mod tests {
         );
         assert_eq!(plan(&bench, &[3], &[]), "n3 is a member already");
         assert!(plan(&bench, &[5], &[]).starts_with("n5 has not connected"));
+    }
+
+    #[test]
+    fn a_member_that_the_host_cannot_reach_is_missing_even_if_raft_counts_it_as_heard() {
+        let bench = leader(Level::NEWEST);
+        let mut order = MemberOrder {
+            remove: vec![NodeId(2)],
+            ..MemberOrder::default()
+        };
+        assert!(bench.replica.plan_change(bench.now, &order).is_ok());
+        order.unreachable = vec![NodeId(3)];
+        let refusal = bench.replica.plan_change(bench.now, &order).unwrap_err();
+        assert!(refusal.to_string().contains("without n3"), "{refusal}");
     }
 
     #[test]

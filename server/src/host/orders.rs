@@ -128,6 +128,8 @@ impl Host {
         order.remove = remove.iter().copied().map(NodeId).collect();
         let is_connected = |node: &NodeId| self.operations.report_of(*node, now).is_some();
         order.connected = order.add.iter().copied().filter(is_connected).collect();
+        order.unreachable = self.core.replica().raft().membership().members();
+        order.unreachable.retain(|node| !is_connected(node));
         let planned = self.core.replica().plan_change(now, &order);
         let failures = self.operations.network.failures();
         let mut of_added = add.iter().filter_map(|node| failures.get(node));
