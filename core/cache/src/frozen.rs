@@ -10,10 +10,10 @@ use super::command::{EntryId, SessionId};
 use super::scripts::{Rank, Scripts};
 use super::session::Sessions;
 use super::state::Cache;
-use super::store::{Entries, entries_after};
+use super::store::{Entry, entries_after};
 use super::subscriptions::Subscriptions;
 use core::hash::Hasher;
-use flotilla_types::Fingerprint;
+use flotilla_types::{Fingerprint, NumberMap};
 
 /// What it costs to reach a key, an item or another row, as so many bytes.
 const ROW_WORK: u64 = 64;
@@ -22,7 +22,7 @@ const ROW_WORK: u64 = 64;
 /// only what has been replaced since: see [`Cache::memory_written`].
 #[derive(Clone, Debug)]
 pub struct FrozenContents {
-    entries: Entries,
+    entries: NumberMap<Entry>,
     sessions: Sessions,
     scripts: Scripts,
     subscriptions: Subscriptions,
@@ -72,7 +72,7 @@ impl FrozenContents {
         let (state, mut rows) = (&cache.state, Rows::default());
         rows.add(b'h', &[state.time.0, state.entries_created], &[]);
         FrozenContents {
-            entries: state.store.entries.clone(),
+            entries: NumberMap::clone(&state.store.entries),
             sessions: state.sessions.clone(),
             scripts: state.scripts.clone(),
             subscriptions: state.subscriptions.clone(),

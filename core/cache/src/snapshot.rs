@@ -22,10 +22,10 @@ use super::scripts::Rank;
 use super::session::Session;
 use super::state::{Cache, State};
 use super::state::{Limits, Removals};
-use super::store::{DATABASES, Entries, Entry, Store, entries_after, key_hash};
+use super::store::{DATABASES, Entry, Store, entries_after, key_hash};
 use bytes::Bytes;
 use collections::{ItemWriter, OpenKey};
-use flotilla_types::{Level, LogTime};
+use flotilla_types::{Level, LogTime, NumberMap};
 use serde::{Deserialize, Serialize, Serializer};
 use std::sync::Arc;
 
@@ -159,7 +159,7 @@ pub struct SnapshotWriter {
     /// Without its store. A snapshot needs no index, and each new key would copy a shard of it.
     state: State,
     /// Without the collections whose turn has come.
-    entries: Entries,
+    entries: NumberMap<Entry>,
     keys: u64,
     /// Of keys and values.
     bytes: usize,
@@ -182,7 +182,7 @@ impl SnapshotWriter {
                 store: Store::default(),
                 ..cache.state.clone()
             },
-            entries: cache.state.store.entries.clone(),
+            entries: NumberMap::clone(&cache.state.store.entries),
             keys: cache.len() as u64,
             bytes: cache.bytes() as usize,
             items: ItemWriter::default(),

@@ -622,6 +622,7 @@ mod operations;
 mod reads;
 mod room;
 mod settings;
+mod undo;
 mod watch;
 
 use keyspace::Compiled;

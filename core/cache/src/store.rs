@@ -1,5 +1,7 @@
 //! All keys with their values, their exact size in bytes and their expiry.
 
+mod undo;
+
 use super::collection::{Collection, Kind, Leaves};
 use super::command::EntryId;
 use super::eviction::{self, Position};
@@ -11,6 +13,7 @@ use core::hash::{Hash, Hasher};
 use ecow::EcoBytes;
 use flotilla_types::{Fingerprint, LogTime, NumberMap, Set, prefetch, sort_by_key};
 use std::sync::Arc;
+use undo::Entries;
 
 /// WebAssembly has no such instruction.
 const CAN_PREFETCH: bool = !cfg!(target_arch = "wasm32");
@@ -155,9 +158,6 @@ pub struct KeyCount {
     pub expiring: u32,
 }
 
-/// By [`EntryId`].
-pub(super) type Entries = NumberMap<Entry>;
-
 impl eviction::Entries for Entries {
     fn known(&self, entry: EntryId) -> (u64, Position) {
         self[entry.0].known()
@@ -195,8 +195,8 @@ pub(super) struct Store {
 /// Without `hashes`, `secret`, `written`, `evicted_queues` and `garbage`, which depend on the server and on how the keys came there.
 impl PartialEq for Store {
     fn eq(&self, other: &Store) -> bool {
-        (&self.entries, &self.expiries, self.bytes)
-            == (&other.entries, &other.expiries, other.bytes)
+        (&*self.entries, &self.expiries, self.bytes)
+            == (&*other.entries, &other.expiries, other.bytes)
     }
 }
 
@@ -204,13 +204,13 @@ impl Eq for Store {}
 
 impl Hash for Store {
     fn hash<H: Hasher>(&self, state: &mut H) {
-        (&self.entries, &self.expiries, self.bytes).hash(state);
+        (&*self.entries, &self.expiries, self.bytes).hash(state);
     }
 }
 
 /// The entries after this one, oldest first.
 pub(super) fn entries_after(
-    entries: &Entries,
+    entries: &NumberMap<Entry>,
     last: EntryId,
 ) -> impl Iterator<Item = (EntryId, &Entry)> {
     let later = entries.range(last.0..=u64::MAX);
@@ -224,17 +224,6 @@ pub fn key_hash(key: &[u8]) -> u64 {
 }
 
 impl Store {
-    /// An empty store in the place of another one.
-    pub(super) fn after(former: &Store) -> Store {
-        Store {
-            written: former.written + former.bytes,
-            secret: former.secret,
-            evicted_queues: former.evicted_queues,
-            garbage: former.garbage.clone(),
-            ..Store::default()
-        }
-    }
-
     pub(super) fn find(&self, database: u8, key: &[u8]) -> Option<(EntryId, &Entry)> {
         self.find_hashed(self.secret.hash(key), database, key)
     }
@@ -341,6 +330,7 @@ impl Store {
 
     /// Moves the keys of each of the two databases to the other, with a new version. Returns them.
     pub(super) fn swap(&mut self, [one, other]: [u8; 2], version: u64) -> Vec<EntryId> {
+        self.expect_many_changes();
         let all = entries_after(&self.entries, EntryId(0));
         let moved = all.filter(|(_, entry)| [one, other].contains(&entry.database));
         let moved = Vec::from_iter(moved.map(|(id, _)| id));

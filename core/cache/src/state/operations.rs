@@ -165,8 +165,8 @@ impl State {
     }
 
     /// `found_bytes` limits what all reads find together. A failed batch changes nothing: the state
-    /// goes back to a copy. Without a copy, writes change the store in place, so there is one only if
-    /// an operation may fail after another one has changed something.
+    /// goes back to a savepoint. That makes writes slower, so there is one only if an operation may fail
+    /// after another one has changed something.
     fn batch(
         &mut self,
         applying: &mut Applying<'_>,
@@ -179,8 +179,8 @@ impl State {
         let has_commands = operations
             .iter()
             .any(|one| matches!(one, Operation::Redis(_)));
-        let copy =
-            (has_commands || later.any(|operation| self.may_fail(operation))).then(|| self.clone());
+        let may_undo = has_commands || later.any(|operation| self.may_fail(operation));
+        let savepoint = may_undo.then(|| self.begin_changes());
         let (removed, notices) = (out.removed.len(), applying.notices.len());
         self.prefetch(operations);
         let mut answers = Vec::with_capacity(operations.len());
@@ -200,10 +200,14 @@ impl State {
             {
                 Ok(answer) => answers.push(answer),
                 Err(answer) => {
-                    if !(has_commands && applying.mutants.is_on(KnownBug::TransactionNotUndone)) {
-                        if let Some(copy) = copy {
-                            *self = copy;
-                        }
+                    let undoes =
+                        !(has_commands && applying.mutants.is_on(KnownBug::TransactionNotUndone));
+                    match savepoint {
+                        Some(savepoint) if undoes => self.undo_changes(savepoint),
+                        Some(savepoint) => self.keep_changes(savepoint),
+                        None => {}
+                    }
+                    if undoes {
                         out.removed.truncate(removed);
                         applying.notices.truncate(notices);
                     }
@@ -213,8 +217,10 @@ impl State {
                 }
             }
         }
-        // Otherwise each eviction would copy a part of the state.
-        drop(copy);
+        // First, so that no eviction is noted for an undo.
+        if let Some(savepoint) = savepoint {
+            self.keep_changes(savepoint);
+        }
         self.end_deferral(core::mem::take(&mut applying.when_full), out);
         Ok(Answer::Batch(answers))
     }

@@ -19,18 +19,22 @@ impl Keyspace<'_> {
         &mut self,
         change: impl FnOnce(&mut Keyspace<'_>) -> Result<T, E>,
     ) -> Result<T, E> {
-        let Access::Write(state, out, _) = &self.access else {
+        let Access::Write(state, out, _) = &mut self.access else {
             return change(self);
         };
-        let (before, removed) = ((*state).clone(), out.removed.len());
+        let (before, removed) = (state.begin_changes(), out.removed.len());
         let (used, notices) = (self.used.get_mut().len(), self.notices.len());
-        change(self).inspect_err(|_| {
+        let result = change(self);
+        let (state, out, _) = self.writable();
+        if result.is_ok() {
+            state.keep_changes(before);
+        } else {
+            state.undo_changes(before);
+            out.removed.truncate(removed);
             self.notices.truncate(notices);
             self.used.get_mut().truncate(used);
-            let (state, out, _) = self.writable();
-            *state = before;
-            out.removed.truncate(removed);
-        })
+        }
+        result
     }
 
     /// Whether the cache is above a limit, its policy can't bring it back, and no excess is allowed.
@@ -70,5 +74,106 @@ impl Keyspace<'_> {
         {
             self.compiled.bytes = bytes;
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Access, Keyspace};
+    use crate::state::Applied;
+    use crate::{Cache, Config, Kind};
+    use flotilla_types::{CalendarTime, Index, LogTime, Rng};
+
+    /// Any change of keys. Some are within an inner savepoint, unless `is_plain`: then those that would be undone are
+    /// made in a clone.
+    fn change(keyspace: &mut Keyspace<'_>, rng: &mut Rng, is_plain: bool) {
+        let key = [rng.below(30) as u8];
+        let expires = rng.chance(500_000).then(|| CalendarTime(1 + rng.below(9)));
+        match rng.below(50) {
+            0 => keyspace.flush(None).unwrap(),
+            1 => keyspace.flush(Some(1)).unwrap(),
+            2 => keyspace.swap([0, 1]).unwrap(),
+            3..6 => keyspace.select(rng.below(2) as u8),
+            6..10 => {
+                let fails = rng.chance(500_000);
+                let mut inner = |keyspace: &mut Keyspace<'_>| {
+                    (0..5).for_each(|_| change(keyspace, rng, is_plain));
+                    if fails { Err(()) } else { Ok(()) }
+                };
+                if !is_plain {
+                    return keyspace.all_or_nothing(inner).unwrap_or(());
+                }
+                let before = keyspace.state().clone();
+                if inner(keyspace).is_err() {
+                    *keyspace.writable().0 = before;
+                }
+            }
+            10..15 => keyspace.set_expiry(&key, expires),
+            15..20 => drop(keyspace.delete(&key)),
+            20..30 => drop(keyspace.change(&key, Kind::Set, 200, &mut |set| {
+                set.put(&[rng.below(3) as u8], b"");
+            })),
+            _ => {
+                let value = vec![key[0]; rng.below(3) as usize * 60];
+                keyspace.set(&key, &value, expires).unwrap();
+            }
+        }
+    }
+
+    fn with_keyspace(cache: &mut Cache, index: u64, action: impl FnOnce(&mut Keyspace<'_>)) {
+        let mut out = Applied::none();
+        let access = Access::Write(&mut cache.state, &mut out, Index(index));
+        let mut keyspace = Keyspace::new(access, &cache.config, LogTime::ZERO, 0);
+        keyspace.work_left.set(u64::MAX);
+        action(&mut keyspace);
+        cache.check_invariants();
+    }
+
+    #[test]
+    fn an_undo_gives_the_state_that_a_clone_has_kept() {
+        let (mut rng, mut evictions) = (Rng::new(1), 0);
+        let mut cache = Cache::new(Config {
+            capacity_bytes: 1_024,
+            ..Config::default()
+        });
+        for index in 1..2_000 {
+            let (fails, mut expected) = (rng.chance(500_000), cache.clone());
+            if !fails {
+                let mut rng = rng.clone();
+                with_keyspace(&mut expected, index, |keyspace| {
+                    (0..10).for_each(|_| change(keyspace, &mut rng, true));
+                });
+            }
+            with_keyspace(&mut cache, index, |keyspace| {
+                let _ = keyspace.all_or_nothing(|keyspace| {
+                    (0..10).for_each(|_| change(keyspace, &mut rng, false));
+                    evictions += keyspace.writable().1.removed.len();
+                    if fails { Err(()) } else { Ok(()) }
+                });
+            });
+            assert_eq!(cache, expected, "entry {index}");
+            assert_eq!(cache.memory_written(), expected.memory_written());
+            assert!(!cache.state.store.can_undo());
+        }
+        assert!(evictions > 100, "{evictions}");
+    }
+
+    #[test]
+    fn an_undo_brings_back_keys_that_were_all_removed_at_once() {
+        let mut cache = Cache::new(Config::default());
+        with_keyspace(&mut cache, 1, |keyspace| {
+            (0..5_000_u16).for_each(|key| keyspace.set(&key.to_be_bytes(), b"", None).unwrap());
+        });
+        let before = cache.clone();
+        with_keyspace(&mut cache, 2, |keyspace| {
+            let _ = keyspace.all_or_nothing(|keyspace| {
+                keyspace.set(&[0, 7], b"changed", None).unwrap();
+                keyspace.flush(None).unwrap();
+                keyspace.set(&[0, 8], b"new", None).unwrap();
+                assert_eq!(keyspace.key_count(), 1);
+                Err::<(), ()>(())
+            });
+        });
+        assert_eq!(cache, before);
     }
 }

@@ -3,7 +3,6 @@
 use super::{Keyspace, LOOKUP_WORK, PASS_WORK};
 use crate::state::room::Size;
 use crate::state::watch::REMEMBERED;
-use crate::store::Store;
 use crate::{EntryId, Notice, Refusal};
 
 impl Keyspace<'_> {
@@ -17,12 +16,13 @@ impl Keyspace<'_> {
         if doomed == all && all > REMEMBERED {
             self.charge(PASS_WORK * REMEMBERED as u64)?;
             let (state, ..) = self.writable();
-            state.store = Store::after(&state.store);
+            state.store.clear();
             state.eviction.clear();
             state.forget_removals();
         } else if doomed > 0 {
             self.charge(PASS_WORK * all as u64 + LOOKUP_WORK * doomed as u64)?;
             let (state, ..) = self.writable();
+            state.store.expect_many_changes();
             let entries = state.store.entries.iter();
             let entries =
                 entries.filter(|(_, entry)| database.is_none_or(|it| it == entry.database()));
