@@ -267,6 +267,18 @@ pub enum BeginError {
 }
 
 impl Begin {
+    /// What [`encode`] would write before and after a checkpoint of `len` bytes, in the place of its own.
+    #[must_use]
+    pub fn around_checkpoint(&self, len: Option<u64>) -> [Vec<u8>; 2] {
+        let (mut before, mut rest, mut after) = (Vec::new(), Vec::new(), Vec::new());
+        encode(self, &mut before);
+        encode(&(&self.checkpoint, &self.step, &self.files), &mut rest);
+        before.truncate(before.len() - rest.len());
+        encode(&len, &mut before);
+        encode(&(&self.step, &self.files), &mut after);
+        [before, after]
+    }
+
     /// `None` if this release does not know the level or a setting, or refuses its value.
     #[must_use]
     pub fn config(&self) -> Option<Config> {

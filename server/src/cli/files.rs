@@ -69,14 +69,16 @@ impl Unfinished {
     }
 
     pub fn finish(self) -> Result<()> {
-        let renamed = self
-            .file
-            .sync_all()
-            .and_then(|()| fs::rename(&self.path, &self.name));
+        let renamed = self.file.sync_all().and_then(|()| self.rename());
         renamed.with_context(|| format!("can't write {}", self.name.display()))?;
         // Not every system can sync a folder.
         let _ = File::open(self.name.with_file_name(".")).and_then(|folder| folder.sync_all());
         Ok(())
+    }
+
+    /// Without a sync, so a power failure may leave the file incomplete.
+    pub fn rename(&self) -> io::Result<()> {
+        fs::rename(&self.path, &self.name)
     }
 }
 

@@ -19,6 +19,7 @@ use super::record::Start;
 use crate::cli::files::create_private;
 use crate::host::disk::DiskThreads;
 use crate::host::timed::{Clock, calendar};
+use bytes::Bytes;
 use flotilla_redis::ScriptEngine;
 use flotilla_replica::recording::{
     self, Begin, File as KeptFile, MAX_PAGE_BYTES, Note, Step, encode, frame,
@@ -79,6 +80,23 @@ struct Checkpoint {
     at: Instant,
     replica: Replica,
     files: mpsc::Receiver<Files>,
+}
+
+/// The encoded replica of a checkpoint.
+struct State {
+    len: u64,
+    pieces: Box<dyn Iterator<Item = Bytes>>,
+}
+
+impl State {
+    /// Encodes it twice, which costs less than fresh memory for all of it.
+    fn of(replica: &Replica) -> Option<State> {
+        let lengths = replica.checkpoint_pieces()?.map(|piece| piece.len() as u64);
+        Some(State {
+            len: lengths.sum(),
+            pieces: Box::new(replica.checkpoint_pieces()?),
+        })
+    }
 }
 
 /// Writes beginnings, and removes old parts.
@@ -338,10 +356,10 @@ impl Keeper {
             .as_ref()
             .ok()
             .filter(|files| self.fits(bytes_of(files)))
-            .and_then(|_| replica.checkpoint());
+            .and_then(|_| State::of(&replica));
         drop(replica);
         let next = match (&files, &state) {
-            (Ok(files), Some(state)) => self.interval(bytes_of(files), state.len() as u64),
+            (Ok(files), Some(state)) => self.interval(bytes_of(files), state.len),
             _ => self.size / PARTS,
         };
         self.write_begin(
@@ -376,8 +394,9 @@ impl Keeper {
             .shrink_to((self.size / 4 * 3).saturating_sub(bytes), &[]);
     }
 
-    fn write_begin(&self, number: u64, files: Files, step: Step, checkpoint: Option<Vec<u8>>) {
-        let state = checkpoint.as_ref().map_or(0, Vec::len) as u64;
+    fn write_begin(&self, number: u64, files: Files, step: Step, checkpoint: Option<State>) {
+        let len = checkpoint.as_ref().map(|state| state.len);
+        let state = len.unwrap_or(0);
         let [too_small, too_large, failed] = &*self.warnings;
         let written = files.and_then(|files| {
             let bytes = state + bytes_of(&files);
@@ -390,16 +409,15 @@ impl Keeper {
                 too_large.call_once(|| warn!("{TOO_LARGE}"));
             }
             self.make_room(state);
-            let checkpoint = checkpoint.map(Into::into);
-            self.folder.write_begin(
-                number,
-                &Begin {
-                    checkpoint,
-                    step,
-                    files,
-                    ..self.begin.clone()
-                },
-            )
+            let begin = Begin {
+                step,
+                files,
+                ..self.begin.clone()
+            };
+            let [before, after] = begin.around_checkpoint(len).map(|it| [Bytes::from(it)]);
+            let pieces = checkpoint.into_iter().flat_map(|state| state.pieces);
+            self.folder
+                .write_begin(number, before.into_iter().chain(pieces).chain(after))
         });
         if let Err(error) = written {
             failed.call_once(|| warn!("can't write a checkpoint to {}: {error}", self.folder));

@@ -5,11 +5,12 @@
 //! bytes.
 
 use super::{encode, take};
-use crate::pacing::snapshot_bytes;
 use crate::{Config, DiskQueue, Member, Replica, WriteId, format};
+use bytes::Bytes;
 use flotilla_cache::{Cache, SnapshotWriter};
 use flotilla_raft::Output;
 use flotilla_types::{Level, Mutants};
+use std::iter;
 use std::sync::Arc;
 
 /// Precedes [`format::LevelThree`]. A snapshot begins with its format, and none has this one.
@@ -21,23 +22,18 @@ const PIECE_BYTES: usize = 32 << 10;
 macro_rules! checkpoint {
     ($($field:ident)+) => {
         impl Replica {
-            /// `None` unless [`Replica::has_checkpoint`]. It takes as long as a snapshot, so encode a clone in another
-            /// thread.
+            /// The bytes of [`Replica::checkpoint`], for a host that keeps no whole copy of them.
             #[must_use]
-            pub fn checkpoint(&self) -> Option<Vec<u8>> {
+            pub fn checkpoint_pieces(&self) -> Option<impl Iterator<Item = Bytes> + use<>> {
                 self.has_checkpoint().then(|| {
-                    let mut out = Vec::new();
-                    encode(&format::Replica { $($field: Clone::clone(&self.$field),)+ }, &mut out);
+                    let mut head = Vec::new();
+                    encode(&format::Replica { $($field: Clone::clone(&self.$field),)+ }, &mut head);
                     if self.level() >= Level::THREE {
-                        out.extend_from_slice(LEVEL_THREE);
-                        encode(&self.level_three(), &mut out);
+                        head.extend_from_slice(LEVEL_THREE);
+                        encode(&self.level_three(), &mut head);
                     }
-                    out.reserve(snapshot_bytes(&self.cache) as usize);
                     let mut writer = SnapshotWriter::new(&self.cache);
-                    while let Some(piece) = writer.next_piece(PIECE_BYTES) {
-                        out.extend_from_slice(&piece);
-                    }
-                    out
+                    iter::once(Bytes::from(head)).chain(iter::from_fn(move || writer.next_piece(PIECE_BYTES)))
                 })
             }
 
@@ -82,6 +78,15 @@ checkpoint! {
 }
 
 impl Replica {
+    /// `None` unless [`Replica::has_checkpoint`]. It takes as long as a snapshot, so encode a clone in another thread.
+    #[must_use]
+    pub fn checkpoint(&self) -> Option<Vec<u8>> {
+        let mut all = Vec::new();
+        self.checkpoint_pieces()?
+            .for_each(|piece| all.extend_from_slice(&piece));
+        Some(all)
+    }
+
     fn level_three(&self) -> format::LevelThree {
         format::LevelThree {
             contents: self.contents.clone(),

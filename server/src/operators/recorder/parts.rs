@@ -3,20 +3,19 @@
 //! | name | content |
 //! |---|---|
 //! | `00000017.steps` | frames: a [`Head`], and each `Step`. A kill may leave the last one unfinished |
-//! | `00000017.begin` | one frame: a [`Begin`], whose files have only names and lengths. It may be missing |
+//! | `00000017.begin` | one frame: a [`Begin`](flotilla_replica::recording::Begin), whose files have only names and lengths. It may be missing, or damaged by a power failure |
 //! | `00000017.file.NAME` | each of those files |
 
-use crate::cli::files::replace;
+use crate::cli::files::Unfinished;
 use bytes::Bytes;
 use flotilla_redis::{Error, Outcome, Value, integer};
-use flotilla_replica::recording::{Begin, encode, frame};
 use flotilla_storage::FileInfo;
 use flotilla_types::{CalendarTime, ClusterId, Instant, NodeId};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::fmt::{self, Display};
 use std::fs::{self, DirBuilder, File};
-use std::io::{self, Read as _, Seek as _, SeekFrom};
+use std::io::{self, Read as _, Seek as _, SeekFrom, Write as _};
 use std::path::{Path, PathBuf};
 
 pub const FORMAT: u8 = 1;
@@ -93,12 +92,25 @@ impl Folder {
         fs::hard_link(path, &kept).or_else(|_| fs::copy(path, &kept).map(drop))
     }
 
-    pub(super) fn write_begin(&self, number: u64, begin: &Begin) -> io::Result<()> {
-        let state = begin.checkpoint.as_ref().map_or(0, |state| state.len());
-        let mut bytes = Vec::with_capacity(state + state / 8);
-        frame(&mut bytes, |out| encode(begin, out));
-        replace(&self.0.join(name(number, "begin")), &bytes)
-            .map_err(|error| io::Error::other(error.root_cause().to_string()))
+    /// Writes the pieces as one [frame](flotilla_replica::recording::frame). A sync would delay those of the log.
+    pub(super) fn write_begin(
+        &self,
+        number: u64,
+        pieces: impl Iterator<Item = Bytes>,
+    ) -> io::Result<()> {
+        let mut new = Unfinished::create(&self.0.join(name(number, "begin")))
+            .map_err(|error| io::Error::other(error.root_cause().to_string()))?;
+        let (mut len, mut checksum) = (0, 0);
+        new.file.seek(SeekFrom::Start(8))?;
+        for piece in pieces {
+            new.file.write_all(&piece)?;
+            (len, checksum) = (len + piece.len(), crc32c::crc32c_append(checksum, &piece));
+        }
+        let head = [u32::try_from(len).map_err(io::Error::other)?, checksum];
+        new.file.rewind()?;
+        new.file
+            .write_all(head.map(u32::to_le_bytes).as_flattened())?;
+        new.rename()
     }
 
     /// Removes the oldest parts, but never the newest. A file that several keep counts once, as do those that
