@@ -17,6 +17,8 @@ pub struct MemberOrder {
     pub connected: Vec<NodeId>,
     /// The members from which it has none. After an election or a pause, Raft counts all of them as just heard.
     pub unreachable: Vec<NodeId>,
+    /// Those to add whose release lacks the cluster's level. They would stop at its first entry.
+    pub too_old: Vec<NodeId>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -36,6 +38,8 @@ pub enum OrderRefusal {
         "{node} has not connected. Start it first, with `servers` that list all members and itself. If it runs, its output says why"
     )]
     NotConnected { node: NodeId },
+    #[error("{node} runs a release that can't use level {}: upgrade it first", .level.number())]
+    TooOld { node: NodeId, level: Level },
     #[error(
         "the members would be {}, and without {} they have no majority. Start or remove what is down first",
         list(.voters),
@@ -119,6 +123,10 @@ impl Replica {
             if !membership.retired.contains(&node) && !order.connected.contains(&node) {
                 return Err(OrderRefusal::NotConnected { node });
             }
+            if order.too_old.contains(&node) {
+                let level = self.level();
+                return Err(OrderRefusal::TooOld { node, level });
+            }
             voters.push(node);
         }
         Ok(voters)
@@ -148,7 +156,7 @@ mod tests {
             add: nodes(add),
             remove: nodes(remove),
             connected: nodes(&[4]),
-            unreachable: Vec::new(),
+            ..MemberOrder::default()
         };
         match bench.replica.plan_change(bench.now, &order) {
             Ok(change) => list(&change.voters),
@@ -179,6 +187,20 @@ mod tests {
         );
         assert_eq!(plan(&bench, &[3], &[]), "n3 is a member already");
         assert!(plan(&bench, &[5], &[]).starts_with("n5 has not connected"));
+    }
+
+    #[test]
+    fn a_server_whose_release_lacks_the_level_is_not_added() {
+        let bench = leader(Level::THREE);
+        let order = MemberOrder {
+            add: vec![NodeId(4)],
+            connected: vec![NodeId(4)],
+            too_old: vec![NodeId(4)],
+            ..MemberOrder::default()
+        };
+        let refusal = bench.replica.plan_change(bench.now, &order).unwrap_err();
+        let expected = "n4 runs a release that can't use level 3: upgrade it first";
+        assert_eq!(refusal.to_string(), expected);
     }
 
     #[test]

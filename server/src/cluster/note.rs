@@ -39,6 +39,8 @@ pub struct Report {
     pub sentinel: Option<SentinelReport>,
     pub version: String,
     pub level: u8,
+    /// That its release can use. Release 0.2.0 does not say it.
+    pub highest_level: Option<u8>,
     /// How many servers founded its cluster.
     pub founders: u32,
     pub role: String,

@@ -20,7 +20,7 @@ use flotilla_redis::Value;
 use flotilla_replica::{
     Event, Founders, HostFacts, Monitor, NotReady, PeerReport, Readiness, Replica, StopError,
 };
-use flotilla_types::{Index, Instant, NodeId};
+use flotilla_types::{Index, Instant, Level, NodeId};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -274,6 +274,7 @@ impl Host {
             sentinel: Some(self.sentinel.clone()),
             version: env!("CARGO_PKG_VERSION").into(),
             level: replica.level().number(),
+            highest_level: Some(Level::NEWEST.number()),
             founders: operations.founders,
             role: metrics.role.name().into(),
             member_as: info::standing(standing).into(),

@@ -6,7 +6,7 @@ use crate::operators::advice::NO_MAJORITY;
 use flotilla_raft::MembershipChange;
 use flotilla_redis::{Error, Value};
 use flotilla_replica::{Input, MemberOrder, OperatorCommand};
-use flotilla_types::{Duration, Instant, NodeId};
+use flotilla_types::{Duration, Instant, Level, NodeId};
 use std::collections::BTreeMap;
 
 const PATIENCE: Duration = Duration::secs(3);
@@ -130,6 +130,13 @@ impl Host {
         order.connected = order.add.iter().copied().filter(is_connected).collect();
         order.unreachable = self.core.replica().raft().membership().members();
         order.unreachable.retain(|node| !is_connected(node));
+        let is_too_old = |node: &NodeId| {
+            self.operations.report_of(*node, now).is_some_and(|report| {
+                let highest = report.highest_level.unwrap_or(Level::TWO.number());
+                highest < self.core.replica().level().number()
+            })
+        };
+        order.too_old = order.add.iter().copied().filter(is_too_old).collect();
         let planned = self.core.replica().plan_change(now, &order);
         let failures = self.operations.network.failures();
         let mut of_added = add.iter().filter_map(|node| failures.get(node));
