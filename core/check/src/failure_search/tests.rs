@@ -1,4 +1,6 @@
 use super::*;
+use flotilla_cache::PolicyKind;
+use flotilla_cache::eviction::Parameters;
 use flotilla_replica::{ClientId, Event};
 use flotilla_sim::{Action, ClientEvent, Operation, TimedAction};
 use flotilla_types::{Level, Mutants, Rng};
@@ -19,6 +21,22 @@ fn a_sound_core_passes_in_every_mode() {
             let text = run.world().scenario().to_toml();
             assert_eq!(verdict, Verdict::Passed, "{mode:?} {seed}\n{text}");
         }
+    }
+}
+
+#[test]
+fn the_learned_policy_changes_its_parameters_in_runs_with_and_without_faults() {
+    for mode in [RunMode::Shipped, RunMode::ShippedCalm] {
+        let runs = (0..50).map(|seed| FaultyRun::in_mode(mode, seed, Mutants::default()));
+        let mut learning =
+            runs.filter(|run| run.world().scenario().server.cache.policy == PolicyKind::Learned);
+        let is_change = |kind: &SimEventKind| matches!(kind, SimEventKind::Replica(Event::SettingChanged { name, .. }) if name == Parameters::SETTING);
+        let changes = |mut run: FaultyRun| {
+            let ends = run.ends();
+            let mut steps = std::iter::from_fn(|| run.step().filter(|step| step.time < ends));
+            steps.any(|step| step.events.iter().any(|event| is_change(&event.kind)))
+        };
+        assert!(learning.any(changes), "{mode:?}");
     }
 }
 

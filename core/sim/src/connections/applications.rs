@@ -72,6 +72,8 @@ enum Memory {
     /// The words before the cursor of an unfinished scan.
     Scanning(&'static str),
     Subscribed,
+    /// It has read the keys with these numbers.
+    Read(Vec<u64>),
     /// The rest of a dialogue.
     Unsent(Vec<String>),
 }
@@ -282,6 +284,7 @@ impl Program {
             Application::Scans => others::scans(draw, &memory, replies),
             Application::Load => others::load(draw),
             Application::Commands => others::commands(draw),
+            Application::CacheAside => others::cache_aside(draw, memory, replies),
             Application::Wakeups => wakeups::turn(draw, replies)?,
             Application::Dialogues => dialogues::turn(draw, memory),
         })

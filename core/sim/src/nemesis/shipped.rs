@@ -72,6 +72,8 @@ pub(super) fn settings(mode: RunMode, kinds: &[FaultKind], scenario: &mut Scenar
         cache.policy = PolicyKind::NoEviction;
     } else if !scenario.seed.is_multiple_of(3) {
         cache.policy = PolicyKind::Learned;
+        // It learns only in a full cache.
+        cache.maxmemory = cache.maxmemory.max(60_000);
     }
 }
 
@@ -90,6 +92,8 @@ pub(super) fn applications(
     let path = pick(rng, &paths).unwrap_or_default();
     let suits = |application: &Application| match application {
         Application::Messages | Application::Load | Application::Commands => true,
+        // Every run with the learned policy has it, and no other.
+        Application::CacheAside => false,
         // Only a run without faults promises each worker its share.
         Application::Workers if mode != RunMode::ShippedCalm => false,
         // A wrong calendar may decide the time while another server is down.
@@ -103,9 +107,11 @@ pub(super) fn applications(
     drawn.extend((scenario.server.cache.maxmemory > 0).then_some(Application::Load));
     // It costs little, and needs a fault at the right moment.
     drawn.extend((mode == RunMode::Shipped).then_some(Application::Wakeups));
+    let learns = scenario.server.cache.policy == PolicyKind::Learned;
     let drawn = all
         .into_iter()
-        .filter(|application| drawn.contains(application));
+        .filter(|application| drawn.contains(application))
+        .chain(learns.then_some(Application::CacheAside));
     let burst = rng
         .chance(500_000)
         .then(|| Duration::millis(rng.between(300, 1_600)));
@@ -115,7 +121,7 @@ pub(super) fn applications(
         false => ConnectionsConfig::REQUEST_TIMEOUT,
     };
     let mut actions = Vec::new();
-    if scenario.server.cache.policy == PolicyKind::Learned {
+    if learns {
         // As on a server without `model.url`.
         let (name, value) = ("model_scores".into(), "false".into());
         let action = Operation::SetSetting { name, value }.of(ClientId(1));
@@ -153,6 +159,7 @@ pub(super) fn applications(
                     duration = Duration::millis(1_200);
                     run(6, at, duration);
                 }
+                Application::CacheAside => run(1, at, duration),
                 Application::Workers => run(1 + u32::from(node == loaded), at, duration),
                 Application::Wakeups => run(1 + WAITERS, at, WAKEUPS_LAST),
                 Application::Jobs | Application::Lists | Application::Messages => {

@@ -102,6 +102,8 @@ pub enum Application {
     Load,
     /// Sends random commands from the table, in databases 1 and 2.
     Commands,
+    /// Reads keys with small and large values, and writes those that are absent.
+    CacheAside,
 }
 
 impl Application {

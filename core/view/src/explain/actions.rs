@@ -261,6 +261,7 @@ fn work(application: Application) -> &'static str {
         Application::Transfers => "moves amounts between keys",
         Application::Jobs => "pushes and takes jobs",
         Application::Workers => "waits for jobs",
+        Application::CacheAside => "reads keys, and writes those that are absent",
         Application::Wakeups => "wakes connections that wait",
         Application::Dialogues => "sends commands with known replies",
         Application::Groups => "reads a stream in a consumer group",

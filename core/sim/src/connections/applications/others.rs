@@ -139,6 +139,19 @@ pub(super) fn load(draw: &mut Draw) -> Turn {
     }
 }
 
+/// A full cache misses less if it prefers the small values, which the learned policy finds out.
+pub(super) fn cache_aside(draw: &mut Draw, memory: Memory, replies: &[Value]) -> Turn {
+    if let Memory::Read(keys) = memory
+        && replies.contains(&Value::Nil)
+    {
+        let missed = (keys.into_iter().zip(replies)).filter(|(_, reply)| **reply == Value::Nil);
+        let write = |(key, _)| format!("SETRANGE cached:{key} {} x", key % 2 * 4_000);
+        return Turn::of(missed.map(write));
+    }
+    let keys = Vec::from_iter((0..10).map(|_| draw.rng.below(120)));
+    Turn::of(keys.iter().map(|key| format!("GET cached:{key}"))).remembering(Memory::Read(keys))
+}
+
 pub(super) fn commands(draw: &mut Draw) -> Turn {
     let select = format!("SELECT {}", draw.one_of([1, 1, 1, 2]));
     let mut lines =
