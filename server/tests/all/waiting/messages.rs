@@ -142,6 +142,8 @@ fn a_server_that_skips_messages_closes_its_subscribers() -> Result<()> {
     skip_entries(&mut cluster, follower, "PUBLISH news skipped")?;
     assert_eq!(skipped.receive()?, "closed");
     cluster.wait_for_log(follower, "may have skipped messages")?;
+    // The snapshot may have been sent during the pause. Then a newer one follows, and closes subscribers again.
+    cluster.wait_until_whole()?;
     wait_for_count(&cluster, follower, 0)?;
     let mut again = subscriber(&cluster, follower)?;
     assert_eq!(ask(&cluster, follower, "PUBLISH news again")?, "1");
