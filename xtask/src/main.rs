@@ -60,7 +60,9 @@ Usage: cargo xtask COMMAND
   bench server    Measure three servers beside etcd and Redis
     --work          Only their processor time, messages and failover
     --against PROGRAM
-                    Only the loads, in turn with another build of the server, or with `redis`
+                    Only the loads, in turn with another build of the server, or with `redis`.
+                    With `unrecorded`, servers that record are compared with servers that don't
+    --only TEXT     Of those loads, only the rows that contain TEXT
   bench scale     Measure a million keys and ten million, beside Redis. It needs 16 GB of memory
   bench types     Measure large hashes, lists, sets, sorted sets and streams, beside Redis
     --members N     Only with N members (without it: 100,000 and a million)

@@ -86,8 +86,9 @@ struct Subject {
 pub fn run() -> Result<()> {
     println!("{}\n", conditions()?);
     let place = place()?;
-    if let Some(other) = std::env::args().skip_while(|arg| arg != "--against").nth(1) {
-        return pairs::run(place.path(), &other);
+    let option = |name| std::env::args().skip_while(|arg| arg != name).nth(1);
+    if let Some(other) = option("--against") {
+        return pairs::run(place.path(), &other, &option("--only").unwrap_or_default());
     }
     if !std::env::args().any(|arg| arg == "--work") {
         compare(place.path())?;
@@ -105,14 +106,14 @@ fn place() -> Result<tempfile::TempDir> {
 struct Clusters([Cluster; 2]);
 
 impl Clusters {
-    fn start(program: &Path, place: &Path, servers: u16) -> Result<Clusters> {
+    fn start(program: &Path, place: &Path, servers: u16, set: &[&str]) -> Result<Clusters> {
         let start = |reads: &str| -> Result<Cluster> {
             std::fs::create_dir_all(place.join(reads))?;
             let mut cluster = Cluster::new(
                 program,
                 &place.join(reads),
                 servers,
-                &[&format!("reads={reads}")],
+                &[&[&*format!("reads={reads}")], set].concat(),
             )?;
             cluster.start_all()?;
             cluster.wait_until_whole()?;
@@ -212,7 +213,7 @@ fn cells(load: Load) -> String {
 }
 
 fn compare(place: &Path) -> Result<()> {
-    let flotilla = Clusters::start(&built_server()?, place, 3)?;
+    let flotilla = Clusters::start(&built_server()?, place, 3, &[])?;
     let (etcd, etcd_port) = etcd::start(&place.join("etcd"), 3)?;
     let redis = redis::start(place)?;
     let others = [

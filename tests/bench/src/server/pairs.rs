@@ -12,21 +12,30 @@ use std::time::Duration;
 const SMALL: (usize, f64) = (12, 0.6);
 const LARGE: (usize, f64) = (4, 3.0);
 
-/// `other` is a build of Flotilla, or `redis`. Beside Redis, a cluster of one server runs too.
-pub fn run(place: &Path, other: &str) -> Result<()> {
-    let own = Clusters::start(&built_server()?, &place.join("own"), 3)?;
+/// What `flotilla dev` records.
+const RECORDED: &str = "record_size=256mb";
+
+/// `other` is a build of Flotilla, or `redis`, or `unrecorded`: this build without the recorder, which is then on in
+/// the first cluster. Beside Redis, a cluster of one server runs too. Only the rows that contain `only` are measured.
+pub fn run(place: &Path, other: &str, only: &str) -> Result<()> {
+    let program = built_server()?;
+    let set = Vec::from_iter((other == "unrecorded").then_some(RECORDED));
+    let own = Clusters::start(&program, &place.join("own"), 3, &set)?;
     let redis = (other == "redis")
         .then(|| redis::start(place))
         .transpose()?;
-    let second = match redis {
-        Some(_) => Clusters::start(&built_server()?, &place.join("alone"), 1)?,
-        None => Clusters::start(Path::new(other), &place.join("other"), 3)?,
+    let (program, servers) = match other {
+        "redis" => (&*program, 1),
+        "unrecorded" => (&*program, 3),
+        path => (Path::new(path), 3),
     };
+    let second = Clusters::start(program, &place.join("other"), servers, &[])?;
     println!(
         "| request | bytes | connections | pipeline | servers | requests/s | ratio | its quartiles | ratio of 99% ms | leader's processor us/request | its ratio |"
     );
     println!("|---|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|");
-    for (load, _) in loads().into_iter().filter(|(load, _)| is_paired(*load)) {
+    let loads = loads().into_iter().map(|(load, _)| load);
+    for load in loads.filter(|load| is_paired(*load) && cells(*load).contains(only)) {
         let ([own, _], [second, _]) = (own.subjects(load)?, second.subjects(load)?);
         let sides = Vec::from_iter(
             [own, second]
