@@ -1,11 +1,14 @@
 //! The threads that use the disk. Each queue of writes has its own, so the log, which clients
 //! wait for, never waits for the sync of a snapshot.
 
+mod freeing;
+
 use crate::host::{Event, Inbox};
 use flotilla_raft::Message;
 use flotilla_replica::{DiskQueue, EntryRead, Envelope, ReadError, Write};
 use flotilla_storage::{Directory, DiskOp};
 use flotilla_types::Duration;
+use freeing::Freeing;
 use std::io;
 use std::sync::mpsc;
 use std::thread::{self, JoinHandle};
@@ -135,6 +138,7 @@ fn appended(op: &DiskOp) -> u64 {
 
 /// Executes the tasks in order.
 fn work(mut directory: Directory, tasks: &mpsc::Receiver<Task>, inbox: &Inbox) -> Directory {
+    let mut freeing = Freeing::default();
     for task in tasks {
         let write = match task {
             Task::Write(write) => write,
@@ -158,14 +162,14 @@ fn work(mut directory: Directory, tasks: &mpsc::Receiver<Task>, inbox: &Inbox) -
             }
         };
         let begin = Instant::now();
-        let mut ops = write.ops.iter();
-        let result = ops.try_for_each(|op| op.execute(&mut directory));
+        let result = freeing.execute(&write.ops, &mut directory);
         inbox.send(Event::Written {
             write: write.id,
             result,
             took: Duration::micros(begin.elapsed().as_micros() as u64),
         });
     }
+    freeing.finish();
     directory
 }
 
