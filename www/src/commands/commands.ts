@@ -546,7 +546,18 @@ export const nameWithKey = (id: string): string => {
 const OF_RECORDINGS: readonly string[] = ['simulate', 'what-if'];
 /** They need a scenario file. */
 const OF_SCENARIOS: readonly string[] = ['save', 'reseed', 'make-exercise'];
+const OF_REAL_SERVERS: readonly string[] = ['crash', 'pause'];
+const OF_SIMULATIONS: readonly string[] = [
+  ...FAULTS.map(({ id }) => id),
+  'heal',
+  'align',
+  'spread',
+];
 
 /** Menus and Find anything leave out what can't work in this run. */
-export const isOffered = ({ session }: Page, id: string): boolean =>
-  OF_RECORDINGS.includes(id) ? session.isReplay : !(session.recording && OF_SCENARIOS.includes(id));
+export function isOffered({ session }: Page, id: string): boolean {
+  if (OF_RECORDINGS.includes(id)) return session.isReplay;
+  if (OF_REAL_SERVERS.includes(id) && session.actOnCluster) return true;
+  if (OF_SIMULATIONS.includes(id)) return !session.isReplay;
+  return !(session.recording && OF_SCENARIOS.includes(id));
+}

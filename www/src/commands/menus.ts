@@ -44,12 +44,15 @@ const items = (page: Page, ...ids: readonly string[]): Item[] =>
 const aboutRecording = ({ began, release }: RecordingView): string =>
   `Real servers of release ${release} did this on ${new Date(began / 1000).toLocaleDateString('en', { dateStyle: 'long' })}. The page runs the same code on their inputs, and compares what it does.`;
 
+/** In a recording, in the place of faults. */
+const simulationItems = (page: Page): Item[] => items(page, 'what-if', 'simulate');
+
 /** What can be done to the real servers of a live recording. */
 export const liveMenu = (page: Page): MenuEntry[] => [
   { heading: 'Real servers' },
   ...items(page, 'crash', 'pause'),
   'line',
-  ...items(page, 'what-if', 'simulate'),
+  ...simulationItems(page),
 ];
 
 export const runMenu = (page: Page): MenuEntry[] => [
@@ -199,10 +202,11 @@ export function serverMenu(page: Page, node: NodeView): MenuEntry[] {
         }
       : { run: () => tool.useOnServer(one, node, '') }),
   });
-  const faults = SERVER_FAULTS.filter(({ id }) => up || id !== 'kill');
+  const faults = SERVER_FAULTS.filter(({ id }) => isOffered(page, id) && (up || id !== 'kill'));
+  const first = [{ heading: `n${node.id}` }, ...faults.map(fault)];
+  if (session.isReplay) return [...first, ...simulationItems(page)];
   return [
-    { heading: `n${node.id}` },
-    ...faults.map(fault),
+    ...first,
     'line',
     {
       name: 'Make leader',
@@ -217,8 +221,10 @@ export function serverMenu(page: Page, node: NodeView): MenuEntry[] {
   ];
 }
 
-export const messageMenu = ({ session }: Page, message: MessageView): MenuEntry[] =>
-  MESSAGE_FAULTS.map((fault) => ({
+export function messageMenu(page: Page, message: MessageView): MenuEntry[] {
+  const { session } = page;
+  if (session.isReplay) return simulationItems(page);
+  return MESSAGE_FAULTS.map((fault) => ({
     name: fault.name,
     icon: fault.icon,
     key: fault.key,
@@ -231,8 +237,11 @@ export const messageMenu = ({ session }: Page, message: MessageView): MenuEntry[
         }
       : { run: () => session.act(messageAction(fault, '', message)) }),
   }));
+}
 
-export function linkMenu({ session }: Page, a: number, b: number): MenuEntry[] {
+export function linkMenu(page: Page, a: number, b: number): MenuEntry[] {
+  const { session } = page;
+  if (session.isReplay) return simulationItems(page);
   const isCut = (from: number, to: number): boolean =>
     session.cuts.some((cut) => cut.from === from && cut.to === to);
   const directions = [
@@ -326,9 +335,9 @@ export const sequenceMenu = (page: Page): MenuEntry[] => {
 };
 
 export const stageMenu = (page: Page): MenuEntry[] => [
-  ...items(page, 'partition', 'heal'),
-  'line',
-  ...items(page, 'align', 'spread'),
+  ...(page.session.isReplay
+    ? simulationItems(page)
+    : [...items(page, 'partition', 'heal'), 'line' as const, ...items(page, 'align', 'spread')]),
   'line',
   item(page, 'messages'),
 ];

@@ -56,6 +56,7 @@ function serverResults(page: Page, node: NodeView): SearchResult[] {
   const context = session.placeOf(node);
   const leads = node.status === 'up' && node.role === 'leader' ? 'leader' : '';
   const faults = SERVER_FAULTS.flatMap((fault): SearchResult[] => {
+    if (!isOffered(page, fault.id)) return [];
     const name = faultName(fault, context);
     const { icon, key } = fault;
     if (!fault.choices) {
@@ -79,6 +80,19 @@ function serverResults(page: Page, node: NodeView): SearchResult[] {
       run: () => tool.useOnServer(fault, node, id),
     }));
   });
+  const orders = [
+    {
+      name: `Make n${node.id} leader`,
+      icon: Circle,
+      keywords: 'hand over leadership transfer',
+      run: () => session.act({ do: 'transfer_leadership', to: node.id }),
+    },
+    {
+      name: `Shut down n${node.id}`,
+      icon: Circle,
+      run: () => session.act({ do: 'shut_down', node: node.id }),
+    },
+  ];
   const sections = Object.entries(SECTION_NAMES).map(([id, { name, keywords }]) => ({
     name: `n${node.id}: ${name}`,
     icon: Circle,
@@ -97,17 +111,7 @@ function serverResults(page: Page, node: NodeView): SearchResult[] {
       run: () => session.select({ node: node.id }),
     },
     ...faults,
-    {
-      name: `Make n${node.id} leader`,
-      icon: Circle,
-      keywords: 'hand over leadership transfer',
-      run: () => session.act({ do: 'transfer_leadership', to: node.id }),
-    },
-    {
-      name: `Shut down n${node.id}`,
-      icon: Circle,
-      run: () => session.act({ do: 'shut_down', node: node.id }),
-    },
+    ...(session.isReplay ? [] : orders),
     ...sections,
   ];
 }
@@ -200,7 +204,7 @@ function allResults(page: Page): SearchResult[] {
     keywords: 'eviction behavior questions lies slow silent',
     run: () => session.select({ model: true }),
   };
-  const leader = session.leader;
+  const leader = isOffered(page, 'crash') ? session.leader : undefined;
   const crash: SearchResult[] = leader
     ? [
         {
@@ -247,10 +251,12 @@ export function search(page: Page, text: string): SearchResult[] {
   if (words.length === 0) {
     const node = page.session.selectedNode;
     const own = node ? serverResults(page, node).slice(1, 4) : [];
-    const again = recentCommands.map((id) => {
-      const { run, ...rest } = command(id);
-      return { ...rest, run: () => run(page) };
-    });
+    const again = recentCommands
+      .filter((id) => isOffered(page, id))
+      .map((id) => {
+        const { run, ...rest } = command(id);
+        return { ...rest, run: () => run(page) };
+      });
     const first = page.session.isReplay
       ? ['view-summary', 'view-requests', 'what-if']
       : ['crash', 'partition', 'reseed'];
