@@ -110,6 +110,7 @@ const GUIDE: Record<string, (page: Page) => Promise<unknown>> = {
     await settled(page);
     await command(page, 'Show Cluster');
     await command(page, 'Previous election');
+    await settled(page);
     await page.keyboard.press('w');
   },
   partition: async (page) => {
