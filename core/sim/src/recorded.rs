@@ -45,6 +45,8 @@ pub(crate) struct Playback {
     /// The number of the next record, and that record if it is known.
     place: usize,
     next: Option<Arc<Timed>>,
+    /// The records that were repeated, and the next one once its inputs are sent.
+    begun: usize,
     state: State,
     /// Why the replay has stopped before time 0.
     early_difference: Option<(NodeId, SimEventKind)>,
@@ -101,6 +103,7 @@ impl World {
             next: recording.get(0),
             recording,
             place: 0,
+            begun: 0,
             state: State::Replaying,
             early_difference: None,
             scripts: RecordedScripts::default(),
@@ -137,12 +140,13 @@ impl World {
         self.playback.as_ref().map(|playback| &playback.recording)
     }
 
-    /// The encoded notes with this number, from 0, if the replay has passed them.
+    /// The encoded notes with this number, from 0, if the replay has passed them. It passes those of a command
+    /// no later than it shows its request.
     #[must_use]
     pub fn recorded_notes(&self, number: usize) -> Option<(Instant, NodeId, &[u8])> {
         let playback = self.playback.as_ref()?;
         let notes = playback.recording.notes.get(number)?;
-        (notes.place < playback.place).then_some((notes.time, notes.node, &notes.encoded))
+        (notes.place < playback.begun).then_some((notes.time, notes.node, &notes.encoded))
     }
 
     /// One that the replay has passed, by [`ScriptRun::key`].
@@ -199,6 +203,7 @@ impl World {
         }
         let timed = self.playback().next.clone()?;
         let id = timed.node;
+        self.playback().begun = self.playback().place + 1;
         if let Record::Step(step) = &timed.record
             && self.steps() > 0
             && let Some(from) = self.send_unrecorded(id, step)

@@ -1,6 +1,6 @@
 //! What the summary and the list of commands make of the recording of real servers.
 
-use crate::common::{Connection, ask, operate, servers, three, wait_for_keys, write};
+use crate::common::{Connection, ask, operate, servers, three, unstarted, wait_for_keys, write};
 use anyhow::{Context, Result};
 use flotilla_core::sim::Recording;
 use flotilla_core::types::Instant;
@@ -37,7 +37,6 @@ fn titles(session: &mut Session) -> String {
 #[test]
 fn commands_are_listed_as_they_were_sent_and_without_credentials() -> Result<()> {
     let (cluster, _place) = servers(1, &["record_size=16mb"])?;
-    write(&cluster, 1, "first", 1)?;
     let mut worker = Connection::to(cluster.port(1))?;
     for line in [
         "AUTH default sesame",
@@ -91,9 +90,20 @@ fn commands_are_listed_as_they_were_sent_and_without_credentials() -> Result<()>
 }
 
 #[test]
+fn the_first_command_of_a_server_is_listed_once() -> Result<()> {
+    let (mut cluster, _place) = unstarted(1, &["record_size=16mb"])?;
+    cluster.start_all()?;
+    cluster.wait_for_log(1, "the cluster has level 3")?;
+    ask(&cluster, 1, "GET color")?;
+    let rows = find(&mut saved(&cluster, 1)?.0, "color");
+    let hosts = rows.iter().map(|it| it.sender.split(':').next());
+    assert_eq!(Vec::from_iter(hosts), [Some("127.0.0.1")]);
+    Ok(())
+}
+
+#[test]
 fn a_long_script_is_named() -> Result<()> {
     let (cluster, _place) = servers(1, &["record_size=16mb"])?;
-    write(&cluster, 1, "first", 1)?;
     for _ in 0..4 {
         Connection::to(cluster.port(1))?.ask("EVAL \"for i = 1, 2e7 do end\" 0")?;
     }

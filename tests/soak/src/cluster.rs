@@ -248,7 +248,8 @@ impl Cluster {
         let entries = |node| self.info(node, "raft_applied")?.parse::<u64>().ok();
         wait_for("all servers with all data", || {
             let leader = self.leader()?;
-            let goal = entries(leader)?;
+            // A new cluster has its level only when its first entry is applied.
+            let goal = entries(leader).filter(|applied| *applied > 0)?;
             let is_whole = |node| {
                 let vote = self.info(node, "raft_vote")?;
                 (vote == "voter" && entries(node)? >= goal).then_some(())
