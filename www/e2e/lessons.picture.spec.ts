@@ -103,6 +103,12 @@ test('servers show their value, then a lease that ends before the others may vot
     expect(await left(id, 'no vote')).toBeGreaterThan(await left(1, 'lease'));
 });
 
+test('the lesson on eviction says once how full the caches are', async ({ page }) => {
+  await openLesson(page, 'advisor');
+  await expect(note(page, 1)).toContainText('% full');
+  await expect(page.locator('[data-note]')).toHaveCount(1);
+});
+
 test('a slow disk, a full disk and a wrong clock are marked on their servers', async ({ page }) => {
   await open(page);
   const actions = `actions = [

@@ -26,9 +26,10 @@ const hitRate = (
   return reads >= minReads ? (now.hits - then.hits) / reads : undefined;
 };
 
-function cacheNote({ id }: NodeView, { details }: RunState): Note | undefined {
+/** Only at the leader: while time runs, the servers' details are of different moments, and equal caches would seem to differ. */
+function cacheNote({ id, role }: NodeView, { details }: RunState): Note | undefined {
   const cache = details.find((detail) => detail.id === id)?.cache;
-  if (cache == null) return undefined;
+  if (cache == null || role !== 'leader') return undefined;
   return { text: `${cache.keys} keys, ${Math.round((100 * cache.bytes) / cache.capacity)}% full` };
 }
 

@@ -98,6 +98,7 @@ h3 {
   margin-left: 4px;
   font-size: 13px;
   font-weight: 400;
+  white-space: nowrap;
 }
 .later {
   color: var(--soft);
