@@ -20,7 +20,10 @@ import {
   title,
 } from './cluster';
 
-declare const flotilla: { goTo: (time: number) => Promise<void> };
+declare const flotilla: {
+  goTo: (time: number) => Promise<void>;
+  stepForward: () => Promise<void>;
+};
 
 const task = (page: Page) => page.getByRole('region', { name: 'Task', exact: true });
 const button = (page: Page, name: string) => page.getByRole('button', { name, exact: true });
@@ -40,6 +43,9 @@ test('a student predicts, acts, checks, and hands in the file that the grader is
   for (const key of ['Space', 'End', 'ArrowRight', 'n']) await page.keyboard.press(key);
   await command(page, 'Isolate n3');
   await expect(notice(page)).toContainText('Answer the questions first');
+  expect(await time(page)).toBe(900_000);
+  await goTo(page, 899_999);
+  await page.evaluate(() => flotilla.stepForward());
   expect(await time(page)).toBe(900_000);
   await accessible(page);
   await page.getByLabel('No, it would wait').check();

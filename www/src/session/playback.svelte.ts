@@ -30,6 +30,8 @@ export class Playback extends CommandQueue {
   });
   /** Counts the commands that were refused for that. */
   timesHeld = $state(0);
+  /** Counts the calls of `goTo`. */
+  seeks = 0;
   /** Simulated time per real time; `Infinity` is as fast as possible. */
   speed = $state(DEFAULT_SPEED);
   /** Whether idle time passes faster. */
@@ -145,21 +147,29 @@ export class Playback extends CommandQueue {
   }
 
   async #step(method: 'stepForward' | 'stepBack', atEnd: string): Promise<void> {
-    if (method === 'stepForward' && this.isHeld(this.time + 1)) return;
+    if (method === 'stepForward' && this.isHeld(this.#comingTime() + 1)) return;
     this.halt();
     this.atStep = true;
     if ((await this.go(method)) === false) this.notice = atEnd;
+    // Only now is the time of that event known.
+    if (this.heldAt !== undefined && this.time > this.heldAt) await this.goTo(this.heldAt);
   }
 
-  /** Moves by a duration, from the moment shown or from where an earlier command leads. */
+  /** The moment shown, or the one that an earlier command leads to. */
+  #comingTime(): number {
+    return this.goal?.time ?? this.target ?? this.time;
+  }
+
+  /** Moves by a duration. */
   jump(by: number): Promise<void> {
-    return this.goTo((this.goal?.time ?? this.target ?? this.time) + by);
+    return this.goTo(this.#comingTime() + by);
   }
 
   /** Shows any moment of the run. Of several calls in a row, only the last one counts. */
   goTo(time: number, step?: number): Promise<void> {
     const wanted = Math.max(0, Math.floor(time));
     if (this.isHeld(wanted)) return Promise.resolve();
+    this.seeks += 1;
     this.halt();
     this.atStep = step !== undefined;
     if (wanted > this.headTime) this.target = wanted;
