@@ -25,6 +25,11 @@ import {
   time,
 } from './cluster';
 
+declare const flotilla: {
+  goTo: (time: number) => Promise<void>;
+  branches: { switching: boolean };
+};
+
 /** A run with a crash in it. */
 const CRASH = `${SMALL.replace('60s', '4s')}
 actions = [
@@ -441,6 +446,21 @@ test('the caption offers to go back to the old branch', async ({ page }) => {
   await page.keyboard.press('ArrowRight');
   expect([await step(page), await time(page)]).toEqual([before, moment]);
   await expect(present(page)).toBeVisible();
+});
+
+test('a moment that is chosen while the old branch opens is the one shown', async ({ page }) => {
+  await begin(page);
+  await goTo(page, 2_500_000);
+  await goTo(page, 900_000);
+  await page.keyboard.press('3');
+  await page.keyboard.press('c');
+  await page.getByRole('button', { name: 'Go back', exact: true }).evaluate((back: HTMLElement) => {
+    back.click();
+    return flotilla.goTo(2_200_000);
+  });
+  await page.waitForFunction(() => !flotilla.branches.switching);
+  expect(await time(page)).toBe(2_200_000);
+  await expect(server(page, 3)).not.toHaveAttribute('data-state', 'down');
 });
 
 for (const [theme, width] of [

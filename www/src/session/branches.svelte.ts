@@ -40,14 +40,16 @@ export class Branches {
 
   async #switchTo(id: number): Promise<void> {
     const { session } = this;
+    const { seeks } = session;
     session.playing = false;
     const branch = await session.go('switchBranch', id);
     if (branch === undefined) return;
     this.comparison = undefined;
     await this.refresh();
+    // The reader may choose another moment at any point of this.
+    if (session.seeks !== seeks) return;
     await session.goTo(branch.head);
-    // The reader may have chosen another moment meanwhile.
-    if (session.time !== branch.head) return;
+    if (session.seeks !== seeks + 1 || session.time !== branch.head) return;
     await session.goTo(branch.left, branch.leftStep);
     session.notice = `This is "${branch.name}", where it was left.`;
   }
