@@ -15,6 +15,9 @@ use flotilla_types::{Duration, Index, Instant, Level, Position, encoded_as};
 /// The rest of a second is for the sync.
 const COMMIT_WAITS: Duration = Duration::millis(750);
 
+/// The two snapshots that are kept, and two that are to replace them.
+const MAX_SNAPSHOTS: usize = 4;
+
 #[derive(Clone, Debug)]
 pub(super) struct LogQueue {
     wal: Wal,
@@ -97,6 +100,14 @@ impl LogQueue {
 
     pub(super) fn queued_bytes(&self) -> u64 {
         self.queued_bytes
+    }
+
+    /// Whether too many snapshots stay on the disk until the record that names the newest is durable.
+    pub(super) fn has_too_many_snapshots(&self) -> bool {
+        let names_one = |record: &&Record| matches!(record, Record::Snapshot(_) | Record::Reset(_));
+        let queued = self.queue.iter().filter(names_one);
+        self.snapshot_record.is_some()
+            && self.wal.snapshots().count() + queued.count() >= MAX_SNAPSHOTS
     }
 
     /// Whether entries wait for the next write, and nothing else does.

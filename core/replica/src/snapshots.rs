@@ -13,7 +13,7 @@ use super::snapshot_queue::SnapshotJob;
 use flotilla_cache::Cache;
 use flotilla_raft::{IncomingSnapshot, Membership, Snapshot};
 use flotilla_storage::{Disk, Identity, RecoveryError, SnapshotFile};
-use flotilla_types::{ClusterId, Index, Instant, Mutant, Position, Rope};
+use flotilla_types::{ClusterId, Index, Instant, Level, Mutant, Position, Rope};
 use std::sync::Arc;
 
 impl Replica {
@@ -39,7 +39,10 @@ impl Replica {
         } else {
             return;
         };
-        self.take_snapshot(why, out);
+        // Followers commit without a leader whose log is slow, and only the log removes old snapshots.
+        if self.level() < Level::THREE || !self.log_queue.has_too_many_snapshots() {
+            self.take_snapshot(why, out);
+        }
     }
 
     /// Replaces entries that the disk has lost by a snapshot. If none covers them, this takes two
@@ -352,10 +355,49 @@ pub(super) fn restore(
 mod tests {
     use super::restore;
     use crate::codec::{SnapshotEncoder, SnapshotHead};
-    use crate::{AppliedDigest, Config};
+    use crate::test_bench::TestBench;
+    use crate::{AppliedDigest, Config, Event, Input};
     use flotilla_cache::Cache;
     use flotilla_raft::Membership;
-    use flotilla_types::{ClusterId, Index, NodeId, Position, Rope, Term};
+    use flotilla_types::{ClusterId, Duration, Index, Level, NodeId, Position, Rope, Term};
+
+    /// Its followers have committed 40 entries that its own log has not stored. Before that, it had two snapshots.
+    fn leader_with_stalled_log(level: Level) -> TestBench {
+        let mut bench = TestBench::new(3, |config| {
+            (config.level, config.snapshot.entries) = (level, 4);
+        });
+        bench.wait(Duration::secs(1));
+        bench.write(12);
+        assert_eq!(bench.replica.wal().snapshots().count(), 2);
+        bench.output.clear();
+        bench.stalled_log = Some(Vec::new());
+        bench.write(40);
+        assert_eq!(bench.replica.applied, bench.replica.raft().log().last());
+        bench
+    }
+
+    fn snapshots_taken(bench: &TestBench) -> usize {
+        let events = bench.output.events.iter();
+        let taken = events.filter(|event| matches!(event, Event::SnapshotTaken { .. }));
+        taken.count()
+    }
+
+    #[test]
+    fn snapshots_wait_for_a_stalled_log_and_go_on_after_it() {
+        let mut bench = leader_with_stalled_log(Level::THREE);
+        assert_eq!(snapshots_taken(&bench), 2);
+        for write in bench.stalled_log.take().expect("it is stalled") {
+            bench.step(Input::Durable(write));
+        }
+        assert_eq!(snapshots_taken(&bench), 3);
+        let named = Vec::from_iter(bench.replica.wal().snapshots().map(|it| it.position));
+        assert_eq!((named.len(), named[1]), (2, bench.replica.applied));
+    }
+
+    #[test]
+    fn at_level_2_snapshots_do_not_wait_for_the_log() {
+        assert_eq!(snapshots_taken(&leader_with_stalled_log(Level::TWO)), 10);
+    }
 
     #[test]
     fn a_snapshot_of_another_cluster_is_not_restored() {

@@ -1,7 +1,10 @@
 //! A test bench for one server. Its disk stores writes at once, and simulated peers answer its
 //! messages.
 
-use crate::{ClientId, Config, Effects, Envelope, Input, Member, Replica, Request, RequestBody};
+use crate::{
+    ClientId, Config, DiskQueue, Effects, Envelope, Input, Member, Replica, Request, RequestBody,
+    WriteId,
+};
 use bytes::Bytes;
 use flotilla_cache::Command;
 use flotilla_raft::{AppendOutcome, AppendResponse, Message, PreVoteResponse, VoteResponse};
@@ -46,6 +49,8 @@ pub(super) struct TestBench {
     pub(super) peers_fast_percent: u64,
     /// Peers that answer as a second incarnation.
     pub(super) with_lost_data: Vec<NodeId>,
+    /// While this is set, writes to the log don't become durable, and are collected here.
+    pub(super) stalled_log: Option<Vec<WriteId>>,
     /// Answers, events and questions since a test last took them.
     pub(super) output: Effects,
 }
@@ -76,6 +81,7 @@ impl TestBench {
             responding: voters,
             peers_fast_percent: 0,
             with_lost_data: Vec::new(),
+            stalled_log: None,
             output: Effects::default(),
         }
     }
@@ -92,8 +98,12 @@ impl TestBench {
             self.output.answers.extend(effects.answers);
             self.output.events.extend(effects.events);
             self.output.questions.extend(effects.questions);
-            let durable = effects.writes.into_iter();
-            inputs.extend(durable.map(|write| Input::Durable(write.id)));
+            for write in effects.writes {
+                match &mut self.stalled_log {
+                    Some(stalled) if write.id.queue == DiskQueue::Log => stalled.push(write.id),
+                    _ => inputs.push(Input::Durable(write.id)),
+                }
+            }
             let answers = effects.messages.into_iter();
             inputs.extend(answers.filter_map(|sent| self.answer(sent)));
         }
