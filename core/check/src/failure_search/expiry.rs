@@ -111,7 +111,14 @@ impl Expiry {
             return None;
         }
         let tolerance = self.tolerance(world);
-
+        // At level 2, the step that changes the members does not wait for the clocks of the new majority.
+        let estimates = replica.level() < Level::THREE && raft.membership_index() > before;
+        let late_by = tolerance
+            + if estimates {
+                drift(world)
+            } else {
+                Duration::ZERO
+            };
         let may_be_early = !self.ahead.is_empty() && self.ahead.len() * 2 >= self.fewest_voters;
         let mut own = raft
             .log()
@@ -121,7 +128,7 @@ impl Expiry {
             let stamped = super::log_time::command(entry)?;
             let time = Instant((epoch + Duration(stamped.time.0)).0);
             let is_early = time > world.now() + tolerance && !may_be_early;
-            let is_late = time + tolerance < world.now() && self.behind.is_empty();
+            let is_late = time + late_by < world.now() && self.behind.is_empty();
             let is_request = matches!(stamped.command, Command::Apply(_));
             // At level 1, log time has no calendar: the first one may have been wrong.
             let is_shifted = epoch.0 > 0 && !(self.ahead.is_empty() && self.behind.is_empty());
@@ -143,7 +150,11 @@ impl Expiry {
 
 /// How late the time is that a server knows from another one: a round trip, and the drift since then.
 fn reading_error(world: &World) -> Duration {
-    let config = &world.scenario().server.raft;
-    let drift = READING_LASTS.0 * 2 * config.clock_drift_ppm / 1_000_000;
-    config.election_timeout_max + Duration(drift)
+    world.scenario().server.raft.election_timeout_max + drift(world)
+}
+
+/// How far an estimate falls behind while its reading lasts.
+fn drift(world: &World) -> Duration {
+    let ppm = world.scenario().server.raft.clock_drift_ppm;
+    Duration(READING_LASTS.0 * 2 * ppm / 1_000_000)
 }
