@@ -112,13 +112,10 @@ impl Expiry {
         }
         let tolerance = self.tolerance(world);
         // At level 2, the step that changes the members does not wait for the clocks of the new majority.
-        let estimates = replica.level() < Level::THREE && raft.membership_index() > before;
-        let late_by = tolerance
-            + if estimates {
-                drift(world)
-            } else {
-                Duration::ZERO
-            };
+        let late_by = match replica.level() < Level::THREE && raft.membership_index() > before {
+            true => tolerance + drift(world),
+            false => tolerance,
+        };
         let may_be_early = !self.ahead.is_empty() && self.ahead.len() * 2 >= self.fewest_voters;
         let mut own = raft
             .log()
