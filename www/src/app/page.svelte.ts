@@ -19,7 +19,7 @@ import { Zoom } from '../session/zoom.svelte';
 import { Scenarios } from '../share/scenarios.svelte';
 import { Story } from '../stories/story.svelte';
 import { Incidents } from '../summary/incidents.svelte';
-import { Panel } from './panel.svelte';
+import { Panel } from './panel-state.svelte';
 import { Presenting, type Stepper } from './presenting.svelte';
 import { Views } from './views.svelte';
 

@@ -4,7 +4,7 @@ import { innerHeight, innerWidth } from 'svelte/reactivity/window';
 import { seekNext, seekPrevious } from '../session/seek';
 import type { Session } from '../session/session.svelte';
 import { scale } from '../ui/scale.svelte';
-import type { Panel } from './panel.svelte';
+import type { Panel } from './panel-state.svelte';
 
 /** The smallest layout in which the logs have their notes, and a panel fits beside the cluster. */
 const LAYOUT = { width: 1080, height: 600 };

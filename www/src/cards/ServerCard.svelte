@@ -2,7 +2,7 @@
 import Ellipsis from '@lucide/svelte/icons/ellipsis';
 import type { Component } from 'svelte';
 import { getPage } from '../app/page.svelte';
-import { SECTIONS, type Section } from '../app/panel.svelte';
+import { SECTIONS, type Section } from '../app/panel-state.svelte';
 import { faultName, isIsolated, SERVER_FAULTS } from '../commands/faults';
 import { serverMenu } from '../commands/menus';
 import { SECTION_NAMES } from '../commands/search';

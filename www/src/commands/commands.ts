@@ -41,7 +41,7 @@ import Zap from '@lucide/svelte/icons/zap';
 import ZoomIn from '@lucide/svelte/icons/zoom-in';
 import ZoomOut from '@lucide/svelte/icons/zoom-out';
 import type { Page } from '../app/page.svelte';
-import type { PanelId } from '../app/panel.svelte';
+import type { PanelId } from '../app/panel-state.svelte';
 import { VIEWS } from '../app/views.svelte';
 import type { ActionView, EventFilter } from '../core/core';
 import { openPrompt } from '../prompt/search';

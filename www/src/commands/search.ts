@@ -9,7 +9,7 @@ import Send from '@lucide/svelte/icons/send';
 import Sliders from '@lucide/svelte/icons/sliders-horizontal';
 import Undo from '@lucide/svelte/icons/undo-2';
 import type { Page } from '../app/page.svelte';
-import type { Section } from '../app/panel.svelte';
+import type { Section } from '../app/panel-state.svelte';
 import type { NodeView } from '../core/core';
 import { formatTime, settingName } from '../drawing/words';
 import { EXERCISES } from '../exercises/catalogue';

@@ -1,6 +1,6 @@
 /** The key that the reader follows. It stays on the stage for as long as its panel is open, also below another. */
 import { untrack } from 'svelte';
-import type { Panel } from '../app/panel.svelte';
+import type { Panel } from '../app/panel-state.svelte';
 import type { KeyName } from '../core/core';
 import type { Lessons } from '../lessons/lessons.svelte';
 import type { Session } from '../session/session.svelte';

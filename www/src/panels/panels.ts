@@ -1,6 +1,6 @@
 /** The panels, which load together after the first picture. To add one: an entry here and its id. */
 import type { Component } from 'svelte';
-import type { PanelId } from '../app/panel.svelte';
+import type { PanelId } from '../app/panel-state.svelte';
 import Card from '../cards/Card.svelte';
 import MakeExercise from '../exercises/MakeExercise.svelte';
 import Task from '../exercises/Task.svelte';

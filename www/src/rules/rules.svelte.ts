@@ -1,7 +1,7 @@
 /** The rules that the reader writes, those of the open run, and the test of one. */
 
 import { untrack } from 'svelte';
-import type { Panel } from '../app/panel.svelte';
+import type { Panel } from '../app/panel-state.svelte';
 import type { RuleDifference, RuleReport } from '../core/core';
 import type { Report } from '../failure-search/protocol';
 import { Workers } from '../failure-search/workers';

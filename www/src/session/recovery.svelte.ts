@@ -4,7 +4,7 @@
  */
 import { untrack } from 'svelte';
 import { prefersReducedMotion } from 'svelte/motion';
-import type { Panel } from '../app/panel.svelte';
+import type { Panel } from '../app/panel-state.svelte';
 import type { KeyRecovery, LogRow, NodeView, RecoveryView } from '../core/core';
 import { lastOf } from '../drawing/log-axis';
 import type { Session } from './session.svelte';

@@ -3,7 +3,7 @@
 import { untrack } from 'svelte';
 import { prefersReducedMotion } from 'svelte/motion';
 import { SvelteMap } from 'svelte/reactivity';
-import type { Panel } from '../app/panel.svelte';
+import type { Panel } from '../app/panel-state.svelte';
 import type { EventView, StoryStepView, StoryView } from '../core/core';
 import { STARTED_AT } from '../session/playback.svelte';
 import { REPLACED } from '../session/replaced';
