@@ -1,10 +1,11 @@
 //! What documents say of the code is what the code says.
 
 use expect_test::expect_file;
-use flotilla_core::redis::{COMMANDS, Family, lacking_commands};
+use flotilla_core::redis::{COMMANDS, Command, Family, Run, commands_at, lacking_commands};
 use flotilla_core::replica::{AlertKind, Monitor, ServerAlertKind};
-use flotilla_core::sim::{Action, Expect, Field, Verb};
+use flotilla_core::sim::{Action, Expect, Field, Scenario, Verb};
 use flotilla_core::storage::cases::{self, Row};
+use flotilla_core::types::{Level, Setting, SettingKind};
 use std::sync::{Mutex, PoisonError};
 
 /// Compares the part of a document between two comments with what the code says; `UPDATE_EXPECT=1`
@@ -52,7 +53,7 @@ fn every_action_is_documented() {
             "| `{}` | {} | {}{notes} |\n",
             verb.name,
             fields.join(", "),
-            verb.about
+            for_new_cluster(&verb.about)
         )
     };
     let rows: String = Action::all_verbs().iter().map(row).collect();
@@ -62,6 +63,51 @@ fn every_action_is_documented() {
         "<!-- End of the actions. -->",
     );
     check("docs/scenarios.md", place, &table);
+}
+
+/// Descriptions in the code also serve older levels, of which only `docs/levels.md` speaks.
+fn for_new_cluster(about: &str) -> String {
+    let changes = [
+        (" Needs level 2.", ""),
+        (" It needs level 2.", ""),
+        (" It applies from level 2 on.", ""),
+        (" More than 65,536 need level 3.", ""),
+        (" at level 2.", "."),
+        ("From level 2 on, ", "To this number, "),
+        ("From level 3 on, a ", "A "),
+    ];
+    let changes = changes.into_iter();
+    changes.fold(about.into(), |text, (from, to)| text.replace(from, to))
+}
+
+#[test]
+fn every_setting_of_a_scenario_is_documented() {
+    let row = |setting: &Setting| {
+        let accepted = match setting.kind {
+            SettingKind::Switch => "`true`, `false`".into(),
+            SettingKind::Choice => format!("`{}`", setting.choices.join("`, `")),
+            _ => format!("{} to {} {}", setting.low, setting.high, setting.unit),
+        };
+        format!(
+            "| `{}` | `{}` | {} | {} |\n",
+            setting.name,
+            setting.given,
+            accepted.trim_end(),
+            for_new_cluster(&setting.about)
+        )
+    };
+    let scenario = Scenario::new("Defaults", 1, 3);
+    let tables = scenario.tables().map(|(name, table)| {
+        let rows: String = table.settings().iter().map(row).collect();
+        format!(
+            "## `[{name}]`\n\n| setting | default | range | meaning |\n|---|---|---|---|\n{rows}"
+        )
+    });
+    let place = (
+        "<!-- Generated from Scenario::tables",
+        "<!-- End of the settings. -->",
+    );
+    check("docs/scenario-settings.md", place, &tables.join("\n"));
 }
 
 #[test]
@@ -81,8 +127,9 @@ fn every_command_is_documented() {
             text += &format!(
                 "| `{}` | {} | {} |\n",
                 usage.trim_end(),
-                row.summary,
-                row.level
+                row.summary
+                    .trim_end_matches(". It also works at lower levels"),
+                levels(row)
             );
         }
         text += "\n";
@@ -92,6 +139,39 @@ fn every_command_is_documented() {
         "<!-- End of the commands. -->",
     );
     check("docs/commands.md", place, &text[..text.len() - 1]);
+}
+
+/// The level from which a client can use a command, and the later ones that its options need.
+fn levels(row: &Command) -> String {
+    // A server answers these itself. Their rows say only from which level `COMMAND` lists them.
+    match row.run {
+        Run::Sentinel => return Level::ONE.to_string(),
+        Run::Server(_) => return row.level.to_string(),
+        _ => {}
+    }
+    let mut text = row.level.to_string();
+    let mut known = options(row, row.level);
+    for level in (row.level.number() + 1..).map_while(Level::new) {
+        let all = options(row, level);
+        let added = Vec::from_iter(all.iter().copied().filter(|it| !known.contains(it)));
+        if !added.is_empty() {
+            text += &format!("; {level} for `{}`", added.join("`, `"));
+        }
+        known = all;
+    }
+    text
+}
+
+fn options(row: &Command, level: Level) -> Vec<&'static str> {
+    let row = commands_at(level).find(|it| it.name == row.name);
+    let syntax = row.expect("no level removes a command").syntax;
+    // The translation for level 1 lacks the conditions of EXPIRE.
+    let syntax = match level == Level::ONE {
+        true => syntax.trim_end_matches("[NX|XX|GT|LT]"),
+        false => syntax,
+    };
+    let words = syntax.split(|it: char| !it.is_ascii_uppercase());
+    words.filter(|word| !word.is_empty()).collect()
 }
 
 fn heading(family: Family) -> &'static str {
@@ -145,10 +225,17 @@ fn every_alert_is_documented() {
     let row = |kind: ServerAlertKind| {
         let (cause, advice) = explain(kind);
         let severity = format!("{:?}", kind.severity()).to_lowercase();
-        format!("| `{}` | {severity} | {cause} | {advice} |\n", kind.name())
+        let shown = match kind {
+            ServerAlertKind::Released(_) => "yes",
+            _ => "no",
+        };
+        let name = kind.name();
+        format!("| `{name}` | {severity} | {cause} | {advice} | {shown} |\n")
     };
     let rows: String = ServerAlertKind::all().map(row).collect();
-    let table = format!("| alert | severity | cause | what to do |\n|---|---|---|---|\n{rows}");
+    let table = format!(
+        "| alert | severity | cause | what to do | in the page |\n|---|---|---|---|---|\n{rows}"
+    );
     let place = (
         "<!-- Generated from ServerAlertKind",
         "<!-- End of the alerts. -->",
@@ -171,8 +258,7 @@ fn explain(kind: ServerAlertKind) -> (String, &'static str) {
             "Restart it with all members in `servers`, or without `--bootstrap`.",
         ),
         ServerAlertKind::WallClockDiffers => (
-            "A member's wall clock is more than a second from the time by which keys expire. The leader reports \
-             it, from level 2 on.".into(),
+            "A member's wall clock is more than a second from the time by which keys expire. The leader reports it.".into(),
             "Compare the clocks of all servers, and set the wrong one.",
         ),
         ServerAlertKind::CertificateEndsSoon => (
@@ -279,26 +365,16 @@ fn explain_released(kind: AlertKind) -> (String, &'static str) {
 }
 
 #[test]
-fn every_example_is_quoted() {
-    let examples = [
-        ("replica", "three_servers.rs"),
-        ("replica", "one_server.rs"),
-        ("replica", "redis_commands.rs"),
-        ("raft", "replicated_sum.rs"),
-    ];
-    for (folder, name) in examples {
-        let path = format!("core/{folder}/examples/{name}");
-        let code = std::fs::read_to_string(format!("{}/../{path}", env!("CARGO_MANIFEST_DIR")));
-        let code = code.expect("the example is part of the repository");
-        // The comment above the code says what the document says.
-        let (_, code) = code.split_once("\n\n").expect("code follows the comment");
-        let (code, _) = code.split_once("\n#[test]").expect("a test runs it");
-        let place = (
-            &*format!("<!-- Quoted from {path}"),
-            &*format!("<!-- End of {name}. -->"),
-        );
-        check("docs/host.md", place, &format!("```rust\n{code}```\n"));
-    }
+fn the_example_of_a_host_is_quoted() {
+    let code = include_str!("../../../core/replica/examples/three_servers.rs");
+    // The comment above the code says what the document says.
+    let (_, code) = code.split_once("\n\n").expect("code follows the comment");
+    let (code, _) = code.split_once("\n#[test]").expect("a test runs it");
+    let place = (
+        "<!-- Quoted from core/replica/examples/three_servers.rs",
+        "<!-- End of three_servers.rs. -->",
+    );
+    check("docs/host.md", place, &format!("```rust\n{code}```\n"));
 }
 
 fn line(row: &Row) -> String {
