@@ -1,4 +1,4 @@
-//! The scenario files in `tests/released` still do what they expect. `golden.rs` opens the links.
+//! The scenario files in `tests/released` run as they did. `golden.rs` opens the links of 0.1.0.
 
 use flotilla_core::sim::{Expect, Scenario};
 use flotilla_core::types::Instant;
@@ -6,42 +6,61 @@ use flotilla_core::view::Session;
 use flotilla_tests::Run;
 use std::fs;
 
+fn read(name: &str) -> String {
+    let path = format!("{}/released/{name}", env!("CARGO_MANIFEST_DIR"));
+    fs::read_to_string(path).unwrap_or_else(|error| panic!("{name}: {error}"))
+}
+
+fn open(name: &str) -> Session {
+    Session::parse(&read(name)).unwrap_or_else(|error| panic!("{name}: {error}"))
+}
+
+/// In these lists, each line has the name of a scenario file, and then what is expected of it.
+fn rows(list: &str) -> impl Iterator<Item = (&str, &str)> {
+    list.lines()
+        .map(|line| line.split_once(' ').expect("a name comes first"))
+}
+
 #[test]
-fn every_scenario_does_what_it_expects() {
-    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/released");
-    for name in [
-        "0.1.0/scenarios/disks",
-        "0.1.0/scenarios/faults",
-        "0.1.0/scenarios/known-bugs",
-        "0.1.0/scenarios/requests",
-        "0.1.0/scenarios/saved-from-the-page",
-        "0.1.0/scenarios/settings",
-        "0.2.0/scenarios/job-queue",
-        "0.2.0/scenarios/operators",
-    ] {
-        let text = fs::read_to_string(format!("{folder}/{name}.toml"));
-        let scenario = Scenario::parse(&text.expect("it is part of the repository"));
-        let scenario = scenario.unwrap_or_else(|error| panic!("{name}: {error}"));
+fn every_scenario_does_what_it_expects_and_has_the_same_fingerprint() {
+    for (name, fingerprint) in rows(&read("0.3.0/fingerprints.txt")) {
+        let scenario =
+            Scenario::parse(&read(name)).unwrap_or_else(|error| panic!("{name}: {error}"));
         assert_ne!(scenario.expect, Expect::default(), "{name} expects nothing");
         let run = Run::of(scenario, |_| {});
         assert!(run.failures.is_empty(), "{name}: {:#?}", run.failures);
+        assert_eq!(run.fingerprint, fingerprint, "{name}");
+    }
+}
+
+#[test]
+fn every_step_of_a_story_has_the_same_moment() {
+    for (name, expected) in rows(&read("0.3.0/stories.txt")) {
+        let mut session = open(name);
+        let mut steps = session.story().expect("it has a story").steps;
+        session.open_what_if();
+        steps.extend(session.story().expect("it has a story").steps);
+        let moments = steps
+            .iter()
+            .map(|step| step.time.map_or("never".into(), |time| time.to_string()));
+        assert_eq!(Vec::from_iter(moments).join(" "), expected, "{name}");
     }
 }
 
 #[test]
 fn only_the_right_answer_meets_the_goals_of_its_exercise() {
-    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/released/0.2.0/exercise");
-    for (name, is_solved) in [("exercise", false), ("right", true), ("wrong", false)] {
-        let text = fs::read_to_string(format!("{folder}/{name}.toml"));
-        let session = Session::parse(&text.expect("it is part of the repository"));
-        let mut session = session.unwrap_or_else(|error| panic!("{name}: {error}"));
-        assert!(session.exercise().is_some(), "{name} has no exercise");
-        session.run_until(Instant(5_000_000), u64::MAX);
-        let goals = session.goals();
-        assert_eq!(
-            goals.iter().all(|goal| goal.met),
-            is_solved,
-            "{name}: {goals:#?}"
-        );
+    for version in ["0.2.0", "0.3.0"] {
+        for (name, is_solved) in [("exercise", false), ("right", true), ("wrong", false)] {
+            let name = format!("{version}/exercise/{name}.toml");
+            let mut session = open(&name);
+            assert!(session.exercise().is_some(), "{name} has no exercise");
+            session.run_until(Instant(5_000_000), u64::MAX);
+            let goals = session.goals();
+            assert_eq!(
+                goals.iter().all(|goal| goal.met),
+                is_solved,
+                "{name}: {goals:#?}"
+            );
+        }
     }
 }

@@ -1,6 +1,6 @@
 //! The programs, settings, data and recording in `tests/released` work as they did in their release.
 
-mod level_two;
+mod files;
 mod programs;
 mod transcript;
 
@@ -12,6 +12,7 @@ use flotilla_soak::client::{Client, Reply};
 use flotilla_soak::cluster::{PATIENCE, free_ports, wait_for};
 use flotilla_types::Duration;
 use flotilla_types::crc32c::crc32c_append;
+use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -53,7 +54,11 @@ fn checksum(path: &Path, mut sum: u32) -> Result<u32> {
 
 #[test]
 fn no_file_was_edited() -> Result<()> {
-    for (version, expected) in [("0.1.0", 0xe8b9_8a06), ("0.2.0", 0x3724_fad5)] {
+    for (version, expected) in [
+        ("0.1.0", 0xe8b9_8a06),
+        ("0.2.0", 0x3724_fad5),
+        ("0.3.0", 0xafe6_1efb),
+    ] {
         let sum = checksum(&release(version), 0)?;
         ensure!(
             sum == expected,
@@ -65,25 +70,42 @@ fn no_file_was_edited() -> Result<()> {
 
 #[test]
 fn every_setting_gets_its_value() -> Result<()> {
-    settings_of(&released("server.toml"))?;
-    settings_of(&release("0.2.0").join("server.toml"))
+    for version in ["0.1.0", "0.2.0", "0.3.0"] {
+        settings_of(&release(version).join("server.toml")).context(version)?;
+    }
+    Ok(())
 }
 
 fn settings_of(path: &Path) -> Result<()> {
     let mut given = Given::default();
     given.read(path)?;
-    let mut settings = given.settings()?;
-    assert_eq!(settings.reads, Consistency::Lease);
-    assert_eq!(settings.request_timeout, Duration::secs(30));
+    let all = given.all_settings()?;
+    assert_eq!(all.reads, Consistency::Lease);
+    assert_eq!(all.request_timeout, Duration::secs(30));
+    let mut found = BTreeMap::new();
+    for (table, declared) in all.core.clone().tables() {
+        let settings = declared.settings().into_iter();
+        found.extend(settings.map(|one| (format!("{table}.{}", one.name), one.given)));
+    }
+    let cache = all.cache.of_new_cluster(&all.core.cache).named();
+    found.extend(
+        cache
+            .into_iter()
+            .map(|(name, value)| (format!("cache.{name}"), value)),
+    );
     let file: toml::Table = fs::read_to_string(path)?.parse()?;
-    let tables = settings.core.tables();
     for (table, values) in &file {
         for (name, value) in values.as_table().into_iter().flatten() {
-            let found = tables.iter().find(|(known, _)| known == table);
-            let all = found.with_context(|| format!("no [{table}]"))?.1.settings();
-            let found = all.into_iter().find(|one| one.name == name);
-            let expected = value.to_string().replace('"', "");
-            assert_eq!(found.map(|one| one.given), Some(expected), "{table}.{name}");
+            let (name, expected) = (
+                format!("{table}.{name}"),
+                value.to_string().replace('"', ""),
+            );
+            assert_eq!(
+                found.get(&name),
+                Some(&expected),
+                "{name} in {}",
+                path.display()
+            );
         }
     }
     Ok(())

@@ -53,3 +53,16 @@ program!("0.2.0" job_queue prints [
     r#"reader: ["crop"]"#,
     "level 2",
 ]);
+program!("0.3.0" connections prints [
+    r#"worker: ["jobs" "resize"]"#,
+    r#"consumer: [["events" [["1-1" ["job" "crop"]]]]]"#,
+    r#"listener: ["message" "news" "hello"]"#,
+    "this host keeps its keys",
+    "a later reply",
+    "subscriptions is 1",
+    "of names (cache.subscriptions)",
+    "EXECABORT command 2 failed, so Flotilla has undone the whole transaction: WRONGTYPE",
+    "producer leaves after 14 replies",
+    "listener is closed",
+    "level 3",
+]);

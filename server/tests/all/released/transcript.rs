@@ -2,7 +2,8 @@
 
 use anyhow::{Context, Result};
 use flotilla_cache::{
-    Answer, Cache, Command, Keyspace, Notice, Operation, RedisCommand, StampedCommand,
+    Answer, Cache, Command, FrozenContents, Keyspace, Notice, Operation, RedisCommand,
+    StampedCommand,
 };
 use flotilla_lua::Lua;
 use flotilla_replica::{Config, Effects, Input, Member, Replica};
@@ -54,14 +55,16 @@ pub fn digests(folder: &Path) -> Result<BTreeMap<Index, String>> {
     }
 }
 
-/// The committed commands of a folder without a snapshot.
-fn commands(folder: &Path) -> Result<Vec<(Index, StampedCommand)>> {
+/// The committed commands of a folder without a snapshot, each with whether servers compare their contents there.
+fn commands(folder: &Path) -> Result<Vec<(Index, StampedCommand, bool)>> {
     let log = recovered(folder)?;
     let mut commands = Vec::new();
     for entry in &log.entries {
         let index = entry.position.index;
         if entry.kind == COMMAND && index <= log.commit {
-            commands.push((index, StampedCommand::decode(&entry.payload)?));
+            let stamped = StampedCommand::decode(&entry.payload)?;
+            let is_comparison = stamped.is_comparison(&entry.payload);
+            commands.push((index, stamped, is_comparison));
         }
     }
     Ok(commands)
@@ -74,7 +77,7 @@ pub fn transcript(folder: &Path) -> Result<String> {
     };
     let (mut cache, digests) = (Cache::new(Default::default()), digests(folder)?);
     let mut text = String::new();
-    for (index, stamped) in commands(folder)? {
+    for (index, stamped, is_comparison) in commands(folder)? {
         let mut notices = Vec::new();
         let (applied, work) =
             cache.apply_with_notices(index, &stamped, Some(&interpreter), &mut notices);
@@ -92,6 +95,10 @@ pub fn transcript(folder: &Path) -> Result<String> {
             if let Notice::Published { patterns, .. } = notice {
                 text += &format!(" Published:{}", patterns.len());
             }
+        }
+        if is_comparison {
+            let contents = FrozenContents::of(&cache).read(u64::MAX);
+            text += &format!(" contents={:016x}", contents.context("a part is unread")?);
         }
         text += &format!(" bytes={}\n", cache.bytes());
     }

@@ -1,0 +1,215 @@
+//! The files of each release from 0.2.0 on give the same data, digests and work as they did.
+
+use super::transcript::{digests, transcript};
+use super::{copy_folder, release};
+use crate::common::{Connection, output, program};
+use anyhow::{Context, Result, bail, ensure};
+use flotilla_core::sim::Recording;
+use flotilla_core::types::Instant;
+use flotilla_core::view::{SentQuery, Session};
+use flotilla_soak::cluster::{free_ports, wait_for};
+use std::fs;
+use std::path::Path;
+use std::process::{Command, Stdio};
+
+const RELEASES: [&str; 2] = ["0.2.0", "0.3.0"];
+
+#[test]
+fn every_entry_has_the_same_answer_work_and_digests() -> Result<()> {
+    for version in RELEASES {
+        let expected = fs::read_to_string(release(version).join("log.txt"))?;
+        let found = transcript(&release(version).join("log"))?;
+        for (expected, found) in expected.lines().zip(found.lines()) {
+            ensure!(
+                expected == found,
+                "a released level has changed\n{version}: {expected}\nhere:  {found}"
+            );
+        }
+        assert_eq!(found.lines().count(), expected.lines().count(), "{version}");
+    }
+    Ok(())
+}
+
+/// A command for the server whose folder is `n1` in `place`, and that server's port for clients.
+fn server(verb: &str, place: &Path, cluster: &str, servers: u16) -> (Command, u16) {
+    let ports = free_ports(1 + servers);
+    let addresses = Vec::from_iter(ports.iter().map(|port| format!("127.0.0.1:{port}")));
+    let mut command = program();
+    command
+        .args([verb, "--cluster", cluster, "--node", "1", "--dir", "n1"])
+        .args([
+            "--listen",
+            &addresses[0],
+            "--servers",
+            &addresses[1..].join(","),
+        ])
+        .current_dir(place);
+    (command, ports[0])
+}
+
+fn while_it_runs(mut serve: Command, check: impl FnOnce() -> Result<()>) -> Result<()> {
+    let mut server = serve
+        .arg("--until-input-closes")
+        .stdin(Stdio::piped())
+        .spawn()?;
+    check()?;
+    drop(server.stdin.take());
+    ensure!(server.wait()?.success());
+    Ok(())
+}
+
+/// Prepares a cluster of one server with `verb`, and compares its replies with those in the file `data`.
+fn compare_data(verb: &str, from: &Path, flags: &[&str], data: &Path) -> Result<()> {
+    let (place, cluster) = (tempfile::tempdir()?, "00000000000000f3");
+    output(
+        server(verb, place.path(), cluster, 1)
+            .0
+            .arg(from)
+            .args(flags),
+    )?;
+    let (serve, port) = server("serve", place.path(), cluster, 1);
+    while_it_runs(serve, || {
+        let mut client = wait_for("the server to listen", || Connection::to(port).ok())?;
+        for line in fs::read_to_string(data)?.lines() {
+            let (command, expected) = line.split_once(" => ").unwrap_or((line, ""));
+            let found = client.ask(command)?.to_string();
+            assert_eq!(found, expected, "{command} in {}", data.display());
+        }
+        Ok(())
+    })
+}
+
+/// The last entry that a snapshot in the folder covers, or 0.
+fn newest_snapshot(folder: &Path) -> Result<u64> {
+    let covered = |name: &str| {
+        let (index, _) = name
+            .strip_prefix("snapshot-")?
+            .strip_suffix(".snap")?
+            .split_once('-')?;
+        index.parse().ok()
+    };
+    let files = fs::read_dir(folder)?.flatten();
+    let all = files.filter_map(|file| covered(file.file_name().to_str()?));
+    Ok(all.max().unwrap_or(0))
+}
+
+/// A server shows its digests only in a snapshot, so it is made to take one of all that is committed. It has
+/// no leader, so a cluster that is rescued from its folder shows the data.
+fn compare_folder(folder: &Path) -> Result<()> {
+    let place = tempfile::tempdir()?;
+    let dir = place.path().join("n1");
+    copy_folder(folder, &dir)?;
+    let expected = fs::read_to_string(folder.with_extension("digests.txt"))?;
+    let last: u64 = expected.split(' ').next().unwrap_or_default().parse()?;
+    let entries = last - newest_snapshot(&dir)?;
+    let (mut serve, _) = server("serve", place.path(), "00000000000000f2", 2);
+    serve.args(["--set", &format!("snapshot.entries={entries}")]);
+    let is_taken = || (newest_snapshot(&dir).ok()? == last).then_some(());
+    while_it_runs(serve, || wait_for("a snapshot", is_taken))?;
+    let found = digests(&dir)?.into_iter();
+    let found = found.map(|(index, digests)| format!("{index} {digests}\n"));
+    assert_eq!(String::from_iter(found), expected, "{}", folder.display());
+    let flags = ["--yes", "--backup", "rescued"];
+    compare_data("rescue", &dir, &flags, &folder.with_extension("data.txt"))
+}
+
+#[test]
+fn a_server_gets_the_same_data_and_digests_from_each_folder() -> Result<()> {
+    for version in RELEASES {
+        for name in ["log", "snapshot"] {
+            compare_folder(&release(version).join(name))
+                .with_context(|| format!("{version}/{name}"))?;
+        }
+    }
+    Ok(())
+}
+
+#[test]
+fn each_backup_is_restored() -> Result<()> {
+    for version in RELEASES {
+        let [backup, data] =
+            ["cluster.backup", "snapshot.data.txt"].map(|name| release(version).join(name));
+        compare_data("restore", &backup, &[], &data).context(version)?;
+    }
+    Ok(())
+}
+
+#[test]
+fn the_recordings_have_the_same_effects() -> Result<()> {
+    for (version, name, steps) in [
+        ("0.2.0", "cluster.flotilla", "930 steps"),
+        ("0.2.0", "n1.recording", "318 steps"),
+        ("0.3.0", "cluster.flotilla", "1280 steps"),
+        ("0.3.0", "n1.recording", "123 steps"),
+    ] {
+        let said = output(program().arg("replay").arg(release(version).join(name)))?;
+        ensure!(
+            said.starts_with(steps)
+                && said.contains("had the same effects")
+                && said.contains("Not checked"),
+            "{version}/{name}: {said}"
+        );
+    }
+    Ok(())
+}
+
+/// The recording of a cluster at its end, as the page plays it.
+fn played(version: &str) -> Result<Session> {
+    let file = fs::read(release(version).join("cluster.flotilla"))?;
+    let mut session = Session::recorded(Recording::open(&file.into())?);
+    session.seek(Instant(u64::MAX), u64::MAX);
+    Ok(session)
+}
+
+#[test]
+fn each_recording_of_a_cluster_plays_to_its_end() -> Result<()> {
+    for version in RELEASES {
+        let frame = played(version)?.frame();
+        assert_eq!(frame.violations, [], "{version}");
+        let mut events = frame.events.iter();
+        ensure!(
+            events.any(|event| event.kind == "recording-ends"),
+            "{version}"
+        );
+    }
+    Ok(())
+}
+
+#[test]
+fn the_recorded_commands_of_clients_are_listed() -> Result<()> {
+    let mut session = played("0.3.0")?;
+    let mut query = SentQuery::default();
+    (query.skip, query.limit) = (Some(0), usize::MAX);
+    assert_eq!(session.sent(&query).total, 83);
+    query.text = "job:3".into();
+    let rows = session.sent(&query).rows;
+    let [pop, script, add, _read] = &rows[..] else {
+        bail!("four commands have this job, not {rows:#?}");
+    };
+    assert_eq!([&pop.sender, &script.sender], ["worker", "producer"]);
+    assert_eq!(
+        [&pop.command, &add.command],
+        ["BLPOP jobs 0", "XADD events * done job:3"]
+    );
+    assert_eq!([&pop.reply, &script.reply], [r#""jobs", "job:3""#, "3"]);
+    assert_eq!(script.calls, ["rpush jobs job:3", "incr count"]);
+    Ok(())
+}
+
+#[test]
+fn every_settings_file_is_accepted() -> Result<()> {
+    let place = tempfile::tempdir()?;
+    let run = |command: &mut Command| output(command.current_dir(&place));
+    run(program().args(["certs", "127.0.0.1"]))?;
+    for name in ["operate", "write", "read"] {
+        let file = place.path().join(format!("{name}.txt"));
+        fs::write(file, format!("example-to-{name}"))?;
+    }
+    for version in RELEASES {
+        for name in ["server.toml", "secure.toml", "password-files.toml"] {
+            fs::copy(release(version).join(name), place.path().join(name))?;
+            run(program().args(["check", "--config", name])).context(version)?;
+        }
+    }
+    Ok(())
+}
