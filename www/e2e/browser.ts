@@ -16,3 +16,5 @@ export const args = [
 export const PORT = process.env.FLOTILLA_PORT ?? '4713';
 export const BASE = '/flotilla/';
 export const ADDRESS = `http://127.0.0.1:${PORT}${BASE}`;
+/** The same page, as a double click on its file opens it. */
+export const AS_FILE = new URL('../../dist/index.html', import.meta.url).href;

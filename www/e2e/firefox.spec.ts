@@ -1,7 +1,7 @@
 /** Firefox runs the page, too: the first cluster, a lesson, a link, and a message that is dragged. */
 import { expect, test } from '@playwright/test';
 import puppeteer, { type Browser, type Page } from 'puppeteer-core';
-import { ADDRESS } from './browser';
+import { ADDRESS, AS_FILE } from './browser';
 
 /** What the page offers to the console. */
 declare const flotilla: {
@@ -94,4 +94,9 @@ test('a message that is dragged aside is dropped', async () => {
   expect(await text('p.told')).toBe('Drop');
   await page.mouse.up();
   await expect.poll(() => page.$(`[data-message="${id}"]`)).toBeNull();
+});
+
+test('a page that is opened as a file asks for a web server', async () => {
+  await page.goto(AS_FILE);
+  expect(await text('#starting')).toContain('it needs a web server');
 });

@@ -38,7 +38,6 @@ export const WORKER_ENTRY = 'offline/worker.ts';
 
 export function site(): Plugin {
   let folder = '';
-  let failed = false;
   return {
     name: 'flotilla-site',
     apply: 'build',
@@ -48,28 +47,22 @@ export function site(): Plugin {
     // The page is asked for by a script; its own files are asked for before that has arrived.
     transformIndexHtml: {
       order: 'post',
-      handler(_, { bundle = {} }) {
+      handler(html, { bundle = {} }) {
         const chunks = Object.values(bundle).filter((one) => one.type === 'chunk');
         const page = chunks.find((one) => one.facadeModuleId?.replaceAll('\\', '/').endsWith(PAGE));
         if (page === undefined) throw new Error(`the build has no ${PAGE}`);
-        return [page.fileName, ...page.imports].map((file) => ({
+        const tags = [page.fileName, ...page.imports].map((file) => ({
           tag: 'link',
           attrs: { rel: 'modulepreload', crossorigin: true, href: `./${file}` },
           // After browser.js: until that has arrived, the download of the core can't begin.
           injectTo: 'body' as const,
         }));
+        // With `crossorigin`, a page without an origin would tell what it needs without its styles.
+        return { html: html.replace('rel="stylesheet" crossorigin', 'rel="stylesheet"'), tags };
       },
     },
-    buildEnd(error) {
-      failed = error !== undefined;
-    },
-    closeBundle: {
-      order: 'post',
-      handler: () => {
-        // A build that failed has no worker to seal, and its own error to tell.
-        if (!failed) seal(folder);
-      },
-    },
+    // Unlike `closeBundle`, it is not called after a failure, whose error it would hide behind its own.
+    writeBundle: { order: 'post', handler: () => seal(folder) },
   };
 }
 

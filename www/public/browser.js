@@ -1,5 +1,27 @@
-/* Runs where the page's own code can't, so it is written for old browsers: no modules, no new syntax. */
+/*
+ * Says what the page needs, where its own code can't run. So this is written for old browsers: no modules, no
+ * new syntax.
+ */
 (function () {
+  function refuse(text) {
+    document.documentElement.setAttribute('data-unsupported', '');
+    document.getElementById('starting').textContent = text;
+  }
+  // In both cases the page has no origin, and browsers load no modules or workers for it.
+  if (location.protocol === 'file:') {
+    refuse(
+      "Flotilla can't run when it is opened as a file: it needs a web server. " +
+        'Run "flotilla play" or "cargo xtask play", or put this folder on any web server.'
+    );
+    return;
+  }
+  if (window.origin === 'null') {
+    refuse(
+      "Flotilla can't run in this frame: its sandbox blocks the page's own files. " +
+        'Add "allow-same-origin" to the sandbox attribute of the frame.'
+    );
+    return;
+  }
   var missing = [];
   function need(has, name) {
     if (!has) missing.push(name);
@@ -22,8 +44,8 @@
   need(Array.prototype.toSorted, 'ECMAScript 2023');
   need(window.CSS && CSS.supports && CSS.supports('color', 'light-dark(red, red)'), 'light-dark colors in CSS');
   if (missing.length === 0) return;
-  document.documentElement.setAttribute('data-unsupported', '');
-  document.getElementById('starting').textContent =
+  refuse(
     "Flotilla can't run in this browser: it has no " + missing.join(', no ') +
-    '. Use Chrome or Edge 123, Firefox 120 or Safari 17.5, or a later version.';
+      '. Use Chrome or Edge 123, Firefox 120 or Safari 17.5, or a later version.'
+  );
 })();

@@ -12,7 +12,7 @@ async function start(target: HTMLElement): Promise<void> {
 
 const target = document.getElementById('page');
 if (target === null) throw new Error('index.html has no element #page');
-// Otherwise browser.js has said what this browser lacks.
+// Otherwise browser.js has said what the page needs.
 if (!('unsupported' in document.documentElement.dataset)) {
   await start(target).catch((error: unknown) => {
     const status = document.getElementById('starting');
