@@ -99,6 +99,28 @@ test('an invalid file is explained, and what was open stays open', async ({ page
   }
 });
 
+test('the dialog offers any file, and one of another kind is explained', async ({ page }) => {
+  page.on('filechooser', () => undefined);
+  await open(page);
+  const choose = async (name: string, buffer: Buffer) => {
+    const asked = page.waitForEvent('filechooser');
+    await page.keyboard.press('Control+o');
+    const dialog = await asked;
+    expect(await dialog.element().getAttribute('accept')).toBeNull();
+    await dialog.setFiles({ name, mimeType: 'application/octet-stream', buffer });
+  };
+  for (const [name, buffer] of [
+    ['photo.jpg', Buffer.alloc(300_000, 0xff)],
+    ['notes.txt', Buffer.from('hello')],
+    ['empty', Buffer.alloc(0)],
+  ] as const) {
+    await choose(name, buffer);
+    await explains(page, /^This file is neither a scenario nor a recording\./, name);
+  }
+  await choose('small.toml.txt', Buffer.from(SMALL));
+  await expect(title(page)).toHaveText('Small');
+});
+
 test('a file is opened by drop or by Ctrl O, and saved by Ctrl S', async ({ page }) => {
   // Playwright needs a moment until it catches the dialog, and a key does not wait for that.
   const asked = page.waitForEvent('filechooser');

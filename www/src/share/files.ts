@@ -1,5 +1,5 @@
 /** Files in and out, and the clipboard. */
-import { checkFileSize, checkSavable } from './size';
+import { checkFileSize, checkSavable, MAX_SCENARIO_BYTES } from './size';
 
 /** A name of a scenario as the stem of a file. */
 export const stem = (name: string): string =>
@@ -24,8 +24,19 @@ export function saveToml(name: string, toml: string): void {
   save(`${name}.toml`, new Blob([toml], { type: 'application/toml' }));
 }
 
-/** @throws Error when the file is too large or is not text. */
+/** Also one that the page can't open, so that it can say why. */
+async function isScenario(file: File): Promise<boolean> {
+  if (/\.toml$/i.test(file.name)) return true;
+  return /flotilla["']?\s*=/.test(await file.slice(0, MAX_SCENARIO_BYTES).text());
+}
+
+/** Reads a file that is no recording. @throws Error when it is no scenario, too large, or not text. */
 export async function readFile(file: File): Promise<string> {
+  if (!(await isScenario(file))) {
+    throw new Error(
+      'This file is neither a scenario nor a recording. Choose one that ends in .toml or .flotilla.',
+    );
+  }
   checkFileSize(file.name, file.size);
   try {
     return new TextDecoder('utf-8', { fatal: true }).decode(await file.arrayBuffer());

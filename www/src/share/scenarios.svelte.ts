@@ -156,8 +156,8 @@ count = 2
     // Kept: the browser closes the dialog of an element that nothing refers to.
     this.#picker ??= document.createElement('input');
     const picker = this.#picker;
+    // It has no `accept`: iOS disables all files whose extensions it doesn't know.
     picker.type = 'file';
-    picker.accept = '.toml,.flotilla';
     picker.value = '';
     picker.onchange = () => {
       const file = picker.files?.[0];
