@@ -60,31 +60,36 @@ interface Moment {
   step: number;
   fingerprint: string;
 }
-const LEVEL_TWO = new URL('../../tests/released/0.2.0/', import.meta.url);
-const MOMENTS: Moment[] = JSON.parse(await readFile(new URL('links.json', LEVEL_TWO), 'utf8'));
+const released = (path: string): URL => new URL(`../../tests/released/${path}`, import.meta.url);
 
-for (const moment of MOMENTS) {
-  test(`a link of 0.2.0 ${moment.what} opens the same moment`, async ({ page }) => {
-    await open(page, moment.link);
-    if (moment.lesson) await expect(page.locator(`[data-lesson="${moment.lesson}"]`)).toBeVisible();
-    await expect.poll(() => time(page)).toBe(moment.time);
-    expect(await step(page)).toBe(moment.step);
-    await page.getByRole('button', { name: 'Share' }).click();
-    await expect(page.locator('[data-fingerprint]')).toHaveText(moment.fingerprint);
+for (const [release, summary] of [
+  ['0.2.0', 'lacks connections'],
+  ['0.3.0', '83 commands from 6 connections'],
+] as const) {
+  const moments: Moment[] = JSON.parse(await readFile(released(`${release}/links.json`), 'utf8'));
+  for (const { what, link, lesson, ...moment } of moments) {
+    test(`a link of ${release} ${what} opens the same moment`, async ({ page }) => {
+      await open(page, link);
+      if (lesson) await expect(page.locator(`[data-lesson="${lesson}"]`)).toBeVisible();
+      await expect.poll(() => time(page)).toBe(moment.time);
+      expect(await step(page)).toBe(moment.step);
+      await page.getByRole('button', { name: 'Share' }).click();
+      await expect(page.locator('[data-fingerprint]')).toHaveText(moment.fingerprint);
+    });
+  }
+
+  test(`a recording of ${release} opens with its three servers`, async ({ page }) => {
+    const buffer = await readFile(released(`${release}/cluster.flotilla`));
+    page.on('filechooser', () => undefined);
+    await open(page);
+    const before = (await title(page).textContent()) ?? '';
+    const chooser = page.waitForEvent('filechooser');
+    await page.keyboard.press('Control+o');
+    const mimeType = 'application/octet-stream';
+    await (await chooser).setFiles({ name: 'cluster.flotilla', mimeType, buffer });
+    await expect(title(page)).not.toHaveText(before);
+    await expect(page.getByRole('region', { name: 'Incidents' })).toContainText(summary);
+    await page.keyboard.press('v');
+    await expect(page.locator('[data-node]')).toHaveCount(3);
   });
 }
-
-test('a recording of 0.2.0 opens with its three servers', async ({ page }) => {
-  const buffer = await readFile(new URL('cluster.flotilla', LEVEL_TWO));
-  page.on('filechooser', () => undefined);
-  await open(page);
-  const before = (await title(page).textContent()) ?? '';
-  const chooser = page.waitForEvent('filechooser');
-  await page.keyboard.press('Control+o');
-  const mimeType = 'application/octet-stream';
-  await (await chooser).setFiles({ name: 'cluster.flotilla', mimeType, buffer });
-  await expect(title(page)).not.toHaveText(before);
-  await expect(page.getByRole('region', { name: 'Incidents' })).toContainText('lacks connections');
-  await page.keyboard.press('v');
-  await expect(page.locator('[data-node]')).toHaveCount(3);
-});
