@@ -1,6 +1,7 @@
 /** The page loads nothing but its own files, under a strict content policy. */
 import { test as loud, type Page } from '@playwright/test';
 import { card, drop, expect, open, SMALL, server, stepUntil, test } from './cluster';
+import { Host } from './host';
 
 /** What the policy has refused, as the browser reports it. */
 async function watch(page: Page): Promise<() => Promise<string[]>> {
@@ -71,7 +72,8 @@ test('the policy refuses nothing that the page does, and no other origin is aske
 loud('an inline style, an inline script and another origin are refused', async ({ page }) => {
   await page.goto('./');
   await expect(page.locator('[data-node="1"]')).toBeVisible();
-  const refused = await page.evaluate(async () => {
+  const other = await Host.open('/');
+  const refused = await page.evaluate(async (address) => {
     const seen: string[] = [];
     document.addEventListener('securitypolicyviolation', (event) => {
       seen.push(event.effectiveDirective);
@@ -81,10 +83,12 @@ loud('an inline style, an inline script and another origin are refused', async (
     const script = document.createElement('script');
     script.textContent = 'window.bad = 1';
     document.head.append(style, script);
-    await fetch('https://example.com/').catch(() => undefined);
+    await fetch(address).catch(() => undefined);
     while (seen.length < 3) await new Promise((next) => setTimeout(next, 5));
     return { seen, bad: 'bad' in window };
-  });
+  }, other.address);
+  other.close();
+  expect(other.asked).toEqual([]);
   expect(refused.seen.sort()).toEqual(['connect-src', 'script-src-elem', 'style-src-elem']);
   expect(refused.bad).toBe(false);
 });
