@@ -1,13 +1,12 @@
 //! Servers as processes, which can be killed and paused.
 
 use crate::client::Client;
+pub use crate::ports::free_ports;
 use anyhow::{Context, Result, bail, ensure};
 use std::env::consts::EXE_EXTENSION;
 use std::fs::{self, File};
-use std::net::{Ipv4Addr, TcpListener};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
-use std::sync::atomic::{AtomicU16, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -29,22 +28,6 @@ pub struct Cluster {
 pub fn built_server() -> Result<PathBuf> {
     let own = std::env::current_exe()?;
     Ok(own.with_file_name("flotilla").with_extension(EXE_EXTENSION))
-}
-
-/// Ports below those that the system gives to outgoing connections, so that a server that was
-/// killed finds its port free.
-#[must_use]
-pub fn free_ports(count: u16) -> Vec<u16> {
-    static NEXT: AtomicU16 = AtomicU16::new(0);
-    let own = std::process::id() as u16 % 200 * 100;
-    let mut ports = Vec::new();
-    while ports.len() < usize::from(count) {
-        let port = 10_000 + (own + NEXT.fetch_add(1, Ordering::Relaxed)) % 20_000;
-        if TcpListener::bind((Ipv4Addr::LOCALHOST, port)).is_ok() {
-            ports.push(port);
-        }
-    }
-    ports
 }
 
 impl Cluster {

@@ -12,5 +12,6 @@ pub mod jobs;
 pub mod judge;
 pub mod load;
 pub mod lock;
+mod ports;
 pub mod sentinel;
 pub mod usage;
