@@ -8,6 +8,8 @@ mod import;
 mod inspect;
 mod live;
 mod operate;
+mod page;
+mod play;
 pub mod program;
 mod progress;
 pub mod readers;

@@ -12,7 +12,8 @@ macro_rules! say {
 mod supervisor;
 
 use super::files::replace;
-use super::live::{self, Happenings, Page};
+use super::live::{self, Happenings};
+use super::page::Page;
 use crate::cli::settings::{Given, Settings, SettingsError};
 use crate::host::folder::has_data as is_used;
 use crate::host::serve::{self, ServeError};

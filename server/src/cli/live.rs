@@ -9,7 +9,7 @@
 //! It reads the servers' folders, so they never wait for it. It listens on loopback. No other web page can use it: that
 //! lacks the token, and has another `Host` or `Origin`.
 
-use crate::accept;
+use super::page::{self, Answer, Page};
 use crate::host::timed::calendar;
 use crate::operators::recorder::merge::{Merger, beginning};
 use crate::operators::recorder::parts::Folder;
@@ -18,22 +18,15 @@ use anyhow::{Context, Result};
 use bytes::Bytes;
 use flotilla_replica::recording::{Header, Record};
 use flotilla_types::{CalendarTime, Duration, NodeId};
-use http_body_util::Full;
-use hyper::header::{CACHE_CONTROL, CONTENT_TYPE, HOST, ORIGIN, X_CONTENT_TYPE_OPTIONS};
-use hyper::server::conn::http1;
-use hyper::service::service_fn;
-use hyper::{Method, Request, Response, StatusCode};
-use hyper_util::rt::{TokioIo, TokioTimer};
-use std::collections::{BTreeMap, VecDeque};
+use hyper::header::{HOST, ORIGIN};
+use hyper::{Method, Request, StatusCode};
+use std::collections::VecDeque;
+use std::io;
 use std::net::Ipv4Addr;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
-use std::{fs, io};
 use tokio::net::TcpListener;
-use tokio::sync::{Semaphore, mpsc};
-
-/// See `build.rs`.
-const BUILT_IN: &[(&str, &[u8])] = &include!(concat!(env!("OUT_DIR"), "/page.rs"));
+use tokio::sync::mpsc;
 
 /// How long a server may take to write a step, and a message to arrive.
 const WRITTEN_WITHIN: Duration = Duration::millis(100);
@@ -45,38 +38,6 @@ const PAST: Duration = Duration::secs(30);
 /// One that asks again after more new ones, or after this time, gets a new beginning.
 const MAX_VIEWERS: usize = 4;
 const MAX_ABSENCE: Duration = Duration::secs(120);
-const MAX_CONNECTIONS: usize = 64;
-
-/// The files of the page, by their paths.
-pub struct Page(BTreeMap<String, Bytes>);
-
-impl Page {
-    /// `None` if this build has none.
-    pub fn built_in() -> Option<Page> {
-        let files = BUILT_IN
-            .iter()
-            .map(|(path, bytes)| ((*path).into(), Bytes::from_static(bytes)));
-        Some(Page(files.collect())).filter(|page| !page.0.is_empty())
-    }
-
-    pub fn read(dir: &Path) -> Result<Page> {
-        fn add(files: &mut BTreeMap<String, Bytes>, dir: &Path, prefix: &str) -> io::Result<()> {
-            for entry in fs::read_dir(dir)? {
-                let entry = entry?;
-                let path = format!("{prefix}/{}", entry.file_name().to_string_lossy());
-                match entry.file_type()?.is_dir() {
-                    true => add(files, &entry.path(), &path)?,
-                    false => drop(files.insert(path, fs::read(entry.path())?.into())),
-                }
-            }
-            Ok(())
-        }
-        let mut files = BTreeMap::new();
-        let read = fs::metadata(dir.join("index.html")).and_then(|_| add(&mut files, dir, ""));
-        read.with_context(|| format!("{} is not the built page", dir.display()))?;
-        Ok(Page(files))
-    }
-}
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Act {
@@ -147,33 +108,10 @@ pub async fn start(
         happenings,
         viewers: Mutex::default(),
     });
-    let places = Arc::new(Semaphore::new(MAX_CONNECTIONS));
-    tokio::spawn(async move {
-        loop {
-            let place = Arc::clone(&places).acquire_owned().await;
-            let ((socket, _), live) = (
-                accept::next(&listener, "a browser").await,
-                Arc::clone(&live),
-            );
-            let service = service_fn(move |request| Arc::clone(&live).respond(request));
-            let connection = http1::Builder::new()
-                .timer(TokioTimer::new())
-                .serve_connection(TokioIo::new(socket), service);
-            tokio::spawn(async move { drop((connection.await, place)) });
-        }
-    });
+    tokio::spawn(page::serve(listener, move |request| {
+        Arc::clone(&live).answer(request)
+    }));
     Ok(address)
-}
-
-fn content_type(path: &str) -> &'static str {
-    match path.rsplit_once('.').map(|(_, ending)| ending) {
-        Some("html") => "text/html; charset=utf-8",
-        Some("js") => "text/javascript",
-        Some("css") => "text/css",
-        Some("wasm") => "application/wasm",
-        Some("svg") => "image/svg+xml",
-        _ => "application/octet-stream",
-    }
 }
 
 impl Live {
@@ -200,17 +138,10 @@ impl Live {
         digest(given).as_ref() == digest(&self.token).as_ref()
     }
 
-    async fn respond<B>(
-        self: Arc<Live>,
-        request: Request<B>,
-    ) -> Result<Response<Full<Bytes>>, hyper::http::Error> {
-        let path = if request.uri().path() == "/" {
-            "/index.html"
-        } else {
-            request.uri().path()
-        };
+    async fn answer<B>(self: Arc<Live>, request: Request<B>) -> Answer {
+        let path = request.uri().path();
         let words = Vec::from_iter(path.split('/').skip(1));
-        let answer: Result<Bytes, (StatusCode, String)> = match (request.method(), &words[..]) {
+        match (request.method(), &words[..]) {
             _ if !self.is_own(&request) => Err((
                 StatusCode::FORBIDDEN,
                 "only the page of this address may ask".into(),
@@ -234,25 +165,8 @@ impl Live {
                     "there is no such server or action".into(),
                 ))
             }
-            (method, _) => self
-                .page
-                .0
-                .get(path)
-                .filter(|_| method == Method::GET)
-                .cloned()
-                .ok_or((StatusCode::NOT_FOUND, "there is no such file".into())),
-        };
-        let (status, kind, body) = match answer {
-            Ok(body) => (StatusCode::OK, content_type(path), body),
-            Err((status, why)) => (status, "text/plain; charset=utf-8", why.into()),
-        };
-        let response = Response::builder()
-            .status(status)
-            .header(CONTENT_TYPE, kind);
-        response
-            .header(CACHE_CONTROL, "no-store")
-            .header(X_CONTENT_TYPE_OPTIONS, "nosniff")
-            .body(body.into())
+            _ => self.page.file(&request),
+        }
     }
 
     fn act(&self, act: &str, node: &str) -> Option<()> {

@@ -2,11 +2,11 @@
 
 use super::check::check;
 use super::dev::{self, Options};
-use super::live::Page;
+use super::page::Page;
 use super::remote::Target;
 use super::settings::{AllSettings, Given, OWN, SettingsError, described_tables, loopback};
 use super::signals::{ignore_hangup, stop_on_signal};
-use super::{export, import, inspect, operate, record, restore};
+use super::{export, import, inspect, operate, play, record, restore};
 use crate::host::{model, serve};
 use crate::operators::record::Recording;
 use crate::security::certificates;
@@ -36,6 +36,8 @@ struct Cli {
 
 #[derive(Subcommand)]
 enum Command {
+    /// Serve the page, which simulates a cluster in the browser. No server is started.
+    Play(play::Play),
     /// Run a whole cluster on this machine.
     Dev {
         /// The number of servers. Without it: as many as before, or 3.
@@ -49,7 +51,7 @@ enum Command {
         port: u16,
         #[arg(long, value_name = "NAME=VALUE", value_parser = name_and_value, help = SET)]
         set: Vec<(String, String)>,
-        /// The folder of the built page, which shows the cluster live. A release has it built in.
+        /// The folder of a built page, which shows the cluster live, in place of the one that is built in.
         #[arg(long, value_name = "DIR")]
         page: Option<PathBuf>,
     },
@@ -339,6 +341,7 @@ fn run(command: Command, verbose: u8) -> Result<()> {
         start_log(verbose, false);
     }
     match command {
+        Command::Play(play) => play.run()?,
         Command::Dev {
             servers,
             dir,
@@ -346,7 +349,7 @@ fn run(command: Command, verbose: u8) -> Result<()> {
             set,
             page,
         } => {
-            let page = page.map_or(Ok(Page::built_in()), |dir| Page::read(&dir).map(Some))?;
+            let page = Page::chosen(page.as_deref())?;
             let options = Options {
                 dir,
                 servers,

@@ -1,9 +1,9 @@
 //! Backup, restore, rescue and inspect.
 
+use crate::common::contents::{add_collections, assert_same, contents};
 use crate::common::{
     Connection, ask, operate, output, program, refused, stop_all, three, wait_for_keys, write,
 };
-use crate::contents::{add_collections, assert_same, contents};
 use anyhow::{Result, ensure};
 use std::fs;
 

@@ -1,39 +1,9 @@
 //! Clients find a server by Sentinel. The times of the rule are tested in the simulator.
 
-use crate::common::{Connection, output, restart, three};
+use crate::common::{Connection, restart, three};
 use anyhow::{Result, ensure};
 use flotilla_redis::Value;
-use flotilla_soak::cluster::{free_ports, wait_for};
-use std::path::Path;
-use std::process::Command;
-
-#[test]
-fn five_libraries_go_on_when_their_server_is_killed() -> Result<()> {
-    five_libraries("kill")
-}
-
-#[test]
-fn five_libraries_go_on_when_their_server_is_cut_off() -> Result<()> {
-    five_libraries("cut-off")
-}
-
-fn five_libraries(fault: &str) -> Result<()> {
-    let server = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let mut python = Command::new(server.join("../target/tools/python/bin/python"));
-    python.arg("-B").arg(server.join("tests/failover/run.py"));
-    python.arg(env!("CARGO_BIN_EXE_flotilla"));
-    python.args([fault, "--seconds=0", "--ports"]);
-    python.args(free_ports(9).iter().map(u16::to_string));
-    // On a busy machine, the servers and the relays between them pause for longer than the usual timeouts.
-    python.args([
-        "--set=raft.heartbeat_interval=150ms",
-        "--set=raft.clock_jump_bound=250ms",
-        "--set=raft.election_timeout_min=500ms",
-        "--set=raft.election_timeout_max=700ms",
-    ]);
-    println!("{}", output(&mut python)?);
-    Ok(())
-}
+use flotilla_soak::cluster::wait_for;
 
 #[test]
 fn servers_are_named_as_they_announce_themselves_also_at_level_one() -> Result<()> {

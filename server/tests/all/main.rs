@@ -1,5 +1,5 @@
 //! Tests of servers as processes. They are one program, because each program is linked with the whole server.
-//! `steps.rs` is apart, because it replaces the allocator.
+//! `steps.rs` is apart, because it replaces the allocator, and `external` has those that need Redis, Python or Node.js.
 //!
 //! `cargo test -p flotilla --test all killed` runs one module.
 #![cfg(unix)]
@@ -7,16 +7,16 @@
 mod backup;
 #[cfg(target_os = "linux")]
 mod bounds;
+mod cases;
 mod check;
 mod clients;
+#[path = "../common/mod.rs"]
 mod common;
-mod contents;
 mod dev;
 mod emergencies;
 mod eviction;
 mod examples;
 mod expiry;
-mod export;
 mod failover;
 mod faults;
 mod flight_recorder;
@@ -34,7 +34,7 @@ mod mistakes;
 #[cfg(all(target_os = "linux", target_env = "gnu"))]
 mod mock_system;
 mod monitoring;
-mod oracle;
+mod play;
 mod port;
 mod record;
 mod released;

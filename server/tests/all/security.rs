@@ -1,12 +1,11 @@
 //! Each door, with the right key and with a wrong one.
 
-use crate::common::{Connection, operate, output, program, refused};
+use crate::common::{Connection, operate, refused};
 use anyhow::{Result, ensure};
 use flotilla_soak::cluster::{Cluster, wait_for};
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
-use std::process::Command;
 
 fn cluster(place: &Path, servers: u16, set: &[&str]) -> Result<Cluster> {
     Cluster::new(
@@ -111,81 +110,6 @@ fn a_password_gives_its_rights_and_a_stranger_gets_little() -> Result<()> {
             .permissions()
             .mode()
             & 0o777,
-        0o600
-    );
-    Ok(())
-}
-
-#[test]
-fn tls_admits_only_the_clusters_authority_and_is_renewed_without_a_restart() -> Result<()> {
-    let place = tempfile::tempdir()?;
-    let [own, other, forged] = ["own", "other", "forged"].map(|name| place.path().join(name));
-    let certs = |dir: &Path| {
-        output(
-            program()
-                .args(["certs", "db1.example.org", "--dir"])
-                .arg(dir),
-        )
-    };
-    certs(&own).and(certs(&other))?;
-    // It trusts both authorities, so only the others can refuse it.
-    fs::create_dir(&forged)?;
-    fs::write(
-        forged.join("ca.crt"),
-        [
-            fs::read(own.join("ca.crt"))?,
-            fs::read(other.join("ca.crt"))?,
-        ]
-        .concat(),
-    )?;
-    ["tls.crt", "tls.key"]
-        .iter()
-        .try_for_each(|name| fs::copy(other.join(name), forged.join(name)).map(drop))?;
-    let mut cluster = cluster(place.path(), 3, &[])?;
-    for (node, dir) in [(1, &own), (2, &own), (3, &forged)] {
-        cluster.start_with(node, &["--set", &format!("tls.dir={}", dir.display())])?;
-    }
-    let status = |node, dir: &Path| {
-        operate(
-            &cluster,
-            node,
-            &format!("status --tls-dir {}", dir.display()),
-        )
-    };
-    wait_for("a leader", || {
-        status(1, &own)
-            .ok()
-            .filter(|text| text.contains("leads") && text.contains("unreachable"))
-    })?;
-    cluster
-        .wait_for_log(1, "closed the connection from")
-        .and(cluster.wait_for_log(3, "refused the connection"))?;
-    refused(status(1, &other), "certificate");
-    refused(operate(&cluster, 1, "status"), "needs TLS");
-    let cli = |node, words: &[&str]| {
-        output(
-            Command::new("redis-cli")
-                .args(["--tls", "-p", &cluster.port(node).to_string(), "--cacert"])
-                .arg(own.join("ca.crt"))
-                .args(words),
-        )
-    };
-    assert_eq!(cli(1, &["SETRANGE", "large", "999999", "x"])?, "1000000\n");
-    assert_eq!(cli(2, &["GET", "large"])?.len(), 1_000_001);
-
-    // A renewal with the cluster's authority lets the third server in.
-    ["ca.crt", "ca.key"]
-        .iter()
-        .try_for_each(|name| fs::copy(own.join(name), forged.join(name)).map(drop))?;
-    ensure!(certs(&forged)?.contains("its former authority"));
-    wait_for("n3 to join", || {
-        cli(3, &["STRLEN", "large"])
-            .ok()
-            .filter(|reply| reply == "1000000\n")
-    })?;
-    cluster.wait_for_log(3, "uses the new certificates")?;
-    assert_eq!(
-        own.join("tls.key").metadata()?.permissions().mode() & 0o777,
         0o600
     );
     Ok(())

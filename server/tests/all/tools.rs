@@ -1,78 +1,9 @@
 //! What operators and their tools ask a server.
 
 use crate::common::{Connection, ask, number, servers, three, wait_for_keys};
-use anyhow::{Context, Result, ensure};
+use anyhow::{Result, ensure};
 use flotilla_redis::Value;
 use flotilla_soak::cluster::wait_for;
-use std::io::{BufRead, BufReader};
-use std::process::{Command, Stdio};
-
-#[test]
-fn redis_cli_finds_the_largest_key_and_counts_all() -> Result<()> {
-    let (cluster, _place) = servers(1, &[])?;
-    let mut client = Connection::to(cluster.port(1))?;
-    for line in [
-        "MSET a 1 b 22",
-        "SETRANGE large 999 x",
-        "SELECT 1",
-        "SET other 1 EX 1000",
-        "GET other",
-        "GET none",
-    ] {
-        client.ask(line)?;
-    }
-    let cli = |flag: &str| {
-        let mut cli = Command::new("redis-cli");
-        cli.args(["-p", &cluster.port(1).to_string(), flag])
-            .args(if flag == "--stat" {
-                &["-i", "0.01"][..]
-            } else {
-                &[]
-            })
-            .stdout(Stdio::piped())
-            .spawn()
-    };
-    for (flag, bytes) in [("--bigkeys", 1_000), ("--memkeys", 200 + 1_005 * 9 / 8)] {
-        let text = String::from_utf8(cli(flag)?.wait_with_output()?.stdout)?;
-        ensure!(
-            text.contains("Sampled 3 keys") && text.contains(&format!("has {bytes} bytes")),
-            "{text}"
-        );
-    }
-    let mut stat = cli("--stat")?;
-    let row = BufReader::new(stat.stdout.take().context("piped")?)
-        .lines()
-        .nth(2);
-    stat.kill().and_then(|()| stat.wait())?;
-    let row = row.context("a row follows the heading")??;
-    // Keys, memory, clients, blocked ones, requests.
-    let columns = Vec::from_iter(row.split_whitespace());
-    ensure!(
-        columns[0] == "4"
-            && columns[1].ends_with('K')
-            && columns[3] == "0"
-            && columns[4].parse::<u32>()? > 6,
-        "{row}"
-    );
-    let info = client.text("INFO keyspace STATS")?;
-    for field in [
-        "db0:keys=3,expires=0",
-        "db1:keys=1,expires=1",
-        "keyspace_misses:1\r",
-    ] {
-        ensure!(info.contains(field) && !info.contains("# Server"), "{info}");
-    }
-    ensure!(
-        client
-            .text("INFO")?
-            .starts_with("# Server\r\nredis_version:7.2.0\r\nflotilla_version:")
-    );
-    assert_eq!(
-        client.text("CONFIG GET data* maxmemory-p*")?,
-        r#"["databases" "16" "maxmemory-policy" "s3-fifo"]"#
-    );
-    Ok(())
-}
 
 #[test]
 fn connections_are_listed_monitored_and_killed() -> Result<()> {

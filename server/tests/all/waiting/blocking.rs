@@ -1,60 +1,10 @@
-use super::{Client, SHORT_LOG, compare, skip_entries, wait_for_blocked};
+use super::{Client, SHORT_LOG, skip_entries, wait_for_blocked};
 use crate::common::{ask, number, servers, three};
 use anyhow::{Result, ensure};
 use flotilla_soak::cluster::wait_for;
 use std::collections::BTreeSet;
 use std::net::Shutdown;
 use std::thread;
-
-#[test]
-fn blocking_commands_get_the_replies_of_redis() -> Result<()> {
-    let (cluster, _place) = three(&[])?;
-    compare(
-        &cluster,
-        r#"
-        a 1 RPUSH there 1 2
-        b 2 BRPOP absent there 0; BLPOP there 0
-        b 3 RPUSH own 1; BLPOP own 0; BLPOP own 0.01
-        a 4 BLMOVE x y LEFT LEFT 0.01; BZPOPMAX x 0.01; BLMPOP 0.01 1 x LEFT; XREAD BLOCK 10 STREAMS x $
-        a 5 BLPOP x -1; BLPOP x soon; BLMOVE x y UP LEFT 0; BLMPOP 0 1 x LEFT COUNT 0; XREAD BLOCK 0 STREAMS x bad
-        a 2 BZMPOP 0 0 x MIN; BLMPOP 0 3 x LEFT
-        a 1 SET text 1
-        b 3 BLPOP absent text 0; BZPOPMIN text 0; XREAD BLOCK 0 STREAMS text $
-        a 3 MULTI; BLPOP absent 0; EXEC
-
-        a 0 BLPOP x list 0; LLEN list
-        a blocked
-        b 1 RPUSH list 1 2
-        a 2
-        c 0 BLMOVE source list RIGHT LEFT 0
-        c blocked
-        a 1 EVAL "return redis.call('rpush', 'source', 'script')" 0
-        c 2 LRANGE list 0 -1
-        b 0 BRPOPLPUSH source text 0
-        b blocked
-        c 1 RPUSH source stays
-        b 2 LLEN source
-        b 0 BLMPOP 0 2 x renamed RIGHT COUNT 5
-        b blocked
-        a 1 RENAME list renamed
-        b 1
-        c 0 BZPOPMIN z 0
-        c blocked
-        a 4 MULTI; ZADD z 2 two; ZADD z 1 one 3 three; EXEC
-        c 3 BZPOPMAX z 0; BZMPOP 0 1 z MIN COUNT 2
-        a 1 XADD s 1 old 1
-        b 0 XREAD COUNT 1 BLOCK 0 STREAMS s 1
-        b blocked
-        c 1 XADD s 2 new 2
-        b 1
-        a 1 SELECT 1
-        a 0 BLPOP moved 0
-        a blocked
-        b 2 RPUSH moved 1; MOVE moved 1
-        a 1
-        "#,
-    )
-}
 
 #[test]
 fn waiting_writes_nothing_to_the_log_and_one_element_one_attempt() -> Result<()> {

@@ -1,4 +1,4 @@
-use super::{Client, SHORT_LOG, compare, skip_entries, wait_for_blocked};
+use super::{Client, SHORT_LOG, skip_entries, wait_for_blocked};
 use crate::common::{ask, number, operate, servers, three};
 use anyhow::{Result, ensure};
 use flotilla::record::replay;
@@ -20,38 +20,6 @@ fn wait_for_count(cluster: &Cluster, node: usize, count: usize) -> Result<()> {
         let reply = ask(cluster, node, "PUBSUB NUMSUB news").ok()?;
         (reply == expected).then_some(())
     })
-}
-
-#[test]
-fn messages_and_counts_are_those_of_redis() -> Result<()> {
-    let (cluster, _place) = three(&[])?;
-    compare(
-        &cluster,
-        r#"
-        a 4 UNSUBSCRIBE; PUNSUBSCRIBE x; SUNSUBSCRIBE; PUBLISH news nobody
-        a 5 SET k 1; SUBSCRIBE news sport news; PSUBSCRIBE n*
-        b 3 PSUBSCRIBE n*; SSUBSCRIBE news; SUBSCRIBE ""
-        c 3 PUBLISH news "one\r\ntwo"; SPUBLISH news shard; PUBLISH "" ""
-        a 2
-        b 3
-        c 3 PUBSUB NUMSUB news sport other; PUBSUB NUMPAT; PUBSUB CHANNELS s*
-        c 3 PUBSUB SHARDCHANNELS; PUBSUB SHARDNUMSUB news; PUBSUB NUMSUB
-        c 4 PUBSUB NUMPAT x; PUBSUB OTHER; PUBLISH news; SUBSCRIBE
-        a 5 PING; PING text; PING two texts; GET k; NONSENSE
-        c 5 SELECT 3; MULTI; PUBLISH sport first; PUBLISH sport second; EXEC
-        c 1 EVAL "return {redis.call('publish', 'sport', 'script'), redis.call('pubsub', 'numpat')}" 0
-        c 1 EVAL "redis.call('publish', 'sport', 'before an error') return redis.call('nonsense')" 0
-        c 2 EVAL "return redis.call('subscribe', 'sport')" 0; EVAL_RO "return redis.call('publish', 'sport', 1)" 0
-        c 1 FLUSHALL
-        a 4
-        a 5 UNSUBSCRIBE news other; PUNSUBSCRIBE; UNSUBSCRIBE; GET k
-        b 3 SUNSUBSCRIBE news; RESET; GET k
-        b 2 SUBSCRIBE again; UNSUBSCRIBE
-        c 3 PUBLISH news nobody; PUBSUB CHANNELS; PUBSUB NUMPAT
-        a 2 SUBSCRIBE last; UNSUBSCRIBE
-        a 1 QUIT
-        "#,
-    )
 }
 
 #[test]

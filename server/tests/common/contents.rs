@@ -1,6 +1,6 @@
 //! All that a server has, in a form that is the same for Flotilla and for Redis.
 
-use crate::common::Connection;
+use super::Connection;
 use anyhow::{Result, bail, ensure};
 use bytes::Bytes;
 use flotilla_redis::Value;

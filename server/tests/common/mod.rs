@@ -1,14 +1,19 @@
-//! A cluster of three, and short ways to ask it.
+//! A cluster of three, and short ways to ask it. The programs `all` and `external` share this module.
+#![allow(dead_code, reason = "each program uses a part")]
+
+pub mod contents;
+pub mod import;
+pub mod waiting;
 
 use anyhow::{Context, Result, ensure};
 use bytes::Bytes;
 use flotilla_redis::{Value, Version, split_line};
 use flotilla_soak::client::{Client, Reply};
-use flotilla_soak::cluster::{Cluster, free_ports, wait_for};
+use flotilla_soak::cluster::{Cluster, wait_for};
 use std::io::{Read, Write};
 use std::net::TcpStream;
-use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::path::Path;
+use std::process::Command;
 use std::time::Duration;
 use tempfile::TempDir;
 
@@ -136,54 +141,6 @@ impl Connection {
             ensure!(read > 0, "the server has closed the connection");
             self.input.extend_from_slice(&piece[..read]);
         }
-    }
-}
-
-/// The program that `FLOTILLA_REDIS` names, or the one that `cargo xtask test` has installed, or the system's.
-fn redis_server() -> PathBuf {
-    let installed =
-        Path::new(env!("CARGO_MANIFEST_DIR")).join("../target/tools/redis/bin/redis-server");
-    let named = std::env::var_os("FLOTILLA_REDIS").map(PathBuf::from);
-    named
-        .or(installed.exists().then_some(installed))
-        .unwrap_or("redis-server".into())
-}
-
-/// A real Redis, and its port.
-pub struct Redis(Child, pub u16);
-
-impl Redis {
-    pub fn start() -> Result<Redis> {
-        // SORT compares texts by the locale.
-        Redis::start_with(Command::new(redis_server()).env("LC_ALL", "C"))
-    }
-
-    pub fn start_with(server: &mut Command) -> Result<Redis> {
-        let port = free_ports(1)[0];
-        server.args([
-            "--bind",
-            "127.0.0.1",
-            "--port",
-            &port.to_string(),
-            "--save",
-            "",
-        ]);
-        let child = server.stdout(Stdio::null()).spawn();
-        let redis = Redis(
-            child.context("install redis-server: cargo xtask test --only native")?,
-            port,
-        );
-        let ping = || Connection::to(port)?.text("PING");
-        wait_for("Redis to answer", || {
-            ping().ok().filter(|reply| reply == "PONG")
-        })?;
-        Ok(redis)
-    }
-}
-
-impl Drop for Redis {
-    fn drop(&mut self) {
-        let _ = self.0.kill().and_then(|()| self.0.wait());
     }
 }
 

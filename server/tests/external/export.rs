@@ -1,8 +1,10 @@
 //! `flotilla export`, to real servers of Redis and Valkey, and back.
 
-use crate::common::{Connection, Redis, operate, output, program, refused, servers};
-use crate::contents::{add_collections, assert_same, contents, stream_counts};
-use crate::import::{add_every_encoding, run_all, sources};
+use crate::common::contents::{add_collections, assert_same, contents, stream_counts};
+use crate::common::import::run_all;
+use crate::common::{Connection, operate, output, program, refused, servers};
+use crate::import::{add_every_encoding, sources};
+use crate::programs::{Redis, note, tools};
 use anyhow::Result;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -11,12 +13,11 @@ use std::time::UNIX_EPOCH;
 
 /// The Redis on the path, and the newer servers that `cargo xtask test` installs where there is micromamba.
 fn real_servers() -> Vec<PathBuf> {
-    let tools = Path::new(env!("CARGO_MANIFEST_DIR")).join("../target/tools");
     let mut all: Vec<PathBuf> = vec!["redis-server".into()];
     for name in ["newer-redis/bin/redis-server", "valkey/bin/valkey-server"] {
-        match tools.join(name) {
+        match tools().join(name) {
             server if server.exists() => all.push(server),
-            _ => eprintln!("note: {name} is not installed, and is left out"),
+            _ => note(&format!("{name} is not installed, and is left out")),
         }
     }
     all

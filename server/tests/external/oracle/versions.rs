@@ -1,13 +1,13 @@
 //! What is not compared, because the Redis at hand is not 7.2 or lacks an option.
 
 use super::has_word;
-use crate::common::{Connection, Redis};
+use crate::common::Connection;
+use crate::programs::{Redis, note};
 use anyhow::{Context, Result};
 use bytes::Bytes;
 use flotilla_redis::Value;
 use std::cell::RefCell;
 use std::collections::BTreeSet;
-use std::io::Write;
 
 /// The release whose replies Flotilla gives.
 const CLAIMED: [u32; 2] = [7, 2];
@@ -73,12 +73,10 @@ impl Drop for Release {
         let ([major, minor], cases) =
             (self.number, Vec::from_iter(self.left_out.take()).join("; "));
         if !cases.is_empty() {
-            // Unlike `eprintln!`, this is also shown for a test that passes.
-            let note = format!(
-                "note: the oracle is Redis {major}.{minor}.{}, so these cases were left out: {cases}\n",
+            note(&format!(
+                "the oracle is Redis {major}.{minor}.{}, so these cases were left out: {cases}",
                 self.patch
-            );
-            let _ = std::io::stderr().write_all(note.as_bytes());
+            ));
         }
     }
 }

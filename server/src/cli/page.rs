@@ -1,0 +1,120 @@
+//! The files of the page, and the web server that `flotilla play` and `flotilla dev` have for them.
+
+use crate::accept;
+use anyhow::{Context, Result};
+use bytes::Bytes;
+use http_body_util::Full;
+use hyper::body::Incoming;
+use hyper::header::{CACHE_CONTROL, CONTENT_TYPE, X_CONTENT_TYPE_OPTIONS};
+use hyper::server::conn::http1;
+use hyper::service::service_fn;
+use hyper::{Method, Request, Response, StatusCode};
+use hyper_util::rt::{TokioIo, TokioTimer};
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::sync::Arc;
+use std::{fs, io};
+use tokio::net::TcpListener;
+use tokio::sync::Semaphore;
+
+/// See `build.rs`.
+const BUILT_IN: &[(&str, &[u8])] = &include!(concat!(env!("OUT_DIR"), "/page.rs"));
+
+const MAX_CONNECTIONS: usize = 64;
+
+/// The body of a response, or why there is none.
+pub type Answer = Result<Bytes, (StatusCode, String)>;
+
+/// The files of the page, by their paths.
+pub struct Page(BTreeMap<String, Bytes>);
+
+impl Page {
+    /// That of the flag `--page`, or else the one that is built in.
+    pub fn chosen(dir: Option<&Path>) -> Result<Option<Page>> {
+        dir.map_or(Ok(Page::built_in()), |dir| Page::read(dir).map(Some))
+    }
+
+    /// `None` if this build has none.
+    pub fn built_in() -> Option<Page> {
+        let files = BUILT_IN
+            .iter()
+            .map(|(path, bytes)| ((*path).into(), Bytes::from_static(bytes)));
+        Some(Page(files.collect())).filter(|page| !page.0.is_empty())
+    }
+
+    fn read(dir: &Path) -> Result<Page> {
+        fn add(files: &mut BTreeMap<String, Bytes>, dir: &Path, prefix: &str) -> io::Result<()> {
+            for entry in fs::read_dir(dir)? {
+                let entry = entry?;
+                let path = format!("{prefix}/{}", entry.file_name().to_string_lossy());
+                match entry.file_type()?.is_dir() {
+                    true => add(files, &entry.path(), &path)?,
+                    false => drop(files.insert(path, fs::read(entry.path())?.into())),
+                }
+            }
+            Ok(())
+        }
+        let mut files = BTreeMap::new();
+        let read = fs::metadata(dir.join("index.html")).and_then(|_| add(&mut files, dir, ""));
+        read.with_context(|| format!("{} is not the built page", dir.display()))?;
+        Ok(Page(files))
+    }
+
+    pub fn file<B>(&self, request: &Request<B>) -> Answer {
+        let file = self.0.get(path_of(request));
+        let file = file.filter(|_| request.method() == Method::GET).cloned();
+        file.ok_or((StatusCode::NOT_FOUND, "there is no such file".into()))
+    }
+}
+
+/// Answers browsers until the program ends.
+pub async fn serve<F: Future<Output = Answer> + Send + 'static>(
+    listener: TcpListener,
+    answer: impl Fn(Request<Incoming>) -> F + Clone + Send + 'static,
+) {
+    let places = Arc::new(Semaphore::new(MAX_CONNECTIONS));
+    loop {
+        let place = Arc::clone(&places).acquire_owned().await;
+        let ((socket, _), answer) = (accept::next(&listener, "a browser").await, answer.clone());
+        let service =
+            service_fn(move |request| respond(content_type(path_of(&request)), answer(request)));
+        let connection = http1::Builder::new()
+            .timer(TokioTimer::new())
+            .serve_connection(TokioIo::new(socket), service);
+        tokio::spawn(async move { drop((connection.await, place)) });
+    }
+}
+
+async fn respond(
+    kind: &'static str,
+    answer: impl Future<Output = Answer>,
+) -> Result<Response<Full<Bytes>>, hyper::http::Error> {
+    let (status, kind, body) = match answer.await {
+        Ok(body) => (StatusCode::OK, kind, body),
+        Err((status, why)) => (status, "text/plain; charset=utf-8", why.into()),
+    };
+    Response::builder()
+        .status(status)
+        .header(CONTENT_TYPE, kind)
+        .header(CACHE_CONTROL, "no-store")
+        .header(X_CONTENT_TYPE_OPTIONS, "nosniff")
+        .body(body.into())
+}
+
+fn path_of<B>(request: &Request<B>) -> &str {
+    match request.uri().path() {
+        "/" => "/index.html",
+        path => path,
+    }
+}
+
+fn content_type(path: &str) -> &'static str {
+    match path.rsplit_once('.').map(|(_, ending)| ending) {
+        Some("html") => "text/html; charset=utf-8",
+        Some("js") => "text/javascript",
+        Some("css") => "text/css",
+        Some("wasm") => "application/wasm",
+        Some("svg") => "image/svg+xml",
+        _ => "application/octet-stream",
+    }
+}

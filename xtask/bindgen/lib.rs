@@ -1,0 +1,1 @@
+//! Cargo needs a target. What is built is the dependency: see Cargo.toml.
