@@ -3,13 +3,20 @@
 use std::env;
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, Result};
+use anyhow::Result;
 use xshell::{Cmd, Shell, cmd};
 
 use crate::site::NPM;
 use crate::system;
 
+/// The tests of the server look for Redis and its clients there.
 const TOOLS: &str = "target/tools";
+
+/// For the tools that are compiled here. Clones can share them if `FLOTILLA_TOOLS` names a folder.
+fn compiled_tools(sh: &Shell) -> PathBuf {
+    let named = env::var_os("FLOTILLA_TOOLS");
+    sh.current_dir().join(named.unwrap_or(TOOLS.into()))
+}
 
 /// Adds what rust-toolchain.toml lists: with `RUSTUP_AUTO_INSTALL=0`, rustup does not.
 pub(crate) fn toolchain(sh: &Shell) -> Result<()> {
@@ -20,36 +27,63 @@ pub(crate) fn toolchain(sh: &Shell) -> Result<()> {
     Ok(())
 }
 
-/// wasm-pack, with the test runner that it calls. The runner has to have the version of `wasm-bindgen`.
+/// The command that builds `wasm-bindgen` and its test runner, and the folder that then has both.
+pub(crate) fn wasm_bindgen(sh: &Shell) -> (Cmd<'_>, PathBuf) {
+    let target = compiled_tools(sh).join("bindgen");
+    let package = [
+        "--manifest-path=xtask/bindgen/Cargo.toml",
+        "--package=wasm-bindgen-cli",
+    ];
+    let programs = ["--bin=wasm-bindgen", "--bin=wasm-bindgen-test-runner"];
+    let build = cmd!(
+        sh,
+        "cargo build --locked {package...} {programs...} --target-dir {target}"
+    );
+    (build, target.join("debug"))
+}
+
+/// `wasm-pack test`, which finds the test runner of `wasm-bindgen` on the path.
 pub(crate) fn wasm_pack(sh: &Shell) -> Result<Cmd<'_>> {
-    let package = cmd!(sh, "cargo pkgid wasm-bindgen").read()?;
-    let (_, version) = package
-        .rsplit_once('@')
-        .context("a package has a version")?;
-    let folder = sh.current_dir().join(TOOLS);
-    let install = || cargo_install(sh);
-    let runner = format!("wasm-bindgen-cli@{version}");
-    install().args([&runner, "--no-default-features"]).run()?;
-    let conda = folder.join("conda");
-    if on_path(&["wasm-pack"]).is_none() && !from_conda_forge(sh, "wasm-pack", &conda) {
-        install().args(["--locked", "wasm-pack"]).run()?;
-    }
+    let (build, runner) = wasm_bindgen(sh);
+    build.run()?;
     let path = env::var_os("PATH").unwrap_or_default();
-    let own = [folder.join("bin"), conda.join("bin")];
-    let path = env::join_paths(own.into_iter().chain(env::split_paths(&path)))?;
-    Ok(cmd!(sh, "wasm-pack test --mode no-install").env("PATH", path))
+    let path = env::join_paths([runner].into_iter().chain(env::split_paths(&path)))?;
+    let program = tool(sh, "wasm-pack", "0.14.0")?;
+    Ok(cmd!(sh, "{program} test --mode no-install").env("PATH", path))
+}
+
+pub(crate) fn nextest(sh: &Shell) -> Result<PathBuf> {
+    tool(sh, "cargo-nextest", "0.9.132")
 }
 
 /// Each version reads the rustdoc of only a few versions of Rust. This one reads that of 1.95.
 pub(crate) fn semver_checks(sh: &Shell) -> Result<PathBuf> {
-    let install = cargo_install(sh).args(["--locked", "cargo-semver-checks@0.51.0"]);
-    install.run()?;
-    Ok(sh.current_dir().join(TOOLS).join("bin/cargo-semver-checks"))
+    compile(sh, "cargo-semver-checks", "0.51.0")
+}
+
+/// The program on the path, or else this version: from conda-forge, or compiled.
+fn tool(sh: &Shell, name: &str, version: &str) -> Result<PathBuf> {
+    let conda = sh.current_dir().join(TOOLS).join(name);
+    match on_path(&[name]) {
+        Some(program) => Ok(program),
+        None if from_conda_forge(sh, &format!("{name}={version}"), &conda) => {
+            Ok(conda.join("bin").join(name))
+        }
+        None => compile(sh, name, version),
+    }
 }
 
 /// Does nothing if the program is there. It is not optimized, because it runs for seconds.
-fn cargo_install(sh: &Shell) -> Cmd<'_> {
-    cmd!(sh, "cargo install --debug --root {TOOLS}").env("CARGO_PROFILE_DEV_DEBUG", "false")
+fn compile(sh: &Shell, name: &str, version: &str) -> Result<PathBuf> {
+    let root = compiled_tools(sh);
+    cmd!(
+        sh,
+        "cargo install --locked --debug --root {root} {name}@{version}"
+    )
+    .env("CARGO_PROFILE_DEV_DEBUG", "false")
+    .env("CARGO_INCREMENTAL", "0")
+    .run()?;
+    Ok(root.join("bin").join(name))
 }
 
 /// The Redis that Flotilla claims to be, for the tests to compare with. Without it, they take the system's.

@@ -1,19 +1,20 @@
 //! `cargo xtask interface`: fails if a change to the public Rust interface breaks programs that were
-//! written for the release.
+//! written for a release.
 //!
 //! `cargo-semver-checks` compares names, variants, fields, traits and the numbers of parameters. It
-//! compares no types and no values, and does not follow a re-export into another crate.
+//! compares no types and no values, and does not follow a re-export into another crate. So the programs of
+//! the newest release are also compiled with today's core.
 
 use std::fs;
 use std::path::Path;
 
-use anyhow::{Result, ensure};
+use anyhow::{Context, Result, ensure};
 use xshell::{Shell, cmd};
 
 use crate::install;
-use crate::release::RELEASES;
+use crate::release::{RELEASES, Release};
 
-/// The libraries of the release.
+/// The libraries of the releases.
 const PACKAGES: [&str; 14] = [
     "flotilla-types",
     "flotilla-raft",
@@ -31,50 +32,77 @@ const PACKAGES: [&str; 14] = [
     "flotilla",
 ];
 
-pub(crate) fn run(sh: &Shell) -> Result<()> {
-    let folder = sh.current_dir().join("target/interface");
-    let [.., newest] = &RELEASES;
-    let (name, release) = (newest.name, newest.unpack(sh)?);
-    let checker = install::semver_checks(sh)?;
+/// The packages of `server`, `tools` and `web`.
+const PROGRAMS: [&str; 3] = ["flotilla", "flotilla-tools", "flotilla-web"];
 
-    let (old, new) = (folder.join("released"), folder.join("current"));
-    describe(&release, &folder, &old)?;
-    describe(sh, &folder, &new)?;
-    let mut broken = Vec::new();
-    for package in PACKAGES {
-        let file = format!("{}.json", package.replace('-', "_"));
-        // Below 1.0, a higher second number counts as a major release, which may break anything.
-        let check = cmd!(sh, "{checker} semver-checks --release-type minor");
-        let check = check.arg("--baseline-rustdoc").arg(old.join(&file));
-        let check = check.arg("--current-rustdoc").arg(new.join(&file));
-        if check.run().is_err() {
-            broken.push(package.to_owned());
-        }
-        let (had, has) = (features(&release, package)?, features(sh, package)?);
-        let lost = had.iter().filter(|feature| !has.contains(feature));
-        broken.extend(lost.map(|feature| format!("{package} (its feature `{feature}` is gone)")));
-    }
-    ensure!(
-        broken.is_empty(),
-        "the interface of release {name} is not kept by {}; docs/contributing.md says where new things go",
-        broken.join(", ")
+/// Without `only`, it compares with each release whose Rust types are promised: all but the first.
+pub(crate) fn run(sh: &Shell, only: Option<&str>) -> Result<()> {
+    let [_, baselines @ ..] = &RELEASES;
+    let is_chosen = |release: &&Release| only.is_none_or(|name| name == release.name);
+    let chosen = Vec::from_iter(baselines.iter().filter(is_chosen));
+    let names = Vec::from_iter(baselines.iter().map(|release| release.name));
+    ensure!(!chosen.is_empty(), "--against takes {}", names.join(" or "));
+    let unpacked = chosen
+        .iter()
+        .map(|release| Ok((release.name, release.unpack(sh)?)));
+    let unpacked = unpacked.collect::<Result<Vec<_>>>()?;
+
+    let checker = install::semver_checks(sh)?;
+    // All workspaces can use one target folder because their packages have different versions.
+    let folder = sh.current_dir().join("target/interface");
+    let (target, old, new) = (
+        folder.join("target"),
+        folder.join("released"),
+        folder.join("current"),
     );
-    eprintln!("\nAll libraries keep the interface of release {name}.");
-    Ok(())
+    describe(sh, &target, &new)?;
+    for (name, release) in unpacked {
+        describe(&release, &target, &old)?;
+        let mut broken = Vec::new();
+        for package in PACKAGES {
+            let file = format!("{}.json", package.replace('-', "_"));
+            // Below 1.0, a higher second number counts as a major release, which may break anything.
+            let check = cmd!(sh, "{checker} semver-checks --release-type minor");
+            let check = check.arg("--baseline-rustdoc").arg(old.join(&file));
+            let check = check.arg("--current-rustdoc").arg(new.join(&file));
+            if check.run().is_err() {
+                broken.push(package.to_owned());
+            }
+            let (had, has) = (features(&release, package)?, features(sh, package)?);
+            let lost = had.iter().filter(|feature| !has.contains(feature));
+            broken
+                .extend(lost.map(|feature| format!("{package} (its feature `{feature}` is gone)")));
+        }
+        ensure!(
+            broken.is_empty(),
+            "the interface of release {name} is not kept by {}; docs/contributing.md says where new things go",
+            broken.join(", ")
+        );
+        eprintln!("\nAll libraries keep the interface of release {name}.");
+    }
+    let [.., newest] = &RELEASES;
+    match is_chosen(&newest) {
+        true => check_programs(sh, newest, &target),
+        false => Ok(()),
+    }
 }
 
-/// Writes rustdoc's JSON for the libraries of a workspace, with all their features, into the folder `to`.
+/// Writes rustdoc's JSON for the libraries of a workspace into the folder `to`.
 ///
 /// The checker could do that, but it would compile the dependencies for each library and version again.
-/// Both workspaces can use one target folder because their packages have different versions.
-fn describe(workspace: &Shell, folder: &Path, to: &Path) -> Result<()> {
-    let target = folder.join("target");
+fn describe(workspace: &Shell, target: &Path, to: &Path) -> Result<()> {
     let packages = PACKAGES.iter().flat_map(|name| ["--package", name]);
-    let options = ["--locked", "--lib", "--no-deps", "--all-features"];
+    // Together, these packages switch on every other feature but `page`, which adds nothing to a library.
+    let options = [
+        "--locked",
+        "--lib",
+        "--no-deps",
+        "--features=flotilla-core/directory",
+    ];
     let json = "-Z unstable-options --output-format=json --cap-lints=allow \
                 --document-private-items --document-hidden-items";
     cmd!(workspace, "cargo doc {options...} {packages...}")
-        .env("CARGO_TARGET_DIR", &target)
+        .env("CARGO_TARGET_DIR", target)
         // Stable Rust writes JSON only with this.
         .env("RUSTC_BOOTSTRAP", "1")
         .env("RUSTDOCFLAGS", json)
@@ -94,4 +122,41 @@ fn features(workspace: &Shell, package: &str) -> Result<Vec<String>> {
     let names = cmd!(workspace, "cargo tree {options...} --package {package}").read()?;
     let names = names.trim().split_terminator(',');
     Ok(names.map(str::to_owned).collect())
+}
+
+/// Checks the release's [`PROGRAMS`] in a copy of its workspace, whose manifests name today's core.
+fn check_programs(sh: &Shell, release: &Release, target: &Path) -> Result<()> {
+    let name = release.name;
+    let copy = release.unpack_in(sh, "target/interface/programs")?;
+    let core = "../../../core";
+    copy.remove_path("core")?;
+    let mut manifest = String::new();
+    for line in copy.read_file("Cargo.toml")?.lines() {
+        if line.contains("path = \"core") {
+            let line = line.replace(&format!(", version = \"{name}\""), "");
+            manifest += &line.replace("\"core", &format!("\"{core}"));
+        } else if !line.trim_start().starts_with("\"core") {
+            manifest += line;
+        }
+        manifest.push('\n');
+    }
+    copy.write_file("Cargo.toml", manifest)?;
+    let server = copy.read_file("server/Cargo.toml")?;
+    copy.write_file(
+        "server/Cargo.toml",
+        server.replace("../core", &format!("../{core}")),
+    )?;
+    // Today's core may need newer dependencies.
+    sh.copy_file("Cargo.lock", copy.current_dir())?;
+    let packages = PROGRAMS.iter().flat_map(|name| ["--package", name]);
+    cmd!(copy, "cargo check {packages...}")
+        .env("CARGO_TARGET_DIR", target)
+        // As for the descriptions, or some dependencies would be compiled again.
+        .env("RUSTC_BOOTSTRAP", "1")
+        .run()
+        .with_context(|| format!("programs of release {name} don't compile with today's core"))?;
+    eprintln!(
+        "\nThe server, the tools and the bindings of release {name} compile with today's core."
+    );
+    Ok(())
 }

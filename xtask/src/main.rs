@@ -1,9 +1,14 @@
 //! `cargo xtask COMMAND`: everything that people and continuous integration run.
 
+mod background;
+mod files;
 mod install;
 mod interface;
+#[cfg(test)]
+mod names;
 mod package;
 mod release;
+mod seed;
 mod site;
 mod system;
 mod test;
@@ -18,7 +23,6 @@ use pico_args::Arguments;
 use xshell::{Shell, cmd};
 
 use system::{C_COMPILER, CHROMIUM, ETCD, NODE, Need, REDIS};
-use test::BUILD;
 
 const USAGE: &str = "\
 Usage: cargo xtask COMMAND
@@ -31,8 +35,9 @@ Usage: cargo xtask COMMAND
     --fast          Compile without optimizing: ready sooner, runs slower, checks assertions
   test            Run the lints and tests; `upgrade`, `package`, `soak` and `fuzz` are apart
     --quick         Only the lints and the tests that need no browser and no build for publishing
-    --only STAGE    Run only this stage; repeat it for more than one: fmt, clippy, doc,
-                    native, sweep, wasm-node, wasm-browser, wasm-size, page-check, page-e2e
+    --only STAGE    Run only this stage; repeat it for more than one: fmt, clippy, doc, native,
+                    external, sweep, wasm-node, wasm-browser, wasm-size, page-check, page-e2e
+    --shard I/N     Of the stage page-e2e, only part I of N
   packages        Print the Debian or Ubuntu packages that `test` needs and this machine lacks
   build           Write the site for publishing to dist/
 
@@ -41,10 +46,13 @@ Usage: cargo xtask COMMAND
   mutants         Try random runs with each known bug until a check catches it
   long            Run one cluster for days of simulated time
   soak            Kill, pause and wipe real servers under load, and check every answer
-  upgrade         Replace the servers of releases 0.1.0 and 0.2.0 one by one under load, and
+  upgrade         Replace the servers of each earlier release one by one under load, and
                   check every answer. Also runs `interface`
-  interface       Compare the public Rust interface of the libraries with release 0.2.0
-  package         Package the server, install it outside the checkout, and try `flotilla dev`
+  interface       Compare the public Rust interface of the libraries with releases 0.2.0 and
+                  0.3.0, and compile the programs of 0.3.0 with today's core
+    --against NAME  Only with this release
+  package         Package the server with the page, install it outside the checkout, and try
+                  `flotilla dev` and `flotilla play`
   inspect DIR     Print what a server's data directory contains, without changing it
   check-history FILE
                   Say whether a history of any key-value store is linearizable
@@ -167,7 +175,8 @@ fn run() -> Result<()> {
         "test" => {
             let only: Vec<String> = args.values_from_str("--only")?;
             let quick = args.contains("--quick");
-            Box::new(move |sh| test::run(sh, &test::Plan { only, quick }))
+            let shard = args.opt_value_from_str("--shard")?;
+            Box::new(move |sh| test::run(sh, &test::Plan { only, quick, shard }))
         }
         "packages" => Box::new(|sh| {
             system::print_missing(sh, &test::Plan::default().needs());
@@ -183,8 +192,14 @@ fn run() -> Result<()> {
             Box::new(move |sh| fuzz(sh, target, seconds))
         }
         "upgrade" => Box::new(upgrade::run),
-        "interface" => Box::new(interface::run),
-        "package" => Box::new(package::run),
+        "interface" => {
+            let only: Option<String> = args.opt_value_from_str("--against")?;
+            Box::new(move |sh| interface::run(sh, only.as_deref()))
+        }
+        "package" => Box::new(|sh| {
+            require(&[&C_COMPILER, &NODE])?;
+            package::run(sh)
+        }),
         "bless" => Box::new(bless),
         "shots" => Box::new(|sh| {
             require(&[&NODE, &CHROMIUM])?;
@@ -270,7 +285,7 @@ fn bench(sh: &Shell) -> Result<()> {
 fn bless(sh: &Shell) -> Result<()> {
     let tests = ["--test", "all", "--lib"];
     let modules = ["golden::", "consensus::", "documents::", "mutants::"];
-    cmd!(sh, "cargo test {BUILD...} {tests...} -- {modules...}")
+    cmd!(sh, "cargo test --locked {tests...} -- {modules...}")
         .env("UPDATE_EXPECT", "1")
         .env("UPDATE_GOLDENFILES", "1")
         .run()?;

@@ -1,5 +1,5 @@
-//! `cargo xtask package`: packages the server, installs it from the packages, and tries it. Publishes
-//! nothing.
+//! `cargo xtask package`: packages the server with the built page, installs it from the packages, and tries
+//! it. Publishes nothing.
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{Ipv4Addr, TcpListener, TcpStream};
@@ -12,9 +12,13 @@ use std::time::Duration;
 use anyhow::{Context, Result, ensure};
 use xshell::{Shell, cmd};
 
+use crate::{files, site};
+
 const SERVER: &str = "flotilla";
 const VERSION: &str = env!("CARGO_PKG_VERSION");
-/// How long `flotilla dev` may take to start or to answer on a busy machine.
+/// The build script of the server looks for the page there.
+const PAGE: &str = "server/page";
+/// How long the program may take to start or to answer on a busy machine.
 const PATIENCE: Duration = Duration::from_secs(60);
 
 pub(crate) fn run(sh: &Shell) -> Result<()> {
@@ -24,14 +28,28 @@ pub(crate) fn run(sh: &Shell) -> Result<()> {
     let packages = names.iter().flat_map(|name| ["--package", name]);
     // `install` compiles the packages, so cargo need not.
     let flags = ["--locked", "--allow-dirty", "--no-verify", "--target-dir"];
-    cmd!(sh, "cargo package {packages...} {flags...} {target}").run()?;
+    site::build(sh, "page")?;
+    sh.remove_path(PAGE)?;
+    for file in files::below(&sh.current_dir().join("dist"))? {
+        let content = sh.read_binary_file(format!("dist/{file}"))?;
+        sh.write_file(format!("{PAGE}/{file}"), content)?;
+    }
+    let packaged = cmd!(sh, "cargo package {packages...} {flags...} {target}").run();
+    // Otherwise every later build in this clone would have this page.
+    sh.remove_path(PAGE)?;
+    packaged?;
+    let index = sh.read_file("dist/index.html")?;
 
     let outside = sh.create_temp_dir()?;
     let _inside = sh.push_dir(outside.path());
     let program = install(sh, &names, &target)?;
     try_dev(&program, outside.path())?;
-    let count = names.len();
-    println!("`flotilla dev`, installed from {count} packages, answered SET and GET.");
+    try_play(&program, &index)?;
+    let (count, folder) = (names.len(), target.join("package"));
+    println!(
+        "Installed from the {count} packages in {}, `flotilla dev` answered SET and GET, and `flotilla play` served the page.",
+        folder.display()
+    );
     Ok(())
 }
 
@@ -76,10 +94,30 @@ fn install(sh: &Shell, names: &[String], target: &Path) -> Result<PathBuf> {
     Ok(sh.current_dir().join("bin").join(SERVER))
 }
 
-/// Its servers stop when it ends.
-struct Dev(Child);
+/// The servers of `flotilla dev` stop when it ends.
+struct Running(Child);
 
-impl Drop for Dev {
+impl Running {
+    /// Returns when the program has printed these words.
+    fn until(command: &mut Command, words: &'static str) -> Result<Running> {
+        let mut running = Running(command.stdout(Stdio::piped()).spawn()?);
+        let output = BufReader::new(running.0.stdout.take().context("it is piped")?);
+        let (ready, is_ready) = mpsc::channel();
+        thread::spawn(move || {
+            for line in output.lines().map_while(Result::ok) {
+                eprintln!("{line}");
+                if line.contains(words) {
+                    let _ = ready.send(());
+                }
+            }
+        });
+        let started = is_ready.recv_timeout(PATIENCE);
+        started.with_context(|| format!("{command:?} did not say \"{words}\""))?;
+        Ok(running)
+    }
+}
+
+impl Drop for Running {
     fn drop(&mut self) {
         let _ = self.0.kill();
         let _ = self.0.wait();
@@ -91,21 +129,18 @@ fn try_dev(program: &Path, folder: &Path) -> Result<()> {
     let port = free_port()?;
     let mut command = Command::new(program);
     command.args(["dev", "--port", &port.to_string()]);
-    let mut dev = Dev(command.current_dir(folder).stdout(Stdio::piped()).spawn()?);
-    let output = BufReader::new(dev.0.stdout.take().context("it is piped")?);
-    let (ready, is_ready) = mpsc::channel();
-    thread::spawn(move || {
-        for line in output.lines().map_while(Result::ok) {
-            eprintln!("{line}");
-            if line.contains("servers are ready") {
-                let _ = ready.send(());
-            }
-        }
-    });
-    let started = is_ready.recv_timeout(PATIENCE);
-    started.context("`flotilla dev` did not say that its servers are ready")?;
-    ask(port, "SET color blue", "+OK\r\n")?;
-    ask(port + 2, "GET color", "$4\r\nblue\r\n")
+    let _dev = Running::until(command.current_dir(folder), "servers are ready")?;
+    // The server closes the connection after QUIT, which ends the reply.
+    ask(port, "SET color blue\r\nQUIT\r\n", "+OK\r\n+OK\r\n")?;
+    ask(port + 2, "GET color\r\nQUIT\r\n", "$4\r\nblue\r\n+OK\r\n")
+}
+
+fn try_play(program: &Path, index: &str) -> Result<()> {
+    let port = free_port()?;
+    let mut command = Command::new(program);
+    command.args(["play", "--no-open", "--port", &port.to_string()]);
+    let _play = Running::until(&mut command, "The page is at")?;
+    ask(port, "GET / HTTP/1.0\r\n\r\n", index)
 }
 
 /// Three servers use the ports from the first one on, and those 100 above.
@@ -115,16 +150,15 @@ fn free_port() -> Result<u16> {
     (30_000..32_000).find(fits).context("no port is free")
 }
 
-fn ask(port: u16, command: &str, expected: &str) -> Result<()> {
+fn ask(port: u16, request: &str, expected: &str) -> Result<()> {
     let mut socket = TcpStream::connect((Ipv4Addr::LOCALHOST, port))?;
     socket.set_read_timeout(Some(PATIENCE))?;
-    // The server closes the connection after QUIT, which ends the reply.
-    socket.write_all(format!("{command}\r\nQUIT\r\n").as_bytes())?;
-    let mut replies = String::new();
-    socket.read_to_string(&mut replies)?;
+    socket.write_all(request.as_bytes())?;
+    let mut reply = String::new();
+    socket.read_to_string(&mut reply)?;
     ensure!(
-        replies.starts_with(expected),
-        "`{command}` got {replies:?} instead of {expected:?}"
+        reply.ends_with(expected),
+        "{request:?} got {reply:?} instead of {expected:?}"
     );
     Ok(())
 }

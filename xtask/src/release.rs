@@ -11,7 +11,7 @@ pub(crate) struct Release {
 }
 
 /// Oldest first.
-pub(crate) const RELEASES: [Release; 2] = [
+pub(crate) const RELEASES: [Release; 3] = [
     Release {
         name: "0.1.0",
         commit: "ef3943701106cf6f17bba79b3d8a5855ace9a0e2",
@@ -22,14 +22,23 @@ pub(crate) const RELEASES: [Release; 2] = [
         commit: "cfbdb64d518338dde8bf1b4bcb8a0de9ce4b7b49",
         level: 2,
     },
+    Release {
+        name: "0.3.0",
+        commit: "30fb405e4e90ff05c7bc3bbc711581d2f7d6afa6",
+        level: 3,
+    },
 ];
 
 impl Release {
     /// Unpacks its source below `target/released`, and returns a shell in that folder.
     pub(crate) fn unpack(&self, sh: &Shell) -> Result<Shell> {
+        self.unpack_in(sh, &format!("target/released/{}", self.name))
+    }
+
+    pub(crate) fn unpack_in(&self, sh: &Shell, folder: &str) -> Result<Shell> {
         let Release { name, commit, .. } = self;
         let inside = Shell::new()?;
-        inside.change_dir(sh.create_dir(format!("target/released/{name}"))?);
+        inside.change_dir(sh.create_dir(folder)?);
         let archive = inside.current_dir().join("source.tar");
         cmd!(sh, "git archive --output {archive} {commit}")
             .run()

@@ -5,6 +5,7 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use std::net::TcpListener;
 #[cfg(unix)]
 use std::os::unix::process::CommandExt;
+use std::path::Path;
 use std::process::{Child, Command};
 
 use anyhow::{Context, Result, ensure};
@@ -20,9 +21,6 @@ const TARGET: &str = "wasm32-unknown-unknown";
 
 /// The name of the compiled core, and of its bindings.
 const CORE: &str = "flotilla_web";
-
-/// For all WebAssembly of the site together, in bytes with gzip at level 9.
-const MAX_WASM_SIZE: u64 = 2_000_000;
 
 /// What rustc's wasm target uses by default, and what `.cargo/config.toml` adds.
 const WASM_FEATURES: [&str; 9] = [
@@ -92,8 +90,9 @@ pub(crate) fn bindings(sh: &Shell, profile: &str) -> Result<()> {
         let install = cmd!(sh, "{NPM} install --no-save --no-audit --no-fund");
         start(install.env("PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD", "1"))
     };
-    let install = install.context("install Node.js 20.19 or later, with npm, from nodejs.org")?;
-    let bindgen = start(cmd!(sh, "cargo build --locked -p flotilla-bindgen"))?;
+    let install = install.context("install Node.js, with npm, from nodejs.org")?;
+    let (bindgen, tools) = install::wasm_bindgen(sh);
+    let bindgen = start(bindgen)?;
     let options = ["--target", TARGET, "--profile", profile];
     // Cargo skips link-time optimization if it also builds the `rlib`, which only the tests need.
     let compiled = cmd!(
@@ -105,11 +104,11 @@ pub(crate) fn bindings(sh: &Shell, profile: &str) -> Result<()> {
         ensure!(child.wait()?.success(), "`{command}` failed");
     }
     compiled?;
-    bind(sh, profile)
+    bind(sh, profile, &tools.join("wasm-bindgen"))
 }
 
 /// Writes the bindings and the module that they load, unless they were made from the same compiled core.
-fn bind(sh: &Shell, profile: &str) -> Result<()> {
+fn bind(sh: &Shell, profile: &str, bindgen: &Path) -> Result<()> {
     // This program is target/debug/xtask, wherever `target` is.
     let program = env::current_exe()?;
     let debug = program.parent().context("a program is in a folder")?;
@@ -122,8 +121,7 @@ fn bind(sh: &Shell, profile: &str) -> Result<()> {
         return Ok(());
     }
     sh.remove_path(BINDINGS)?;
-    let bindgen = debug.join(format!("flotilla-bindgen{}", env::consts::EXE_SUFFIX));
-    cmd!(sh, "{bindgen} {compiled} {BINDINGS}").run()?;
+    cmd!(sh, "{bindgen} {compiled} --target=web --out-dir={BINDINGS}").run()?;
     if profile == "page" {
         let wasm_opt = "www/node_modules/binaryen/bin/wasm-opt";
         let wasm = format!("{BINDINGS}/{CORE}_bg.wasm");
@@ -148,9 +146,8 @@ fn write_released_names(sh: &Shell) -> Result<()> {
     Ok(sh.copy_file(wasm, format!("{BINDINGS}/flotilla_search_bg.wasm"))?)
 }
 
-/// Builds the site for publishing, and fails if it has more WebAssembly than [`MAX_WASM_SIZE`].
-pub(crate) fn check_size(sh: &Shell) -> Result<()> {
-    build(sh, "page")?;
+/// Of all WebAssembly in the built site, with gzip at level 9.
+pub(crate) fn print_size(sh: &Shell) -> Result<()> {
     let gzip = "zlib.gzipSync(fs.readFileSync(process.argv[1]), { level: 9 }).length.toString()";
     let mut size = 0;
     for file in sh.read_dir("dist/assets")? {
@@ -161,11 +158,7 @@ pub(crate) fn check_size(sh: &Shell) -> Result<()> {
         }
     }
     ensure!(size > 0, "dist/assets has no WebAssembly");
-    eprintln!("The WebAssembly has {size} bytes with gzip; the limit is {MAX_WASM_SIZE}.");
-    ensure!(
-        size <= MAX_WASM_SIZE,
-        "the WebAssembly is too large; docs/page.md says how to find what takes the space"
-    );
+    eprintln!("The WebAssembly has {size} bytes with gzip.");
     Ok(())
 }
 

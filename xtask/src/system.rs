@@ -33,13 +33,13 @@ pub(crate) const C_COMPILER: Need = Need {
 
 /// The Node.js of Debian 12 and of Ubuntu 24.04 is too old for Vite.
 pub(crate) const NODE: Need = Need {
-    name: "Node.js 20.19 or later, with npm",
+    name: "Node.js 22.12 or later (or 20.19 to 20.x), with npm",
     packages: &[],
     ubuntu_has_them: false,
     elsewhere: "get it from nodejs.org",
     is_there: |sh| {
         let version = cmd!(sh, "node --version").read();
-        version.is_ok_and(|text| is_at_least(&text, [20, 19]))
+        version.is_ok_and(|text| builds_the_page(&text))
             && cmd!(sh, "{NPM} --version").read().is_ok()
     },
 };
@@ -202,6 +202,11 @@ impl System {
     }
 }
 
+/// The build loads ES modules with `require`, which Node.js 21 and 22.0 to 22.11 can't.
+fn builds_the_page(node: &str) -> bool {
+    is_at_least(node, [22, 12]) || (is_at_least(node, [20, 19]) && !is_at_least(node, [21, 0]))
+}
+
 /// `version` is like `v20.19.1` or `3.11.2`.
 fn is_at_least(version: &str, least: [u32; 2]) -> bool {
     let numbers = version.trim_start_matches('v').split('.');
@@ -210,7 +215,7 @@ fn is_at_least(version: &str, least: [u32; 2]) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::{FIREFOX, NODE, PYTHON, REDIS, System, is_at_least};
+    use super::{FIREFOX, NODE, PYTHON, REDIS, System, builds_the_page};
 
     #[test]
     fn one_command_installs_all_that_the_system_has_packages_for() {
@@ -228,12 +233,14 @@ mod tests {
     }
 
     #[test]
-    fn versions_are_compared_by_their_numbers() {
-        for version in ["v20.19.0", "v22.1.0", "v100.0.0"] {
-            assert!(is_at_least(version, [20, 19]), "{version}");
+    fn only_the_versions_of_node_that_build_the_page_are_accepted() {
+        for version in ["v20.19.0", "v20.20.2", "v22.12.0", "v24.0.0", "v100.0.0"] {
+            assert!(builds_the_page(version), "{version}");
         }
-        for version in ["v20.9.0", "v18.20.4", "v8.0.0", ""] {
-            assert!(!is_at_least(version, [20, 19]), "{version}");
+        for version in [
+            "v20.9.0", "v21.0.0", "v21.7.3", "v22.0.0", "v22.11.0", "v8.0.0", "",
+        ] {
+            assert!(!builds_the_page(version), "{version}");
         }
     }
 }

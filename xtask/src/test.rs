@@ -1,66 +1,69 @@
 //! `cargo xtask test`: every test, in stages, the quickest to fail first.
 
-use std::fs::File;
-use std::hash::{BuildHasher, RandomState};
-use std::process::{Child, Command};
+use std::env;
+use std::num::NonZeroUsize;
+use std::thread::available_parallelism;
 use std::time::Instant;
-use std::{env, io};
 
 use anyhow::{Context, Result, ensure};
-use xshell::{Shell, cmd};
+use xshell::{Cmd, Shell, cmd};
 
+use crate::background::Background;
 use crate::site::NPM;
 use crate::system::{self, Need};
-use crate::{install, site};
-
-/// Every native test uses the build of these options: other packages or features would compile the core again.
-/// `flotilla-bindgen` has no tests, and its large dependencies would be compiled a second time.
-pub(crate) const BUILD: [&str; 4] = [
-    "--locked",
-    "--workspace",
-    "--exclude=flotilla-bindgen",
-    "--all-features",
-];
+use crate::{install, seed, site};
 
 /// The sweep runs each of its seeds in every mode. The fixed ones begin at 0.
 const FIXED_SEEDS: u64 = 50;
-const FRESH_SEEDS: u64 = 10;
+const NEW_SEEDS: u64 = 10;
+
+/// Cargo builds one thing at a time in a target folder, so WebAssembly's tests have their own.
+const WASM_TARGET: &str = "target/wasm-tests";
 
 type Stage = (&'static str, fn(&Shell, &Plan) -> Result<()>);
 
-const STAGES: [Stage; 10] = [
+/// The native stages use the build of a plain `cargo test`: other packages or features would compile the core again.
+const STAGES: [Stage; 11] = [
     (
         "fmt",
         |sh, _| Ok(cmd!(sh, "cargo fmt --all --check").run()?),
     ),
     ("clippy", |sh, _| clippy(sh)),
     ("doc", |sh, _| {
-        let doc = cmd!(sh, "cargo doc {BUILD...} --no-deps");
+        let doc = cmd!(sh, "cargo doc --locked --workspace --no-deps");
         Ok(doc.env("RUSTDOCFLAGS", "-D warnings").run()?)
     }),
     ("native", |sh, _| {
-        Ok(cmd!(sh, "cargo test {BUILD...}").run()?)
+        nextest(sh, &[])?;
+        Ok(cmd!(sh, "cargo test --locked --doc").run()?)
     }),
+    ("external", |sh, _| nextest(sh, &["--test", "external"])),
     ("sweep", |sh, _| sweep(sh)),
     ("wasm-node", |sh, _| {
-        let test = install::wasm_pack(sh)?.args(["--node", "tests"]);
-        Ok(test.args(["--locked", "--test", "node"]).run()?)
+        Ok(wasm_pack(sh)?.args(["--node", "tests", "--locked"]).run()?)
     }),
     ("wasm-browser", |sh, _| wasm_browser(sh)),
-    ("wasm-size", |sh, _| site::check_size(sh)),
+    ("wasm-size", |sh, _| {
+        site::build(sh, "page")?;
+        site::print_size(sh)
+    }),
     ("page-check", |sh, plan| {
-        // The types are the same in every profile.
-        site::bindings(sh, if plan.quick { "play" } else { "page" })?;
+        if !plan.has("wasm-size") {
+            // The types are the same in every profile.
+            site::bindings(sh, if plan.quick { "play" } else { "page" })?;
+        }
         cmd!(sh, "{NPM} --prefix www run check").run()?;
         Ok(cmd!(sh, "{NPM} --prefix www run lint").run()?)
     }),
-    ("page-e2e", |sh, _| {
-        site::build(sh, "page")?;
+    ("page-e2e", |sh, plan| {
+        if !plan.has("wasm-size") {
+            site::build(sh, "page")?;
+        }
         // Some tests record real servers.
-        cmd!(sh, "cargo build {BUILD...} --test all").run()?;
-        let firefox = system::firefox()?;
-        let test = site::in_browser(sh, "test:e2e")?;
-        Ok(test.env("FIREFOX_PATH", firefox).run()?)
+        build_programs(sh)?;
+        let shard = plan.shard.as_ref().map(|shard| format!("--shard={shard}"));
+        let test = site::in_browser(sh, "test:e2e")?.arg("--").args(shard);
+        Ok(test.env("FIREFOX_PATH", system::firefox()?).run()?)
     }),
 ];
 
@@ -74,14 +77,20 @@ const BACKGROUND_STAGES: [&[&str]; 2] = [&["wasm-node"], &["wasm-size", "page-ch
 const NEEDS: [(&Need, &[&str]); 6] = [
     (
         &system::C_COMPILER,
-        &["clippy", "doc", "native", "sweep", "page-e2e"],
+        &["clippy", "doc", "native", "external", "sweep", "page-e2e"],
     ),
     (
         &system::NODE,
-        &["native", "wasm-node", "wasm-size", "page-check", "page-e2e"],
+        &[
+            "external",
+            "wasm-node",
+            "wasm-size",
+            "page-check",
+            "page-e2e",
+        ],
     ),
-    (&system::PYTHON, &["native"]),
-    (&system::REDIS, &["native"]),
+    (&system::PYTHON, &["external"]),
+    (&system::REDIS, &["external"]),
     (&system::CHROMIUM, &["wasm-browser", "page-e2e"]),
     (&system::FIREFOX, &["page-e2e"]),
 ];
@@ -92,6 +101,8 @@ pub(crate) struct Plan {
     pub(crate) only: Vec<String>,
     /// Leaves out the [`SLOW_STAGES`], unless `only` names them.
     pub(crate) quick: bool,
+    /// The part of the page's tests to run, like `1/2`.
+    pub(crate) shard: Option<String>,
 }
 
 impl Plan {
@@ -150,7 +161,7 @@ fn install_programs(sh: &Shell, plan: &Plan) -> Result<()> {
     if plan.has("page-e2e") {
         install::page_browser(sh)?;
     }
-    if plan.has("native") {
+    if plan.has("external") {
         install::redis_clients(sh)?;
         install::redis_oracle(sh);
         install::newer_servers(sh);
@@ -158,70 +169,52 @@ fn install_programs(sh: &Shell, plan: &Plan) -> Result<()> {
     Ok(())
 }
 
-/// Stages that another process of this program runs. It gives way to the tests if the system can.
-struct Background {
-    stages: &'static [&'static str],
-    child: Child,
-    output: File,
-}
-
-impl Background {
-    fn start(stages: &'static [&'static str]) -> Result<Background> {
-        let program = env::current_exe()?;
-        let path = program.with_file_name(format!("{}.log", stages[0]));
-        let log = File::create(&path)?;
-        let mut command = Command::new(install::on_path(&["nice"]).unwrap_or(program.clone()));
-        if command.get_program() != program {
-            command.arg(program);
-        }
-        command.arg("test");
-        command.args(stages.iter().flat_map(|stage| ["--only", stage]));
-        Ok(Background {
-            stages,
-            output: File::open(path)?,
-            child: command.stdout(log.try_clone()?).stderr(log).spawn()?,
-        })
-    }
-
-    /// Waits for its end, and prints its output once.
-    fn finish(&mut self) -> Result<()> {
-        let status = self.child.wait()?;
-        io::copy(&mut self.output, &mut io::stderr())?;
-        ensure!(status.success(), "{} failed", self.stages.join(" or "));
-        Ok(())
-    }
-}
-
-/// It ends with a stage that fails, or it would write the same files as the next attempt.
-impl Drop for Background {
-    fn drop(&mut self) {
-        let _ = self.child.kill().and_then(|()| self.child.wait());
-    }
-}
-
+/// The core is checked twice: natively without the feature `typescript`, and for WebAssembly with it.
 fn clippy(sh: &Shell) -> Result<()> {
-    let all = ["--all-targets", "--all-features"];
-    let wasm = ["--target", "wasm32-unknown-unknown"];
-    let strict = ["--", "-D", "warnings"];
-    cmd!(sh, "cargo clippy {BUILD...} --all-targets {strict...}").run()?;
-    cmd!(sh, "cargo clippy --locked -p flotilla-bindgen {strict...}").run()?;
-    let web = ["-p", "flotilla-web", "-p", "flotilla-tests"];
-    cmd!(
-        sh,
-        "cargo clippy --locked {web...} {all...} {wasm...} {strict...}"
-    )
-    .run()?;
-    // Without its features, which all other packages switch on.
-    Ok(cmd!(
-        sh,
-        "cargo clippy --locked -p flotilla-core {wasm...} {strict...}"
-    )
-    .run()?)
+    let wasm = "--target=wasm32-unknown-unknown";
+    let folder = format!("--target-dir={WASM_TARGET}");
+    for options in [
+        &["--all-targets"][..],
+        &["--test=external"],
+        &[
+            wasm,
+            &folder,
+            "--package=flotilla-web",
+            "--package=flotilla-tests",
+            "--all-targets",
+        ],
+        // Without `mutants` and `directory`, which only this crate and `flotilla-types` look at.
+        &[wasm, &folder, "--package=flotilla-storage"],
+    ] {
+        cmd!(sh, "cargo clippy --locked {options...} -- -D warnings").run()?;
+    }
+    Ok(())
 }
 
-/// Runs the program that the stage `native` has built for its tests, with assertions and overflow checks.
+/// `.config/nextest.toml` says how many of the threads a test takes.
+fn nextest(sh: &Shell, targets: &[&str]) -> Result<()> {
+    let program = install::nextest(sh)?;
+    let threads = (2 * available_parallelism().map_or(1, NonZeroUsize::get)).to_string();
+    let test = cmd!(
+        sh,
+        "{program} nextest run --locked --test-threads {threads} {targets...}"
+    );
+    Ok(test
+        .env("PROPTEST_RNG_SEED", new_seed(sh)?.to_string())
+        .run()?)
+}
+
+fn new_seed(sh: &Shell) -> Result<u64> {
+    Ok(seed::of(&sh.current_dir().join("core"))?)
+}
+
+/// The server and the tools, as the native tests use them: with assertions and overflow checks.
+fn build_programs(sh: &Shell) -> Result<()> {
+    Ok(cmd!(sh, "cargo build --locked --test all").run()?)
+}
+
 fn sweep(sh: &Shell) -> Result<()> {
-    cmd!(sh, "cargo build {BUILD...} --test all").run()?;
+    build_programs(sh)?;
     // This program is target/debug/xtask, wherever `target` is.
     let program = env::current_exe()?.with_file_name("flotilla-tools");
     let fixed = format!("0..{FIXED_SEEDS}");
@@ -231,25 +224,25 @@ fn sweep(sh: &Shell) -> Result<()> {
         "{program} sweep --seeds {fixed} {also...} --require-coverage"
     )
     .run()?;
-    // 40 random bits: a scenario's seed has at most 53.
-    let first = RandomState::new().hash_one(()) >> 24;
-    let fresh = format!("{first}..{}", first + FRESH_SEEDS);
-    eprintln!("\nFresh seeds: {fresh}");
-    let run = cmd!(sh, "{program} sweep --seeds {fresh}").run();
+    let first = new_seed(sh)?;
+    let new = format!("{first}..{}", first + NEW_SEEDS);
+    eprintln!("\nNew seeds, from the content of core: {new}");
+    let run = cmd!(sh, "{program} sweep --seeds {new}").run();
     run.with_context(|| {
         format!(
-            "the next test draws other seeds, so add the run that failed to tests/seeds/failed.txt; \
-             `cargo xtask sweep --seeds {fresh}` repeats it"
+            "any change in core gives other seeds, so add the run that failed to tests/seeds/failed.txt; \
+             `cargo xtask sweep --seeds {new}` repeats it"
         )
     })
 }
 
+fn wasm_pack(sh: &Shell) -> Result<Cmd<'_>> {
+    let target = sh.current_dir().join(WASM_TARGET);
+    Ok(install::wasm_pack(sh)?.env("CARGO_TARGET_DIR", target))
+}
+
 fn wasm_browser(sh: &Shell) -> Result<()> {
-    let driver = system::chromedriver()?;
-    let test = install::wasm_pack(sh)?.args(["--headless", "--chrome", "--chromedriver"]);
-    // The limits, in seconds, are for a busy machine with two cores.
-    let test = test.env("WASM_BINDGEN_TEST_TIMEOUT", "300");
-    let test = test.env("WASM_BINDGEN_TEST_DRIVER_TIMEOUT", "60");
-    let test = test.arg(driver).arg("web");
-    Ok(test.args(["--locked", "--test", "browser"]).run()?)
+    let test = wasm_pack(sh)?.args(["--headless", "--chrome", "--chromedriver"]);
+    let test = test.arg(system::chromedriver()?).args(["web", "--locked"]);
+    Ok(test.run()?)
 }

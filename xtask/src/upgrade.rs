@@ -21,5 +21,5 @@ pub(crate) fn run(sh: &Shell) -> Result<()> {
         let (old, level) = (inside.current_dir().join(server), release.level.to_string());
         cmd!(sh, "{upgrade} {old} {new} {level}").run()?;
     }
-    interface::run(sh)
+    interface::run(sh, None)
 }

@@ -2,8 +2,8 @@
 //! release, replaces them again and raises the level.
 //!
 //! While the cluster has both programs, each of them leads once and sends a snapshot to the other. One
-//! history covers it all, so each program must return what the other one stored. At the end, the release must
-//! refuse a log and a snapshot of the newest level, and leave their data whole.
+//! history covers it all, so each program must return what the other one stored. At the end, a release that lacks
+//! the newest level must refuse a log and a snapshot of it, and leave their data whole.
 
 use anyhow::{Context, Result, bail, ensure};
 use clap::Parser;
@@ -47,7 +47,10 @@ const NEW_COMMANDS: &str = "local seen = { redis.pcall('swapdb', 5, 6), \
 fn main() -> Result<()> {
     let Cli { old, new, level } = Cli::parse();
     replace(&old, &new, level)?;
-    go_back_too_late(&old, &new)
+    if level < Level::NEWEST.number() {
+        go_back_too_late(&old, &new)?;
+    }
+    Ok(())
 }
 
 fn ok() -> Reply {
@@ -136,17 +139,22 @@ fn replace(old: &Path, new: &Path, old_level: u8) -> Result<()> {
 /// In a cluster of both programs, `node` runs the new one.
 fn stays_at_its_level(cluster: &Cluster, node: usize, level: u8) -> Result<()> {
     let mut client = cluster.client(node)?;
-    let refusal = raise(cluster, node, Level::NEWEST.number())?;
-    ensure!(
-        matches!(&refusal, Reply::Error(why) if why.contains("the level stays")),
-        "at level {level}, the raise gets {refusal:?}"
-    );
+    if level < Level::NEWEST.number() {
+        let refusal = raise(cluster, node, Level::NEWEST.number())?;
+        ensure!(
+            matches!(&refusal, Reply::Error(why) if why.contains("the level stays")),
+            "at level {level}, the raise gets {refusal:?}"
+        );
+    }
     for command in [&["SWAPDB", "5", "6"], &["EVAL", NEW_COMMANDS, "0"]] {
         let reply = client.ask(command)?;
-        ensure!(
-            matches!(&reply, Reply::Error(why) if why.contains("needs level") || why.contains("unknown command")),
-            "at level {level}, {command:?} gets {reply:?}"
-        );
+        let is_right = match level {
+            3.. => reply == ok(),
+            _ => {
+                matches!(&reply, Reply::Error(why) if why.contains("needs level") || why.contains("unknown command"))
+            }
+        };
+        ensure!(is_right, "at level {level}, {command:?} gets {reply:?}");
     }
     Ok(())
 }

@@ -1,0 +1,121 @@
+//! A clone works on the file systems of macOS and Windows, where case does not count.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::Path;
+
+use crate::files;
+
+const SCRIPTS: [&str; 4] = [".ts", ".js", ".mjs", ".svelte"];
+
+/// What Vite and TypeScript add to the name in an import.
+const ENDINGS: [&str; 8] = [
+    "",
+    ".ts",
+    ".d.ts",
+    ".js",
+    ".mjs",
+    ".json",
+    "/index.ts",
+    "/index.js",
+];
+
+/// `files` are names with their texts.
+fn faults(files: &[(&str, &str)]) -> Vec<String> {
+    let (mut faults, mut known) = (Vec::new(), BTreeMap::new());
+    for (file, _) in files {
+        let folders = file.match_indices('/').map(|(end, _)| &file[..end]);
+        for path in folders.chain([*file]) {
+            match known.insert(path.to_lowercase(), path) {
+                Some(other) if other != path => faults.push(format!("{path} is also {other}")),
+                _ => {}
+            }
+        }
+        if file.split('/').any(is_refused_by_windows) {
+            faults.push(format!("Windows refuses the name {file}"));
+        }
+    }
+    for (file, text) in files {
+        for named in relative_paths(file, text) {
+            for tried in ENDINGS.map(|ending| format!("{named}{ending}")) {
+                match known.get(&tried.to_lowercase()) {
+                    Some(other) if *other != tried => {
+                        faults.push(format!("{file} names {named}, and may get {other}"));
+                    }
+                    _ => {}
+                }
+            }
+        }
+    }
+    faults
+}
+
+fn is_refused_by_windows(name: &str) -> bool {
+    let stem = name.split('.').next().unwrap_or(name).to_lowercase();
+    let is_numbered = |device| stem.len() == 4 && stem.trim_end_matches(char::is_numeric) == device;
+    ["con", "prn", "aux", "nul"].contains(&&*stem)
+        || ["com", "lpt"].into_iter().any(is_numbered)
+        || name.contains(['<', '>', ':', '"', '\\', '|', '?', '*'])
+        || name.ends_with(['.', ' '])
+}
+
+/// What the strings of a script name that begin with `./` or `../`.
+fn relative_paths(file: &str, text: &str) -> Vec<String> {
+    let resolve = |relative: &str| {
+        let mut path = Vec::from_iter(file.split('/'));
+        path.pop();
+        for part in relative.split('/') {
+            match part {
+                "." => {}
+                ".." => drop(path.pop()),
+                name => path.push(name),
+            }
+        }
+        path.join("/")
+    };
+    let strings = text.split(['\'', '"', '`', '?']);
+    let relative = strings.filter(|it| it.starts_with("./") || it.starts_with("../"));
+    relative.map(resolve).collect()
+}
+
+#[test]
+fn no_name_or_import_of_the_project_depends_on_case() -> std::io::Result<()> {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
+    let mut all = Vec::new();
+    for name in files::below(&root)? {
+        let text = match SCRIPTS.iter().any(|ending| name.ends_with(ending)) {
+            true => String::from_utf8_lossy(&fs::read(root.join(&name))?).into_owned(),
+            false => String::new(),
+        };
+        all.push((name, text));
+    }
+    assert!(
+        all.iter()
+            .any(|(name, text)| !relative_paths(name, text).is_empty())
+    );
+    let all = Vec::from_iter(all.iter().map(|(name, text)| (&**name, &**text)));
+    assert_eq!(faults(&all), [""; 0]);
+    Ok(())
+}
+
+#[test]
+fn each_kind_of_fault_is_found() {
+    let files = [
+        ("app/Panel.svelte", ""),
+        ("app/panel.svelte.ts", ""),
+        (
+            "ui/a.ts",
+            "import { panel } from '../app/panel.svelte';\nimport './B';",
+        ),
+        ("ui/b.ts", "import './a';"),
+        ("UI/c.ts", ""),
+        ("src/aux.rs", ""),
+    ];
+    let expected = [
+        "UI is also ui",
+        "Windows refuses the name src/aux.rs",
+        "ui/a.ts names app/panel.svelte, and may get app/Panel.svelte",
+        "ui/a.ts names ui/B, and may get ui/b.ts",
+    ];
+    assert_eq!(faults(&files), expected);
+}

@@ -1,0 +1,55 @@
+//! The seed of the tests' new random runs. It changes with the core, so one commit has one verdict.
+
+use std::path::Path;
+use std::{fs, io};
+
+use crate::files;
+
+/// Editors and file managers leave files with other endings.
+const ENDINGS: [&str; 3] = [".rs", ".toml", ".txt"];
+
+/// A hash of the files below `folder`. It has 40 bits, since a scenario's seed has at most 53.
+pub(crate) fn of(folder: &Path) -> io::Result<u64> {
+    // FNV-1a: the hasher of the standard library may change with Rust's version.
+    let mut hash: u64 = 0xcbf2_9ce4_8422_2325;
+    for name in files::below(folder)? {
+        let is_hidden = name.split('/').any(|part| part.starts_with('.'));
+        if !is_hidden && ENDINGS.iter().any(|ending| name.ends_with(ending)) {
+            let bytes = name.bytes().chain(fs::read(folder.join(&name))?);
+            // On Windows, git adds a carriage return to each line.
+            for byte in bytes.filter(|byte| *byte != b'\r') {
+                hash = (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3);
+            }
+        }
+    }
+    Ok((hash ^ hash >> 40) % (1 << 40))
+}
+
+#[cfg(test)]
+mod tests {
+    use xshell::Shell;
+
+    fn seed(files: &[(&str, &str)]) -> u64 {
+        let sh = Shell::new().expect("a shell");
+        let folder = sh.create_temp_dir().expect("a folder");
+        for (name, text) in files {
+            sh.write_file(folder.path().join(name), text)
+                .expect("writable");
+        }
+        super::of(folder.path()).expect("readable")
+    }
+
+    #[test]
+    fn only_the_source_decides_the_seed() {
+        let first = seed(&[("raft/lib.rs", "a\nb\n")]);
+        let on_a_laptop = [
+            ("raft/lib.rs", "a\r\nb\r\n"),
+            ("raft/lib.rs~", "a"),
+            ("raft/._lib.rs", "a"),
+            ("target/built.rs", "a"),
+        ];
+        assert_eq!(seed(&on_a_laptop), first);
+        assert_ne!(seed(&[("raft/lib.rs", "a\nc\n")]), first);
+        assert_ne!(seed(&[("sim/lib.rs", "a\nb\n")]), first);
+    }
+}
