@@ -14,19 +14,35 @@ env:
   RUSTUP_TOOLCHAIN: 1.95.0
 
 jobs:
+  # Together, these run every stage of `cargo xtask test`.
   test:
+    name: ${{ matrix.name }}
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { name: lints, cache: lints, options: --only fmt --only clippy --only doc }
+          - { name: native, cache: native, options: --only native --only external }
+          - { name: sweep, cache: sweep, options: --only sweep }
+          - { name: WebAssembly, cache: wasm, options: --only wasm-node --only wasm-browser }
+          - { name: page 1, cache: page, options: --only wasm-size --only page-check --only page-e2e --shard 1/2 }
+          - { name: page 2, cache: page, options: --only page-e2e --shard 2/2 }
     # It comes with Node.js, Chrome, ChromeDriver and Firefox, and has Redis 7.0 like Debian 12.
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@v5
-      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --target wasm32-unknown-unknown --component rustfmt,clippy
+      - uses: ./.github/actions/prepare
+        with:
+          cache: ${{ matrix.cache }}
       - name: Install the system packages that the tests need
         run: |
           cargo xtask packages > "$RUNNER_TEMP/packages"
           sudo apt-get update
           xargs sudo apt-get install --yes < "$RUNNER_TEMP/packages"
-      - run: cargo xtask test
+      # With it, the tests get Redis 7.2, nextest and wasm-pack without compiling them.
+      - uses: mamba-org/setup-micromamba@v2
+      - run: cargo xtask test ${{ matrix.options }}
 
   interface:
     runs-on: ubuntu-latest
@@ -34,9 +50,11 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with:
-          # The release is a commit of the history.
+          # The releases are commits of the history.
           fetch-depth: 0
-      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
+      - uses: ./.github/actions/prepare
+        with:
+          cache: interface
       - run: cargo xtask interface
 
   play:
@@ -79,7 +97,9 @@ jobs:
       url: ${{ steps.deploy.outputs.page_url }}
     steps:
       - uses: actions/checkout@v5
-      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --target wasm32-unknown-unknown
+      - uses: ./.github/actions/prepare
+        with:
+          cache: page
       - run: cargo xtask build
       - uses: actions/upload-pages-artifact@v4
         with:
