@@ -75,6 +75,7 @@ fn for_new_cluster(about: &str) -> String {
         (" at level 2.", "."),
         ("From level 2 on, ", "To this number, "),
         ("From level 3 on, a ", "A "),
+        ("From level 3 on, in ", "In "),
     ];
     let changes = changes.into_iter();
     changes.fold(about.into(), |text, (from, to)| text.replace(from, to))
@@ -107,7 +108,9 @@ fn every_setting_of_a_scenario_is_documented() {
         "<!-- Generated from Scenario::tables",
         "<!-- End of the settings. -->",
     );
-    check("docs/scenario-settings.md", place, &tables.join("\n"));
+    let text = tables.join("\n");
+    assert!(!text.contains("level"), "`for_new_cluster` lacks a phrase");
+    check("docs/scenario-settings.md", place, &text);
 }
 
 #[test]
