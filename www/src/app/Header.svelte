@@ -9,12 +9,11 @@ import TriangleAlert from '@lucide/svelte/icons/triangle-alert';
 import { moreMenu, runMenu } from '../commands/menus';
 import { passText, unmetExpectations } from '../drawing/checks';
 import { formatCount } from '../drawing/words';
-import { search } from '../failure-search/search.svelte';
 import { phone } from '../ui/phone';
 import { getPage } from './page.svelte';
 
 const page = getPage();
-const { session, panel, lessons } = page;
+const { session, panel, lessons, search } = page;
 
 const isLoading = $derived(session.scenario === undefined);
 /** On phones, a lesson has its number only: there is no room for its name. */

@@ -4,7 +4,10 @@ import type { MenuEntry } from '../commands/menus';
 import { FaultTool } from '../commands/tool.svelte';
 import type { NodeView } from '../core/core';
 import type { Point } from '../drawing/geometry';
+import type { FormValues } from '../drawing/operations';
+import { Draft } from '../exercises/draft.svelte';
 import { Exercises } from '../exercises/exercises.svelte';
+import { Search } from '../failure-search/search.svelte';
 import { Keys } from '../keys/keys.svelte';
 import { Lessons } from '../lessons/lessons.svelte';
 import { Offline } from '../offline/offline.svelte';
@@ -56,6 +59,9 @@ export class Page {
   readonly scenarios = new Scenarios(this.session, this.lessons);
   readonly panel = new Panel(this.session);
   readonly exercises = new Exercises(this);
+  readonly draft = new Draft();
+  /** There is one search at a time, and it goes on while its panel is closed. */
+  readonly search = new Search();
   readonly recovery = new RecoverySteps(this.session, this.panel);
   readonly story = new Story(this.session, this.panel);
   readonly keys = new Keys(this.session, this.panel, this.lessons);
@@ -70,6 +76,9 @@ export class Page {
   readonly presenting = new Presenting(this.session, this.panel, () => this.steps);
   readonly theme = new ThemeChoice();
   readonly offline = new Offline();
+
+  /** A client's form opens as it was left. */
+  readonly requestForms = new Map<string, { name: string; values: FormValues }>();
 
   #wasPlaying = false;
   menu: OpenMenu | undefined = $state.raw();

@@ -1,19 +1,15 @@
-<script module lang="ts">
-import { type FormValues, INITIAL_VALUES } from '../drawing/operations';
-
-/** A client's form opens as it was left. */
-const forms = new Map<string, { name: string; values: FormValues }>();
-</script>
-
 <script lang="ts">
 import Send from '@lucide/svelte/icons/send';
 import X from '@lucide/svelte/icons/x';
 import { untrack } from 'svelte';
+import { getPage } from '../app/page.svelte';
 import type { Action, Field, Operation, Verb } from '../core/core';
 import {
   buildRequest,
+  type FormValues,
   fieldLabel,
   formValues,
+  INITIAL_VALUES,
   readName,
   requestName,
   requestText,
@@ -42,6 +38,7 @@ let {
   send: (operation: Operation) => void;
 } = $props();
 
+const forms = getPage().requestForms;
 /** Another run begins before this form closes. */
 const kept = untrack(() => owner);
 const opensWith = untrack(() =>

@@ -1,7 +1,10 @@
 <script lang="ts">
 import Plus from '@lucide/svelte/icons/plus';
 import { SvelteMap } from 'svelte/reactivity';
-import { choicesOf, draft } from './draft.svelte';
+import { getPage } from '../app/page.svelte';
+import { choicesOf } from './draft.svelte';
+
+const { draft } = getPage();
 </script>
 
 <section aria-label="Questions">

@@ -11,12 +11,12 @@ import { toFragment } from '../share/link';
 import PanelBody from '../ui/PanelBody.svelte';
 import PanelHeader from '../ui/PanelHeader.svelte';
 import DraftQuestions from './DraftQuestions.svelte';
-import { draft, toQuestion } from './draft.svelte';
+import { toQuestion } from './draft.svelte';
 import Option from './Option.svelte';
 import { VERB_GROUPS, verbList } from './verbs';
 
 /** Makes an exercise of the run on the screen: the teacher's own actions are its solution. */
-const { session } = getPage();
+const { session, draft } = getPage();
 /** Earlier actions are always given to the students. */
 const MAX_LISTED = 30;
 

@@ -14,7 +14,7 @@ export interface DraftQuestion {
 /** What the teacher has switched on or off; the rest has its default. */
 type Switched = Record<string, boolean>;
 
-class Draft {
+export class Draft {
   name = $state('');
   task = $state('');
   questions: DraftQuestion[] = $state([]);
@@ -34,8 +34,6 @@ class Draft {
     this.#run = run;
   }
 }
-
-export const draft = new Draft();
 
 export const choicesOf = ({ choices }: DraftQuestion): string[] => [
   ...new Set(

@@ -39,7 +39,7 @@ const NOTHING: Tally = {
 /** Tests read it from `data-phase`. */
 type Phase = 'idle' | 'hunting' | 'shrinking' | 'found' | 'stopped' | 'failed';
 
-class Search {
+export class Search {
   phase: Phase = $state('idle');
   options: SearchOptions | undefined = $state.raw();
   /** The known bug that the search should show; undefined if any failure will do. */
@@ -166,6 +166,3 @@ export class ScenarioTrial {
     if ('error' in report || ('ran' in report && report.ran.over)) this.#workers.stop();
   }
 }
-
-/** There is one search at a time, and it goes on while its panel is closed. */
-export const search = new Search();

@@ -2,12 +2,11 @@
 import { SvelteSet } from 'svelte/reactivity';
 import { getPage } from '../app/page.svelte';
 import type { FailureView } from '../core/core';
-import { search } from '../failure-search/search.svelte';
 import PanelBody from '../ui/PanelBody.svelte';
 import PanelHeader from '../ui/PanelHeader.svelte';
 import SearchProgress, { FAULT_NAMES } from './SearchProgress.svelte';
 
-const { session } = getPage();
+const { session, search } = getPage();
 const { modes, subjects, coverage, mutants } = $derived(session.catalogue);
 
 /** Faults whose checkbox was changed. */

@@ -3,13 +3,13 @@ import { onDestroy } from 'svelte';
 import { getPage } from '../app/page.svelte';
 import type { FailureView } from '../core/core';
 import { formatTime } from '../drawing/words';
-import { ScenarioTrial, search } from '../failure-search/search.svelte';
+import { ScenarioTrial } from '../failure-search/search.svelte';
 import PanelBody from '../ui/PanelBody.svelte';
 import PanelHeader from '../ui/PanelHeader.svelte';
 import SearchField from '../ui/SearchField.svelte';
 import SearchProgress from './SearchProgress.svelte';
 
-const { session } = getPage();
+const { session, search } = getPage();
 const { subjects, modes, coverage } = $derived(session.catalogue);
 const on = $derived(session.scenario?.mutants ?? []);
 const trial = new ScenarioTrial();

@@ -15,11 +15,12 @@ export const FAULT_NAMES: Record<string, string> = {
 </script>
 
 <script lang="ts">
+import { getPage } from '../app/page.svelte';
 import { formatCount } from '../drawing/words';
-import { search } from '../failure-search/search.svelte';
 
 /** How far the search is, and what it found. */
 let { coverage, onopen }: { coverage: readonly string[]; onopen: () => void } = $props();
+const { search } = getPage();
 
 const nameOf = (mode: string): string => FAULT_NAMES[mode] ?? mode;
 const { format } = new Intl.NumberFormat('en');
