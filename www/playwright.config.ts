@@ -4,12 +4,13 @@ import { ADDRESS, args, BASE, executablePath, PORT } from './e2e/browser';
 export default defineConfig({
   testDir: 'e2e',
   fullyParallel: true,
-  workers: 2,
+  // More than two cores: many tests wait while a run plays.
+  workers: 3,
   forbidOnly: true,
   timeout: 180_000,
   // A busy machine of two cores needs longer than a person would wait.
   expect: { timeout: 20_000 },
-  reporter: [['list']],
+  reporter: [['./e2e/slowest.ts'], ['list']],
   use: {
     baseURL: ADDRESS,
     viewport: { width: 1280, height: 800 },

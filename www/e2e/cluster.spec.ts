@@ -1,5 +1,6 @@
 /** Someone watches the cluster, breaks it, and sees it recover. */
 import {
+  alone,
   card,
   choose,
   command,
@@ -201,7 +202,7 @@ test('a client sets a key and reads it', async ({ page }) => {
   await expect(panel(page).locator('[data-kind="answered"]')).toHaveCount(2);
 });
 
-test('a tip opens when the pointer moves, not when a button comes under it', async ({ page }) => {
+alone('a tip opens when the pointer moves, not when a button comes under it', async ({ page }) => {
   await open(page);
   await card(page, 1);
   const close = panel(page).getByRole('button', { name: 'Close' });

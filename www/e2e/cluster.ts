@@ -1,30 +1,41 @@
 /** What a person does on the page and sees there, for the tests to speak of. */
-import { AxeBuilder } from '@axe-core/playwright';
-import { test as base, expect, type Locator, type Page } from '@playwright/test';
+import { readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { expect, type Locator, type Page } from '@playwright/test';
+import type Axe from 'axe-core';
+import { Tab } from './tab';
 
 declare const flotilla: { stepForward: () => Promise<void> };
-declare const scheduler: { yield: () => Promise<void> };
+declare const scheduler: {
+  yield: () => Promise<void>;
+  postTask: (task: () => void, options: { delay: number }) => Promise<void>;
+};
+declare const axe: typeof Axe;
 
-/** A test whose page must tell no error to the console. */
-export const test = base.extend<{ quiet: undefined }>({
-  quiet: [
-    async ({ page }, use) => {
-      const errors: string[] = [];
-      page.on('console', (message) => {
-        if (message.type() === 'error') errors.push(message.text());
-      });
-      page.on('pageerror', (error) => errors.push(error.message));
-      await use(undefined);
-      expect(errors, 'errors told to the console').toEqual([]);
-    },
-    { auto: true },
-  ],
-});
+export { alone, FIRST_VISIT, loud, MOTION, test } from './fixtures';
 export { expect };
 
+/**
+ * Waits for an element, and returns its `data-` attributes. The loop runs in the page, because Playwright looks
+ * again only after up to half a second.
+ */
+function until(page: Page, selector: string): Promise<DOMStringMap> {
+  return page.evaluate(async (wanted) => {
+    for (let looks = 0; looks < 5_000; looks += 1) {
+      const found = document.querySelector<HTMLElement>(wanted);
+      if (found) return { ...found.dataset };
+      // Unlike a timer, it also runs while a test has stopped the page's clock.
+      await scheduler.postTask(() => undefined, { delay: 5 });
+    }
+    throw new Error(`nothing matches ${wanted}`);
+  }, selector);
+}
+
+const SETTLED = 'html:not(:has(main[aria-label="Cluster"][aria-busy="true"]))';
+
 export async function open(page: Page, hash = ''): Promise<void> {
-  await page.goto(`./${hash}`);
-  await expect(page.locator('[data-node="1"]')).toBeVisible();
+  await Tab.show(page, `./${hash}`);
+  await until(page, `${SETTLED} [data-node="1"]`);
 }
 
 /** Holds back a file of the site. The result lets it through, once the page has asked for it. */
@@ -47,27 +58,18 @@ export const alertOf = (page: Page) => page.getByRole('alert');
 
 /** Everything asked of the core is done and drawn. */
 export async function settled(page: Page): Promise<void> {
-  await expect(page.locator('main[aria-label="Cluster"][aria-busy="true"]')).toHaveCount(0);
+  await until(page, SETTLED);
 }
 
 /** Opens a lesson by its address, and waits until its run has reached the lesson's moment. */
 export async function openLesson(page: Page, id: string): Promise<void> {
-  await page.goto(`./?lesson=${id}`);
-  await expect(page.locator(`[data-lesson="${id}"]`)).toBeVisible();
-  await settled(page);
+  await Tab.show(page, `./?lesson=${id}`);
+  await until(page, `${SETTLED} [data-lesson="${id}"]`);
 }
 
-const clock = (page: Page) => page.locator('output[data-time]');
-
-export async function time(page: Page): Promise<number> {
-  await settled(page);
-  return Number(await clock(page).getAttribute('data-time'));
-}
-
-export async function step(page: Page): Promise<number> {
-  await settled(page);
-  return Number(await clock(page).getAttribute('data-step'));
-}
+const clock = (page: Page): Promise<DOMStringMap> => until(page, `${SETTLED} output[data-time]`);
+export const time = async (page: Page): Promise<number> => Number((await clock(page)).time);
+export const step = async (page: Page): Promise<number> => Number((await clock(page)).step);
 
 /** What the caption says about the moment shown. */
 export const present = (page: Page) => page.locator('[data-present]');
@@ -144,19 +146,34 @@ export async function goTo(page: Page, moment: number): Promise<void> {
   await settled(page);
 }
 
+const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
+
 /** Axe finds nothing on the page, or in a part of it; with `rule`, by that rule alone. */
 export async function accessible(
   page: Page,
   state?: string,
-  part?: string,
+  part = 'html',
   rule?: string,
 ): Promise<void> {
-  // The page has no frames, and only violations are read: both save most of the time of a scan.
-  const axe = new AxeBuilder({ page }).setLegacyMode().options({ resultTypes: ['violations'] });
-  if (part) axe.include(part);
-  if (rule) axe.withRules(rule);
-  const found = await axe.analyze();
-  const told = found.violations.map((one) => `${one.id}: ${one.nodes[0]?.html}`);
+  if (!(await page.evaluate(() => 'axe' in window))) await page.evaluate(`${AXE};undefined`);
+  await until(page, `:is(${SETTLED}, ${SETTLED} *):is(${part})`);
+  const told = await page.evaluate(
+    async ([selector, only]) => {
+      // Colors count as they are when all has faded in. Svelte begins that after a first, empty animation.
+      for (const _ of ['empty', 'real']) {
+        for (const change of document.getAnimations())
+          if (change.effect?.getTiming().iterations === 1) change.finish();
+        await new Promise(requestAnimationFrame);
+      }
+      // Only violations are read, which saves much of the time of a scan.
+      const { violations } = await axe.run(selector === 'html' ? document : selector, {
+        resultTypes: ['violations'],
+        ...(only && { runOnly: [only] }),
+      });
+      return violations.map((one) => `${one.id}: ${one.nodes[0]?.html}`);
+    },
+    [part, rule] as const,
+  );
   expect(told, state).toEqual([]);
 }
 
@@ -166,17 +183,10 @@ export async function accessibleInBothThemes(
   state?: string,
   part?: string,
 ): Promise<void> {
-  const show = async (colorScheme: 'light' | 'dark'): Promise<void> => {
-    await page.emulateMedia({ colorScheme });
-    await page.evaluate(() => {
-      for (const change of document.getAnimations())
-        if (change instanceof CSSTransition) change.finish();
-    });
-  };
   await accessible(page, state, part);
-  await show('dark');
+  await page.emulateMedia({ colorScheme: 'dark' });
   await accessible(page, `${state ?? ''}, dark`, part, 'color-contrast');
-  await show('light');
+  await page.emulateMedia({ colorScheme: 'light' });
 }
 
 /** Nothing is wider than the screen, once the drawing has followed its size. */
@@ -195,9 +205,12 @@ export async function picture(page: Page): Promise<string> {
 /** Moves the speed slider up by so many notches. */
 export async function fasten(page: Page, times: number): Promise<void> {
   await page.getByRole('button', { name: / speed$/i }).click();
-  const slider = page.getByRole('slider', { name: 'Speed' });
-  await slider.focus();
-  for (let press = 0; press < times; press += 1) await page.keyboard.press('ArrowRight');
+  await page
+    .getByRole('slider', { name: 'Speed' })
+    .evaluate((slider: HTMLInputElement, notches) => {
+      slider.stepUp(notches);
+      slider.dispatchEvent(new Event('input', { bubbles: true }));
+    }, times);
   await page.keyboard.press('Escape');
 }
 
@@ -304,15 +317,15 @@ window = 64
 `;
 
 export async function drop(page: Page, name: string, text: string): Promise<void> {
-  const transfer = await page.evaluateHandle(
+  await page.evaluate(
     ([file, content]) => {
-      const data = new DataTransfer();
-      data.items.add(new File([content ?? ''], file ?? '', { type: 'application/toml' }));
-      return data;
+      const dataTransfer = new DataTransfer();
+      dataTransfer.items.add(new File([content], file, { type: 'application/toml' }));
+      const event = new DragEvent('drop', { dataTransfer, bubbles: true, cancelable: true });
+      document.querySelector('main')?.dispatchEvent(event);
     },
-    [name, text],
+    [name, text] as const,
   );
-  await page.dispatchEvent('main', 'drop', { dataTransfer: transfer });
   await settled(page);
 }
 

@@ -281,6 +281,7 @@ test('what a side of a partition can do covers no server and no link of a side',
       const stage = layoutStage(area, servers, 2);
       const room = { left: area.left, right: area.width - area.right, top: 64, bottom: 543 };
       const all = stage.nodes.map((_, at) => at + 1);
+      const wrong: string[] = [];
       for (let split = 1; split < 2 ** (servers - 1); split += 1) {
         const sides = [0, 1].map((bit) => all.filter((id) => ((split >> (id - 1)) & 1) === bit));
         const groups = sides.map((side) => ({
@@ -302,9 +303,10 @@ test('what a side of a partition can do covers no server and no link of a side',
               return x > left && x < right && y > top && y < bottom;
             }),
           );
-          expect(covered, `${sides.join(' | ')} on ${area.width} px`).toEqual([]);
+          if (covered.length > 0) wrong.push(sides.join(' | '));
         }
       }
+      expect(wrong, `on ${area.width} px`).toEqual([]);
     }
   }
 });

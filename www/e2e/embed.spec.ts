@@ -1,5 +1,5 @@
 /** The small form of the page fills the frame of an article. */
-import { accessible, expect, fits, leader, test } from './cluster';
+import { accessible, expect, fits, leader, alone as test } from './cluster';
 
 for (const [width, height] of [
   [800, 580],

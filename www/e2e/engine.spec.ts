@@ -1,9 +1,9 @@
 /** The core runs in a worker: in order, and interruptible. If it stops, the run can continue. */
 
 import { readFile } from 'node:fs/promises';
-import { test as bare, type Page } from '@playwright/test';
+import type { Page } from '@playwright/test';
 import type { Session } from '../src/session/session.svelte';
-import { drop, expect, open, SMALL, server, step, stepUntil, test, time } from './cluster';
+import { drop, expect, loud, open, SMALL, server, step, stepUntil, test, time } from './cluster';
 
 /** Presses a key often, before the core can answer once. */
 const press = (page: Page, key: string, times: number, shiftKey = false) =>
@@ -78,7 +78,7 @@ async function savedBy(page: Page): Promise<string> {
   return readFile(await (await saved).path(), 'utf8');
 }
 
-bare(
+loud(
   'if the core panics, what broke it can be saved, and the run continues before it',
   async ({ page }) => {
     await breakTheSecondAction(page);
@@ -109,7 +109,7 @@ bare(
   },
 );
 
-bare('after a panic, everything can start over', async ({ page }) => {
+loud('after a panic, everything can start over', async ({ page }) => {
   await breakTheSecondAction(page);
   await open(page);
   await page.keyboard.press('h');
@@ -119,7 +119,7 @@ bare('after a panic, everything can start over', async ({ page }) => {
   await expect(server(page, 1)).toBeVisible();
 });
 
-bare('if the worker stops answering, the run continues in another', async ({ page }) => {
+loud('if the worker stops answering, the run continues in another', async ({ page }) => {
   await page.clock.install();
   await open(page);
   await stepUntil(page, '.message');
@@ -143,7 +143,7 @@ bare('if the worker stops answering, the run continues in another', async ({ pag
   await expect.poll(() => step(page)).toBe(shown + 1);
 });
 
-bare('if the worker fails, the page says so at once', async ({ page }) => {
+loud('if the worker fails, the page says so at once', async ({ page }) => {
   await open(page);
   await page.workers()[0]?.evaluate(() => {
     setTimeout(() => {

@@ -2,6 +2,7 @@
 import type { Locator, Page } from '@playwright/test';
 import {
   accessible,
+  alone,
   CROWD,
   choose,
   command,
@@ -417,44 +418,46 @@ test.describe('with fingers', () => {
     await client.detach();
   }
 
-  test('a fault is tapped onto a server, links are cut, and a long press opens a menu', async ({
-    page,
-  }) => {
-    await page.getByRole('button', { name: 'Break something' }).tap();
-    await page.getByRole('menuitem', { name: 'Isolate' }).tap();
-    await server(page, 2).tap();
-    await expect(cuts(page)).toHaveCount(2);
-    await finger(page, await center(page, 2));
-    await page.getByRole('menuitem', { name: 'Heal its links' }).tap();
-    await expect(cuts(page)).toHaveCount(0);
-    const [from, to] = await across(page, 2, 3);
-    await finger(page, from, to);
-    await expect(page.locator('[data-cut="2<>3"]')).toHaveCount(1);
-  });
+  alone(
+    'a fault is tapped onto a server, links are cut, and a long press opens a menu',
+    async ({ page }) => {
+      await page.getByRole('button', { name: 'Break something' }).tap();
+      await page.getByRole('menuitem', { name: 'Isolate' }).tap();
+      await server(page, 2).tap();
+      await expect(cuts(page)).toHaveCount(2);
+      await finger(page, await center(page, 2));
+      await page.getByRole('menuitem', { name: 'Heal its links' }).tap();
+      await expect(cuts(page)).toHaveCount(0);
+      const [from, to] = await across(page, 2, 3);
+      await finger(page, from, to);
+      await expect(page.locator('[data-cut="2<>3"]')).toHaveCount(1);
+    },
+  );
 
-  test('a tap beside a menu only closes it, and a fault to place closes the sheet', async ({
-    page,
-  }) => {
-    const menu = page.getByRole('menu');
-    const button = page.getByRole('button', { name: 'Break something' });
-    await button.tap();
-    await expect(menu).toBeVisible();
-    const { x, y } = await center(page, 1);
-    await page.touchscreen.tap(x, y);
-    await expect(menu).toHaveCount(0);
-    await expect(panel(page)).toHaveCount(0);
-    await page.locator('[data-client="1"]').tap();
-    await expect(panel(page)).toBeVisible();
-    await button.tap();
-    await page.getByRole('menuitem', { name: 'Crash' }).tap();
-    await expect(panel(page)).toHaveCount(0);
-    await expect(page.getByText('Tap a server.')).toBeVisible();
-    await server(page, 2).tap();
-    await expect(server(page, 2)).toHaveAttribute('data-state', 'down');
-    await expect(panel(page)).toHaveCount(0);
-  });
+  alone(
+    'a tap beside a menu only closes it, and a fault to place closes the sheet',
+    async ({ page }) => {
+      const menu = page.getByRole('menu');
+      const button = page.getByRole('button', { name: 'Break something' });
+      await button.tap();
+      await expect(menu).toBeVisible();
+      const { x, y } = await center(page, 1);
+      await page.touchscreen.tap(x, y);
+      await expect(menu).toHaveCount(0);
+      await expect(panel(page)).toHaveCount(0);
+      await page.locator('[data-client="1"]').tap();
+      await expect(panel(page)).toBeVisible();
+      await button.tap();
+      await page.getByRole('menuitem', { name: 'Crash' }).tap();
+      await expect(panel(page)).toHaveCount(0);
+      await expect(page.getByText('Tap a server.')).toBeVisible();
+      await server(page, 2).tap();
+      await expect(server(page, 2)).toHaveAttribute('data-state', 'down');
+      await expect(panel(page)).toHaveCount(0);
+    },
+  );
 
-  test('a message is dragged aside', async ({ page }) => {
+  alone('a message is dragged aside', async ({ page }) => {
     const { message, at, along } = await moving(page);
     await finger(page, at, { x: at.x - along.y * 80, y: at.y + along.x * 80 });
     await expect(message).toHaveCount(0);

@@ -15,6 +15,8 @@ declare const flotilla: {
 let firefox: Browser;
 let page: Page;
 
+// One worker runs them all, so that Firefox starts once.
+test.describe.configure({ mode: 'default' });
 test.beforeAll(async () => {
   const executablePath = process.env.FIREFOX_PATH ?? '/usr/bin/firefox-esr';
   const args = ['--width=1280', '--height=885'];
@@ -27,6 +29,8 @@ test.beforeEach(async () => {
   page = await context.newPage();
   page.setDefaultTimeout(20_000);
 });
+// A page that stayed open would go on playing.
+test.afterEach(() => page.browserContext().close());
 
 const text = (selector: string) =>
   page
@@ -66,6 +70,7 @@ test('a link opens the moment at which it was made', async () => {
   await press('Copy link');
   await expect.poll(() => page.evaluate(() => location.hash)).toMatch(/^#s\d+=/);
   const [link, shown] = [await page.evaluate(() => location.href), await moment()];
+  await page.browserContext().close();
   const other = await firefox.createBrowserContext();
   page = await other.newPage();
   await page.goto(link);

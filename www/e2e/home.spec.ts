@@ -1,6 +1,7 @@
 /** Lessons and scenarios, from which a run is chosen. */
 import {
   accessible,
+  alone,
   choose,
   command,
   expect,
@@ -39,38 +40,39 @@ test('the run stands still behind it, and goes on after Esc', async ({ page }) =
   await expect(play(page, 'Play')).toBeVisible();
 });
 
-test('it offers lessons that are not done, clusters of three sizes and a search', async ({
-  page,
-}) => {
-  await page.addInitScript(() => {
-    const done = ['leader-crash', 'election'];
-    localStorage.setItem('flotilla.lessons', JSON.stringify({ done, greeted: true }));
-  });
-  await open(page);
-  await openHome(page);
-  const lessons = page.locator('[data-entry-lesson]');
-  await expect(lessons).toHaveCount(4);
-  await expect(lessons.first()).toContainText('How a write is stored');
+alone(
+  'it offers lessons that are not done, clusters of three sizes and a search',
+  async ({ page }) => {
+    await page.addInitScript(() => {
+      const done = ['leader-crash', 'election'];
+      localStorage.setItem('flotilla.lessons', JSON.stringify({ done, greeted: true }));
+    });
+    await open(page);
+    await openHome(page);
+    const lessons = page.locator('[data-entry-lesson]');
+    await expect(lessons).toHaveCount(4);
+    await expect(lessons.first()).toContainText('How a write is stored');
 
-  await page.getByRole('button', { name: 'Empty cluster of 5 servers' }).click();
-  await expect(home(page)).toHaveCount(0);
-  await expect(page.locator('[data-node]')).toHaveCount(5);
+    await page.getByRole('button', { name: 'Empty cluster of 5 servers' }).click();
+    await expect(home(page)).toHaveCount(0);
+    await expect(page.locator('[data-node]')).toHaveCount(5);
 
-  await openHome(page);
-  await page.getByRole('button', { name: /^Find a failure/ }).click();
-  await expect(page.locator('[data-panel="failure"]')).toBeVisible();
-  await expect(server(page, 1)).toBeVisible();
-  await panel(page).getByRole('button', { name: 'Back', exact: true }).click();
-  await expect(home(page)).toBeVisible();
-  // What is done by its name is shown on the stage.
-  await command(page, 'Crash n2');
-  await expect(server(page, 2)).toHaveAttribute('data-state', 'down');
+    await openHome(page);
+    await page.getByRole('button', { name: /^Find a failure/ }).click();
+    await expect(page.locator('[data-panel="failure"]')).toBeVisible();
+    await expect(server(page, 1)).toBeVisible();
+    await panel(page).getByRole('button', { name: 'Back', exact: true }).click();
+    await expect(home(page)).toBeVisible();
+    // What is done by its name is shown on the stage.
+    await command(page, 'Crash n2');
+    await expect(server(page, 2)).toHaveAttribute('data-state', 'down');
 
-  await openHome(page);
-  await lessons.first().click();
-  await expect(page.locator('[data-lesson="replication"]')).toBeVisible();
-  await expect(home(page)).toHaveCount(0);
-});
+    await openHome(page);
+    await lessons.first().click();
+    await expect(page.locator('[data-lesson="replication"]')).toBeVisible();
+    await expect(home(page)).toHaveCount(0);
+  },
+);
 
 for (const width of [360, 1280]) {
   test(`axe finds nothing, ${width} px`, async ({ page }) => {

@@ -1,6 +1,7 @@
 /** Find anything leads to every function of the page, by words that a person may try. */
 import type { Page } from '@playwright/test';
 import {
+  alone,
   command,
   drop,
   expect,
@@ -150,7 +151,7 @@ test('what was found works when it is chosen', async ({ page }) => {
 /** Menus load only when the function that this returns is called. */
 const holdMenus = (page: Page) => holdBack(page, /Floating-.*\.js/);
 
-test('what is typed before the field is there is in it', async ({ page }) => {
+alone('what is typed before the field is there is in it', async ({ page }) => {
   const load = await holdMenus(page);
   await open(page);
   await page.keyboard.press('Control+k');
@@ -161,7 +162,7 @@ test('what is typed before the field is there is in it', async ({ page }) => {
   await expect(field).toBeFocused();
 });
 
-test('so is Enter', async ({ page }) => {
+alone('so is Enter', async ({ page }) => {
   const load = await holdMenus(page);
   await open(page);
   await page.keyboard.press('Control+k');

@@ -1,6 +1,7 @@
 /** A run survives a reload, a closed tab and a crash of the tab. */
 import type { Page } from '@playwright/test';
 import {
+  alone,
   command,
   drop,
   expect,
@@ -17,7 +18,7 @@ import {
 } from './cluster';
 
 // Drawings are compared, so nothing may be on its way into place.
-test.use({ contextOptions: { reducedMotion: 'reduce' } });
+test.use({ reducedMotion: 'reduce' });
 
 const continued = (page: Page) => page.getByText('Welcome back. Your last run is open.');
 
@@ -36,11 +37,8 @@ const kept = (page: Page) =>
     return sessions.sort((one, other) => other.at - one.at)[0]?.step;
   });
 
-/** What is shown is stored within a second, or a little later on a busy machine. */
 async function isKept(page: Page): Promise<void> {
-  await expect
-    .poll(async () => (await kept(page)) === (await step(page)), { timeout: 2_000 })
-    .toBe(true);
+  await expect.poll(async () => (await kept(page)) === (await step(page))).toBe(true);
 }
 
 /** A run that no scenario has. */
@@ -98,7 +96,7 @@ test('an action right before a reload is kept', async ({ page }) => {
   await expect(server(page, 3)).toHaveAttribute('data-state', 'down');
 });
 
-test('the next visit continues the run of a closed tab', async ({ page, context }) => {
+alone('the next visit continues the run of a closed tab', async ({ page, context }) => {
   await open(page);
   const left = await work(page);
   await page.close({ runBeforeUnload: false });
@@ -107,9 +105,16 @@ test('the next visit continues the run of a closed tab', async ({ page, context 
   await isAsLeft(next, left);
 });
 
-test('a tab that crashes loses at most a second', async ({ page, context }) => {
+alone('a tab that crashes loses at most a second', async ({ page, context }) => {
+  await page.clock.install();
   await open(page);
-  const left = await work(page);
+  await work(page);
+  await page.clock.pauseAt(await page.evaluate(() => Date.now() + 60_000));
+  await page.keyboard.press('ArrowRight');
+  const left = { at: await time(page), events: await step(page), drawn: await picture(page) };
+  await page.clock.runFor(1_000);
+  await isKept(page);
+  await page.clock.resume();
   const crashed = page.waitForEvent('crash');
   const devtools = await context.newCDPSession(page);
   devtools.send('Page.crash').catch(() => undefined);
@@ -119,7 +124,7 @@ test('a tab that crashes loses at most a second', async ({ page, context }) => {
   await isAsLeft(next, left);
 });
 
-test('a link opens its own run, and a reload continues that one', async ({ page, context }) => {
+alone('a link opens its own run, and a reload continues that one', async ({ page, context }) => {
   await open(page);
   await work(page);
   await page.getByRole('button', { name: 'Share' }).click();
@@ -139,7 +144,7 @@ test('a link opens its own run, and a reload continues that one', async ({ page,
   await expect(continued(other)).toHaveCount(0);
 });
 
-test('the next visit shows the same view', async ({ page, context }) => {
+alone('the next visit shows the same view', async ({ page, context }) => {
   await open(page);
   await work(page);
   await page.getByRole('button', { name: 'Sequence' }).click();
@@ -152,7 +157,7 @@ test('the next visit shows the same view', async ({ page, context }) => {
   await expect(next.getByRole('group', { name: /^Sequence, / })).toBeVisible();
 });
 
-test('two tabs store a run each', async ({ page, context }) => {
+alone('two tabs store a run each', async ({ page, context }) => {
   await open(page);
   const left = await work(page);
   const other = await context.newPage();

@@ -1,6 +1,6 @@
 /** Whole lessons, each step done by the learner: lessons 1 to 4 with keys only, others with the mouse. */
 import type { Page } from '@playwright/test';
-import { expect, leader, settled, test } from './cluster';
+import { expect, leader, open, settled, test } from './cluster';
 
 const lesson = (page: Page) => page.getByRole('region', { name: 'Lesson' });
 const playButton = (page: Page) => page.getByRole('button', { name: 'Play', exact: true });
@@ -38,8 +38,7 @@ test.describe('with keys only', () => {
   }
 
   async function begin(page: Page, title: string): Promise<void> {
-    await page.goto('./');
-    await expect(page.locator('[data-node="1"]')).toBeVisible();
+    await open(page);
     await press(page, 'Control+k');
     await expect(page.getByRole('combobox', { name: 'Find anything' })).toBeFocused();
     await page.keyboard.type(`Lesson: ${title}`);
@@ -190,7 +189,7 @@ test('a leader on the smaller side, with the mouse', async ({ page }) => {
     await play();
   };
 
-  await page.goto('./');
+  await open(page);
   await page.getByRole('button', { name: /^Flotilla/ }).click();
   await page.getByRole('button', { name: 'All 15 lessons' }).click();
   await page.locator('[data-entry-lesson="partitions"]').click();

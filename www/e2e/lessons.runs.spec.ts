@@ -8,6 +8,7 @@ import { lessonEntry } from '../src/lessons/catalogue';
 import { isQuestion, type Lesson } from '../src/lessons/lesson';
 import { toFragment } from '../src/share/link';
 import {
+  alone,
   BUSY,
   command,
   drop,
@@ -92,7 +93,7 @@ test('commands for a run that is being replaced have no effect on the next one',
   await expect(server(page, 1)).toHaveAttribute('data-state', 'follower');
 });
 
-test('Show me while a lesson loads shows that lesson, not the one before', async ({ page }) => {
+alone('Show me while a lesson loads shows that lesson, not the one before', async ({ page }) => {
   await openLesson(page, 'replication');
   await command(page, 'Crash n2');
   await expect(server(page, 2)).toHaveAttribute('data-state', 'down');
@@ -111,22 +112,23 @@ for (const [name, target, cards] of [
   ['c1', '[data-client="1"]', 1],
   ['n5', '[data-node="5"]', 0],
 ] as const) {
-  test(`the card of ${name}, opened while a lesson loads, stays only if its run has ${name}`, async ({
-    page,
-  }) => {
-    await open(page);
-    await drop(page, 'busy.toml', BUSY);
-    const release = await holdBack(page, /lesson-crash/);
-    await command(page, `Lesson: ${lessonEntry('leader-crash')?.title}`);
-    await expect(page.locator('[data-lesson="leader-crash"]')).toBeVisible();
-    await page.locator(target).click();
-    const heading = panel(page).getByRole('heading', { name, exact: true });
-    await expect(heading).toBeVisible();
-    await release();
-    expect(await time(page)).toBe(650_000);
-    await expect(panel(page)).toHaveCount(cards);
-    await expect(heading).toHaveCount(cards);
-  });
+  alone(
+    `the card of ${name}, opened while a lesson loads, stays only if its run has ${name}`,
+    async ({ page }) => {
+      await open(page);
+      await drop(page, 'busy.toml', BUSY);
+      const release = await holdBack(page, /lesson-crash/);
+      await command(page, `Lesson: ${lessonEntry('leader-crash')?.title}`);
+      await expect(page.locator('[data-lesson="leader-crash"]')).toBeVisible();
+      await page.locator(target).click();
+      const heading = panel(page).getByRole('heading', { name, exact: true });
+      await expect(heading).toBeVisible();
+      await release();
+      expect(await time(page)).toBe(650_000);
+      await expect(panel(page)).toHaveCount(cards);
+      await expect(heading).toHaveCount(cards);
+    },
+  );
 }
 
 test('Back and Next open the run that a step belongs to, as it was left', async ({ page }) => {
@@ -146,31 +148,31 @@ test('Back and Next open the run that a step belongs to, as it was left', async 
   await expect(metGoals(page)).toHaveCount(1);
 });
 
-test('a link that is copied in a lesson opens at the same step, goal and moment', async ({
-  page,
-  context,
-}) => {
-  await openLesson(page, 'election');
-  await showSteps(page, 1);
-  const stepBegins = await time(page);
-  await showGoal(page);
-  // The goal needs three servers: Show me has to take this back.
-  for (const name of ['Crash n2', 'Crash n3']) await command(page, name);
-  await expect(server(page, 3)).toHaveAttribute('data-state', 'down');
-  await page.getByRole('button', { name: 'Share' }).click();
-  await page.getByRole('button', { name: 'Copy link' }).click();
-  await expect(page).toHaveURL(/#s1=/);
+alone(
+  'a link that is copied in a lesson opens at the same step, goal and moment',
+  async ({ page, context }) => {
+    await openLesson(page, 'election');
+    await showSteps(page, 1);
+    const stepBegins = await time(page);
+    await showGoal(page);
+    // The goal needs three servers: Show me has to take this back.
+    for (const name of ['Crash n2', 'Crash n3']) await command(page, name);
+    await expect(server(page, 3)).toHaveAttribute('data-state', 'down');
+    await page.getByRole('button', { name: 'Share' }).click();
+    await page.getByRole('button', { name: 'Copy link' }).click();
+    await expect(page).toHaveURL(/#s1=/);
 
-  const other = await context.newPage();
-  await other.goto(page.url());
-  await expect(server(other, 3)).toHaveAttribute('data-state', 'down');
-  await expect(other.locator('[data-lesson="election"][data-step="2"]')).toBeVisible();
-  await expect(metGoals(other)).toHaveCount(1);
-  expect([await time(other), await step(other)]).toEqual([await time(page), await step(page)]);
-  await showGoal(other);
-  await button(other, 'Back').click();
-  await expect.poll(() => time(other)).toBeLessThan(stepBegins);
-});
+    const other = await context.newPage();
+    await other.goto(page.url());
+    await expect(server(other, 3)).toHaveAttribute('data-state', 'down');
+    await expect(other.locator('[data-lesson="election"][data-step="2"]')).toBeVisible();
+    await expect(metGoals(other)).toHaveCount(1);
+    expect([await time(other), await step(other)]).toEqual([await time(page), await step(page)]);
+    await showGoal(other);
+    await button(other, 'Back').click();
+    await expect.poll(() => time(other)).toBeLessThan(stepBegins);
+  },
+);
 
 test('Show me names the answer to a question, and does not call it right', async ({ page }) => {
   const at = advisor.steps.findIndex(({ goals }) => goals.some(isQuestion));

@@ -2,8 +2,10 @@
 import type { Page } from '@playwright/test';
 import {
   accessible,
+  alone,
   command,
   expect,
+  FIRST_VISIT,
   fits,
   goTo,
   home,
@@ -49,18 +51,22 @@ async function showUntil(page: Page, step?: number): Promise<void> {
 }
 
 test.describe('on the first visit', () => {
-  test.use({ storageState: { cookies: [], origins: [] } });
+  test.use(FIRST_VISIT);
 
-  test('two marks explain themselves, one after the other', async ({ page }) => {
-    await page.goto('./');
+  alone('two marks explain themselves, one after the other', async ({ page }) => {
+    await page.clock.install();
+    await open(page);
     const marks = ['election timer', 'not stored yet'];
     const explained = page.locator('.explains');
-    for (const mark of marks) await expect(explained).toHaveText(mark);
+    for (const mark of marks) {
+      await expect(explained).toHaveText(mark);
+      await page.clock.fastForward(7_000);
+    }
     await expect(explained).toHaveCount(0);
   });
 
   test('a cluster runs, a client writes, and one button says what to do', async ({ page }) => {
-    await page.goto('./');
+    await open(page);
     await expect(first(page)).toBeVisible();
     await isPlaying(page);
     await expect(page.locator('[data-node]')).toHaveCount(3);
@@ -75,7 +81,7 @@ test.describe('on the first visit', () => {
   });
 
   test('another view closes the text beside the cluster', async ({ page }) => {
-    await page.goto('./');
+    await open(page);
     await expect(first(page)).toBeVisible();
     await isPlaying(page);
     await page.keyboard.press('v');
@@ -86,7 +92,7 @@ test.describe('on the first visit', () => {
   });
 
   test('the button crashes the leader, and lesson 1 goes on from there', async ({ page }) => {
-    await page.goto('./');
+    await open(page);
     await first(page).getByRole('button', { name: 'Crash the leader' }).click();
     await expect(page.locator('[data-lesson="leader-crash"][data-step="2"]')).toBeVisible();
     await expect(first(page)).toHaveCount(0);
@@ -99,12 +105,12 @@ test.describe('on the first visit', () => {
   });
 
   test('another scenario ends the offer, and it does not return', async ({ page }) => {
-    await page.goto('./');
+    await open(page);
     await expect(first(page)).toBeVisible();
     await scenario(page, 'leader-crash');
     await expect(server(page, 1)).toBeVisible();
     await expect(first(page)).toHaveCount(0);
-    await page.goto('./');
+    await open(page);
     await expect(server(page, 1)).toBeVisible();
     await expect(first(page)).toHaveCount(0);
   });
@@ -257,7 +263,7 @@ test('another scenario ends a lesson', async ({ page }) => {
 });
 
 test('a link to an unknown lesson names the lessons that exist', async ({ page }) => {
-  await page.goto('./?lesson=nonsense');
+  await open(page, '?lesson=nonsense');
   await expect(page.getByRole('alert')).toContainText('leader-crash, election');
 });
 

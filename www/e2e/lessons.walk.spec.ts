@@ -19,8 +19,9 @@ import { initSync, Playground } from '../src/wasm/flotilla_web.js';
 
 const near = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
 
-/** One drawn frame of simulated time, in microseconds. */
-const FRAME = 1_500;
+/** Real time between two frames, in microseconds. */
+const FRAME = 75_000;
+const USUAL_SPEED = 1 / 50;
 /** No goal takes longer than this, in microseconds of simulated time. */
 const LONG = 9_000_000;
 
@@ -87,8 +88,8 @@ class Run {
   }
 
   /** The next frame. */
-  next(): RunState {
-    if (this.#playing) this.#core.runUntil(this.state.time + FRAME, 10_000);
+  next(speed = USUAL_SPEED): RunState {
+    if (this.#playing) this.#core.runUntil(this.state.time + Math.round(FRAME * speed), 1_000_000);
     this.state = this.#draw();
     return this.state;
   }
@@ -173,7 +174,7 @@ function meet(lessonState: LessonState, run: Run, told: string[]): void {
       );
     }
     demo.update(lessonState.contextOf(run.state));
-    run.next();
+    run.next(step.speed);
   }
   told.push(`${(run.state.time / 1000).toFixed(1)} ms: ${goal.says}`);
 }

@@ -1,8 +1,8 @@
 /** While the WebAssembly arrives, the page draws the cluster and the progress. A failed download can be tried again. */
 import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { test as bare, type Locator, type Page } from '@playwright/test';
-import { expect, test as quiet, server } from './cluster';
+import type { Locator, Page } from '@playwright/test';
+import { alone, loud as bare, expect, server } from './cluster';
 import { Host } from './host';
 
 const withHost = {
@@ -13,7 +13,7 @@ const withHost = {
     host.close();
   },
 };
-const test = quiet.extend<{ host: Host }>(withHost);
+const test = alone.extend<{ host: Host }>(withHost);
 /** The browser reports a failed download to the console. */
 const loud = bare.extend<{ host: Host }>(withHost);
 // The host compresses. It has a port of its own, so nothing is stored for it: each test is a first visit.

@@ -4,10 +4,12 @@ import {
   accessible,
   accessibleInBothThemes,
   alertOf,
+  alone,
   card,
   command,
   drop,
   expect,
+  FIRST_VISIT,
   FULL,
   fits,
   open,
@@ -25,28 +27,47 @@ const cluster = (servers: number): string =>
 interface State {
   what: string;
   arrive: (page: Page) => Promise<unknown>;
+  /** Is there once the state has loaded. */
+  shows: string;
   /** Axe looks at this part alone. */
   part?: string;
 }
 /** What axe looks at in each width, besides the drawing with a leader. */
 const STATES: Record<number, State[]> = {
   390: [
-    { what: 'a card', arrive: (page) => card(page, 1) },
+    { what: 'a card', arrive: (page) => card(page, 1), shows: '[data-fault="crash"]' },
     {
       what: 'a menu',
       arrive: (page) => page.getByRole('button', { name: 'More' }).click(),
+      shows: '[role="menuitem"]',
       part: '[role="menu"]',
     },
   ],
   1280: [
-    { what: 'a section of a card', arrive: (page) => card(page, 1, 'Cache') },
-    { what: 'Why?', arrive: (page) => page.keyboard.press('w') },
-    { what: 'Find anything', arrive: (page) => page.keyboard.press('Control+k') },
+    {
+      what: 'a section of a card',
+      arrive: (page) => card(page, 1, 'Cache'),
+      shows: '[data-policy]',
+    },
+    { what: 'Why?', arrive: (page) => page.keyboard.press('w'), shows: '[data-why]' },
+    {
+      what: 'Find anything',
+      arrive: (page) => page.keyboard.press('Control+k'),
+      shows: '[role="option"]',
+    },
   ],
   2560: [
-    { what: 'the workload', arrive: (page) => command(page, 'c1: Workload') },
-    { what: 'settings', arrive: (page) => page.keyboard.press(',') },
-    { what: 'keys and shapes', arrive: (page) => page.keyboard.press('?') },
+    {
+      what: 'the workload',
+      arrive: (page) => command(page, 'c1: Workload'),
+      shows: 'button:text-is("Start")',
+    },
+    { what: 'settings', arrive: (page) => page.keyboard.press(','), shows: '[data-setting]' },
+    {
+      what: 'keys and shapes',
+      arrive: (page) => page.keyboard.press('?'),
+      shows: '[role="dialog"]',
+    },
   ],
 };
 for (const [width, states] of Object.entries(STATES)) {
@@ -57,9 +78,10 @@ for (const [width, states] of Object.entries(STATES)) {
     await drop(page, 'full.toml', FULL);
     await stepUntil(page, '[data-state="leader"]');
     await accessibleInBothThemes(page, 'a leader');
-    for (const { what, arrive, part } of states) {
+    for (const { what, arrive, shows, part } of states) {
       await page.keyboard.press('Escape');
       await arrive(page);
+      await expect(page.locator(shows).first(), what).toBeVisible();
       await accessibleInBothThemes(page, what, part);
     }
   });
@@ -92,7 +114,7 @@ const controls = (page: Page) =>
   });
 
 test.describe('a first visit', () => {
-  test.use({ storageState: { cookies: [], origins: [] } });
+  test.use(FIRST_VISIT);
   test('shows at most 12 controls beside the stage, and three on it', async ({ page }) => {
     await open(page);
     await expect(page.getByRole('button', { name: 'Crash the leader' })).toBeVisible();
@@ -162,7 +184,7 @@ test('no text is smaller than 12 px, and no target than 32 px', async ({ page })
 });
 test.describe('with fingers', () => {
   test.use({ hasTouch: true, isMobile: true, viewport: { width: 390, height: 844 } });
-  test('no target is smaller than 44 px', async ({ page }) => {
+  alone('no target is smaller than 44 px', async ({ page }) => {
     await sizes(page, 44);
   });
 });
@@ -218,23 +240,26 @@ async function nothingOverlaps(page: Page, leastShapes: number): Promise<void> {
 }
 
 for (const servers of [3, 5, 7, 9]) {
-  test(`nothing overlaps beside a lesson and a card, with ${servers} servers`, async ({ page }) => {
-    // The lesson has three servers; here it gets more.
-    await page.route('**/lesson-crash-*.js', async (route) => {
-      const response = await route.fetch();
-      const text = (await response.text()).replace('nodes = 3', `nodes = ${servers}`);
-      await route.fulfill({ response, body: text });
-    });
-    await page.emulateMedia({ reducedMotion: 'reduce' });
-    await openLesson(page, 'leader-crash');
-    await expect(page.locator('[data-node]')).toHaveCount(servers);
-    await page.keyboard.press('1');
-    await expect(panel(page)).toBeVisible();
-    await nothingOverlaps(page, servers + 4);
-    // Here the lesson is one line above the cluster.
-    await page.setViewportSize({ width: 1000, height: 700 });
-    await expect(() => nothingOverlaps(page, servers + 4)).toPass();
-  });
+  alone(
+    `nothing overlaps beside a lesson and a card, with ${servers} servers`,
+    async ({ page }) => {
+      // The lesson has three servers; here it gets more.
+      await page.route('**/lesson-crash-*.js', async (route) => {
+        const response = await route.fetch();
+        const text = (await response.text()).replace('nodes = 3', `nodes = ${servers}`);
+        await route.fulfill({ response, body: text });
+      });
+      await page.emulateMedia({ reducedMotion: 'reduce' });
+      await openLesson(page, 'leader-crash');
+      await expect(page.locator('[data-node]')).toHaveCount(servers);
+      await page.keyboard.press('1');
+      await expect(panel(page)).toBeVisible();
+      await nothingOverlaps(page, servers + 4);
+      // Here the lesson is one line above the cluster.
+      await page.setViewportSize({ width: 1000, height: 700 });
+      await expect(() => nothingOverlaps(page, servers + 4)).toPass();
+    },
+  );
 }
 
 for (const [width, height] of [

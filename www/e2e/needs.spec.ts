@@ -1,12 +1,11 @@
 /** Where the page can't run, it says what it needs. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { test as loud } from '@playwright/test';
 import { AS_FILE } from './browser';
-import { expect, test } from './cluster';
+import { alone, expect, loud } from './cluster';
 import { Host } from './host';
 
-test('a browser that is too old is told what it lacks', async ({ page }) => {
+alone('a browser that is too old is told what it lacks', async ({ page }) => {
   await page.addInitScript(() => {
     Reflect.deleteProperty(Array.prototype, 'toSorted');
   });

@@ -4,6 +4,7 @@ import type { Page } from '@playwright/test';
 import { deflateSync, strToU8 } from 'fflate';
 import {
   alertOf,
+  alone,
   drop,
   expect,
   open,
@@ -30,34 +31,34 @@ async function explains(page: Page, why: RegExp, what: string): Promise<void> {
   await expect.poll(() => step(page), what).toBe(before + 1);
 }
 
-test('a shared link opens the same moment of the same run in another browser', async ({
-  page,
-  browser,
-}) => {
-  await open(page);
-  await stepUntil(page, '[data-state="leader"]');
-  await page.keyboard.press('3');
-  await page.keyboard.press('c');
-  for (let steps = 0; steps < 7; steps += 1) await page.keyboard.press('ArrowRight');
-  await page.getByRole('button', { name: 'Share' }).click();
-  await page.getByRole('button', { name: 'Copy link' }).click();
-  await expect(page.getByText('Link copied')).toBeVisible();
-  await page.keyboard.press('Escape');
-  const link = await page.evaluate(() => navigator.clipboard.readText());
-  expect(link).toContain('#s1=');
+alone(
+  'a shared link opens the same moment of the same run in another browser',
+  async ({ page, browser }) => {
+    await open(page);
+    await stepUntil(page, '[data-state="leader"]');
+    await page.keyboard.press('3');
+    await page.keyboard.press('c');
+    for (let steps = 0; steps < 7; steps += 1) await page.keyboard.press('ArrowRight');
+    await page.getByRole('button', { name: 'Share' }).click();
+    await page.getByRole('button', { name: 'Copy link' }).click();
+    await expect(page.getByText('Link copied')).toBeVisible();
+    await page.keyboard.press('Escape');
+    const link = await page.evaluate(() => navigator.clipboard.readText());
+    expect(link).toContain('#s1=');
 
-  const context = await browser.newContext({ viewport: page.viewportSize() });
-  const other = await context.newPage();
-  await other.goto(link);
-  await expect.poll(() => time(other).catch(() => -1)).toBe(await time(page));
-  expect(await step(other)).toBe(await step(page));
-  expect(await seed(other)).toBe(await seed(page));
-  await expect.poll(async () => (await picture(other)) === (await picture(page))).toBe(true);
-  await other.keyboard.press('ArrowRight');
-  await page.keyboard.press('ArrowRight');
-  expect(await picture(other)).toBe(await picture(page));
-  await context.close();
-});
+    const context = await browser.newContext({ viewport: page.viewportSize() });
+    const other = await context.newPage();
+    await other.goto(link);
+    await expect.poll(() => time(other).catch(() => -1)).toBe(await time(page));
+    expect(await step(other)).toBe(await step(page));
+    expect(await seed(other)).toBe(await seed(page));
+    await expect.poll(async () => (await picture(other)) === (await picture(page))).toBe(true);
+    await other.keyboard.press('ArrowRight');
+    await page.keyboard.press('ArrowRight');
+    expect(await picture(other)).toBe(await picture(page));
+    await context.close();
+  },
+);
 
 const whole = packed(SMALL);
 const LINKS: [what: string, hash: string, why: RegExp][] = [

@@ -1,6 +1,6 @@
 /** The page loads nothing but its own files, under a strict content policy. */
-import { test as loud, type Page } from '@playwright/test';
-import { card, drop, expect, open, SMALL, server, stepUntil, test } from './cluster';
+import type { Page } from '@playwright/test';
+import { alone, card, drop, expect, loud, open, SMALL, server, stepUntil, test } from './cluster';
 import { Host } from './host';
 
 /** What the policy has refused, as the browser reports it. */
@@ -27,46 +27,46 @@ test('the policy allows no inline code or style, and no other origin', async ({ 
   expect(policy).not.toMatch(/https?:|\*/);
 });
 
-test('the policy refuses nothing that the page does, and no other origin is asked', async ({
-  page,
-  baseURL,
-}) => {
-  const asked: string[] = [];
-  page.on('request', (request) => asked.push(request.url()));
-  const refused = await watch(page);
-  await open(page);
-  await stepUntil(page, '[data-state="leader"]');
-  for (const section of ['Log', 'Cache', 'Disk', 'Members']) {
-    await card(page, 1, section);
-    await page.getByRole('button', { name: 'Back', exact: true }).click();
-  }
-  await page.keyboard.press(',');
-  await expect(page.getByRole('searchbox', { name: 'Find a setting' })).toBeVisible();
-  await page.keyboard.press('Escape');
-  await page.keyboard.press('?');
-  await expect(page.getByRole('dialog', { name: 'Keys and shapes' })).toBeVisible();
-  await page.keyboard.press('Escape');
-  await server(page, 1).click({ button: 'right' });
-  await page.getByRole('menuitem', { name: 'Change clock' }).hover();
-  await expect(page.getByRole('menuitem', { name: '5% fast' })).toBeVisible();
-  await page.keyboard.press('Escape');
-  await page.keyboard.press('Escape');
-  await page.getByRole('button', { name: 'Share' }).click();
-  const saved = page.waitForEvent('download');
-  await page.getByRole('button', { name: 'Save picture' }).click();
-  await saved;
-  await page.getByRole('button', { name: 'Copy link' }).click();
-  await expect(page.getByText('Link copied')).toBeVisible();
-  await drop(page, 'small.toml', SMALL);
-  await page.keyboard.press('Space');
-  await stepUntil(page, '.message');
-  await page.goto('./?embed');
-  await expect(page.getByRole('button', { name: 'Pause', exact: true })).toBeVisible();
-  expect(await refused()).toEqual([]);
-  const { origin } = new URL(baseURL ?? '');
-  const foreign = asked.filter((url) => /^\w+:\/\//.test(url) && new URL(url).origin !== origin);
-  expect(foreign).toEqual([]);
-});
+alone(
+  'the policy refuses nothing that the page does, and no other origin is asked',
+  async ({ page, baseURL }) => {
+    const asked: string[] = [];
+    page.on('request', (request) => asked.push(request.url()));
+    const refused = await watch(page);
+    await open(page);
+    await stepUntil(page, '[data-state="leader"]');
+    for (const section of ['Log', 'Cache', 'Disk', 'Members']) {
+      await card(page, 1, section);
+      await page.getByRole('button', { name: 'Back', exact: true }).click();
+    }
+    await page.keyboard.press(',');
+    await expect(page.getByRole('searchbox', { name: 'Find a setting' })).toBeVisible();
+    await page.keyboard.press('Escape');
+    await page.keyboard.press('?');
+    await expect(page.getByRole('dialog', { name: 'Keys and shapes' })).toBeVisible();
+    await page.keyboard.press('Escape');
+    await server(page, 1).click({ button: 'right' });
+    await page.getByRole('menuitem', { name: 'Change clock' }).hover();
+    await expect(page.getByRole('menuitem', { name: '5% fast' })).toBeVisible();
+    await page.keyboard.press('Escape');
+    await page.keyboard.press('Escape');
+    await page.getByRole('button', { name: 'Share' }).click();
+    const saved = page.waitForEvent('download');
+    await page.getByRole('button', { name: 'Save picture' }).click();
+    await saved;
+    await page.getByRole('button', { name: 'Copy link' }).click();
+    await expect(page.getByText('Link copied')).toBeVisible();
+    await drop(page, 'small.toml', SMALL);
+    await page.keyboard.press('Space');
+    await stepUntil(page, '.message');
+    await page.goto('./?embed');
+    await expect(page.getByRole('button', { name: 'Pause', exact: true })).toBeVisible();
+    expect(await refused()).toEqual([]);
+    const { origin } = new URL(baseURL ?? '');
+    const foreign = asked.filter((url) => /^\w+:\/\//.test(url) && new URL(url).origin !== origin);
+    expect(foreign).toEqual([]);
+  },
+);
 
 // The browser reports a refusal to the console, where all other tests allow no error.
 loud('an inline style, an inline script and another origin are refused', async ({ page }) => {

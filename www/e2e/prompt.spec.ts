@@ -3,6 +3,7 @@ import type { Page } from '@playwright/test';
 import { replyText } from '../src/prompt/reply';
 import {
   accessible,
+  alone,
   card,
   drop,
   expect,
@@ -257,7 +258,7 @@ test.describe('on a phone, at the first visit', () => {
     storageState: { cookies: [], origins: [] },
   });
 
-  test('a command needs no other level, and a busy client sends it at once', async ({ page }) => {
+  alone('a command needs no other level, and a busy client sends it at once', async ({ page }) => {
     await open(page);
     await page.locator('[data-client="1"]').tap();
     await panel(page).getByRole('button', { name: 'INCR visits' }).tap();

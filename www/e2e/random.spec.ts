@@ -1,9 +1,17 @@
 /** Random actions of a reader: none of them may lead to a script error or to an empty panel. */
-import { test as base, type Page } from '@playwright/test';
-import { expect, open, openLesson, panel, settled, test } from './cluster';
+import type { Page } from '@playwright/test';
+import { expect, loud, MOTION, open, openLesson, panel, settled, test } from './cluster';
 
-declare const flotilla: { playing: boolean; togglePlay: () => void; settings: unknown[] };
+declare const flotilla: {
+  playing: boolean;
+  togglePlay: () => void;
+  tick: () => void;
+  reseed: (seed: number) => Promise<void>;
+  settings: unknown[];
+};
 declare const flotillaCommands: Map<string, () => unknown>;
+
+test.use(MOTION);
 
 const ACTIONS = 120;
 /** For a longer search: `FLOTILLA_SEED=7`. */
@@ -26,7 +34,9 @@ const act = (page: Page, id: string | undefined, draw: number): Promise<string> 
   page.evaluate(
     ([name, number, selector]) => {
       if (name !== undefined) {
-        flotillaCommands.get(name)?.();
+        // The command itself would take a seed from the system.
+        if (name === 'reseed') void flotilla.reseed(number);
+        else flotillaCommands.get(name)?.();
         return name;
       }
       const all = document.querySelectorAll(selector);
@@ -57,6 +67,10 @@ for (const [place, [name, start]] of Object.entries(STARTS).entries()) {
     const errors: string[] = [];
     page.on('pageerror', (error) => errors.push(error.message));
     await start(page);
+    // How far it would play depends on the machine.
+    await page.evaluate(() => {
+      flotilla.tick = () => undefined;
+    });
     const all = await page.evaluate(() => [...flotillaCommands.keys()]);
     const ids = all.filter((id) => !LEFT_OUT.test(id));
     const [draw, done] = [generator(SEED * 1_000 + place), [] as string[]];
@@ -69,7 +83,6 @@ for (const [place, [name, start]] of Object.entries(STARTS).entries()) {
         ...[0, 1, 2].map(() => ids[draw() % ids.length]),
       ];
       done.push(await act(page, choices[draw() % choices.length], draw()));
-      // How far it would play depends on the machine.
       await page.evaluate(() => flotilla.playing && flotilla.togglePlay());
       await settled(page);
       const after = `after ${done.join(', ')}`;
@@ -88,7 +101,7 @@ test('Why? explains a moment that has two marks', async ({ page }) => {
   await expect(page.locator('[data-why]')).toBeVisible();
 });
 
-base('a panel that fails says so, and can be closed', async ({ page }) => {
+loud('a panel that fails says so, and can be closed', async ({ page }) => {
   await open(page);
   await settled(page);
   await page.evaluate(() => {

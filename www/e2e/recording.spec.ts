@@ -7,6 +7,7 @@ import type { Session } from '../src/session/session.svelte';
 import {
   accessible,
   alertOf,
+  alone,
   card,
   command,
   expect,
@@ -289,7 +290,7 @@ test('a recording opens on its summary, tells an incident in steps, and estimate
   await accessible(page);
 });
 
-test('the live view follows a real cluster, and crashes its servers', async ({ page }) => {
+alone('the live view follows a real cluster, and crashes its servers', async ({ page }) => {
   const cluster = new RealCluster(1);
   try {
     await cluster.ready();

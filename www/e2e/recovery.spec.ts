@@ -9,6 +9,7 @@ import {
   expect,
   fits,
   goTo,
+  MOTION,
   open,
   openHome,
   panel,
@@ -21,6 +22,8 @@ import {
   test,
   time,
 } from './cluster';
+
+test.use(MOTION);
 
 const row = (page: Page, kind: string) => page.locator(`[data-log="3"] [data-row="${kind}"]`);
 const phase = (page: Page) => page.locator('[data-phase][aria-current="step"]');

@@ -6,6 +6,7 @@ import type { Page } from '@playwright/test';
 import {
   accessible,
   alertOf,
+  alone,
   expect,
   fits,
   open,
@@ -39,61 +40,61 @@ async function savedPicture(page: Page): Promise<{ name: string; content: Buffer
   return { name: file.suggestedFilename(), content: await readFile(await file.path()) };
 }
 
-test('the code for articles shows the cluster in a frame, with a link to the full page', async ({
-  page,
-  context,
-}) => {
-  await open(page);
-  await stepUntil(page, '[data-state="leader"]');
-  await stepUntil(page, '.message');
-  await share(page);
-  await copyCode(page);
-  const code = await clipboard(page);
-  expect(code).toContain('width="400" height="480"');
-  const shared = await step(page);
+alone(
+  'the code for articles shows the cluster in a frame, with a link to the full page',
+  async ({ page, context }) => {
+    await open(page);
+    await stepUntil(page, '[data-state="leader"]');
+    await stepUntil(page, '.message');
+    await share(page);
+    await copyCode(page);
+    const code = await clipboard(page);
+    expect(code).toContain('width="400" height="480"');
+    const shared = await step(page);
 
-  const article = await context.newPage();
-  const blog = createServer((_, response) => {
-    response.setHeader('Content-Type', 'text/html');
-    response.end(`<!doctype html><title>An article</title><p>Look:</p>${code}`);
-  });
-  await new Promise<void>((ready) => blog.listen(0, '127.0.0.1', ready));
-  await article.goto(`http://127.0.0.1:${(blog.address() as AddressInfo).port}/`);
-  const frame = article.frameLocator('iframe');
-  await expect(frame.locator('[data-state="leader"]')).toBeVisible();
-  await expect(frame.getByRole('banner')).toHaveCount(0);
-  await expect(frame.getByRole('button', { name: 'Share' })).toHaveCount(0);
-  const inside = article.frames()[1];
-  const size = await inside?.evaluate(() => [
-    document.documentElement.scrollWidth,
-    document.documentElement.scrollHeight,
-  ]);
-  expect(size).toEqual([400, 480]);
+    const article = await context.newPage();
+    const blog = createServer((_, response) => {
+      response.setHeader('Content-Type', 'text/html');
+      response.end(`<!doctype html><title>An article</title><p>Look:</p>${code}`);
+    });
+    await new Promise<void>((ready) => blog.listen(0, '127.0.0.1', ready));
+    await article.goto(`http://127.0.0.1:${(blog.address() as AddressInfo).port}/`);
+    const frame = article.frameLocator('iframe');
+    await expect(frame.locator('[data-state="leader"]')).toBeVisible();
+    await expect(frame.getByRole('banner')).toHaveCount(0);
+    await expect(frame.getByRole('button', { name: 'Share' })).toHaveCount(0);
+    const inside = article.frames()[1];
+    const size = await inside?.evaluate(() => [
+      document.documentElement.scrollWidth,
+      document.documentElement.scrollHeight,
+    ]);
+    expect(size).toEqual([400, 480]);
 
-  await frame.getByRole('button', { name: 'Play' }).click();
-  await frame.getByRole('button', { name: 'Pause', exact: true }).click();
-  const moment = frame.getByRole('slider', { name: 'Timeline' });
-  // The last frame may arrive after the pause.
-  let before = -1;
-  await expect
-    .poll(async () => {
-      const last = before;
-      before = Number(await moment.inputValue());
-      return before === last;
-    })
-    .toBe(true);
-  await moment.press('ArrowLeft');
-  await expect.poll(async () => Number(await moment.inputValue())).toBeLessThan(before);
+    await frame.getByRole('button', { name: 'Play' }).click();
+    await frame.getByRole('button', { name: 'Pause', exact: true }).click();
+    const moment = frame.getByRole('slider', { name: 'Timeline' });
+    // The last frame may arrive after the pause.
+    let before = -1;
+    await expect
+      .poll(async () => {
+        const last = before;
+        before = Number(await moment.inputValue());
+        return before === last;
+      })
+      .toBe(true);
+    await moment.press('ArrowLeft');
+    await expect.poll(async () => Number(await moment.inputValue())).toBeLessThan(before);
 
-  const arrives = context.waitForEvent('page');
-  await frame.getByRole('link', { name: 'Open in Flotilla' }).click();
-  const full = await arrives;
-  await expect(full.getByRole('button', { name: 'Share' })).toBeVisible();
-  await expect.poll(() => time(full)).toBe(Number(await moment.inputValue()));
-  expect(await step(full)).toBeGreaterThanOrEqual(shared);
-  blog.closeAllConnections();
-  blog.close();
-});
+    const arrives = context.waitForEvent('page');
+    await frame.getByRole('link', { name: 'Open in Flotilla' }).click();
+    const full = await arrives;
+    await expect(full.getByRole('button', { name: 'Share' })).toBeVisible();
+    await expect.poll(() => time(full)).toBe(Number(await moment.inputValue()));
+    expect(await step(full)).toBeGreaterThanOrEqual(shared);
+    blog.closeAllConnections();
+    blog.close();
+  },
+);
 
 test('a link or a scenario can be pasted, and a problem with it is explained', async ({ page }) => {
   await open(page);

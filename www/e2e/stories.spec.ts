@@ -9,12 +9,15 @@ import {
   expect,
   goTo,
   home,
+  MOTION,
   open,
   openHome,
   panel,
   settled,
   test,
 } from './cluster';
+
+test.use(MOTION);
 
 const button = (page: Page, name: string): Locator =>
   panel(page).getByRole('button', { name, exact: true });

@@ -5,6 +5,7 @@ import {
   command,
   drop,
   expect,
+  FIRST_VISIT,
   goTo,
   leader,
   open,
@@ -34,12 +35,12 @@ async function count(page: Page): Promise<(what: string) => Promise<Record<strin
 const item = (page: Page, name: string): Locator => page.getByRole('menuitem', { name });
 
 test.describe('on the first visit', () => {
-  test.use({ storageState: { cookies: [], origins: [] } });
+  test.use(FIRST_VISIT);
 
   test('the leader is crashed, the next one is named, and Why? explains a commit', async ({
     page,
   }) => {
-    await page.goto('./');
+    await open(page);
     const counted = await count(page);
 
     await page.getByRole('button', { name: 'Crash the leader' }).click();

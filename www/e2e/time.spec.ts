@@ -2,6 +2,7 @@
 import type { Page } from '@playwright/test';
 import {
   accessible,
+  alone,
   caption,
   choose,
   drop,
@@ -307,7 +308,7 @@ test.describe('an action on the timeline', () => {
   test.describe('by finger', () => {
     test.use({ hasTouch: true });
 
-    test('is deleted by a tap near it', async ({ page }) => {
+    alone('is deleted by a tap near it', async ({ page }) => {
       await page.setViewportSize({ width: 390, height: 844 });
       const [x, y] = await on(page, crash);
       await page.touchscreen.tap(x + 15, y);
@@ -318,7 +319,7 @@ test.describe('an action on the timeline', () => {
       await expect(notice(page)).toHaveText('Taken back: "n2 crashed".');
     });
 
-    test('stands before later ones, if a tap is near several', async ({ page }) => {
+    alone('stands before later ones, if a tap is near several', async ({ page }) => {
       await page.setViewportSize({ width: 390, height: 844 });
       await goTo(page, 2_150_000);
       await page.keyboard.press('1');

@@ -1,5 +1,11 @@
 /** The full page. */
-import { mount } from 'svelte';
+import { mount, unmount } from 'svelte';
 import App from './app/App.svelte';
 
-export const show = (target: HTMLElement): unknown => mount(App, { target });
+export function show(target: HTMLElement): void {
+  const app = mount(App, { target });
+  // For tests, which begin anew without loading the scripts again.
+  Object.assign(globalThis, {
+    flotillaApp: { unmount: () => unmount(app), mount: () => show(target) },
+  });
+}
