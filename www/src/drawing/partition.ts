@@ -131,11 +131,13 @@ export function placeGroupLabels(
         : COSTS.cutLink,
     })),
   );
-  const reach = radius + AREA_MARGIN;
+  // Of the links that a label crosses, the one that costs most counts.
+  links.sort((one, other) => other.cost - one.cost);
+  const areaTests = areas.map((places) => areaTest(places, radius + AREA_MARGIN));
   return groups.map(({ share, can, isDown }, group) => {
     if (isDown) return undefined;
     const places = areas[group] ?? [];
-    const others = areas.filter((area) => area !== places);
+    const others = areaTests.filter((_, other) => other !== group);
     const texts = [[`${share}: ${can}`], [`${share}:`, can], [can], can.split(/ (?=a |elect yet)/)];
     const middle = {
       x: places.reduce((sum, at) => sum + at.x, 0) / Math.max(1, places.length),
@@ -169,23 +171,26 @@ export function placeGroupLabels(
             (between && sideOf(between, center) !== sideOf(between, middle))
           )
             continue;
-          const edge = [box.left, x, box.right].flatMap((at) => [
-            { x: at, y: box.top },
-            { x: at, y: box.bottom },
-          ]);
-          const within = edge.filter((point) => isInArea(places, reach, point)).length;
-          if (within === 0) continue;
-          const foreign = edge.filter((point) =>
-            others.some((area) => isInArea(area, reach, point)),
-          ).length;
+          const edge = [
+            { x: box.left, y: box.top },
+            { x: box.left, y: box.bottom },
+            { x, y: box.top },
+            { x, y: box.bottom },
+            { x: box.right, y: box.top },
+            { x: box.right, y: box.bottom },
+          ];
+          const within = edge.filter((point) => areaTests[group]?.(point)).length;
+          const outside = within === edge.length ? 0 : COSTS.outside;
+          if (within === 0 || away + outside >= lowest) continue;
+          const foreign = edge.filter((point) => others.some((isIn) => isIn(point))).length;
           const free = grow(box, HALF_MESSAGE);
-          const crossed = links.filter(({ line }) => crosses(line, free));
+          const crossed = links.find(({ line }) => crosses(line, free));
           const cost =
             away +
-            (within === edge.length ? 0 : COSTS.outside) +
+            outside +
             foreign * COSTS.foreign +
             (between && crosses(between, grow(box, -PADDING)) ? COSTS.line : 0) +
-            Math.max(0, ...crossed.map((link) => link.cost));
+            (crossed?.cost ?? 0);
           if (cost < lowest) [best, lowest] = [{ lines, box }, cost];
         }
       }
@@ -239,13 +244,16 @@ const grow = ({ left, right, top, bottom }: Box, by: number): Box => ({
 /** How far the area of a group goes beyond its servers, in pixels. */
 export const AREA_MARGIN = 24;
 
-/** Whether a point is in the area around these servers, which stand in a ring. */
-function isInArea(places: readonly Point[], reach: number, point: Point): boolean {
+/** The result says whether a point is in the area around these servers, which stand in a ring. */
+function areaTest(places: readonly Point[], reach: number): (point: Point) => boolean {
   const edges = places.map((from, at): Line => [from, places[(at + 1) % places.length] ?? from]);
-  return (
-    (places.length > 2 && edges.every((edge) => sideOf(edge, point))) ||
-    edges.some((edge) => distanceToLine(edge, point) < reach)
-  );
+  const [xs, ys] = [places.map(({ x }) => x), places.map(({ y }) => y)];
+  const [left, right] = [Math.min(...xs) - reach, Math.max(...xs) + reach];
+  const [top, bottom] = [Math.min(...ys) - reach, Math.max(...ys) + reach];
+  return (point) =>
+    !(point.x < left || point.x > right || point.y < top || point.y > bottom) &&
+    ((places.length > 2 && edges.every((edge) => sideOf(edge, point))) ||
+      edges.some((edge) => distanceToLine(edge, point) < reach));
 }
 function distanceToLine([from, to]: Line, { x, y }: Point): number {
   const [dx, dy] = [to.x - from.x, to.y - from.y];
