@@ -344,7 +344,7 @@ test('the sequence of a hundred thousand events', async ({ browser }) => {
 test('recording', async ({ page }) => {
   test.setTimeout(600_000);
   const [seconds, rate] = [60, 1_000];
-  const cluster = new RealCluster(2);
+  const cluster = await RealCluster.start(2);
   const file = join(cluster.dir, 'minute.flotilla');
   try {
     await cluster.ready();

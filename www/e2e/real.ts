@@ -3,7 +3,7 @@
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
-import { connect } from 'node:net';
+import { connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
@@ -24,6 +24,23 @@ export interface Report {
   keys: number;
 }
 
+const isFree = (port: number): Promise<boolean> =>
+  new Promise((resolve) => {
+    const server = createServer().on('error', () => resolve(false));
+    server.listen(port, '127.0.0.1', () => server.close(() => resolve(true)));
+  });
+
+/** `place` tells the clusters of one test run apart. Their ports are below those that the system gives out. */
+async function freePort(place: number): Promise<number> {
+  for (let tried = 0; tried < 20; tried += 1) {
+    const first = 12_000 + ((Number(PORT) + tried) % 20) * 300 + place * 10;
+    // Three servers, each with a port for clients and one for the others.
+    const free = await Promise.all([0, 1, 2, 100, 101, 102].map((next) => isFree(first + next)));
+    if (!free.includes(false)) return first;
+  }
+  throw new Error('no ports are free for a cluster');
+}
+
 export class RealCluster {
   readonly dir = mkdtempSync(join(tmpdir(), 'flotilla-'));
   /** Of the page. */
@@ -32,9 +49,12 @@ export class RealCluster {
   readonly #port: number;
   readonly #dev: ChildProcess;
 
-  /** `place` tells the clusters of one test run apart. Their ports are below those that the system gives out. */
-  constructor(place: number) {
-    this.#port = 12_000 + (Number(PORT) % 20) * 300 + place * 10;
+  static async start(place: number): Promise<RealCluster> {
+    return new RealCluster(await freePort(place));
+  }
+
+  private constructor(port: number) {
+    this.#port = port;
     const options = [
       '--dir',
       join(this.dir, 'data'),

@@ -64,7 +64,7 @@ const progress = ({ term, last, committed, applied, keys }: Report) => [
 ];
 
 test('a real cluster whose leader is killed under load opens as it was', async ({ page }) => {
-  const cluster = new RealCluster(0);
+  const cluster = await RealCluster.start(0);
   try {
     await cluster.ready();
     await expect
@@ -291,7 +291,7 @@ test('a recording opens on its summary, tells an incident in steps, and estimate
 });
 
 alone('the live view follows a real cluster, and crashes its servers', async ({ page }) => {
-  const cluster = new RealCluster(1);
+  const cluster = await RealCluster.start(1);
   try {
     await cluster.ready();
     await page.goto(cluster.address);

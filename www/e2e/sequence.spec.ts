@@ -1,5 +1,5 @@
 /** The run as a sequence diagram: zoomed, pointed at and read as a table. */
-import type { Locator, Page } from '@playwright/test';
+import type { Page } from '@playwright/test';
 import {
   accessible,
   CROWD,
@@ -42,18 +42,32 @@ async function elect(page: Page): Promise<void> {
   await stepUntil(page, '[data-state="leader"]');
 }
 
-/** Moves the pointer, as a person would, until the tip says what is wanted. */
-async function findOn(page: Page, tip: Locator): Promise<{ x: number; y: number }> {
-  const box = await field(page).boundingBox();
-  if (box === null) throw new Error('the view has no size');
-  for (let row = 0.1; row < 1; row += 0.06) {
-    for (let part = 0.15; part < 0.98; part += 0.02) {
-      const at = { x: box.x + box.width * part, y: box.y + box.height * row };
-      await page.mouse.move(at.x, at.y);
-      if ((await tip.count()) > 0) return at;
-    }
-  }
-  throw new Error(`nothing shows ${tip}`);
+/** Moves the pointer to where the tip says what is wanted. The search runs in the page, which is many times quicker. */
+async function findOn(page: Page, tip: string, says = /^/): Promise<{ x: number; y: number }> {
+  const at = await field(page)
+    .locator('canvas')
+    .evaluate(
+      async (canvas, [selector, text]) => {
+        const box = canvas.getBoundingClientRect();
+        for (let row = 0.1; row < 1; row += 0.06) {
+          for (let part = 0.15; part < 0.98; part += 0.02) {
+            const x = Math.round(box.x + box.width * part);
+            const y = Math.round(box.y + box.height * row);
+            canvas.dispatchEvent(
+              new PointerEvent('pointermove', { clientX: x, clientY: y, bubbles: true }),
+            );
+            // The tip is drawn after the event.
+            await Promise.resolve();
+            const found = [...document.querySelectorAll(selector)];
+            if (found.some((one) => text.test(one.textContent?.trim() ?? ''))) return { x, y };
+          }
+        }
+        throw new Error(`nothing shows ${selector}`);
+      },
+      [tip, says] as const,
+    );
+  await page.mouse.move(at.x, at.y);
+  return at;
 }
 
 test('the view stays in the address, also under its old name', async ({ page }) => {
@@ -116,7 +130,7 @@ test('a tip says when a message was sent and arrived, and a click goes there', a
   await elect(page);
   await openSequence(page);
   const end = await step(page);
-  const at = await findOn(page, page.getByText(/^Vote request, n\d to n\d$/));
+  const at = await findOn(page, '.tip *', /^Vote request, n\d to n\d$/);
   await expect(page.locator('.tip')).toContainText(/sent 0\.\d{3} s/);
   await expect(page.locator('.tip')).toContainText(/arrived 0\.\d{3} s, after [\d.]+ ms/);
   await page.mouse.click(at.x, at.y);
@@ -146,7 +160,7 @@ test('a click on a mark goes to its event', async ({ page }) => {
   for (const _ of [1, 2, 3]) await page.keyboard.press('ArrowRight');
   await expect.poll(() => step(page)).toBe(end + 3);
   await openSequence(page);
-  const at = await findOn(page, page.locator('.tip [data-mark="leader"]'));
+  const at = await findOn(page, '.tip [data-mark="leader"]');
   await expect(page.locator('.tip [data-kind="leader"]')).toBeVisible();
   await page.mouse.click(at.x, at.y);
   await expect.poll(() => step(page)).toBe(end);
