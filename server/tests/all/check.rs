@@ -43,6 +43,8 @@ fn check_warns_of_probable_mistakes() -> Result<()> {
         output(
             cluster
                 .command("check", 1)
+                // It warns of variables like FLOTILLA_REDIS, which is for the tests.
+                .env_clear()
                 .args(settings.iter().flat_map(|one| ["--set", one])),
         )
     };

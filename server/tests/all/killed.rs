@@ -29,7 +29,7 @@ const SETTINGS: [&str; 8] = [
     "cache.sessions=20",
 ];
 
-/// The number of kills, fewer if a slow disk needs more than `MAX_TIME`.
+/// The number of kills. After `MAX_TIME` on a slow disk, the test ends as soon as a file has been set aside.
 const KILLS: u64 = 300;
 const MAX_TIME: Duration = Duration::from_secs(20);
 /// Fewer kills would show nothing.
@@ -57,6 +57,12 @@ struct Seen {
     killed_before_ready: u64,
     acknowledged: usize,
     files: BTreeSet<String>,
+}
+
+impl Seen {
+    fn count(&self, part: &str) -> usize {
+        self.files.iter().filter(|file| file.contains(part)).count()
+    }
 }
 
 /// Tells `acknowledged` about each answer.
@@ -144,7 +150,14 @@ fn every_acknowledged_write_survives_every_kill() -> Result<()> {
     let (mut rng, begin) = (Rng::new(1), Instant::now());
     let mut keys = [Key::default(); KEYS as usize];
     let (mut seen, mut term) = (Seen::default(), 0);
-    while seen.kills < MIN_KILLS || (seen.kills < KILLS && begin.elapsed() < MAX_TIME) {
+    // That is the rarest: a kill must come while a file is written.
+    let set_aside = |seen: &Seen, cluster: &Cluster| {
+        let log = cluster.log(1).unwrap_or_default();
+        log.matches("set aside").count() + seen.count(".quarantine")
+    };
+    while seen.kills < MIN_KILLS
+        || (seen.kills < KILLS && (begin.elapsed() < MAX_TIME || set_aside(&seen, &cluster) == 0))
+    {
         cluster.start_with(1, &["--verbose"])?;
         if rng.chance(300_000) {
             // Maybe during recovery.
@@ -182,13 +195,9 @@ fn every_acknowledged_write_survives_every_kill() -> Result<()> {
                 .insert(file?.file_name().to_string_lossy().into());
         }
     }
-    let log = cluster.log(1)?;
-    let count = |part: &str| seen.files.iter().filter(|file| file.contains(part)).count();
-    let (segments, snapshots) = (count("wal-"), count(".snap"));
-    let (torn, aside) = (
-        log.matches("TornTail").count(),
-        log.matches("set aside").count() + count(".quarantine"),
-    );
+    let (segments, snapshots) = (seen.count("wal-"), seen.count(".snap"));
+    let torn = cluster.log(1)?.matches("TornTail").count();
+    let aside = set_aside(&seen, &cluster);
     println!(
         "{} kills in {} ms, {} before the server was ready; {} writes acknowledged; {segments} \
          segments, {snapshots} snapshots, {torn} torn tails, {aside} files set aside",
