@@ -12,9 +12,9 @@ use crate::system;
 /// The tests of the server look for Redis and its clients there.
 const TOOLS: &str = "target/tools";
 
-/// For the tools that are compiled here. Clones can share them if `FLOTILLA_TOOLS` names a folder.
+/// For the tools that are compiled here. Clones can share them if `XTASK_TOOLS` names a folder.
 fn compiled_tools(sh: &Shell) -> PathBuf {
-    let named = env::var_os("FLOTILLA_TOOLS");
+    let named = env::var_os("XTASK_TOOLS");
     sh.current_dir().join(named.unwrap_or(TOOLS.into()))
 }
 

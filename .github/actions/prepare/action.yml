@@ -12,7 +12,7 @@ runs:
     - shell: bash
       run: |
         rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --target wasm32-unknown-unknown --component rustfmt,clippy
-        echo "FLOTILLA_TOOLS=$RUNNER_TEMP/tools" >> "$GITHUB_ENV"
+        echo "XTASK_TOOLS=$RUNNER_TEMP/tools" >> "$GITHUB_ENV"
     - uses: Swatinem/rust-cache@v2
       with:
         shared-key: ${{ inputs.cache }}
