@@ -91,11 +91,25 @@ Usage: cargo xtask COMMAND
 type Task = Box<dyn FnOnce(&Shell) -> Result<()>>;
 
 fn main() -> ExitCode {
+    forget_own_package();
     match run() {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             eprintln!("\nerror: {error:#}");
             ExitCode::FAILURE
+        }
+    }
+}
+
+/// `cargo run` describes this package in variables. The build script of `ring` watches them, so the server would be
+/// compiled again whenever `cargo xtask` and a plain `cargo test` take turns.
+#[allow(unsafe_code, reason = "there is no other way to remove a variable")]
+fn forget_own_package() {
+    for (name, _) in env::vars_os() {
+        let text = name.to_string_lossy();
+        if text.starts_with("CARGO_PKG_") || text.starts_with("CARGO_MANIFEST_") {
+            // SAFETY: no other thread has started.
+            unsafe { env::remove_var(name) };
         }
     }
 }
