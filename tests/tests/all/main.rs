@@ -19,3 +19,7 @@ mod recorded;
 mod released;
 mod rolling_restart;
 mod saved;
+
+/// The exploration mostly copies states.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
