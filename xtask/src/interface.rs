@@ -130,12 +130,14 @@ fn check_programs(sh: &Shell, release: &Release, target: &Path) -> Result<()> {
     let copy = release.unpack_in(sh, "target/interface/programs")?;
     let core = "../../../core";
     copy.remove_path("core")?;
+    // The members in `xtask` have dependencies that today's lock file lacks.
+    let is_left_out = |member: &str| member.starts_with("\"core") || member.starts_with("\"xtask");
     let mut manifest = String::new();
     for line in copy.read_file("Cargo.toml")?.lines() {
         if line.contains("path = \"core") {
             let line = line.replace(&format!(", version = \"{name}\""), "");
             manifest += &line.replace("\"core", &format!("\"{core}"));
-        } else if !line.trim_start().starts_with("\"core") {
+        } else if !is_left_out(line.trim_start()) {
             manifest += line;
         }
         manifest.push('\n');
