@@ -5,9 +5,8 @@
 //! both cases. A jump back by less than the time since the last input can't be noticed here, so
 //! hosts use a monotonic clock.
 
-use crate::format;
 use crate::{ClockJump, Event, LeaderStickiness, Output, Raft, Role, StickinessReason};
-use flotilla_types::{Duration, Instant, encoded_as};
+use flotilla_types::{Duration, Instant};
 use serde::{Deserialize, Serialize};
 
 /// How much faster a follower's clock runs than the leader's, in parts per million; negative if it
@@ -30,23 +29,21 @@ impl ClockRate {
     }
 }
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+// Checkpoints store its fields by position.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ClockReadings {
     anchor: Option<Reading>,
     rate: Option<ClockRate>,
 }
 
-encoded_as!(ClockReadings => format::ClockReadings { anchor, rate });
-
 /// The follower read `theirs` between `sent` and `received` of the leader's clock.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+// Checkpoints store its fields by position.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(super) struct Reading {
     pub(super) sent: Instant,
     pub(super) received: Instant,
     pub(super) theirs: Instant,
 }
-
-encoded_as!(Reading => format::Reading { sent, received, theirs });
 
 impl ClockReadings {
     /// `None` until there are two readings far enough apart.

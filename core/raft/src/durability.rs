@@ -6,11 +6,12 @@
 //! later term.
 
 use crate::Message;
-use crate::format;
-use flotilla_types::{Index, NodeId, encoded_as};
+use flotilla_types::{Index, NodeId};
+use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+// Checkpoints store its fields by position.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Durability {
     /// Numbers count records from 1.
     issued: u64,
@@ -27,11 +28,6 @@ pub struct Durability {
     /// Messages by the record that they wait for. Those numbers never decrease, and none is
     /// durable.
     waiting: VecDeque<(u64, NodeId, Message)>,
-}
-
-encoded_as! {
-    Durability => format::Durability { issued, durable, hard_state, log, ends, durable_last, waiting
-        }
 }
 
 /// What must be durable before a message may leave.

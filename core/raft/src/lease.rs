@@ -5,13 +5,14 @@
 //! from then on. So the lease counts from when the round's messages were *sent*.
 //! [`Config::lease`](crate::Config::lease) is short enough to end first even with the worst clocks.
 
-use crate::format;
 use crate::{BugEffect, Event, LeaseRefusal, Output, Raft, Role};
-use flotilla_types::{Index, Instant, Mutant, NodeId, encoded_as};
+use flotilla_types::{Index, Instant, Mutant, NodeId};
+use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 
 /// A leader's latest rounds, and the lease that follows from their answers.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+// Checkpoints store its fields by position.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Lease {
     pub(super) round: u64,
     /// Oldest first.
@@ -21,8 +22,6 @@ pub struct Lease {
     /// No lease for the rest of the term.
     forfeited: bool,
 }
-
-encoded_as!(Lease => format::Lease { round, began, confirmed, forfeited });
 
 /// Answers to older rounds do not renew the lease. That is always safe.
 const REMEMBERED_ROUNDS: usize = 256;

@@ -53,7 +53,6 @@ mod election;
 mod entry;
 mod event;
 mod follower;
-mod format;
 mod founding;
 mod leader;
 mod lease;

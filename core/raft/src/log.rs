@@ -1,15 +1,16 @@
 //! The log of entries, from the end of the last dropped ones on.
 
-use crate::format;
 use crate::{Entry, Payload};
-use flotilla_types::{Index, List, Position, Term, encoded_as};
+use flotilla_types::{Index, List, Position, Term};
+use serde::{Deserialize, Serialize};
 
 /// Contiguous entries after a base. Clones share their entries, so a checkpoint of a whole cluster
 /// is cheap. The oldest may be on the disk only.
 ///
 /// Invariants: terms never decrease; everything up to the base is committed and covered by a
 /// snapshot; everything up to `disk_only` is committed and durable.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+// Checkpoints store its fields by position.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Log {
     /// The base, and then the first entry of each further term.
     terms: Vec<Position>,
@@ -21,8 +22,6 @@ pub struct Log {
     /// The payload bytes of `entries`.
     bytes: u64,
 }
-
-encoded_as!(Log => format::Log { terms, last, disk_only, entries, bytes });
 
 /// How a position fits a log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,20 +1,19 @@
 //! How a running server changes its membership: which one counts, and how the leader completes a
 //! change (Raft paper, section 6; dissertation, sections 4.2 and 4.3).
 
-use crate::format;
 use crate::{
     BugEffect, ChangeRefusal, Event, FollowReason, Log, Membership, MembershipChange, Message,
     Output, Payload, Progress, ProgressState, Raft, Role, TimeoutNow,
 };
-use flotilla_types::{Index, Instant, Mutant, NodeId, encoded_as, sort_by_key};
+use flotilla_types::{Index, Instant, Mutant, NodeId, sort_by_key};
+use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
 /// The memberships in the log, each with the index of its entry. The first is that of the log's
 /// base. The last one counts, committed or not.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+// Checkpoints store its fields by position.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(super) struct Memberships(Vec<(Index, Arc<Membership>)>);
-
-encoded_as!(Memberships => format::Memberships { 0 });
 
 impl Memberships {
     pub(super) fn from_log(base: Arc<Membership>, log: &Log) -> Memberships {

@@ -1,8 +1,7 @@
 //! What a leader knows about each follower, and how much it may send.
 
 use crate::ClockReadings;
-use crate::format;
-use flotilla_types::{Index, Instant, NodeId, Position, encoded_as};
+use flotilla_types::{Index, Instant, NodeId, Position};
 use serde::{Deserialize, Serialize};
 use std::cmp::Ordering;
 use std::collections::VecDeque;
@@ -46,14 +45,13 @@ pub enum ProgressState {
 }
 
 /// The appends in flight to one follower, oldest first.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+// Checkpoints store its fields by position.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Inflight {
     /// The last index of each append, and its payload bytes.
     appends: VecDeque<(Index, u64)>,
     bytes: u64,
 }
-
-encoded_as!(Inflight => format::Inflight { appends, bytes });
 
 impl Inflight {
     #[must_use]

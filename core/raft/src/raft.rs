@@ -6,7 +6,6 @@
 
 use super::slow_disk::VoteTimes;
 use crate::durability::{After, Durability};
-use crate::format;
 use crate::membership_change::Memberships;
 use crate::reads::ForwardedReads;
 use crate::{
@@ -17,8 +16,9 @@ use crate::{
 use bytes::Bytes;
 use flotilla_types::{
     Address, Duration, Fingerprint, Incarnation, Index, Instant, Level, Mutant, Mutants, NodeId,
-    Position, Rng, Term, earlier, encoded_as,
+    Position, Rng, Term, earlier,
 };
+use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
 /// What a server knows when it starts.
@@ -46,7 +46,8 @@ pub struct Restored {
 /// 1. `log.base.index <= commit <= log.last.index`.
 /// 2. If the log has a base, there is a snapshot that covers at least the base.
 /// 3. For each follower, `matched < next`, and `next` is at most one past the leader's log.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+// Checkpoints store its fields by position.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Raft {
     pub(super) id: NodeId,
     pub(super) incarnation: Incarnation,
@@ -54,6 +55,7 @@ pub struct Raft {
     pub(super) heard_incarnations: Vec<Address>,
     pub(super) memberships: Memberships,
     /// Like `mutants`, it is not encoded: see [`Raft::configure`].
+    #[serde(skip)]
     pub(super) config: Arc<Config>,
     pub(super) rng: Rng,
     /// Tells the runs of this server apart.
@@ -74,6 +76,7 @@ pub struct Raft {
     pub(super) incoming: Option<IncomingSnapshot>,
     /// The time of the latest input.
     pub(super) latest: Instant,
+    #[serde(skip)]
     pub(super) mutants: Mutants,
     /// See [`Raft::set_founding_command`].
     pub(super) founding_command: Option<Bytes>,
@@ -82,12 +85,6 @@ pub struct Raft {
     /// See [`Raft::set_level`].
     pub(super) level: Level,
     pub(super) vote_times: VoteTimes,
-}
-
-encoded_as! {
-    Raft => format::Raft { id, incarnation, heard_incarnations, memberships, rng, run, term, vote,
-        log, commit, snapshot, role, durability, unsynced, stickiness, led_at, incoming, latest,
-        founding_command, foreign_from, level, vote_times } without { config, mutants }
 }
 
 impl Raft {

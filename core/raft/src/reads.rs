@@ -6,12 +6,11 @@
 //! state. A leader with a lease needs no round.
 
 use super::event::CommitReason;
-use crate::format;
 use crate::{
     BugEffect, Event, Leader, Message, Output, Raft, ReadId, ReadIndexRequest, ReadIndexResponse,
     ReadOutcome, ReadTag, ReadVia, Role,
 };
-use flotilla_types::{Duration, Index, Instant, Level, Mutant, NodeId, encoded_as};
+use flotilla_types::{Duration, Index, Instant, Level, Mutant, NodeId};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -21,7 +20,8 @@ pub enum Reader {
     Follower { node: NodeId, read: ReadTag },
 }
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+// Checkpoints store its fields by position.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct LeaderReads {
     /// Reads that the current round will confirm.
     confirming: Option<Confirming>,
@@ -29,10 +29,9 @@ pub struct LeaderReads {
     queued: Vec<Reader>,
 }
 
-encoded_as!(LeaderReads => format::LeaderReads { confirming, queued });
-
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(super) struct Confirming {
+// Checkpoints store its fields by position.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+struct Confirming {
     /// A later round, of a heartbeat, confirms these reads as well.
     round: u64,
     /// The commit index when the round began.
@@ -40,15 +39,12 @@ pub(super) struct Confirming {
     readers: Vec<Reader>,
 }
 
-encoded_as!(Confirming => format::Confirming { round, index, readers });
-
 /// Reads of a follower that wait for the leader's answer, with the time of the request.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+// Checkpoints store its fields by position.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ForwardedReads {
     asked: Vec<(ReadId, Instant)>,
 }
-
-encoded_as!(ForwardedReads => format::ForwardedReads { asked });
 
 impl ForwardedReads {
     /// How many wait.

@@ -9,14 +9,15 @@ use super::message::{AppendOutcome, AppendResponse, Message};
 use super::output::Output;
 use super::raft::Raft;
 use super::role::Role;
-use crate::format;
-use flotilla_types::{Duration, Instant, Level, NodeId, Term, encoded_as};
+use flotilla_types::{Duration, Instant, Level, NodeId, Term};
+use serde::{Deserialize, Serialize};
 
 /// A vote that takes more election timeouts than this is taken for a pause of the server.
 const MAX_TIMEOUTS: u64 = 10;
 
 /// How long votes take.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+// Checkpoints store its fields by position.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(super) struct VoteTimes {
     /// Since when its own vote waits for the disk.
     storing_since: Option<Instant>,
@@ -25,8 +26,6 @@ pub(super) struct VoteTimes {
     /// How long a vote took that came after the election was over.
     late: Duration,
 }
-
-encoded_as!(VoteTimes => format::VoteTimes { storing_since, asked, late });
 
 impl Raft {
     /// The level that the cluster has reached. At level 1, servers behave as release 0.1.0 does.
