@@ -21,7 +21,6 @@ mod directory;
 mod disk;
 mod entry_range;
 mod explanation;
-mod format;
 mod in_parts;
 pub mod inspection;
 mod notes;

@@ -6,8 +6,7 @@
 
 use super::config::Config;
 use super::disk::{Disk, DiskOp, FileInfo};
-use crate::format;
-use flotilla_types::{Instant, encoded_as};
+use flotilla_types::Instant;
 use serde::{Deserialize, Serialize};
 
 const MARK: &str = ".quarantine";
@@ -68,13 +67,12 @@ pub(super) fn renamed(mut files: Vec<FileInfo>, ops: &[DiskOp]) -> Vec<FileInfo>
 
 /// The files that are set aside, each with the time at which this run first saw it. No clock runs
 /// while a server is down, so their age counts from then.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+// Checkpoints store its fields by position.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Quarantine {
     /// Oldest first.
     files: Vec<(Instant, Quarantined)>,
 }
-
-encoded_as!(Quarantine => format::Quarantine { files });
 
 impl Quarantine {
     /// The files that a server finds when it starts at `now`.

@@ -7,15 +7,16 @@ use super::record::{
     FORMAT, HardState, Identity, Record, SegmentHeader, SegmentLen, SnapshotMark, WriteMark,
 };
 use super::replay::SNAPSHOTS_KEPT;
-use crate::format;
-use flotilla_types::{Index, Position, encoded_as};
+use flotilla_types::{Index, Position};
+use serde::{Deserialize, Serialize};
 
 /// Turns records into operations on segment files.
 ///
 /// A server never appends to a segment of an earlier run. Recovery begins a new one, whose header
 /// says how many bytes of each older segment are valid. So no file is ever truncated, and later
 /// recoveries can still tell a torn write from damage.
-#[derive(Clone, Debug, PartialEq, Eq)]
+// Checkpoints store its fields by position.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Wal {
     identity: Identity,
     config: Config,
@@ -28,9 +29,8 @@ pub struct Wal {
     state: LogState,
 }
 
-encoded_as!(Wal => format::Wal { identity, config, segments, open, next, state });
-
-#[derive(Clone, Debug, PartialEq, Eq)]
+// Checkpoints store its fields by position.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Segment {
     /// Starts at 1.
     pub sequence: u64,
@@ -44,8 +44,6 @@ pub struct Segment {
     /// The entry that was written last. The log may end earlier, if a snapshot has replaced it since.
     newest: Index,
 }
-
-encoded_as!(Segment => format::Segment { sequence, len, entries, places, newest });
 
 /// How far apart readers can begin, in bytes.
 const STRETCH: u64 = 64 << 10;
@@ -111,7 +109,8 @@ const SMALL_RECORD: usize = 64;
 const MAX_SEQUENCE: u64 = u64::MAX >> 1;
 
 /// The content of a log without its entries.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+// Checkpoints store its fields by position.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct LogState {
     pub(super) hard_state: HardState,
     pub(super) commit: Index,
@@ -120,8 +119,6 @@ pub(super) struct LogState {
     /// The named snapshots whose files are kept, newest last.
     pub(super) snapshots: Vec<SnapshotMark>,
 }
-
-encoded_as!(LogState => format::LogState { hard_state, commit, last, snapshots });
 
 impl LogState {
     fn apply(&mut self, record: &Record) {

@@ -6,8 +6,7 @@
 //! observations, and its model continues with what it knows.
 
 use super::Features;
-use super::format;
-use flotilla_types::{Map, Set, encoded_as};
+use flotilla_types::{Map, Set};
 use serde::{Deserialize, Serialize};
 
 /// The maximum number of observations. Beyond it, the one that ends first is dropped.
@@ -42,7 +41,8 @@ pub enum Outcome {
 }
 
 /// Observations in progress. Cloning is cheap.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+// Checkpoints store its fields by position.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Feedback {
     last_number: u64,
     pending: Map<(u64, u64), Observation>,
@@ -50,16 +50,13 @@ pub struct Feedback {
     ends: Set<(u64, u64, u64)>,
 }
 
-encoded_as!(Feedback => format::Feedback { last_number, pending, ends });
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Observation {
+// Checkpoints store its fields by position.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+struct Observation {
     began: u64,
     ends: u64,
     features: Features,
 }
-
-encoded_as!(Observation => format::Observation { began, ends, features });
 
 impl Feedback {
     /// Starts to observe an entry. `tick` is now, and `live` is the number of live entries.

@@ -13,7 +13,6 @@
 //! then the other policies, then `history.rs`.
 
 mod feedback;
-mod format;
 mod former;
 mod ghosts;
 mod history;
