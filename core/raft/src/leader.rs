@@ -11,7 +11,7 @@ use crate::{
     Raft, Role,
 };
 use bytes::Bytes;
-use flotilla_types::{Index, Instant, Mutant, NodeId, Position, sort_by_key};
+use flotilla_types::{Index, Instant, Mutant, NodeId, Position};
 use serde::Serialize;
 use std::sync::Arc;
 
@@ -246,7 +246,7 @@ impl Raft {
         if !self.config.check_quorum || quorum.is_quorum(|node| heard.contains(&node)) {
             return false;
         }
-        sort_by_key(&mut heard, |node| *node);
+        heard.sort();
         self.become_follower(
             now,
             self.term,

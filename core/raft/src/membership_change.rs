@@ -5,7 +5,7 @@ use crate::{
     BugEffect, ChangeRefusal, Event, FollowReason, Log, Membership, MembershipChange, Message,
     Output, Payload, Progress, ProgressState, Raft, Role, TimeoutNow,
 };
-use flotilla_types::{Index, Instant, Mutant, NodeId, sort_by_key};
+use flotilla_types::{Index, Instant, Mutant, NodeId};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -204,7 +204,7 @@ impl Raft {
                 leader.progress.push(Progress::new(member, next, now));
             }
         }
-        sort_by_key(&mut leader.progress, |progress| progress.node);
+        leader.progress.sort_by_key(|progress| progress.node);
     }
 
     /// Takes the next stage of a change once the one before is committed.

@@ -210,7 +210,7 @@ impl Membership {
     /// The highest index that as many members have as make a majority, learners included.
     pub(super) fn committed_with_learners(&self, matched: impl Fn(NodeId) -> Index) -> Index {
         let mut held: Vec<Index> = self.members().into_iter().map(matched).collect();
-        flotilla_types::sort_by_key(&mut held, |index| *index);
+        held.sort();
         let place = held.len().checked_sub(majority(self.voters.len()));
         place.map_or(Index::ZERO, |place| held[place])
     }

@@ -13,7 +13,7 @@
 //! section 4.1), because the old incarnation can never be part of a quorum again.
 
 use crate::{BugEffect, Conflict, Event, Membership, Output, Progress, Raft, Role};
-use flotilla_types::{Address, Incarnation, Instant, Mutant, NodeId, sort_by_key};
+use flotilla_types::{Address, Incarnation, Instant, Mutant, NodeId};
 use serde::{Deserialize, Serialize};
 
 /// A member whose incarnation is not its first.
@@ -55,7 +55,7 @@ impl Membership {
         next.incarnations.retain(|r| r.address.node != address.node);
         next.incarnations
             .push(MemberIncarnation { address, has_vote });
-        sort_by_key(&mut next.incarnations, |r| r.address);
+        next.incarnations.sort_by_key(|r| r.address);
         next
     }
 }
@@ -169,7 +169,7 @@ impl Raft {
             self.heard_incarnations
                 .retain(|address| address.node != from.node);
             self.heard_incarnations.push(from);
-            sort_by_key(&mut self.heard_incarnations, |address| *address);
+            self.heard_incarnations.sort();
         }
         if from.incarnation > known {
             out.events.push(Event::IncarnationHeard {
@@ -220,7 +220,7 @@ impl Raft {
         self.heard_incarnations
             .retain(|address| address.node != node);
         self.heard_incarnations.push(Address { node, incarnation });
-        sort_by_key(&mut self.heard_incarnations, |address| *address);
+        self.heard_incarnations.sort();
         self.reset_progress(now, node);
         true
     }

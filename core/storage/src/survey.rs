@@ -8,7 +8,7 @@ use super::segments::{Reading, SegmentFile, known_len};
 use super::snapshot::{SnapshotError, SnapshotFile, data_at, is_snapshot_file, open};
 use super::wal::segment_sequence;
 use bytes::Bytes;
-use flotilla_types::{Index, sort_by_key};
+use flotilla_types::Index;
 
 /// All files of a disk.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -93,7 +93,7 @@ pub fn survey(disk: &dyn Disk) -> Result<Survey, DiskError> {
             survey.others.push(info);
         }
     }
-    sort_by_key(&mut raw, |(sequence, ..)| *sequence);
+    raw.sort_by_key(|(sequence, ..)| *sequence);
     let file = |(sequence, bytes, _): &(u64, Bytes, FileInfo)| SegmentFile {
         sequence: *sequence,
         header: header(bytes),

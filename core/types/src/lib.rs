@@ -9,6 +9,7 @@ mod fingerprint;
 mod ids;
 mod level;
 mod mutants;
+mod released;
 mod rng;
 mod rope;
 mod rules;
@@ -17,12 +18,13 @@ mod time;
 #[doc(hidden)]
 pub mod words;
 
-pub use collections::{List, Map, NumberMap, Set, SmallMap, SmallSet, prefetch, sort_by_key};
+pub use collections::{List, Map, NumberMap, Set, SmallMap, SmallSet, prefetch};
 pub use error::{ConfigError, check_range, nearest};
 pub use fingerprint::Fingerprint;
 pub use ids::{Address, ClusterId, Incarnation, Index, NodeId, Position, Term};
 pub use level::Level;
 pub use mutants::{KnownBug, Mutant, Mutants, Subject};
+pub use released::sort_by_key;
 pub use rng::Rng;
 pub use rope::Rope;
 pub use rules::{Expression, ExpressionError, RuleKind, Rules};

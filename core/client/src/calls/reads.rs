@@ -114,7 +114,7 @@ impl<W> Calls<W> {
                 }
                 let alone = self.reads.get_or_default(ReadKind::Other);
                 alone.extend(questions);
-                return flotilla_types::sort_by_key(alone.make_contiguous(), |one| one.since);
+                return alone.make_contiguous().sort_by_key(|one| one.since);
             }
             other => {
                 let (answers, index) = answers(other);

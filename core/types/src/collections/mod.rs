@@ -9,7 +9,6 @@ mod prefetch;
 mod radix;
 mod set;
 mod small;
-mod sort;
 
 pub use list::List;
 pub use map::Map;
@@ -17,4 +16,3 @@ pub use number_map::NumberMap;
 pub use prefetch::prefetch;
 pub use set::Set;
 pub use small::{SmallMap, SmallSet};
-pub use sort::sort_by_key;
