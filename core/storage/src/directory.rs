@@ -1,6 +1,6 @@
 //! The real disk: one directory of a file system, for hosts.
 //!
-//! This is the only file of the core that does I/O. It needs the feature `directory`, never
+//! This is the only module of the core that does I/O. It needs the feature `directory`, never
 //! compiles for wasm, and nothing in the core uses it: a host opens a [`Directory`] and executes a
 //! replica's operations in it. [`DirectoryReader`] reads a directory without changing it, also
 //! while a server runs there.
@@ -21,43 +21,27 @@
     reason = "this is the host's side of the disk"
 )]
 
+mod lock;
+mod reader;
+mod spare;
+
+pub use lock::Holder;
+pub use reader::DirectoryReader;
+
 use super::disk::{Disk, DiskError, FileInfo};
 use super::snapshot::{file_name, read_piece};
-use super::wal::segment_sequence;
 use bytes::Bytes;
 use flotilla_types::Position;
+use lock::{LOCK, lock};
+use spare::{Spare, remove_or_keep};
 use std::collections::BTreeMap;
-use std::fs::{self, File, OpenOptions, TryLockError};
+use std::fs::{self, File, OpenOptions};
 use std::io::{self, ErrorKind, Read, Seek, SeekFrom, Write};
-
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard};
-use std::thread;
-use std::time::Duration;
 
-/// The file with the lock. It is not part of the data.
-const LOCK: &str = "LOCK";
-
-/// A file of zeros that becomes the next segment of the log. A write to blocks that a file has
-/// already needs no change of the file system's own data, so its sync is quicker.
-const SPARE: &str = ".spare";
-/// A removed segment, whose blocks become the next spare file. The next removal replaces it at any time.
-const OLD: &str = ".old";
-
-/// The next spare file while it is filled with zeros. Only the thread that does so uses this name.
-const ZEROING: &str = ".zeroing";
 /// See [`free_cached`].
 const CACHED_BYTES: u64 = 2 << 20;
-
-static ZEROS: [u8; 64 << 10] = [0; 64 << 10];
-
-/// How often to retry the lock while a [`DirectoryReader`] holds it. A reader needs microseconds,
-/// or as long as a busy machine suspends it.
-const LOCK_ATTEMPTS: u32 = 1_000;
-const LOCK_PAUSE: Duration = Duration::from_millis(2);
-
-/// The longest content of a lock file.
-const HOLDER_BYTES: u64 = 80;
 
 /// A data directory that this process owns.
 #[derive(Debug)]
@@ -84,17 +68,6 @@ struct State {
     spare: Spare,
 }
 
-/// The state of [`SPARE`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Spare {
-    Missing,
-    Zeroing,
-    /// It waits for the next segment.
-    Ready,
-    /// It is about to get the name of a segment.
-    Taken,
-}
-
 #[derive(Debug)]
 struct OpenFile {
     handle: File,
@@ -103,27 +76,6 @@ struct OpenFile {
     /// Bytes that were written since the system was last told to free its copy. `None` for a segment that began as
     /// zeros: its next writes, and the next such segment, use the same memory again.
     cached: Option<u64>,
-}
-
-/// A read-only view of a data directory.
-#[derive(Debug)]
-pub struct DirectoryReader {
-    path: PathBuf,
-    files: BTreeMap<String, u64>,
-    holder: Option<Holder>,
-}
-
-/// The process that has a directory open, according to the lock file.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Holder(String);
-
-impl core::fmt::Display for Holder {
-    fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
-        match self.0.as_str() {
-            "" => f.write_str("another process"),
-            process => write!(f, "process {process}"),
-        }
-    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -178,19 +130,6 @@ impl Directory {
         }
     }
 
-    /// Prepares a file of `len` zeros for the next segment, if there is none. This may take seconds,
-    /// so it has a thread of its own.
-    pub fn prepare_segment(&mut self, len: u64) -> Result<(), DiskError> {
-        self.check_not_failed(SPARE)?;
-        if !self.change_spare(Spare::Missing, Spare::Zeroing) {
-            return Ok(());
-        }
-        let prepared = prepare_spare(&self.shared.path, len);
-        self.remember_failure(SPARE, "preparing", prepared)?;
-        self.state().spare = Spare::Ready;
-        Ok(())
-    }
-
     /// Reads `len` bytes, from `offset` on, of a finished snapshot that has `total` bytes.
     pub fn read_snapshot_piece(
         &self,
@@ -204,16 +143,6 @@ impl Directory {
             return Err(DiskError::Failed { file, reason });
         }
         Ok(piece)
-    }
-
-    /// Returns whether the spare file was in the state `from`. Of two threads, only one succeeds.
-    fn change_spare(&self, from: Spare, to: Spare) -> bool {
-        let spare = &mut self.state().spare;
-        let was = *spare == from;
-        if was {
-            *spare = to;
-        }
-        was
     }
 
     /// Held only for a moment, never during a write or a sync.
@@ -296,12 +225,7 @@ impl Directory {
             let known_len = self.state().files.get(file).copied();
             let create = known_len.is_none();
             let path = self.shared.path.join(file);
-            let has_zeros =
-                create && is_segment(file) && self.change_spare(Spare::Ready, Spare::Taken);
-            if has_zeros {
-                fs::rename(self.shared.path.join(SPARE), &path)?;
-                self.state().spare = Spare::Missing;
-            }
+            let has_zeros = create && self.take_spare(file)?;
             let mut options = private();
             let options = options.write(true).create_new(create && !has_zeros);
             let mut handle = options.open(path)?;
@@ -415,73 +339,13 @@ impl Disk for Directory {
     fn remove(&mut self, file: &str) -> Result<(), DiskError> {
         self.check(file)?;
         self.open.remove(file);
-        let path = self.shared.path.join(file);
-        let removed = match is_segment(file) && !has_other_name(&path) {
-            true => fs::rename(path, self.shared.path.join(OLD)),
-            false => fs::remove_file(path),
-        };
-        let removed = match removed {
+        let removed = match remove_or_keep(&self.shared.path, file) {
             Err(cause) if cause.kind() == ErrorKind::NotFound => Ok(()),
             removed => removed,
         };
         self.remember_failure(file, "removing", removed)?;
         self.state().files.remove(file);
         Ok(())
-    }
-}
-
-impl DirectoryReader {
-    /// Changes nothing, so it works on a read-only disk and while a server runs. It may see part of
-    /// what that server does meanwhile.
-    pub fn open(path: &Path) -> Result<DirectoryReader, DirectoryError> {
-        check_directory(path)?;
-        Ok(DirectoryReader {
-            path: path.to_path_buf(),
-            files: list(path)?,
-            holder: holder(path)?,
-        })
-    }
-
-    #[must_use]
-    pub fn holder(&self) -> Option<&Holder> {
-        self.holder.as_ref()
-    }
-
-    fn refused(file: &str) -> DiskError {
-        DiskError::Failed {
-            file: file.into(),
-            reason: "the directory was opened read-only".into(),
-        }
-    }
-}
-
-impl Disk for DirectoryReader {
-    fn append(&mut self, file: &str, _: &[u8]) -> Result<(), DiskError> {
-        Err(DirectoryReader::refused(file))
-    }
-
-    fn sync(&mut self, file: &str) -> Result<(), DiskError> {
-        Err(DirectoryReader::refused(file))
-    }
-
-    fn sync_dir(&mut self) -> Result<(), DiskError> {
-        Err(DirectoryReader::refused("."))
-    }
-
-    fn read(&self, file: &str) -> Result<Bytes, DiskError> {
-        read(&self.path, &self.files, file)
-    }
-
-    fn list(&self) -> Vec<FileInfo> {
-        infos(&self.files)
-    }
-
-    fn rename(&mut self, from: &str, _: &str) -> Result<(), DiskError> {
-        Err(DirectoryReader::refused(from))
-    }
-
-    fn remove(&mut self, file: &str) -> Result<(), DiskError> {
-        Err(DirectoryReader::refused(file))
     }
 }
 
@@ -521,47 +385,6 @@ fn free_cached(file: &mut File) {
 #[cfg(not(target_os = "linux"))]
 fn free_cached(_: &mut File) {}
 
-fn is_segment(file: &str) -> bool {
-    segment_sequence(file).is_some()
-}
-
-/// A recording may keep a file by a hard link. Then its blocks can't be used again.
-fn has_other_name(path: &Path) -> bool {
-    #[cfg(unix)]
-    return fs::metadata(path).is_ok_and(|file| std::os::unix::fs::MetadataExt::nlink(&file) > 1);
-    #[cfg(not(unix))]
-    path.exists()
-}
-
-/// Takes the removed segment first, so that the file that becomes [`SPARE`] is the one that got the zeros.
-fn prepare_spare(folder: &Path, len: u64) -> io::Result<()> {
-    let zeroing = folder.join(ZEROING);
-    match fs::rename(folder.join(OLD), &zeroing) {
-        Err(cause) if cause.kind() != ErrorKind::NotFound => return Err(cause),
-        _ => {}
-    }
-    write_zeros(&zeroing, len)?;
-    fs::rename(zeroing, folder.join(SPARE))
-}
-
-/// Uses the blocks that the file has already.
-fn write_zeros(path: &Path, len: u64) -> io::Result<()> {
-    let mut options = private();
-    let mut file = options
-        .write(true)
-        .create(true)
-        .truncate(false)
-        .open(path)?;
-    let mut left = len;
-    while left > 0 {
-        let part = left.min(ZEROS.len() as u64);
-        file.write_all(&ZEROS[..part as usize])?;
-        left -= part;
-    }
-    file.set_len(len)?;
-    file.sync_all()
-}
-
 fn failure(path: &Path, file: &str, doing: &str, cause: &io::Error) -> DiskError {
     DiskError::Failed {
         file: file.into(),
@@ -591,69 +414,6 @@ fn parent(path: &Path) -> &Path {
     match path.parent() {
         Some(parent) if !parent.as_os_str().is_empty() => parent,
         Some(_) | None => Path::new("."),
-    }
-}
-
-/// Takes the lock and writes down the process. A reader also takes the lock for a moment, but
-/// shared, so this function retries if it meets a shared lock.
-fn lock(path: &Path) -> Result<File, DirectoryError> {
-    let file = path.join(LOCK);
-    let mut options = private();
-    options.read(true).write(true).create(true).truncate(false);
-    let lock = options.open(&file).map_err(failed(&file, "opening"))?;
-    for _ in 0..LOCK_ATTEMPTS {
-        match lock.try_lock() {
-            Ok(()) => {
-                return write_process_id(&lock)
-                    .map(|()| lock)
-                    .map_err(failed(&file, "writing"));
-            }
-            Err(TryLockError::Error(cause)) => return Err(failed(&file, "locking")(cause)),
-            Err(TryLockError::WouldBlock) => match lock.try_lock_shared() {
-                Ok(()) => {
-                    lock.unlock().map_err(failed(&file, "unlocking"))?;
-                    thread::sleep(LOCK_PAUSE);
-                }
-                Err(TryLockError::WouldBlock) => break,
-                Err(TryLockError::Error(cause)) => return Err(failed(&file, "locking")(cause)),
-            },
-        }
-    }
-    Err(DirectoryError::InUse {
-        path: path.display().to_string(),
-        holder: read_holder(&lock),
-    })
-}
-
-fn write_process_id(mut lock: &File) -> io::Result<()> {
-    lock.set_len(0)?;
-    writeln!(lock, "{}", std::process::id())
-}
-
-/// Returns an empty holder on systems where a lock also prevents reading.
-fn read_holder(lock: &File) -> Holder {
-    let mut text = String::new();
-    let read = lock.take(HOLDER_BYTES).read_to_string(&mut text);
-    let signed = read.ok().map(|_| text.trim());
-    let plain = signed.filter(|text| text.bytes().all(|b| b.is_ascii_digit()));
-    Holder(plain.unwrap_or_default().into())
-}
-
-/// Finds the owner without creating the lock file.
-fn holder(path: &Path) -> Result<Option<Holder>, DirectoryError> {
-    let file = path.join(LOCK);
-    let lock = match File::open(&file) {
-        Ok(lock) => lock,
-        Err(cause) if cause.kind() == ErrorKind::NotFound => return Ok(None),
-        Err(cause) => return Err(failed(&file, "opening")(cause)),
-    };
-    match lock.try_lock_shared() {
-        Ok(()) => lock
-            .unlock()
-            .map(|()| None)
-            .map_err(failed(&file, "unlocking")),
-        Err(TryLockError::WouldBlock) => Ok(Some(read_holder(&lock))),
-        Err(TryLockError::Error(cause)) => Err(failed(&file, "locking")(cause)),
     }
 }
 

@@ -1,0 +1,116 @@
+//! Prepares the file of the next segment, from the blocks of a removed one if it can.
+
+use super::{Directory, private};
+use crate::disk::DiskError;
+use crate::wal::segment_sequence;
+use std::fs;
+use std::io::{self, ErrorKind, Write};
+use std::path::Path;
+
+/// A file of zeros that becomes the next segment of the log. A write to blocks that a file has
+/// already needs no change of the file system's own data, so its sync is quicker.
+const SPARE: &str = ".spare";
+/// A removed segment, whose blocks become the next spare file. The next removal replaces it at any time.
+const OLD: &str = ".old";
+
+/// The next spare file while it is filled with zeros. Only the thread that does so uses this name.
+const ZEROING: &str = ".zeroing";
+
+static ZEROS: [u8; 64 << 10] = [0; 64 << 10];
+
+/// The state of [`SPARE`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Spare {
+    Missing,
+    Zeroing,
+    /// It waits for the next segment.
+    Ready,
+    /// It is about to get the name of a segment.
+    Taken,
+}
+
+impl Directory {
+    /// Prepares a file of `len` zeros for the next segment, if there is none. This may take seconds,
+    /// so it has a thread of its own.
+    pub fn prepare_segment(&mut self, len: u64) -> Result<(), DiskError> {
+        self.check_not_failed(SPARE)?;
+        if !self.change_spare(Spare::Missing, Spare::Zeroing) {
+            return Ok(());
+        }
+        let prepared = prepare_spare(&self.shared.path, len);
+        self.remember_failure(SPARE, "preparing", prepared)?;
+        self.state().spare = Spare::Ready;
+        Ok(())
+    }
+
+    /// Gives the spare file the name of a new segment. Returns false if `file` is no segment, or no spare file is ready.
+    pub(super) fn take_spare(&self, file: &str) -> io::Result<bool> {
+        let is_taken = is_segment(file) && self.change_spare(Spare::Ready, Spare::Taken);
+        if is_taken {
+            let folder = &self.shared.path;
+            fs::rename(folder.join(SPARE), folder.join(file))?;
+            self.state().spare = Spare::Missing;
+        }
+        Ok(is_taken)
+    }
+
+    /// Returns whether the spare file was in the state `from`. Of two threads, only one succeeds.
+    fn change_spare(&self, from: Spare, to: Spare) -> bool {
+        let spare = &mut self.state().spare;
+        let was = *spare == from;
+        if was {
+            *spare = to;
+        }
+        was
+    }
+}
+
+/// Removes a file, but keeps the blocks of a segment for the next spare file.
+pub(super) fn remove_or_keep(folder: &Path, file: &str) -> io::Result<()> {
+    let path = folder.join(file);
+    match is_segment(file) && !has_other_name(&path) {
+        true => fs::rename(path, folder.join(OLD)),
+        false => fs::remove_file(path),
+    }
+}
+
+fn is_segment(file: &str) -> bool {
+    segment_sequence(file).is_some()
+}
+
+/// A recording may keep a file by a hard link. Then its blocks can't be used again.
+fn has_other_name(path: &Path) -> bool {
+    #[cfg(unix)]
+    return fs::metadata(path).is_ok_and(|file| std::os::unix::fs::MetadataExt::nlink(&file) > 1);
+    #[cfg(not(unix))]
+    path.exists()
+}
+
+/// Takes the removed segment first, so that the file that becomes [`SPARE`] is the one that got the zeros.
+fn prepare_spare(folder: &Path, len: u64) -> io::Result<()> {
+    let zeroing = folder.join(ZEROING);
+    match fs::rename(folder.join(OLD), &zeroing) {
+        Err(cause) if cause.kind() != ErrorKind::NotFound => return Err(cause),
+        _ => {}
+    }
+    write_zeros(&zeroing, len)?;
+    fs::rename(zeroing, folder.join(SPARE))
+}
+
+/// Uses the blocks that the file has already.
+fn write_zeros(path: &Path, len: u64) -> io::Result<()> {
+    let mut options = private();
+    let mut file = options
+        .write(true)
+        .create(true)
+        .truncate(false)
+        .open(path)?;
+    let mut left = len;
+    while left > 0 {
+        let part = left.min(ZEROS.len() as u64);
+        file.write_all(&ZEROS[..part as usize])?;
+        left -= part;
+    }
+    file.set_len(len)?;
+    file.sync_all()
+}
