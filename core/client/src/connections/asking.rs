@@ -2,7 +2,7 @@
 
 use super::connection::{Connection, Pause};
 use super::host::{ConnectionHost, Translated};
-use super::question::{Purpose, Question, plain};
+use super::question::{CommandQuestion, Purpose, plain};
 use super::{Shared, Waiter};
 use crate::{Answers, Asked, CallError, ReadKind};
 use bytes::Bytes;
@@ -27,7 +27,7 @@ impl<H: ConnectionHost> Connection<H> {
             *entry = self.written;
         }
         let next = self.questions.iter().take(MAX_ASKED);
-        let mut queries = next.clone().map_while(Question::query).peekable();
+        let mut queries = next.clone().map_while(CommandQuestion::query).peekable();
         let asked = match queries.peek().map(ReadKind::of) {
             None => {
                 // Reads between writes go through the log with them.
@@ -75,7 +75,7 @@ impl<H: ConnectionHost> Connection<H> {
         self.questions.len() < count
     }
 
-    fn translated(&mut self, question: &Question) -> Option<Translated> {
+    fn translated(&mut self, question: &CommandQuestion) -> Option<Translated> {
         let version = self.slot(question.number).version;
         let is_new = question.translation.is_none();
         is_new.then(|| self.host.translate(&question.operation, version))?
@@ -113,7 +113,7 @@ impl<H: ConnectionHost> Connection<H> {
     /// Such an answer is the only one that the cluster has given.
     fn must_ask_again(
         &mut self,
-        question: &Question,
+        question: &CommandQuestion,
         answer: &Answer,
         shared: &mut Shared,
     ) -> bool {
@@ -135,7 +135,12 @@ impl<H: ConnectionHost> Connection<H> {
         }
     }
 
-    pub(super) fn answered(&mut self, mut question: Question, answer: Answer, shared: &mut Shared) {
+    pub(super) fn answered(
+        &mut self,
+        mut question: CommandQuestion,
+        answer: Answer,
+        shared: &mut Shared,
+    ) {
         if question.pauses() {
             self.pause = Pause::None;
         }
@@ -170,7 +175,7 @@ impl<H: ConnectionHost> Connection<H> {
     }
 
     /// Encoded in the version that its command had.
-    fn reply(&mut self, question: Question, answer: Answer, shared: &Shared) -> Bytes {
+    fn reply(&mut self, question: CommandQuestion, answer: Answer, shared: &Shared) -> Bytes {
         let version = self.slot(question.number).version;
         let reply = match (question.purpose, question.operation, answer) {
             (

@@ -6,7 +6,7 @@ use super::connection::{Connection, Pause};
 use super::exec::check_queued;
 use super::host::{Caller, Closing, CommandNumber, ConnectionHost, Handled};
 use super::modes::{Replies, is_mode};
-use super::question::{Copies, Purpose, Question};
+use super::question::{CommandQuestion, Copies, Purpose};
 use super::transaction::Transaction;
 use super::waiting::{is_unblock, reply_to_subscriber, unblock};
 use bytes::Bytes;
@@ -21,7 +21,7 @@ use std::sync::Arc;
 /// What a command has led to.
 pub(super) enum Begun {
     Reply(Value),
-    Ask(Question),
+    Ask(CommandQuestion),
     /// Its reply comes from the host, from a wait or from a change of subscriptions.
     Later,
 }
@@ -81,7 +81,7 @@ impl<H: ConnectionHost> Connection<H> {
         {
             return self.block(number, command, blocking, shared);
         }
-        let (read, write) = (Question::read, Question::write);
+        let (read, write) = (CommandQuestion::read, CommandQuestion::write);
         Ok(match row.run {
             Run::Alone(function) => Begun::Reply(function(&command.words[1..])?),
             Run::Server(own) => self.run_own(number, own, &command.words[1..], shared)?,
@@ -153,7 +153,11 @@ impl<H: ConnectionHost> Connection<H> {
                     database: self.database,
                     keys: args.to_vec(),
                 });
-                return Ok(Begun::Ask(Question::read(number, watch, Purpose::Watch)));
+                return Ok(Begun::Ask(CommandQuestion::read(
+                    number,
+                    watch,
+                    Purpose::Watch,
+                )));
             }
         }
         Ok(Begun::Reply(Value::OK))
@@ -184,12 +188,12 @@ impl<H: ConnectionHost> Connection<H> {
             Handled::Reply(reply) => Begun::Reply(reply),
             Handled::Later => Begun::Later,
             Handled::Configure(change) => {
-                Begun::Ask(Question::write(number, change, Purpose::Reply))
+                Begun::Ask(CommandQuestion::write(number, change, Purpose::Reply))
             }
             Handled::Settings(patterns) => {
                 let settings = Operation::Read(Query::Settings);
                 let purpose = Purpose::Settings(patterns);
-                Begun::Ask(Question::read(number, settings, purpose))
+                Begun::Ask(CommandQuestion::read(number, settings, purpose))
             }
         })
     }
@@ -205,7 +209,7 @@ fn acts_at_once(row: &Command) -> bool {
 }
 
 /// WAIT or WAITAOF. The connection fills in the entry, once its earlier commands are answered.
-fn wait(number: u64, args: &[Bytes], now: Instant) -> Result<Question, Error> {
+fn wait(number: u64, args: &[Bytes], now: Instant) -> Result<CommandQuestion, Error> {
     let [local @ .., replicas, timeout] = args else {
         return Err(Error::syntax());
     };
@@ -220,5 +224,5 @@ fn wait(number: u64, args: &[Bytes], now: Instant) -> Result<Question, Error> {
         names_local: !local.is_empty(),
     };
     let copies = Operation::Read(Query::Copies(Index::ZERO));
-    Ok(Question::read(number, copies, Purpose::Wait(wanted)))
+    Ok(CommandQuestion::read(number, copies, Purpose::Wait(wanted)))
 }

@@ -6,7 +6,7 @@ use super::host::{
     Closing, ConnectionHost, ConnectionId, ConnectionOutput, ConnectionState, Finished, Sent,
 };
 use super::modes::Replies;
-use super::question::{Question, Words};
+use super::question::{CommandQuestion, Words};
 use super::transaction::Transaction;
 use crate::Subscribed;
 use bytes::Bytes;
@@ -43,7 +43,7 @@ pub(super) struct Connection<H> {
     pub sent: Vec<Sent>,
 
     /// For the cluster, oldest first.
-    pub questions: VecDeque<Question>,
+    pub questions: VecDeque<CommandQuestion>,
     /// How many of them it is answering.
     pub asked: usize,
     /// WAIT asks again later.

@@ -12,7 +12,7 @@ use std::sync::Arc;
 pub(super) type Words = (&'static Command, Arc<[Bytes]>);
 
 #[derive(Clone, Debug)]
-pub(super) struct Question {
+pub(super) struct CommandQuestion {
     /// Of its command.
     pub number: u64,
     pub operation: Operation,
@@ -55,9 +55,9 @@ impl Copies {
     }
 }
 
-impl Question {
-    pub fn write(number: u64, operation: Operation, purpose: Purpose) -> Question {
-        Question {
+impl CommandQuestion {
+    pub fn write(number: u64, operation: Operation, purpose: Purpose) -> CommandQuestion {
+        CommandQuestion {
             number,
             operation,
             writes: true,
@@ -66,10 +66,10 @@ impl Question {
         }
     }
 
-    pub fn read(number: u64, operation: Operation, purpose: Purpose) -> Question {
-        Question {
+    pub fn read(number: u64, operation: Operation, purpose: Purpose) -> CommandQuestion {
+        CommandQuestion {
             writes: false,
-            ..Question::write(number, operation, purpose)
+            ..CommandQuestion::write(number, operation, purpose)
         }
     }
 
@@ -105,7 +105,7 @@ impl Question {
         }
     }
 
-    /// The answer to `operation`, given the one to [`Question::asked`].
+    /// The answer to `operation`, given the one to [`CommandQuestion::asked`].
     pub fn answer(&self, given: Answer) -> Answer {
         match self.translation.as_deref() {
             Some(Translated::Ask { answer, .. }) => answer(given),

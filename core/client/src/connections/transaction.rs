@@ -1,6 +1,6 @@
 //! MULTI, EXEC and WATCH of one connection. A transaction is one batch in the log.
 
-use super::question::{Purpose, Question, Words, transaction_undone};
+use super::question::{CommandQuestion, Purpose, Words, transaction_undone};
 use bytes::Bytes;
 use flotilla_cache::{Operation, RedisCommand, Refusal, Seen};
 use flotilla_redis::{Command, Error, Run, ServerCommand, Value, database};
@@ -122,7 +122,7 @@ impl Transaction {
     }
 
     /// Ends the transaction, for the EXEC with this number. The batch may be empty.
-    pub fn execute(&mut self, number: u64) -> Result<Question, Error> {
+    pub fn execute(&mut self, number: u64) -> Result<CommandQuestion, Error> {
         let Transaction {
             open,
             watched,
@@ -139,7 +139,7 @@ impl Transaction {
                 seen,
             });
         let batch = Operation::Batch(unchanged.chain(queued.operations).collect());
-        Ok(Question::write(
+        Ok(CommandQuestion::write(
             number,
             batch,
             Purpose::Exec(queued.commands),
