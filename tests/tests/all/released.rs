@@ -1,14 +1,20 @@
-//! The scenario files in `tests/released` run as they did. `golden.rs` opens the links of 0.1.0.
+//! The scenario files in `tests/released` run as they did, and checkpoints keep their bytes.
+//! `golden.rs` opens the links of 0.1.0.
 
-use flotilla_core::sim::{Expect, Scenario};
+use flotilla_core::replica::Effects;
+use flotilla_core::replica::recording::{Record, RecordedScripts, Timed, decode, frame_at, header};
+use flotilla_core::sim::{Expect, Scenario, SimDisk};
 use flotilla_core::types::Instant;
 use flotilla_core::view::Session;
 use flotilla_tests::Run;
 use std::fs;
 
+fn path(name: &str) -> String {
+    format!("{}/released/{name}", env!("CARGO_MANIFEST_DIR"))
+}
+
 fn read(name: &str) -> String {
-    let path = format!("{}/released/{name}", env!("CARGO_MANIFEST_DIR"));
-    fs::read_to_string(path).unwrap_or_else(|error| panic!("{name}: {error}"))
+    fs::read_to_string(path(name)).unwrap_or_else(|error| panic!("{name}: {error}"))
 }
 
 fn open(name: &str) -> Session {
@@ -62,5 +68,30 @@ fn only_the_right_answer_meets_the_goals_of_its_exercise() {
                 "{name}: {goals:#?}"
             );
         }
+    }
+}
+
+#[test]
+fn every_checkpoint_is_decoded_and_encoded_to_the_same_bytes() {
+    for version in ["0.2.0", "0.3.0"] {
+        let file = fs::read(path(&format!("{version}/cluster.flotilla"))).expect(version);
+        let (_, mut offset) = header(&file).expect(version);
+        let mut checkpoints = 0;
+        while offset < file.len() {
+            let (bytes, next) = frame_at(&file, offset).expect(version);
+            let Timed { record, .. } = decode(bytes).expect(version);
+            if let Record::Begin(begin) = record
+                && let Some(stored) = &begin.checkpoint
+            {
+                let place = format!("{version}, at byte {offset}");
+                let (disk, scripts) = (SimDisk::default(), RecordedScripts::default());
+                let replica = begin.replica(&disk, &scripts, &mut Effects::default());
+                let encoded = replica.expect(&place).checkpoint().expect(&place);
+                assert!(encoded == *stored, "{place}: the bytes differ");
+                checkpoints += 1;
+            }
+            offset = next;
+        }
+        assert!(checkpoints > 0, "{version} has no checkpoint");
     }
 }
