@@ -1,0 +1,158 @@
+//! The answers that clients get: reads are fresh, acknowledged writes are committed, and one order explains all.
+
+use super::{Checker, Failures, MAX_VIOLATIONS};
+use crate::checks::Check;
+use crate::linear::{Contradiction, Sent};
+use flotilla_cache::Answer;
+use flotilla_replica::{ClientId, Outcome, Response};
+use flotilla_sim::{
+    Address, Answered, OperationResult, Payload, Place, ReadPath, SimEventKind, Step, World,
+};
+use flotilla_types::{Index, Instant, NodeId};
+use std::sync::Arc;
+
+impl Checker {
+    /// Ends an operation, and returns the index that was acknowledged before it was invoked.
+    pub(super) fn end_operation(&mut self, operation: (ClientId, Instant)) -> Index {
+        let Some((known, open)) = self.invoked.get(&operation).copied() else {
+            return Index::ZERO;
+        };
+        if open > 1 {
+            self.invoked.insert(operation, (known, open - 1));
+        } else {
+            self.invoked.remove(&operation);
+        }
+        known
+    }
+
+    pub(super) fn on_answered(
+        &mut self,
+        (client, known): (ClientId, Index),
+        Answered {
+            operation, result, ..
+        }: &Answered,
+        failures: &mut Failures,
+    ) {
+        // The reply to a Redis command names no version.
+        let replied = match result {
+            OperationResult::Applied {
+                index,
+                answer: Answer::Reply(_),
+            } => Some(Index(*index)),
+            _ => None,
+        };
+        let path = replied.and_then(|_| operation.read()).map(|(_, path)| path);
+        if let Some(index) =
+            read_at(result).or(replied.filter(|_| path.is_some_and(|path| path != ReadPath::Stale)))
+        {
+            if known > Index::ZERO {
+                self.count(Check::FreshReads);
+            }
+            if index < known {
+                let seen = format!(
+                    "{client} reads the state at index {index}, but index {known} was acknowledged \
+                     before the read began"
+                );
+                failures.push((Check::FreshReads, Vec::new(), seen));
+            }
+        }
+        // The answer to a repeated batch names a later index, which is committed too.
+        if let OperationResult::Applied { index, answer } = result
+            && (answer.version().is_some()
+                || matches!(answer, Answer::Batch(_))
+                || (replied.is_some() && path.is_none()))
+        {
+            self.on_acknowledged(Index(*index), failures);
+            self.acknowledged = self.acknowledged.max(Index(*index));
+        }
+    }
+
+    /// Adds an answer to the history, and checks that it still has a linearization.
+    pub(super) fn check_linearizable(
+        &mut self,
+        now: Instant,
+        answered: (ClientId, &Arc<Answered>, Sent),
+        failures: &mut Failures,
+    ) {
+        let environment = self.watch.environment();
+        let contradiction = self.history.end(now, answered, environment);
+        self.note_contradiction(contradiction, failures);
+    }
+
+    pub(super) fn note_contradiction(
+        &mut self,
+        contradiction: Option<Contradiction>,
+        failures: &mut Failures,
+    ) {
+        if let Some(contradiction) = contradiction {
+            let seen = format!("no order explains these answers: {contradiction}");
+            failures.push((Check::Linearizable, Vec::new(), seen));
+            if self.contradictions.len() < MAX_VIOLATIONS {
+                self.contradictions.push_back(contradiction);
+            }
+        }
+    }
+
+    fn on_acknowledged(&mut self, index: Index, failures: &mut Failures) {
+        self.count(Check::AcknowledgedIsCommitted);
+        if index > self.newest_commit {
+            let seen =
+                format!("a write at index {index} is acknowledged, but no server has committed it");
+            failures.push((Check::AcknowledgedIsCommitted, Vec::new(), seen));
+        }
+    }
+}
+
+/// The server whose answer arrived at a client in this step, and the step in which it was sent.
+pub(super) fn answer(step: &Step) -> Option<(NodeId, u64)> {
+    let mut events = step.events.iter();
+    events.find_map(|event| match (&event.place, &event.kind) {
+        (
+            Place::Client(_),
+            SimEventKind::Delivered {
+                from: Address::Node(node),
+                sent_step,
+                ..
+            },
+        ) => Some((*node, *sent_step)),
+        _ => None,
+    })
+}
+
+/// What a server has answered in this step for the entry at `index`.
+pub(super) fn sent_answer<'w>(world: &'w World, step: &Step, index: Index) -> Option<&'w Answer> {
+    step.events.iter().find_map(|event| {
+        let SimEventKind::Sent { message, .. } = event.kind else {
+            return None;
+        };
+        match &world.network().get(message)?.payload {
+            Payload::Response(Response {
+                outcome: Outcome::Applied { index: of, answer },
+                ..
+            }) if *of == index => Some(answer),
+            _ => None,
+        }
+    })
+}
+
+/// The index of the state that a linearizable read saw.
+pub(crate) fn read_at(result: &OperationResult) -> Option<Index> {
+    match result {
+        OperationResult::Found {
+            index,
+            staleness: None,
+            ..
+        }
+        | OperationResult::FoundMany {
+            index,
+            staleness: None,
+            ..
+        }
+        | OperationResult::Listed {
+            index,
+            staleness: None,
+            ..
+        } => Some(Index(*index)),
+        _ => None,
+    }
+}

@@ -1,0 +1,323 @@
+//! Raft's properties: votes, leaders, logs, commits, what servers apply, members and leases.
+
+use super::{Checker, Committed, Failures};
+use crate::checks::Check;
+use crate::durable;
+use crate::leases::WrongLease;
+use flotilla_raft::{Entry, Fit, InstalledLog, Message, Role};
+use flotilla_replica::Replica;
+use flotilla_sim::{MessageId, Node, Payload, Place, SimEventKind, Step, World};
+use flotilla_types::{Fingerprint, Incarnation, Index, Level, NodeId, Position, Term};
+
+impl Checker {
+    pub(super) fn on_raft(
+        &mut self,
+        world: &World,
+        node: NodeId,
+        event: &flotilla_raft::Event,
+        failures: &mut Failures,
+    ) {
+        match event {
+            flotilla_raft::Event::BecameLeader { term, .. } => {
+                self.on_leader(world, node, *term, failures);
+            }
+            // The server's own vote, which counts once it is stored.
+            flotilla_raft::Event::VoteCounted {
+                from,
+                granted: true,
+                ..
+            } if *from == node => {
+                // Another input of the same step may have ended that election.
+                let has_counted = |replica: &&Replica| match replica.raft().role() {
+                    Role::Candidate(candidate) => candidate.votes.contains(&(node, true)),
+                    role => {
+                        matches!(role, Role::Leader(_)) || world.scenario().network.gather.0 == 0
+                    }
+                };
+                if let Some(replica) = world.node(node).replica().filter(has_counted) {
+                    let voter = (node, replica.raft().incarnation());
+                    self.on_vote(voter, replica.raft().term(), node, failures);
+                }
+            }
+            flotilla_raft::Event::EntriesAppended { first, last, .. } => {
+                self.on_appended(world, node, first.index, last.index, failures);
+            }
+            flotilla_raft::Event::SnapshotInstalled { covers, log } => {
+                match log {
+                    InstalledLog::SuffixKept { last } => {
+                        self.on_appended(world, node, covers.index.next(), *last, failures);
+                    }
+                    InstalledLog::Replaced { .. } => self.stored.on_truncated(node, Index::ZERO),
+                }
+                self.compare_caches(world, node, failures);
+                self.compare_members(world, node, failures);
+            }
+            flotilla_raft::Event::ClockJumped { .. } => self.leases.on_noticed(node),
+            flotilla_raft::Event::MembershipAdopted { index, membership } => {
+                if let Some(replica) = world.node(node).replica() {
+                    self.members.on_adopted(replica.raft(), *index, membership);
+                }
+                self.compare_members(world, node, failures);
+            }
+            flotilla_raft::Event::LogTruncated { first, last, .. } => {
+                self.compare_members(world, node, failures);
+                self.stored.on_truncated(node, first.index);
+                self.count(Check::LeaderAppendOnly);
+                if is_leader(world, node) {
+                    let seen =
+                        format!("{node} leads, and removes {first} to {last} from its own log");
+                    failures.push((Check::LeaderAppendOnly, vec![node], seen));
+                }
+            }
+            flotilla_raft::Event::CommitAdvanced { from, to, why } => {
+                self.on_commit(world, node, *from, *to, failures);
+                if let flotilla_raft::CommitReason::Quorum { .. } = why {
+                    self.count(Check::CommittedIsDurable);
+                    let missing = durable::missing(world, node, *to, &self.damaged);
+                    let failure = |seen| (Check::CommittedIsDurable, vec![node], seen);
+                    failures.extend(missing.map(failure));
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// A vote counts when it leaves the server. One that a crash deleted before that was never
+    /// given.
+    pub(super) fn on_sent(
+        &mut self,
+        world: &World,
+        (from, to): (NodeId, NodeId),
+        message: MessageId,
+        failures: &mut Failures,
+    ) {
+        let sent = world.network().get(message).map(|sent| &sent.payload);
+        let Some(Payload::Peer(envelope)) = sent else {
+            return;
+        };
+        if let Message::VoteResponse(response) = &envelope.message
+            && response.granted
+        {
+            let voter = (from, envelope.from_incarnation);
+            self.on_vote(voter, response.term, to, failures);
+        }
+        self.stored.on_sent(world, (from, to), &envelope.message);
+    }
+
+    fn on_vote(
+        &mut self,
+        (voter, incarnation): (NodeId, Incarnation),
+        term: Term,
+        candidate: NodeId,
+        failures: &mut Failures,
+    ) {
+        self.count(Check::OneVotePerTerm);
+        let vote = (term, voter, incarnation);
+        let first = *self.votes.get_or_insert_with(vote, || candidate);
+        if first != candidate {
+            let seen = format!("{voter} votes for {candidate} in term {term}, after {first}");
+            failures.push((Check::OneVotePerTerm, vec![voter], seen));
+        }
+    }
+
+    fn on_leader(&mut self, world: &World, node: NodeId, term: Term, failures: &mut Failures) {
+        self.count(Check::ElectionSafety);
+        let first = *self.leaders.get_or_insert_with(term.0, || node);
+        if first != node {
+            let seen = format!("{node} leads term {term}, but {first} was elected in it before");
+            failures.push((Check::ElectionSafety, vec![first, node], seen));
+        }
+        let Some(replica) = world.node(node).replica() else {
+            return;
+        };
+        // A server may learn of its election so late that later terms have committed more.
+        let all = self.facts.iter().rev();
+        let mut committed = all.filter_map(|(index, facts)| Some((index, facts.committed?)));
+        let Some((index, committed)) = committed.find(|(_, known)| known.within < term) else {
+            return;
+        };
+        let last = Position::new(committed.term, Index(index));
+        self.count(Check::LeaderCompleteness);
+        // If the logs agree on the last committed entry, they agree on all entries before it (Log
+        // Matching).
+        let fit = replica.raft().log().fit(last);
+        if !matches!(fit, Fit::Matches | Fit::BelowBase) {
+            let end = replica.raft().log().last();
+            let seen = format!(
+                "{node} leads term {term} with a log that ends with {}, and lacks the committed {}",
+                end.in_words(),
+                last.in_words()
+            );
+            failures.push((Check::LeaderCompleteness, vec![node], seen));
+        }
+        // No event reports a leader's own first entry.
+        let end = replica.raft().log().last().index;
+        self.on_appended(world, node, end, end, failures);
+    }
+
+    fn on_appended(
+        &mut self,
+        world: &World,
+        node: NodeId,
+        first: Index,
+        last: Index,
+        failures: &mut Failures,
+    ) {
+        let Some(replica) = world.node(node).replica() else {
+            return;
+        };
+        let log = replica.raft().log();
+        let before = first.prev().unwrap_or(Index::ZERO);
+        let Some(mut previous) = log.term_at(before) else {
+            return;
+        };
+        for entry in log.range(before, last) {
+            self.compare(node, entry, previous, failures);
+            previous = entry.position.term;
+        }
+    }
+
+    fn compare(&mut self, node: NodeId, entry: &Entry, previous: Term, failures: &mut Failures) {
+        let content = (Fingerprint::of(&entry.payload), previous);
+        let Some(first) = self.entries.get(&entry.position) else {
+            self.entries.insert(entry.position, content);
+            return;
+        };
+        if *first != content {
+            let at = entry.position.in_words();
+            let seen = format!("{node} has a different {at}, or a different one before it");
+            failures.push((Check::LogMatching, vec![node], seen));
+        }
+        self.count(Check::LogMatching);
+    }
+
+    fn on_commit(
+        &mut self,
+        world: &World,
+        node: NodeId,
+        from: Index,
+        to: Index,
+        failures: &mut Failures,
+    ) {
+        self.newest_commit = self.newest_commit.max(to);
+        let Some(replica) = world.node(node).replica() else {
+            return;
+        };
+        for entry in replica.raft().log().range(from, to) {
+            let Position { term, index } = entry.position;
+            // No events report a leader's own entries.
+            if let Some(previous) = replica.raft().log().term_at(Index(index.0 - 1)) {
+                self.compare(node, entry, previous, failures);
+            }
+            let Some(first) = self.committed(index) else {
+                let within = replica.term();
+                self.facts(index).committed = Some(Committed { term, within });
+                continue;
+            };
+            if first.term != term {
+                let seen = format!(
+                    "{node} commits index {index} with term {term}, but it was committed with term {}",
+                    first.term
+                );
+                failures.push((Check::StateMachineSafety, vec![node], seen));
+            }
+            self.count(Check::StateMachineSafety);
+        }
+        let run = world.node(node).runs();
+        let known = self.commits.insert(node, (run, to));
+        self.count(Check::CommitMonotonic);
+        if let Some((_, before)) = known.filter(|(earlier, before)| *earlier == run && *before > to)
+        {
+            let seen = format!("the commit index of {node} goes from {before} to {to}");
+            failures.push((Check::CommitMonotonic, vec![node], seen));
+        }
+    }
+
+    pub(super) fn on_applied(&mut self, world: &World, node: NodeId, failures: &mut Failures) {
+        let Some(replica) = world.node(node).replica() else {
+            return;
+        };
+        let (index, digest) = (replica.applied().index, replica.applied_digest());
+        let known = &mut self.facts(index).applied;
+        let Some(first) = *known else {
+            *known = Some(digest);
+            return;
+        };
+        self.count(Check::StateMachineSafety);
+        self.count(Check::ReplicasAgree);
+        if first.entries != digest.entries {
+            let seen = format!(
+                "{node} and another server have applied different entries up to index {index}"
+            );
+            failures.push((Check::StateMachineSafety, vec![node], seen));
+        } else if first.effects != digest.effects {
+            let seen = format!(
+                "the entries up to index {index} had another effect on {node} than on another server"
+            );
+            failures.push((Check::ReplicasAgree, vec![node], seen));
+        }
+    }
+
+    /// Compares the whole cache with another one after the same entry. A snapshot could lose what
+    /// has no effect yet.
+    pub(super) fn compare_caches(&mut self, world: &World, node: NodeId, failures: &mut Failures) {
+        let Some(replica) = world.node(node).replica() else {
+            return;
+        };
+        let (index, digest) = (replica.applied().index, replica.cache().digest());
+        // Before its first entry, a cache has the settings of its server.
+        if index == Index::ZERO && world.scenario().server.level > Level::ONE {
+            return;
+        }
+        let known = &mut self.facts(index).cache;
+        let Some(first) = *known else {
+            *known = Some(digest);
+            return;
+        };
+        self.count(Check::ReplicasAgree);
+        if first != digest {
+            let seen = format!("after index {index}, the cache of {node} differs from another one");
+            failures.push((Check::ReplicasAgree, vec![node], seen));
+        }
+    }
+
+    pub(super) fn compare_members(&mut self, world: &World, node: NodeId, failures: &mut Failures) {
+        let Some(replica) = world.node(node).replica() else {
+            return;
+        };
+        let committed = |index| self.committed(index).map(|known| known.term);
+        let result = self.members.compare(replica.raft(), committed);
+        if result.is_some() {
+            self.count(Check::MembersFollowLog);
+        }
+        let failure = |seen| (Check::MembersFollowLog, vec![node], seen);
+        failures.extend(result.and_then(Result::err).map(failure));
+    }
+
+    /// Checks a lease after each event of its leader, and all leases after an election.
+    pub(super) fn compare_leases(&mut self, world: &World, step: &Step, failures: &mut Failures) {
+        let newest = self.leaders.last().map(|(term, node)| (Term(term), *node));
+        let is_concerned = |node: &NodeId| {
+            step.events.iter().any(|event| match &event.kind {
+                SimEventKind::Replica(flotilla_replica::Event::Raft(
+                    flotilla_raft::Event::BecameLeader { .. },
+                )) => true,
+                SimEventKind::Replica(_) => event.place == Place::Node(*node),
+                _ => false,
+            })
+        };
+        for node in world.nodes().iter().map(Node::id).filter(is_concerned) {
+            let result = self.leases.compare(world, node, newest);
+            if result.is_some() {
+                self.count(Check::LeaseExcludes);
+            }
+            let failure = |wrong: WrongLease| (Check::LeaseExcludes, wrong.nodes, wrong.seen);
+            failures.extend(result.and_then(Result::err).map(failure));
+        }
+    }
+}
+
+fn is_leader(world: &World, node: NodeId) -> bool {
+    let replica = world.node(node).replica();
+    replica.is_some_and(|replica| matches!(replica.raft().role(), Role::Leader(_)))
+}

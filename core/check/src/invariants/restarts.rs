@@ -1,0 +1,35 @@
+//! What a server must have when it starts again.
+
+use super::{Checker, Failures};
+use crate::checks::Check;
+use flotilla_sim::World;
+use flotilla_types::{Index, NodeId};
+
+impl Checker {
+    /// One look is enough: after its start, a server applies entries in order.
+    pub(super) fn on_started(&mut self, world: &World, node: NodeId, failures: &mut Failures) {
+        self.compare_caches(world, node, failures);
+        self.compare_members(world, node, failures);
+        self.leases.on_noticed(node);
+        let stored = self.stored.on_started(world, node);
+        if let Some(result) = stored.filter(|_| !self.damaged.contains(&node)) {
+            self.count(Check::AcknowledgedSurvives);
+            let failure = |seen| (Check::AcknowledgedSurvives, vec![node], seen);
+            failures.extend(result.err().map(failure));
+        }
+        let Some(replica) = world.node(node).replica() else {
+            return;
+        };
+        let (applied, commit) = (replica.applied().index, replica.raft().commit());
+        if applied > Index::ZERO {
+            self.count(Check::AppliedIsCommitted);
+        }
+        if applied > commit {
+            let seen = format!(
+                "{node} starts with a state that has applied index {applied}, but it knows only of commits up \
+                 to {commit}: it will skip the entries in between"
+            );
+            failures.push((Check::AppliedIsCommitted, vec![node], seen));
+        }
+    }
+}
