@@ -12,7 +12,7 @@
 //! - `diagram/` draws the run as a sequence diagram.
 //! - `failure_search.rs` searches random runs for failed checks, `rules.rs` tests a reader's own rule.
 //! - `saved.rs` makes a test of a run, `export.rs` and `record.rs` write its events.
-//! - `inspection.rs` has the released types for storage's inspection of a disk.
+//! - `released.rs` has what only callers of earlier releases use.
 
 pub mod record;
 
@@ -24,13 +24,13 @@ mod explain;
 mod export;
 mod facts;
 mod failure_search;
-mod inspection;
 mod key;
 mod logs;
 mod messages;
 mod metrics;
 mod model;
 mod recovery;
+mod released;
 mod rules;
 mod saved;
 mod screen;
@@ -43,10 +43,10 @@ mod summary;
 pub use diagram::WindowQuery;
 pub use explain::{CAPTION_WORDS, Explanation, explain};
 pub use failure_search::{FailureSearch, ScenarioRun, Shard, coverage, modes, mutants, shrink};
-pub use inspection::{
+pub use model::*;
+pub use released::inspection::{
     FileCheck, Found, Inspection, Owner, Part, Recovery, SegmentPart, SnapshotPart, inspect,
 };
-pub use model::*;
 pub use rules::{RuleSearch, rule_error, rule_infos};
 pub use session::checks::checks;
 pub use session::exercise::goals;

@@ -13,8 +13,8 @@ use super::diagram::{Diagram, WindowQuery};
 use super::explain::question::question;
 use super::logs::Logs;
 use super::model::{
-    CacheEntryView, CacheRowView, ComparisonView, EventView, ExportView, MessageDetail, SavedTest,
-    ScenarioView, SeriesView, SettingChange, SettingsTable, WhyView, WindowView,
+    CacheRowView, ComparisonView, EventView, ExportView, MessageDetail, SavedTest, ScenarioView,
+    SeriesView, SettingChange, SettingsTable, WhyView, WindowView,
 };
 use super::{cache, export, messages, saved, series, settings};
 use flotilla_sim::{
@@ -295,13 +295,6 @@ impl Session {
             .find(|node| node.id().0 == server)
             .and_then(Node::replica);
         replica.map_or(Vec::new(), |replica| cache::rows(replica.cache()))
-    }
-
-    /// The same without databases and members.
-    #[must_use]
-    pub fn cache_entries(&self, server: u32) -> Vec<CacheEntryView> {
-        let rows = self.cache_rows(server).into_iter();
-        rows.map(|row| row.entry).collect()
     }
 
     /// None if the message is not in flight.

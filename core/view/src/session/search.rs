@@ -4,7 +4,7 @@
 //! number of steps and returns whether the search has ended. [`Session::search_result`] then says how.
 
 use super::idle;
-use super::{CheckedRun, Session, Stops};
+use super::{CheckedRun, Session};
 use crate::causes::RunObserver;
 use crate::explain::explain;
 use crate::explain::search as words;
@@ -167,16 +167,6 @@ struct Scan {
 }
 
 impl Session {
-    /// Runs until `time`, but stops when a message is in flight, or after `max_steps`. Returns true
-    /// at `time` or a message, so that skipping idle time misses no message.
-    pub fn run_until_message(&mut self, time: Instant, max_steps: u64) -> bool {
-        let stops = Stops {
-            message: true,
-            ..Stops::default()
-        };
-        self.run_until_stop(time, stops, max_steps)
-    }
-
     /// Goes to the next event of a kind, simulating at most `max_steps` steps in this call. Returns
     /// true when the search has ended: at an event, at the end of the scenario, or a minute after
     /// it.

@@ -137,10 +137,14 @@ fn skipping_idle_time_stops_at_a_message() {
     let mut session = session(SCENARIO);
     let in_flight = |session: &Session| session.timeline.world().network().in_flight().count();
     let far = Instant(60_000_000);
-    assert!(session.run_until_message(far, u64::MAX));
+    let stops = crate::Stops {
+        message: true,
+        ..Default::default()
+    };
+    assert!(session.run_until_stop(far, stops, u64::MAX));
     let sent = session.timeline.world().steps();
     assert!(in_flight(&session) > 0 && session.timeline.cursor() < far);
-    assert!(session.run_until_message(far, u64::MAX));
+    assert!(session.run_until_stop(far, stops, u64::MAX));
     assert_eq!(
         session.timeline.world().steps(),
         sent,
@@ -149,7 +153,7 @@ fn skipping_idle_time_stops_at_a_message() {
     session.step_back();
     assert_eq!(in_flight(&session), 0, "no earlier step sent a message");
     let soon = Instant(session.timeline.cursor().0 + 1);
-    assert!(session.run_until_message(soon, u64::MAX));
+    assert!(session.run_until_stop(soon, stops, u64::MAX));
     assert_eq!(session.timeline.cursor(), soon);
 }
 

@@ -365,8 +365,8 @@ fn no_check_fails_when_a_prompt_changes_the_keys_of_other_requests() {
 fn no_check_fails_when_a_prompt_changes_the_keys_of_a_running_workload() {
     let workload = "actions = [{ at = \"500ms\", do = \"workload\", rate = 200, keys = 2 }]\n";
     let mut session = start(&format!("{SCENARIO}{workload}"));
-    let keys = session.cache_entries(1);
-    let key = &keys.first().expect("the workload has written").key;
+    let keys = session.cache_rows(1);
+    let key = &keys.first().expect("the workload has written").entry.key;
     for line in [
         "SET # other",
         "DEL #",

@@ -1,6 +1,6 @@
 //! [`flotilla_storage::inspection`] in the types that this crate has released.
 
-use super::model::Rule;
+use crate::model::Rule;
 use flotilla_storage::{Disk, DiskError, inspection};
 use serde::Serialize;
 
