@@ -8,6 +8,7 @@
 //! - `logs/` draws what each server has, `recovery/` what it does with its disk when it starts.
 //! - `stage/` has the keys and commands that the drawing shows, and `key.rs` finds the keys of a command.
 //! - `explain/` has the texts for events, `causes/` finds out why they happened.
+//! - `journal/` has the commands of clients, and finds the entry of each.
 //! - `summary/` finds the incidents of a whole run, and lists the commands of its clients.
 //! - `diagram/` draws the run as a sequence diagram.
 //! - `failure_search.rs` searches random runs for failed checks, `rules.rs` tests a reader's own rule.
@@ -24,6 +25,7 @@ mod explain;
 mod export;
 mod facts;
 mod failure_search;
+mod journal;
 mod key;
 mod logs;
 mod messages;

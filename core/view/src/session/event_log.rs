@@ -3,12 +3,12 @@
 
 use super::CheckedRun;
 use super::commands::Commands;
-use super::key_history::Journal;
 use super::prompt::Exchanges;
 use super::search::is_fault;
 use super::transcript::Transcripts;
 use crate::causes::RunObserver;
 use crate::explain::{Explanation, actions, alerts, explain, weight};
+use crate::journal::Journal;
 use crate::model::{EventView, KeyRecovery, Marker, MarkerKind, Weight};
 use crate::summary::Summary;
 use crate::{facts, recovery};

@@ -3,7 +3,6 @@
 //! An entry doesn't name its client. It belongs to the request whose answer names it, or else to the latest equal
 //! request that may have been applied.
 
-mod journal;
 mod recorded;
 #[cfg(test)]
 mod tests;
@@ -11,14 +10,13 @@ mod tests;
 use super::Session;
 use crate::explain::cache::{removal_text, told};
 use crate::explain::span;
+use crate::journal::{Record, What};
 use crate::key::{Key, requests};
 use crate::model::{AppliedBy, KeyHistory, KeyHistoryRow, KeyName, Tone};
 use crate::stage::{caches::newest, command_of};
 use flotilla_cache::Operation;
 use flotilla_sim::{Answered, Node, OperationResult, Payload};
 use flotilla_types::{Index, Instant};
-pub(super) use journal::Journal;
-use journal::{Record, What};
 
 /// Before the moment shown, and again after it.
 const ROWS: usize = 12;

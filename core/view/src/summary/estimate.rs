@@ -1,10 +1,10 @@
 //! What if: the commands and faults around one incident, as a [`Rerun`].
 
 use super::Summary;
-use super::commands::Command;
 use super::faults::Kind;
 use super::words::counted;
 use crate::explain::span;
+use crate::journal::commands::Command;
 use crate::model::{EstimatePlan, Waits};
 use bytes::Bytes;
 use flotilla_redis::{Family, Run, join_line};

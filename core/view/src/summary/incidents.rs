@@ -1,8 +1,8 @@
 //! Joins faults, elections and the commands that waited or lost their replies.
 
-use super::commands::Command;
 use super::faults::{Election, Fault, Kind};
 use super::{Summary, ranked};
+use crate::journal::commands::Command;
 use crate::model::{Affected, SummaryBar, SummaryView};
 use flotilla_sim::World;
 use flotilla_types::{Duration, Instant, NodeId};

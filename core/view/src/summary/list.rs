@@ -1,7 +1,7 @@
 //! Searches the commands, and shows each in a row.
 
-use super::commands::Command;
 use super::{Summary, ranked};
+use crate::journal::commands::Command;
 use crate::key::Key;
 use crate::model::{KeyName, LatestWrite, SentList, SentQuery, SentRow, SeriesView, Tone};
 use bytes::Bytes;

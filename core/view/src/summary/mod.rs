@@ -1,10 +1,9 @@
 //! What happened to the clients of a whole run, recorded or simulated.
 //!
-//! `commands.rs` and `faults.rs` follow the steps. `incidents.rs` finds the commands that each fault affected, and
+//! `journal/` and `faults.rs` follow the steps. `incidents.rs` finds the commands that each fault affected, and
 //! `words.rs` tells that. `list.rs` searches the commands, and `estimate.rs` plays them with other settings.
 //! `unfinished.rs` has the scripts that may still run when a recording ends.
 
-pub(crate) mod commands;
 mod estimate;
 mod faults;
 mod incidents;
@@ -12,7 +11,7 @@ mod list;
 mod unfinished;
 mod words;
 
-use commands::Commands;
+use crate::journal::commands::Commands;
 use faults::Faults;
 use flotilla_replica::recording::Note;
 use flotilla_sim::{SimEventKind, Step, World};

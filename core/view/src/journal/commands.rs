@@ -149,7 +149,7 @@ impl Command {
 }
 
 impl Commands {
-    pub(super) fn on_note(&mut self, world: &World, time: Instant, node: NodeId, note: Note<'_>) {
+    pub fn on_note(&mut self, world: &World, time: Instant, node: NodeId, note: Note<'_>) {
         if !self.noted.contains(&node) {
             self.noted.push(node);
         }
@@ -196,7 +196,7 @@ impl Commands {
         }
     }
 
-    pub(super) fn observe(&mut self, world: &World, step: &Step) {
+    pub fn observe(&mut self, world: &World, step: &Step) {
         let (time, known) = (step.time, self.newest_entry);
         for event in &step.events {
             match (event.place, &event.kind) {
@@ -479,7 +479,7 @@ impl Commands {
 
     /// The open commands that may have made a step take so long: a script that did, or one of each name whose time
     /// grows with the data.
-    pub(super) fn suspects(&self, took: Duration) -> Vec<usize> {
+    pub fn suspects(&self, took: Duration) -> Vec<usize> {
         let mut found: Vec<usize> = Vec::new();
         let open = self
             .open

@@ -1,5 +1,7 @@
 //! The requests, answers and applied entries of all that was played. Keys are looked at only when one is followed.
 
+pub(crate) mod commands;
+
 use crate::key::{Key, requests};
 use crate::session::event_id;
 use flotilla_cache::{Command, Execution, Operation, Removed, Sequence, SessionId};
@@ -14,7 +16,7 @@ const KEPT: usize = 100_000;
 
 #[derive(Debug, Default)]
 pub(crate) struct Journal {
-    pub(super) records: Vec<Record>,
+    pub records: Vec<Record>,
     progress: SmallMap<NodeId, Vec<Progress>>,
     /// When an operator began a new cluster, whose indexes start again.
     recreated: Vec<Instant>,
@@ -23,14 +25,14 @@ pub(crate) struct Journal {
 }
 
 #[derive(Debug)]
-pub(super) struct Record {
+pub(crate) struct Record {
     pub time: Instant,
     pub event: u64,
     pub what: What,
 }
 
 #[derive(Debug)]
-pub(super) enum What {
+pub(crate) enum What {
     Asked(ClientId, Arc<Request>),
     Answered(Arc<Answered>),
     /// By the first server that did so. The same holds for `Removed`.
@@ -39,7 +41,7 @@ pub(super) enum What {
 }
 
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Progress {
+pub(crate) struct Progress {
     pub time: Instant,
     index: Index,
     pub by_snapshot: bool,
@@ -137,7 +139,7 @@ impl Journal {
     }
 
     /// When a server first had the entry of a record in its cache.
-    pub(super) fn reached(&self, node: NodeId, entry: &Record) -> Option<Progress> {
+    pub fn reached(&self, node: NodeId, entry: &Record) -> Option<Progress> {
         let own = self.reached_index(node, entry)?;
         let all = self
             .progress
