@@ -1,15 +1,18 @@
-//! The requests, answers and applied entries of all that was played. Keys are looked at only when one is followed.
+//! What clients asked, what they were answered, and which entries came of it.
+//!
+//! `records.rs` reads that from the steps. `commands.rs` joins records to commands, by the rule in
+//! `commands/entries.rs`. The [`Journal`] keeps the newest records, and the history of a key joins those around the
+//! moment shown. A summary needs all of a run, so it joins them as they are read.
 
 pub(crate) mod commands;
+mod records;
 
-use crate::key::{Key, requests};
-use crate::session::event_id;
-use flotilla_cache::{Command, Execution, Operation, Removed, Sequence, SessionId};
+use flotilla_cache::{Command, Sequence, SessionId};
 use flotilla_raft::Event as RaftEvent;
-use flotilla_replica::{ClientId, Event};
-use flotilla_sim::{Answered, ClientEvent, Operation as Request, Place, SimEventKind, Step};
+use flotilla_replica::Event;
+use flotilla_sim::{Place, SimEventKind, Step, World};
 use flotilla_types::{Index, Instant, NodeId, SmallMap};
-use std::sync::Arc;
+pub(crate) use records::{Reader, Record, What};
 
 /// Of the newest records, and of each server's progress, at least so many are kept.
 const KEPT: usize = 100_000;
@@ -20,25 +23,11 @@ pub(crate) struct Journal {
     progress: SmallMap<NodeId, Vec<Progress>>,
     /// When an operator began a new cluster, whose indexes start again.
     recreated: Vec<Instant>,
-    /// The newest entry in `records`.
-    newest: Index,
+    reader: Reader,
 }
 
-#[derive(Debug)]
-pub(crate) struct Record {
-    pub time: Instant,
-    pub event: u64,
-    pub what: What,
-}
-
-#[derive(Debug)]
-pub(crate) enum What {
-    Asked(ClientId, Arc<Request>),
-    Answered(Arc<Answered>),
-    /// By the first server that did so. The same holds for `Removed`.
-    Applied(Index, Box<Operation>),
-    Removed(Index, Box<Removed>),
-}
+/// An index, and when a server first applied its entry.
+pub(crate) type AppliedEntry = (Index, Instant);
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Progress {
@@ -50,96 +39,55 @@ pub(crate) struct Progress {
 }
 
 impl Journal {
-    pub fn observe(&mut self, step: &Step) {
-        let (known, time) = (self.newest, step.time);
-        for (place, event) in step.events.iter().enumerate() {
-            let id = event_id(step.number, place);
-            let mut add = |what| {
-                push(
-                    &mut self.records,
-                    Record {
-                        time,
-                        event: id,
-                        what,
-                    },
-                )
+    /// `world` is the state after the step.
+    pub fn observe(&mut self, world: &World, step: &Step) {
+        self.reader
+            .read(world, step, |record| push(&mut self.records, record));
+        for event in &step.events {
+            let (index, command) = match &event.kind {
+                SimEventKind::Replica(Event::Applied { index, command, .. }) => {
+                    (*index, Some(command))
+                }
+                SimEventKind::Replica(Event::Raft(RaftEvent::SnapshotInstalled {
+                    covers, ..
+                })) => (covers.index, None),
+                SimEventKind::ClusterRecreated { .. } => {
+                    self.recreated.push(step.time);
+                    continue;
+                }
+                _ => continue,
             };
-            let mut reach = |node, index, command: Option<&Command>| {
-                let request = match command {
+            let progress = Progress {
+                time: step.time,
+                index,
+                by_snapshot: command.is_none(),
+                request: match command {
                     Some(Command::Apply(it)) => Some((it.session, it.sequence)),
                     _ => None,
-                };
-                push(
-                    self.progress.get_or_default(node),
-                    Progress {
-                        time,
-                        index,
-                        by_snapshot: command.is_none(),
-                        request,
-                    },
-                );
+                },
             };
-            match (event.place, &event.kind) {
-                (Place::Client(client), SimEventKind::Client(ClientEvent::Invoked(it))) => {
-                    add(What::Asked(client, Arc::clone(it)))
-                }
-                (_, SimEventKind::Client(ClientEvent::Answered(it))) => {
-                    add(What::Answered(Arc::clone(it)))
-                }
-                (
-                    Place::Node(node),
-                    SimEventKind::Replica(Event::Applied {
-                        index,
-                        command,
-                        taken,
-                    }),
-                ) => {
-                    reach(node, *index, Some(command));
-                    if *index > known && *taken == Execution::Done {
-                        self.newest = *index;
-                        for one in requests(command) {
-                            add(What::Applied(*index, one.clone().into()));
-                        }
-                    }
-                }
-                (_, SimEventKind::Replica(Event::KeysRemoved { index, removed }))
-                    if *index > known =>
-                {
-                    self.newest = *index;
-                    for one in removed {
-                        add(What::Removed(*index, one.clone().into()));
-                    }
-                }
-                (
-                    Place::Node(node),
-                    SimEventKind::Replica(Event::Raft(RaftEvent::SnapshotInstalled {
-                        covers, ..
-                    })),
-                ) => {
-                    reach(node, covers.index, None);
-                }
-                (_, SimEventKind::ClusterRecreated { .. }) => {
-                    self.recreated.push(time);
-                    self.newest = Index::ZERO;
-                }
-                _ => {}
+            if let Place::Node(node) = event.place {
+                push(self.progress.get_or_default(node), progress);
             }
         }
     }
 
-    pub fn forget_after(&mut self, time: Instant) {
-        self.records.retain(|it| it.time <= time);
+    /// `time` is that of the step.
+    pub fn forget_after(&mut self, step: u64, time: Instant) {
+        self.records.retain(|it| it.step() <= step);
         self.recreated.retain(|at| *at <= time);
         for all in self.progress.values_mut() {
             all.retain(|it| it.time <= time);
         }
         let all = self.records.iter().rev();
         let mut of_cluster = all.take_while(|it| Some(&it.time) > self.recreated.last());
-        self.newest = of_cluster.find_map(Record::index).unwrap_or(Index::ZERO);
+        let newest = of_cluster.find_map(Record::index);
+        self.reader
+            .forget_after(step, newest.unwrap_or(Index::ZERO));
     }
 
-    /// When a server first had the entry of a record in its cache.
-    pub fn reached(&self, node: NodeId, entry: &Record) -> Option<Progress> {
+    /// When a server first had an entry in its cache.
+    pub fn reached(&self, node: NodeId, entry: AppliedEntry) -> Option<Progress> {
         let own = self.reached_index(node, entry)?;
         let all = self
             .progress
@@ -149,10 +97,10 @@ impl Journal {
         (own.by_snapshot || own.request == first.request).then_some(own)
     }
 
-    fn reached_index(&self, node: NodeId, entry: &Record) -> Option<Progress> {
-        let (all, index) = (self.progress.get(&node)?, entry.index()?);
-        let end = self.recreated.iter().find(|at| **at > entry.time);
-        let later = all[all.partition_point(|it| it.time < entry.time)..].iter();
+    fn reached_index(&self, node: NodeId, (index, applied): AppliedEntry) -> Option<Progress> {
+        let all = self.progress.get(&node)?;
+        let end = self.recreated.iter().find(|at| **at > applied);
+        let later = all[all.partition_point(|it| it.time < applied)..].iter();
         let mut later = later.take_while(|it| end.is_none_or(|end| it.time < *end));
         let first = later.find(|it| it.index >= index)?;
         (first.by_snapshot || first.index == index).then_some(*first)
@@ -164,22 +112,4 @@ fn push<T>(list: &mut Vec<T>, item: T) {
         list.drain(..KEPT);
     }
     list.push(item);
-}
-
-impl Record {
-    pub fn index(&self) -> Option<Index> {
-        match self.what {
-            What::Applied(index, _) | What::Removed(index, _) => Some(index),
-            What::Asked(..) | What::Answered(_) => None,
-        }
-    }
-
-    pub fn is_about(&self, key: &Key) -> bool {
-        match &self.what {
-            What::Asked(_, request) => key.is_in(&(&**request).into()),
-            What::Answered(it) => key.is_in(&(&*it.operation).into()),
-            What::Applied(_, operation) => key.is_in(operation),
-            What::Removed(_, removed) => removed.key == key.bytes,
-        }
-    }
 }

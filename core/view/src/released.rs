@@ -2,11 +2,29 @@
 
 pub(crate) mod inspection;
 
-use crate::model::CacheEntryView;
-use crate::session::{Session, Stops};
+use crate::journal::What;
+use crate::model::{CacheEntryView, CommandView};
+use crate::session::{Session, Stops, redis_keys};
 use flotilla_types::Instant;
 
 impl Session {
+    /// The newest Redis commands on a key, at most `max`.
+    #[must_use]
+    pub fn commands_on(&self, key: &str, max: usize) -> Vec<CommandView> {
+        let records = self.journal().records.iter().rev();
+        let found = records.filter_map(|record| match &record.what {
+            What::Asked(_, request) if redis_keys(request).iter().any(|it| it == key) => {
+                Some(CommandView {
+                    step: record.step(),
+                    time: record.time.0,
+                    text: request.to_string(),
+                })
+            }
+            _ => None,
+        });
+        found.take(max).collect()
+    }
+
     /// [`Session::cache_rows`] without databases and members.
     #[must_use]
     pub fn cache_entries(&self, server: u32) -> Vec<CacheEntryView> {

@@ -11,6 +11,7 @@
 use super::causes::{self, RunObserver};
 use super::diagram::{Diagram, WindowQuery};
 use super::explain::question::question;
+use super::journal::Journal;
 use super::logs::Logs;
 use super::model::{
     CacheRowView, ComparisonView, EventView, ExportView, MessageDetail, SavedTest, ScenarioView,
@@ -48,10 +49,11 @@ pub(super) mod transcript;
 
 use branches::{Branches, name_for};
 use checked_run::CheckedRun;
+pub(crate) use commands::redis_keys;
 pub use commands::sends_command;
 use comparison::Comparison;
 use event_log::{EventLog, Recorded};
-pub(super) use event_log::{event_id, marker, views};
+pub(super) use event_log::{event_id, event_step, marker, views};
 use exercise::OpenExercise;
 pub use page::Look;
 use page::PageState;
@@ -258,6 +260,10 @@ impl Session {
     fn record(&mut self, step: &Step) {
         self.log.record(self.timeline.world(), step);
         self.page.add_events(step);
+    }
+
+    pub(crate) fn journal(&self) -> &Journal {
+        &self.log.journal
     }
 
     /// Metrics over time, until the moment shown.

@@ -1,20 +1,19 @@
 //! The commands that clients sent, each with its reply and its entry.
 //!
-//! They come from a recording's notes, from simulated connections, or else from the requests of clients. An entry
-//! doesn't name its connection: it belongs to the oldest equal command that its server has open,
-//! unless the replies show otherwise.
+//! They come from a recording's notes, from simulated connections, or else from the requests of clients.
 
 mod entries;
 
+use super::{AppliedEntry, Record, What};
 use crate::explain::cache::told;
 use bytes::Bytes;
-use flotilla_cache::{Answer, Command as Entry, Execution, Operation, Removed};
+use flotilla_cache::{Answer, Operation, Removed};
 use flotilla_redis::{Flag, Run, blocking, find, number};
 use flotilla_replica::recording::{Note, ScriptRun, words_digest};
-use flotilla_replica::{ClientId, Event, RequestBody};
+use flotilla_replica::{ClientId, Event};
 use flotilla_sim::{
-    Answered, ClientEvent, ClosedBy, ConnectionEvent, Operation as Request, OperationResult,
-    Payload, Place, SimEventKind, Step, Traffic, World,
+    Answered, ClosedBy, ConnectionEvent, Operation as Request, OperationResult, SimEventKind, Step,
+    Traffic, World,
 };
 use flotilla_types::{Duration, Fingerprint, Index, Instant, Level, NodeId, SmallMap};
 use std::collections::{BTreeSet, VecDeque};
@@ -37,20 +36,20 @@ pub(crate) struct Commands {
     pub has_met_full_cache: bool,
     /// By client and number. In a recording, a server is the client with its number.
     open: SmallMap<(u32, u64), usize>,
-    /// Writes that may still get an entry, after their digests.
+    /// Commands that may still get an entry, after their digests.
     unapplied: BTreeSet<(u64, usize)>,
-    /// Writes with an entry and without a reply, likewise.
+    /// Commands with an entry and without a reply, likewise.
     unconfirmed: BTreeSet<(u64, usize)>,
-    /// By client: how often its server has ended.
-    runs: SmallMap<u32, u64>,
-    sessions: SmallMap<u64, Sender>,
-    newest_entry: Index,
+    /// Writes that ended without a reply, and are not settled.
+    unsettled: Vec<usize>,
+    /// By client: the steps in which its server has ended.
+    ends: SmallMap<u32, Vec<u64>>,
     /// Scripts that this server has applied, and not noted yet.
     scripts: VecDeque<(NodeId, usize)>,
 }
 
 /// A client, and the run of its server.
-type Sender = (u32, u64);
+type Sender = (u32, usize);
 
 #[derive(Debug, Default)]
 pub(crate) struct Connection {
@@ -81,8 +80,9 @@ pub(crate) struct Command {
     pub writes: bool,
     /// It may wait because its client wants that, or stands behind such a command.
     pub blocks: bool,
-    /// With the time at which a server first applied it.
-    pub entry: Option<(Index, Instant)>,
+    pub entry: Option<AppliedEntry>,
+    /// It ended without a reply, and gets no entry any more.
+    pub is_settled: bool,
     /// What the entry answered, as long as the client has not got that.
     pub result: Option<Bytes>,
     pub script: Option<(Arc<ScriptRun>, Duration)>,
@@ -196,78 +196,49 @@ impl Commands {
         }
     }
 
-    pub fn observe(&mut self, world: &World, step: &Step) {
-        let (time, known) = (step.time, self.newest_entry);
-        for event in &step.events {
-            match (event.place, &event.kind) {
-                (Place::Client(client), SimEventKind::Client(ClientEvent::Invoked(it))) => {
-                    self.on_request(world, client, it)
-                }
-                (Place::Client(client), SimEventKind::Client(ClientEvent::Answered(it))) => {
-                    self.on_answer(client, it)
-                }
-                (Place::Client(client), SimEventKind::Sent { message, .. }) => {
-                    if let Some(Payload::Request(request)) =
-                        world.network().get(*message).map(|it| &it.payload)
-                        && let RequestBody::Command(Entry::Apply(apply)) = &request.body
-                    {
-                        let sender = self.sender(client.0);
-                        self.sessions.get_or_insert_with(apply.session.0, || sender);
-                    }
-                }
-                (
-                    Place::Node(node),
-                    SimEventKind::Replica(Event::Applied {
-                        index,
-                        command,
-                        taken,
-                    }),
-                ) => {
-                    if *index > known
-                        && *taken == Execution::Done
-                        && let Some(replica) = world.node(node).replica()
-                    {
-                        self.on_entry(time, replica, *index, command);
-                    }
-                    self.newest_entry = self.newest_entry.max(*index);
-                    if let Some((id, at)) = &mut self.latest_write
-                        && self.all[*id].entry.is_some_and(|it| it.0 == *index)
-                    {
-                        *at = time;
-                    }
-                }
-                (_, SimEventKind::Replica(Event::KeysRemoved { index, removed }))
-                    if *index > known && !self.noted.is_empty() =>
-                {
-                    self.removals
-                        .extend(removed.iter().map(|it| (time, *index, it.clone())));
-                }
-                (
-                    Place::Node(node),
-                    SimEventKind::Killed { .. }
-                    | SimEventKind::Stopped { .. }
-                    | SimEventKind::NotRecorded
-                    | SimEventKind::Started { .. },
-                ) if world.is_replay() => {
-                    self.close_all(time, node);
-                }
-                (_, SimEventKind::SimulationBegins) => world
-                    .nodes()
-                    .iter()
-                    .for_each(|it| self.close_all(time, it.id())),
-                (_, SimEventKind::ClusterRecreated { .. }) => {
-                    (self.newest_entry, self.sessions) = Default::default()
-                }
-                _ => {}
+    /// Takes a record of a run whose connections are followed too. `world` is the state after its step.
+    pub fn on_record(&mut self, world: &World, record: Record) {
+        let (time, step) = (record.time, record.step());
+        match record.what {
+            What::Asked(client, request) => self.on_request(world, client, &request),
+            What::Answered(client, answer) => {
+                self.answer(client, &answer);
             }
-        }
-        for event in world.connection_events() {
-            self.on_traffic(time, event);
+            What::Applied(index, applied) => {
+                self.apply((index, time), &applied);
+            }
+            What::Removed(index, removed) if !self.noted.is_empty() => {
+                self.removals.push((time, index, *removed))
+            }
+            What::Removed(..) => {}
+            What::Disconnected(server) => {
+                self.ends.get_or_default(server.0).push(step);
+                for key in Vec::from_iter(self.open.keys().copied().filter(|key| key.0 == server.0))
+                {
+                    self.close(time, key);
+                }
+            }
         }
     }
 
-    fn on_traffic(&mut self, time: Instant, event: &ConnectionEvent) {
-        let (client, number) = (event.client, event.connection);
+    /// After the records of the step.
+    pub fn on_step(&mut self, world: &World, step: &Step) {
+        if let Some((id, at)) = &mut self.latest_write {
+            for event in &step.events {
+                if let SimEventKind::Replica(Event::Applied { index, .. }) = event.kind
+                    && self.all[*id].entry.is_some_and(|it| it.0 == index)
+                {
+                    *at = step.time;
+                }
+            }
+        }
+        for event in world.connection_events() {
+            self.on_traffic(step, event);
+        }
+    }
+
+    fn on_traffic(&mut self, step: &Step, event: &ConnectionEvent) {
+        let (time, client, number) = (step.time, event.client, event.connection);
         let at = self.connection(client.0, number.into());
         match &event.traffic {
             Traffic::Opened { server, .. } => {
@@ -277,19 +248,25 @@ impl Commands {
             Traffic::Sent(words) => self.send(time, at, words.clone()),
             Traffic::Reply(reply) => self.reply(time, at, reply.clone()),
             Traffic::Closed(by) => {
-                *self.runs.get_or_default(client.0) += u64::from(*by == ClosedBy::ServerDown);
+                if *by == ClosedBy::ServerDown {
+                    self.ends.get_or_default(client.0).push(step.number);
+                }
                 self.close(time, (client.0, number.into()));
             }
             _ => {}
         }
     }
 
-    fn sender(&self, client: u32) -> Sender {
-        (client, self.runs.get(&client).copied().unwrap_or(0))
+    fn sender(&self, client: u32, step: u64) -> Sender {
+        let ends = self.ends.get(&client);
+        (
+            client,
+            ends.map_or(0, |all| all.partition_point(|end| *end <= step)),
+        )
     }
 
     fn connection(&mut self, client: u32, number: u64) -> usize {
-        let sender = self.sender(client);
+        let sender = self.sender(client, u64::MAX);
         *self.open.get_or_insert_with((client, number), || {
             self.connections.push(Connection {
                 sender,
@@ -349,10 +326,10 @@ impl Commands {
     }
 
     fn add(&mut self, command: Command) {
-        self.connections[command.connection]
-            .unanswered
-            .push_back(self.all.len());
-        if command.writes {
+        let own = &mut self.connections[command.connection];
+        own.unanswered.push_back(self.all.len());
+        // A client can also read through the log.
+        if command.writes || own.is_client {
             self.unapplied.insert((command.digest, self.all.len()));
         }
         self.all.push(command);
@@ -373,7 +350,7 @@ impl Commands {
                 });
             }
         } else if let Some(id) = own.unanswered.pop_front() {
-            self.correct_entry(id, &reply);
+            self.correct_entry(id, |it| it.has_result(&reply));
             self.end(time, id, Some(reply));
         }
     }
@@ -382,8 +359,14 @@ impl Commands {
         let command = &mut self.all[id];
         (command.ended, command.reply) = (Some(time), reply);
         self.has_met_full_cache |= command.has_met_full_cache();
-        self.unconfirmed.remove(&(command.digest, id));
-        if !command.is_uncertain() {
+        let is_open = command.writes && command.is_uncertain() && !command.is_settled;
+        // A later answer may name the entry of a request that was given up.
+        if !(is_open && self.connections[command.connection].is_client) {
+            self.unconfirmed.remove(&(command.digest, id));
+        }
+        if is_open {
+            self.unsettled.push(id);
+        } else {
             command.result = None;
             self.unapplied.remove(&(command.digest, id));
         }
@@ -395,13 +378,6 @@ impl Commands {
             for id in std::mem::take(&mut self.connections[at].unanswered) {
                 self.end(time, id, None);
             }
-        }
-    }
-
-    fn close_all(&mut self, time: Instant, server: NodeId) {
-        *self.runs.get_or_default(server.0) += 1;
-        for key in Vec::from_iter(self.open.keys().copied().filter(|key| key.0 == server.0)) {
-            self.close(time, key);
         }
     }
 
@@ -417,16 +393,29 @@ impl Commands {
         if is_of_connection {
             return;
         }
+        // Of level 1, a recording shows only descriptions, which no entry equals.
+        let mut replicas = world.nodes().iter().filter_map(|it| it.replica());
+        let is_whole = server.is_none() || replicas.any(|it| it.level() > Level::ONE);
+        let id = self.ask(world.now(), client, request);
+        let command = &mut self.all[id];
+        command.writes &= is_whole;
+        if !is_whole {
+            self.unapplied.remove(&(command.digest, id));
+        }
+        let own = &mut self.connections[command.connection];
+        (own.name, own.server) = (
+            server.map_or(client.to_string(), |_| "all clients".into()),
+            server,
+        );
+    }
+
+    /// Returns the number of the request's command.
+    pub fn ask(&mut self, sent: Instant, client: ClientId, request: &Request) -> usize {
         let (connection, operation) = (
             self.connection(client.0, REQUESTS),
             Operation::from(request),
         );
-        let own = &mut self.connections[connection];
-        (own.name, own.server, own.is_client) = (
-            server.map_or(client.to_string(), |_| "all clients".into()),
-            server,
-            true,
-        );
+        self.connections[connection].is_client = true;
         let (database, words) = match &operation {
             Operation::Redis(command) => (command.database, command.words.to_vec()),
             typed => (
@@ -438,25 +427,21 @@ impl Commands {
                     .collect(),
             ),
         };
-        // Of level 1, a recording shows only descriptions, which no entry equals.
-        let mut replicas = world.nodes().iter().filter_map(|it| it.replica());
-        let writes =
-            request.writes() && (server.is_none() || replicas.any(|it| it.level() > Level::ONE));
         self.add(Command {
             connection,
             database,
             words,
-            sent: world.now(),
-            writes,
+            sent,
+            writes: request.writes(),
             digest: digest(&operation),
             ..Command::default()
         });
+        self.all.len() - 1
     }
 
-    fn on_answer(&mut self, client: ClientId, answer: &Answered) {
-        let Some(&at) = self.open.get(&(client.0, REQUESTS)) else {
-            return;
-        };
+    /// Returns the number of the command that it ends.
+    pub fn answer(&mut self, client: ClientId, answer: &Answered) -> Option<usize> {
+        let at = *self.open.get(&(client.0, REQUESTS))?;
         let (open, wanted) = (
             &mut self.connections[at].unanswered,
             (answer.invoked_at, digest(&(&*answer.operation).into())),
@@ -472,9 +457,23 @@ impl Commands {
             } => Some(reply.clone()),
             other => Some(format!("+{}\r\n", told(other).0).into()),
         };
-        if let Some(id) = place.and_then(|place| open.remove(place)) {
-            self.end(answer.answered_at, id, reply);
+        let id = open.remove(place?)?;
+        if let Some(reply) = &reply {
+            self.correct_entry(id, |it| {
+                it.has_result(reply) && it.entry.is_some_and(|it| it.1 >= answer.invoked_at)
+            });
         }
+        match answer.result {
+            OperationResult::Applied { index, .. } | OperationResult::Found { index, .. } => {
+                self.correct_entry(id, |it| it.entry.is_some_and(|it| it.0 == Index(index)))
+            }
+            OperationResult::GivenUp {
+                may_have_been_applied: false,
+            } => self.all[id].is_settled = true,
+            _ => {}
+        }
+        self.end(answer.answered_at, id, reply);
+        Some(id)
     }
 
     /// The open commands that may have made a step take so long: a script that did, or one of each name whose time

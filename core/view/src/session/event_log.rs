@@ -2,7 +2,7 @@
 //! once after a jump. Words are found only for events that are sent to the page.
 
 use super::CheckedRun;
-use super::commands::Commands;
+use super::commands::sends_command;
 use super::prompt::Exchanges;
 use super::search::is_fault;
 use super::transcript::Transcripts;
@@ -30,7 +30,8 @@ pub(super) struct EventLog {
     pub(super) markers: Vec<Marker>,
     pub(super) key_recoveries: Vec<KeyRecovery>,
     pub(super) checks: CheckedRun,
-    pub(super) commands: Commands,
+    /// The step of the first Redis command that went to the cluster.
+    pub(super) first_command: Option<u64>,
     pub(super) journal: Journal,
     pub(super) summary: Summary,
     pub(super) exchanges: Exchanges,
@@ -146,8 +147,10 @@ impl EventLog {
                 term: None,
             });
         }
-        self.commands.observe(step);
-        self.journal.observe(step);
+        if self.first_command.is_none() && sends_command(step) {
+            self.first_command = Some(step.number);
+        }
+        self.journal.observe(world, step);
         if world.recording().is_some() {
             self.summary.observe(world, step);
         }
@@ -198,8 +201,8 @@ impl EventLog {
         self.events.truncate(past);
         self.markers.retain(|marker| marker.time <= time.0);
         self.key_recoveries.retain(|one| one.time <= time.0);
-        self.commands.forget_after(step);
-        self.journal.forget_after(time);
+        self.first_command.take_if(|first| *first > step);
+        self.journal.forget_after(step, time);
         if step < self.summary.steps {
             self.summary = Summary::default();
         }
@@ -224,10 +227,14 @@ pub(crate) fn event_id(step: u64, place: usize) -> u64 {
     step * EVENTS_PER_STEP + (place as u64).min(EVENTS_PER_STEP - 1)
 }
 
+pub(crate) fn event_step(id: u64) -> u64 {
+    id / EVENTS_PER_STEP
+}
+
 /// The step of an event, and its place in the step.
 pub(super) fn event_place(id: u64) -> Option<(u64, usize)> {
     let place = usize::try_from(id % EVENTS_PER_STEP).ok()?;
-    Some((id / EVENTS_PER_STEP, place))
+    Some((event_step(id), place))
 }
 
 pub(crate) fn views(step: &Step) -> impl Iterator<Item = EventView> + '_ {

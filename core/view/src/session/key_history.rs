@@ -1,7 +1,4 @@
 //! The history of one key around the moment shown: each request with its reply and its entry.
-//!
-//! An entry doesn't name its client. It belongs to the request whose answer names it, or else to the latest equal
-//! request that may have been applied.
 
 mod recorded;
 #[cfg(test)]
@@ -10,93 +7,56 @@ mod tests;
 use super::Session;
 use crate::explain::cache::{removal_text, told};
 use crate::explain::span;
-use crate::journal::{Record, What};
-use crate::key::{Key, requests};
+use crate::journal::commands::{Command, Commands};
+use crate::journal::{AppliedEntry, Record, What};
+use crate::key::Key;
 use crate::model::{AppliedBy, KeyHistory, KeyHistoryRow, KeyName, Tone};
-use crate::stage::{caches::newest, command_of};
+use crate::stage::caches::newest;
 use flotilla_cache::Operation;
-use flotilla_sim::{Answered, Node, OperationResult, Payload};
-use flotilla_types::{Index, Instant};
+use flotilla_sim::{Answered, Node};
+use flotilla_types::Instant;
 
 /// Before the moment shown, and again after it.
 const ROWS: usize = 12;
 /// The same for the records from which they are made. Many requests can be open at once.
 const RECORDS: usize = 600;
 
+/// A request with the number of its command, or an entry that no known client asked for.
 struct Row<'a> {
     first: &'a Record,
-    command: String,
+    command: Option<usize>,
     answer: Option<&'a Answered>,
-    entry: Option<&'a Record>,
 }
 
-impl Row<'_> {
-    /// How likely this request has led to an entry with the same command. None if it can't have.
-    fn fit(&self, index: Index, applied: Instant) -> Option<u8> {
-        if self.entry.is_some() || self.first.time > applied {
-            return None;
-        }
-        match self.answer.map(|it| &it.result) {
-            Some(
-                OperationResult::Applied { index: told, .. }
-                | OperationResult::Found { index: told, .. },
-            ) => {
-                // A request that was sent twice is answered by its later entry.
-                (*told >= index.0).then_some(if *told == index.0 { 2 } else { 0 })
-            }
-            Some(OperationResult::GivenUp {
-                may_have_been_applied,
-            }) => may_have_been_applied.then_some(1),
-            _ => self
-                .answer
-                .is_none_or(|it| it.answered_at >= applied)
-                .then_some(0),
-        }
-    }
-}
-
-fn rows<'a>(records: &[&'a Record]) -> Vec<Row<'a>> {
-    let mut rows: Vec<Row<'a>> = Vec::new();
-    let row = |first, command, entry| Row {
-        first,
-        command,
-        answer: None,
-        entry,
-    };
-    for &record in records {
-        match &record.what {
-            What::Asked(_, request) => {
-                rows.push(row(record, Operation::from(&**request).to_string(), None))
-            }
-            What::Answered(answer) => {
-                let asked = |it: &&mut Row<'_>| {
-                    matches!(&it.first.what, What::Asked(_, it) if *it == answer.operation)
-                        && it.first.time == answer.invoked_at
-                        && it.answer.is_none()
-                };
-                if let Some(row) = rows.iter_mut().find(asked) {
+/// Leaves out the entries of requests from before `since`, which would go to later ones.
+fn join<'a>(records: &[&'a Record], since: Instant) -> (Vec<Row<'a>>, Commands) {
+    let (mut rows, mut commands) = (Vec::<Row<'a>>::new(), Commands::default());
+    for &first in records {
+        let command = match &first.what {
+            What::Asked(client, request) => Some(commands.ask(first.time, *client, request)),
+            What::Answered(client, answer) => {
+                if let Some(id) = commands.answer(*client, answer)
+                    && let Some(row) = rows.iter_mut().rfind(|it| it.command == Some(id))
+                {
                     row.answer = Some(answer);
                 }
+                continue;
             }
-            What::Removed(_, removed) => {
-                rows.push(row(record, removal_text(removed.why).into(), Some(record)))
+            What::Applied(index, applied)
+                if applied.origin.is_some_and(|it| it.time < since)
+                    || commands.apply((*index, first.time), applied) =>
+            {
+                continue;
             }
-            What::Applied(..) => {}
-        }
+            _ => None,
+        };
+        rows.push(Row {
+            first,
+            command,
+            answer: None,
+        });
     }
-    for &record in records {
-        if let What::Applied(index, operation) = &record.what {
-            let command = operation.to_string();
-            let equal = rows.iter_mut().filter(|it| it.command == command);
-            let fits = equal.filter_map(|it| Some((it.fit(*index, record.time)?, it)));
-            match fits.max_by_key(|it| it.0) {
-                Some((_, request)) => request.entry = Some(record),
-                None => rows.push(row(record, command, Some(record))),
-            }
-        }
-    }
-    rows.sort_by_key(|it| it.first.event);
-    rows
+    (rows, commands)
 }
 
 impl Session {
@@ -115,13 +75,22 @@ impl Session {
                 .take(RECORDS),
         );
         records.reverse();
+        let since = if records.len() == RECORDS {
+            records[0].time
+        } else {
+            Instant::ZERO
+        };
         records.extend(future.iter().filter(|it| it.is_about(&key)).take(RECORDS));
-        let rows = rows(&records);
+        let (rows, mut commands) = join(&records, since);
+        commands.settle(self.timeline.world(), self.log.summary.overtaken().min(now));
         let begun = rows.partition_point(|it| it.first.time <= now);
         let shown = &rows[begun.saturating_sub(ROWS)..rows.len().min(begun + ROWS)];
         KeyHistory {
             about: self.about(&key),
-            rows: shown.iter().map(|row| self.row_view(row)).collect(),
+            rows: shown
+                .iter()
+                .map(|row| self.row_view(row, row.command.map(|id| &commands.all[id])))
+                .collect(),
             has_earlier: begun > ROWS,
             has_later: begun + ROWS < rows.len(),
         }
@@ -143,82 +112,48 @@ impl Session {
         }
     }
 
-    fn row_view(&self, row: &Row<'_>) -> KeyHistoryRow {
+    fn row_view(&self, row: &Row<'_>, command: Option<&Command>) -> KeyHistoryRow {
         let (now, first) = (self.timeline.cursor(), row.first);
+        let entry = command
+            .map_or(first.index().zip(Some(first.time)), |it| it.entry)
+            .filter(|it| it.1 <= now);
         let mut view = KeyHistoryRow {
             time: first.time.0,
             event: first.event,
-            command: row.command.clone(),
+            command: match &first.what {
+                What::Asked(_, request) => Operation::from(&**request).to_string(),
+                What::Applied(_, applied) => applied.operation.to_string(),
+                What::Removed(_, removed) => removal_text(removed.why).into(),
+                What::Answered(..) | What::Disconnected(_) => String::new(),
+            },
             ..KeyHistoryRow::default()
         };
-        let entry = row.entry.filter(|it| it.time <= now);
-        if let Some((entry, index)) = entry.zip(entry.and_then(Record::index)) {
-            let nodes = self.timeline.world().nodes().iter();
-            view.servers = nodes
-                .map(|node| self.applied_by(node, entry, first.time))
-                .collect();
-            view.outcome = format!("entry {index}");
+        if let Some(entry) = entry {
+            view.servers = self.servers_of(entry, first.time);
+            view.outcome = format!("entry {}", entry.0);
         }
-        let What::Asked(client, request) = &first.what else {
-            return view;
-        };
-        view.client = Some(client.0);
-        let Some(answer) = row.answer.filter(|it| it.answered_at <= now) else {
-            view.reply = if first.time <= now { "waits" } else { "" }.into();
-            return view;
-        };
-        view.reply = told(&answer.result).0;
-        let unknown_to_client = match (&answer.result, entry) {
-            _ if !request.writes() => None,
-            (OperationResult::GivenUp { .. }, Some(_)) => {
-                Some(format!("{}: applied, reply lost", view.outcome))
+        if let (What::Asked(client, _), Some(command)) = (&first.what, command) {
+            (view.client, view.outcome) = (Some(client.0), command.outcome(now));
+            match row.answer.filter(|it| it.answered_at <= now) {
+                Some(answer) => view.reply = told(&answer.result).0,
+                None if first.time <= now => view.reply = "waits".into(),
+                None => {}
             }
-            (OperationResult::Refused(_), _) | (_, Some(_)) => None,
-            (_, None) if self.may_be_applied(row, answer) => Some("not applied so far".into()),
-            (_, None) => Some("never applied".into()),
-        };
-        if let Some(outcome) = unknown_to_client {
-            (view.outcome, view.tone) = (outcome, Tone::Warn);
+            if command.is_lost(now) {
+                view.tone = Tone::Warn;
+            }
         }
         view
     }
 
-    /// Once a leader has committed an entry of its term, what its log lacks can only come by a message.
-    fn may_be_applied(&self, row: &Row<'_>, answer: &Answered) -> bool {
-        if matches!(
-            answer.result,
-            OperationResult::GivenUp {
-                may_have_been_applied: false
-            }
-        ) {
-            return false;
-        }
-        let world = self.timeline.world();
-        let Some(leader) = world.leader().and_then(|id| world.node(id).replica()) else {
-            return true;
-        };
-        let (log, applied) = (leader.raft().log(), leader.applied());
-        let mut open = log
-            .range(applied.index, log.last().index)
-            .filter_map(command_of);
-        let mut messages = world.network().in_flight();
-        row.entry.is_some()
-            || applied.term != leader.term()
-            || open.any(|it| {
-                requests(&it)
-                    .iter()
-                    .any(|one| one.to_string() == row.command)
-            })
-            || messages.any(|it| {
-                matches!(it.payload, Payload::Request(_)) && it.sent_at <= answer.answered_at
-            })
-            || world
-                .nodes()
-                .iter()
-                .any(|node| node.input_queue().waiting() > 0)
+    fn servers_of(&self, entry: AppliedEntry, since: Instant) -> Vec<AppliedBy> {
+        let nodes = self.timeline.world().nodes().iter();
+        nodes
+            .map(|node| self.applied_by(node, entry, since))
+            .collect()
     }
 
-    fn applied_by(&self, node: &Node, entry: &Record, since: Instant) -> AppliedBy {
+    fn applied_by(&self, node: &Node, entry: AppliedEntry, since: Instant) -> AppliedBy {
         let (id, now) = (node.id(), self.timeline.cursor());
         let reached = self
             .log

@@ -6,12 +6,10 @@ use crate::key::Key;
 use crate::model::{KeyName, LatestWrite, SentList, SentQuery, SentRow, SeriesView, Tone};
 use bytes::Bytes;
 use flotilla_cache::{Operation, RedisCommand};
-use flotilla_types::{Duration, Instant};
+use flotilla_types::Instant;
 
 const LETTERS: usize = 300;
 const MAX_CALLS: usize = 40;
-/// A request is not in the network for longer.
-const IN_FLIGHT: Duration = Duration::secs(1);
 
 fn shortened(mut text: String, letters: usize) -> String {
     if let Some((at, _)) = text.char_indices().nth(letters) {
@@ -233,27 +231,9 @@ impl Summary {
         }
     }
 
-    /// Whether the cluster has moved on so far since the command ended that it can't get an entry.
-    pub(super) fn is_settled(&self, command: &Command) -> bool {
-        let (ended, applied) = (command.ended.unwrap_or(self.now), self.faults.applied.1);
-        ended + IN_FLIGHT < applied
-            || self
-                .faults
-                .elections
-                .iter()
-                .any(|it| ended < it.time && it.time < applied)
-    }
-
     pub fn row(&self, id: usize) -> SentRow {
         let command = &self.commands.all[id];
         let write = &self.commands.all[command.exec.unwrap_or(id)];
-        let outcome = match (write.entry, write.is_uncertain()) {
-            (Some((index, _)), false) => format!("entry {index}"),
-            (Some((index, _)), true) => format!("entry {index}: applied, reply lost"),
-            (None, true) if write.writes && self.is_settled(write) => "never applied".into(),
-            (None, true) if write.writes => "not applied so far".into(),
-            (None, _) => String::new(),
-        };
         let reply = match (&command.reply, &command.result, command.ended) {
             (_, Some(result), Some(_)) => format!("lost: {}", reply_text(result)),
             (Some(reply), ..) => reply_text(reply),
@@ -289,7 +269,7 @@ impl Summary {
                 .map(|key| KeyName::new(command.database, key)),
             calls,
             reply,
-            outcome,
+            outcome: write.outcome(Instant(u64::MAX)),
             tone: if has_failed { Tone::Warn } else { Tone::Plain },
             blocks: command.blocks,
         }

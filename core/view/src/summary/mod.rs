@@ -11,12 +11,16 @@ mod list;
 mod unfinished;
 mod words;
 
+use crate::journal::Reader;
 use crate::journal::commands::Commands;
 use faults::Faults;
 use flotilla_replica::recording::Note;
 use flotilla_sim::{SimEventKind, Step, World};
 use flotilla_types::{Duration, Instant};
 use incidents::Incident;
+
+/// A request of a real cluster is not in the network for longer.
+const IN_FLIGHT: Duration = Duration::secs(1);
 
 #[derive(Debug, Default)]
 pub(crate) struct Summary {
@@ -26,6 +30,7 @@ pub(crate) struct Summary {
     notes_read: usize,
     /// The replay has stopped at a difference.
     has_diverged: bool,
+    reader: Reader,
     pub commands: Commands,
     faults: Faults,
     /// At the end of a recording: the first scripts in the log that no server has applied.
@@ -60,8 +65,11 @@ impl Summary {
             .events
             .iter()
             .any(|it| matches!(it.kind, SimEventKind::ReplayDiffers { .. }));
-        self.commands.observe(world, step);
+        self.reader
+            .read(world, step, |record| self.commands.on_record(world, record));
+        self.commands.on_step(world, step);
         self.faults.observe(world, step);
+        self.commands.settle(world, self.overtaken());
         if step
             .events
             .iter()
@@ -72,6 +80,20 @@ impl Summary {
         if std::mem::take(&mut self.commands.has_met_full_cache) {
             self.faults.on_full_cache(step.time, 0);
         }
+    }
+
+    /// A recorded cluster has moved on so far since this time that no earlier request can get an entry.
+    pub fn overtaken(&self) -> Instant {
+        let applied = self.faults.applied.1;
+        let elected = self
+            .faults
+            .elections
+            .iter()
+            .map(|it| it.time)
+            .rfind(|it| *it < applied);
+        elected
+            .unwrap_or(Instant::ZERO)
+            .max(Instant(applied.0.saturating_sub(IN_FLIGHT.0)))
     }
 }
 

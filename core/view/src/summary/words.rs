@@ -407,7 +407,7 @@ impl Summary {
         }
         let is_final = incident
             .affected(Affected::NotApplied)
-            .all(|id| self.is_settled(&self.commands.all[id]));
+            .all(|id| self.commands.all[id].is_settled);
         let fates = [
             (
                 Affected::AppliedWithoutReply,

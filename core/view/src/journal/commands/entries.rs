@@ -1,108 +1,123 @@
-//! Finds the commands of an entry.
+//! Which command an entry belongs to, and when a command gets none any more.
+//!
+//! An entry names a session and a request, so it is known who sent it and when. It belongs to an equal command of
+//! that sender: the request that was made at that time, or else the oldest open command, or else the latest one that
+//! ended without a reply. The time doesn't tell among connections, because their server may ask later, or twice. A
+//! reply that shows another choice corrects it.
 
-use super::{Commands, digest};
+use super::{Command, Commands, digest};
+use crate::journal::AppliedEntry;
+use crate::journal::records::Applied;
 use crate::key::requests;
-use bytes::Bytes;
-use flotilla_cache::{Answer, Command as Entry};
+use crate::stage::command_of;
 use flotilla_redis::Flag;
-use flotilla_replica::Replica;
-use flotilla_types::{Index, Instant};
+use flotilla_sim::{Payload, World};
+use flotilla_types::Instant;
+use std::collections::BTreeSet;
 use std::mem::swap;
 
-/// It bounds the work for one reply.
+/// It bounds the work for one entry or reply.
 const MAX_EQUAL: usize = 256;
 
-impl Commands {
-    pub(super) fn on_entry(
-        &mut self,
-        time: Instant,
-        replica: &Replica,
-        index: Index,
-        entry: &Entry,
-    ) {
-        let Entry::Apply(apply) = entry else { return };
-        let session = replica
-            .cache()
-            .sessions()
-            .find(|(id, _)| *id == apply.session);
-        let answers = session
-            .and_then(|(_, it)| it.answer(apply.sequence))
-            .map(|answer| match answer {
-                Answer::Series(all) => &all[..],
-                one => core::slice::from_ref(one),
-            });
-        let sender = self.sessions.get(&apply.session.0);
-        // Operations behind the last answer did not run.
-        for (place, operation) in requests(entry)
-            .iter()
-            .enumerate()
-            .take(answers.map_or(usize::MAX, <[Answer]>::len))
-        {
-            let digest = digest(operation);
-            let equal = self
-                .unapplied
-                .range((digest, 0)..=(digest, usize::MAX))
-                .map(|it| it.1);
-            let mut own = equal.filter(|id| {
-                sender.is_none_or(|it| *it == self.connections[self.all[*id].connection].sender)
-            });
-            let Some(id) = own
-                .clone()
-                .find(|id| self.all[*id].ended.is_none())
-                .or_else(|| own.next_back())
-            else {
-                continue;
-            };
-            let command = &mut self.all[id];
-            let may_block = command
-                .row()
-                .is_some_and(|row| row.flags.contains(&Flag::Blocking));
-            command.result = match answers.map(|all| &all[place]) {
-                Some(Answer::Refused(_) | Answer::BatchNotDone { .. }) => continue,
-                // It has found nothing, and waits on.
-                Some(Answer::Reply(reply))
-                    if may_block && matches!(&reply[..], b"$-1\r\n" | b"*-1\r\n" | b"_\r\n") =>
-                {
-                    continue;
-                }
-                Some(Answer::Reply(reply)) if reply.starts_with(b"-NOSCRIPT") => continue,
-                Some(Answer::Reply(reply)) => Some(reply.clone()),
-                _ => None,
-            };
-            command.entry = Some((index, time));
-            self.unapplied.remove(&(digest, id));
-            if command.ended.is_none() {
-                self.unconfirmed.insert((digest, id));
-            }
-            self.latest_write = Some((id, time));
-            let scripts = self.all[id]
-                .queued
-                .iter()
-                .chain([&id])
-                .filter(|id| self.all[**id].is_script());
-            self.scripts.extend(scripts.map(|id| (replica.id(), *id)));
+impl Command {
+    /// Whether it is a write that has ended without a reply by this time.
+    pub fn is_lost(&self, now: Instant) -> bool {
+        self.writes && self.is_uncertain() && self.ended <= Some(now)
+    }
+
+    /// What is known at this time of its entry: `entry 13`, `never applied`.
+    pub fn outcome(&self, now: Instant) -> String {
+        match (self.entry.filter(|it| it.1 <= now), self.is_lost(now)) {
+            (Some((index, _)), false) => format!("entry {index}"),
+            (Some((index, _)), true) => format!("entry {index}: applied, reply lost"),
+            (None, true) if self.is_settled && self.entry.is_none() => "never applied".into(),
+            (None, true) => "not applied so far".into(),
+            (None, false) => String::new(),
         }
     }
 
-    /// Equal pops don't always run in their order. The one that gets a result takes the entry that had it.
-    pub(super) fn correct_entry(&mut self, id: usize, reply: &Bytes) {
-        let has_it = |id: usize| {
-            self.all[id]
-                .result
-                .as_ref()
-                .is_some_and(|it| it.starts_with(reply))
+    /// A recording may have only the start of a reply.
+    pub(super) fn has_result(&self, reply: &[u8]) -> bool {
+        !reply.is_empty() && self.result.as_ref().is_some_and(|it| it.starts_with(reply))
+    }
+
+    /// Whether the server of a connection does not reply with this result, but may ask again.
+    fn waits_after(&self, applied: &Applied) -> bool {
+        let may_block = self
+            .row()
+            .is_some_and(|row| row.flags.contains(&Flag::Blocking));
+        match applied.reply.as_deref() {
+            Some(b"$-1\r\n" | b"*-1\r\n" | b"_\r\n") => may_block,
+            Some(reply) => reply.starts_with(b"-NOSCRIPT"),
+            None => applied.is_refused,
+        }
+    }
+}
+
+/// Oldest first.
+fn with_digest(
+    set: &BTreeSet<(u64, usize)>,
+    digest: u64,
+) -> impl DoubleEndedIterator<Item = usize> + Clone {
+    set.range((digest, 0)..=(digest, usize::MAX)).map(|it| it.1)
+}
+
+impl Commands {
+    /// Returns whether a command has got the entry.
+    pub fn apply(&mut self, entry: AppliedEntry, applied: &Applied) -> bool {
+        let Some(id) = self.command_of(applied) else {
+            return false;
         };
-        if reply.is_empty() || has_it(id) {
+        let command = &mut self.all[id];
+        let is_request = self.connections[command.connection].is_client;
+        if !is_request && command.waits_after(applied) {
+            return false;
+        }
+        (command.entry, command.result) = (Some(entry), applied.reply.clone());
+        self.unapplied.remove(&(command.digest, id));
+        if command.ended.is_none() || is_request {
+            self.unconfirmed.insert((command.digest, id));
+        }
+        if command.writes {
+            self.latest_write = Some((id, entry.1));
+        }
+        let scripts = self.all[id]
+            .queued
+            .iter()
+            .chain([&id])
+            .filter(|id| self.all[**id].is_script());
+        self.scripts.extend(scripts.map(|id| (applied.server, *id)));
+        true
+    }
+
+    fn command_of(&self, applied: &Applied) -> Option<usize> {
+        let connection = |id: &usize| &self.connections[self.all[*id].connection];
+        let sender = applied.origin.map(|it| self.sender(it.client.0, it.step));
+        let mut own = with_digest(&self.unapplied, digest(&applied.operation)).filter(|id| {
+            let own = connection(id);
+            sender.is_none_or(|it| it == own.sender || own.is_client && it.0 == own.sender.0)
+        });
+        let asked = applied.origin.map(|it| it.time);
+        let is_named = |id: &usize| connection(id).is_client && Some(self.all[*id].sent) == asked;
+        let mut open = own.clone().filter(|id| self.all[*id].ended.is_none());
+        own.clone()
+            .take(MAX_EQUAL)
+            .find(is_named)
+            .or_else(|| open.next())
+            .or_else(|| own.next_back())
+    }
+
+    /// Equal commands don't always run in their order. One that gets its reply takes the entry that gave it.
+    pub(super) fn correct_entry(&mut self, id: usize, has_it: impl Fn(&Command) -> bool) {
+        if has_it(&self.all[id]) {
             return;
         }
         let sender = |id: usize| self.connections[self.all[id].connection].sender;
         let digest = self.all[id].digest;
-        let mut equal = self
-            .unconfirmed
-            .range((digest, 0)..=(digest, usize::MAX))
-            .map(|it| it.1)
-            .take(MAX_EQUAL);
-        if let Some(holder) = equal.find(|it| has_it(*it) && sender(*it) == sender(id))
+        let holder = with_digest(&self.unconfirmed, digest)
+            .take(MAX_EQUAL)
+            .find(|it| has_it(&self.all[*it]) && sender(*it) == sender(id));
+        if let Some(holder) = holder
             && let Ok([own, other]) = self.all.get_disjoint_mut([id, holder])
         {
             swap(&mut own.entry, &mut other.entry);
@@ -114,4 +129,45 @@ impl Commands {
             }
         }
     }
+
+    /// Finds the writes without a reply that get no entry any more. A recording doesn't show what is in the network,
+    /// so there it is those that ended before `overtaken`.
+    pub fn settle(&mut self, world: &World, overtaken: Instant) {
+        if self.unsettled.is_empty() {
+            return;
+        }
+        let limit = match world.is_replay() {
+            true => Some((overtaken, Vec::new())),
+            false => still_possible(world),
+        };
+        let Some((since, in_log)) = limit else { return };
+        self.unsettled.retain(|id| {
+            let command = &mut self.all[*id];
+            command.is_settled = command.ended < Some(since) && !in_log.contains(&command.digest);
+            !command.is_settled
+        });
+    }
+}
+
+/// Once a leader has applied an entry of its term, what its log lacks can only come by a message. Returns when the
+/// oldest request in flight was sent, and the digests of the entries that the leader has yet to apply.
+fn still_possible(world: &World) -> Option<(Instant, Vec<u64>)> {
+    let leader = world.node(world.leader()?).replica()?;
+    let (log, applied) = (leader.raft().log(), leader.applied());
+    let mut queues = world.nodes().iter().map(|node| node.input_queue());
+    if applied.term != leader.term() || queues.any(|it| it.waiting() > 0) {
+        return None;
+    }
+    let messages = world.network().in_flight();
+    let sent = messages
+        .filter(|it| matches!(it.payload, Payload::Request(_)))
+        .map(|it| it.sent_at);
+    let mut digests = Vec::new();
+    for entry in log
+        .range(applied.index, log.last().index)
+        .filter_map(command_of)
+    {
+        digests.extend(requests(&entry).iter().map(digest));
+    }
+    Some((sent.min().unwrap_or(Instant(u64::MAX)), digests))
 }

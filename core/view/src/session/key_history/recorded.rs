@@ -74,13 +74,7 @@ impl Session {
                 .find(|it| it.index() == Some(index))
             {
                 row.event = record.event;
-                row.servers = self
-                    .timeline
-                    .world()
-                    .nodes()
-                    .iter()
-                    .map(|node| self.applied_by(node, record, time))
-                    .collect();
+                row.servers = self.servers_of((index, applied), time);
             }
         }
         row

@@ -1,5 +1,7 @@
 use crate::session::stage::tests::{at, run};
-use crate::{KeyName, Session};
+use crate::{KeyName, SentQuery, Session};
+use flotilla_sim::{Action, Payload};
+use flotilla_types::Duration;
 
 fn history(session: &Session) -> Vec<String> {
     let rows = session.key_history(&KeyName::new(0, b"a")).rows.into_iter();
@@ -106,4 +108,76 @@ fn an_eviction_is_listed_with_the_servers_that_applied_it() {
         ["SET a 1", "evicted"]
     );
     assert_eq!(rows[1].servers.iter().filter_map(|it| it.time).count(), 3);
+}
+
+/// The outcomes of the commands on `a`, on which the history of the key and the list of commands must agree.
+fn outcomes(session: &mut Session) -> Vec<String> {
+    let query = SentQuery {
+        text: "a".into(),
+        limit: 9,
+        ..SentQuery::default()
+    };
+    let listed = Vec::from_iter(session.sent(&query).rows.into_iter().map(|it| it.outcome));
+    let rows = session.key_history(&KeyName::new(0, b"a")).rows;
+    assert_eq!(
+        Vec::from_iter(rows.into_iter().map(|it| it.outcome)),
+        listed
+    );
+    listed
+}
+
+/// Delays the only request in flight.
+fn delay(session: &mut Session, by: Duration) {
+    let mut messages = session.timeline.world().network().in_flight();
+    let request = messages.find(|it| matches!(it.payload, Payload::Request(_)));
+    let message = request.expect("it was just sent").id;
+    drop(messages);
+    session
+        .act(Action::Delay { message, by })
+        .expect("possible");
+}
+
+#[test]
+fn of_two_equal_open_requests_the_one_that_arrives_first_has_the_first_entry() {
+    let of_c2 = "do = 'redis', client = 2, command = 'INCR a'";
+    for (second, delayed_by, first_entry) in [
+        ("INCR a", 0, ["entry 6", ""]),
+        ("INCR a", 30, ["", "entry 6"]),
+        (of_c2, 0, ["entry 6", ""]),
+        (of_c2, 30, ["", "entry 6"]),
+    ] {
+        let opens_session = &of_c2.replace("INCR a", "INCR b");
+        let actions = [
+            (400, "INCR b"),
+            (500, opens_session),
+            (1_000, "INCR a"),
+            (1_002, second),
+        ];
+        let session = &mut run(&actions, "[clients]\ncount = 2\nwindow = 2");
+        at(session, 1_000);
+        if delayed_by > 0 {
+            delay(session, Duration::millis(delayed_by));
+        }
+        while outcomes(session).concat().is_empty() {
+            assert!(session.step_forward());
+        }
+        assert!(history(session).iter().all(|it| it.contains("waits")));
+        assert_eq!(outcomes(session), first_entry, "{second}, {delayed_by}");
+    }
+}
+
+#[test]
+fn a_write_may_be_applied_for_as_long_as_its_request_is_in_flight() {
+    let actions = [
+        (400, "INCR b"),
+        (1_000, "INCR a"),
+        (2_500, "do = 'redis', client = 2, command = 'INCR b'"),
+    ];
+    let session = &mut run(&actions, "[clients]\ncount = 2\ndeadline = '100ms'");
+    at(session, 1_000);
+    delay(session, Duration::secs(2));
+    at(session, 2_900);
+    assert_eq!(outcomes(session), ["not applied so far"]);
+    at(session, 3_100);
+    assert_eq!(outcomes(session), ["entry 6: applied, reply lost"]);
 }

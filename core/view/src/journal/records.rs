@@ -1,0 +1,206 @@
+//! Reads from a step what happens to requests and entries. It parses no command, because it runs in every step.
+
+use crate::key::{Key, requests};
+use crate::session::{event_id, event_step};
+use bytes::Bytes;
+use flotilla_cache::{Answer, Command, Execution, Operation, Removed, Sequence, SessionId};
+use flotilla_replica::{ClientId, Event, Replica, RequestBody};
+use flotilla_sim::{
+    Answered, ClientEvent, MessageId, Operation as Request, Payload, Place, SimEventKind, Step,
+    World,
+};
+use flotilla_types::{Index, Instant, NodeId};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+/// Of about so many of the newest requests, the origin is kept.
+const ORIGINS: usize = 10_000;
+
+#[derive(Debug)]
+pub(crate) struct Record {
+    pub time: Instant,
+    pub event: u64,
+    pub what: What,
+}
+
+#[derive(Debug)]
+pub(crate) enum What {
+    Asked(ClientId, Arc<Request>),
+    Answered(ClientId, Arc<Answered>),
+    /// By the first server that did so. The same holds for `Removed`.
+    Applied(Index, Box<Applied>),
+    Removed(Index, Box<Removed>),
+    /// The connections of a recorded server have ended.
+    Disconnected(NodeId),
+}
+
+/// One operation of an entry.
+#[derive(Debug)]
+pub(crate) struct Applied {
+    pub server: NodeId,
+    pub operation: Operation,
+    /// None if the request was sent before the recording, or by a server that is not recorded.
+    pub origin: Option<Origin>,
+    pub reply: Option<Bytes>,
+    pub is_refused: bool,
+}
+
+/// Who sent a request, and when for the first time. In a recording, a server is the client with its number.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Origin {
+    pub client: ClientId,
+    pub step: u64,
+    pub time: Instant,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct Reader {
+    /// The newest entry that a server has applied.
+    newest: Index,
+    origins: BTreeMap<(SessionId, Sequence), Origin>,
+}
+
+impl Reader {
+    /// `world` is the state after the step.
+    pub fn read(&mut self, world: &World, step: &Step, mut take: impl FnMut(Record)) {
+        let (known, time) = (self.newest, step.time);
+        for (place, one) in step.events.iter().enumerate() {
+            let event = event_id(step.number, place);
+            let mut add = |what| take(Record { time, event, what });
+            match (one.place, &one.kind) {
+                (Place::Client(client), SimEventKind::Client(ClientEvent::Invoked(it))) => {
+                    add(What::Asked(client, Arc::clone(it)))
+                }
+                (Place::Client(client), SimEventKind::Client(ClientEvent::Answered(it))) => {
+                    add(What::Answered(client, Arc::clone(it)))
+                }
+                (Place::Client(client), SimEventKind::Sent { message, .. }) => self.on_sent(
+                    world,
+                    *message,
+                    Origin {
+                        client,
+                        step: step.number,
+                        time,
+                    },
+                ),
+                (
+                    Place::Node(node),
+                    SimEventKind::Replica(Event::Applied {
+                        index,
+                        command,
+                        taken,
+                    }),
+                ) if *index > known => {
+                    self.newest = self.newest.max(*index);
+                    if *taken == Execution::Done {
+                        self.on_entry(world, node, command, |it| {
+                            add(What::Applied(*index, it.into()))
+                        });
+                    }
+                }
+                (_, SimEventKind::Replica(Event::KeysRemoved { index, removed }))
+                    if *index > known =>
+                {
+                    self.newest = self.newest.max(*index);
+                    for one in removed {
+                        add(What::Removed(*index, one.clone().into()));
+                    }
+                }
+                (
+                    Place::Node(node),
+                    SimEventKind::Killed { .. }
+                    | SimEventKind::Stopped { .. }
+                    | SimEventKind::NotRecorded
+                    | SimEventKind::Started { .. },
+                ) if world.is_replay() => add(What::Disconnected(node)),
+                (_, SimEventKind::SimulationBegins) => {
+                    for node in world.nodes() {
+                        add(What::Disconnected(node.id()));
+                    }
+                }
+                (_, SimEventKind::ClusterRecreated { .. }) => *self = Reader::default(),
+                _ => {}
+            }
+        }
+    }
+
+    /// `newest` is the newest entry that was read until this step.
+    pub fn forget_after(&mut self, step: u64, newest: Index) {
+        self.newest = newest;
+        self.origins.retain(|_, it| it.step <= step);
+    }
+
+    fn on_sent(&mut self, world: &World, message: MessageId, origin: Origin) {
+        if let Some(Payload::Request(request)) = world.network().get(message).map(|it| &it.payload)
+            && let RequestBody::Command(Command::Apply(apply)) = &request.body
+        {
+            self.origins
+                .entry((apply.session, apply.sequence))
+                .or_insert(origin);
+        }
+        if self.origins.len() > 2 * ORIGINS {
+            let mut steps = Vec::from_iter(self.origins.values().map(|it| it.step));
+            steps.sort_unstable();
+            self.origins.retain(|_, it| it.step > steps[ORIGINS]);
+        }
+    }
+
+    fn on_entry(
+        &self,
+        world: &World,
+        server: NodeId,
+        entry: &Command,
+        mut add: impl FnMut(Applied),
+    ) {
+        let Command::Apply(apply) = entry else { return };
+        let cache = world.node(server).replica().map(Replica::cache);
+        let session = cache.and_then(|it| it.sessions().find(|(id, _)| *id == apply.session));
+        let answers = session
+            .and_then(|(_, it)| it.answer(apply.sequence))
+            .map(|answer| match answer {
+                Answer::Series(all) => &all[..],
+                one => core::slice::from_ref(one),
+            });
+        // Operations behind the last answer did not run.
+        let count = answers.map_or(usize::MAX, <[Answer]>::len);
+        for (place, operation) in requests(entry).iter().enumerate().take(count) {
+            let answer = answers.map(|all| &all[place]);
+            add(Applied {
+                server,
+                operation: operation.clone(),
+                origin: self.origins.get(&(apply.session, apply.sequence)).copied(),
+                reply: match answer {
+                    Some(Answer::Reply(reply)) => Some(reply.clone()),
+                    _ => None,
+                },
+                is_refused: matches!(
+                    answer,
+                    Some(Answer::Refused(_) | Answer::BatchNotDone { .. })
+                ),
+            });
+        }
+    }
+}
+
+impl Record {
+    pub fn step(&self) -> u64 {
+        event_step(self.event)
+    }
+
+    pub fn index(&self) -> Option<Index> {
+        match self.what {
+            What::Applied(index, _) | What::Removed(index, _) => Some(index),
+            What::Asked(..) | What::Answered(..) | What::Disconnected(_) => None,
+        }
+    }
+
+    pub fn is_about(&self, key: &Key) -> bool {
+        match &self.what {
+            What::Asked(_, request) => key.is_in(&(&**request).into()),
+            What::Answered(_, it) => key.is_in(&(&*it.operation).into()),
+            What::Applied(_, it) => key.is_in(&it.operation),
+            What::Removed(_, removed) => removed.key == key.bytes,
+            What::Disconnected(_) => false,
+        }
+    }
+}
