@@ -4,7 +4,7 @@ use super::check::check;
 use super::dev::{self, Options};
 use super::page::Page;
 use super::remote::Target;
-use super::settings::{AllSettings, Given, OWN, SettingsError, described_tables, loopback};
+use super::settings::{AllSettings, Given, SettingsError, described_defaults, loopback};
 use super::signals::{ignore_hangup, stop_on_signal};
 use super::{export, import, inspect, operate, play, record, restore};
 use crate::host::{model, serve};
@@ -414,7 +414,7 @@ fn run(command: Command, verbose: u8) -> Result<()> {
         } => record::save(&target, &folder, last, &file)?,
         Command::Replay { file } => replay(&file)?,
         Command::Model { listen } => model(listen)?,
-        Command::Settings => print(&all_settings()),
+        Command::Settings => print(&described_defaults()),
     }
     Ok(())
 }
@@ -463,21 +463,4 @@ fn replay(file: &Path) -> Result<()> {
         record::NOT_CHECKED
     ));
     Ok(())
-}
-
-/// All settings with their defaults, as a file.
-fn all_settings() -> String {
-    let mut text = "# Settings of a server. Those without a value have no default.\n# Each is also a variable, like FLOTILLA_RAFT_PRE_VOTE.\n\n".to_owned();
-    for (name, about) in OWN {
-        text += &format!("# {about}.\n# {name} =\n\n");
-    }
-    for (table, about, settings) in described_tables() {
-        text += &format!("# {about}\n[{table}]\n\n");
-        for one in settings {
-            let range = format!("{} to {} {}", one.low, one.high, one.unit);
-            text += &format!("# {}\n# {}\n", one.about, range.trim_end());
-            text += &format!("{} = \"{}\"\n\n", one.name, one.given);
-        }
-    }
-    text
 }

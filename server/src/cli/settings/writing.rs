@@ -1,0 +1,39 @@
+//! Writes settings as TOML.
+
+use super::{OWN, Settings, described_tables};
+
+impl Settings {
+    /// The settings that every server needs, as a file.
+    #[must_use]
+    pub fn to_toml(&self) -> String {
+        let servers: Vec<String> = self
+            .nodes()
+            .map(|node| format!("\"{}\"", self.address_of(node)))
+            .collect();
+        let dir = toml::Value::String(self.dir.display().to_string());
+        format!(
+            "cluster = \"{}\"\nnode = {}\ndir = {dir}\nlisten = \"{}\"\nservers = [{}]\n",
+            self.cluster,
+            self.node.0,
+            self.listen,
+            servers.join(", ")
+        )
+    }
+}
+
+/// All settings with their defaults, as a file.
+pub(crate) fn described_defaults() -> String {
+    let mut text = "# Settings of a server. Those without a value have no default.\n# Each is also a variable, like FLOTILLA_RAFT_PRE_VOTE.\n\n".to_owned();
+    for (name, about) in OWN {
+        text += &format!("# {about}.\n# {name} =\n\n");
+    }
+    for (table, about, settings) in described_tables() {
+        text += &format!("# {about}\n[{table}]\n\n");
+        for one in settings {
+            let range = format!("{} to {} {}", one.low, one.high, one.unit);
+            text += &format!("# {}\n# {}\n", one.about, range.trim_end());
+            text += &format!("{} = \"{}\"\n\n", one.name, one.given);
+        }
+    }
+    text
+}
