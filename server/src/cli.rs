@@ -16,5 +16,5 @@ pub mod readers;
 mod record;
 mod remote;
 mod restore;
-pub mod settings;
+pub(crate) mod settings;
 mod signals;

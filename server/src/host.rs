@@ -10,7 +10,7 @@ pub mod model;
 mod operations;
 mod orders;
 pub(crate) mod ports;
-pub mod serve;
+pub(crate) mod serve;
 mod sockets;
 pub(crate) mod timed;
 

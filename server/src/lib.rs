@@ -18,17 +18,31 @@ mod clients;
 mod cluster;
 mod host;
 mod operators;
+mod released;
 mod security;
 
+pub use cli::dev;
 #[doc(hidden)]
 pub use cli::program::main;
 #[doc(hidden)]
 pub use cli::readers;
-pub use cli::{dev, settings};
 pub use clients::{level_one as commands, resp};
 pub use cluster::peer;
-pub use host::{model, serve};
+pub use host::model;
 pub use operators::record;
+
+/// Prepares the folder of a server, and runs the server.
+pub mod serve {
+    pub use crate::host::serve::ServeError;
+    pub use crate::released::{init, serve, serve_with};
+}
+
+/// The settings of a server, from a TOML file, from the environment and from flags.
+pub mod settings {
+    pub use crate::cli::settings::{Given, OWN, SettingsError, loopback};
+    pub use crate::released::{AddedSettings, AllSettings, Settings, core_defaults, core_tables};
+    pub use crate::security::passwords::Passwords;
+}
 
 /// A number that no other process draws, and no client can guess.
 #[must_use]

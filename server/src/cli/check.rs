@@ -1,7 +1,7 @@
 //! `check`: an error for what keeps a server from running in its cluster, and a warning for what is probably a mistake.
 
 use super::program::print;
-use super::settings::{Settings, names, redis_names, variable};
+use super::settings::{ServerSettings, names, redis_names, variable};
 use crate::cluster::lookup::{self, SLOW_LOOKUP, host_of};
 use crate::host::folder;
 use crate::host::ports::Port;
@@ -22,14 +22,14 @@ use std::time::Instant;
 const SMALL_CACHE: u64 = 1 << 20;
 
 struct Check<'s> {
-    settings: &'s Settings,
+    settings: &'s ServerSettings,
     facts: Vec<String>,
     warnings: Vec<String>,
     /// A server runs in the folder.
     is_running: bool,
 }
 
-pub fn check(settings: &Settings) -> Result<()> {
+pub fn check(settings: &ServerSettings) -> Result<()> {
     let mut check = Check {
         settings,
         facts: Vec::new(),
@@ -63,7 +63,7 @@ pub fn check(settings: &Settings) -> Result<()> {
 }
 
 /// Those that a start logs too.
-pub fn warnings(settings: &Settings) -> Vec<String> {
+pub fn warnings(settings: &ServerSettings) -> Vec<String> {
     let (cache, mut all) = (&settings.core.cache, settings.passwords.warnings());
     for (name, bytes) in [
         ("maxmemory", cache.maxmemory),

@@ -14,7 +14,7 @@ mod supervisor;
 use super::files::replace;
 use super::live::{self, Happenings};
 use super::page::Page;
-use crate::cli::settings::{Given, Settings, SettingsError};
+use crate::cli::settings::{Given, ServerSettings, SettingsError};
 use crate::host::folder::has_data as is_used;
 use crate::host::serve::{self, ServeError};
 use crate::random;
@@ -121,7 +121,7 @@ pub fn prepare(options: &Options) -> Result<Vec<PathBuf>, DevError> {
         for (name, value) in &options.set {
             given.set(name, value);
         }
-        let settings = given.settings()?;
+        let settings = given.check()?;
         if settings.passwords.are_set() || settings.tls_dir.is_some() {
             return Err(DevError::Closed);
         }
@@ -130,7 +130,7 @@ pub fn prepare(options: &Options) -> Result<Vec<PathBuf>, DevError> {
     if known.is_none() {
         all.iter().try_for_each(serve::init)?;
     }
-    let write = |settings: &Settings| {
+    let write = |settings: &ServerSettings| {
         let path = file_of(dir, settings.node.0 as u16);
         // Without the cluster's id, its data would be lost.
         let written = replace(&path, settings.to_toml().as_bytes())
@@ -154,7 +154,7 @@ fn check_unused(dir: &Path) -> Result<(), ServeError> {
 
 /// The settings of n1 in an existing cluster. Without any data there is none, even if settings are
 /// left.
-fn known(dir: &Path) -> Result<Option<Settings>, DevError> {
+fn known(dir: &Path) -> Result<Option<ServerSettings>, DevError> {
     let mut folders = (1..=MAX_SERVERS).map(|node| folder_of(dir, node));
     let Some(used) = folders.find(|folder| is_used(folder)) else {
         return Ok(None);
@@ -167,10 +167,10 @@ fn known(dir: &Path) -> Result<Option<Settings>, DevError> {
     }
     let mut given = Given::default();
     given.read(&file)?;
-    Ok(Some(given.settings()?))
+    Ok(Some(given.check()?))
 }
 
-fn count(options: &Options, known: Option<&Settings>) -> Result<u16, DevError> {
+fn count(options: &Options, known: Option<&ServerSettings>) -> Result<u16, DevError> {
     let found = known.map(|known| known.servers.len() as u16);
     match (options.servers, found) {
         (Some(given), _) if !(1..=MAX_SERVERS).contains(&given) => Err(DevError::Servers { given }),

@@ -4,7 +4,7 @@ use super::check::check;
 use super::dev::{self, Options};
 use super::page::Page;
 use super::remote::Target;
-use super::settings::{AllSettings, Given, SettingsError, described_defaults, loopback};
+use super::settings::{Given, ServerSettings, SettingsError, described_defaults, loopback};
 use super::signals::{ignore_hangup, stop_on_signal};
 use super::{export, import, inspect, operate, play, record, restore};
 use crate::host::{model, serve};
@@ -259,7 +259,7 @@ fn name_and_value(text: &str) -> Result<(String, String), String> {
 }
 
 impl From {
-    fn settings(self) -> Result<AllSettings, SettingsError> {
+    fn settings(self) -> Result<ServerSettings, SettingsError> {
         let mut given = Given::default();
         if let Some(path) = &self.config {
             given.read(path)?;
@@ -283,7 +283,7 @@ impl From {
         for (name, value) in self.set {
             given.set(&name, value);
         }
-        given.all_settings()
+        given.check()
     }
 }
 
@@ -369,7 +369,7 @@ fn run(command: Command, verbose: u8) -> Result<()> {
             start_log(verbose, settings.logs_json);
             ignore_hangup()?;
             let stop = stop_on_signal(until_input_closes)?;
-            serve::serve_with(&settings, record.as_deref(), &stop)?;
+            serve::serve(&settings, record.as_deref(), &stop)?;
         }
         Command::Init { from } => {
             let settings = from.settings()?;
@@ -377,7 +377,7 @@ fn run(command: Command, verbose: u8) -> Result<()> {
             let dir = settings.dir.display();
             print(&format!("{dir} is ready for its first start.\n"));
         }
-        Command::Check { from } => check(&from.settings()?.released)?,
+        Command::Check { from } => check(&from.settings()?)?,
         Command::Certs { hosts, dir, days } => print(&certificates::write(&dir, &hosts, days)?),
         Command::Status {
             json,
@@ -398,13 +398,13 @@ fn run(command: Command, verbose: u8) -> Result<()> {
         },
         Command::Transfer { to, target } => operate::transfer(&target, to)?,
         Command::Backup { file, target } => operate::backup(&target, &file)?,
-        Command::Restore { file, from } => restore::restore(&file, &from.settings()?.released)?,
+        Command::Restore { file, from } => restore::restore(&file, &from.settings()?)?,
         Command::Rescue {
             folder,
             backup,
             yes,
             from,
-        } => restore::rescue(&folder, yes.then_some(&backup), &from.settings()?.released)?,
+        } => restore::rescue(&folder, yes.then_some(&backup), &from.settings()?)?,
         Command::Import(import) => import.run()?,
         Command::Export(export) => export.run()?,
         Command::Inspect(args) => inspect::inspect(&args)?,

@@ -4,7 +4,7 @@ use super::files::Unfinished;
 use super::inspect::{damage, owner};
 use super::program::print;
 use super::progress::Progress;
-use super::settings::Settings;
+use super::settings::ServerSettings;
 use crate::host::timed::Clock;
 use crate::host::{folder, serve};
 use crate::operators::backup::{self, Backup};
@@ -17,7 +17,7 @@ use flotilla_types::{ClusterId, Index};
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
-fn check_new(former: ClusterId, settings: &Settings) -> Result<()> {
+fn check_new(former: ClusterId, settings: &ServerSettings) -> Result<()> {
     ensure!(
         former != settings.cluster,
         "`cluster` is the id of the former cluster, whose servers could then connect. Give all new servers another one, like {}",
@@ -31,7 +31,7 @@ fn check_new(former: ClusterId, settings: &Settings) -> Result<()> {
     Ok(())
 }
 
-pub fn restore(file: &Path, settings: &Settings) -> Result<()> {
+pub fn restore(file: &Path, settings: &ServerSettings) -> Result<()> {
     let (mut progress, total) = (
         Progress::new(),
         file.metadata().map_or(0, |found| found.len()),
@@ -44,7 +44,7 @@ pub fn restore(file: &Path, settings: &Settings) -> Result<()> {
     found(&saved.cache, saved.entry, settings)
 }
 
-fn found(cache: &Cache, entry: Index, settings: &Settings) -> Result<()> {
+fn found(cache: &Cache, entry: Index, settings: &ServerSettings) -> Result<()> {
     let (mut disk, count, mut progress) = (
         folder::open_empty(settings)?,
         settings.servers.len() as u32,
@@ -79,7 +79,7 @@ fn found(cache: &Cache, entry: Index, settings: &Settings) -> Result<()> {
 }
 
 /// Without a file for the backup, it only says what may be lost.
-pub fn rescue(dir: &Path, file: Option<&PathBuf>, settings: &Settings) -> Result<()> {
+pub fn rescue(dir: &Path, file: Option<&PathBuf>, settings: &ServerSettings) -> Result<()> {
     let disk = DirectoryReader::open(dir)?;
     if let Some(holder) = disk.holder() {
         bail!(

@@ -1,6 +1,6 @@
 //! The address by which SENTINEL names a server, and how it travels in reports.
 
-use crate::cli::settings::AllSettings;
+use crate::cli::settings::ServerSettings;
 use crate::cluster::note::Report;
 use flotilla_client::Announcement;
 use serde::{Deserialize, Serialize};
@@ -16,8 +16,8 @@ pub struct SentinelReport {
 }
 
 impl SentinelReport {
-    pub fn new(settings: &AllSettings) -> SentinelReport {
-        let (host, port) = settings.added.announce.clone().unwrap_or_else(|| {
+    pub(crate) fn new(settings: &ServerSettings) -> SentinelReport {
+        let (host, port) = settings.announce.clone().unwrap_or_else(|| {
             let own = settings.address_of(settings.node);
             (default_host(settings.listen, &own), None)
         });

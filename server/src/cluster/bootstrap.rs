@@ -3,7 +3,7 @@
 use super::network::Network;
 use super::note::{Note, Report};
 use super::peer::Traffic;
-use crate::cli::settings::Settings;
+use crate::cli::settings::ServerSettings;
 use crate::host::{Event, Events};
 use crate::operators::metrics;
 use flotilla_replica::{Bootstrap, NotReady, PeerReport};
@@ -15,7 +15,11 @@ use tracing::info;
 const LOG_PAUSE: Duration = Duration::from_secs(5);
 
 /// Returns whether no server has data.
-pub async fn is_new_cluster(settings: &Settings, network: &Network, events: &mut Events) -> bool {
+pub async fn is_new_cluster(
+    settings: &ServerSettings,
+    network: &Network,
+    events: &mut Events,
+) -> bool {
     let mut bootstrap = Bootstrap::new(settings.node, settings.nodes());
     let not_ready = NotReady::Bootstraps.reason();
     let own = Report {

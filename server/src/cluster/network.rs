@@ -4,7 +4,7 @@
 use super::lookup::Lookup;
 use super::peer::{self, Hello, Traffic};
 use crate::accept;
-use crate::cli::settings::Settings;
+use crate::cli::settings::ServerSettings;
 use crate::clients::registry::lock;
 use crate::host::Inbox;
 use crate::security::tls::{self, Reader, Tls, Writer};
@@ -39,7 +39,7 @@ pub struct Network {
 impl Network {
     /// Connects and accepts until the runtime ends.
     pub fn start(
-        settings: &Settings,
+        settings: &ServerSettings,
         tls: Option<Arc<Tls>>,
         listener: TcpListener,
         inbox: &Inbox,

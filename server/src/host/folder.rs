@@ -1,7 +1,7 @@
 //! A server's folder, beyond the files of the core.
 
 use super::serve::ServeError;
-use crate::cli::settings::Settings;
+use crate::cli::settings::ServerSettings;
 use flotilla_replica::{Bootstrap, DiskUsage, Founders};
 use flotilla_storage::{Directory, Disk, DiskError};
 use std::fs;
@@ -23,7 +23,7 @@ pub fn has_data(dir: &Path) -> bool {
 }
 
 /// Opens the folder of a server that has no data yet.
-pub fn open_empty(settings: &Settings) -> Result<Directory, ServeError> {
+pub fn open_empty(settings: &ServerSettings) -> Result<Directory, ServeError> {
     let disk = Directory::open(&settings.dir)?;
     match has_data(&settings.dir) {
         true => Err(ServeError::NotEmpty {
@@ -34,7 +34,7 @@ pub fn open_empty(settings: &Settings) -> Result<Directory, ServeError> {
 }
 
 /// A folder that does not say so gets the number of `servers`.
-pub fn founders(settings: &Settings, disk: &mut Directory) -> Result<u32, ServeError> {
+pub fn founders(settings: &ServerSettings, disk: &mut Directory) -> Result<u32, ServeError> {
     if let Some(count) = stored_founders(settings, disk)? {
         return Ok(count);
     }
@@ -55,7 +55,10 @@ pub fn prepared_at(dir: &Path) -> Option<u64> {
 }
 
 /// Fails if `servers` lacks one of them.
-pub fn stored_founders(settings: &Settings, disk: &dyn Disk) -> Result<Option<u32>, ServeError> {
+pub fn stored_founders(
+    settings: &ServerSettings,
+    disk: &dyn Disk,
+) -> Result<Option<u32>, ServeError> {
     let given = settings.servers.len();
     if !disk.list().iter().any(|file| file.name == FOUNDERS) {
         return Ok(None);

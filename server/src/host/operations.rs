@@ -3,7 +3,7 @@
 use super::orders::Orders;
 use super::timed::calendar;
 use super::{Asker, Host, Inbox, Inquiry, folder};
-use crate::cli::settings::Settings;
+use crate::cli::settings::ServerSettings;
 use crate::clients::announce::announcement;
 use crate::cluster::network::Network;
 use crate::cluster::note::{Note, Report};
@@ -50,7 +50,7 @@ pub struct Operations {
 
 impl Operations {
     pub fn new(
-        settings: &Settings,
+        settings: &ServerSettings,
         network: Arc<Network>,
         inbox: Inbox,
         founders: u32,

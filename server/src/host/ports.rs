@@ -1,7 +1,7 @@
 //! The addresses on which a server listens.
 
 use super::serve::ServeError;
-use crate::cli::settings::Settings;
+use crate::cli::settings::ServerSettings;
 use socket2::SockRef;
 use std::io;
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
@@ -16,14 +16,14 @@ pub struct Port {
 }
 
 impl Port {
-    pub fn for_clients(settings: &Settings) -> Port {
+    pub fn for_clients(settings: &ServerSettings) -> Port {
         Port {
             setting: "listen",
             address: settings.listen,
         }
     }
 
-    pub fn for_servers(settings: &Settings) -> Port {
+    pub fn for_servers(settings: &ServerSettings) -> Port {
         let listed = settings.servers[settings.node.0 as usize - 1];
         let (setting, address) = match settings.peer_listen {
             Some(address) => ("peer_listen", address),
@@ -36,7 +36,7 @@ impl Port {
         Port { setting, address }
     }
 
-    pub fn for_monitoring(settings: &Settings) -> Option<Port> {
+    pub fn for_monitoring(settings: &ServerSettings) -> Option<Port> {
         settings.http.map(|address| Port {
             setting: "http",
             address,
@@ -44,7 +44,7 @@ impl Port {
     }
 
     /// Fails if two of them can't both be open.
-    pub fn all(settings: &Settings) -> Result<Vec<Port>, ServeError> {
+    pub fn all(settings: &ServerSettings) -> Result<Vec<Port>, ServeError> {
         let mut all = vec![Port::for_servers(settings), Port::for_clients(settings)];
         all.extend(Port::for_monitoring(settings));
         for (place, &port) in all.iter().enumerate() {

@@ -5,7 +5,7 @@ use super::operations::Operations;
 use super::ports::Port;
 use crate::accept;
 use crate::cli::check;
-use crate::cli::settings::{AllSettings, Settings};
+use crate::cli::settings::ServerSettings;
 use crate::clients::announce::SentinelReport;
 use crate::clients::budget::Budget;
 use crate::clients::listener;
@@ -82,13 +82,13 @@ pub enum ServeError {
 ///
 /// # Errors
 /// The folder is not empty, or the disk fails.
-pub fn init(settings: &Settings) -> Result<(), ServeError> {
+pub(crate) fn init(settings: &ServerSettings) -> Result<(), ServeError> {
     init_folder(settings, &mut folder::open_empty(settings)?)
         .map_err(|error| in_folder(error, settings))
 }
 
 /// The core names only the file.
-fn in_folder(error: ServeError, settings: &Settings) -> ServeError {
+fn in_folder(error: ServeError, settings: &ServerSettings) -> ServeError {
     match error {
         ServeError::Disk(error) => {
             ServeError::Stopped(format!("{error}, in {}", settings.dir.display()))
@@ -97,7 +97,7 @@ fn in_folder(error: ServeError, settings: &Settings) -> ServeError {
     }
 }
 
-fn init_folder(settings: &Settings, disk: &mut Directory) -> Result<(), ServeError> {
+fn init_folder(settings: &ServerSettings, disk: &mut Directory) -> Result<(), ServeError> {
     folder::set_founders(disk, settings.servers.len() as u32)?;
     let identity = Identity {
         cluster: settings.cluster,
@@ -114,24 +114,12 @@ fn execute(ops: &[DiskOp], disk: &mut Directory) -> Result<(), DiskError> {
     ops.iter().try_for_each(|op| op.execute(disk))
 }
 
-/// Like [`serve_with`], with the defaults of the settings that [`Settings`] lacks.
-///
-/// # Errors
-/// The server can't start or continue.
-pub fn serve(
-    settings: &Settings,
-    record: Option<&Path>,
-    stop: &watch::Receiver<bool>,
-) -> Result<(), ServeError> {
-    serve_with(&settings.clone().into(), record, stop)
-}
-
 /// Runs the server until `stop` becomes true.
 ///
 /// # Errors
 /// The server can't start or continue.
-pub fn serve_with(
-    settings: &AllSettings,
+pub(crate) fn serve(
+    settings: &ServerSettings,
     record: Option<&Path>,
     stop: &watch::Receiver<bool>,
 ) -> Result<(), ServeError> {
@@ -151,7 +139,7 @@ fn in_runtime<T>(task: impl Future<Output = Result<T, ServeError>>) -> Result<T,
 }
 
 fn serve_in_folder(
-    settings: &AllSettings,
+    settings: &ServerSettings,
     mut record: Option<&Path>,
     stop: &watch::Receiver<bool>,
 ) -> Result<(), ServeError> {
@@ -201,7 +189,7 @@ fn serve_in_folder(
 
 /// Whether the cluster is new. `None` if the server is stopped first.
 async fn bootstrap(
-    settings: &Settings,
+    settings: &ServerSettings,
     tls: Option<Arc<Tls>>,
     mut stop: watch::Receiver<bool>,
 ) -> Result<Option<bool>, ServeError> {
@@ -215,7 +203,7 @@ async fn bootstrap(
 
 /// Opens the ports for other servers and for monitoring.
 fn connect(
-    settings: &Settings,
+    settings: &ServerSettings,
     tls: Option<Arc<Tls>>,
     inbox: &Inbox,
 ) -> Result<Arc<Network>, ServeError> {
@@ -227,7 +215,7 @@ fn connect(
 }
 
 async fn run(
-    settings: &AllSettings,
+    settings: &ServerSettings,
     (disk, founders): (Directory, u32),
     tls: Option<Arc<Tls>>,
     renewal: Renewal,
@@ -280,7 +268,7 @@ async fn run(
         settings.passwords.clone(),
         inbox.clone(),
     );
-    registry.set_timeouts(settings.added.timeouts);
+    registry.set_timeouts(settings.timeouts);
     tokio::spawn(listener::accept(
         clients,
         tls.filter(|_| settings.tls_clients),
@@ -321,7 +309,7 @@ async fn run(
     Ok((end, disk.close()))
 }
 
-fn warn_of_ignored(settings: &Settings, replica: &Replica) {
+fn warn_of_ignored(settings: &ServerSettings, replica: &Replica) {
     let (cache, is_new) = (
         &settings.core.cache,
         replica.raft().log().last().index.0 == 0,
@@ -338,7 +326,7 @@ fn warn_of_ignored(settings: &Settings, replica: &Replica) {
     }
 }
 
-pub(crate) fn start(settings: &Settings, founders: u32, clock: Clock) -> Start {
+pub(crate) fn start(settings: &ServerSettings, founders: u32, clock: Clock) -> Start {
     // Only used if the disk is empty or lacks data. Then it must be higher than all earlier ones.
     // If the clock was set back, the cluster says so.
     let since_1970 = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
@@ -362,10 +350,10 @@ pub(crate) fn start(settings: &Settings, founders: u32, clock: Clock) -> Start {
     }
 }
 
-fn connections(settings: &AllSettings) -> Connections<Session> {
+fn connections(settings: &ServerSettings) -> Connections<Session> {
     let (servers, limits) = (settings.servers.len() as u32, settings.core.cache.clone());
     let mut config = ConnectionsConfig::new(settings.node, servers, limits);
     (config.reads, config.request_timeout) = (settings.reads, settings.request_timeout);
-    config.master_name.clone_from(&settings.added.master_name);
+    config.master_name.clone_from(&settings.master_name);
     Connections::new(&config, Rng::new(crate::random()))
 }

@@ -1,7 +1,7 @@
 //! Connections with or without TLS.
 
 use super::credentials::{AUTHORITY, Credentials, Files, certificates, fault, read, roots};
-use crate::cli::settings::Settings;
+use crate::cli::settings::ServerSettings;
 use crate::clients::registry::lock;
 use crate::cluster::lookup::{connect_to_any, host_of};
 use crate::operators::words::date;
@@ -54,7 +54,7 @@ pub fn client() -> Result<ConfigBuilder<ClientConfig, WantsVerifier>, Failure> {
 
 impl Tls {
     /// `None` without `tls.dir`.
-    pub fn open(settings: &Settings) -> Result<Option<Arc<Tls>>, String> {
+    pub fn open(settings: &ServerSettings) -> Result<Option<Arc<Tls>>, String> {
         let Some(dir) = &settings.tls_dir else {
             return Ok(None);
         };

@@ -1,153 +1,82 @@
-//! Turns the texts of settings into values, and checks them.
+//! Checks the given settings, and reads those that are required or belong together.
 
 use super::addresses::{Address, listening, own_place};
-use super::units::{self, bytes};
-use super::{Given, OWN, Settings, SettingsError, core_defaults, redis_names};
+use super::values::{self, path};
+use super::{Given, OWN, ServerSettings, SettingsError, redis_names};
+use crate::clients::timeouts::Timeouts;
 use crate::host::folder;
 use crate::security::passwords::{Accepted, Passwords, Right};
-use flotilla_client::ConnectionsConfig;
-use flotilla_replica::{Config, Consistency};
-use flotilla_types::{ClusterId, ConfigError, Duration, Level, NodeId};
+use flotilla_replica::Config;
+use flotilla_types::{ConfigError, Level, NodeId};
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 impl Given {
-    /// Checks all settings, and returns the released part of [`Given::all_settings`].
-    pub fn settings(self) -> Result<Settings, SettingsError> {
-        Ok(self.all_settings()?.released)
-    }
-
-    pub(super) fn released(mut self) -> Result<Settings, SettingsError> {
+    pub(crate) fn check(mut self) -> Result<ServerSettings, SettingsError> {
+        let cache = self.cache_overrides()?;
         for (name, (_, source)) in &self.texts {
             if let Some(advice) = redis_names::advice(name) {
                 return Err(SettingsError::new(source, advice));
             }
         }
-        let servers_source = self
-            .texts
-            .get("servers")
-            .map(|(_, source)| source.clone())
-            .unwrap_or_default();
-        let addresses = self.required(
-            "servers",
-            "for example 127.0.0.1:7101,127.0.0.1:7102,127.0.0.1:7103",
-            Address::list,
-        )?;
-        let node = self.node(&addresses)?;
-        let cluster = self.required("cluster", &cluster_format(), |text| {
-            parse_cluster(text).ok_or_else(cluster_format)
-        })?;
-        let dir = self.dir()?;
-        let (passwords, tls_dir) = (
-            self.passwords()?,
-            self.optional("tls.dir", None, |text| path(text).map(Some))?,
-        );
-        let (tls_clients, is_open) = (
-            self.optional("tls.clients", true, switch)?,
-            self.optional("open_to_anyone", false, switch)?,
-        );
-        let (servers_are_safe, clients_are_safe) = (
-            is_open || tls_dir.is_some(),
-            is_open || (tls_dir.is_some() && tls_clients && passwords.are_set()),
-        );
-        let listen = self.required("listen", "for example 127.0.0.1:7001", |text| {
-            listening(text, clients_are_safe)
-        })?;
-        let http = self.optional("http", None, |text| {
-            listening(text, is_open || (servers_are_safe && passwords.are_set())).map(Some)
-        })?;
-        let peer_listen = self.optional("peer_listen", None, |text| {
-            listening(text, servers_are_safe).map(Some)
-        })?;
-        if peer_listen.is_none() {
-            let own = &addresses[node.0 as usize - 1];
-            listening(&own.socket.to_string(), servers_are_safe).map_err(|accepted| {
-                SettingsError::new(
-                    &servers_source,
-                    ConfigError::unread(
-                        &format!("{node}'s address in `servers`"),
-                        &own.to_string(),
-                        accepted,
-                    ),
-                )
-            })?;
-        }
-        let bootstrap = self.optional("bootstrap", false, switch)?;
-        let logs_json = self.optional("log_format", false, |text| {
-            match &*text.to_ascii_lowercase() {
-                "text" => Ok(false),
-                "json" => Ok(true),
-                _ => Err("text or json".into()),
-            }
-        })?;
-        let reads = self.optional("reads", Consistency::Quorum, |text| {
-            match &*text.to_ascii_lowercase() {
-                "quorum" => Ok(Consistency::Quorum),
-                "lease" => Ok(Consistency::Lease),
-                "stale" => Ok(Consistency::Stale),
-                _ => Err("quorum, lease or stale".into()),
-            }
-        })?;
-        // Below the 5 s after which redis-py gives up, and may send the command again.
-        let request_timeout = self.optional(
-            "request_timeout",
-            ConnectionsConfig::REQUEST_TIMEOUT,
-            |text| {
-                let given = units::duration(text)
-                    .parse()
-                    .map_err(|_| Duration::FORMAT.to_owned())?;
-                let accepted = Duration::millis(10)..=Duration::secs(3_600);
-                let fits = accepted.contains(&given).then_some(given);
-                fits.ok_or_else(|| "between 10ms and 3600s".into())
-            },
-        )?;
-        let level = self.optional("level", Level::NEWEST, |text| {
-            let level = text.parse().ok().and_then(Level::new);
-            level.ok_or_else(|| format!("between 1 and {}", Level::NEWEST))
-        })?;
-        let maxclients = self.optional("maxclients", 10_000, |text| {
-            text.parse()
-                .ok()
-                .filter(|clients| (1..=1_000_000).contains(clients))
-                .ok_or_else(|| "between 1 and 1000000".into())
-        })?;
-        let maxmemory_clients = self.optional("maxmemory-clients", 512 << 20, |text| {
-            bytes(text)
-                .filter(|bytes| *bytes >= 1 << 20)
-                .ok_or_else(|| "at least 1mb, as bytes or with kb, mb or gb".into())
-        })?;
-        let model_url = self.optional("model.url", None, |text| text.parse().map(Some))?;
-        let record_size = self.optional("record_size", None, |text| match bytes(text) {
-            Some(0) => Ok(None),
-            size @ Some(crate::operators::recorder::MIN_SIZE..) => Ok(size),
-            _ => Err("0, or at least 16mb, as bytes or with kb, mb or gb".into()),
-        })?;
-        Ok(Settings {
-            cluster,
-            record_size,
-            maxclients,
-            maxmemory_clients,
-            model_url,
-            node,
-            dir,
-            listen,
+        let servers_source = self.source_of("servers").unwrap_or_default();
+        let example = "for example 127.0.0.1:7101,127.0.0.1:7102,127.0.0.1:7103";
+        let addresses = self.required("servers", example, Address::list)?;
+        let mut settings = ServerSettings {
+            node: self.node(&addresses)?,
+            cluster: self.required("cluster", &values::cluster_format(), values::cluster)?,
+            dir: self.dir()?,
+            passwords: self.passwords()?,
             servers: addresses.iter().map(|address| address.socket).collect(),
             names: (1..)
                 .map(NodeId)
                 .zip(addresses)
                 .filter_map(|(node, address)| Some((node, address.name?)))
                 .collect(),
-            peer_listen,
-            bootstrap,
-            http,
-            logs_json,
-            passwords,
-            tls_dir,
-            tls_clients,
-            reads,
-            request_timeout,
-            core: self.core(level)?,
-        })
+            cache,
+            ..ServerSettings::of_rows(&mut self)?
+        };
+        self.ports(&mut settings, &servers_source)?;
+        for name in Timeouts::NAMES {
+            self.optional(name, (), |text| settings.timeouts.set(name, text))?;
+        }
+        settings.core = self.core()?;
+        Ok(settings)
+    }
+
+    /// Other machines may reach a port only if it is protected, or with `open_to_anyone`.
+    fn ports(
+        &mut self,
+        settings: &mut ServerSettings,
+        servers_source: &str,
+    ) -> Result<(), SettingsError> {
+        let is_open = self.optional("open_to_anyone", false, values::switch)?;
+        let (has_tls, has_password) = (settings.tls_dir.is_some(), settings.passwords.are_set());
+        settings.listen = self.required("listen", "for example 127.0.0.1:7001", |text| {
+            listening(
+                text,
+                is_open || (has_tls && settings.tls_clients && has_password),
+            )
+        })?;
+        settings.http = self.optional("http", None, |text| {
+            listening(text, is_open || (has_tls && has_password)).map(Some)
+        })?;
+        let for_servers = |text: &str| listening(text, is_open || has_tls);
+        settings.peer_listen =
+            self.optional("peer_listen", None, |text| for_servers(text).map(Some))?;
+        let node = settings.node;
+        if settings.peer_listen.is_none()
+            && let Err(accepted) = for_servers(&settings.servers[node.0 as usize - 1].to_string())
+        {
+            let name = format!("{node}'s address in `servers`");
+            let error = ConfigError::unread(&name, &settings.address_of(node), accepted);
+            return Err(SettingsError::new(servers_source, error));
+        }
+        Ok(())
+    }
+
+    fn source_of(&self, name: &str) -> Option<String> {
+        self.texts.get(name).map(|(_, source)| source.clone())
     }
 
     fn node(&mut self, addresses: &[Address]) -> Result<NodeId, SettingsError> {
@@ -174,7 +103,7 @@ impl Given {
 
     /// A relative folder follows the working directory. If a file names it, its data may lie beside that file instead.
     fn dir(&mut self) -> Result<PathBuf, SettingsError> {
-        let source = self.texts.get("dir").map(|(_, source)| source.clone());
+        let source = self.source_of("dir");
         let dir = self.required("dir", "the folder for the server's data", path)?;
         let Some((file, folder)) = self
             .file_folder
@@ -261,19 +190,17 @@ impl Given {
     }
 
     /// Everything that is left belongs to the core.
-    fn core(self, level: Level) -> Result<Config, SettingsError> {
+    fn core(mut self) -> Result<Config, SettingsError> {
         let mut config = Config {
-            level,
-            ..core_defaults()
+            level: self.optional("level", Level::NEWEST, values::level)?,
+            ..Config::for_servers()
         };
         for (name, (text, source)) in &self.texts {
             set_core(&mut config, name, text).map_err(|error| SettingsError::new(source, error))?;
         }
         // A rule for two settings may fail although only the other one was given.
-        let source = |error: &ConfigError| match self.texts.get(&error.field) {
-            Some((_, source)) => source.clone(),
-            None => "settings".into(),
-        };
+        let source =
+            |error: &ConfigError| self.source_of(&error.field).unwrap_or("settings".into());
         let valid = config.validate();
         valid.map_err(|error| SettingsError::new(source(&error), error))?;
         if !self.texts.contains_key("cache.capacity_bytes") {
@@ -301,36 +228,4 @@ pub(crate) fn set_core(config: &mut Config, name: &str, text: &str) -> Result<()
     let own = OWN.iter().map(|(name, _)| *name);
     let known: Vec<&str> = own.chain(names).collect();
     Err(ConfigError::unknown(name, &known))
-}
-
-fn switch(text: &str) -> Result<bool, String> {
-    match &*text.to_ascii_lowercase() {
-        "true" | "yes" | "on" | "1" => Ok(true),
-        "false" | "no" | "off" | "0" => Ok(false),
-        _ => Err("true or false".into()),
-    }
-}
-
-/// No shell has replaced `~` in a file, or behind `=`.
-fn path(text: &str) -> Result<PathBuf, String> {
-    match (Path::new(text).strip_prefix("~"), std::env::home_dir()) {
-        _ if text.is_empty() => Err("a path".into()),
-        (Ok(rest), Some(home)) => Ok(home.join(rest)),
-        (Ok(_), None) => Err("a path without ~, because HOME is not set".into()),
-        (Err(_), _) => Ok(text.into()),
-    }
-}
-
-fn parse_cluster(text: &str) -> Option<ClusterId> {
-    let digits = text.len() == 16 && text.bytes().all(|b| b.is_ascii_hexdigit());
-    let number = u64::from_str_radix(text, 16).ok().filter(|_| digits);
-    number.map(ClusterId)
-}
-
-/// Suggests a new id, because a new cluster needs one that no other has.
-fn cluster_format() -> String {
-    let new = ClusterId(crate::random());
-    format!(
-        "16 hexadecimal digits, the same for all servers of the cluster. For a new cluster: {new}"
-    )
 }

@@ -1,5 +1,5 @@
-use super::{Given, Settings, SettingsError};
-use flotilla_replica::Consistency;
+use super::{Given, ServerSettings, SettingsError};
+use flotilla_replica::{Config, Consistency};
 use flotilla_types::{ClusterId, Duration, NodeId};
 
 const FILE: &str = "
@@ -15,13 +15,13 @@ const FILE: &str = "
         sessions = 100
     ";
 
-fn parsed(text: &str, flags: &[(&str, &str)]) -> Result<Settings, SettingsError> {
+fn parsed(text: &str, flags: &[(&str, &str)]) -> Result<ServerSettings, SettingsError> {
     let mut given = Given::default();
     given.parse("n2.toml", text)?;
     for (name, value) in flags {
         given.set(name, *value);
     }
-    given.settings()
+    given.check()
 }
 
 #[test]
@@ -49,7 +49,7 @@ fn flags_replace_the_settings_of_the_file() {
 #[test]
 fn a_written_file_reads_back() {
     let mut settings = parsed(FILE, &[]).expect("all are possible");
-    settings.core = super::core_defaults();
+    settings.core = Config::for_servers();
     assert_eq!(parsed(&settings.to_toml(), &[]), Ok(settings));
 }
 
@@ -142,7 +142,7 @@ fn settings_are_read_as_people_type_them() {
         ("http", "localhost:9121"),
         ("dir", "~/data"),
     ];
-    let Settings {
+    let ServerSettings {
         core,
         request_timeout,
         listen,
@@ -229,7 +229,7 @@ fn a_relative_folder_is_found_beside_its_file() -> std::io::Result<()> {
         let mut given = Given::default();
         given
             .read(&folder.join("n2.toml"))
-            .and_then(|()| given.settings())
+            .and_then(|()| given.check())
             .expect("it is valid")
             .dir
     };

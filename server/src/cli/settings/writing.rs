@@ -1,10 +1,9 @@
 //! Writes settings as TOML.
 
-use super::{OWN, Settings, described_tables};
+use super::{OWN, ServerSettings, described_tables};
 
-impl Settings {
+impl ServerSettings {
     /// The settings that every server needs, as a file.
-    #[must_use]
     pub fn to_toml(&self) -> String {
         let servers: Vec<String> = self
             .nodes()

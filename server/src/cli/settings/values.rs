@@ -1,0 +1,88 @@
+//! Reads single values. An error says what would be right.
+
+use super::units::{self, bytes};
+use crate::operators::recorder;
+use flotilla_replica::Consistency;
+use flotilla_types::{ClusterId, Duration, Level};
+use std::ops::RangeInclusive;
+use std::path::{Path, PathBuf};
+
+pub(super) fn number(text: &str, accepted: RangeInclusive<u64>) -> Result<u64, String> {
+    let number = text.parse().ok().filter(|number| accepted.contains(number));
+    number.ok_or_else(|| format!("between {} and {}", accepted.start(), accepted.end()))
+}
+
+pub(super) fn switch(text: &str) -> Result<bool, String> {
+    match &*text.to_ascii_lowercase() {
+        "true" | "yes" | "on" | "1" => Ok(true),
+        "false" | "no" | "off" | "0" => Ok(false),
+        _ => Err("true or false".into()),
+    }
+}
+
+/// No shell has replaced `~` in a file, or behind `=`.
+pub(super) fn path(text: &str) -> Result<PathBuf, String> {
+    match (Path::new(text).strip_prefix("~"), std::env::home_dir()) {
+        _ if text.is_empty() => Err("a path".into()),
+        (Ok(rest), Some(home)) => Ok(home.join(rest)),
+        (Ok(_), None) => Err("a path without ~, because HOME is not set".into()),
+        (Err(_), _) => Ok(text.into()),
+    }
+}
+
+pub(super) fn cluster(text: &str) -> Result<ClusterId, String> {
+    let digits = text.len() == 16 && text.bytes().all(|b| b.is_ascii_hexdigit());
+    let number = u64::from_str_radix(text, 16).ok().filter(|_| digits);
+    number.map(ClusterId).ok_or_else(cluster_format)
+}
+
+/// Suggests a new id, because a new cluster needs one that no other has.
+pub(super) fn cluster_format() -> String {
+    let new = ClusterId(crate::random());
+    format!(
+        "16 hexadecimal digits, the same for all servers of the cluster. For a new cluster: {new}"
+    )
+}
+
+pub(super) fn level(text: &str) -> Result<Level, String> {
+    let level = text.parse().ok().and_then(Level::new);
+    level.ok_or_else(|| format!("between 1 and {}", Level::NEWEST))
+}
+
+pub(super) fn is_json(text: &str) -> Result<bool, String> {
+    match &*text.to_ascii_lowercase() {
+        "text" => Ok(false),
+        "json" => Ok(true),
+        _ => Err("text or json".into()),
+    }
+}
+
+pub(super) fn consistency(text: &str) -> Result<Consistency, String> {
+    match &*text.to_ascii_lowercase() {
+        "quorum" => Ok(Consistency::Quorum),
+        "lease" => Ok(Consistency::Lease),
+        "stale" => Ok(Consistency::Stale),
+        _ => Err("quorum, lease or stale".into()),
+    }
+}
+
+pub(super) fn request_timeout(text: &str) -> Result<Duration, String> {
+    let given = units::duration(text).parse().or(Err(Duration::FORMAT))?;
+    let accepted = Duration::millis(10)..=Duration::secs(3_600);
+    let fits = accepted.contains(&given).then_some(given);
+    fits.ok_or_else(|| "between 10ms and 3600s".into())
+}
+
+pub(super) fn client_memory(text: &str) -> Result<u64, String> {
+    let size = bytes(text).filter(|bytes| *bytes >= 1 << 20);
+    size.ok_or_else(|| "at least 1mb, as bytes or with kb, mb or gb".into())
+}
+
+/// In bytes. `None` without the flight recorder.
+pub(super) fn record_size(text: &str) -> Result<Option<u64>, String> {
+    match bytes(text) {
+        Some(0) => Ok(None),
+        size @ Some(recorder::MIN_SIZE..) => Ok(size),
+        _ => Err("0, or at least 16mb, as bytes or with kb, mb or gb".into()),
+    }
+}
