@@ -1,8 +1,8 @@
 //! All replicated settings, by their names. Which names and values a change accepts depends on the level.
 
-use crate::config::{CAPACITIES, Config};
-use crate::{MAX_WORK, NamedSettings, Refusal};
-use flotilla_types::{ConfigError, Level, Settings, check_range, settings};
+use crate::config::{AddedConfig, CAPACITIES, Config, level_needed};
+use crate::{NamedSettings, Refusal};
+use flotilla_types::{ConfigError, Level, Settings, check_range};
 
 /// As the value of `capacity_bytes`, from level 3 on: the capacity is `maxmemory`, and at least 1 GiB.
 pub const AUTO_CAPACITY: &str = "auto";
@@ -11,21 +11,6 @@ const MIN_AUTO_CAPACITY: u64 = 1 << 30;
 const CAPACITY: &str = "capacity_bytes";
 const OPERATIONS: &str = "batch_operations";
 const MAX_OPERATIONS_AT_LEVEL_TWO: u64 = 65_536;
-
-settings! {
-    /// The settings that level 3 adds. Lower levels have their defaults.
-    pub struct AddedConfig => non_exhaustive {
-        /// The most work of a command, a transaction or a script. A unit is about one instruction of Lua. It needs level 3.
-        work_units: u64 = MAX_WORK, in 1_000_000..=1_000_000_000, "units";
-        /// The most memory that one run of a script may allocate. It needs level 3.
-        script_bytes: u64 = 128 << 20, in 1 << 20..=512 << 20, "bytes";
-        /// The maximum number of subscriptions on all servers together. It needs level 3.
-        subscriptions: u64 = 100_000, in 1..=10_000_000, "subscriptions";
-        /// Whether the learned policy lets a model score single keys, as it does with `model.url`. Otherwise it chooses the
-        /// parameters of S3-FIFO. It needs level 3.
-        model_scores: bool = true;
-    }
-}
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
@@ -54,9 +39,15 @@ impl AddedConfig {
 
     #[must_use]
     pub fn has(name: &str) -> bool {
-        let all = AddedConfig::default().settings();
-        all.iter().any(|one| one.name == name)
+        level_needed(name).is_some()
     }
+}
+
+/// A list without the settings that need a higher level.
+#[must_use]
+pub fn known_at(level: Level, mut named: NamedSettings) -> NamedSettings {
+    named.retain(|(name, _)| level_needed(name).is_none_or(|needed| needed <= level));
+    named
 }
 
 impl ClusterSettings {
@@ -83,9 +74,7 @@ impl ClusterSettings {
     #[must_use]
     pub fn in_force(&self, level: Level) -> NamedSettings {
         let mut named = self.config.named();
-        if level >= Level::THREE {
-            named.extend(self.added.named());
-        }
+        named.extend(known_at(level, self.added.named()));
         named
     }
 
@@ -113,7 +102,7 @@ impl ClusterSettings {
                 return Ok(());
             }
         }
-        match level >= Level::THREE && AddedConfig::has(name) {
+        match level_needed(name).is_some_and(|needed| needed <= level) {
             true => self.added.set(name, value),
             false => self.config.set(name, value),
         }

@@ -1,5 +1,7 @@
 //! The limits of the cache, and the checks of requests against them.
 
+mod table;
+
 use super::command::{Answer, Configure, Operation, Parts, RedisCommand, TimeToLive};
 use super::query::Query;
 use super::refusal::Refusal;
@@ -7,53 +9,11 @@ use super::store::DATABASES;
 use bytes::Bytes;
 use core::fmt;
 use core::ops::RangeInclusive;
-use flotilla_types::{ConfigError, Duration, SettingKind, SettingValue, Settings, settings};
+use flotilla_types::{ConfigError, SettingKind, SettingValue, Settings};
 use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantArray, VariantNames};
-
-settings! {
-    /// Limits that influence answers. From level 2 on, the cluster replicates them. At level 1, all
-    /// servers must have the same ones.
-    pub struct Config {
-        /// The capacity in bytes of keys and values. A write that needs room evicts other keys.
-        capacity_bytes: u64 = 64 << 20, in 1 << 10..=1 << 40, "bytes";
-        /// Which keys are evicted first.
-        policy: PolicyKind = PolicyKind::S3Fifo, in 0..=4;
-        /// The longest key.
-        key_bytes: u64 = 256, in 1..=65_536, "bytes";
-        /// The longest value. At least 20 bytes, so that an increment can write any number.
-        value_bytes: u64 = 64 << 10, in 20..=16 << 20, "bytes";
-        /// The maximum number of operations in a batch, and of keys in one read. More than 65,536 need level 3.
-        batch_operations: u64 = 128, in 1..=1_000_000, "operations";
-        /// The maximum size of a batch: the bytes of its keys and values.
-        batch_bytes: u64 = 256 << 10, in 1..=32 << 20, "bytes";
-        /// The maximum number of keys in one page of a listing.
-        page_keys: u64 = 1_000, in 1..=65_536, "keys";
-        /// The maximum size of the result of a request for several keys. A page of a listing ends
-        /// early; a larger read of many keys, or a batch with such reads, is refused.
-        found_bytes: u64 = 1 << 20, in 65_536..=1 << 30, "bytes";
-        /// The longest time to live that a key can have.
-        ttl_max: Duration = Duration::secs(366 * 86_400), in Duration::secs(1)..=Duration::secs(36_600 * 86_400);
-        /// The maximum number of expired keys and sessions that are removed with each log entry, so
-        /// that no step takes too long. Clients never see an expired key, removed or not.
-        expired_per_entry: u64 = 64, in 1..=65_536, "keys";
-        /// The maximum number of open client sessions. One more closes the session that was silent
-        /// for longest.
-        sessions: u64 = 1_000, in 1..=1_000_000, "sessions";
-        /// A client session expires after this time without a request, in log time.
-        session_timeout: Duration = Duration::secs(60), in Duration::millis(10)..=Duration::secs(86_400);
-        /// The window of a session: how far a request number may be ahead of the first request
-        /// whose answer the client has not acknowledged. The session remembers this many answers.
-        answers: u64 = 64, in 1..=65_536, "answers";
-        /// The maximum size of the answers that a session remembers. Below it, the
-        /// session accepts one more request, whatever the size of its answer. It always accepts the
-        /// first request that the client has not acknowledged.
-        answer_bytes: u64 = 1 << 20, in 1..=1 << 30, "bytes";
-        /// The memory for keys, values and remembered answers, by a formula that includes their overhead.
-        /// 0 means no limit besides the capacity. It needs level 2.
-        maxmemory: u64 = 0, in 0..=1 << 44, "bytes" => skip;
-    }
-}
+pub(crate) use table::level_needed;
+pub use table::{AddedConfig, Config};
 
 /// An eviction policy.
 #[derive(

@@ -33,7 +33,7 @@ mod subscriptions;
 mod text;
 
 pub use candidate::Candidate;
-pub use cluster_settings::{AUTO_CAPACITY, AddedConfig, ClusterSettings};
+pub use cluster_settings::{AUTO_CAPACITY, ClusterSettings};
 pub use collection::{
     Collection, Consumer, ConsumerId, Group, GroupMut, Item, ItemRef, Kind, Pending, StreamId,
 };
@@ -41,7 +41,7 @@ pub use command::{
     Answer, Apply, Command, Condition, Configure, DecodeError, EntryId, Expiry, Operation,
     ReadCount, RedisCommand, Sequence, SessionId, StampedCommand, TimeToLive, Victim,
 };
-pub use config::{Config, PolicyKind};
+pub use config::{AddedConfig, Config, PolicyKind};
 pub use frozen::FrozenContents;
 pub use key_index::HashSecret;
 pub use level::{Calendar, Founding, NamedSettings, Restarted};
@@ -58,3 +58,9 @@ pub use state::{
 pub use store::{DATABASES, Entry, KeyCount, key_hash};
 pub use subscriptions::{Scope, SubscriptionChange, Subscriptions};
 pub use text::text;
+
+/// For the other crates of this workspace. It is outside the promise of compatibility.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::cluster_settings::known_at;
+}

@@ -10,6 +10,7 @@ use super::format;
 use super::io::{Effects, Envelope};
 use super::server::Replica;
 use super::term_history::TermHistory;
+use flotilla_cache::internal::known_at;
 use flotilla_cache::{Config, Founding, NamedSettings};
 use flotilla_raft::{CommittedConflict, Entry, Message, Payload, Persist};
 use flotilla_types::{
@@ -148,7 +149,7 @@ impl Replica {
         let mut founding = Founding::new(id, epoch, &config.nearest_at(level));
         founding.level = level;
         if is_first && self.overrides.apply_at(level) {
-            founding.settings = self.overrides.of_new_cluster(config).named();
+            founding.settings = known_at(level, self.overrides.of_new_cluster(config).named());
         }
         founding
     }

@@ -9,6 +9,7 @@ use super::event::Event;
 use super::founding::Founded;
 use super::io::Effects;
 use super::server::Replica;
+use flotilla_cache::internal::known_at;
 use flotilla_cache::{AddedConfig, Command, NamedSettings, Restarted};
 use flotilla_types::{Instant, NodeId};
 
@@ -91,10 +92,11 @@ impl Replica {
     /// This server's own settings, as they count in its cluster.
     pub(super) fn started_with(&self) -> NamedSettings {
         let (overrides, own) = (&self.overrides, &self.config.cache);
-        match &self.founded {
+        let all = match &self.founded {
             _ if !overrides.apply_at(self.level()) => own.named(),
             Some(it) if are_overridden(&it.settings) => overrides.of_new_cluster(own).named(),
             _ => overrides.of_older_cluster(own).named(),
-        }
+        };
+        known_at(self.level(), all)
     }
 }

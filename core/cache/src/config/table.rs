@@ -1,0 +1,94 @@
+//! The replicated settings, one row each, under the level that they need.
+//!
+//! The rows are those of [`settings!`]. Lists of settings are stored in this order, so a new row goes last, under a
+//! level that no release has. Below that level, a setting has its default.
+
+use super::PolicyKind;
+use crate::MAX_WORK;
+use flotilla_types::{Duration, Level, settings};
+
+/// [`Config`] is closed and is encoded by position, so the rows under a level are fields of [`AddedConfig`].
+macro_rules! cache_settings {
+    (
+        { $($first:tt)* }
+        $($level:path {$(
+            $(#[doc = $doc:literal])*
+            $field:ident: $type:ty = $default:expr $(, in $range:expr)? $(, $unit:literal)?;
+        )*})*
+    ) => {
+        settings! {
+            /// Limits that influence answers. From level 2 on, the cluster replicates them. At level 1, all
+            /// servers must have the same ones.
+            pub struct Config { $($first)* }
+        }
+
+        settings! {
+            /// The settings that need level 3 or a later one. Lower levels have their defaults.
+            pub struct AddedConfig => non_exhaustive {
+                $($($(#[doc = $doc])* $field: $type = $default $(, in $range)? $(, $unit)?;)*)*
+            }
+        }
+
+        /// The level that a setting of [`AddedConfig`] needs. `None` for any other name.
+        pub(crate) fn level_needed(name: &str) -> Option<Level> {
+            match name {
+                $($(stringify!($field) => Some($level),)*)*
+                _ => None,
+            }
+        }
+    };
+}
+
+cache_settings! {
+    // Levels 1 and 2.
+    {
+        /// The capacity in bytes of keys and values. A write that needs room evicts other keys.
+        capacity_bytes: u64 = 64 << 20, in 1 << 10..=1 << 40, "bytes";
+        /// Which keys are evicted first.
+        policy: PolicyKind = PolicyKind::S3Fifo, in 0..=4;
+        /// The longest key.
+        key_bytes: u64 = 256, in 1..=65_536, "bytes";
+        /// The longest value. At least 20 bytes, so that an increment can write any number.
+        value_bytes: u64 = 64 << 10, in 20..=16 << 20, "bytes";
+        /// The maximum number of operations in a batch, and of keys in one read. More than 65,536 need level 3.
+        batch_operations: u64 = 128, in 1..=1_000_000, "operations";
+        /// The maximum size of a batch: the bytes of its keys and values.
+        batch_bytes: u64 = 256 << 10, in 1..=32 << 20, "bytes";
+        /// The maximum number of keys in one page of a listing.
+        page_keys: u64 = 1_000, in 1..=65_536, "keys";
+        /// The maximum size of the result of a request for several keys. A page of a listing ends
+        /// early; a larger read of many keys, or a batch with such reads, is refused.
+        found_bytes: u64 = 1 << 20, in 65_536..=1 << 30, "bytes";
+        /// The longest time to live that a key can have.
+        ttl_max: Duration = Duration::secs(366 * 86_400), in Duration::secs(1)..=Duration::secs(36_600 * 86_400);
+        /// The maximum number of expired keys and sessions that are removed with each log entry, so
+        /// that no step takes too long. Clients never see an expired key, removed or not.
+        expired_per_entry: u64 = 64, in 1..=65_536, "keys";
+        /// The maximum number of open client sessions. One more closes the session that was silent
+        /// for longest.
+        sessions: u64 = 1_000, in 1..=1_000_000, "sessions";
+        /// A client session expires after this time without a request, in log time.
+        session_timeout: Duration = Duration::secs(60), in Duration::millis(10)..=Duration::secs(86_400);
+        /// The window of a session: how far a request number may be ahead of the first request
+        /// whose answer the client has not acknowledged. The session remembers this many answers.
+        answers: u64 = 64, in 1..=65_536, "answers";
+        /// The maximum size of the answers that a session remembers. Below it, the
+        /// session accepts one more request, whatever the size of its answer. It always accepts the
+        /// first request that the client has not acknowledged.
+        answer_bytes: u64 = 1 << 20, in 1..=1 << 30, "bytes";
+        /// The memory for keys, values and remembered answers, by a formula that includes their overhead.
+        /// 0 means no limit besides the capacity. It needs level 2.
+        maxmemory: u64 = 0, in 0..=1 << 44, "bytes" => skip;
+    }
+    Level::THREE {
+        /// The most work of a command, a transaction or a script. A unit is about one instruction of Lua. It needs level 3.
+        work_units: u64 = MAX_WORK, in 1_000_000..=1_000_000_000, "units";
+        /// The most memory that one run of a script may allocate. It needs level 3.
+        script_bytes: u64 = 128 << 20, in 1 << 20..=512 << 20, "bytes";
+        /// The maximum number of subscriptions on all servers together. It needs level 3.
+        subscriptions: u64 = 100_000, in 1..=10_000_000, "subscriptions";
+        /// Whether the learned policy lets a model score single keys, as it does with `model.url`. Otherwise it chooses the
+        /// parameters of S3-FIFO. It needs level 3.
+        model_scores: bool = true;
+    }
+}
