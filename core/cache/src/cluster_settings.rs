@@ -50,6 +50,14 @@ pub fn known_at(level: Level, mut named: NamedSettings) -> NamedSettings {
     named
 }
 
+/// The level whose settings the stored list of a founding or a server has. The list does not store that level, but it
+/// has the order of the table, so its last name needs the highest.
+#[must_use]
+pub fn level_of_list(named: &[(String, String)]) -> Level {
+    let last = named.last().and_then(|(name, _)| level_needed(name));
+    last.unwrap_or(Level::TWO)
+}
+
 impl ClusterSettings {
     /// As they were given, so that [`ClusterSettings::with`] restores them.
     #[must_use]
@@ -141,7 +149,7 @@ impl Config {
 
 #[cfg(test)]
 mod tests {
-    use super::ClusterSettings;
+    use super::{ClusterSettings, known_at, level_of_list};
     use flotilla_types::Level;
 
     fn with(level: Level, changes: &str) -> Result<ClusterSettings, String> {
@@ -172,6 +180,17 @@ mod tests {
             let restored = ClusterSettings::default().with(Level::THREE, &settings.stored());
             assert_eq!(restored, Ok(settings));
         }
+    }
+
+    #[test]
+    fn a_list_ends_with_the_settings_of_its_highest_level() {
+        let settings = ClusterSettings::default();
+        let all = settings.named();
+        for level in (2..).map_while(Level::new) {
+            assert!(all.starts_with(&known_at(level, all.clone())), "{level}");
+        }
+        assert_eq!(level_of_list(&settings.config.named()), Level::TWO);
+        assert_eq!(level_of_list(&known_at(Level::THREE, all)), Level::THREE);
     }
 
     #[test]

@@ -62,5 +62,5 @@ pub use text::text;
 /// For the other crates of this workspace. It is outside the promise of compatibility.
 #[doc(hidden)]
 pub mod internal {
-    pub use crate::cluster_settings::known_at;
+    pub use crate::cluster_settings::{known_at, level_of_list};
 }

@@ -3,7 +3,8 @@
 //! [`Config::cache`](crate::Config::cache) has the values for levels 1 and 2. A cluster that rises from there keeps
 //! its limits, so other defaults hold only in one that was founded at level 3 or later.
 
-use flotilla_cache::{AUTO_CAPACITY, AddedConfig, ClusterSettings, Config, NamedSettings};
+use flotilla_cache::internal::level_of_list;
+use flotilla_cache::{AUTO_CAPACITY, ClusterSettings, Config, NamedSettings};
 use flotilla_types::{Duration, Level};
 
 /// Changes to [`Config::cache`](crate::Config::cache). They are ignored unless the cache accepts them all.
@@ -82,9 +83,7 @@ fn changed(config: &Config, changes: &[(String, String)]) -> ClusterSettings {
     own.with(Level::NEWEST, changes).unwrap_or(own)
 }
 
-/// Whether these settings of a founding or a server were made with overrides. Only those name the added settings.
+/// Whether these settings of a founding or a server were made with overrides. Only those have the settings of level 3.
 pub(super) fn are_overridden(settings: &NamedSettings) -> bool {
-    settings
-        .last()
-        .is_some_and(|(name, _)| AddedConfig::has(name))
+    level_of_list(settings) >= Level::THREE
 }
