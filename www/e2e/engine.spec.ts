@@ -2,7 +2,7 @@
 
 import { readFile } from 'node:fs/promises';
 import type { Page } from '@playwright/test';
-import type { Session } from '../src/session/session.svelte';
+import type { CommandQueue } from '../src/session/command-queue.svelte';
 import { drop, expect, loud, open, SMALL, server, step, stepUntil, test, time } from './cluster';
 
 /** Presses a key often, before the core can answer once. */
@@ -184,7 +184,8 @@ test('a question about a run that is replaced meanwhile gets that as its answer'
   await open(page);
   await time(page);
   const answer = await page.evaluate(async () => {
-    const session = (globalThis as unknown as { flotilla: Session }).flotilla;
+    const session = (globalThis as unknown as { flotilla: CommandQueue & { run: number } })
+      .flotilla;
     const asked = session.ask('fingerprint');
     session.run += 1;
     return String(await asked);

@@ -34,7 +34,7 @@ const EXAMPLE = readFileSync(new URL('../src/recordings/leader-killed.flotilla',
 const state = (page: Page) =>
   page.evaluate(() => {
     const { nodes, markers, violations, rules, endTime, catalogue } = (
-      globalThis as unknown as { flotilla: Session }
+      globalThis as unknown as { flotilla: Session & Session['shown'] }
     ).flotilla;
     const compared = catalogue.checks
       .filter((_, place) => rules[place]?.compared)

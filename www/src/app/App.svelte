@@ -29,6 +29,7 @@ import Summary from './Summary.svelte';
 
 const page = setPage(new Page());
 const { session, scenarios, panel, views, lessons, tool, recovery, presenting } = page;
+const { playback, feedback } = session;
 recovery.follow(() => page.isAboutRecovery);
 // For the test that takes random actions.
 Object.assign(globalThis, {
@@ -46,7 +47,7 @@ let startError = $state('');
 /** Menus, dialogs and tips, loaded after the first frame. */
 let Floating: Component | undefined = $state.raw();
 
-const isLoading = $derived(session.scenario === undefined);
+const isLoading = $derived(session.shown.scenario === undefined);
 /** A visitor who has done nothing yet sees the first visit again. */
 const isFirstVisit = lessons.isFirstVisit && !liveToken(location.hash);
 /** The first card is there before its run, so that the cluster is drawn where it will stay. */
@@ -79,19 +80,19 @@ const brief = $derived(inLesson && open);
 /** On phones, the caption is above the view. */
 const CAPTION_HEIGHT = 60;
 const NOTICE_HEIGHT = 12;
-const captionHeight = $derived(CAPTION_HEIGHT + (session.notice === '' ? 0 : NOTICE_HEIGHT));
-const asks = $derived(tool.fault !== undefined || session.problem !== undefined);
+const captionHeight = $derived(CAPTION_HEIGHT + (feedback.notice === '' ? 0 : NOTICE_HEIGHT));
+const asks = $derived(tool.fault !== undefined || feedback.problem !== undefined);
 /** In a narrow window, a simulation has its summary in Find anything. */
 const offersSummary = $derived(
-  !medium.current || session.recording !== undefined || views.shown === 'summary',
+  !medium.current || session.shown.recording !== undefined || views.shown === 'summary',
 );
 /** The summary is about no single moment, nor is a recording's list until a command is chosen. */
 const isAboutMoment = $derived(
-  views.shown === 'requests' && session.isReplay && !phone.current
+  views.shown === 'requests' && session.shown.isReplay && !phone.current
     ? page.incidents.caption !== undefined
     : views.shown !== 'summary',
 );
-const hasCaption = $derived(isAboutMoment || asks || session.notice !== '' || session.underway);
+const hasCaption = $derived(isAboutMoment || asks || feedback.notice !== '' || playback.underway);
 /** Small screens have room for the logs only while a text is about them. */
 const showsLogs = $derived(
   (!phone.current && !flat.current) ||
@@ -143,19 +144,19 @@ const covered = $derived.by(() => {
 const narrow = $derived(phone.current || covered.bottom > 0);
 
 let hasBegun = $state(false);
-tickWhile(() => hasBegun && session.playing, {
+tickWhile(() => hasBegun && playback.playing, {
   resume(now) {
     recovery.resume(now);
-    session.resume(now);
+    playback.resume(now);
   },
   tick(now) {
-    if (!recovery.holdsTime(now) && !page.prompt.holdsTime) session.tick(now);
+    if (!recovery.holdsTime(now) && !page.prompt.holdsTime) playback.tick(now);
   },
 });
 
 onMount(() => {
   const first = isFirstVisit ? lessons.prepareFirst() : undefined;
-  Promise.all([session.library('scenarios'), scenarios.find()]).then(
+  Promise.all([session.queue.library('scenarios'), scenarios.find()]).then(
     async ([builtIn, found]) => {
       const savedRun = first ? undefined : found;
       await scenarios.begin(builtIn, savedRun, first);
@@ -208,7 +209,7 @@ function release(event: MouseEvent): void {
 {/if}
 <main
   aria-label="Cluster"
-  aria-busy={startError === '' && (isLoading || session.busy > 0)}
+  aria-busy={startError === '' && (isLoading || session.queue.busy > 0)}
   bind:clientHeight={height}
   class:sheets={sheets.current}
   style:--switch="{open || inLesson || flat.current ? 184 : offersSummary ? 444 : 352}px"
@@ -226,7 +227,7 @@ function release(event: MouseEvent): void {
     {#if views.shown === 'cluster'}
       <Stage {page} inset={covered} {narrow} explains={explained === 'timer' && !open} />
       <Changes />
-      {#if session.actOnCluster && session.isReplay}
+      {#if session.actions.actOnCluster && session.shown.isReplay}
         {#await import('../summary/LiveWrite.svelte') then { default: LiveWrite }}
           <LiveWrite />
         {/await}

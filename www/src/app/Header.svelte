@@ -15,15 +15,15 @@ import { getPage } from './page.svelte';
 const page = getPage();
 const { session, panel, lessons, search } = page;
 
-const isLoading = $derived(session.scenario === undefined);
+const isLoading = $derived(session.shown.scenario === undefined);
 /** On phones, a lesson has its number only: there is no room for its name. */
 const title = $derived(phone.current ? (lessons.name ?? page.title) : page.title);
-const alerts = $derived(session.nodes.reduce((sum, node) => sum + node.alerts.length, 0));
+const alerts = $derived(session.shown.nodes.reduce((sum, node) => sum + node.alerts.length, 0));
 /** The first that applies. The bug of a lesson stays hidden until its question is answered. */
 const status = $derived.by(() => {
-  if (session.violations.length > 0) return { says: 'Check failed', look: 'bad' };
+  if (session.shown.violations.length > 0) return { says: 'Check failed', look: 'bad' };
   if (unmetExpectations(session).length > 0) return { says: 'Expectation not met', look: 'bad' };
-  if ((session.scenario?.mutants.length ?? 0) > 0 && !lessons.hidesBug) {
+  if ((session.shown.scenario?.mutants.length ?? 0) > 0 && !lessons.hidesBug) {
     return { says: 'Known bug is on', look: 'bad' };
   }
   if (page.rules.anyInRun) return { says: 'Your rule is on', look: 'warn' };
@@ -32,7 +32,7 @@ const status = $derived.by(() => {
     return { says: formatCount(alerts, 'alert'), look: 'warn' };
   if (search.busy)
     return { says: `Searching (${formatCount(search.tally.runs, 'run')})`, look: 'soft' };
-  return { says: passText(session.connections?.hasRedisCommands === true), look: 'good' };
+  return { says: passText(session.shown.connections?.hasRedisCommands === true), look: 'good' };
 });
 </script>
 

@@ -56,7 +56,9 @@ $effect(() => {
   {#if shown}
     {#await loading then { PANELS }}
       {@const Shown = PANELS[shown]}
-      {#key shown === 'settings' || shown === 'branches' ? `${shown} ${session.opened}` : shown}
+      {#key shown === 'settings' || shown === 'branches'
+        ? `${shown} ${session.shown.opened}`
+        : shown}
         <svelte:boundary onerror={(error) => reportError(error)}>
           <Shown />
           {#snippet failed()}

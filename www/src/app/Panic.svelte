@@ -1,6 +1,6 @@
 <script lang="ts">
 import { AlertDialog } from 'bits-ui';
-import type { Problem } from '../session/command-queue.svelte';
+import type { Problem } from '../session/feedback.svelte';
 import { getPage } from './page.svelte';
 
 /** Shown after the core panicked. */

@@ -36,12 +36,12 @@ onMount(() => {
     <button onclick={() => presenting.turn(true)} aria-label="Next key event (Page Down)">
       Page Down <ChevronRight />
     </button>
-    <button onclick={() => session.togglePlay()}>
-      {session.playing ? 'Pause' : 'Play'} <kbd>Space</kbd>
+    <button onclick={() => session.playback.togglePlay()}>
+      {session.playback.playing ? 'Pause' : 'Play'} <kbd>Space</kbd>
     </button>
     <button onclick={() => presenting.toggle()}>Stop presenting <kbd>Esc</kbd></button>
   </div>
-  {#if session.violations.length > 0}
+  {#if session.shown.violations.length > 0}
     <button class="bad" data-status="bad" onclick={() => page.panel.toggle('checks')}>
       <TriangleAlert /> Check failed
     </button>
@@ -50,10 +50,10 @@ onMount(() => {
     class="num"
     aria-label="Time"
     aria-live="off"
-    data-time={session.time}
-    data-step={session.step}
+    data-time={session.shown.time}
+    data-step={session.shown.step}
   >
-    {formatTime(session.time)}
+    {formatTime(session.shown.time)}
   </output>
 </header>
 

@@ -11,6 +11,7 @@ import { getPage } from './page.svelte';
 
 /** Describes the stage for screen readers. */
 const { session, lessons } = getPage();
+const { shown, playback } = session;
 
 /** While time runs, screen readers read a key event this often, in milliseconds. */
 const SPEAK_EVERY = 2_500;
@@ -23,17 +24,17 @@ let spokenAt = 0;
 let lastSpoken = 0;
 
 const events = $derived(
-  session.history.past.slice(-RECENT).filter((event) => event.weight === 'story'),
+  shown.history.past.slice(-RECENT).filter((event) => event.weight === 'story'),
 );
 const event = $derived(
-  !session.playing && session.target === undefined ? lessons.present : events.at(-1),
+  !playback.playing && playback.target === undefined ? lessons.present : events.at(-1),
 );
 $effect(() => {
   const text = event?.caption ?? '';
-  if (session.playing && performance.now() - spokenAt < SPEAK_EVERY) return;
+  if (playback.playing && performance.now() - spokenAt < SPEAK_EVERY) return;
   const until = event?.id ?? 0;
   const between = events.filter(({ id }) => id > lastSpoken && id < until).length;
-  const skipped = session.playing && between > 0;
+  const skipped = playback.playing && between > 0;
   spokenAt = performance.now();
   spoken = skipped ? `${text}, after ${formatCount(between, 'other event')}` : text;
   lastSpoken = until;
@@ -43,19 +44,19 @@ $effect(() => {
 <section class="visually-hidden" aria-label="Summary">
   <p aria-live="polite">{spoken}</p>
   <p>
-    {formatTime(session.time)}, {session.playing ? 'playing' : 'paused'}.
-    {leadersText(session.nodes)}
+    {formatTime(shown.time)}, {playback.playing ? 'playing' : 'paused'}.
+    {leadersText(shown.nodes)}
   </p>
   <ul aria-label="Servers">
-    {#each session.nodes as node (node.id)}
-      <li>{nodeText(node, session.time)}</li>
+    {#each shown.nodes as node (node.id)}
+      <li>{nodeText(node, shown.time)}</li>
     {/each}
   </ul>
   <ul aria-label="Network">
-    {#each cutsText(session.cuts) as cut (cut)}
+    {#each cutsText(shown.cuts) as cut (cut)}
       <li>{cut}</li>
     {/each}
-    <li>{messagesText(session.messages)}</li>
+    <li>{messagesText(shown.messages)}</li>
   </ul>
   <ol aria-label="Latest events">
     {#each events.slice(-LATEST) as event (event.id)}

@@ -101,7 +101,7 @@ export class Page {
 
   /** Of the lesson or the run. */
   readonly title = $derived(
-    this.lessons.title ?? this.#recordingTitle() ?? this.session.scenario?.name ?? '',
+    this.lessons.title ?? this.#recordingTitle() ?? this.session.shown.scenario?.name ?? '',
   );
 
   /** The scenario or the lesson is about recovery. By its name, so that a link to it counts, too. */
@@ -110,7 +110,7 @@ export class Page {
     const { builtIn } = this.scenarios;
     const story = builtIn.find(({ id }) => id === SNAPSHOT_STORY);
     return builtIn.some(
-      ({ group, name }) => group === story?.group && name === this.session.scenario?.name,
+      ({ group, name }) => group === story?.group && name === this.session.shown.scenario?.name,
     );
   });
 
@@ -132,20 +132,20 @@ export class Page {
   constructor() {
     const { session, panel, focus, diagram, zoom, views, lessons } = this;
     $effect(() => {
-      const { selected } = session;
+      const { selected } = session.shown;
       untrack(() => {
         panel.updateCard();
         if (selected === undefined || !('message' in selected)) this.#resume();
       });
     });
     $effect(() => {
-      void session.opened;
+      void session.shown.opened;
       untrack(() => {
         focus.close();
         diagram.reset();
         zoom.reset();
         panel.closeOfRun();
-        if (session.opened > 0) void this.#tellOfApplications();
+        if (session.shown.opened > 0) void this.#tellOfApplications();
       });
     });
     $effect(() => {
@@ -164,7 +164,7 @@ export class Page {
       if (views.shown !== 'cluster' && lessons.offered) untrack(() => lessons.decline());
     });
     $effect(() => {
-      void [session.scenario?.actions, session.run];
+      void [session.shown.scenario?.actions, session.shown.run];
       untrack(() => focus.refresh());
     });
     this.exercises.follow();
@@ -173,12 +173,13 @@ export class Page {
   /** No check of the page sees what went wrong for an application: only the text of its scenario says that. */
   async #tellOfApplications(): Promise<void> {
     const { session, panel } = this;
-    const isTold = (await session.ask('hasApplications')) === true && session.scenario?.about;
+    const isTold =
+      (await session.queue.ask('hasApplications')) === true && session.shown.scenario?.about;
     if (isTold && panel.shown === undefined) panel.open('about');
   }
 
   #recordingTitle(): string | undefined {
-    const { recording, isReplay } = this.session;
+    const { recording, isReplay } = this.session.shown;
     if (recording === undefined) return undefined;
     if (!isReplay) return 'Simulation after a recording';
     return recording.isLive ? 'Live recording' : 'Recording';
@@ -224,13 +225,13 @@ export class Page {
 
   /** Simulated time stands still while a message is open. */
   openMessage(id: number): void {
-    this.#wasPlaying ||= this.session.playing;
-    if (this.session.playing) this.session.togglePlay();
+    this.#wasPlaying ||= this.session.playback.playing;
+    if (this.session.playback.playing) this.session.playback.togglePlay();
     this.session.select({ message: id });
   }
 
   #resume(): void {
-    if (this.#wasPlaying && !this.session.playing) this.session.togglePlay();
+    if (this.#wasPlaying && !this.session.playback.playing) this.session.playback.togglePlay();
     this.#wasPlaying = false;
   }
 
@@ -243,9 +244,10 @@ export class Page {
   /** For the Esc key: closes or cancels one thing. */
   escape(): void {
     const { session, tool, panel, lessons } = this;
-    if (session.problem) session.problem = undefined;
+    if (session.feedback.problem) session.feedback.problem = undefined;
     else if (tool.fault) tool.cancel();
-    else if (session.target !== undefined || session.underway) session.cancel();
+    else if (session.playback.target !== undefined || session.playback.underway)
+      session.playback.cancel();
     else if (panel.shown === undefined && lessons.offered) lessons.decline();
     else if (panel.shown === undefined && this.presenting.isOn) this.presenting.toggle();
     else panel.dismiss();

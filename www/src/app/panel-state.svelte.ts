@@ -122,7 +122,7 @@ export class Panel {
 
   /** Opens the card if something is selected, and closes it otherwise. */
   updateCard(): void {
-    const { selected } = this.#session;
+    const { selected } = this.#session.shown;
     if (selected === undefined || !('node' in selected)) this.section = undefined;
     if (selected !== undefined) this.open('card');
     else this.drop('card');
@@ -131,6 +131,7 @@ export class Panel {
   /** Closes one panel, also below another. */
   drop(id: PanelId | undefined): void {
     this.#open = this.#open.filter((known) => known !== id);
-    if (id === 'card' && this.#session.selected !== undefined) this.#session.select(undefined);
+    if (id === 'card' && this.#session.shown.selected !== undefined)
+      this.#session.select(undefined);
   }
 }

@@ -15,7 +15,7 @@ const { session, keys } = getPage();
 let listed = $state.raw<{ id: number; rows: readonly CacheRowView[] }>();
 $effect(() => {
   const { id } = detail;
-  void session.ask('cacheRows', id).then((rows) => {
+  void session.queue.ask('cacheRows', id).then((rows) => {
     if (rows !== REPLACED) listed = { id, rows };
   });
 });
@@ -25,7 +25,7 @@ let wanted = $state('');
 let maxRows = $state(PAGE);
 let found: FoundKeys = $state.raw({ rows: [], more: 0 });
 $effect(() => {
-  void session.ask('findKeys', wanted, maxRows, detail.id).then((next) => {
+  void session.queue.ask('findKeys', wanted, maxRows, detail.id).then((next) => {
     if (next !== REPLACED) found = next;
   });
 });
@@ -101,7 +101,7 @@ const expiryText = (left: number | null | undefined): string =>
   {#if cache.keys <= FEW}
     <CacheMap {cache} {rows} />
   {/if}
-  {#if node.id === session.leader?.id}
+  {#if node.id === session.shown.leader?.id}
     <Shadows />
   {/if}
   {#if cache.sessions.length > 0}

@@ -8,24 +8,25 @@ import ServerCard from './ServerCard.svelte';
 
 /** The card of what is selected. */
 const { session } = getPage();
-const selected = $derived(session.selected);
+const { shown } = session;
+const selected = $derived(shown.selected);
 const client = $derived(
   selected && 'client' in selected
-    ? session.clients.find(({ id }) => id === selected.client)
+    ? shown.clients.find(({ id }) => id === selected.client)
     : undefined,
 );
 </script>
 
-{#if session.selectedNode}
-  <ServerCard node={session.selectedNode} />
-{:else if client && session.isReplay}
+{#if shown.selectedNode}
+  <ServerCard node={shown.selectedNode} />
+{:else if client && shown.isReplay}
   <RecordedClient id={client.id} />
 {:else if client}
   {#key client.id}
     <ClientCard {client} />
   {/key}
-{:else if selected && 'model' in selected && session.service}
-  <ModelCard service={session.service} />
+{:else if selected && 'model' in selected && shown.service}
+  <ModelCard service={shown.service} />
 {:else if selected && 'message' in selected}
-  <MessageCard detail={session.message} />
+  <MessageCard detail={shown.message} />
 {/if}

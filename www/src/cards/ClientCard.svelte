@@ -24,7 +24,7 @@ const wanted = $derived(lessons.requestTo(client.id));
 /** The prompt, unless it can't do what a lesson asks for or an exercise allows. */
 const firstTab = untrack((): (typeof TABS)[number][0] => {
   if (wanted?.do === 'workload') return 'workload';
-  const allowed = session.exercise?.file.exercise.allow ?? [];
+  const allowed = session.shown.exercise?.file.exercise.allow ?? [];
   const allows = (...verbs: string[]): boolean => verbs.some((verb) => allowed.includes(verb));
   const needsRequest =
     lessons.lesson?.needsRequests ||
@@ -34,18 +34,18 @@ const firstTab = untrack((): (typeof TABS)[number][0] => {
 });
 const shown = $derived(panel.clientTab ?? firstTab);
 const lastWritten = $derived(
-  session.details
+  session.shown.details
     .flatMap(({ cache }) => (cache?.lastWritten ? [cache.lastWritten] : []))
     .toSorted(([one], [other]) => other - one)[0]?.[1],
 );
 const open = $derived(client.current != null);
 /** Only Play brings the answer. */
-const waits = $derived(open && !session.playing);
+const waits = $derived(open && !session.playback.playing);
 /** Why a request is sent again and again. */
 const reason = $derived.by(() => {
   if (client.attempts < 2) return undefined;
-  const server = session.nodes.find(({ id }) => id === client.readsFrom);
-  if (server === undefined) return session.leader ? undefined : 'no server leads';
+  const server = session.shown.nodes.find(({ id }) => id === client.readsFrom);
+  if (server === undefined) return session.shown.leader ? undefined : 'no server leads';
   if (server.status !== 'up') return `n${server.id} is down`;
   return server.role === 'leader' || server.leader ? undefined : `n${server.id} reaches no leader`;
 });
@@ -56,7 +56,7 @@ let height = $state(0);
 let sent = false;
 const showAnswers = (): void => answers?.scrollIntoView({ block: 'nearest' });
 async function send(operation: Operation): Promise<void> {
-  await session.act({ ...operation, client: client.id });
+  await session.actions.act({ ...operation, client: client.id });
   sent = open;
   showAnswers();
 }
@@ -74,7 +74,7 @@ $effect(() => {
       <button
         class="quiet"
         data-tip="It stops until the cluster has closed its session, then it resumes"
-        onclick={() => session.act({ do: 'pause_client', client: client.id })}
+        onclick={() => session.actions.act({ do: 'pause_client', client: client.id })}
       >
         Pause c{client.id}
       </button>
@@ -95,15 +95,15 @@ $effect(() => {
     {#if shown === 'workload'}
       <Workload />
     {:else}
-      {#await session.library('requests') then verbs}
+      {#await session.queue.library('requests') then verbs}
         <RequestForm
-          owner="{session.run} {client.id}"
+          owner="{session.shown.run} {client.id}"
           {verbs}
           {wanted}
           {lastWritten}
-          servers={session.nodes.map(({ id }) => [
+          servers={session.shown.nodes.map(({ id }) => [
             id,
-            id === session.leader?.id ? `n${id}, the leader` : `n${id}`,
+            id === session.shown.leader?.id ? `n${id}, the leader` : `n${id}`,
           ])}
           waits={waits || lessons.stepDone}
           {send}
@@ -125,7 +125,7 @@ $effect(() => {
             <button
               class={lessons.stepDone ? 'quiet' : 'solid'}
               data-paused
-              onclick={() => session.togglePlay()}
+              onclick={() => session.playback.togglePlay()}
             >
               <Play /> {reason && client.attempts > 1 ? 'Play on' : 'Play to get the answer'}
             </button>

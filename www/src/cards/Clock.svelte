@@ -12,12 +12,12 @@ const id = $derived(node.id);
 
 <p>
   n{id} measures its timers with its own clock, and knows no other.
-  <span data-clock>It is {clockText(node.clock, session.time)}. {driftText(node.clock)}</span>
+  <span data-clock>It is {clockText(node.clock, session.shown.time)}. {driftText(node.clock)}</span>
 </p>
 <form
   onsubmit={(event) => {
     event.preventDefault();
-    session.act({ do: 'drift_clock', node: id, ppm });
+    session.actions.act({ do: 'drift_clock', node: id, ppm });
   }}
 >
   <label>
@@ -29,7 +29,7 @@ const id = $derived(node.id);
 <form
   onsubmit={(event) => {
     event.preventDefault();
-    session.act({ do: 'jump_clock', node: id, forward: `${by}ms` });
+    session.actions.act({ do: 'jump_clock', node: id, forward: `${by}ms` });
   }}
 >
   <label>
@@ -40,7 +40,7 @@ const id = $derived(node.id);
   <button
     class="quiet"
     type="button"
-    onclick={() => session.act({ do: 'jump_clock', node: id, back: `${by}ms` })}
+    onclick={() => session.actions.act({ do: 'jump_clock', node: id, back: `${by}ms` })}
   >
     Set back
   </button>

@@ -25,7 +25,7 @@ function reveal(tools: HTMLElement): void {
   void name;
   tools.scrollIntoView({ block: 'nearest' });
 }
-const act = (action: Action): void => void session.act(action);
+const act = (action: Action): void => void session.actions.act(action);
 </script>
 
 <section>
@@ -137,7 +137,7 @@ const act = (action: Action): void => void session.act(action);
         act({
           do: 'keep_image',
           node: id,
-          image: `n${id} at ${Math.round(session.time / 1000)} ms`,
+          image: `n${id} at ${Math.round(session.shown.time / 1000)} ms`,
         })}
     >
       Save a disk copy

@@ -14,7 +14,7 @@ const last = $derived(detail.log.at(-1)?.index ?? 0);
 /** While time runs, newer entries wait: they would move the rows below the pointer. */
 let newest = $state(untrack(() => last));
 $effect.pre(() => {
-  if (last < newest || !untrack(() => page.session.playing)) newest = last;
+  if (last < newest || !untrack(() => page.session.playback.playing)) newest = last;
 });
 $effect.pre(() => {
   if ((page.panel.entry ?? 0) > newest) newest = last;
@@ -33,7 +33,7 @@ let commit: number | undefined = $state();
 const chosen = $derived(entries.find((entry) => entry.index === page.panel.entry));
 const committed = $derived(chosen?.committed ? chosen.index : undefined);
 async function findCommit(entry: number): Promise<void> {
-  const event = await page.session.ask('commitOf', entry);
+  const event = await page.session.queue.ask('commitOf', entry);
   if (event !== REPLACED && entry === committed) commit = event;
 }
 $effect(() => {
@@ -46,7 +46,7 @@ let keys: readonly KeyName[] = $state.raw([]);
 const chosenPlace = $derived(chosen && `${node.id} ${chosen.index} ${chosen.term}`);
 async function findKeys(place: string | undefined): Promise<void> {
   keys = [];
-  const found = chosen ? await page.session.ask('entryKeys', node.id, chosen.index) : [];
+  const found = chosen ? await page.session.queue.ask('entryKeys', node.id, chosen.index) : [];
   if (found !== REPLACED && place === chosenPlace) keys = found;
 }
 $effect(() => {

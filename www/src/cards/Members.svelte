@@ -14,7 +14,7 @@ import Facts from '../ui/Facts.svelte';
 let { node }: { node: NodeView } = $props();
 const { session } = getPage();
 
-const leader = $derived(leaderOf(session.nodes));
+const leader = $derived(leaderOf(session.shown.nodes));
 const membership = $derived(node.membership);
 const latest = $derived(leader?.membership ?? membership);
 const standing = $derived(
@@ -66,7 +66,7 @@ const list = (ids: readonly number[] | null | undefined): string | undefined =>
       class="quiet"
       disabled={blocker !== undefined || standing === kind || (alone && kind !== 'voter')}
       onclick={() =>
-        session.act({ do: 'change_membership', ...withMemberKind(latest, node.id, kind) })}
+        session.actions.act({ do: 'change_membership', ...withMemberKind(latest, node.id, kind) })}
     >
       {name}
     </button>

@@ -24,7 +24,7 @@ const faults = MESSAGE_FAULTS.filter((fault) => fault.choices === undefined);
     <div class="row">
       {#each faults as fault (fault.id)}
         {@const Icon = fault.icon}
-        <button class="quiet" onclick={() => session.act(messageAction(fault, '', view))}>
+        <button class="quiet" onclick={() => session.actions.act(messageAction(fault, '', view))}>
           <Icon />
           {fault.name}
         </button>
@@ -34,7 +34,7 @@ const faults = MESSAGE_FAULTS.filter((fault) => fault.choices === undefined);
       class="row"
       onsubmit={(event) => {
         event.preventDefault();
-        session.act({ do: 'delay', message: view.id, by: `${by}ms` });
+        session.actions.act({ do: 'delay', message: view.id, by: `${by}ms` });
       }}
     >
       <button class="quiet">Delay by</button>

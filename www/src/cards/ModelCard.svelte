@@ -10,11 +10,12 @@ let { service }: { service: ServiceView } = $props();
 const { session } = getPage();
 
 const model = $derived(
-  session.details.find((detail) => detail.id === session.leader?.id)?.cache?.model ?? undefined,
+  session.shown.details.find((detail) => detail.id === session.shown.leader?.id)?.cache?.model ??
+    undefined,
 );
 const leaderText = $derived.by(() => {
   if (model === undefined) return 'does not ask: the policy is not the learned one';
-  const paused = (model.pausedUntil ?? 0) - session.time;
+  const paused = (model.pausedUntil ?? 0) - session.shown.time;
   const bad = model.failures > 0 ? `, ${formatCount(model.failures, 'bad answer')} in a row` : '';
   if (paused > 0) return `stops asking for ${formatDuration(paused)}${bad}`;
   return model.waiting
@@ -36,7 +37,7 @@ const leaderText = $derived.by(() => {
         class="quiet"
         aria-pressed={one.mode === service.mode}
         data-tip="It {one.description}"
-        onclick={() => session.act({ do: 'model_service', mode: one.mode })}
+        onclick={() => session.actions.act({ do: 'model_service', mode: one.mode })}
       >
         {one.mode.replaceAll('-', ' ')}
       </button>

@@ -6,9 +6,9 @@ import { formatBytes } from '../drawing/words';
 /** What a server knows of the others, and its links to them. */
 let { node }: { node: NodeView } = $props();
 const { session } = getPage();
-const others = $derived(session.nodes.filter((other) => other.id !== node.id));
+const others = $derived(session.shown.nodes.filter((other) => other.id !== node.id));
 const isCut = (from: number, to: number): boolean =>
-  session.cuts.some((cut) => cut.from === from && cut.to === to);
+  session.shown.cuts.some((cut) => cut.from === from && cut.to === to);
 
 function progressText(progress: ProgressView | undefined): string {
   if (progress === undefined) return '';
@@ -44,7 +44,7 @@ function progressText(progress: ProgressView | undefined): string {
           <button
             class="quiet"
             aria-label="{cut ? 'Heal' : 'Cut'} n{way.from} to n{way.to}"
-            onclick={() => session.act({ do: cut ? 'mend' : 'cut', ...way })}
+            onclick={() => session.actions.act({ do: cut ? 'mend' : 'cut', ...way })}
           >
             {cut ? 'Heal' : 'Cut'}
           </button>
@@ -56,8 +56,8 @@ function progressText(progress: ProgressView | undefined): string {
 <p>
   <button
     class="quiet"
-    disabled={session.cuts.length === 0}
-    onclick={() => session.act({ do: 'heal' })}
+    disabled={session.shown.cuts.length === 0}
+    onclick={() => session.actions.act({ do: 'heal' })}
   >
     Heal network
   </button>

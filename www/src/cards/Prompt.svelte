@@ -44,7 +44,7 @@ const names = $derived(completions(prompt.commands, text).slice(0, MAX_COMPLETIO
 const changedAt = $derived(terminal?.state?.changedAt);
 const number = $derived(client.id);
 $effect(() => {
-  void [changedAt, session.run, session.scenario?.actions, terminal];
+  void [changedAt, session.shown.run, session.shown.scenario?.actions, terminal];
   untrack(() => void prompt.open(number).read());
 });
 /** The newest line stays in view. */

@@ -8,7 +8,7 @@ let { terminal }: { terminal: Terminal } = $props();
 const { session, prompt } = getPage();
 
 const open = $derived(terminal.state?.open);
-const server = $derived(session.nodes.find(({ id }) => id === terminal.state?.server));
+const server = $derived(session.shown.nodes.find(({ id }) => id === terminal.state?.server));
 const obstacle = $derived.by((): string => {
   if (server === undefined) return '';
   if (server.paused) return `n${server.id} is paused.`;

@@ -25,6 +25,7 @@ import Recovery from './Recovery.svelte';
 let { node }: { node: NodeView } = $props();
 const page = getPage();
 const { session, panel, tool, lessons, recovery } = page;
+const { shown } = session;
 
 const VIEWS: Record<Section, Component<{ node: NodeView; detail: NodeDetail }>> = {
   others: OtherServers,
@@ -38,15 +39,15 @@ const VIEWS: Record<Section, Component<{ node: NodeView; detail: NodeDetail }>> 
 };
 const View = $derived(panel.section && VIEWS[panel.section]);
 const up = $derived(node.status === 'up');
-const detail = $derived(session.details.find((known) => known.id === node.id));
-const faultContext = $derived(session.placeOf(node));
+const detail = $derived(shown.details.find((known) => known.id === node.id));
+const faultContext = $derived(shown.placeOf(node));
 const mainFaults = SERVER_FAULTS.filter(({ id }) => ['crash', 'pause', 'isolate'].includes(id));
 
 const metrics = $derived(detail?.metrics.flatMap((group) => group.rows) ?? []);
 const hintOf = (metric: string): string | undefined =>
   metrics.find((row) => row.name === metric)?.hint;
 const left = (until = 0): string | undefined =>
-  until > session.time ? formatDuration(until - session.time) : undefined;
+  until > shown.time ? formatDuration(until - shown.time) : undefined;
 /** Each with what it means. */
 const numbers = $derived(
   (
@@ -70,7 +71,7 @@ const numbers = $derived(
 const values = $derived.by((): Partial<Record<Section, string>> => {
   const behind = node.progress.filter((one) => one.matched < node.last);
   const [other] = behind;
-  const voters = (up ? node : session.leader)?.membership.voters.length;
+  const voters = (up ? node : shown.leader)?.membership.voters.length;
   const disk = detail?.disk;
   const worst = detail?.recovery.reduce((gravity, step) => Math.max(gravity, step.gravity), 0) ?? 0;
   return {
@@ -110,7 +111,7 @@ const values = $derived.by((): Partial<Record<Section, string>> => {
         ? 'trusted its snapshot'
         : 'first start',
     members: voters ? formatCount(voters, 'voter') : '',
-    clock: clockText(node.clock, session.time),
+    clock: clockText(node.clock, shown.time),
     metrics: '',
   };
 });
@@ -124,9 +125,7 @@ const rows = $derived(
 
 <PanelHeader
   title="n{node.id}"
-  about={View && panel.section
-    ? SECTION_NAMES[panel.section].name
-    : roleWithTerm(node, session.time)}
+  about={View && panel.section ? SECTION_NAMES[panel.section].name : roleWithTerm(node, shown.time)}
 />
 <!-- Each section begins at its top. -->
 {#key panel.section}
@@ -136,7 +135,7 @@ const rows = $derived(
     {:else if View}
       <p class="soft">Press Play to start.</p>
     {:else}
-      {#if !session.isReplay || session.actOnCluster}
+      {#if !shown.isReplay || session.actions.actOnCluster}
         <div class="actions">
           {#each mainFaults as fault (fault.id)}
             {@const Icon = fault.icon}

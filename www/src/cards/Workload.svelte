@@ -5,6 +5,7 @@ import { formatCount } from '../drawing/words';
 import HitRate from './HitRate.svelte';
 
 const { session } = getPage();
+const { shown, actions } = session;
 
 const DISTRIBUTIONS = [
   { id: 'zipf', name: 'Few popular keys' },
@@ -54,16 +55,16 @@ function start(): void {
     read_through: readThrough,
     ...(ttl > 0 ? { ttl: `${ttl}ms` } : {}),
   };
-  void session.act(action);
+  void actions.act(action);
 }
 function use(preset: (typeof PRESETS)[number]): void {
   ({ rate, keys, reads } = preset);
   start();
 }
 const cache = $derived(
-  session.details.find((detail) => detail.id === session.leader?.id)?.cache ?? undefined,
+  shown.details.find((detail) => detail.id === shown.leader?.id)?.cache ?? undefined,
 );
-const busy = $derived(session.clients.filter((client) => client.hasWorkload).length);
+const busy = $derived(shown.clients.filter((client) => client.hasWorkload).length);
 </script>
 
 <p class="soft small">
@@ -74,11 +75,11 @@ const busy = $derived(session.clients.filter((client) => client.hasWorkload).len
     <button class="quiet" onclick={() => use(preset)}>{preset.name}</button>
   {/each}
   {#if busy > 0}
-    <button class="quiet" onclick={() => session.act({ do: 'stop_workload' })}>Stop</button>
+    <button class="quiet" onclick={() => actions.act({ do: 'stop_workload' })}>Stop</button>
   {/if}
 </div>
-{#if session.found}
-  <HitRate found={session.found} />
+{#if shown.found}
+  <HitRate found={shown.found} />
 {/if}
 <form
   onsubmit={(event) => {
@@ -137,7 +138,10 @@ const busy = $derived(session.clients.filter((client) => client.hasWorkload).len
       <select
         value={cache.policy}
         onchange={(event) =>
-          session.act({ do: 'configure_cache', policy: event.currentTarget.value as PolicyKind })}
+          actions.act({
+            do: 'configure_cache',
+            policy: event.currentTarget.value as PolicyKind,
+          })}
       >
         {#each Object.entries(POLICIES) as [id, name] (id)}
           <option value={id}>{name}</option>
@@ -154,7 +158,7 @@ const busy = $derived(session.clients.filter((client) => client.hasWorkload).len
         onchange={(event) => {
           const bytes = event.currentTarget.valueAsNumber;
           if (event.currentTarget.reportValidity()) {
-            session.act({ do: 'configure_cache', capacity_bytes: bytes });
+            actions.act({ do: 'configure_cache', capacity_bytes: bytes });
           }
         }}
       >

@@ -114,9 +114,9 @@ const seekCommands = EVENTS.flatMap(({ id, name, filter, key }): Command[] => [
   },
 ]);
 const seekOnSelected = (seek: typeof seekNext) => (page: Page) => {
-  const node = page.session.selectedNode;
+  const node = page.session.shown.selectedNode;
   if (node) void seek(page.session, { node: node.id });
-  else page.session.notice = 'Click a server first: this goes to its next event.';
+  else page.session.feedback.notice = 'Click a server first: this goes to its next event.';
 };
 
 export const CLUSTER_SIZES = [3, 5, 7] as const;
@@ -234,7 +234,7 @@ export const COMMANDS: readonly Command[] = [
     name: 'Play or pause',
     icon: Play,
     key: 'Space',
-    run: ({ session }) => session.togglePlay(),
+    run: ({ session }) => session.playback.togglePlay(),
   },
   {
     id: 'back',
@@ -255,28 +255,28 @@ export const COMMANDS: readonly Command[] = [
     name: '20 ms back',
     icon: SkipBack,
     key: 'Shift ←',
-    run: ({ session }) => session.jump(-JUMP),
+    run: ({ session }) => session.playback.jump(-JUMP),
   },
   {
     id: 'forward-20',
     name: '20 ms forward',
     icon: SkipForward,
     key: 'Shift →',
-    run: ({ session }) => session.jump(JUMP),
+    run: ({ session }) => session.playback.jump(JUMP),
   },
   {
     id: 'start',
     name: 'Go to the start',
     icon: SkipBack,
     key: 'Home',
-    run: ({ session }) => session.goTo(0),
+    run: ({ session }) => session.playback.goTo(0),
   },
   {
     id: 'end',
     name: 'Go to the end',
     icon: SkipForward,
     key: 'End',
-    run: ({ session }) => session.goTo(session.endTime),
+    run: ({ session }) => session.playback.goTo(session.shown.endTime),
   },
   ...seekCommands,
   {
@@ -307,8 +307,8 @@ export const COMMANDS: readonly Command[] = [
     icon: SkipForward,
     keywords: 'speed',
     run: ({ session }) => {
-      session.hurry = !session.hurry;
-      session.notice = session.hurry
+      session.playback.hurry = !session.playback.hurry;
+      session.feedback.notice = session.playback.hurry
         ? 'Idle time passes faster.'
         : 'Idle time passes like any other.';
     },
@@ -319,7 +319,7 @@ export const COMMANDS: readonly Command[] = [
     icon: Zap,
     keywords: 'speed slow down time',
     run: ({ session }) => {
-      session.speed = Math.min(MAX_SPEED, Math.max(MIN_SPEED, session.speed / 2));
+      session.playback.speed = Math.min(MAX_SPEED, Math.max(MIN_SPEED, session.playback.speed / 2));
     },
   },
   {
@@ -328,7 +328,7 @@ export const COMMANDS: readonly Command[] = [
     icon: Zap,
     keywords: 'speed up time',
     run: ({ session }) => {
-      session.speed = Math.min(MAX_SPEED, session.speed * 2);
+      session.playback.speed = Math.min(MAX_SPEED, session.playback.speed * 2);
     },
   },
   {
@@ -337,8 +337,8 @@ export const COMMANDS: readonly Command[] = [
     icon: Zap,
     keywords: 'maximum fast',
     run: ({ session }) => {
-      session.speed = Number.POSITIVE_INFINITY;
-      if (!session.playing) session.togglePlay();
+      session.playback.speed = Number.POSITIVE_INFINITY;
+      if (!session.playback.playing) session.playback.togglePlay();
     },
   },
   {
@@ -369,8 +369,9 @@ export const COMMANDS: readonly Command[] = [
     icon: Undo,
     key: 'Ctrl Z',
     keywords: 'undo delete remove the last action',
-    nameNow: ({ session }) => session.lastByHand && takeBackName(session.lastByHand),
-    run: ({ session }) => session.undo(),
+    nameNow: ({ session }) =>
+      session.actions.lastByHand && takeBackName(session.actions.lastByHand),
+    run: ({ session }) => session.actions.undo(),
   },
   // What happened.
   {
@@ -405,7 +406,7 @@ export const COMMANDS: readonly Command[] = [
     tip: 'Estimates the waits with other settings',
     keywords: 'recording estimate timeout',
     run: ({ panel }) => panel.toggle('what-if'),
-    isDisabled: ({ session }) => !session.isReplay,
+    isDisabled: ({ session }) => !session.shown.isReplay,
   },
   {
     id: 'simulate',
@@ -415,9 +416,9 @@ export const COMMANDS: readonly Command[] = [
     keywords: 'recording what if',
     run: ({ session, views }) => {
       if (views.shown === 'summary') views.show('cluster');
-      return session.act({ do: 'simulate' });
+      return session.actions.act({ do: 'simulate' });
     },
-    isDisabled: ({ session }) => !session.isReplay,
+    isDisabled: ({ session }) => !session.shown.isReplay,
   },
   {
     id: 'heal',
@@ -425,22 +426,22 @@ export const COMMANDS: readonly Command[] = [
     icon: Plug,
     key: 'H',
     keywords: 'mend links partition',
-    run: ({ session }) => session.act({ do: 'heal' }),
-    isDisabled: ({ session }) => session.cuts.length === 0,
+    run: ({ session }) => session.actions.act({ do: 'heal' }),
+    isDisabled: ({ session }) => session.shown.cuts.length === 0,
   },
   {
     id: 'align',
     name: 'Align election timers',
     icon: AlignStart,
     key: 'A',
-    run: ({ session }) => session.act({ do: 'align_timers' }),
+    run: ({ session }) => session.actions.act({ do: 'align_timers' }),
   },
   {
     id: 'spread',
     name: 'Spread election timers',
     icon: Shuffle,
     key: 'Shift A',
-    run: ({ session }) => session.act({ do: 'spread_timers' }),
+    run: ({ session }) => session.actions.act({ do: 'spread_timers' }),
   },
   // Views.
   ...VIEWS.map(
@@ -556,8 +557,8 @@ const OF_SIMULATIONS: readonly string[] = [
 
 /** Menus and Find anything leave out what can't work in this run. */
 export function isOffered({ session }: Page, id: string): boolean {
-  if (OF_RECORDINGS.includes(id)) return session.isReplay;
-  if (OF_REAL_SERVERS.includes(id) && session.actOnCluster) return true;
-  if (OF_SIMULATIONS.includes(id)) return !session.isReplay;
-  return !(session.recording && OF_SCENARIOS.includes(id));
+  if (OF_RECORDINGS.includes(id)) return session.shown.isReplay;
+  if (OF_REAL_SERVERS.includes(id) && session.actions.actOnCluster) return true;
+  if (OF_SIMULATIONS.includes(id)) return !session.shown.isReplay;
+  return !(session.shown.recording && OF_SCENARIOS.includes(id));
 }

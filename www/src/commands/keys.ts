@@ -72,11 +72,11 @@ function action(event: KeyboardEvent, page: Page): (() => unknown) | undefined {
 function choose(id: number, client: boolean, page: Page): (() => void) | undefined {
   const { session } = page;
   if (client) {
-    return session.clients.some((known) => known.id === id)
+    return session.shown.clients.some((known) => known.id === id)
       ? () => session.select({ client: id })
       : undefined;
   }
-  const node = session.nodes.find((known) => known.id === id);
+  const node = session.shown.nodes.find((known) => known.id === id);
   return node && (() => page.clickServer(node));
 }
 

@@ -56,11 +56,11 @@ export const liveMenu = (page: Page): MenuEntry[] => [
 ];
 
 export const runMenu = (page: Page): MenuEntry[] => [
-  ...(page.session.recording
-    ? [{ text: aboutRecording(page.session.recording) }]
+  ...(page.session.shown.recording
+    ? [{ text: aboutRecording(page.session.shown.recording) }]
     : [
-        { text: page.session.scenario?.about ?? '' },
-        { ...item(page, 'reseed'), before: `Seed ${page.session.scenario?.seed ?? ''}` },
+        { text: page.session.shown.scenario?.about ?? '' },
+        { ...item(page, 'reseed'), before: `Seed ${page.session.shown.scenario?.seed ?? ''}` },
       ]),
   'line',
   ...items(page, 'settings', 'branches', 'open', 'save'),
@@ -85,7 +85,10 @@ export function moreMenu(page: Page): MenuEntry[] {
           ...items(page, 'find', 'share', 'logs'),
           { heading: 'View' },
           // As in a narrow window, a simulation has its summary in Find anything.
-          ...viewMenu(page, page.session.recording !== undefined || page.views.shown === 'summary'),
+          ...viewMenu(
+            page,
+            page.session.shown.recording !== undefined || page.views.shown === 'summary',
+          ),
           'line' as const,
         ]
       : []),
@@ -127,7 +130,7 @@ const SHORT_NAMES: Readonly<Record<string, string>> = {
 
 /** In an exercise, only what that allows. */
 export function breakMenu(page: Page): MenuEntry[] {
-  const task = page.session.exercise?.file.exercise;
+  const task = page.session.shown.exercise?.file.exercise;
   const isAllowed = (id: string): boolean =>
     task === undefined || (VERBS[id] ?? [id]).some((verb) => task.allow?.includes(verb));
   const group = (heading: string, ...ids: string[]): MenuEntry[] => {
@@ -184,8 +187,8 @@ export const viewMenu = (page: Page, offersSummary = true): MenuEntry[] =>
 
 export function serverMenu(page: Page, node: NodeView): MenuEntry[] {
   const { session, tool } = page;
-  const context = session.placeOf(node);
-  const act = (action: Action) => () => session.act(action);
+  const context = session.shown.placeOf(node);
+  const act = (action: Action) => () => session.actions.act(action);
   const up = node.status === 'up';
   const fault = (one: ServerFault): Item => ({
     name: faultName(one, context),
@@ -204,7 +207,7 @@ export function serverMenu(page: Page, node: NodeView): MenuEntry[] {
   });
   const faults = SERVER_FAULTS.filter(({ id }) => isOffered(page, id) && (up || id !== 'kill'));
   const first = [{ heading: `n${node.id}` }, ...faults.map(fault)];
-  if (session.isReplay) return [...first, ...simulationItems(page)];
+  if (session.shown.isReplay) return [...first, ...simulationItems(page)];
   return [
     ...first,
     'line',
@@ -223,7 +226,7 @@ export function serverMenu(page: Page, node: NodeView): MenuEntry[] {
 
 export function messageMenu(page: Page, message: MessageView): MenuEntry[] {
   const { session } = page;
-  if (session.isReplay) return simulationItems(page);
+  if (session.shown.isReplay) return simulationItems(page);
   return MESSAGE_FAULTS.map((fault) => ({
     name: fault.name,
     icon: fault.icon,
@@ -232,25 +235,25 @@ export function messageMenu(page: Page, message: MessageView): MenuEntry[] {
       ? {
           entries: fault.choices.map(({ id, name }) => ({
             name,
-            run: () => session.act(messageAction(fault, id, message)),
+            run: () => session.actions.act(messageAction(fault, id, message)),
           })),
         }
-      : { run: () => session.act(messageAction(fault, '', message)) }),
+      : { run: () => session.actions.act(messageAction(fault, '', message)) }),
   }));
 }
 
 export function linkMenu(page: Page, a: number, b: number): MenuEntry[] {
   const { session } = page;
-  if (session.isReplay) return simulationItems(page);
+  if (session.shown.isReplay) return simulationItems(page);
   const isCut = (from: number, to: number): boolean =>
-    session.cuts.some((cut) => cut.from === from && cut.to === to);
+    session.shown.cuts.some((cut) => cut.from === from && cut.to === to);
   const directions = [
     [a, b],
     [b, a],
   ] as const;
   const setCut = (cut: boolean): Promise<boolean> => {
     const changed = directions.filter(([from, to]) => isCut(from, to) !== cut);
-    return session.act(
+    return session.actions.act(
       ...changed.map(([from, to]) => ({ do: cut ? 'cut' : 'mend', from, to }) as const),
     );
   };
@@ -262,7 +265,7 @@ export function linkMenu(page: Page, a: number, b: number): MenuEntry[] {
     'line',
     ...directions.map(([from, to]) => ({
       name: `${isCut(from, to) ? 'Heal' : 'Cut'} n${from} to n${to}`,
-      run: () => session.act({ do: isCut(from, to) ? 'mend' : 'cut', from, to }),
+      run: () => session.actions.act({ do: isCut(from, to) ? 'mend' : 'cut', from, to }),
     })),
   ];
 }
@@ -271,8 +274,8 @@ export function clientMenu(
   { session, panel, keys, incidents }: Page,
   { id }: ClientView,
 ): MenuEntry[] {
-  if (session.isReplay) return [{ name: 'Show the commands', run: () => incidents.list({}) }];
-  const key = session.stage?.clients[id - 1]?.key;
+  if (session.shown.isReplay) return [{ name: 'Show the commands', run: () => incidents.list({}) }];
+  const key = session.shown.stage?.clients[id - 1]?.key;
   const open = (tab: typeof panel.clientTab) => () => {
     panel.clientTab = tab;
     session.select({ client: id });
@@ -335,7 +338,7 @@ export const sequenceMenu = (page: Page): MenuEntry[] => {
 };
 
 export const stageMenu = (page: Page): MenuEntry[] => [
-  ...(page.session.isReplay
+  ...(page.session.shown.isReplay
     ? simulationItems(page)
     : [...items(page, 'partition', 'heal'), 'line' as const, ...items(page, 'align', 'spread')]),
   'line',

@@ -53,7 +53,7 @@ export const SECTION_NAMES: Record<Section, { name: string; keywords: string }> 
 
 function serverResults(page: Page, node: NodeView): SearchResult[] {
   const { session, panel, tool } = page;
-  const context = session.placeOf(node);
+  const context = session.shown.placeOf(node);
   const leads = node.status === 'up' && node.role === 'leader' ? 'leader' : '';
   const faults = SERVER_FAULTS.flatMap((fault): SearchResult[] => {
     if (!isOffered(page, fault.id)) return [];
@@ -61,7 +61,7 @@ function serverResults(page: Page, node: NodeView): SearchResult[] {
     const { icon, key } = fault;
     if (!fault.choices) {
       const run = (): unknown => tool.useOnServer(fault, node, '');
-      const own = session.selectedNode?.id === node.id ? key : undefined;
+      const own = session.shown.selectedNode?.id === node.id ? key : undefined;
       const [verb, ...more] = fault.id === 'foreign' ? name.split(' ') : [name];
       return [
         {
@@ -85,12 +85,12 @@ function serverResults(page: Page, node: NodeView): SearchResult[] {
       name: `Make n${node.id} leader`,
       icon: Circle,
       keywords: 'hand over leadership transfer',
-      run: () => session.act({ do: 'transfer_leadership', to: node.id }),
+      run: () => session.actions.act({ do: 'transfer_leadership', to: node.id }),
     },
     {
       name: `Shut down n${node.id}`,
       icon: Circle,
-      run: () => session.act({ do: 'shut_down', node: node.id }),
+      run: () => session.actions.act({ do: 'shut_down', node: node.id }),
     },
   ];
   const sections = Object.entries(SECTION_NAMES).map(([id, { name, keywords }]) => ({
@@ -111,7 +111,7 @@ function serverResults(page: Page, node: NodeView): SearchResult[] {
       run: () => session.select({ node: node.id }),
     },
     ...faults,
-    ...(session.isReplay ? [] : orders),
+    ...(session.shown.isReplay ? [] : orders),
     ...sections,
   ];
 }
@@ -135,7 +135,7 @@ function allResults(page: Page): SearchResult[] {
       },
     }),
   );
-  const clients = (session.isReplay ? [] : session.clients).flatMap(({ id }) =>
+  const clients = (session.shown.isReplay ? [] : session.shown.clients).flatMap(({ id }) =>
     [false, true].map((workload) => ({
       name: workload ? `c${id}: Workload` : `c${id}: Send a request`,
       icon: Send,
@@ -149,19 +149,20 @@ function allResults(page: Page): SearchResult[] {
       },
     })),
   );
-  const actions = session.scenario?.actions.filter(({ id }) => id !== session.lastByHand?.id) ?? [];
+  const actions =
+    session.shown.scenario?.actions.filter(({ id }) => id !== session.actions.lastByHand?.id) ?? [];
   const takeBack = actions.toReversed().map((action) => ({
     name: takeBackName(action),
     icon: Undo,
     keywords: 'undo delete remove',
-    run: () => session.removeAction(action.id),
+    run: () => session.actions.removeAction(action.id),
   }));
-  const events = session.markers.map(({ time, label }) => ({
+  const events = session.shown.markers.map(({ time, label }) => ({
     name: `Go to: ${label}, ${formatTime(time)}`,
     icon: Clock,
-    run: () => session.goTo(time),
+    run: () => session.playback.goTo(time),
   }));
-  const settings = session.settings.flatMap((table) =>
+  const settings = session.shown.settings.flatMap((table) =>
     table.settings.map((one) => ({
       name: `Setting: ${settingName(one.name)}`,
       icon: Sliders,
@@ -204,20 +205,20 @@ function allResults(page: Page): SearchResult[] {
     keywords: 'eviction behavior questions lies slow silent',
     run: () => session.select({ model: true }),
   };
-  const leader = isOffered(page, 'crash') ? session.leader : undefined;
+  const leader = isOffered(page, 'crash') ? session.shown.leader : undefined;
   const crash: SearchResult[] = leader
     ? [
         {
           name: 'Crash the leader',
           icon: command('crash').icon,
-          run: () => session.act({ do: 'crash', node: leader.id }),
+          run: () => session.actions.act({ do: 'crash', node: leader.id }),
         },
       ]
     : [];
   return [
     ...crash,
     ...commands,
-    ...session.nodes.flatMap((node) => serverResults(page, node)),
+    ...session.shown.nodes.flatMap((node) => serverResults(page, node)),
     ...clients,
     model,
     ...lessonResults,
@@ -249,7 +250,7 @@ function rankOf(
 export function search(page: Page, text: string): SearchResult[] {
   const words = text.toLowerCase().split(/\s+/).filter(Boolean);
   if (words.length === 0) {
-    const node = page.session.selectedNode;
+    const node = page.session.shown.selectedNode;
     const own = node ? serverResults(page, node).slice(1, 4) : [];
     const again = recentCommands
       .filter((id) => isOffered(page, id))
@@ -257,7 +258,7 @@ export function search(page: Page, text: string): SearchResult[] {
         const { run, ...rest } = command(id);
         return { ...rest, run: () => run(page) };
       });
-    const first = page.session.isReplay
+    const first = page.session.shown.isReplay
       ? ['view-summary', 'view-requests', 'what-if']
       : ['crash', 'partition', 'reseed'];
     const usual = [...first, 'home', 'failure', 'help'].map((id) => {

@@ -19,11 +19,11 @@ export class FaultTool {
 
   /** Uses the fault on the selected server or message; without one, waits for a click. */
   pick(fault: Fault, choice = fault.choices?.[0]?.id ?? ''): void {
-    const { selectedNode, message } = this.#session;
+    const { selectedNode, message } = this.#session.shown;
     if (fault.on === 'server' && selectedNode) {
       void this.useOnServer(fault, selectedNode, choice);
     } else if (fault.on === 'message' && message) {
-      void this.#session.act(messageAction(fault, choice, message.view));
+      void this.#session.actions.act(messageAction(fault, choice, message.view));
     } else if (this.fault?.id === fault.id) {
       this.cancel();
     } else {
@@ -55,34 +55,36 @@ export class FaultTool {
   clickMessage(message: MessageView): boolean {
     const { fault } = this;
     if (fault?.on !== 'message') return false;
-    void this.#session.act(messageAction(fault, this.choice, message));
+    void this.#session.actions.act(messageAction(fault, this.choice, message));
     this.cancel();
     return true;
   }
 
   readonly canPartition = $derived.by(
-    () => this.side.length > 0 && this.side.length < this.#session.nodes.length,
+    () => this.side.length > 0 && this.side.length < this.#session.shown.nodes.length,
   );
 
   async partition(): Promise<void> {
-    const rest = this.#session.nodes.map(({ id }) => id).filter((id) => !this.side.includes(id));
+    const rest = this.#session.shown.nodes
+      .map(({ id }) => id)
+      .filter((id) => !this.side.includes(id));
     const groups = [[...this.side], rest];
     this.cancel();
-    await this.#session.act({ do: 'partition', groups });
+    await this.#session.actions.act({ do: 'partition', groups });
   }
 
   async useOnServer(fault: ServerFault, node: NodeView, choice: string): Promise<void> {
     const session = this.#session;
-    const actions = serverActions(fault, choice, session.placeOf(node));
+    const actions = serverActions(fault, choice, session.shown.placeOf(node));
     if (typeof actions === 'string') {
-      session.notice = actions;
+      session.feedback.notice = actions;
       return;
     }
-    if (!(await session.act(...actions))) return;
+    if (!(await session.actions.act(...actions))) return;
     const recovery = fault.id === 'foreign' ? this.#recovery.of(node.id) : undefined;
     if (recovery) await this.#recovery.show(node.id, recovery.time);
     // Each link is healed by an action of its own, and the caption tells only the last one.
     if (actions.length > 1 && fault.id === 'isolate')
-      session.notice = `n${node.id} is connected again.`;
+      session.feedback.notice = `n${node.id} is connected again.`;
   }
 }

@@ -32,8 +32,8 @@ export function checkResults(
 /** A run that was changed by hand may end differently, so nothing is expected of it. */
 export const unmetExpectations = (run: {
   changedByHand: boolean;
-  expectations: readonly Expectation[];
-}): Expectation[] => (run.changedByHand ? [] : run.expectations.filter((one) => !one.met));
+  shown: { expectations: readonly Expectation[] };
+}): Expectation[] => (run.changedByHand ? [] : run.shown.expectations.filter((one) => !one.met));
 
 /** The verdict if no check has failed. */
 export const passText = (hasRedisCommands: boolean): string =>

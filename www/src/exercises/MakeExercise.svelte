@@ -21,13 +21,13 @@ const { session, draft } = getPage();
 const MAX_LISTED = 30;
 
 $effect(() => {
-  const { opened } = session;
+  const { opened } = session.shown;
   untrack(() => draft.useRun(opened));
 });
-const actions = $derived(session.scenario?.actions.slice(-MAX_LISTED) ?? []);
+const actions = $derived(session.shown.scenario?.actions.slice(-MAX_LISTED) ?? []);
 const solution = $derived(actions.filter(({ id, byHand }) => draft.solution[id] ?? byHand));
 const ids = $derived(solution.map(({ id }) => id));
-const start = $derived(Math.min(session.time, solution[0]?.time ?? session.time));
+const start = $derived(Math.min(session.shown.time, solution[0]?.time ?? session.shown.time));
 
 const NO_CHOICES: ExerciseChoices = { goals: [], verbs: [] };
 let choices = $state.raw(NO_CHOICES);
@@ -36,7 +36,7 @@ $effect(() => {
   noGoals = '';
   if (ids.length === 0) choices = NO_CHOICES;
   else {
-    session.ask('exerciseChoices', Uint32Array.from(ids)).then(
+    session.queue.ask('exerciseChoices', Uint32Array.from(ids)).then(
       (found) => (choices = found === REPLACED ? NO_CHOICES : found),
       (error: unknown) => {
         choices = NO_CHOICES;
@@ -56,7 +56,7 @@ const alsoNeeded = $derived(choices.verbs.filter((verb) => !ofGroups.includes(ve
 
 /** If exactly one known bug is on, all of its subject. */
 const bugs = $derived.by(() => {
-  const [on, ...more] = session.scenario?.mutants ?? [];
+  const [on, ...more] = session.shown.scenario?.mutants ?? [];
   const subject = session.catalogue.subjects.find(({ mutants }) =>
     mutants.some(({ name }) => name === on),
   );
@@ -75,7 +75,7 @@ function files(): Promise<ExerciseFiles> {
   };
   const file = { exercise, questions: draft.questions.map(toQuestion), answer: {} };
   const names = goals.map(({ name }) => name);
-  return session
+  return session.queue
     .ask('asExercise', draft.name.trim(), file, Uint32Array.from(ids), names)
     .then(ofOpenRun);
 }
@@ -110,7 +110,7 @@ async function submit(event: SubmitEvent): Promise<void> {
 
 <PanelHeader title="Make an exercise" />
 <PanelBody label="Make an exercise">
-  {#if session.exercise}
+  {#if session.shown.exercise}
     <p>This run is an exercise already. Edit its file, or begin with another scenario.</p>
   {:else}
     <form onsubmit={submit}>
@@ -118,7 +118,7 @@ async function submit(event: SubmitEvent): Promise<void> {
         Students get this run at <b class="num">{formatTime(start)}</b>: the moment shown, or just
         before your solution.
       </p>
-      {#if start >= session.endTime}
+      {#if start >= session.shown.endTime}
         <p class="bad">The run is over by then. Go back on the timeline.</p>
       {/if}
       <label class="labeled">Title <input required bind:value={draft.name}></label>
@@ -144,7 +144,7 @@ async function submit(event: SubmitEvent): Promise<void> {
       </fieldset>
       {#if ids.length > 0}
         <fieldset>
-          <legend>Goals at {formatTime(session.endTime)}</legend>
+          <legend>Goals at {formatTime(session.shown.endTime)}</legend>
           <p class="soft small">Choose from what your solution achieves.</p>
           {#each choices.goals as goal (goal.name)}
             <Option

@@ -9,16 +9,16 @@ let { file }: { file: Exercise } = $props();
 const { session, exercises } = getPage();
 
 const { chosen } = exercises;
-const hasEnded = $derived(session.headTime >= session.endTime);
+const hasEnded = $derived(session.shown.headTime >= session.shown.endTime);
 
 function submit(event: SubmitEvent): void {
   event.preventDefault();
-  session.notice = '';
+  session.feedback.notice = '';
   void exercises.answer({ predictions: file.questions.map((_, at) => chosen.get(at) ?? '') });
 }
 </script>
 
-{#if session.heldAt !== undefined}
+{#if session.playback.heldAt !== undefined}
   <form id="questions" aria-label="Questions" onsubmit={submit}>
     {#each file.questions as { ask, choices }, at (at)}
       <fieldset>

@@ -18,25 +18,26 @@ import { verbList } from './verbs';
 
 /** An exercise as a student sees it: the task, the questions, the goals, and the file to hand in. */
 const { session, scenarios, exercises } = getPage();
-const exercise = $derived(session.exercise);
+const { shown, playback } = session;
+const exercise = $derived(shown.exercise);
 const answer = $derived(exercise?.file.answer ?? {});
 const own = $derived(
-  session.scenario?.actions.filter((_, at) => answer.own_actions?.includes(at + 1)) ?? [],
+  shown.scenario?.actions.filter((_, at) => answer.own_actions?.includes(at + 1)) ?? [],
 );
-const atEnd = $derived(session.time === session.endTime && !session.moving);
+const atEnd = $derived(shown.time === shown.endTime && !playback.moving);
 
 let goals: readonly Expectation[] = $state.raw([]);
 /** The goals are those at the end of the run, where they count. */
 let areFinal = $state(false);
 let asked = 0;
 $effect(() => {
-  void [session.step, session.scenario];
+  void [shown.step, shown.scenario];
   const wasAtEnd = atEnd;
   areFinal = false;
-  if (session.moving && goals.length > 0) return;
+  if (playback.moving && goals.length > 0) return;
   // A question that waits for a command can be answered after a later one.
   const number = ++asked;
-  void session.ask('goals').then((now) => {
+  void session.queue.ask('goals').then((now) => {
     if (now === REPLACED || (number !== asked && goals.length > 0)) return;
     goals = now;
     areFinal = wasAtEnd && atEnd;
@@ -46,7 +47,7 @@ const met = $derived(goals.filter((goal) => goal.met).length);
 
 let results: HTMLElement | undefined = $state();
 async function check(): Promise<void> {
-  await session.goTo(session.endTime);
+  await playback.goTo(shown.endTime);
   results?.scrollIntoView({ block: 'start' });
 }
 
@@ -72,7 +73,7 @@ async function handIn(event: SubmitEvent): Promise<void> {
 }
 </script>
 
-<PanelHeader title={session.scenario?.name ?? ''} />
+<PanelHeader title={shown.scenario?.name ?? ''} />
 {#if exercise}
   {@const { task, allow = [], bugs = [] } = exercise.file.exercise}
   <PanelBody label="Task">
@@ -81,14 +82,14 @@ async function handIn(event: SubmitEvent): Promise<void> {
         <Prose text={paragraph} />
       {/each}
     </div>
-    {#if session.heldAt !== undefined}
+    {#if playback.heldAt !== undefined}
       <div class="parts"><Questions file={exercise.file} /></div>
     {:else}
       <div class="parts" bind:this={results}>
         {#if goals.length > 0}
           <section aria-label="Goals">
             <div class="row">
-              <h3 class="grow">Goals at {formatTime(session.endTime)}</h3>
+              <h3 class="grow">Goals at {formatTime(shown.endTime)}</h3>
               <b role="status">
                 {#if areFinal}
                   {met === goals.length ? 'All goals met' : `${met} of ${goals.length} met`}
@@ -143,7 +144,7 @@ async function handIn(event: SubmitEvent): Promise<void> {
                 <button
                   class="bare"
                   aria-label="Take back: {label}"
-                  onclick={() => session.removeAction(id)}
+                  onclick={() => session.actions.removeAction(id)}
                 >
                   <X />
                 </button>
@@ -163,13 +164,13 @@ async function handIn(event: SubmitEvent): Promise<void> {
     {/if}
   </PanelBody>
   <div class="row next">
-    {#if session.heldAt !== undefined}
+    {#if playback.heldAt !== undefined}
       <button class="solid" form="questions">Confirm answers</button>
     {:else}
       {#if exercises.rule && goals.length === 0}
         <button class="solid" onclick={() => exercises.writeRule()}>Write the rule</button>
       {:else if atEnd}
-        <button class="quiet" onclick={() => session.goTo(exercise.start)}>
+        <button class="quiet" onclick={() => playback.goTo(exercise.start)}>
           Back to the start
         </button>
       {:else}

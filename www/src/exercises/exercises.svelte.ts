@@ -31,19 +31,19 @@ export class Exercises {
   follow(): void {
     const { session, panel } = this.#page;
     // `opened` counts a run before it is shown, while the exercise is still that of the run before.
-    const openedWith = $derived(session.exercise && untrack(() => session.opened));
+    const openedWith = $derived(session.shown.exercise && untrack(() => session.shown.opened));
     $effect(() => {
       if (openedWith !== undefined) untrack(() => this.#begin());
     });
     $effect(() => {
-      void session.timesHeld;
+      void session.playback.timesHeld;
       if (openedWith !== undefined) untrack(() => this.#showTask());
       else untrack(() => panel.drop('task'));
     });
   }
 
   #begin(): void {
-    const { exercise, scenario } = this.#page.session;
+    const { exercise, scenario } = this.#page.session.shown;
     const rule = RULES.find(({ name }) => name === exercise?.file.exercise.rule)?.name;
     this.#last = { name: scenario?.name ?? '', rule };
     this.chosen.clear();
@@ -53,7 +53,7 @@ export class Exercises {
   get hasTask(): boolean {
     const { session, rules } = this.#page;
     return (
-      session.exercise !== undefined ||
+      session.shown.exercise !== undefined ||
       (this.#last !== undefined && rules.replaced === this.#last.name)
     );
   }
@@ -65,7 +65,7 @@ export class Exercises {
 
   async toggleTask(): Promise<void> {
     const { session, panel, rules } = this.#page;
-    if (session.exercise !== undefined) return panel.toggle('task');
+    if (session.shown.exercise !== undefined) return panel.toggle('task');
     rules.shown = this.rule ?? rules.shown;
     const [name, text] = [rules.shown, rules.drafts[rules.shown]];
     await rules.use();
@@ -84,9 +84,9 @@ export class Exercises {
     const { session, rules } = this.#page;
     const { rule } = this;
     if (rule === undefined || isSameRule(rules.drafts[rule], rules.inRun[rule])) return true;
-    session.problem = undefined;
+    session.feedback.problem = undefined;
     await session.setRule(rule, rules.drafts[rule]);
-    return session.problem === undefined;
+    return session.feedback.problem === undefined;
   }
 
   #showTask(): void {
@@ -117,8 +117,11 @@ export class Exercises {
 
   async answer(changes: StudentAnswer): Promise<void> {
     const { session } = this.#page;
-    const file = session.exercise?.file;
+    const file = session.shown.exercise?.file;
     if (file === undefined) return;
-    await session.go('answerExercise', { ...file, answer: { ...file.answer, ...changes } });
+    await session.playback.go('answerExercise', {
+      ...file,
+      answer: { ...file.answer, ...changes },
+    });
   }
 }

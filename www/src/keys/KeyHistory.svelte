@@ -18,14 +18,15 @@ let shown: (KeyHistory & { key: KeyName }) | undefined = $state.raw();
 let readAt = 0;
 $effect(() => {
   const key = keys.followed;
-  void [session.time, session.scenario];
-  if (key === undefined || (session.moving && performance.now() < readAt + READ_EVERY)) return;
+  void [session.shown.time, session.shown.scenario];
+  if (key === undefined || (session.playback.moving && performance.now() < readAt + READ_EVERY))
+    return;
   readAt = performance.now();
-  void untrack(() => session.ask('keyHistory', key)).then((history) => {
+  void untrack(() => session.queue.ask('keyHistory', key)).then((history) => {
     if (history !== REPLACED) shown = { ...history, key };
   });
 });
-const current = $derived(shown?.rows.findLastIndex(({ time }) => time <= session.time) ?? -1);
+const current = $derived(shown?.rows.findLastIndex(({ time }) => time <= session.shown.time) ?? -1);
 /** The newest change tells how far it has come, also while a later request is open. */
 const detailed = $derived(shown?.rows.findLastIndex(({ servers }) => servers.length > 0));
 const reveal = (row: HTMLElement): void => row.scrollIntoView({ block: 'nearest' });
@@ -69,7 +70,7 @@ const reveal = (row: HTMLElement): void => row.scrollIntoView({ block: 'nearest'
           {#if time == null}
             <p class="server soft">{text}</p>
           {:else}
-            <button class="server" onclick={() => session.goTo(time)}>{text}</button>
+            <button class="server" onclick={() => session.playback.goTo(time)}>{text}</button>
           {/if}
         {/each}
       </li>

@@ -22,7 +22,7 @@ export class Keys {
     const ofLesson = $derived(lessons.key ?? '');
     $effect(() => {
       const wanted = [this.followed, ofLesson] as const;
-      if (session.run > 0) untrack(() => void session.showKeys(...wanted));
+      if (session.shown.run > 0) untrack(() => void session.showKeys(...wanted));
     });
   }
 

@@ -14,8 +14,8 @@ export async function findKeys({ session, keys }: Page, name: string): Promise<S
   if (name === '') return [];
   const whole: KeyName = { database: 0, name };
   const [held, history] = await Promise.all([
-    session.ask('findKeys', name, MAX_KEYS),
-    session.ask('keyHistory', whole),
+    session.queue.ask('findKeys', name, MAX_KEYS),
+    session.queue.ask('keyHistory', whole),
   ]);
   if (held === REPLACED || history === REPLACED) return [];
   const found = held.rows.map(({ key }) => key);

@@ -25,19 +25,25 @@ const scenarioGroups = [...new Set(scenarios.builtIn.map((one) => one.group))];
 const firstSentence = (text: string): string => text.split(/(?<=\.)\s/)[0] ?? '';
 let allLessons = $state(false);
 
-const { opened, playing, problem } = session;
+const { opened } = session.shown;
+const { playing } = session.playback;
+const { problem } = session.feedback;
 onMount(() => {
-  if (playing) session.togglePlay();
+  if (playing) session.playback.togglePlay();
   return () => {
     // The next time, it opens at the lessons.
     page.allScenarios = false;
-    if (playing && session.opened === opened) session.togglePlay();
+    if (playing && session.shown.opened === opened) session.playback.togglePlay();
   };
 });
 $effect(() => {
   // What was opened begins with its servers, whatever the last run was seen as.
-  if (session.opened !== opened && !session.recording) page.views.show('cluster');
-  if (session.opened !== opened || (session.problem && session.problem !== problem)) panel.close();
+  if (session.shown.opened !== opened && !session.shown.recording) page.views.show('cluster');
+  if (
+    session.shown.opened !== opened ||
+    (session.feedback.problem && session.feedback.problem !== problem)
+  )
+    panel.close();
 });
 /** A lesson that is open goes on where it was. */
 function begin(id: string): void {

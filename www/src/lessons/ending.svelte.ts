@@ -1,7 +1,7 @@
 /** The event that a lesson's step has ended on. The caption tells it for as long as that moment is shown. */
 import { untrack } from 'svelte';
 import type { EventView } from '../core/core';
-import type { Session } from '../session/session.svelte';
+import type { ShownRun } from '../session/shown-run.svelte';
 import type { Step } from './lesson';
 import type { Lessons } from './lessons.svelte';
 
@@ -9,7 +9,7 @@ export class StepEnding {
   #ended: { event: EventView | undefined; run: number; step: number } | undefined = $state.raw();
 
   constructor(
-    private readonly session: Session,
+    private readonly shown: ShownRun,
     lessons: Lessons,
   ) {
     /** The step whose goals were open at the last change: one that is only read again does not end. */
@@ -22,12 +22,12 @@ export class StepEnding {
   }
 
   #end({ endsOn = [] }: Step): void {
-    const { history, run, step } = this.session;
+    const { history, run, step } = this.shown;
     this.#ended = { event: history.past.findLast(({ kind }) => endsOn.includes(kind)), run, step };
   }
 
   get event(): EventView | undefined {
-    const [ended, { run, step, history }] = [this.#ended, this.session];
+    const [ended, { run, step, history }] = [this.#ended, this.shown];
     if (ended?.run !== run || ended.step !== step) return undefined;
     // Another branch has other events at the same step.
     return history.past.findLast(

@@ -55,12 +55,12 @@ export class LessonRuns {
 
   /** The session has opened a run that is not the lesson's. Unknown while the lesson opens one. */
   get replaced(): boolean {
-    return this.#shown !== undefined && this.#shown.opened !== this.session.opened;
+    return this.#shown !== undefined && this.#shown.opened !== this.session.shown.opened;
   }
 
   /** The run that is shown is the one that the lesson begins with. */
   keepShown(): void {
-    this.#shown = { opener: 0, opened: this.session.opened };
+    this.#shown = { opener: 0, opened: this.session.shown.opened };
   }
 
   /** No request has an effect any more. */
@@ -78,7 +78,8 @@ export class LessonRuns {
       const opener = openerOf(lesson, at);
       const shown = this.#shown?.opener;
       if (opener === shown && (toml === undefined || toml === session.toml())) {
-        if (moment && moment.step !== session.step) await session.goTo(moment.time, moment.step);
+        if (moment && moment.step !== session.shown.step)
+          await session.playback.goTo(moment.time, moment.step);
         return true;
       }
       if (shown !== undefined) this.left.set(shown, session.toml());
@@ -88,8 +89,8 @@ export class LessonRuns {
       this.left.delete(opener);
       if (!(await session.open(text, undefined, undefined, "This lesson can't continue")))
         return false;
-      this.#shown = { opener, opened: session.opened };
-      if (shown !== undefined) session.notice = '';
+      this.#shown = { opener, opened: session.shown.opened };
+      if (shown !== undefined) session.feedback.notice = '';
       await this.#runTo(moment?.time ?? opening.at ?? 0, moment?.step);
       return true;
     });
@@ -112,8 +113,8 @@ export class LessonRuns {
 
   async #runTo(time: number, step: number | undefined): Promise<void> {
     const { session } = this;
-    const isBehind = (): boolean => this.#hasSession() && session.time < time;
+    const isBehind = (): boolean => this.#hasSession() && session.shown.time < time;
     for (let tries = 0; tries <= MAX_INTERRUPTIONS && isBehind(); tries += 1)
-      await session.goTo(time, step);
+      await session.playback.goTo(time, step);
   }
 }

@@ -86,7 +86,7 @@ export class Lessons {
   #demo: Demo | undefined;
   /** The lesson that was asked for last. */
   #wanted: LessonEntry | undefined;
-  /** `session.opened` of the run beside which the first lesson is offered. */
+  /** `session.shown.opened` of the run beside which the first lesson is offered. */
   #offeredWith: number | undefined;
   /** The run when the current goal was set. */
   #goalStart: (Moment & { key: string; toml: string; actions: readonly string[] }) | undefined;
@@ -107,13 +107,13 @@ export class Lessons {
       void session.branches.switching;
       untrack(() => this.#update(run));
     });
-    this.#ending = new StepEnding(session, this);
+    this.#ending = new StepEnding(session.shown, this);
     this.picture = new LessonPicture(session, this, () => this.#run());
   }
 
   /** What the caption tells. */
   get present(): EventView | undefined {
-    return this.#ending.event ?? this.#session.present;
+    return this.#ending.event ?? this.#session.shown.present;
   }
 
   /** Starts the lesson in the address, or offers the first one unless there was a visit before. */
@@ -125,7 +125,7 @@ export class Lessons {
       if (!visitedBefore) this.#offerFirst();
     } else if (lessonEntry(id) === undefined) {
       const known = GROUPS.flatMap((group) => group.lessons.map((entry) => entry.id)).join(', ');
-      this.#session.problem = {
+      this.#session.feedback.problem = {
         title: 'This lesson does not exist',
         text: `The address asks for the lesson "${id}"; there are ${known}.`,
       };
@@ -151,9 +151,9 @@ export class Lessons {
   #offerFirst(): void {
     if (!this.isFirstVisit) return;
     this.offered = true;
-    this.#offeredWith = this.#session.opened;
+    this.#offeredWith = this.#session.shown.opened;
     const reducedMotion = matchMedia('(prefers-reduced-motion: reduce)').matches;
-    if (!reducedMotion && !this.#session.playing) this.#session.togglePlay();
+    if (!reducedMotion && !this.#session.playback.playing) this.#session.playback.togglePlay();
   }
 
   beginFirst(): void {
@@ -163,12 +163,12 @@ export class Lessons {
   /** Begins the first lesson with the run that is shown, and does its first step. */
   async crashTheLeader(): Promise<void> {
     await this.begin(FIRST_LESSON, true);
-    const { leader } = this.#session;
+    const { leader } = this.#session.shown;
     if (leader === undefined || this.lesson?.id !== FIRST_LESSON) return;
-    await this.#session.act({ do: 'crash', node: leader.id });
+    await this.#session.actions.act({ do: 'crash', node: leader.id });
     this.#updateNow();
     if (this.stepDone) void this.go(1);
-    if (!this.#session.playing) this.#session.togglePlay();
+    if (!this.#session.playback.playing) this.#session.playback.togglePlay();
   }
 
   decline(): void {
@@ -178,17 +178,17 @@ export class Lessons {
 
   /** With `keepsRun`, the run shown is the lesson's own. */
   async begin(id: string, keepsRun = false): Promise<void> {
-    const { opened } = this.#session;
+    const { opened } = this.#session.shown;
     const lesson = await this.#load(id);
     if (lesson === undefined) return;
     this.isResumed = false;
     const runs = this.#start(new LessonState(lesson));
-    if (keepsRun && opened === this.#session.opened) runs.keepShown();
+    if (keepsRun && opened === this.#session.shown.opened) runs.keepShown();
     await runs.show(0, undefined);
     if (this.#runs !== runs) return;
     setAddress(id, '');
     // Going to the moment at which the lesson begins has cleared it.
-    if (!keepsRun && this.#session.former) this.#session.notice = RUN_CLOSED;
+    if (!keepsRun && this.#session.former) this.#session.feedback.notice = RUN_CLOSED;
   }
 
   /** Where the learner is, for a link; undefined outside a lesson and while its run is opened. */
@@ -240,7 +240,7 @@ export class Lessons {
       const lesson = await entry.load();
       return this.#wanted === entry ? lesson : undefined;
     } catch (error) {
-      this.#session.problem = { title: "This lesson didn't load", text: errorText(error) };
+      this.#session.feedback.problem = { title: "This lesson didn't load", text: errorText(error) };
       return undefined;
     }
   }
@@ -279,7 +279,7 @@ export class Lessons {
   async go(by: number): Promise<void> {
     const [session, state, runs] = [this.#session, this.#state, this.#runs];
     if (state === undefined || runs === undefined) return;
-    const from = { at: state.progress.at, time: session.time };
+    const from = { at: state.progress.at, time: session.shown.time };
     state.openStep(from.at + by);
     const { at } = state.progress;
     const sameRun = openerOf(state.lesson, at) === openerOf(state.lesson, from.at);
@@ -288,8 +288,8 @@ export class Lessons {
     this.#enterStep();
     const begin = this.#begins.get(state.goalKey) ?? this.#begins.get(goalKey(at, 0));
     await runs.show(at, begin);
-    if (sameRun && begin?.step === session.step && Math.abs(from.time - begin.time) > FAR)
-      session.notice = `This step begins at ${formatTime(begin.time)}.`;
+    if (sameRun && begin?.step === session.shown.step && Math.abs(from.time - begin.time) > FAR)
+      session.feedback.notice = `This step begins at ${formatTime(begin.time)}.`;
   }
 
   /** The next step; until this one is done, "Show me". */
@@ -345,7 +345,7 @@ export class Lessons {
     const { goal } = this;
     if (goal === undefined) return;
     const session = this.#session;
-    if (session.step !== this.#goalStart?.step) this.tryAgain();
+    if (session.shown.step !== this.#goalStart?.step) this.tryAgain();
     if (isQuestion(goal)) {
       if ((await this.#stateOnArrival())?.reveal(this.#runNow())) this.#onAnswered();
       return;
@@ -353,14 +353,15 @@ export class Lessons {
     // It begins with the first update, and none comes before the run has arrived.
     this.#demo = new Demo(goal.show ?? [], {
       act: (action) => {
-        if (session.playing) session.togglePlay();
-        void session.act(action);
+        if (session.playback.playing) session.playback.togglePlay();
+        void session.actions.act(action);
       },
       select: (what) => session.select(what),
-      stepBack: () => void session.stepBack(),
-      stepForward: () => void session.stepForward(),
+      stepBack: () => void session.playback.stepBack(),
+      stepForward: () => void session.playback.stepForward(),
       play: () => {
-        if (!session.playing && session.target === undefined) session.togglePlay();
+        if (!session.playback.playing && session.playback.target === undefined)
+          session.playback.togglePlay();
       },
     });
     this.showing = true;
@@ -377,7 +378,7 @@ export class Lessons {
     const state = this.#state;
     if (state === undefined) return;
     this.progress = state.progress;
-    if (!state.stepDone) this.#session.speed = speedOf(state.step);
+    if (!state.stepDone) this.#session.playback.speed = speedOf(state.step);
   }
 
   /** They belong to one run. */
@@ -398,8 +399,9 @@ export class Lessons {
 
   /** An effect that reads this runs for each moment shown. */
   #run(): RunState {
-    const { time, step, nodes, clients, messages, cuts, violations } = this.#session;
-    const { service, details, history, selected, playing, stage } = this.#session;
+    const { time, step, nodes, clients, messages, cuts, violations } = this.#session.shown;
+    const { service, details, history, selected, stage } = this.#session.shown;
+    const { playing } = this.#session.playback;
     const { past } = history;
     return {
       time,
@@ -420,8 +422,8 @@ export class Lessons {
 
   #update(run: RunState): void {
     const [state, runs] = [this.#state, this.#runs];
-    const acted = this.#session.lastByHand !== undefined;
-    if (this.offered && (acted || this.#session.opened !== this.#offeredWith)) this.decline();
+    const acted = this.#session.actions.lastByHand !== undefined;
+    if (this.offered && (acted || this.#session.shown.opened !== this.#offeredWith)) this.decline();
     if (state === undefined || runs === undefined || runs.moving) return;
     if (runs.replaced) {
       this.leave();
@@ -431,7 +433,7 @@ export class Lessons {
       this.#switched = true;
       return;
     }
-    const actions = (this.#session.scenario?.actions ?? []).map(
+    const actions = (this.#session.shown.scenario?.actions ?? []).map(
       ({ time, label }) => `${time} ${label}`,
     );
     this.#followActions(state, actions);
@@ -495,7 +497,7 @@ export class Lessons {
     this.progress = state.progress;
     if (!state.stepDone) return;
     this.#setBeginOf(state.progress.at + 1);
-    if (this.#session.playing) this.#session.togglePlay();
+    if (this.#session.playback.playing) this.#session.playback.togglePlay();
     if (state.progress.over) this.#complete(state.lesson.id);
   }
 

@@ -23,7 +23,9 @@ export class LessonPicture {
   /** In the order of the servers. */
   get notes(): readonly (Note | undefined)[] {
     const { step } = this.#lessons;
-    return step?.note ? this.#session.nodes.map((node) => step.note?.(node, this.#run())) : [];
+    return step?.note
+      ? this.#session.shown.nodes.map((node) => step.note?.(node, this.#run()))
+      : [];
   }
 
   get majorities(): readonly Majority[] {

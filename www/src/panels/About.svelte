@@ -11,12 +11,12 @@ const page = getPage();
 const { session, panel } = page;
 /** On phones, the text lies where events are told. */
 $effect(() => {
-  if (phone.current && session.playing) untrack(panel.close);
+  if (phone.current && session.playback.playing) untrack(panel.close);
 });
-const paragraphs = $derived(session.scenario?.about.split('\n\n') ?? []);
+const paragraphs = $derived(session.shown.scenario?.about.split('\n\n') ?? []);
 </script>
 
-<PanelHeader title={session.scenario?.name ?? ''} />
+<PanelHeader title={session.shown.scenario?.name ?? ''} />
 <PanelBody label="About this scenario">
   {#each paragraphs as paragraph, place (place)}
     <p><Words text={paragraph} /></p>
@@ -26,7 +26,7 @@ const paragraphs = $derived(session.scenario?.about.split('\n\n') ?? []);
       <button class="solid" onclick={() => page.recovery.showFirst()}>Go to the recovery</button>
     </p>
   {/if}
-  {#if session.scenario?.mutants.length}
+  {#if session.shown.scenario?.mutants.length}
     <p>
       <button class="quiet" onclick={() => session.setMutants([])}>Turn the known bug off</button>
     </p>

@@ -57,7 +57,7 @@ const failed = ({ violations }: SideView): string =>
   {:else}
     <p data-parted={split}>
       They split at {formatTime(split)}.
-      <button class="link" onclick={() => void session.goTo(split - 1)}>Go there</button>
+      <button class="link" onclick={() => void session.playback.goTo(split - 1)}>Go there</button>
     </p>
     {#each sides as { side, current } (current)}
       <div data-side={current ? 'ours' : 'theirs'}>
@@ -108,7 +108,10 @@ const failed = ({ violations }: SideView): string =>
           {#each side.events as event (event.id)}
             <li>
               {#if current}
-                <button class="link num" onclick={() => void session.goTo(event.time, event.step)}>
+                <button
+                  class="link num"
+                  onclick={() => void session.playback.goTo(event.time, event.step)}
+                >
                   {formatTime(event.time)}
                 </button>
               {:else}

@@ -40,7 +40,7 @@ const ready = (field: HTMLInputElement): void => field.select();
   <p class="soft">Change something in the past, and a new branch begins. The old one stays here.</p>
   <ul>
     {#each list as branch (branch.id)}
-      {@const head = branch.shown ? session.headTime : branch.head}
+      {@const head = branch.shown ? session.shown.headTime : branch.head}
       <li data-branch={branch.id}>
         {#if renamed === branch.id}
           <form class="row" onsubmit={accept}>

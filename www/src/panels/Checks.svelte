@@ -18,25 +18,29 @@ import PanelHeader from '../ui/PanelHeader.svelte';
 
 const { session, lessons, panel, rules } = getPage();
 
-const all = $derived(checkResults(session.catalogue.checks, session.rules, session.violations));
+const all = $derived(
+  checkResults(session.catalogue.checks, session.shown.rules, session.shown.violations),
+);
 const failed = $derived(all.filter((one) => isFailed(one.standing)));
 const passed = $derived(all.filter((one) => one.standing === 'holds'));
 const idle = $derived(all.filter((one) => one.standing === 'nothing'));
 const alerts = $derived(
-  session.nodes
+  session.shown.nodes
     .flatMap((node) => node.alerts.map((alert) => ({ ...alert, node: node.id })))
     .sort((a, b) => Number(a.severity !== 'critical') - Number(b.severity !== 'critical')),
 );
 const bugs = $derived(
   lessons.hidesBug
     ? []
-    : (session.scenario?.mutants ?? []).map(
+    : (session.shown.scenario?.mutants ?? []).map(
         (name) =>
           session.catalogue.mutants.find((one) => one.name === name) ?? { name, description: name },
       ),
 );
 const unmet = $derived(unmetExpectations(session));
-const otherExpectations = $derived(session.expectations.filter((one) => !unmet.includes(one)));
+const otherExpectations = $derived(
+  session.shown.expectations.filter((one) => !unmet.includes(one)),
+);
 /** The same comes first as in the header's button that opens this panel. */
 const about = $derived.by(() => {
   if (failed.length === 0 && unmet.length > 0)
@@ -84,7 +88,7 @@ let opened = $state<string>();
         {#if first}
           <button
             class={place === 0 ? 'solid' : 'quiet'}
-            onclick={() => session.goTo(first.time, first.step)}
+            onclick={() => session.playback.goTo(first.time, first.step)}
           >
             Show
           </button>
@@ -109,7 +113,7 @@ let opened = $state<string>();
       <p>Found: {one.found}</p>
     </section>
   {/each}
-  {#if session.connections?.hasRedisCommands}
+  {#if session.shown.connections?.hasRedisCommands}
     <section class="note" aria-label="Not checked">
       <b>The replies of Redis commands are not checked</b>
       <p>

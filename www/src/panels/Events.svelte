@@ -42,7 +42,7 @@ function release({ pointerType }: PointerEvent): void {
 /** Single requests and their answers belong to the story; those of a workload are details. */
 function singleRequests(events: readonly EventView[]): ReadonlySet<number> {
   const sent = new Set(
-    session.markers.filter(({ kind }) => kind === 'request').map(({ time }) => time),
+    session.shown.markers.filter(({ kind }) => kind === 'request').map(({ time }) => time),
   );
   const found = new Set<number>();
   const waiting = new Set<string>();
@@ -56,8 +56,8 @@ function singleRequests(events: readonly EventView[]): ReadonlySet<number> {
 }
 
 $effect(() => {
-  const known = session.history;
-  const { moving } = session;
+  const known = session.shown.history;
+  const { moving } = session.playback;
   const rowCount = moving ? ROWS_RUNNING : ROWS_BEFORE + more;
   void weight;
   if (moving && (held || performance.now() - drawnAt < UPDATE_EVERY)) return;
@@ -94,10 +94,10 @@ let causes: ReadonlySet<number> = $state.raw(new Set());
 $effect(() => {
   const event = current;
   causes = new Set();
-  if (event === undefined || session.moving) return undefined;
+  if (event === undefined || session.playback.moving) return undefined;
   let wanted = true;
   const timer = setTimeout(async () => {
-    const answer = await session.ask('why', event, MAX_CAUSES);
+    const answer = await session.queue.ask('why', event, MAX_CAUSES);
     if (wanted && answer !== REPLACED) causes = new Set(answer?.causes.map(({ step }) => step));
   }, 150);
   return () => {
@@ -105,7 +105,7 @@ $effect(() => {
     clearTimeout(timer);
   };
 });
-const hidden = $derived(session.history.past.length > past.length);
+const hidden = $derived(session.shown.history.past.length > past.length);
 const rest = ({ caption, place }: EventView): string =>
   caption.startsWith(place) ? caption.slice(place.length) : ` ${caption}`;
 const named = ({ caption, place }: EventView): string => (caption.startsWith(place) ? place : '');
@@ -133,7 +133,7 @@ function onkeydown(event: KeyboardEvent): void {
 <!-- svelte-ignore a11y_no_noninteractive_element_interactions -->
 <ol
   bind:this={list}
-  class:moving={session.moving}
+  class:moving={session.playback.moving}
   aria-label="Events"
   data-arrows
   {onkeydown}
@@ -147,7 +147,7 @@ function onkeydown(event: KeyboardEvent): void {
     <li>
       <button
         class="event"
-        class:coming={event.step > session.step}
+        class:coming={event.step > session.shown.step}
         class:cause={causes.has(event.step)}
         tabindex={event.id === current ? 0 : -1}
         aria-current={event.id === current ? 'step' : undefined}

@@ -31,7 +31,7 @@ const open = (found: FailureView): void => {
   void session.open(found.toml, { time: found.time, step: found.step });
 };
 async function start(): Promise<void> {
-  const firstSeed = seed === '' ? await session.library('freshSeed') : Number(seed);
+  const firstSeed = seed === '' ? await session.queue.library('freshSeed') : Number(seed);
   search.start({ modes: selectedModes, mutants: [...bugs], firstSeed }, open);
 }
 $effect(() => {

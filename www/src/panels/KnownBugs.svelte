@@ -11,7 +11,7 @@ import SearchProgress from './SearchProgress.svelte';
 
 const { session, search } = getPage();
 const { subjects, modes, coverage } = $derived(session.catalogue);
-const on = $derived(session.scenario?.mutants ?? []);
+const on = $derived(session.shown.scenario?.mutants ?? []);
 const trial = new ScenarioTrial();
 let find = $state('');
 onDestroy(() => trial.stop());
@@ -32,7 +32,8 @@ const shown = $derived(
 
 // The open scenario is run to its end with the bugs that are on, whenever either changes.
 $effect(() => {
-  if (session.scenario && !session.recording && on.length > 0) trial.start(session.toml());
+  if (session.shown.scenario && !session.shown.recording && on.length > 0)
+    trial.start(session.toml());
   else trial.stop();
 });
 
@@ -70,12 +71,12 @@ function findRun(name: string): void {
         <p>
           <b class="bad">{broken.check}</b> fails at {formatTime(broken.time)}: {broken.sentence}
         </p>
-        <button class="quiet" onclick={() => void session.goTo(broken.time, broken.step)}>
+        <button class="quiet" onclick={() => void session.playback.goTo(broken.time, broken.step)}>
           Show the failure
         </button>
       {:else if search.found && search.found.toml === session.toml()}
         <p>{search.found.description}</p>
-      {:else if trial.report?.over && session.connections?.hasRedisCommands}
+      {:else if trial.report?.over && session.shown.connections?.hasRedisCommands}
         <p>
           No check fails in this scenario, but only a search checks the replies of Redis commands.
         </p>

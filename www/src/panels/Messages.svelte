@@ -9,10 +9,10 @@ const { session } = page;
 const ROWS = 60;
 </script>
 
-<PanelHeader title="Messages" about="{session.messages.length} in flight" />
+<PanelHeader title="Messages" about="{session.shown.messages.length} in flight" />
 <PanelBody label="Messages">
   <ul>
-    {#each session.messages.slice(0, ROWS) as message (message.id)}
+    {#each session.shown.messages.slice(0, ROWS) as message (message.id)}
       <li>
         <button onclick={() => page.openMessage(message.id)}>
           <b>{message.from} to {message.to}</b>
@@ -24,8 +24,8 @@ const ROWS = 60;
       <li class="soft">No messages</li>
     {/each}
   </ul>
-  {#if session.messages.length > ROWS}
-    <p class="soft">{session.messages.length - ROWS} more</p>
+  {#if session.shown.messages.length > ROWS}
+    <p class="soft">{session.shown.messages.length - ROWS} more</p>
   {/if}
 </PanelBody>
 

@@ -15,7 +15,7 @@ let busy = $state(false);
 
 /** Another scenario needs another test. */
 $effect(() => {
-  void session.opened;
+  void session.shown.opened;
   made = undefined;
 });
 
@@ -25,7 +25,7 @@ async function make(): Promise<void> {
   made = undefined;
   try {
     session.checkIsScenario();
-    const test = ofOpenRun(await session.ask('asTest'));
+    const test = ofOpenRun(await session.queue.ask('asTest'));
     checkSavable(test.toml);
     made = test;
     name = made.name;

@@ -45,7 +45,7 @@ const tables = $derived.by(() => {
     settings.drafts.has(path) || settings.refusals.has(path);
   const sorted = [
     { name: 'not_at_default', about: '', settings: settings.all.filter(isFirst) },
-    ...session.settings.map((table) => ({
+    ...session.shown.settings.map((table) => ({
       ...table,
       settings: table.settings.filter((one) => !isFirst(one)),
     })),

@@ -17,9 +17,9 @@ let pasted = $state('');
 let fingerprint = $state('');
 
 $effect(() => {
-  void [session.opened, session.step];
-  if (!session.moving)
-    session.ask('fingerprint').then((one) => (fingerprint = one === REPLACED ? '' : one));
+  void [session.shown.opened, session.shown.step];
+  if (!session.playback.moving)
+    session.queue.ask('fingerprint').then((one) => (fingerprint = one === REPLACED ? '' : one));
 });
 
 async function showResult(row: string, action: () => Promise<string>): Promise<void> {
@@ -32,7 +32,7 @@ async function showResult(row: string, action: () => Promise<string>): Promise<v
 }
 
 async function embed(): Promise<string> {
-  const name = (session.scenario?.name ?? '').replaceAll(/[&<>"]/g, '');
+  const name = (session.shown.scenario?.name ?? '').replaceAll(/[&<>"]/g, '');
   const text = `<iframe src="${scenarios.link(true)}" title="Flotilla: ${name}" width="400" height="480" loading="lazy"></iframe>`;
   return (await copy(text)) ? 'Copied' : text;
 }
@@ -44,7 +44,10 @@ async function picture(): Promise<string> {
 }
 async function events(): Promise<string> {
   const { parts, until } = await traceJsonLines(session);
-  save(`${stem(session.scenario?.name ?? '')}.jsonl`, new Blob(parts, { type: 'text/plain' }));
+  save(
+    `${stem(session.shown.scenario?.name ?? '')}.jsonl`,
+    new Blob(parts, { type: 'text/plain' }),
+  );
   return until === undefined ? 'Saved' : `Saved up to event ${until}. The rest is too long.`;
 }
 async function open(): Promise<void> {
@@ -73,7 +76,7 @@ async function open(): Promise<void> {
 
 <PanelHeader title="Share" />
 <PanelBody label="Share">
-  {#if session.recording}
+  {#if session.shown.recording}
     <p class="soft">To share a recording, pass on its file. It holds keys and values.</p>
   {:else}
     {@render row(
@@ -83,7 +86,7 @@ async function open(): Promise<void> {
       'Copy link',
       () => scenarios.share(),
     )}
-    {#if !session.moving && fingerprint !== ''}
+    {#if !session.playback.moving && fingerprint !== ''}
       <p class="soft small">
         The same run has the same fingerprint everywhere:
         <code data-fingerprint>{fingerprint}</code>
@@ -99,7 +102,7 @@ async function open(): Promise<void> {
     {@render row(
       'file',
       'Scenario file',
-      `Text that you can read and change, with ${formatCount(session.scenario?.actions.length ?? 0, 'action')}.`,
+      `Text that you can read and change, with ${formatCount(session.shown.scenario?.actions.length ?? 0, 'action')}.`,
       'Save file',
       async () => {
         session.checkIsScenario();

@@ -19,6 +19,7 @@ const NOT_EXPLAINED: ReadonlySet<MarkerKind> = new Set(['request', 'violation', 
 
 /** Why an event happened: the reason with its numbers, and what led to it, newest first. */
 const { focus, session, panel } = getPage();
+const { shown } = session;
 onMount(() => focus.watch());
 /** The most important event of a cause; a vote rather than the new term before it. */
 const first = ({ events }: CauseView): EventView | undefined =>
@@ -28,7 +29,7 @@ const first = ({ events }: CauseView): EventView | undefined =>
 const answer = $derived(focus.answer);
 /** The cause that was clicked, while its moment is shown: then the panel explains it. */
 const chosen = $derived(
-  answer?.causes.find((cause) => cause.step === session.step && first(cause)?.id === focus.event),
+  answer?.causes.find((cause) => cause.step === shown.step && first(cause)?.id === focus.event),
 );
 const event = $derived(chosen ? first(chosen) : answer?.event);
 const origin = $derived(chosen ? chosen.origin : answer?.origin);
@@ -37,9 +38,9 @@ const commit = $derived(chosen ? undefined : answer?.commit);
 const action = $derived.by(() => {
   const { time, weight, kind, place } = event ?? {};
   if (time === undefined || (weight !== 'story' && kind !== 'asks')) return undefined;
-  return session.scenario?.actions.findLast((one) => {
+  return shown.scenario?.actions.findLast((one) => {
     const isNow = one.time <= time && one.time + ACTION_WAITS >= time;
-    return isNow && (place === 'world' || session.actionFacts.get(one.id)?.place === place);
+    return isNow && (place === 'world' || shown.actionFacts.get(one.id)?.place === place);
   });
 });
 const question = $derived(answer ? (focus.question ?? answer.event.caption) : 'Why?');
@@ -47,11 +48,11 @@ const question = $derived(answer ? (focus.question ?? answer.event.caption) : 'W
 const detail = $derived(chosen || focus.question ? (event?.caption ?? '') : '');
 /** The last key events besides this one: the reader may mean one of them. */
 const others = $derived(
-  session.markers
-    .filter(({ time, kind }) => time <= session.time && !NOT_EXPLAINED.has(kind))
+  shown.markers
+    .filter(({ time, kind }) => time <= shown.time && !NOT_EXPLAINED.has(kind))
     .slice(-KEY_EVENTS)
     .flatMap(({ time, node, label }) => {
-      const found = session.history.past.findLast(
+      const found = shown.history.past.findLast(
         (one) =>
           one.time === time &&
           one.weight === 'story' &&
@@ -66,7 +67,7 @@ const others = $derived(
 /** Then there is nothing left to explain. */
 function takeBack(id: number): void {
   panel.back();
-  void session.removeAction(id);
+  void session.actions.removeAction(id);
 }
 </script>
 
@@ -92,7 +93,7 @@ function takeBack(id: number): void {
 <PanelBody label="Why?">
   {#if answer && event}
     <div data-why={event.id} data-kind={event.kind}>
-      {#if event.step > session.step}
+      {#if event.step > shown.step}
         <p class="soft">This happens later, at {formatTime(event.time)}.</p>
       {/if}
       {#if origin}
@@ -101,7 +102,7 @@ function takeBack(id: number): void {
       {#if commit}
         {@const { index, term, voters } = commit}
         <p>{detail} {@render rule()}</p>
-        {#if event.step < session.step}
+        {#if event.step < shown.step}
           <p class="soft">At {formatTime(event.time)}:</p>
         {/if}
         <ul>
@@ -158,7 +159,7 @@ function takeBack(id: number): void {
         <li>
           <button
             data-cause={cause.step}
-            aria-current={cause.step === session.step ? 'step' : undefined}
+            aria-current={cause.step === shown.step ? 'step' : undefined}
             onclick={() => focus.select(first(cause)?.id ?? firstEventOf(cause.step), cause.time)}
           >
             <span class="what" class:origin={cause.origin}>
@@ -166,7 +167,7 @@ function takeBack(id: number): void {
               {#if times > 1}
                 <span class="soft small">{times} times since {formatTime(since)}</span>
               {/if}
-              {#if cause.step === session.step}
+              {#if cause.step === shown.step}
                 {#each cause.leadsTo as reason, place (place)}
                   <span class="soft small" data-way={reason.kind}>{reason.sentence}</span>
                 {/each}

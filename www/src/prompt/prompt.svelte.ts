@@ -28,7 +28,7 @@ export class Prompt {
     // The page itself tells if the core doesn't load.
     this.#loaded = this.#load().catch(() => undefined);
     $effect(() => {
-      void session.run;
+      void session.shown.run;
       untrack(() => {
         this.#terminals.clear();
         this.#pausesAgain = false;
@@ -36,18 +36,18 @@ export class Prompt {
       });
     });
     $effect(() => {
-      void [session.connections, session.branches.switching, session.underway];
+      void [session.shown.connections, session.branches.switching, session.playback.underway];
       untrack(() => void this.#advance());
     });
     $effect(() => {
-      if (!session.playing) [this.#pausesAgain, session.slowUntil] = [false, 0];
+      if (!session.playback.playing) [this.#pausesAgain, session.playback.slowUntil] = [false, 0];
     });
   }
 
   async #load(): Promise<void> {
     const [rows, lacking] = await Promise.all([
-      this.session.library('redisCommands'),
-      this.session.library('realServerCommands'),
+      this.session.queue.library('redisCommands'),
+      this.session.queue.library('realServerCommands'),
     ]);
     this.commands = rows.map((row) => ({ ...row, runsHere: !lacking.includes(row.name) }));
   }
@@ -83,13 +83,13 @@ export class Prompt {
   /** Goes to the next change at the client's prompt at once. */
   async skip(client: number): Promise<void> {
     const stops = { message: false, recovery: false, reply: client };
-    await this.session.way('runUntilStop', this.session.time + MAX_WAIT, stops);
+    await this.session.playback.way('runUntilStop', this.session.shown.time + MAX_WAIT, stops);
   }
 
   #nextToSend(): Terminal | undefined {
     const all = [...this.#terminals.values()];
     for (const terminal of all) terminal.dropOutdated();
-    return this.session.underway ? undefined : all.find((terminal) => terminal.canAdvance);
+    return this.session.playback.underway ? undefined : all.find((terminal) => terminal.canAdvance);
   }
 
   /** Sends the lines that wait for nothing, and then starts or stops time. */
@@ -108,19 +108,23 @@ export class Prompt {
     }
     this.#isFollowing ||= last !== undefined;
     if (!this.#isFollowing) return;
-    const expecting = session.connections?.prompts.find((prompt) => prompt.expectsMore);
+    const expecting = session.shown.connections?.prompts.find((prompt) => prompt.expectsMore);
     if (expecting === undefined) return this.#stopFollowing();
-    session.awaitedClient = expecting.client;
+    session.playback.awaitedClient = expecting.client;
     if (!last?.state?.expectsMore) return;
-    session.slowUntil = last.ahead.length === 0 ? session.time + SLOW_FOR : 0;
-    if (session.playing) return;
-    session.togglePlay();
+    session.playback.slowUntil = last.ahead.length === 0 ? session.shown.time + SLOW_FOR : 0;
+    if (session.playback.playing) return;
+    session.playback.togglePlay();
     this.#pausesAgain = true;
   }
 
   #stopFollowing(): void {
     const { session } = this;
-    [this.#isFollowing, session.awaitedClient, session.slowUntil] = [false, undefined, 0];
-    if (this.#pausesAgain && session.playing) session.togglePlay();
+    [this.#isFollowing, session.playback.awaitedClient, session.playback.slowUntil] = [
+      false,
+      undefined,
+      0,
+    ];
+    if (this.#pausesAgain && session.playback.playing) session.playback.togglePlay();
   }
 }

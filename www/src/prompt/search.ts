@@ -2,16 +2,17 @@
 import SquareTerminal from '@lucide/svelte/icons/square-terminal';
 import type { Page } from '../app/page.svelte';
 import type { SearchResult } from '../commands/search';
+import type { ShownRun } from '../session/shown-run.svelte';
 import { commandOf } from './help';
 
 /** Opens the prompt of the selected client, or else of one that does nothing else. */
-export function openPrompt({ session, panel }: Page, client = promptClient(session)): void {
+export function openPrompt({ session, panel }: Page, client = promptClient(session.shown)): void {
   if (client === undefined) return;
   panel.clientTab = 'command';
   session.select({ client });
 }
 
-function promptClient({ selected, clients }: Page['session']): number | undefined {
+function promptClient({ selected, clients }: ShownRun): number | undefined {
   if (selected && 'client' in selected) return selected.client;
   const idle = clients.find((one) => one.current == null && !one.hasWorkload && !one.paused);
   return (idle ?? clients[0])?.id;
@@ -26,7 +27,7 @@ export function withRedisCommand(
 ): SearchResult[] {
   const line = text.trim();
   const row = commandOf(page.prompt.commands, line);
-  const client = promptClient(page.session);
+  const client = promptClient(page.session.shown);
   if (row === undefined || client === undefined) return found;
   const offer: SearchResult = {
     name: `Send from c${client}: ${line}`,

@@ -42,7 +42,7 @@ export class Terminal {
 
   // No `$derived`: it would end with the card that opened this prompt.
   get state(): PromptState | undefined {
-    return this.session.connections?.prompts.find(({ client }) => client === this.client);
+    return this.session.shown.connections?.prompts.find(({ client }) => client === this.client);
   }
 
   get label(): string {
@@ -51,14 +51,14 @@ export class Terminal {
 
   get lines(): Line[] {
     return [...this.#transcript.filter(({ step }) => step > this.#clearedAt), ...this.#own]
-      .filter(({ step }) => step <= this.session.step)
+      .filter(({ step }) => step <= this.session.shown.step)
       .sort((a, b) => a.step - b.step);
   }
 
   /** The next line waits until the reader agrees to raise the level. */
   get asksForLevel(): boolean {
     const row = commandOf(this.table(), this.ahead[0] ?? '');
-    const { connections, isReplay } = this.session;
+    const { connections, isReplay } = this.session.shown;
     const needsLevel = row?.runsHere === true && row.name !== 'config';
     return needsLevel && connections?.level === 1 && !isReplay && !this.state?.open;
   }
@@ -68,26 +68,27 @@ export class Terminal {
   }
 
   async read(): Promise<void> {
-    const lines = await this.session.ask('transcript', this.client);
+    const lines = await this.session.queue.ask('transcript', this.client);
     if (lines !== REPLACED) this.#transcript = lines.map(printed);
   }
 
   type(lines: readonly string[]): void {
     // A new line is another answer to the question.
     this.ahead = [...(this.asksForLevel ? [] : this.ahead), ...lines];
-    this.#sentAt = Math.min(this.#sentAt, this.session.step);
+    this.#sentAt = Math.min(this.#sentAt, this.session.shown.step);
   }
 
   /** Lines were typed to follow a command, not for an earlier moment or another branch. */
   dropOutdated(): void {
-    const { step, branches } = this.session;
+    const { step } = this.session.shown;
+    const { branches } = this.session;
     if (this.ahead.length > 0 && (step < this.#sentAt || branches.switching)) this.ahead = [];
   }
 
   /** Runs the next typed line. */
   async advance(): Promise<void> {
     const { session, label, client } = this;
-    const { step } = session;
+    const { step } = session.shown;
     const [input = '', ...later] = this.ahead;
     this.ahead = later;
     this.#own = this.#own.filter((line) => line.step <= step);
@@ -99,18 +100,19 @@ export class Terminal {
     const help = /^(?:help|\?)(?:\s+(.*))?$/i.exec(input);
     if (help) print({ output: helpText(this.table(), help[1] ?? '') });
     else if (input.toLowerCase() === 'clear') [this.#own, this.#clearedAt] = [[], step];
-    else if (!(await session.library('canSend', input)))
+    else if (!(await session.queue.library('canSend', input)))
       print({ output: 'Invalid argument(s)', isError: true });
-    else if (await session.act({ do: 'send', client, lines: [input] })) this.#sentAt = session.step;
+    else if (await session.actions.act({ do: 'send', client, lines: [input] }))
+      this.#sentAt = session.shown.step;
     else {
       this.ahead = [];
-      print({ note: `Not sent: ${session.notice || session.problem?.text}` });
+      print({ note: `Not sent: ${session.feedback.notice || session.feedback.problem?.text}` });
     }
   }
 
   /** As Ctrl-C in `redis-cli`. */
   async close(): Promise<void> {
     this.ahead = [];
-    await this.session.act({ do: 'close', client: this.client });
+    await this.session.actions.act({ do: 'close', client: this.client });
   }
 }

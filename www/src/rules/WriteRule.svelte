@@ -16,7 +16,7 @@ const ERROR_AFTER = 900;
 const MAX_CHARACTERS = 2_000;
 
 let infos: readonly RuleInfo[] = $state.raw([]);
-void session.library('ruleInfos').then((all) => {
+void session.queue.library('ruleInfos').then((all) => {
   infos = all;
 });
 const about = $derived(RULES.find(({ name }) => name === rules.shown) ?? RULES[0]);
@@ -31,7 +31,7 @@ let error: RuleError | undefined = $state.raw();
 /** Shows the error of the field, and returns whether it holds a rule. */
 async function check(): Promise<boolean> {
   const [name, checked] = [rules.shown, text];
-  const found = await session.library('ruleError', name, checked);
+  const found = await session.queue.library('ruleError', name, checked);
   if (name !== rules.shown || checked !== text) return false;
   error = found ?? undefined;
   return found === null && checked.trim() !== '';

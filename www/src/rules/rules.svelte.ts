@@ -53,18 +53,19 @@ export class OwnRules {
     this.#panel = panel;
     this.#session = session;
     $effect(() => {
-      void session.scenario;
+      void session.shown.scenario;
       untrack(() => {
         // Most runs have no rules, and need not wait for an answer of the core.
         if (!session.toml().includes('[rules]')) this.inRun = NONE;
-        else void session.ask('rules').then((texts) => texts !== REPLACED && this.#adopt(texts));
+        else
+          void session.queue.ask('rules').then((texts) => texts !== REPLACED && this.#adopt(texts));
       });
     });
   }
 
   /** The name of the run that an opened failure has replaced. */
   get replaced(): string | undefined {
-    return this.#before?.opened === this.#session.opened ? this.#before.name : undefined;
+    return this.#before?.opened === this.#session.shown.opened ? this.#before.name : undefined;
   }
 
   /** A rule that comes with a run fills its field. */
@@ -122,9 +123,9 @@ export class OwnRules {
   /** Opens a run that the test has found, at one of its steps. */
   async show({ toml }: { toml: string }, at: { time: number; step: number }): Promise<void> {
     const session = this.#session;
-    const open = { name: session.scenario?.name ?? '', toml: session.toml() };
+    const open = { name: session.shown.scenario?.name ?? '', toml: session.toml() };
     const before = this.replaced === undefined ? open : this.#before;
-    const opened = session.opened + 1;
+    const opened = session.shown.opened + 1;
     const done = await session.open(toml, { time: at.time, step: at.step });
     if (done) this.#before = before && { ...before, opened };
   }

@@ -2,63 +2,77 @@
 
 import type { Action, ActionView } from '../core/core';
 import type { Args } from '../engine/protocol';
-import { Branches } from './branches.svelte';
-import { withoutProxies } from './command-queue.svelte';
-import { Playback } from './playback.svelte';
+import type { Branches } from './branches.svelte';
+import { type CommandQueue, withoutProxies } from './command-queue.svelte';
+import type { Feedback } from './feedback.svelte';
+import type { Playback } from './playback.svelte';
+import type { ShownRun } from './shown-run.svelte';
 
 /** An action by hand waits for what happens in the same instant: so long at most, in microseconds. */
 export const ACTION_WAITS = 10;
 
-export class Actions extends Playback {
+export class Actions {
   /** Of a live recording: carries out an action on the real cluster, or says why it can't. */
   actOnCluster: ((action: Action) => Promise<boolean>) | undefined = $state.raw();
-  readonly branches = new Branches(this);
   /** Actions that the scenario file lacks, because the core has not answered them yet. */
   pending: readonly Action[] = [];
+  /** The one of them that the core is working on. */
+  current: Action | undefined;
+
+  constructor(
+    private readonly shown: ShownRun,
+    private readonly queue: CommandQueue,
+    private readonly playback: Playback,
+    private readonly branches: Branches,
+    private readonly feedback: Feedback,
+  ) {}
 
   /** Several actions are one change by hand. Stops at the first one that fails. */
   async act(...actions: Action[]): Promise<boolean> {
-    if (this.isHeld()) return false;
-    this.notice = '';
-    this.left = undefined;
+    if (this.playback.isHeld()) return false;
+    this.feedback.clear();
     for (const action of actions) if (!(await this.#actOnce(action))) return false;
     return true;
   }
 
   async #actOnce(action: Action): Promise<boolean> {
-    if (this.isReplay && action.do !== 'simulate') {
+    if (this.shown.isReplay && action.do !== 'simulate') {
       if (this.actOnCluster) return this.actOnCluster(action);
-      this.notice = 'This is a recording. Continue as a simulation to change something.';
+      this.feedback.notice = 'This is a recording. Continue as a simulation to change something.';
       return false;
     }
     const copy = withoutProxies(action);
     this.pending = [...this.pending, copy];
-    this.atStep = !this.playing;
-    const done = await this.runCommand("That isn't possible", async () => {
-      this.currentAction = copy;
-      const update = await this.engine.go(this.updateOptions(), 'act', copy).finally(() => {
-        this.currentAction = undefined;
+    this.shown.atStep = !this.playback.playing;
+    const done = await this.queue
+      .runCommand("That isn't possible", async () => {
+        this.current = copy;
+        const update = await this.queue.engine
+          .go(this.playback.updateOptions(), 'act', copy)
+          .finally(() => {
+            this.current = undefined;
+          });
+        this.feedback.problem = undefined;
+        const left = update.result;
+        const before = this.#byHand;
+        this.playback.show(update);
+        if (left !== undefined) {
+          this.feedback.left = left;
+          const dropped = before.filter(({ id }) => this.#byHand.every((one) => one.id !== id));
+          this.feedback.notice = branchNotice(left, dropped);
+          void this.branches.refresh();
+        }
+        return true;
+      })
+      .finally(() => {
+        this.pending = this.pending.filter((one) => one !== copy);
       });
-      this.problem = undefined;
-      const left = update.result;
-      const before = this.#byHand;
-      this.show(update);
-      if (left !== undefined) {
-        this.left = left;
-        const dropped = before.filter(({ id }) => this.#byHand.every((one) => one.id !== id));
-        this.notice = branchNotice(left, dropped);
-      }
-      if (left !== undefined) void this.branches.refresh();
-      return true;
-    }).finally(() => {
-      this.pending = this.pending.filter((one) => one !== copy);
-    });
     return done ?? false;
   }
 
   /** The run continues without the action; the old one stays as a branch. */
   removeAction(id: number): Promise<void> {
-    const removed = this.scenario?.actions.find((action) => action.id === id);
+    const removed = this.shown.scenario?.actions.find((action) => action.id === id);
     return this.#changeActions(`Taken back: "${removed?.label}".`, 'removeAction', id);
   }
 
@@ -66,17 +80,19 @@ export class Actions extends Playback {
     return this.#changeActions('', 'moveAction', id, time);
   }
 
-  readonly #byHand = $derived(this.scenario?.actions.filter((action) => action.byHand) ?? []);
+  readonly #byHand = $derived.by(
+    () => this.shown.scenario?.actions.filter((action) => action.byHand) ?? [],
+  );
   /** What was done last by hand. */
   readonly lastByHand = $derived(this.#byHand.toSorted((a, b) => a.id - b.id).at(-1));
   /** What was done by hand after the moment shown: it happens again, unless something is changed. */
-  readonly comesAgain = $derived(
-    this.#byHand.find(({ time }) => time > this.time && time <= this.headTime),
+  readonly comesAgain = $derived.by(() =>
+    this.#byHand.find(({ time }) => time > this.shown.time && time <= this.shown.headTime),
   );
 
   async undo(): Promise<void> {
     const last = this.lastByHand;
-    if (last === undefined) this.notice = 'There is nothing to take back.';
+    if (last === undefined) this.feedback.notice = 'There is nothing to take back.';
     else await this.removeAction(last.id);
   }
 
@@ -85,19 +101,19 @@ export class Actions extends Playback {
     method: M,
     ...args: Args<M>
   ): Promise<void> {
-    const wanted = this.target ?? this.time;
-    const { playing, opened } = this;
-    const changed = this.go(method, ...args);
+    const wanted = this.playback.target ?? this.shown.time;
+    const [{ playing }, { opened }] = [this.playback, this.shown];
+    const changed = this.playback.go(method, ...args);
     // Both at once, so that nothing is asked of the run before it has come this far again.
-    const shown = this.goTo(wanted);
+    const shown = this.playback.goTo(wanted);
     const left = await changed;
     await shown;
-    if (opened !== this.opened) return;
-    this.left = left;
+    if (opened !== this.shown.opened) return;
+    this.feedback.left = left;
     // The visitor may have done something else meanwhile.
-    if (this.notice === '') this.notice = says || branchNotice(left);
+    if (this.feedback.notice === '') this.feedback.notice = says || branchNotice(left);
     if (left !== undefined) void this.branches.refresh();
-    if (playing && !this.playing) this.togglePlay();
+    if (playing && !this.playback.playing) this.playback.togglePlay();
   }
 }
 

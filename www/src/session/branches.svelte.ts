@@ -2,8 +2,11 @@
 
 import type { BranchComparison, BranchView } from '../core/core';
 import { errorText } from '../core/error-text';
+import type { CommandQueue } from './command-queue.svelte';
+import type { Feedback } from './feedback.svelte';
 import type { Playback } from './playback.svelte';
 import { REPLACED } from './replaced';
+import type { ShownRun } from './shown-run.svelte';
 
 export class Branches {
   list: readonly BranchView[] = $state.raw([]);
@@ -12,12 +15,17 @@ export class Branches {
   /** Whether either of them has Redis commands, whose replies no check judges. */
   comparesRedisCommands = $state(false);
   /** The branch that was just left, by an action in the past. */
-  readonly left = $derived.by(() => this.list.find((branch) => branch.name === this.session.left));
+  readonly left = $derived.by(() => this.list.find((branch) => branch.name === this.feedback.left));
 
   /** Another branch is being opened: the moments shown on the way are not the visitor's. */
   switching = $state(false);
 
-  constructor(private readonly session: Playback) {}
+  constructor(
+    private readonly shown: ShownRun,
+    private readonly queue: CommandQueue,
+    private readonly playback: Playback,
+    private readonly feedback: Feedback,
+  ) {}
 
   /** For another run. */
   reset(): void {
@@ -26,7 +34,7 @@ export class Branches {
   }
 
   async refresh(): Promise<void> {
-    const list = await this.session.ask('branches');
+    const list = await this.queue.ask('branches');
     if (list !== REPLACED) this.list = list;
   }
 
@@ -39,25 +47,25 @@ export class Branches {
   }
 
   async #switchTo(id: number): Promise<void> {
-    const { session } = this;
-    const { seeks } = session;
-    session.playing = false;
-    const branch = await session.go('switchBranch', id);
+    const { playback } = this;
+    const { seeks } = playback;
+    playback.playing = false;
+    const branch = await playback.go('switchBranch', id);
     if (branch === undefined) return;
     this.comparison = undefined;
     await this.refresh();
     // The reader may choose another moment at any point of this.
-    if (session.seeks !== seeks) return;
-    await session.goTo(branch.head);
-    if (session.seeks !== seeks + 1 || session.time !== branch.head) return;
-    await session.goTo(branch.left, branch.leftStep);
-    session.notice = `This is "${branch.name}", where it was left.`;
+    if (playback.seeks !== seeks) return;
+    await playback.goTo(branch.head);
+    if (playback.seeks !== seeks + 1 || this.shown.time !== branch.head) return;
+    await playback.goTo(branch.left, branch.leftStep);
+    this.feedback.notice = `This is "${branch.name}", where it was left.`;
   }
 
   /** Returns why the name is refused. */
   async rename(id: number, name: string): Promise<string | undefined> {
     try {
-      await this.session.ask('renameBranch', id, name);
+      await this.queue.ask('renameBranch', id, name);
     } catch (error) {
       return errorText(error);
     }
@@ -66,15 +74,15 @@ export class Branches {
   }
 
   async delete(id: number): Promise<void> {
-    await this.session.ask('deleteBranch', id);
+    await this.queue.ask('deleteBranch', id);
     await this.refresh();
   }
 
   async compare(id: number): Promise<void> {
     this.comparison = undefined;
-    if (!(await this.session.way('compare', id))) return;
-    this.comparesRedisCommands = (await this.session.ask('comparesRedisCommands')) === true;
-    const comparison = await this.session.ask('branchComparison');
+    if (!(await this.playback.way('compare', id))) return;
+    this.comparesRedisCommands = (await this.queue.ask('comparesRedisCommands')) === true;
+    const comparison = await this.queue.ask('branchComparison');
     if (comparison !== REPLACED) this.comparison = comparison;
   }
 }

@@ -1,6 +1,7 @@
 /** What the core can check, break and search for. It never changes, so it is read once. */
 import type { CheckInfo, ModeInfo, MutantInfo } from '../core/core';
-import type { Session } from './session.svelte';
+import type { CommandQueue } from './command-queue.svelte';
+import type { Feedback } from './feedback.svelte';
 
 export class Catalogue {
   checks: readonly CheckInfo[] = $state.raw([]);
@@ -18,20 +19,20 @@ export class Catalogue {
     })),
   );
 
-  constructor(session: Session) {
+  constructor(queue: CommandQueue, feedback: Feedback) {
     const onError = (error: unknown): void => {
-      session.problem ??= { title: 'The page is not complete', text: String(error) };
+      feedback.problem ??= { title: 'The page is not complete', text: String(error) };
     };
-    session.library('checks').then((checks) => {
+    queue.library('checks').then((checks) => {
       this.checks = checks;
     }, onError);
-    session.library('mutants').then((mutants) => {
+    queue.library('mutants').then((mutants) => {
       this.mutants = mutants;
     }, onError);
-    session.library('modes').then((modes) => {
+    queue.library('modes').then((modes) => {
       this.modes = modes;
     }, onError);
-    session.library('coverage').then((coverage) => {
+    queue.library('coverage').then((coverage) => {
       this.coverage = coverage;
     }, onError);
   }

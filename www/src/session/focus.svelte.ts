@@ -27,7 +27,9 @@ export class Focus {
   /** The selected event, while its step is shown. */
   readonly event = $derived.by(() => {
     const selected = this.#selected;
-    return selected !== undefined && stepOf(selected) === this.session.step ? selected : undefined;
+    return selected !== undefined && stepOf(selected) === this.session.shown.step
+      ? selected
+      : undefined;
   });
   /** The event whose causes are shown. */
   askedEvent: number | undefined = $state();
@@ -60,7 +62,7 @@ export class Focus {
   /** Selects an event and shows its moment. */
   select(event: number, time: number): void {
     this.#selected = event;
-    void this.session.goTo(time, stepOf(event));
+    void this.session.playback.goTo(time, stepOf(event));
   }
 
   /** Reads what led to an event. */
@@ -101,13 +103,13 @@ export class Focus {
   async #read(): Promise<void> {
     const askedEvent = this.askedEvent;
     if (askedEvent === undefined) return;
-    const answer = await this.session.ask('why', askedEvent, MAX_CAUSES);
+    const answer = await this.session.queue.ask('why', askedEvent, MAX_CAUSES);
     if (answer === REPLACED) return;
     const faults = answer ? await this.#faultsOf(answer) : [];
-    const question = answer && (await this.session.ask('question', askedEvent));
+    const question = answer && (await this.session.queue.ask('question', askedEvent));
     if (question === REPLACED || this.askedEvent !== askedEvent) return;
     this.question = question;
-    this.answer = answer && this.session.recording ? sinceFault(answer, faults) : answer;
+    this.answer = answer && this.session.shown.recording ? sinceFault(answer, faults) : answer;
     this.faults = faults;
     this.answered = true;
   }
@@ -115,7 +117,7 @@ export class Focus {
   async #faultsOf(answer: WhyView): Promise<EventView[]> {
     const faults = recentCauses(answer).flatMap(({ events }) => events.find(isFault) ?? []);
     for (const step of silencesBeyond(answer).slice(0, MAX_FAULTS)) {
-      const cause = await this.session.ask('why', firstEventOf(step), 0);
+      const cause = await this.session.queue.ask('why', firstEventOf(step), 0);
       if (cause === REPLACED) break;
       const event = cause?.event;
       if (event && isFault(event)) faults.push(event);

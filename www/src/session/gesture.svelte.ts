@@ -74,7 +74,7 @@ export class Gesture {
     const effect: DragEffect =
       timelineTime === undefined
         ? dragEffect(on.message, on.route, from, to, duplicate)
-        : timelineDropEffect(on.message, timelineTime, this.#session.time);
+        : timelineDropEffect(on.message, timelineTime, this.#session.shown.time);
     this.drag = { ...on, from, to, effect, timelineTime };
   }
 
@@ -84,13 +84,13 @@ export class Gesture {
     if (last && this.stroke && Math.hypot(to.x - last.x, to.y - last.y) < MIN_POINT_DISTANCE)
       return;
     const longer = [...path, to];
-    this.stroke = { path: longer, effect: strokeEffect(longer, servers, this.#session.cuts) };
+    this.stroke = { path: longer, effect: strokeEffect(longer, servers, this.#session.shown.cuts) };
   }
 
   /** Simulated time stands still during a drag. */
   #pause(): void {
-    this.#wasPlaying = this.#session.playing;
-    if (this.#wasPlaying) this.#session.togglePlay();
+    this.#wasPlaying = this.#session.playback.playing;
+    if (this.#wasPlaying) this.#session.playback.togglePlay();
   }
 
   /** Ends the gesture and applies its effect. */
@@ -100,7 +100,7 @@ export class Gesture {
     this.cancel(false);
     if (stroke) await this.#applyStroke(stroke.effect);
     if (drag) await this.#applyDrag(drag);
-    if (drag && wasPlaying && !this.#session.playing) this.#session.togglePlay();
+    if (drag && wasPlaying && !this.#session.playback.playing) this.#session.playback.togglePlay();
   }
 
   /** Ends the gesture without an effect. */
@@ -110,15 +110,15 @@ export class Gesture {
     this.drag = undefined;
     this.stroke = undefined;
     this.#wasPlaying = false;
-    if (resumes && !this.#session.playing) this.#session.togglePlay();
+    if (resumes && !this.#session.playback.playing) this.#session.playback.togglePlay();
   }
 
   async #applyDrag({ message, effect }: Drag): Promise<void> {
-    if (!this.#session.messages.some((known) => known.id === message.id)) return;
+    if (!this.#session.shown.messages.some((known) => known.id === message.id)) return;
     if (effect.do === 'delay') {
-      await this.#session.act({ do: 'delay', message: message.id, by: `${effect.by}us` });
+      await this.#session.actions.act({ do: 'delay', message: message.id, by: `${effect.by}us` });
     } else if (effect.do !== 'nothing') {
-      await this.#session.act({ do: effect.do, message: message.id });
+      await this.#session.actions.act({ do: effect.do, message: message.id });
     }
   }
 
@@ -127,7 +127,7 @@ export class Gesture {
     const group = (server: number): number => groups.findIndex((one) => one.includes(server));
     const partitions = !heals && groups.length > 1;
     const isCut = (from: number, to: number): boolean =>
-      this.#session.cuts.some((one) => one.from === from && one.to === to);
+      this.#session.shown.cuts.some((one) => one.from === from && one.to === to);
     const links = crossed
       .filter(([a, b]) => !partitions || group(a) === group(b))
       .flatMap(([a, b]) => [
@@ -135,7 +135,7 @@ export class Gesture {
         { from: b, to: a },
       ])
       .filter(({ from, to }) => isCut(from, to) === heals);
-    await this.#session.act(
+    await this.#session.actions.act(
       ...(partitions ? [{ do: 'partition' as const, groups: groups.map((one) => [...one]) }] : []),
       ...links.map((link) => ({ do: heals ? ('mend' as const) : ('cut' as const), ...link })),
     );

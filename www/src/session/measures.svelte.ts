@@ -26,7 +26,12 @@ export class Measures<K extends keyof Results> {
     private readonly method: K,
   ) {
     $effect(() => {
-      void [session.time, session.step, session.run, session.scenario?.actions];
+      void [
+        session.shown.time,
+        session.shown.step,
+        session.shown.run,
+        session.shown.scenario?.actions,
+      ];
       untrack(() => this.#read());
     });
     $effect(() => () => clearTimeout(this.#timer));
@@ -40,7 +45,7 @@ export class Measures<K extends keyof Results> {
     this.#reading = true;
     this.#outdated = false;
     const method: keyof Results = this.method;
-    this.session
+    this.session.queue
       .ask(method)
       .then((result) => {
         if (result !== REPLACED) this.result = result as Results[K];
@@ -57,7 +62,7 @@ export class Measures<K extends keyof Results> {
         this.#timer = 0;
         if (this.#outdated) this.#read();
       },
-      this.session.moving ? READ_EVERY : 0,
+      this.session.playback.moving ? READ_EVERY : 0,
     );
   }
 }

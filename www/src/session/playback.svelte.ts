@@ -3,8 +3,18 @@
 import type { Stops } from '../core/core';
 import { errorText } from '../core/error-text';
 import { CoreStopped } from '../engine/engine';
-import type { SteppedArgs, SteppedMethod, Update, UpdateOptions } from '../engine/protocol';
-import { CommandQueue, type Goal, withoutProxies } from './command-queue.svelte';
+import type {
+  Args,
+  Method,
+  Result,
+  SteppedArgs,
+  SteppedMethod,
+  Update,
+  UpdateOptions,
+} from '../engine/protocol';
+import { type CommandQueue, withoutProxies } from './command-queue.svelte';
+import type { Feedback, Problem } from './feedback.svelte';
+import type { ShownRun } from './shown-run.svelte';
 
 /** While playing, moments in between are shown if the next one takes longer, in milliseconds. */
 const FIRST_UPDATE_PLAYING = 33;
@@ -21,10 +31,28 @@ export const STARTED_AT = 1_000;
 const LIVE_DELAY = 400_000;
 const DEFAULT_SPEED = 1 / 50;
 
-export class Playback extends CommandQueue {
+/** A moment that `goTo` shall show. */
+interface Goal {
+  time: number;
+  step: number | undefined;
+  done: Promise<void>;
+}
+
+export class Playback {
+  playing = $state(false);
+  /** The moment at which playing pauses by itself, and the speed until then. */
+  #stretch: { until: number; speed: number } | undefined = $state.raw();
+  readonly playsTo: number | undefined = $derived(this.playing ? this.#stretch?.until : undefined);
+  /** A search or a run to `target` is in progress. `cancel` ends it. */
+  underway = $state(false);
+  readonly moving = $derived(this.playing || this.underway);
+  /** The moment that a run in progress leads to. */
+  target: number | undefined = $state();
+  /** The moment that a search has reached. */
+  reached: number | undefined = $state();
   /** The run goes no further than this until the questions of its exercise are answered. */
   readonly heldAt = $derived.by(() => {
-    const { file, start = 0 } = this.exercise ?? {};
+    const { file, start = 0 } = this.shown.exercise ?? {};
     const isOpen = file && (file.answer.predictions?.length ?? 0) < file.questions.length;
     return isOpen ? Math.max(start, STARTED_AT) : undefined;
   });
@@ -47,13 +75,75 @@ export class Playback extends CommandQueue {
   /** From 0 to 1; undefined for a search, which does not know where it ends. */
   readonly progress = $derived.by(() => {
     if (this.target === undefined || !this.underway) return undefined;
-    const part = (this.time - this.#startTime) / Math.max(1, this.target - this.#startTime);
+    const part = (this.shown.time - this.#startTime) / Math.max(1, this.target - this.#startTime);
     return Math.min(1, Math.max(0, part));
   });
   #tickedAt = 0;
   #drawing = false;
   /** The part of a microsecond that the last tick left over. */
   #remainder = 0;
+  /** Of the last `goTo`. */
+  #goal: Goal | undefined;
+
+  constructor(
+    private readonly shown: ShownRun,
+    private readonly queue: CommandQueue,
+    private readonly feedback: Feedback,
+  ) {}
+
+  /** While time runs, some details are left out. */
+  updateOptions(): UpdateOptions {
+    return this.shown.updateOptions(!this.moving);
+  }
+
+  /** Shows an update of the core. Playing pauses where a check fails. */
+  show(update: Update): void {
+    const { violations, searchedTo, time } = update.frame;
+    const hasFailed = violations.length > this.shown.violations.length;
+    this.shown.show(update);
+    if (this.underway) this.reached = searchedTo ?? time;
+    if (!hasFailed || this.underway || this.playsTo !== undefined) return;
+    this.playing = false;
+    this.feedback.notice = `Check failed: ${violations.at(-1)?.check}`;
+  }
+
+  async #showAgain(): Promise<void> {
+    this.show(await this.queue.engine.update(this.updateOptions()));
+  }
+
+  /** Shows the current moment in full. */
+  #refresh(): Promise<void> {
+    return this.queue.runCommand("Can't show this moment", () => this.#showAgain());
+  }
+
+  halt(): void {
+    this.queue.engine.halt();
+    this.playing = false;
+    this.underway = false;
+    this.target = undefined;
+    this.feedback.clear();
+  }
+
+  onCommandFailed(problem: Problem): void {
+    this.playing = false;
+    this.target = undefined;
+    this.feedback.problem = problem;
+    // The run that it has halted may have gone further than was shown.
+    this.#showAgain().catch(() => undefined);
+  }
+
+  /**
+   * Calls a method that changes the moment shown, and shows the new one. If the core refuses, the
+   * page shows the problem, and the result is undefined.
+   */
+  go<M extends Method>(method: M, ...args: Args<M>): Promise<Result<M> | undefined> {
+    const copy = withoutProxies(args);
+    return this.queue.runCommand("That isn't possible", async () => {
+      const update = await this.queue.engine.go(this.updateOptions(), method, ...copy);
+      this.show(update);
+      return update.result;
+    });
+  }
 
   /**
    * Calls a method until it is done, and shows moments in between. Any other command interrupts it.
@@ -64,7 +154,7 @@ export class Playback extends CommandQueue {
     const copy = withoutProxies(args);
     this.halt();
     const title = "Can't show this moment";
-    return (await this.runCommand(title, () => this.#runUntilDone(method, ...copy))) ?? false;
+    return (await this.queue.runCommand(title, () => this.#runUntilDone(method, ...copy))) ?? false;
   }
 
   async #runUntilDone<M extends SteppedMethod>(
@@ -72,7 +162,7 @@ export class Playback extends CommandQueue {
     ...args: SteppedArgs<M>
   ): Promise<boolean> {
     this.underway = true;
-    const options = this.updateOptions(true);
+    const options = this.shown.updateOptions(true);
     return this.#runAndShow(
       options,
       () => undefined,
@@ -101,7 +191,7 @@ export class Playback extends CommandQueue {
       onShown();
     };
     const observer = { nextOptions: () => this.updateOptions(), onUpdate, firstUpdateAfter };
-    const update = await this.engine.run(options, observer, method, ...args);
+    const update = await this.queue.engine.run(options, observer, method, ...args);
     if (update !== undefined) this.show(update);
     return update !== undefined;
   }
@@ -110,32 +200,32 @@ export class Playback extends CommandQueue {
   async cancel(): Promise<void> {
     if (!this.underway) return;
     this.halt();
-    await this.refresh();
+    await this.#refresh();
   }
 
   /** Whether open questions keep the run from going to `time`. If so, the page says it. */
-  protected isHeld(time = Number.POSITIVE_INFINITY): boolean {
+  isHeld(time = Number.POSITIVE_INFINITY): boolean {
     if (this.heldAt === undefined || time <= this.heldAt) return false;
-    this.notice = 'Answer the questions first.';
+    this.feedback.notice = 'Answer the questions first.';
     this.timesHeld += 1;
     return true;
   }
 
   togglePlay(): void {
     if (!this.playing && this.isHeld()) return;
-    this.engine.halt();
+    this.queue.engine.halt();
     this.underway = false;
     this.playing = !this.playing;
-    this.stretch = undefined;
-    this.atStep = false;
-    if (!this.playing) void this.refresh();
+    this.#stretch = undefined;
+    this.shown.atStep = false;
+    if (!this.playing) void this.#refresh();
   }
 
   /** Plays up to a later moment at a speed of its own, and pauses there. */
   playTo(until: number, speed: number): void {
     this.halt();
     this.togglePlay();
-    this.stretch = { until, speed };
+    this.#stretch = { until, speed };
   }
 
   stepForward(): Promise<void> {
@@ -149,15 +239,20 @@ export class Playback extends CommandQueue {
   async #step(method: 'stepForward' | 'stepBack', atEnd: string): Promise<void> {
     if (method === 'stepForward' && this.isHeld(this.#comingTime() + 1)) return;
     this.halt();
-    this.atStep = true;
-    if ((await this.go(method)) === false) this.notice = atEnd;
+    this.shown.atStep = true;
+    if ((await this.go(method)) === false) this.feedback.notice = atEnd;
     // Only now is the time of that event known.
-    if (this.heldAt !== undefined && this.time > this.heldAt) await this.goTo(this.heldAt);
+    if (this.heldAt !== undefined && this.shown.time > this.heldAt) await this.goTo(this.heldAt);
+  }
+
+  /** Of the last command, if that is a `goTo` that has not begun. */
+  #waitingGoal(): Goal | undefined {
+    return this.#goal && this.queue.isLastWaiting(this.#goal.done) ? this.#goal : undefined;
   }
 
   /** The moment shown, or the one that an earlier command leads to. */
   #comingTime(): number {
-    return this.goal?.time ?? this.target ?? this.time;
+    return this.#waitingGoal()?.time ?? this.target ?? this.shown.time;
   }
 
   /** Moves by a duration. */
@@ -171,26 +266,21 @@ export class Playback extends CommandQueue {
     if (this.isHeld(wanted)) return Promise.resolve();
     this.seeks += 1;
     this.halt();
-    this.atStep = step !== undefined;
-    if (wanted > this.headTime) this.target = wanted;
-    if (this.goal?.done !== undefined) {
-      this.goal.time = wanted;
-      this.goal.step = step;
-      return this.goal.done;
-    }
-    const goal: Goal = { time: wanted, step };
-    goal.done = this.runCommand("Can't show this moment", () => this.#showGoal(goal));
-    this.goal = goal;
-    return goal.done;
+    this.shown.atStep = step !== undefined;
+    if (wanted > this.shown.headTime) this.target = wanted;
+    const waiting = this.#waitingGoal();
+    if (waiting) return Object.assign(waiting, { time: wanted, step }).done;
+    const done = this.queue.runCommand("Can't show this moment", () => this.#showGoal(goal));
+    const goal: Goal = { time: wanted, step, done };
+    this.#goal = goal;
+    return done;
   }
 
-  async #showGoal(goal: Goal): Promise<void> {
-    if (this.goal === goal) this.goal = undefined;
-    const { time, step } = goal;
+  async #showGoal({ time, step }: Goal): Promise<void> {
     if (!(await this.#runTo(time))) return;
     // Several steps can share one instant.
-    if (step !== undefined && this.step > step)
-      this.show(await this.engine.go(this.updateOptions(), 'goToStep', step));
+    if (step !== undefined && this.shown.step > step)
+      this.show(await this.queue.engine.go(this.updateOptions(), 'goToStep', step));
   }
 
   /** Shows progress only if the run takes a while. */
@@ -199,11 +289,11 @@ export class Playback extends CommandQueue {
       if (this.underway) return;
       this.underway = true;
       this.target = time;
-      this.#startTime = this.time;
+      this.#startTime = this.shown.time;
     };
-    if (time > this.headTime) showProgress();
+    if (time > this.shown.headTime) showProgress();
     return this.#runAndShow(
-      this.updateOptions(true),
+      this.shown.updateOptions(true),
       showProgress,
       FIRST_UPDATE_RUNNING,
       'goTowards',
@@ -213,14 +303,15 @@ export class Playback extends CommandQueue {
 
   /** Called for each animation frame; `now` is real time in milliseconds. */
   tick(now: number): void {
-    if (!this.playing || this.busy > 0 || this.#drawing) return;
+    if (!this.playing || this.queue.busy > 0 || this.#drawing) return;
     this.#drawing = true;
-    this.enqueue(() => this.#play(now))
+    this.queue
+      .enqueue(() => this.#play(now))
       .catch((error: unknown) => {
         this.playing = false;
         if (error instanceof CoreStopped) return;
         const text = errorText(error);
-        this.problem = { title: 'The simulation stopped', text };
+        this.feedback.problem = { title: 'The simulation stopped', text };
       })
       .finally(() => {
         this.#drawing = false;
@@ -233,29 +324,36 @@ export class Playback extends CommandQueue {
 
   /** Runs as far as simulated time should be by now. At the highest speed, runs until it is halted. */
   async #play(now: number): Promise<void> {
-    const { stretch } = this;
-    const chosen = this.time < this.slowUntil ? Math.min(this.speed, DEFAULT_SPEED) : this.speed;
+    const stretch = this.#stretch;
+    const chosen =
+      this.shown.time < this.slowUntil ? Math.min(this.speed, DEFAULT_SPEED) : this.speed;
     const speed = stretch?.speed ?? chosen;
     const unlimited = !Number.isFinite(speed);
     const haltIfChanged = (): void => {
-      if (!this.playing || (unlimited && this.speed !== speed)) this.engine.halt();
+      if (!this.playing || (unlimited && this.speed !== speed)) this.queue.engine.halt();
     };
     // Skipping idle time ends at the next message, however slow the machine is.
-    const isRecorded = this.recording !== undefined && this.recording.simulatedFrom == null;
-    const follows = isRecorded && this.recording?.isLive === true;
+    const isRecorded =
+      this.shown.recording !== undefined && this.shown.recording.simulatedFrom == null;
+    const follows = isRecorded && this.shown.recording?.isLive === true;
     const idle =
       this.hurry &&
       !stretch &&
       !(follows && speed >= 1) &&
       !unlimited &&
-      this.messages.length === 0;
+      this.shown.messages.length === 0;
     const speedup = idle ? IDLE_SPEEDUP : 1;
     const elapsed = Math.min(MAX_TICK, Math.max(0, now - this.#tickedAt));
     this.#tickedAt = now;
-    let until = unlimited ? speed : this.time + elapsed * 1000 * speed * speedup + this.#remainder;
-    if (follows && speed >= 1) until = Math.max(until, this.endTime - LIVE_DELAY);
-    const ends = !follows && (isRecorded || this.time < this.endTime) && until >= this.endTime;
-    if (ends) until = this.endTime;
+    let until = unlimited
+      ? speed
+      : this.shown.time + elapsed * 1000 * speed * speedup + this.#remainder;
+    if (follows && speed >= 1) until = Math.max(until, this.shown.endTime - LIVE_DELAY);
+    const ends =
+      !follows &&
+      (isRecorded || this.shown.time < this.shown.endTime) &&
+      until >= this.shown.endTime;
+    if (ends) until = this.shown.endTime;
     if (stretch) until = Math.min(until, stretch.until);
     const whole = Math.floor(until);
     this.#remainder = Number.isFinite(until) ? until - whole : 0;
@@ -267,10 +365,9 @@ export class Playback extends CommandQueue {
       whole,
       { ...this.stops, message: idle, ...(this.awaitedClient && { reply: this.awaitedClient }) },
     );
-    if (done && !follows && (unlimited || (ends && this.time >= this.endTime)))
+    if (done && !follows && (unlimited || (ends && this.shown.time >= this.shown.endTime)))
       this.playing = false;
-    if (this.playsTo !== undefined && this.time >= this.playsTo) this.playing = false;
-    if (!this.playing && this.queued === 0)
-      this.show(await this.engine.update(this.updateOptions()));
+    if (this.playsTo !== undefined && this.shown.time >= this.playsTo) this.playing = false;
+    if (!this.playing && !this.queue.hasWaiting) await this.#showAgain();
   }
 }

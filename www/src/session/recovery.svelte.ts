@@ -37,7 +37,9 @@ export class RecoverySteps {
   });
   /** From 0. */
   readonly at = $derived.by(() =>
-    this.view && this.#session.step > this.view.step ? this.view.phases.length - 1 : this.#phase,
+    this.view && this.#session.shown.step > this.view.step
+      ? this.view.phases.length - 1
+      : this.#phase,
   );
   readonly phase = $derived(this.view?.phases[this.at]);
   readonly isLast = $derived(this.at + 1 === this.view?.phases.length);
@@ -61,7 +63,7 @@ export class RecoverySteps {
 
   /** The latest recovery of a server, unless its start was an ordinary one. */
   of(server: number | undefined): RecoveryView | undefined {
-    return this.#session.logs?.servers.find(({ id }) => id === server)?.recovery ?? undefined;
+    return this.#session.shown.logs?.servers.find(({ id }) => id === server)?.recovery ?? undefined;
   }
 
   /** Whether the server is shown before its decision. */
@@ -80,18 +82,21 @@ export class RecoverySteps {
     $effect(() => {
       const catchesUp = this.at === CATCH_UP && this.view?.isOver === false;
       const recovery = pauses() && this.view?.isOver !== false;
-      session.stops = { recovery, ...(catchesUp && this.server && { caughtUp: this.server }) };
+      session.playback.stops = {
+        recovery,
+        ...(catchesUp && this.server && { caughtUp: this.server }),
+      };
       if (!catchesUp) untrack(() => this.#restoreSpeed());
     });
-    let [before, wasOver] = [session.step, false];
+    let [before, wasOver] = [session.shown.step, false];
     $effect(() => {
-      const { step, logs } = session;
+      const { step, logs } = session.shown;
       const { view, isOver } = this;
       untrack(() => {
         const here = logs?.servers.find(({ recovery }) => recovery?.step === step);
         const isNew = step > before && here?.recovery?.isKeyEvent && view?.isOver !== false;
-        if (isNew && !this.#arriving && pauses()) this.#open(here.id, session.time);
-        else if (isOver && !wasOver && session.playing) session.togglePlay();
+        if (isNew && !this.#arriving && pauses()) this.#open(here.id, session.shown.time);
+        else if (isOver && !wasOver && session.playback.playing) session.playback.togglePlay();
         // The caption must tell what happens next.
         else if (isOver && wasOver && step > before && step > (view?.step ?? 0)) this.#panel.back();
         [before, wasOver] = [step, isOver];
@@ -99,16 +104,16 @@ export class RecoverySteps {
     });
     // The run has left the recovery.
     $effect(() => {
-      const waits = this.#arriving || session.branches.switching || session.underway;
+      const waits = this.#arriving || session.branches.switching || session.playback.underway;
       if (this.#panel.shown === 'recovery' && !this.view && !waits) untrack(this.#panel.back);
     });
   }
 
   #open(server: number, time: number): void {
-    if (this.#session.playing) this.#session.togglePlay();
+    if (this.#session.playback.playing) this.#session.playback.togglePlay();
     this.#start = { server, time };
     // A check that fails in this step would tell the end first.
-    this.#session.notice = '';
+    this.#session.feedback.notice = '';
     this.#go(READ);
     this.#panel.clear();
     this.#panel.open('recovery');
@@ -121,16 +126,17 @@ export class RecoverySteps {
 
   /** Goes to a server's start and opens its steps. */
   async show(server: number, time: number): Promise<void> {
-    await this.#arrive(() => this.#session.goTo(time));
+    await this.#arrive(() => this.#session.playback.goTo(time));
     if (this.of(server)?.time === time) this.#open(server, time);
   }
 
   /** Goes to the first recovery of the run that is a key event. */
   async showFirst(): Promise<void> {
     const session = this.#session;
-    const first = (): KeyRecovery | undefined => session.logs?.keyRecoveries[0];
+    const first = (): KeyRecovery | undefined => session.shown.logs?.keyRecoveries[0];
     const stops = { message: false, recovery: true };
-    if (!first()) await this.#arrive(() => session.way('runUntilStop', session.endTime, stops));
+    if (!first())
+      await this.#arrive(() => session.playback.way('runUntilStop', session.shown.endTime, stops));
     const found = first();
     if (found) await this.show(found.server, found.time);
   }
@@ -145,30 +151,32 @@ export class RecoverySteps {
   /** The next step; without one, the next event. */
   async forward(): Promise<void> {
     const [session, { view, server }] = [this.#session, this];
-    if (view === undefined || server === undefined || this.isOver) return session.stepForward();
+    if (view === undefined || server === undefined || this.isOver)
+      return session.playback.stepForward();
     const skips = this.isLast || prefersReducedMotion.current;
     this.#go(Math.min(CATCH_UP, this.at + 1));
     if (this.at < CATCH_UP || view.isOver) return;
     if (skips) {
       const stops = { message: false, recovery: false, caughtUp: server };
-      await session.way('runUntilStop', session.time + MAX_WAIT, stops);
+      await session.playback.way('runUntilStop', session.shown.time + MAX_WAIT, stops);
       return;
     }
-    this.#speed = session.speed;
-    session.speed = Math.min(session.speed, CATCH_UP_SPEED);
-    if (!session.playing) session.togglePlay();
+    this.#speed = session.playback.speed;
+    session.playback.speed = Math.min(session.playback.speed, CATCH_UP_SPEED);
+    if (!session.playback.playing) session.playback.togglePlay();
   }
 
   /** The step before; without one, the event before. */
   async back(): Promise<void> {
     const { view } = this;
-    if (view === undefined || this.at === READ) return this.#session.stepBack();
+    if (view === undefined || this.at === READ) return this.#session.playback.stepBack();
     this.#go(this.at - 1);
-    await this.#session.goTo(view.time, view.step);
+    await this.#session.playback.goTo(view.time, view.step);
   }
 
   #restoreSpeed(): void {
-    if (this.#session.speed === CATCH_UP_SPEED) this.#session.speed = this.#speed ?? CATCH_UP_SPEED;
+    if (this.#session.playback.speed === CATCH_UP_SPEED)
+      this.#session.playback.speed = this.#speed ?? CATCH_UP_SPEED;
     this.#speed = undefined;
   }
 
@@ -190,13 +198,16 @@ export class RecoverySteps {
     let left: string | undefined;
     await this.#arrive(async () => {
       // Both at once, so that nothing is asked of the run before it has come this far again.
-      [left] = await Promise.all([session.go('trustSnapshots', trust), session.goTo(start.time)]);
+      [left] = await Promise.all([
+        session.playback.go('trustSnapshots', trust),
+        session.playback.goTo(start.time),
+      ]);
       this.#go(DECIDE);
     });
     if (left === undefined) return;
     await session.branches.refresh();
-    session.left = left;
-    session.notice = this.view
+    session.feedback.left = left;
+    session.feedback.notice = this.view
       ? `The known bug is ${trust ? 'on' : 'off'} in this branch.`
       : 'With this change, the run differs before that recovery.';
   }

@@ -70,7 +70,7 @@ export class RequestHistory extends VisiblePart {
       super.follow();
       return;
     }
-    const { time } = this.session;
+    const { time } = this.session.shown;
     const span = fitRequests(this.operations, time, this.room, this.span);
     if (span !== undefined) this.span = span;
   }
@@ -85,7 +85,7 @@ export class RequestHistory extends VisiblePart {
 
   /** Reads the requests again, now or soon. */
   refresh(): void {
-    const wait = this.session.moving ? this.#readAt + READ_EVERY - performance.now() : 0;
+    const wait = this.session.playback.moving ? this.#readAt + READ_EVERY - performance.now() : 0;
     clearTimeout(this.#timer);
     if (wait > 0) this.#timer = window.setTimeout(() => void this.#read(), wait);
     else void this.#read();
@@ -100,7 +100,7 @@ export class RequestHistory extends VisiblePart {
     this.#asked += 1;
     const asked = this.#asked;
     const { key, contradiction, until, session } = this;
-    const answer = await session.ask('labeledHistory', {
+    const answer = await session.queue.ask('labeledHistory', {
       key: key === '' ? undefined : key,
       contradiction,
       ...(until === undefined ? {} : { until }),
@@ -112,9 +112,9 @@ export class RequestHistory extends VisiblePart {
     const labeled = view.operations.flatMap((one, at) =>
       labels[at] ? [{ ...one, label: labels[at] }] : [],
     );
-    const basis = [session.run, session.scenario?.actions, key, contradiction];
+    const basis = [session.shown.run, session.shown.scenario?.actions, key, contradiction];
     const isSame = basis.every((one, place) => one === this.#basis[place]);
-    const later = isSame ? this.#laterThan(session.time) : [];
+    const later = isSame ? this.#laterThan(session.shown.time) : [];
     this.#basis = basis;
     this.view = view;
     const replaced = new Set(later.map(({ id }) => id));
@@ -125,7 +125,7 @@ export class RequestHistory extends VisiblePart {
   }
 
   #laterThan(time: number): LabeledRequest[] {
-    const { headTime } = this.session;
+    const { headTime } = this.session.shown;
     return this.operations.filter(({ began, ended }) => began <= headTime && (ended ?? 0) > time);
   }
 }

@@ -7,20 +7,21 @@ import type { Session } from './session.svelte';
 const SEARCHING = 'Looking …';
 
 export const seekNext = (session: Session, filter: EventFilter): Promise<void> =>
-  showResult(session, session.way('seekNext', filter));
+  showResult(session, session.playback.way('seekNext', filter));
 
 export const seekPrevious = (session: Session, filter: EventFilter): Promise<void> =>
-  showResult(session, session.way('seekPrevious', filter));
+  showResult(session, session.playback.way('seekPrevious', filter));
 
 /** Idle: no message is in flight, and no client waits. */
 export const runUntilIdle = (session: Session): Promise<void> =>
-  showResult(session, session.way('runUntilIdle'));
+  showResult(session, session.playback.way('runUntilIdle'));
 
 /** Shows the result as a notice, unless the caption says it or another command has halted the search. */
 async function showResult(session: Session, search: Promise<boolean>): Promise<void> {
-  session.notice = SEARCHING;
-  const result = (await search) ? await session.ask('searchResult') : undefined;
+  session.feedback.notice = SEARCHING;
+  const result = (await search) ? await session.queue.ask('searchResult') : undefined;
   const sentence = result === REPLACED ? undefined : result?.sentence;
-  if (sentence !== undefined && sentence !== session.present?.caption) session.notice = sentence;
-  else if (session.notice === SEARCHING) session.notice = '';
+  if (sentence !== undefined && sentence !== session.shown.present?.caption)
+    session.feedback.notice = sentence;
+  else if (session.feedback.notice === SEARCHING) session.feedback.notice = '';
 }

@@ -63,7 +63,7 @@ export class SequenceDiagram extends VisiblePart {
   }
 
   #isModelUsed(): boolean {
-    const service = this.session.service;
+    const service = this.session.shown.service;
     return service !== undefined && (service.used || service.mode !== 'works');
   }
 
@@ -88,11 +88,11 @@ export class SequenceDiagram extends VisiblePart {
   /** Reads from the core what is missing in `view`. */
   fetch(): void {
     const key = JSON.stringify([[...this.hiddenGroups], this.traces]);
-    const { run, headTime, scenario } = this.session;
+    const { run, headTime, scenario } = this.session.shown;
     const version = `${run} ${headTime} ${scenario?.actions.length}`;
     if (this.#isEnough(key, version)) return;
     if (this.#askedRun === run) return;
-    const wait = this.session.moving ? this.#askedAt + FETCH_EVERY - performance.now() : 0;
+    const wait = this.session.playback.moving ? this.#askedAt + FETCH_EVERY - performance.now() : 0;
     if (wait > 0) {
       if (this.#timer === 0)
         this.#timer = window.setTimeout(() => {
@@ -115,7 +115,7 @@ export class SequenceDiagram extends VisiblePart {
   }
 
   async #ask(key: string, version: string): Promise<void> {
-    const { run } = this.session;
+    const { run } = this.session.shown;
     this.#askedRun = run;
     this.#askedAt = performance.now();
     const margin = (this.span.to - this.span.from) / 2;
@@ -130,10 +130,10 @@ export class SequenceDiagram extends VisiblePart {
     const without = kinds.flatMap((kind, index) => (hidden.includes(kind) ? [index] : []));
     try {
       const query = { ...span, limit: MAX_ARROWS_AND_MARKS, without, traces: this.traces };
-      const view = await this.session.ask('window', query);
+      const view = await this.session.queue.ask('window', query);
       if (view === REPLACED) return;
       this.view = view;
-      this.reading = view.readTo < Math.min(span.to, this.session.headTime);
+      this.reading = view.readTo < Math.min(span.to, this.session.shown.headTime);
       this.#fetched = { key, version, span };
       const all = view.counts.reduce((sum, count) => sum + count, 0);
       this.#crowded = all / 2 > MAX_WITH_HEARTBEATS;

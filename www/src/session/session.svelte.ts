@@ -1,21 +1,22 @@
 /**
- * The run that the page shows. It is `window.flotilla`, so tests and scripts use its public names.
+ * The run that the page shows. This file opens runs and starts them again, also after the core has stopped.
  *
- * This file opens runs and starts them again. The other jobs are layers below it, each of which knows only the earlier
- * ones: `shown-run`, `command-queue`, `playback` and `actions`.
+ * Its parts have the other jobs. Each knows only those that stand before it in the class.
  */
 
 import type { KeyName, SettingChange, SettingRefusal } from '../core/core';
 import { formatTime } from '../drawing/words';
-import { Engine } from '../engine/engine';
+import type { CoreStopped } from '../engine/engine';
 import type { RunSource, Update } from '../engine/protocol';
 import { Actions } from './actions.svelte';
+import { Branches } from './branches.svelte';
 import { Catalogue } from './catalogue.svelte';
-import { withoutProxies } from './command-queue.svelte';
-import { EMPTY_HISTORY } from './history';
-import { STARTED_AT } from './playback.svelte';
+import { CommandQueue, withoutProxies } from './command-queue.svelte';
+import { Feedback, type Problem } from './feedback.svelte';
+import { Playback, STARTED_AT } from './playback.svelte';
+import { publish } from './released';
 import { REPLACED } from './replaced';
-import { ALL_SERVERS, type Selected } from './shown-run.svelte';
+import { ALL_SERVERS, type Selected, ShownRun } from './shown-run.svelte';
 
 interface FormerRun {
   toml: string;
@@ -30,7 +31,27 @@ const MAX_START_STEPS = 10_000;
 /** The notice after another run has replaced one that was changed by hand. */
 export const RUN_CLOSED = 'Your last run is closed.';
 
-export class Session extends Actions {
+export class Session {
+  readonly shown = new ShownRun();
+  readonly feedback = new Feedback();
+  readonly queue: CommandQueue = new CommandQueue(
+    this.shown,
+    (problem) => this.playback.onCommandFailed(problem),
+    (reason) => this.#onCoreStopped(reason),
+  );
+  readonly playback = new Playback(this.shown, this.queue, this.feedback);
+  readonly branches = new Branches(this.shown, this.queue, this.playback, this.feedback);
+  readonly actions = new Actions(
+    this.shown,
+    this.queue,
+    this.playback,
+    this.branches,
+    this.feedback,
+  );
+  readonly catalogue = new Catalogue(this.queue, this.feedback);
+
+  /** Why the core has stopped. */
+  panic: Problem | undefined = $state.raw();
   /** What was opened, before anything was done by hand: a built-in scenario by its name, or a text. */
   origin: string | undefined = $state();
   /** What this run has replaced, if that was changed by hand. */
@@ -38,29 +59,81 @@ export class Session extends Actions {
 
   /** The run is no longer the one that its scenario describes. */
   get changedByHand(): boolean {
-    if (this.exercise !== undefined) return true;
-    return this.#openedChanged || this.lastByHand !== undefined || this.branches.list.length > 1;
+    if (this.shown.exercise !== undefined) return true;
+    return (
+      this.#openedChanged || this.actions.lastByHand !== undefined || this.branches.list.length > 1
+    );
   }
   /** Its file has what was done by hand before it was opened again. */
   #openedChanged = $state(false);
 
   /** The recording that was opened. */
   #source: RunSource | undefined;
-  readonly catalogue = new Catalogue(this);
+  /** The scenario file with the action that made the core panic. */
+  #crashedToml: string | undefined;
+  /** Resolves when that action is in the file. */
+  #crashSaved: Promise<void> | undefined;
 
   constructor() {
-    super();
-    // For tests, measurements and the browser's console.
-    Object.assign(globalThis, { flotilla: this });
+    publish(this);
+  }
+
+  /** Starts another core, which also adds the fatal action to the scenario file. */
+  #onCoreStopped(reason: CoreStopped): void {
+    const { scenario, toml, time } = this.shown;
+    if (scenario === undefined || this.panic !== undefined) return;
+    this.playback.halt();
+    this.panic = { title: reason.title, text: reason.message };
+    this.#crashedToml = toml;
+    this.queue.replaceStoppedCore();
+    const action = this.actions.current;
+    if (action === undefined) return;
+    this.#crashSaved = this.queue.library('withAction', toml, time, action).then(
+      (withAction) => {
+        this.#crashedToml = withAction;
+      },
+      // The file without the action is kept.
+      () => undefined,
+    );
+  }
+
+  /** The run as a scenario file. After a panic, it contains the fatal action. */
+  toml(): string {
+    return this.#crashedToml ?? this.shown.toml;
+  }
+
+  /** The same with every change that was asked for, even if the core has not answered yet. */
+  async finalToml(): Promise<string> {
+    await this.queue.drained();
+    const toml = this.panic
+      ? undefined
+      : await this.queue.engine.ask('toml').catch(() => undefined);
+    await this.#crashSaved;
+    return toml ?? this.toml();
+  }
+
+  select(selected: Selected): void {
+    const { shown } = this;
+    shown.selected = selected;
+    shown.message = undefined;
+    if (selected === undefined || !('message' in selected)) return;
+    this.queue.ask('message', selected.message).then(
+      (message) => {
+        if (message !== REPLACED && shown.selected === selected) shown.message = message;
+      },
+      (error: unknown) => {
+        this.feedback.problem = { title: "Can't open this", text: String(error) };
+      },
+    );
   }
 
   /** Continues from the last moment before the core panicked. */
   async startAgain(): Promise<void> {
-    const { time, step, origin } = this;
+    const { time, step, toml } = this.shown;
     this.panic = undefined;
-    if (this.engine.stopped) this.engine = new Engine((next) => this.onCoreStopped(next));
-    if (await this.open(this.#source ?? this.savedToml, { time, step }, origin)) {
-      this.notice = `This is ${formatTime(time)}, the last moment that was shown.`;
+    this.queue.replaceStoppedCore();
+    if (await this.open(this.#source ?? toml, { time, step }, this.origin)) {
+      this.feedback.notice = `This is ${formatTime(time)}, the last moment that was shown.`;
     }
   }
 
@@ -71,63 +144,67 @@ export class Session extends Actions {
     origin?: string,
     title = "Can't open this scenario",
   ): Promise<boolean> {
-    const { time, step, selected } = this;
+    const { time, step, selected } = this.shown;
     const former =
-      this.changedByHand && !this.recording
+      this.changedByHand && !this.shown.recording
         ? { toml: this.toml(), time, step, changed: true as const, origin: this.origin }
         : undefined;
     const loading = Promise.resolve(text);
     // If it fails, the command below handles that: until then, the error must not count as unhandled.
     loading.catch(() => undefined);
-    const opened = await this.runInTurn(title, async () => {
+    const opened = await this.queue.runInTurn(title, async () => {
       const content = await loading;
-      const first = await this.engine.open(content, { servers: 0 });
+      const first = await this.queue.engine.open(content, { servers: 0 });
       this.origin = origin ?? (typeof content === 'string' ? content : undefined);
       this.#source = typeof content === 'string' ? undefined : content;
-      this.actOnCluster = undefined;
-      this.opened += 1;
+      this.actions.actOnCluster = undefined;
+      this.shown.opened += 1;
       this.#openedChanged = at?.changed ?? false;
-      this.crashedToml = undefined;
+      this.#crashedToml = undefined;
 
       await this.#showNewRun(first, selected);
-      this.playing = false;
-      this.problem = undefined;
-      return this.opened;
+      this.playback.playing = false;
+      this.feedback.problem = undefined;
+      return this.shown.opened;
     });
     if (opened === undefined) return false;
     this.former = former;
-    if (at?.time !== undefined) await this.goTo(Math.min(at.time, this.heldAt ?? at.time), at.step);
-    else if (this.exercise && this.exercise.start > this.time) await this.goTo(this.exercise.start);
+    if (at?.time !== undefined)
+      await this.playback.goTo(Math.min(at.time, this.playback.heldAt ?? at.time), at.step);
+    else if (this.shown.exercise && this.shown.exercise.start > this.shown.time)
+      await this.playback.goTo(this.shown.exercise.start);
     // `goTo` has cleared it.
-    if (opened === this.opened) this.notice = this.scenario?.notice || (former ? RUN_CLOSED : '');
+    if (opened === this.shown.opened)
+      this.feedback.notice = this.shown.scenario?.notice || (former ? RUN_CLOSED : '');
     return true;
   }
 
   /** Adds frames to a live recording. It halts nothing. */
   extendRecording(frames: Uint8Array): Promise<void> {
-    return this.engine.ask('extendRecording', frames);
+    return this.queue.engine.ask('extendRecording', frames);
   }
 
   /** Keeps these keys on the stage. It halts nothing. */
   async showKeys(followed: KeyName | undefined, ofLesson: string): Promise<void> {
-    const stage = await this.ask('showKeys', followed, ofLesson);
-    if (stage !== REPLACED) this.stageText = stage;
+    const stage = await this.queue.ask('showKeys', followed, ofLesson);
+    if (stage !== REPLACED) this.shown.showStage(stage);
   }
 
   /** Continues with another run of the story. Its settings may differ, and with them the number of clients. */
   async switchRun(method: 'openWhatIf' | 'returnToStory'): Promise<void> {
-    this.halt();
-    await this.runCommand("Can't open this branch", async () => {
-      const update = await this.engine.go(this.updateOptions(), method);
-      if (update.result) this.clients = [];
-      this.show(update);
+    this.playback.halt();
+    await this.queue.runCommand("Can't open this branch", async () => {
+      const update = await this.queue.engine.go(this.playback.updateOptions(), method);
+      if (update.result) this.shown.clients = [];
+      this.playback.show(update);
     });
     await this.branches.refresh();
   }
 
   /** @throws Error if no scenario file or link can describe this run. */
   checkIsScenario(): void {
-    if (this.recording) throw new Error('This run needs its recording. Pass on that file instead.');
+    if (this.shown.recording)
+      throw new Error('This run needs its recording. Pass on that file instead.');
   }
 
   /** Opens the run again that this one has replaced. */
@@ -137,10 +214,13 @@ export class Session extends Actions {
   }
 
   async reseed(seed?: number): Promise<void> {
-    const { selected } = this;
-    await this.runCommand("Can't use this seed", async () => {
-      const chosen = seed ?? (await this.engine.library('freshSeed'));
-      await this.#showNewRun(await this.engine.go({ servers: 0 }, 'reseed', chosen), selected);
+    const { selected } = this.shown;
+    await this.queue.runCommand("Can't use this seed", async () => {
+      const chosen = seed ?? (await this.queue.engine.library('freshSeed'));
+      await this.#showNewRun(
+        await this.queue.engine.go({ servers: 0 }, 'reseed', chosen),
+        selected,
+      );
     });
   }
 
@@ -150,30 +230,36 @@ export class Session extends Actions {
    */
   async configure(changes: SettingChange[]): Promise<SettingRefusal | undefined> {
     const copy = withoutProxies(changes);
-    const wanted = this.target ?? this.time;
-    const done = await this.runCommand("Can't use these settings", async () => {
-      const first = await this.engine.go({ servers: 0 }, 'configure', copy);
+    const wanted = this.playback.target ?? this.shown.time;
+    const done = await this.queue.runCommand("Can't use these settings", async () => {
+      const first = await this.queue.engine.go({ servers: 0 }, 'configure', copy);
       if (first.result !== undefined) return { refusal: first.result };
-      const { playing, selected } = this;
+      const [{ playing }, { selected }] = [this.playback, this.shown];
       await this.#showNewRun(first, selected && 'node' in selected ? undefined : selected);
-      void this.goTo(wanted);
-      this.playing = playing;
-      this.notice = 'The scenario ran again with the new settings.';
+      void this.playback.goTo(wanted);
+      this.playback.playing = playing;
+      this.feedback.notice = 'The scenario ran again with the new settings.';
       return { refusal: undefined };
     });
     if (done) return done.refusal;
-    return { path: changes[0]?.path ?? '', sentence: (this.panic ?? this.problem)?.text ?? '' };
+    return {
+      path: changes[0]?.path ?? '',
+      sentence: (this.panic ?? this.feedback.problem)?.text ?? '',
+    };
   }
 
   /** Runs the same scenario with these known bugs, up to the moment shown. */
   async setMutants(names: readonly string[]): Promise<void> {
-    const wanted = this.target ?? this.time;
+    const wanted = this.playback.target ?? this.shown.time;
     const copy = [...names];
-    const { selected } = this;
-    await this.runCommand("Can't switch this on", async () => {
-      await this.#showNewRun(await this.engine.go({ servers: 0 }, 'setMutants', copy), selected);
-      void this.goTo(wanted);
-      this.notice =
+    const { selected } = this.shown;
+    await this.queue.runCommand("Can't switch this on", async () => {
+      await this.#showNewRun(
+        await this.queue.engine.go({ servers: 0 }, 'setMutants', copy),
+        selected,
+      );
+      void this.playback.goTo(wanted);
+      this.feedback.notice =
         copy.length === 0
           ? 'The known bug is off, and the scenario ran again.'
           : 'The scenario ran again with the known bug.';
@@ -182,12 +268,15 @@ export class Session extends Actions {
 
   /** The same with the reader's expression for a rule; an empty one restores Raft's. */
   async setRule(name: string, text: string): Promise<void> {
-    const wanted = this.target ?? this.time;
-    const { selected } = this;
-    await this.runCommand("Can't use this rule", async () => {
-      await this.#showNewRun(await this.engine.go({ servers: 0 }, 'setRule', name, text), selected);
-      void this.goTo(wanted);
-      this.notice = `The scenario ran again with ${text === '' ? "Raft's" : 'your'} rule.`;
+    const wanted = this.playback.target ?? this.shown.time;
+    const { selected } = this.shown;
+    await this.queue.runCommand("Can't use this rule", async () => {
+      await this.#showNewRun(
+        await this.queue.engine.go({ servers: 0 }, 'setRule', name, text),
+        selected,
+      );
+      void this.playback.goTo(wanted);
+      this.feedback.notice = `The scenario ran again with ${text === '' ? "Raft's" : 'your'} rule.`;
     });
   }
 
@@ -196,31 +285,26 @@ export class Session extends Actions {
    * closes; one that was opened while the run loaded stays, if the run has its server or client.
    */
   async #showNewRun(first: Update, toClose: Selected): Promise<void> {
-    this.run += 1;
-    const started = await this.engine.go(
+    this.shown.run += 1;
+    const started = await this.queue.engine.go(
       { servers: ALL_SERVERS },
       'runUntil',
       STARTED_AT,
       MAX_START_STEPS,
     );
-    // A `goTo` for the scenario before must not take in one for this.
-    if (this.onScreen !== this.opened) this.goal = undefined;
-    this.onScreen = this.opened;
-    this.target = undefined;
-    this.nodes = [];
-    this.clients = [];
-    this.messages = [];
-    this.details = [];
-    this.history = EMPTY_HISTORY;
-    this.message = undefined;
-    this.notice = '';
-    this.left = undefined;
+    this.queue.onRunShown();
+    this.playback.target = undefined;
+    this.shown.clear();
+    this.feedback.clear();
     this.branches.reset();
-    this.show(first);
-    this.show(started);
-    const { selected } = this;
+    this.playback.show(first);
+    this.playback.show(started);
+    const { selected } = this.shown;
     const isClient =
-      selected && 'client' in selected && this.clients.some(({ id }) => id === selected.client);
-    if (selected === toClose || !(isClient || this.selectedNode)) this.selected = undefined;
+      selected &&
+      'client' in selected &&
+      this.shown.clients.some(({ id }) => id === selected.client);
+    if (selected === toClose || !(isClient || this.shown.selectedNode))
+      this.shown.selected = undefined;
   }
 }

@@ -21,7 +21,7 @@ export class Settings {
     this.#session = session;
   }
 
-  readonly all = $derived.by(() => this.#session.settings.flatMap((table) => table.settings));
+  readonly all = $derived.by(() => this.#session.shown.settings.flatMap((table) => table.settings));
   readonly changed = $derived.by(() => this.all.filter((one) => one.given !== one.default));
 
   /** The text in the field. */

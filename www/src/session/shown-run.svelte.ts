@@ -9,7 +9,6 @@ import type {
   CutView,
   ExerciseView,
   Expectation,
-  Frame,
   HitsView,
   LogsView,
   Marker,
@@ -42,6 +41,12 @@ export const ALL_SERVERS = 1_000;
 const DETAIL_EVERY = 40;
 
 export class ShownRun {
+  /** Counts the scenarios opened. */
+  opened = $state(0);
+  /** Counts the runs: answers about an earlier one are ignored. */
+  run = $state(0);
+  /** The scenario file of the moment shown. */
+  toml = '';
   scenario: ScenarioView | undefined = $state.raw();
   /** By the id of their action. */
   actionFacts: ReadonlyMap<number, ActionFacts> = $state.raw(new Map());
@@ -61,10 +66,10 @@ export class ShownRun {
   clients: readonly ClientView[] = $state.raw([]);
   connections: ConnectionsView | undefined = $state.raw();
   /** As JSON, so that an update without a change draws nothing. */
-  protected stageText = $state('');
+  #stageText = $state('');
   /** The keys and commands in the drawing. */
   readonly stage: StageView | undefined = $derived(
-    this.stageText === '' ? undefined : JSON.parse(this.stageText),
+    this.#stageText === '' ? undefined : JSON.parse(this.#stageText),
   );
   service: ServiceView | undefined = $state.raw();
   /** Hits and misses of reads, over time. */
@@ -81,23 +86,13 @@ export class ShownRun {
   details: readonly NodeDetail[] = $state.raw([]);
   message: MessageDetail | undefined = $state.raw();
   selected: Selected = $state.raw();
-  playing = $state(false);
-  /** The moment at which playing pauses by itself, and the speed until then. */
-  protected stretch: { until: number; speed: number } | undefined = $state.raw();
-  readonly playsTo: number | undefined = $derived(this.playing ? this.stretch?.until : undefined);
-  notice = $state('');
-  /** A search or a run to `target` is in progress. `cancel` ends it. */
-  underway = $state(false);
-  /** The moment that a search has reached. */
-  reached: number | undefined = $state();
   /** The moment shown is what a real cluster did. */
   readonly isReplay = $derived(
     this.recording !== undefined &&
       this.time < (this.recording.simulatedFrom ?? Number.POSITIVE_INFINITY),
   );
-  readonly moving = $derived(this.playing || this.underway);
   /** The last command led to a single step, not through time. */
-  protected atStep = $state(false);
+  atStep = $state(false);
   readonly present = $derived(currentEvent(this.history, !this.atStep));
   readonly selectedNode = $derived.by(() => {
     const selected = this.selected;
@@ -112,8 +107,6 @@ export class ShownRun {
         undefined,
       ),
   );
-  /** The scenario file of the moment shown. */
-  protected savedToml = '';
   #detailsAt = 0;
 
   /** What the faults need to know of a server. */
@@ -123,7 +116,7 @@ export class ShownRun {
   }
 
   /** With `full`, the next update shows all details; otherwise time runs on, and most are left out. */
-  protected updateOptions(full = !this.moving): UpdateOptions {
+  updateOptions(full: boolean): UpdateOptions {
     const selected = this.selected;
     const message = selected && 'message' in selected ? selected.message : undefined;
     if (full) return { servers: ALL_SERVERS, message };
@@ -134,19 +127,25 @@ export class ShownRun {
     return { servers: due ? 1 : 0, server, message, newestOnly: true };
   }
 
-  protected show({
-    frame,
-    logs,
-    stage,
-    connections,
-    details,
-    message,
-    scenarioFile,
-  }: Update): void {
+  /** Before the first update of another run. */
+  clear(): void {
+    this.nodes = [];
+    this.clients = [];
+    this.messages = [];
+    this.details = [];
+    this.history = EMPTY_HISTORY;
+    this.message = undefined;
+  }
+
+  showStage(json: string): void {
+    this.#stageText = json;
+  }
+
+  show({ frame, logs, stage, connections, details, message, scenarioFile }: Update): void {
     if (scenarioFile !== undefined) {
       setCalendar(scenarioFile.recording?.began);
       this.recording = scenarioFile.recording;
-      this.savedToml = scenarioFile.toml;
+      this.toml = scenarioFile.toml;
       this.scenario = scenarioFile.scenario;
       this.actionFacts = new Map(scenarioFile.actionFacts.map((facts) => [facts.id, facts]));
       this.settings = scenarioFile.settings;
@@ -158,33 +157,24 @@ export class ShownRun {
     this.headTime = frame.headTime;
     this.endTime = frame.endTime;
     this.thinnedBefore = frame.thinnedBefore ?? undefined;
-    if (this.underway) this.reached = frame.searchedTo ?? frame.time;
     this.nodes = mergeById(this.nodes, frame.nodes);
     this.logs = logs ?? this.logs;
     this.clients = mergeById(this.clients, frame.clients);
     this.connections = connections ?? this.connections;
-    this.stageText = stage;
+    this.#stageText = stage;
     this.service = frame.service;
     this.found = frame.hits;
     this.messages = updateMessages(this.messages, frame);
     if (frame.cuts.length > 0 || this.cuts.length > 0) this.cuts = frame.cuts;
     this.history = updateHistory(this.history, frame);
     this.markers = updateMarkers(this.markers, frame);
-    if (frame.violations.length !== this.violations.length) this.#onViolations(frame);
+    if (frame.violations.length !== this.violations.length) this.violations = frame.violations;
     if (frame.expectations.length > 0 || this.expectations.length > 0)
       this.expectations = frame.expectations;
     this.details = mergeById(this.details, details);
     const selected = this.selected;
     const open = selected && 'message' in selected && message?.view.id === selected.message;
     this.message = open ? message : undefined;
-  }
-
-  #onViolations(frame: Frame): void {
-    const hasNew = frame.violations.length > this.violations.length;
-    this.violations = frame.violations;
-    if (!hasNew || this.underway || this.playsTo !== undefined) return;
-    this.playing = false;
-    this.notice = `Check failed: ${frame.violations.at(-1)?.check}`;
   }
 }
 

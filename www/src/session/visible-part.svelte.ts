@@ -21,7 +21,7 @@ export class VisiblePart {
 
   readonly whole: Span = $derived.by(() => ({
     from: 0,
-    to: Math.max(this.session.headTime, this.session.time, 50_000) * 1.02,
+    to: Math.max(this.session.shown.headTime, this.session.shown.time, 50_000) * 1.02,
   }));
   readonly canGoBack = $derived(this.#back.length > 0);
 
@@ -46,7 +46,7 @@ export class VisiblePart {
     this.#own = true;
     this.remember();
     this.span = clampSpan(span, this.whole);
-    const { time } = this.session;
+    const { time } = this.session.shown;
     if (time < this.span.from || time > this.span.to) this.#following = false;
   }
 
@@ -58,7 +58,7 @@ export class VisiblePart {
 
   /** For keys and buttons. */
   zoomStep(factor: number): void {
-    const { time } = this.session;
+    const { time } = this.session.shown;
     const visible = time >= this.span.from && time <= this.span.to;
     this.show(zoomSpan(this.span, visible ? time : this.#middle(), factor, this.whole));
   }
@@ -82,7 +82,10 @@ export class VisiblePart {
   }
 
   protected get usualLength(): number {
-    return Math.max(this.initialLength, Math.min(this.session.speed, 1) * SECONDS_SHOWN * 1e6);
+    return Math.max(
+      this.initialLength,
+      Math.min(this.session.playback.speed, 1) * SECONDS_SHOWN * 1e6,
+    );
   }
 
   #middle(): number {
@@ -91,7 +94,7 @@ export class VisiblePart {
 
   /** Moves along with the moment shown, unless the reader looks at another part. */
   follow(): void {
-    const { time } = this.session;
+    const { time } = this.session.shown;
     const { from, to } = this.span;
     this.#following ||= time >= from && time <= to;
     if (!this.#following) return;

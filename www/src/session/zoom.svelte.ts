@@ -32,16 +32,18 @@ export class Zoom {
 
   /** Nothing happens after the end of a recorded file. */
   readonly #recordedLength = $derived.by(() => {
-    const { recording, endTime } = this.session;
+    const { recording, endTime } = this.session.shown;
     return recording && !recording.isLive && recording.simulatedFrom == null ? endTime : undefined;
   });
   readonly whole: Span = $derived.by(() => ({
     from: 0,
-    to: this.#recordedLength ?? Math.max(this.session.endTime, lengthFor(this.session.headTime)),
+    to:
+      this.#recordedLength ??
+      Math.max(this.session.shown.endTime, lengthFor(this.session.shown.headTime)),
   }));
   /** A number of its own: the span, on which much depends, changes only with it. */
   readonly #playedLength = $derived.by(() => {
-    const { headTime } = this.session;
+    const { headTime } = this.session.shown;
     return (
       this.#recordedLength ?? (headTime < this.#heldLength ? this.#heldLength : lengthFor(headTime))
     );
@@ -59,7 +61,7 @@ export class Zoom {
 
   /** Zooms in by a factor below 1, out by one above, around the moment shown if it is visible. */
   step(factor: number): void {
-    const { time } = this.session;
+    const { time } = this.session.shown;
     const { from, to } = this.span;
     const about = time >= from && time <= to ? time : (from + to) / 2;
     this.show(zoomSpan(this.span, about, factor, this.whole));
@@ -99,10 +101,10 @@ export class Zoom {
 
   /** Moves the visible part to the moment shown. */
   follow(): void {
-    const { time } = this.session;
+    const { time } = this.session.shown;
     const { from, to } = this.span;
     if (this.#part === undefined || (time >= from && time <= to)) return;
-    if (this.#heldLength > 0 && this.session.moving) return;
+    if (this.#heldLength > 0 && this.session.playback.moving) return;
     const begin = time - (to - from) * (time > to ? MARGIN : 1 - MARGIN);
     this.#part = clampSpan({ from: begin, to: begin + to - from }, this.whole);
   }

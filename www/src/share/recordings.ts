@@ -62,7 +62,7 @@ export async function openAnyFile(
     async (file): Promise<RunSource> => ((await isRecording(file)) ? read(file) : readFile(file)),
   );
   if (!(await session.open(source, undefined, undefined, title))) return false;
-  if (session.recording) await session.goTo(session.endTime);
+  if (session.shown.recording) await session.playback.goTo(session.shown.endTime);
   return true;
 }
 
@@ -97,20 +97,20 @@ export async function openLive(session: Session, token: string): Promise<boolean
   const frames = `live/${token}/frames/${crypto.randomUUID()}`;
   const first = ask(frames, 'GET').then((recording) => ({ recording, isLive: true }));
   if (!(await session.open(first, undefined, undefined, "Can't show the cluster"))) return false;
-  session.actOnCluster = (action) => act(session, token, action);
-  session.speed = 1;
-  session.togglePlay();
+  session.actions.actOnCluster = (action) => act(session, token, action);
+  session.playback.speed = 1;
+  session.playback.togglePlay();
   void follow(session, token, frames);
   return true;
 }
 
 async function follow(session: Session, token: string, frames: string): Promise<void> {
-  const { opened } = session;
+  const { opened } = session.shown;
   try {
     for (;;) {
       await new Promise((resolve) => setTimeout(resolve, ASK_EVERY));
       const next = await ask(frames, 'GET');
-      if (session.opened !== opened) return;
+      if (session.shown.opened !== opened) return;
       const fits =
         !startsWith(next, MAGIC) &&
         (await session.extendRecording(next).then(
@@ -119,15 +119,15 @@ async function follow(session: Session, token: string, frames: string): Promise<
         ));
       if (fits) continue;
       // It has become too large, or this tab has slept. What someone looks at stays.
-      if (!session.playing || !session.isReplay)
+      if (!session.playback.playing || !session.shown.isReplay)
         throw new Error('It has no room for more. Reload the page to follow the cluster again.');
       await openLive(session, token);
       return;
     }
   } catch (error) {
-    if (session.opened !== opened) return;
-    session.actOnCluster = undefined;
-    session.problem = {
+    if (session.shown.opened !== opened) return;
+    session.actions.actOnCluster = undefined;
+    session.feedback.problem = {
       title: 'The live view has ended',
       text: errorText(error),
     };
@@ -137,21 +137,21 @@ async function follow(session: Session, token: string, frames: string): Promise<
 async function act(session: Session, token: string, action: Action): Promise<boolean> {
   const verb = REAL_ACTIONS[action.do];
   if (verb === undefined || !('node' in action)) {
-    session.notice =
+    session.feedback.notice =
       'Real servers can be crashed, paused and restarted. For more, continue as a simulation.';
     return false;
   }
   try {
     await ask(`live/${token}/${verb}/${action.node}`, 'POST');
   } catch (error) {
-    session.problem = {
+    session.feedback.problem = {
       title: "That isn't possible",
       text: errorText(error),
     };
     return false;
   }
   // It happens now, not at the moment shown.
-  session.speed = Math.max(1, session.speed);
-  if (!session.playing) session.togglePlay();
+  session.playback.speed = Math.max(1, session.playback.speed);
+  if (!session.playback.playing) session.playback.togglePlay();
   return true;
 }

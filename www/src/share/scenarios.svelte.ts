@@ -33,13 +33,13 @@ export class Scenarios {
     this.#session = session;
     this.#lessons = lessons;
     $effect(() => {
-      if (this.#tooLarge !== undefined) session.notice = this.#tooLarge;
+      if (this.#tooLarge !== undefined) session.feedback.notice = this.#tooLarge;
     });
   }
 
   readonly #tooLarge = $derived.by(() => {
     // It changes with the file.
-    void this.#session.scenario;
+    void this.#session.shown.scenario;
     return tooLargeToSave(this.#session.toml());
   });
 
@@ -47,7 +47,7 @@ export class Scenarios {
   get continued(): boolean {
     return (
       this.#continuedAt !== undefined &&
-      [this.#session.time, this.#session.target].includes(this.#continuedAt)
+      [this.#session.shown.time, this.#session.playback.target].includes(this.#continuedAt)
     );
   }
 
@@ -73,13 +73,13 @@ export class Scenarios {
       savedRun !== undefined &&
       (await this.#session.open(savedRun.toml, savedRun, savedRun.origin))
     ) {
-      if (savedRun.pending?.length) await this.#session.act(...savedRun.pending);
+      if (savedRun.pending?.length) await this.#session.actions.act(...savedRun.pending);
       // An action that was still waiting has taken a moment.
-      this.#continuedAt = this.#session.time;
+      this.#continuedAt = this.#session.shown.time;
     } else if (!(await first?.())) {
-      const problem = this.#session.problem;
+      const problem = this.#session.feedback.problem;
       await this.startFresh();
-      this.#session.problem ??= problem;
+      this.#session.feedback.problem ??= problem;
     }
     this.#storage.markSaved(this.#currentRun());
     this.#storage.begin(() => this.#currentRun());
@@ -89,7 +89,7 @@ export class Scenarios {
   async startOver(): Promise<void> {
     this.dismiss();
     if (await this.openLink()) return;
-    if (this.#session.recording) return this.#session.goTo(0);
+    if (this.#session.shown.recording) return this.#session.playback.goTo(0);
     const { origin = '' } = this.#session;
     if (this.builtIn.some(({ id }) => id === origin)) await this.openBuiltIn(origin);
     else await this.#session.open(origin);
@@ -99,9 +99,9 @@ export class Scenarios {
   async startFresh(): Promise<void> {
     this.dismiss();
     if (await this.openLink()) return;
-    const problem = this.#session.problem;
+    const problem = this.#session.feedback.problem;
     await this.openBuiltIn(this.builtIn[0]?.id ?? '');
-    this.#session.problem ??= problem;
+    this.#session.feedback.problem ??= problem;
   }
 
   /** Opens a cluster on which nothing happens by itself. Returns whether it could be opened. */
@@ -123,13 +123,13 @@ count = 2
 
   /** Returns whether it could be opened. */
   async openBuiltIn(id: string): Promise<boolean> {
-    const text = this.#session.library('scenarioText', id).then(atNewestLevel);
+    const text = this.#session.queue.library('scenarioText', id).then(atNewestLevel);
     if (!(await this.#session.open(text, undefined, id))) return false;
     this.#clearAddress();
     const time = OPENS_AT[id];
     if (time !== undefined) {
-      this.#session.speed = LONG_STORY_SPEED;
-      void this.#session.goTo(time);
+      this.#session.playback.speed = LONG_STORY_SPEED;
+      void this.#session.playback.goTo(time);
     }
     return true;
   }
@@ -195,7 +195,7 @@ count = 2
   /** A link to this moment in the current view and lesson; with `embed`, to the small form of the page. */
   link(embed = false): string {
     this.#session.checkIsScenario();
-    const { time, step } = this.#session;
+    const { time, step } = this.#session.shown;
     const lesson = embed ? undefined : this.#lessons.place;
     const fragment = toFragment({ toml: this.#session.toml(), time, step, lesson });
     const query = new URLSearchParams(location.search);
@@ -222,21 +222,23 @@ count = 2
 
   /** A file name without its extension. */
   get stem(): string {
-    return stem(this.#session.scenario?.name ?? 'scenario');
+    return stem(this.#session.shown.scenario?.name ?? 'scenario');
   }
 
   /** What to save; undefined while a run to a chosen moment is in progress, or if it would not open again. */
   #currentRun(): Omit<SavedRun, 'at'> | undefined {
     const session = this.#session;
     if (
-      session.scenario === undefined ||
+      session.shown.scenario === undefined ||
       session.panic ||
-      session.recording ||
-      session.target !== undefined
+      session.shown.recording ||
+      session.playback.target !== undefined
     ) {
       return undefined;
     }
-    const { time, step, origin, pending, changedByHand: changed } = session;
+    const { time, step } = session.shown;
+    const { origin, changedByHand: changed } = session;
+    const { pending } = session.actions;
     const view = new URLSearchParams(location.search).get('view') ?? undefined;
     const toml = session.toml();
     // These join the file when the run is opened again, and are about as long there.
@@ -255,7 +257,7 @@ count = 2
     try {
       await action();
     } catch (error) {
-      this.#session.problem = { title, text: errorText(error) };
+      this.#session.feedback.problem = { title, text: errorText(error) };
     }
   }
 }

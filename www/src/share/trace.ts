@@ -16,10 +16,10 @@ interface EventLog {
 /** All events up to the moment shown, one per line. */
 export async function traceJsonLines(session: Session): Promise<EventLog> {
   const parts: string[] = [];
-  const upto = session.step;
+  const upto = session.shown.step;
   let [after, length] = [0, 0];
   for (;;) {
-    const part: ExportView = ofOpenRun(await session.ask('traceJsonLines', after, upto));
+    const part: ExportView = ofOpenRun(await session.queue.ask('traceJsonLines', after, upto));
     parts.push(part.text);
     length += part.text.length;
     // At the end, the core returns null.

@@ -16,6 +16,7 @@ import Problem from './Problem.svelte';
  */
 const page = getPage();
 const { session, tool, scenarios, offline, panel, focus, lessons, recovery, story } = page;
+const { shown, feedback } = session;
 
 /** In milliseconds. Its buttons need time to be read and reached. */
 const HIDE_NOTICE_AFTER = 12_000;
@@ -39,14 +40,14 @@ const instruction = $derived(
 const left = $derived(session.branches.left);
 /** On phones, there is room for one button. */
 const replacesWhy = $derived(
-  phone.current && session.notice !== '' && (left !== undefined || session.notice === RUN_CLOSED),
+  phone.current && feedback.notice !== '' && (left !== undefined || feedback.notice === RUN_CLOSED),
 );
 
 $effect(() => {
-  if (session.notice === '') return undefined;
+  if (feedback.notice === '') return undefined;
   const timer = setTimeout(() => {
-    session.notice = '';
-    session.left = undefined;
+    feedback.notice = '';
+    feedback.left = undefined;
   }, HIDE_NOTICE_AFTER);
   return () => clearTimeout(timer);
 });
@@ -62,8 +63,8 @@ $effect(() => {
     event = next;
   };
   const wait = shownAt + MIN_EVENT_TIME - performance.now();
-  const stays = event && next && next.id > event.id && !isOutdated(event, session.history);
-  if (session.moving && wait > 0 && stays) {
+  const stays = event && next && next.id > event.id && !isOutdated(event, shown.history);
+  if (session.playback.moving && wait > 0 && stays) {
     const timer = setTimeout(show, wait);
     return () => clearTimeout(timer);
   }
@@ -72,21 +73,28 @@ $effect(() => {
 });
 /** A click just after the sentence has changed means the one before. */
 const asked = (): EventView | undefined =>
-  session.moving && performance.now() - shownAt < REACTION_TIME ? (former ?? event) : event;
+  session.playback.moving && performance.now() - shownAt < REACTION_TIME
+    ? (former ?? event)
+    : event;
 /** Instead of an event that has long passed: how the cluster stands. */
 const summary = $derived.by(() => {
-  if (!session.playing || session.speed < FAST || session.time < session.slowUntil || recovery.view)
+  if (
+    !session.playback.playing ||
+    session.playback.speed < FAST ||
+    shown.time < session.playback.slowUntil ||
+    recovery.view
+  )
     return undefined;
   // A live write is played slowly, whatever the speed is.
-  if (session.actOnCluster && session.playsTo !== undefined) return undefined;
-  const commit = lastCommitted(session.nodes);
+  if (session.actions.actOnCluster && session.playback.playsTo !== undefined) return undefined;
+  const commit = lastCommitted(shown.nodes);
   const committed = commit > 0 ? ` Entry ${commit} is committed.` : '';
-  return `${leadersText(session.nodes)}${committed}`;
+  return `${leadersText(shown.nodes)}${committed}`;
 });
 /** A recovery whose steps are offered: at its event, and while it keeps a vote on hold. */
 const offered = $derived.by(() => {
   if (recovery.view) return undefined;
-  const all = session.nodes.flatMap((node) => {
+  const all = shown.nodes.flatMap((node) => {
     const steps = recovery.of(node.id);
     return steps ? [{ node, steps }] : [];
   });
@@ -98,12 +106,12 @@ const sentence = $derived.by(() => {
   const isUsual = event?.kind === 'recovered' || event?.kind === 'restarted';
   const hidden = isUsual && offered?.steps.step === event?.step ? offered?.steps : undefined;
   const phase = recovery.phase ?? (hidden?.isKeyEvent ? hidden.phases[1] : undefined);
-  const ofPrompt = event && promptCaption(session.connections?.prompts ?? [], event);
+  const ofPrompt = event && promptCaption(shown.connections?.prompts ?? [], event);
   return page.incidents.caption ?? phase?.caption ?? ofPrompt ?? event?.caption ?? '';
 });
 const subject = $derived(
   sentence === event?.caption && !phone.current
-    ? session.stage?.subjects.find(({ time, kind }) => time === event?.time && kind === event.kind)
+    ? shown.stage?.subjects.find(({ time, kind }) => time === event?.time && kind === event.kind)
     : undefined,
 );
 const actor = $derived(/^[nc]\d+/.exec(sentence)?.[0] ?? '');
@@ -116,15 +124,15 @@ function compare(id: number): void {
 </script>
 
 {#snippet notice()}
-  {#if session.notice !== ''}
+  {#if feedback.notice !== ''}
     <div class="notice">
-      <p role="status" data-notice><Words text={session.notice} /></p>
+      <p role="status" data-notice><Words text={feedback.notice} /></p>
       {#if left}
         <button class="quiet" onclick={() => void session.branches.show(left.id)}>Go back</button>
         {#if !phone.current}
           <button class="quiet" onclick={() => compare(left.id)}>Compare</button>
         {/if}
-      {:else if session.notice === RUN_CLOSED}
+      {:else if feedback.notice === RUN_CLOSED}
         <button
           class="quiet"
           data-tip="Opens the last run again"
@@ -137,8 +145,8 @@ function compare(id: number): void {
   {/if}
 {/snippet}
 
-{#if session.problem}
-  <Problem problem={session.problem} onclose={() => (session.problem = undefined)} />
+{#if feedback.problem}
+  <Problem problem={feedback.problem} onclose={() => (feedback.problem = undefined)} />
 {:else if fault}
   <p role="status" class:alone={fault.choices || fault.id === 'partition'}>
     <Words text={instruction} />
@@ -156,16 +164,16 @@ function compare(id: number): void {
     </button>
   {/if}
   <button class="quiet" onclick={tool.cancel}>Cancel</button>
-{:else if session.target !== undefined || session.underway}
+{:else if session.playback.target !== undefined || session.playback.underway}
   <p role="status">
-    {session.target === undefined
-      ? `Searching… ${session.reached === undefined ? '' : formatTime(session.reached)}`
-      : `Going to ${formatTime(session.target)}…`}
-    {#if session.progress !== undefined}
-      <span class="num">{Math.floor(session.progress * 100)}%</span>
+    {session.playback.target === undefined
+      ? `Searching… ${session.playback.reached === undefined ? '' : formatTime(session.playback.reached)}`
+      : `Going to ${formatTime(session.playback.target)}…`}
+    {#if session.playback.progress !== undefined}
+      <span class="num">{Math.floor(session.playback.progress * 100)}%</span>
     {/if}
   </p>
-  <button class="quiet" onclick={() => session.cancel()}>Cancel</button>
+  <button class="quiet" onclick={() => session.playback.cancel()}>Cancel</button>
 {:else if offline.newer}
   <p role="status">New version available</p>
   <button class="quiet" onclick={() => location.reload()}>Reload</button>
@@ -176,7 +184,7 @@ function compare(id: number): void {
   <p role="status" data-tip={page.notice.tip}>{page.notice.text}</p>
   <button class="quiet" onclick={page.notice.run}>{page.notice.button}</button>
   {@render notice()}
-{:else if event && session.time > STARTED_AT}
+{:else if event && shown.time > STARTED_AT}
   <!-- svelte-ignore a11y_click_events_have_key_events, a11y_no_noninteractive_element_interactions -->
   <!-- biome-ignore lint/a11y/useKeyWithClickEvents: the key E does the same -->
   <p

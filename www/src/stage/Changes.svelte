@@ -4,7 +4,7 @@ import { changeText, leaderOf, serverNames } from '../drawing/membership';
 
 /** A membership change, a handover or a shutdown in progress. */
 const { session } = getPage();
-const leader = $derived(leaderOf(session.nodes));
+const leader = $derived(leaderOf(session.shown.nodes));
 const lines = $derived.by(() => {
   const texts: string[] = [];
   const change = leader && changeText(leader.membership);
@@ -12,7 +12,9 @@ const lines = $derived.by(() => {
   if (leader?.handingOverTo) {
     texts.push(`n${leader.id} hands over leadership to n${leader.handingOverTo}.`);
   }
-  const shuttingDown = session.nodes.filter((node) => node.shuttingDown).map((node) => node.id);
+  const shuttingDown = session.shown.nodes
+    .filter((node) => node.shuttingDown)
+    .map((node) => node.id);
   if (shuttingDown.length > 0) texts.push(`Shutting down: ${serverNames(shuttingDown)}.`);
   return texts;
 });

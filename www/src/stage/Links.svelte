@@ -25,10 +25,10 @@ interface Direction {
   b: Point;
 }
 
-const cuts = $derived(new Set(session.cuts.map((cut) => `${cut.from}>${cut.to}`)));
+const cuts = $derived(new Set(session.shown.cuts.map((cut) => `${cut.from}>${cut.to}`)));
 const leads = (node: NodeView | undefined): boolean =>
   node?.status === 'up' && node.role === 'leader';
-const anyLeads = $derived(session.nodes.some(leads));
+const anyLeads = $derived(session.shown.nodes.some(leads));
 const links = $derived(
   servers.flatMap((a, at) =>
     servers.slice(at + 1).map((b, next) => {
@@ -37,7 +37,8 @@ const links = $derived(
         { from: one, to: other, cut: cuts.has(`${one}>${other}`), a, b },
         { from: other, to: one, cut: cuts.has(`${other}>${one}`), a: b, b: a },
       ];
-      const busy = !anyLeads || leads(session.nodes[at]) || leads(session.nodes[at + next + 1]);
+      const busy =
+        !anyLeads || leads(session.shown.nodes[at]) || leads(session.shown.nodes[at + next + 1]);
       return { key: `${one}-${other}`, one, other, a, b, directions, busy };
     }),
   ),
@@ -69,7 +70,7 @@ const buttonPosition = (direction: Direction): string => {
   return `translate(${pointOn(direction, length * 0.5 + 17, 0)}) rotate(${angle})`;
 };
 const toggleCut = ({ from, to, cut }: Direction): void => {
-  void session.act({ do: cut ? 'mend' : 'cut', from, to });
+  void session.actions.act({ do: cut ? 'mend' : 'cut', from, to });
 };
 </script>
 

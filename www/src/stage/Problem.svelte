@@ -1,5 +1,5 @@
 <script lang="ts">
-import type { Problem } from '../session/command-queue.svelte';
+import type { Problem } from '../session/feedback.svelte';
 
 let { problem, onclose }: { problem: Problem; onclose: () => void } = $props();
 </script>

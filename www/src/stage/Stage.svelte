@@ -59,6 +59,7 @@ interface Props {
 }
 let { page, inset, narrow, explains = false }: Props = $props();
 const { session, tool, zoom, panel, lessons, recovery, story, keys } = untrack(() => page);
+const { shown } = session;
 const gesture = new Gesture(session);
 
 /** With more messages than this, each is only a shape. */
@@ -86,18 +87,18 @@ let hadRequest = false;
 const clients = $derived.by(() => {
   const hides = showsRecovery || lessons.lesson?.hidesClients === true;
   const asks =
-    session.clients.some(({ current }) => current != null) ||
-    Boolean(session.connections?.prompts.some(({ open }) => open));
+    shown.clients.some(({ current }) => current != null) ||
+    Boolean(shown.connections?.prompts.some(({ open }) => open));
   hadRequest = hides && (hadRequest || asks);
-  return hides && !hadRequest ? [] : session.clients.slice(0, MAX_CLIENTS);
+  return hides && !hadRequest ? [] : shown.clients.slice(0, MAX_CLIENTS);
 });
 const clientCount = $derived(clients.length);
-const serverCount = $derived(session.nodes.length);
+const serverCount = $derived(shown.nodes.length);
 const hasNotes = $derived(lessons.picture.hasNotes);
 /** The model is drawn once a server asks it, or if it does not work. */
 const service = $derived(
-  session.service && (session.service.used || session.service.mode !== 'works')
-    ? session.service
+  shown.service && (shown.service.used || shown.service.mode !== 'works')
+    ? shown.service
     : undefined,
 );
 const hasModel = $derived(service !== undefined);
@@ -105,7 +106,7 @@ const area = $derived({ width, height, narrow, large: page.presenting.isOn, ...i
 const arranged = $derived(
   arrangeStage({ ...area, notes: hasNotes, model: hasModel }, serverCount, clientCount),
 );
-const partition = $derived(partitionGroups(session.nodes, session.cuts, session.time));
+const partition = $derived(partitionGroups(shown.nodes, shown.cuts, shown.time));
 /** They are new objects with each frame, and the search for places takes longer than one. */
 const partitionText = $derived(JSON.stringify(partition));
 const { layout, groupLabels } = $derived.by(() => {
@@ -142,18 +143,16 @@ const showsNotes = $derived(notes.some((note) => note !== undefined));
 const noteRooms = $derived(noteBoxes(stage, service ? [around(stage.model, 46, 30, 60)] : []));
 const majorities = $derived(placeMajorities(lessons.picture.majorities, stage));
 const marks = $derived(lessons.picture.marks);
-const holders = $derived(
-  session.stage?.clients.filter(({ lock }) => lock).map(({ id }) => id) ?? [],
-);
+const holders = $derived(shown.stage?.clients.filter(({ lock }) => lock).map(({ id }) => id) ?? []);
 /** Red is for a failed check. */
 const conflict = $derived(
-  holders.length < 2 ? undefined : `var(--${session.violations.length > 0 ? 'bad' : 'warn'})`,
+  holders.length < 2 ? undefined : `var(--${shown.violations.length > 0 ? 'bad' : 'warn'})`,
 );
 /** The name of an election timer stands above the rightmost one. */
 const explanation = $derived.by(() => {
   if (!explains) return undefined;
   const followers = stage.nodes.filter((_, at) => {
-    const node = session.nodes[at];
+    const node = shown.nodes[at];
     return node?.status === 'up' && node.role === 'follower';
   });
   const [here] = followers.toSorted((a, b) => b.x - a.x);
@@ -161,7 +160,7 @@ const explanation = $derived.by(() => {
   const [x, y] = [here.x + stage.radius * 0.45, here.y - stage.radius * 0.98];
   return { x: Math.min(x + 4, width - 98), y: y - 15, pointer: `M${x} ${y}l6-10` };
 });
-const cutNames = $derived(session.cuts.map(({ from, to }) => `n${from}>n${to}`).join());
+const cutNames = $derived(shown.cuts.map(({ from, to }) => `n${from}>n${to}`).join());
 const cutLinks = $derived(new Set(cutNames.split(',')));
 const divider = $derived(dividingLine(partition, stage));
 
@@ -199,28 +198,28 @@ const routeBetween = $derived.by(() => {
   };
 });
 
-const forwarded = $derived(new Map(session.connections?.forwarded.map((one) => [one.id, one])));
+const forwarded = $derived(new Map(shown.connections?.forwarded.map((one) => [one.id, one])));
 const routeOf = (message: MessageView): Route | undefined =>
   routeBetween(forwarded.get(message.id) ?? message);
 const promptOf = (id: number): PromptState | undefined =>
-  session.connections?.prompts.find(({ client }) => client === id);
+  shown.connections?.prompts.find(({ client }) => client === id);
 /** To the server of its connection, or else the way of its request. */
 function clientRoute({ id, current, lastAnswer, target }: ClientView): Route | undefined {
   const [name, prompt] = [`c${id}`, promptOf(id)];
   if (prompt?.server) return routeBetween({ from: name, to: `n${prompt.server}` });
   if (!(current ?? (!prompt && lastAnswer))) return undefined;
-  const sent = session.messages.find(({ from, to }) => from === name || to === name);
+  const sent = shown.messages.find(({ from, to }) => from === name || to === name);
   return routeBetween(sent ?? { from: name, to: `n${target}` });
 }
 
-const selected = $derived(session.selected);
+const selected = $derived(shown.selected);
 const selectedMessage = $derived(selected && 'message' in selected ? selected.message : undefined);
-const manyMessages = $derived(session.messages.length > MAX_MESSAGES);
+const manyMessages = $derived(shown.messages.length > MAX_MESSAGES);
 const placedMessages = $derived(
-  manyMessages ? placeMessages(session.messages, routeOf, session.time) : [],
+  manyMessages ? placeMessages(shown.messages, routeOf, shown.time) : [],
 );
 const labels = $derived.by((): ReturnType<typeof readableLabels> => {
-  const labelable = placeMessages(session.messages, routeOf, session.time)
+  const labelable = placeMessages(shown.messages, routeOf, shown.time)
     .map(({ message }) => message)
     .filter(({ kind }) => !isHeartbeat(kind));
   if (labelable.length > (narrow ? MAX_LABELS_ON_PHONES : MAX_LABELS)) return new Map();
@@ -228,7 +227,7 @@ const labels = $derived.by((): ReturnType<typeof readableLabels> => {
     ...[...groupLabels, ...majorities].flatMap((label) => label?.box ?? []),
     ...noteRooms.filter((_, at) => notes[at]),
   ];
-  return readableLabels(labelable, routeOf, session.time, stage, others);
+  return readableLabels(labelable, routeOf, shown.time, stage, others);
 });
 /** Where the mouse is. Of many messages, the one under it has a label. */
 let pointer: Point | undefined = $state.raw();
@@ -266,7 +265,7 @@ function targetOf(event: MouseEvent): {
   const name = (kind: string): string | undefined =>
     target?.closest(`[data-${kind}]`)?.getAttribute(`data-${kind}`) ?? undefined;
   const [node, client, message, link] = ['node', 'client', 'message', 'link'].map(name);
-  if (message) return { message: session.messages.find(({ id }) => id === Number(message)) };
+  if (message) return { message: shown.messages.find(({ id }) => id === Number(message)) };
   // Many messages are drawn as one element.
   const near = nearestMessage(placedMessages, pointOf(event), HIT_RADIUS);
   if (near) return { message: near };
@@ -353,8 +352,8 @@ function openMenu(event: MouseEvent): void {
 }
 function menuFor(event: MouseEvent): Omit<OpenMenu, 'at'> | undefined {
   const { message, node, client, link } = targetOf(event);
-  const server = session.nodes.find(({ id }) => id === node);
-  const shownClient = session.clients.find(({ id }) => id === client);
+  const server = shown.nodes.find(({ id }) => id === node);
+  const shownClient = shown.clients.find(({ id }) => id === client);
   const menu = (label: string, entries: readonly MenuEntry[]) => ({ label, entries });
   if (message) return menu('Message', messageMenu(page, message));
   if (server) return menu(`n${server.id}`, serverMenu(page, server));
@@ -371,7 +370,7 @@ function onEscape(event: KeyboardEvent): void {
 
 // One stop for the Tab key; arrows move between servers, clients and the model.
 const stops = $derived([
-  ...session.nodes.map(({ id }) => `[data-node="${id}"]`),
+  ...session.shown.nodes.map(({ id }) => `[data-node="${id}"]`),
   ...clients.map(({ id }) => `[data-client="${id}"]`),
   ...(service ? ['[data-model]'] : []),
 ]);
@@ -456,20 +455,20 @@ function onkeydown(event: KeyboardEvent): void {
         {/each}
       {/if}
       <PartitionLabels groups={partition} labels={groupLabels} {narrow} />
-      {#each session.nodes as node, at (node.id)}
+      {#each shown.nodes as node, at (node.id)}
         {@const here = stage.nodes[at]}
         {@const note = notes[at]}
         {@const room = noteRooms[at]}
         {#if here}
           <Server
             {node}
-            disk={session.details.find(({ id }) => id === node.id)?.disk}
+            disk={shown.details.find(({ id }) => id === node.id)?.disk}
             note={note?.text}
             at={here}
             radius={node.status === 'up' && node.standing === 'nonMember'
               ? stage.radius * 0.8
               : stage.radius}
-            time={session.time}
+            time={shown.time}
             selected={selected !== undefined && 'node' in selected && selected.node === node.id}
             marked={fault?.id === 'partition'
               ? tool.side.includes(node.id)
@@ -484,13 +483,13 @@ function onkeydown(event: KeyboardEvent): void {
           {/if}
         {/if}
       {/each}
-      {#each session.stage?.caches ?? [] as cache (cache.server)}
+      {#each shown.stage?.caches ?? [] as cache (cache.server)}
         {@const at = cache.server - 1}
-        {@const [node, server, room] = [session.nodes[at], stage.nodes[at], stage.caches[at]]}
+        {@const [node, server, room] = [shown.nodes[at], stage.nodes[at], stage.caches[at]]}
         {#if node && server && room && !recovery.checks(node)}
           <ServerCache
             {cache}
-            keys={session.stage?.keys ?? []}
+            keys={shown.stage?.keys ?? []}
             {room}
             maxRows={layout.cacheRows}
             {server}
@@ -512,7 +511,7 @@ function onkeydown(event: KeyboardEvent): void {
             prompt={promptOf(client.id)}
             at={here}
             size={stage.clientSize}
-            says={session.stage?.clients[at]}
+            says={shown.stage?.clients[at]}
             conflict={holders.includes(client.id) ? conflict : undefined}
             marked={story.marks.includes(`c${client.id}`)}
             selected={selected !== undefined &&
@@ -538,7 +537,7 @@ function onkeydown(event: KeyboardEvent): void {
       {#if service}
         <Model
           {service}
-          found={session.found}
+          found={shown.found}
           {narrow}
           at={stage.model}
           selected={selected !== undefined && 'model' in selected}
@@ -546,13 +545,13 @@ function onkeydown(event: KeyboardEvent): void {
           onclick={() => session.select({ model: true })}
         />
       {/if}
-      {#each manyMessages ? [] : session.messages as message (message.id)}
+      {#each manyMessages ? [] : shown.messages as message (message.id)}
         {@const route = routeOf(message)}
         {#if route}
           <Message
             {message}
             {route}
-            time={session.time}
+            time={shown.time}
             selected={message.id === selectedMessage}
             readable={labels.get(message.id)}
             {stage}
@@ -560,7 +559,7 @@ function onkeydown(event: KeyboardEvent): void {
         {/if}
       {/each}
       <Majorities {majorities} radius={stage.radius} part="names" />
-      {#each narrow ? [] : session.nodes.filter((node) => recovery.checks(node)) as node (node.id)}
+      {#each narrow ? [] : shown.nodes.filter((node) => recovery.checks(node)) as node (node.id)}
         {@const here = stage.nodes[node.id - 1]}
         {@const room = stage.caches[node.id - 1]}
         {#if here && room}
@@ -572,7 +571,7 @@ function onkeydown(event: KeyboardEvent): void {
         <text class="explains over" x={explanation.x} y={explanation.y}>election timer</text>
       {/if}
       {#if gesture.active}
-        <GesturePreview {gesture} time={session.time} />
+        <GesturePreview {gesture} time={shown.time} />
       {/if}
     </svg>
     {#if manyMessages}

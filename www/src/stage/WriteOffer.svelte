@@ -11,22 +11,25 @@ const { session, story } = getPage();
 let closed: number | undefined = $state();
 
 const last = (kind: 'network' | 'request'): number =>
-  session.markers.findLast((one) => one.kind === kind && one.time <= session.time)?.time ?? 0;
+  session.shown.markers.findLast((one) => one.kind === kind && one.time <= session.shown.time)
+    ?.time ?? 0;
 const cutAt = $derived(last('network'));
 const client = $derived(
-  session.cuts.length > 0 &&
+  session.shown.cuts.length > 0 &&
     !story.isShown &&
-    session.exercise === undefined &&
+    session.shown.exercise === undefined &&
     closed !== cutAt &&
     last('request') < cutAt &&
-    session.clients.every((one) => !one.hasWorkload && one.current == null && one.queued === 0)
-    ? session.clients[0]
+    session.shown.clients.every(
+      (one) => !one.hasWorkload && one.current == null && one.queued === 0,
+    )
+    ? session.shown.clients[0]
     : undefined,
 );
 
 async function write(id: number): Promise<void> {
-  await session.act({ do: 'put', client: id, key: 'color', value: 'blue' });
-  if (!session.playing) session.togglePlay();
+  await session.actions.act({ do: 'put', client: id, key: 'color', value: 'blue' });
+  if (!session.playback.playing) session.playback.togglePlay();
 }
 </script>
 

@@ -9,7 +9,9 @@ const run = $derived(story.view?.run);
 const current = $derived(story.steps[story.at]);
 const neverComes = $derived(current !== undefined && current.time == null);
 const isReached = $derived(story.at <= story.reached);
-const asks = $derived(Boolean(current?.step.ask) && !isReached && session.playsTo === undefined);
+const asks = $derived(
+  Boolean(current?.step.ask) && !isReached && session.playback.playsTo === undefined,
+);
 
 function done(): void {
   if (story.incident !== undefined) views.show('summary');
@@ -18,7 +20,7 @@ function done(): void {
 </script>
 
 <Steps
-  title={story.incident ?? session.scenario?.name ?? ''}
+  title={story.incident ?? session.shown.scenario?.name ?? ''}
   label="Steps of the story"
   titles={story.steps.map(({ step }) => step.title)}
   at={story.at}

@@ -21,16 +21,17 @@ export class Story {
   readonly answers = new SvelteMap<string, string>();
   /** The step before which the story has stopped at this time: it has a question, or never comes. */
   #stopped: { at: number; time: number } | undefined = $state.raw();
-  /** `session.opened` of the run whose story was read last. */
+  /** `session.shown.opened` of the run whose story was read last. */
   #opened = 0;
 
   readonly steps: readonly StoryStepView[] = $derived(this.view?.steps ?? []);
   readonly isShown: boolean = $derived.by(() => this.panel.shown === 'story');
   /** The last step that has happened; -1 before the first. */
-  readonly reached: number = $derived.by(() => this.#lastUntil(this.session.time));
+  readonly reached: number = $derived.by(() => this.#lastUntil(this.session.shown.time));
   /** The step that the panel shows. Until it is reached, its text is hidden. */
   readonly at: number = $derived.by(() => {
-    const { time, playsTo } = this.session;
+    const { time } = this.session.shown;
+    const { playsTo } = this.session.playback;
     return this.#stopped?.time === time
       ? this.#stopped.at
       : Math.max(0, this.#lastUntil(playsTo ?? time));
@@ -38,7 +39,9 @@ export class Story {
   readonly isOver: boolean = $derived(this.reached === this.steps.length - 1);
   /** The step whose very moment is shown. */
   readonly #present: StoryStepView | undefined = $derived.by(() =>
-    this.panel.has('story') ? this.steps.find(({ time }) => time === this.session.time) : undefined,
+    this.panel.has('story')
+      ? this.steps.find(({ time }) => time === this.session.shown.time)
+      : undefined,
   );
   readonly event: EventView | undefined = $derived.by(() => {
     const { event, step } = this.#present ?? {};
@@ -54,7 +57,7 @@ export class Story {
     private readonly panel: Panel,
   ) {
     $effect(() => {
-      if (session.scenario) untrack(() => void this.#read());
+      if (session.shown.scenario) untrack(() => void this.#read());
     });
     $effect(() => {
       if (this.incident !== undefined && !panel.has('story')) untrack(() => void this.#read());
@@ -67,16 +70,16 @@ export class Story {
 
   async #read(): Promise<void> {
     const { session } = this;
-    const view = await session.ask('story');
+    const view = await session.queue.ask('story');
     if (view === REPLACED) return;
     if (this.incident !== undefined) this.panel.drop('story');
     this.incident = undefined;
     this.view = view;
     this.#stopped = undefined;
-    if (this.#opened === session.opened) return;
-    this.#opened = session.opened;
+    if (this.#opened === session.shown.opened) return;
+    this.#opened = session.shown.opened;
     this.answers.clear();
-    const hasMoved = session.time > STARTED_AT || session.target !== undefined;
+    const hasMoved = session.shown.time > STARTED_AT || session.playback.target !== undefined;
     // The reader has not waited for the story, and looks at something else.
     if (this.view === undefined || (hasMoved && this.panel.shown !== undefined)) return;
     this.panel.close();
@@ -95,29 +98,32 @@ export class Story {
 
   /** Whether the scenario is still open, and has no story. One would open by itself. */
   async isMissing(): Promise<boolean> {
-    return (await this.session.ask('story')) === undefined;
+    return (await this.session.queue.ask('story')) === undefined;
   }
 
   async show(at: number): Promise<void> {
     const time = this.steps[at]?.time;
     this.#stopped = undefined;
-    if (time != null) await this.session.goTo(time);
+    if (time != null) await this.session.playback.goTo(time);
   }
 
   /** On the way to a step, it skips the rest of that way. */
   async forward(): Promise<void> {
     const { session } = this;
-    if (session.playsTo !== undefined) return this.show(this.at);
+    if (session.playback.playsTo !== undefined) return this.show(this.at);
     const at = this.reached + 1;
     const next = this.steps[at];
     if (next === undefined) return this.view?.run === 'whatIf' ? undefined : this.openWhatIf();
     if (next.time == null || (next.step.ask && this.at < at)) {
-      if (session.playing) await session.goTo(session.time);
-      this.#stopped = { at, time: session.time };
+      if (session.playback.playing) await session.playback.goTo(session.shown.time);
+      this.#stopped = { at, time: session.shown.time };
     } else if (prefersReducedMotion.current) await this.show(at);
     else {
       this.#stopped = undefined;
-      session.playTo(next.time, Math.max(SPEED, (next.time - session.time) / LONGEST_WAY));
+      session.playback.playTo(
+        next.time,
+        Math.max(SPEED, (next.time - session.shown.time) / LONGEST_WAY),
+      );
     }
   }
 

@@ -25,15 +25,15 @@ let list: SentList | undefined = $state.raw();
 let rows: HTMLElement | undefined = $state();
 let chosen: number | undefined = $state();
 const current = $derived(
-  list?.rows.find(({ id, time }) => id === chosen && time === session.time) ??
+  list?.rows.find(({ id, time }) => id === chosen && time === session.shown.time) ??
     (query.slowestFirst || query.skip !== undefined
       ? undefined
-      : list?.rows.findLast(({ time }) => time <= session.time)),
+      : list?.rows.findLast(({ time }) => time <= session.shown.time)),
 );
 
 async function read(): Promise<void> {
   const asked = query;
-  const found = await session.ask('sent', asked);
+  const found = await session.queue.ask('sent', asked);
   if (found === REPLACED || asked !== query) return;
   list = found;
   await tick();
@@ -51,7 +51,8 @@ $effect(() => {
 });
 // The rows stay where they are when one of them is clicked.
 $effect(() => {
-  const { time, moving } = session;
+  const { time } = session.shown;
+  const { moving } = session.playback;
   if (!moving) untrack(() => list?.rows.some((row) => row.time === time) || void read());
 });
 
@@ -91,7 +92,7 @@ function change(changes: Partial<SentQuery>): void {
         {shorten(name, 40)} <X />
       </button>
     {/if}
-    {#if !session.isReplay}
+    {#if !session.shown.isReplay}
       <button class="quiet" onclick={() => (incidents.filter = undefined)}>As a chart</button>
     {/if}
   </header>

@@ -8,6 +8,7 @@ import { REPLACED } from '../session/replaced';
 
 /** Offers to play the newest write of a live cluster slowly. */
 const { session, incidents } = getPage();
+const { playback } = session;
 
 /** Real microseconds until its reply, and from there until the last server has applied it. */
 const TO_REPLY = 6_000_000;
@@ -15,32 +16,32 @@ const TO_LAST_SERVER = 2_000_000;
 
 let write: LatestWrite | undefined = $state.raw();
 let rest: { from: number; until: number } | undefined = $state.raw();
-const isLive = $derived(session.playing && session.playsTo === undefined && session.speed >= 1);
+const isLive = $derived(playback.playing && playback.playsTo === undefined && playback.speed >= 1);
 
 incidents.follow(async () => {
-  const latest = await session.ask('latestWrite');
+  const latest = await session.queue.ask('latestWrite');
   if (latest !== REPLACED) write = latest;
 });
 
 async function playSlowly({ row, appliedAt }: LatestWrite): Promise<void> {
-  const latest = await session.ask('latestWrite');
+  const latest = await session.queue.ask('latestWrite');
   const until = latest !== REPLACED && latest?.row.id === row.id ? latest.appliedAt : appliedAt;
   await incidents.showCommand(row.sender, row);
   rest = { from: row.time + row.took, until };
-  session.playTo(rest.from, Math.max(1, row.took) / TO_REPLY);
+  playback.playTo(rest.from, Math.max(1, row.took) / TO_REPLY);
 }
 
 $effect(() => {
-  if (session.playing || session.time !== rest?.from) return;
+  if (playback.playing || session.shown.time !== rest?.from) return;
   const { from, until } = rest;
   rest = undefined;
-  if (until > from) untrack(() => session.playTo(until, (until - from) / TO_LAST_SERVER));
+  if (until > from) untrack(() => playback.playTo(until, (until - from) / TO_LAST_SERVER));
 });
 
 function followLive(): void {
-  if (session.playing) session.togglePlay();
-  session.speed = 1;
-  session.togglePlay();
+  if (playback.playing) playback.togglePlay();
+  playback.speed = 1;
+  playback.togglePlay();
 }
 </script>
 

@@ -6,8 +6,10 @@ const { session } = getPage();
 
 <div>
   <label class="soft">
-    {session.recording ? 'Reading the recording…' : 'Reading the run…'}
-    <progress value={Math.min(1, session.headTime / Math.max(1, session.endTime))}></progress>
+    {session.shown.recording ? 'Reading the recording…' : 'Reading the run…'}
+    <progress
+      value={Math.min(1, session.shown.headTime / Math.max(1, session.shown.endTime))}
+    ></progress>
   </label>
 </div>
 

@@ -10,7 +10,7 @@ incidents.follow(incidents.readSummary);
 const summary = $derived(incidents.summary);
 
 async function listAt(time: number): Promise<void> {
-  await session.goTo(time);
+  await session.playback.goTo(time);
   incidents.list({});
 }
 </script>
@@ -23,8 +23,8 @@ async function listAt(time: number): Promise<void> {
       <h2 class="title" data-picture>{summary.title}</h2>
       <p class="soft">
         {summary.about}
-        {#if summary.end < session.endTime && !session.recording?.isLive}
-          <button class="link" onclick={() => session.goTo(session.endTime)}>
+        {#if summary.end < session.shown.endTime && !session.shown.recording?.isLive}
+          <button class="link" onclick={() => session.playback.goTo(session.shown.endTime)}>
             Include the rest of the run
           </button>
         {/if}

@@ -18,7 +18,9 @@ const SEEDS = 5;
 const FIXED = /^(clients|service|model|alerts|disk)\./;
 
 const all = $derived(
-  session.settings.flatMap(({ settings }) => settings).filter(({ path }) => !FIXED.test(path)),
+  session.shown.settings
+    .flatMap(({ settings }) => settings)
+    .filter(({ path }) => !FIXED.test(path)),
 );
 let paths = $state(['raft.election_timeout_min', 'raft.election_timeout_max']);
 const values: Record<string, string> = $state({});
@@ -30,7 +32,7 @@ let runs = $state(false);
 
 onMount(() => {
   // The places of the incidents must stay.
-  if (session.playing) session.togglePlay();
+  if (session.playback.playing) session.playback.togglePlay();
   void incidents.readSummary();
   return clear;
 });
@@ -51,14 +53,14 @@ async function estimate(event: SubmitEvent): Promise<void> {
   event.preventDefault();
   clear();
   const changed = changes();
-  const plan = await session.ask('estimatePlan', incident);
+  const plan = await session.queue.ask('estimatePlan', incident);
   if (plan === REPLACED) return;
   result = { plan, recorded: [], changed: [] };
   runs = true;
   const own = result;
   for (let seed = 1; seed <= SEEDS; seed += 1) {
     for (const settings of changed.length > 0 ? [changed, []] : [[]]) {
-      const waits = await session.ask('estimate', incident, settings, seed);
+      const waits = await session.queue.ask('estimate', incident, settings, seed);
       if (waits === REPLACED || result !== own) return;
       if (typeof waits === 'string') {
         clear();
@@ -127,7 +129,7 @@ function simulate(): void {
       settings and with yours.
     </p>
   {/if}
-  {#if session.isReplay}
+  {#if session.shown.isReplay}
     <p>
       <button class="quiet" data-tip={command('simulate').tip} onclick={simulate}>
         Continue as a simulation

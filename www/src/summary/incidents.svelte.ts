@@ -25,16 +25,17 @@ export class Incidents {
   filter: { query: SentQuery; name?: string | undefined } | undefined = $state.raw();
   /** A recording is replayed to its end before anything is said of it. */
   readonly isLoading: boolean = $derived.by(() => {
-    const { recording, target, headTime } = this.page.session;
+    const { recording, headTime } = this.page.session.shown;
+    const { target } = this.page.session.playback;
     return recording?.isLive === false && target !== undefined && target > headTime;
   });
 
   constructor(private readonly page: Page) {
     const { session, views } = page;
     let wasFile = false;
-    const isFile = $derived(session.recording?.isLive === false);
+    const isFile = $derived(session.shown.recording?.isLive === false);
     $effect(() => {
-      void [session.opened, isFile];
+      void [session.shown.opened, isFile];
       untrack(() => {
         this.summary = undefined;
         this.filter = undefined;
@@ -50,10 +51,13 @@ export class Incidents {
   follow(read: () => Promise<unknown>): void {
     const { session } = this.page;
     let readAt = Number.NEGATIVE_INFINITY;
-    const known = $derived(`${session.run} ${session.headTime} ${session.playing}`);
+    const known = $derived(
+      `${session.shown.run} ${session.shown.headTime} ${session.playback.playing}`,
+    );
     $effect(() => {
-      void [known, session.scenario];
-      if (this.isLoading || (session.playing && performance.now() < readAt + READ_EVERY)) return;
+      void [known, session.shown.scenario];
+      if (this.isLoading || (session.playback.playing && performance.now() < readAt + READ_EVERY))
+        return;
       readAt = performance.now();
       untrack(() => void read());
     });
@@ -61,8 +65,8 @@ export class Incidents {
 
   readSummary = async (): Promise<void> => {
     const { session } = this.page;
-    while ((await session.ask('summarize', STEPS_PER_CALL)) === false);
-    const summary = await session.ask('summary');
+    while ((await session.queue.ask('summarize', STEPS_PER_CALL)) === false);
+    const summary = await session.queue.ask('summary');
     if (summary !== REPLACED) this.summary = summary;
   };
 
@@ -90,7 +94,7 @@ export class Incidents {
   /** No event stands for one command of a connection, so it gets a caption of its own. */
   async showCommand(sender: string, row: { time: number; command: string }): Promise<void> {
     const { session } = this.page;
-    await session.goTo(row.time);
+    await session.playback.goTo(row.time);
     this.#told = {
       time: row.time,
       text: `${shorten(sender, 24)} sends ${shorten(row.command, 48)}`,
@@ -101,6 +105,6 @@ export class Incidents {
 
   /** The caption, while the moment of a chosen command is shown. */
   get caption(): string | undefined {
-    return this.#told?.time === this.page.session.time ? this.#told.text : undefined;
+    return this.#told?.time === this.page.session.shown.time ? this.#told.text : undefined;
   }
 }

@@ -10,8 +10,8 @@ export async function findValue(
   { session, incidents }: Page,
   text: string,
 ): Promise<SearchResult[]> {
-  if (text.length < 2 || !session.recording) return [];
-  const found = await session.ask('sent', { ...ALL_COMMANDS, text, limit: 0 });
+  if (text.length < 2 || !session.shown.recording) return [];
+  const found = await session.queue.ask('sent', { ...ALL_COMMANDS, text, limit: 0 });
   if (found === REPLACED || found.total === 0) return [];
   return [
     {

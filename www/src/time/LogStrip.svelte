@@ -44,7 +44,7 @@ const hasNotes = $derived(width > 1000);
 const left = $derived(narrow ? 28 : 140);
 let hovered: number | undefined = $state();
 
-const count = $derived(session.nodes.length);
+const count = $derived(session.shown.nodes.length);
 const pitch = $derived(count > 5 ? 16 : count > 4 ? 22 : 26);
 const cell = $derived(pitch - (count > 5 ? 4 : 5));
 const compact = $derived(count > 5);
@@ -52,18 +52,18 @@ const compact = $derived(count > 5);
 /** Its word is left out for an ordinary follower. */
 function stateOf(node: NodeView): { text: string; tone: string } {
   if (recovery.checks(node)) return { text: 'recovering', tone: 'warn' };
-  const text = roleText(node, session.time);
-  if (node.status !== 'up') return { text, tone: session.time > 0 ? 'bad' : 'plain' };
+  const text = roleText(node, session.shown.time);
+  if (node.status !== 'up') return { text, tone: session.shown.time > 0 ? 'bad' : 'plain' };
   if (node.standing === 'voteOnHold') return { text, tone: 'warn' };
   return { text: node.role === 'leader' ? text : '', tone: 'plain' };
 }
 
 const servers = $derived.by(() => {
   let y = RULER;
-  return session.nodes.map((node, at) => {
+  return session.shown.nodes.map((node, at) => {
     const state = stateOf(node);
     const top = y;
-    const all = recovery.rowsOf(node) ?? session.logs?.servers[at]?.rows ?? [];
+    const all = recovery.rowsOf(node) ?? session.shown.logs?.servers[at]?.rows ?? [];
     const rows = all.map((row) => {
       const isOwn = row.kind === 'own';
       const name = isOwn ? state.text : ROW_NAMES[row.kind];
@@ -82,7 +82,7 @@ let tallest = 0;
 const height = $derived.by(() => {
   if (count === 0) return RULER + USUAL_SERVERS * pitch;
   const needed = servers.reduce((sum, server) => sum + server.height, RULER);
-  tallest = session.playing ? Math.max(tallest, needed) : needed;
+  tallest = session.playback.playing ? Math.max(tallest, needed) : needed;
   return tallest;
 });
 
@@ -111,28 +111,29 @@ const wideAxis = $derived.by((): LogAxis | undefined => {
     lastOf(row) + 1,
     ...row.entries.filter(({ differs }) => differs).map(({ first }) => first),
   ]);
-  const mayBeWide = isPlain && !compact && !recovery.view && !(session.playing && staysNarrow);
+  const mayBeWide =
+    isPlain && !compact && !recovery.view && !(session.playback.playing && staysNarrow);
   const room = width - left - (hasNotes ? NOTES.short : 0);
   const wide = mayBeWide ? commandAxis(left, room, extent, Math.min(...differences)) : undefined;
-  staysNarrow = session.playing && wide === undefined && width > 0;
+  staysNarrow = session.playback.playing && wide === undefined && width > 0;
   return wide;
 });
 const notesWidth = $derived(!hasNotes ? 0 : wideAxis ? NOTES.short : NOTES.long);
 const axis = $derived(wideAxis ?? logAxis(left, width - left - notesWidth, extent));
 const carried = (index: number, term: number): StageEntry | undefined =>
-  session.stage?.entries.find((one) => one.index === index && one.term === term);
+  session.shown.stage?.entries.find((one) => one.index === index && one.term === term);
 
 /** The known leaders, by term. */
 const leaders = $derived(
   new Map(
-    session.markers.flatMap(({ term, node, time }) =>
-      term == null || time > session.time ? [] : [[term, node] as const],
+    session.shown.markers.flatMap(({ term, node, time }) =>
+      term == null || time > session.shown.time ? [] : [[term, node] as const],
     ),
   ),
 );
 /** The terms of the leader's log, or else of the longest, and the cluster where another one matters. */
 const ruler = $derived.by(() => {
-  const leader = servers.find(({ node }) => node.id === session.leader?.id)?.rows[0]?.row;
+  const leader = servers.find(({ node }) => node.id === session.shown.leader?.id)?.rows[0]?.row;
   const log = leader ?? current.toSorted((a, b) => lastOf(b) - lastOf(a))[0];
   const shown = (log?.entries ?? []).filter(
     ({ first, last, term }) => term > 0 && last > axis.older && first <= axis.newest,
@@ -141,9 +142,9 @@ const ruler = $derived.by(() => {
     .filter(({ term }, at) => term !== shown[at - 1]?.term)
     .map(({ first, term }) => ({
       x: axis.end(Math.max(first - 1, axis.older)),
-      text: `term ${term}${leaders.has(term) ? `, n${leaders.get(term)} ${term === session.leader?.term ? 'leads' : 'led'}` : ''}`,
+      text: `term ${term}${leaders.has(term) ? `, n${leaders.get(term)} ${term === session.shown.leader?.term ? 'leads' : 'led'}` : ''}`,
     }));
-  const cluster = { x: left, text: `this cluster: ${session.logs?.cluster}` };
+  const cluster = { x: left, text: `this cluster: ${session.shown.logs?.cluster}` };
   const all = allRows.some(isForeign) || page.isAboutRecovery ? [cluster, ...terms] : terms;
   return all.filter(({ x, text }, at) => x + textWidth(text) < (all[at + 1]?.x ?? width));
 });
@@ -180,7 +181,7 @@ function label({ node, rows }: (typeof servers)[number]): string {
   return `Log of n${node.id}: ${texts.join('; ')}`;
 }
 function entryText(id: number, index: number): string {
-  const entry = session.details
+  const entry = session.shown.details
     .find((detail) => detail.id === id)
     ?.log.find((known) => known.index === index);
   return entry ? `Entry ${index}, term ${entry.term}: ${entry.text}` : `Entry ${index}`;

@@ -8,11 +8,11 @@ const { session } = getPage();
 
 <button
   class="play"
-  aria-label={session.playing ? 'Pause' : 'Play'}
-  data-tip="{session.playing ? 'Pause' : 'Play'} (Space)"
-  onclick={() => session.togglePlay()}
+  aria-label={session.playback.playing ? 'Pause' : 'Play'}
+  data-tip="{session.playback.playing ? 'Pause' : 'Play'} (Space)"
+  onclick={() => session.playback.togglePlay()}
 >
-  {#if session.playing}
+  {#if session.playback.playing}
     <Pause />
   {:else}
     <Play />

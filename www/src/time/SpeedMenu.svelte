@@ -12,10 +12,10 @@ const { session } = page;
 const MIN = -3;
 const MAX = 2;
 const STEP = 0.05;
-const slider = $derived(Math.min(Math.log10(session.speed), MAX + STEP));
+const slider = $derived(Math.min(Math.log10(session.playback.speed), MAX + STEP));
 
 function set(value: number): void {
-  session.speed = value > MAX + STEP / 2 ? Number.POSITIVE_INFINITY : 10 ** value;
+  session.playback.speed = value > MAX + STEP / 2 ? Number.POSITIVE_INFINITY : 10 ** value;
 }
 function close(): void {
   page.speedMenuAt = undefined;
@@ -38,7 +38,7 @@ const items = goMenu(page, true).flatMap((entry) =>
       <div class="speed">
         <label class="row">
           <span class="grow">Speed</span>
-          <output>{speedText(session.speed).replace(' speed', '')}</output>
+          <output>{speedText(session.playback.speed).replace(' speed', '')}</output>
           <input
             type="range"
             min={MIN}
@@ -46,13 +46,13 @@ const items = goMenu(page, true).flatMap((entry) =>
             step={STEP}
             value={slider}
             aria-label="Speed"
-            aria-valuetext={speedText(session.speed)}
+            aria-valuetext={speedText(session.playback.speed)}
             oninput={(event) => set(event.currentTarget.valueAsNumber)}
           >
         </label>
         <label class="row">
           <span class="grow">Skip idle time</span>
-          <input type="checkbox" bind:checked={session.hurry}>
+          <input type="checkbox" bind:checked={session.playback.hurry}>
         </label>
       </div>
       <div class="menu-heading">Go to</div>

@@ -13,6 +13,7 @@ import Timeline from './Timeline.svelte';
 
 const page = getPage();
 const { session, lessons, recovery } = page;
+const { shown } = session;
 
 function go(event: MouseEvent & { currentTarget: HTMLElement }, forward: boolean): void {
   event.preventDefault();
@@ -20,7 +21,7 @@ function go(event: MouseEvent & { currentTarget: HTMLElement }, forward: boolean
 }
 </script>
 
-<section class="bar" class:recorded={session.recording} aria-label="Time">
+<section class="bar" class:recorded={shown.recording} aria-label="Time">
   <div class="keys">
     <button
       class="bare"
@@ -47,11 +48,11 @@ function go(event: MouseEvent & { currentTarget: HTMLElement }, forward: boolean
     <output
       class="clock num"
       aria-label="Time"
-      data-time={session.time}
-      data-step={session.step}
-      data-tip="Event {session.step}"
+      data-time={shown.time}
+      data-step={shown.step}
+      data-tip="Event {shown.step}"
     >
-      {formatTime(session.time)}
+      {formatTime(shown.time)}
     </output>
     <button
       class="speed push"
@@ -62,12 +63,12 @@ function go(event: MouseEvent & { currentTarget: HTMLElement }, forward: boolean
       }}
     >
       <span>
-        {speedText(session.speed).replace(' speed', '')}
-        <span class="word" class:of-lesson={session.speed === lessons.speed}>speed</span>
+        {speedText(session.playback.speed).replace(' speed', '')}
+        <span class="word" class:of-lesson={session.playback.speed === lessons.speed}>speed</span>
       </span>
       <ChevronDown />
     </button>
-    {#if session.isReplay && !session.actOnCluster}
+    {#if shown.isReplay && !session.actions.actOnCluster}
       <button
         class="quiet"
         data-break
@@ -86,7 +87,7 @@ function go(event: MouseEvent & { currentTarget: HTMLElement }, forward: boolean
           page.toggleMenu(
             event.currentTarget,
             'Break something',
-            (session.isReplay ? liveMenu : breakMenu)(page),
+            (shown.isReplay ? liveMenu : breakMenu)(page),
           )}
       >
         <Zap />

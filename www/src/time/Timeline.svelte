@@ -51,10 +51,10 @@ const percent = (time: number): string => `${(share(time) * 100).toFixed(3)}%`;
 const within = (time: number): boolean => time >= zoom.span.from && time <= zoom.span.to;
 
 /** The logs are new with most frames, and the marks must not be made again for that. */
-const recoveryCount = $derived(session.logs?.keyRecoveries.length);
+const recoveryCount = $derived(session.shown.logs?.keyRecoveries.length);
 const recoveries = $derived.by(() => {
-  void [recoveryCount, session.markers];
-  return untrack(() => session.logs?.keyRecoveries ?? []);
+  void [recoveryCount, session.shown.markers];
+  return untrack(() => session.shown.logs?.keyRecoveries ?? []);
 });
 const isRecovery = ({ kind, node, time }: Marker): boolean =>
   kind === 'disk' && recoveries.some((one) => one.server === node && one.time === time);
@@ -64,18 +64,19 @@ function leadsTo(
   { kind, node, time }: Pick<Marker, 'kind' | 'node' | 'time'>,
 ): boolean {
   if (time < action.time || time > action.time + ACTION_WAITS) return false;
-  const facts = session.actionFacts.get(action.id);
+  const facts = session.shown.actionFacts.get(action.id);
   return facts?.marker === kind && facts.place === (node == null ? 'world' : `n${node}`);
 }
 
 const marks = $derived.by((): Mark[] => {
-  const actions = session.scenario?.actions ?? [];
-  const events = session.markers.flatMap((marker): Omit<Mark, 'more'>[] => {
-    if (marker.kind === 'request' || (marker.kind === 'alert' && !session.recording)) return [];
+  const actions = session.shown.scenario?.actions ?? [];
+  const events = session.shown.markers.flatMap((marker): Omit<Mark, 'more'>[] => {
+    if (marker.kind === 'request' || (marker.kind === 'alert' && !session.shown.recording))
+      return [];
     const own = actions.filter((action) => leadsTo(action, marker));
     const failed = marker.kind === 'violation';
     const name = failed ? 'check failed' : marker.label;
-    const isRealCrash = marker.kind === 'crash' && session.recording !== undefined;
+    const isRealCrash = marker.kind === 'crash' && session.shown.recording !== undefined;
     const weight = isRecovery(marker)
       ? RECOVERY_WEIGHT
       : failed
@@ -111,7 +112,9 @@ const marks = $derived.by((): Mark[] => {
 });
 /** What was done by hand after the moment shown: its name and a button stand above its mark. */
 const again = $derived(
-  session.comesAgain && within(session.comesAgain.time) ? session.comesAgain : undefined,
+  session.actions.comesAgain && within(session.actions.comesAgain.time)
+    ? session.actions.comesAgain
+    : undefined,
 );
 let againWidth = $state(0);
 const againRoom = $derived(zoom.zoomed ? width - SHOW_ALL_WIDTH : width);
@@ -190,13 +193,13 @@ function onpointerdown(event: PointerEvent & { currentTarget: HTMLElement }): vo
   const distanceTo = (time: number): number =>
     within(time) ? Math.abs(at - pixelAt(time)) : Number.POSITIVE_INFINITY;
   const action = marksAt(event)[0]?.actions[0];
-  if (action && distanceTo(action.time) < distanceTo(session.time)) drag = { action, to: at };
-  else drag = distanceTo(session.time) <= POSITION_HIT_DISTANCE ? 'position' : { from: at };
+  if (action && distanceTo(action.time) < distanceTo(session.shown.time)) drag = { action, to: at };
+  else drag = distanceTo(session.shown.time) <= POSITION_HIT_DISTANCE ? 'position' : { from: at };
 }
 
 function onpointermove(event: PointerEvent): void {
   const at = pointerX(event);
-  if (drag === 'position') void session.goTo(timeAt(at));
+  if (drag === 'position') void session.playback.goTo(timeAt(at));
   else if (drag !== undefined && 'action' in drag) drag = { ...drag, to: at };
   else if (drag !== undefined) {
     const [from, to] = [Math.min(drag.from, at), Math.max(drag.from, at)];
@@ -215,8 +218,8 @@ function onpointerup(event: PointerEvent): void {
   if (selection !== undefined) zoom.show(selection);
   else if (clickedActions.length === 0 && drag !== undefined) {
     if (typeof drag === 'object' && 'action' in drag) {
-      void session.moveAction(drag.action.id, timeAt(at));
-    } else void session.goTo(timeAt(at));
+      void session.actions.moveAction(drag.action.id, timeAt(at));
+    } else void session.playback.goTo(timeAt(at));
   }
   release();
 }
@@ -230,8 +233,8 @@ function onclick(event: MouseEvent): void {
     entries: clickedActions.flatMap((action) => [
       { heading: `${action.label}, ${formatTime(action.time)}` },
       ...recoveryAfter(action),
-      { name: 'Go to just before it', run: () => session.goTo(action.time - 1) },
-      { name: 'Take it back', run: () => session.removeAction(action.id) },
+      { name: 'Go to just before it', run: () => session.playback.goTo(action.time - 1) },
+      { name: 'Take it back', run: () => session.actions.removeAction(action.id) },
     ]),
   };
 }
@@ -262,7 +265,7 @@ function tipText(event: PointerEvent): string {
   const [mark] = marksAt(event);
   if (mark === undefined) {
     const time = timeAt(at);
-    const far = time < (session.thinnedBefore ?? 0);
+    const far = time < (session.shown.thinnedBefore ?? 0);
     return `${formatTime(time)}${far ? ': takes longer, because less is kept to save memory' : ''}`;
   }
   return `${formatTime(mark.time)}: ${mark.name}${mark.more > 0 ? `, and ${mark.more} more` : ''}`;
@@ -270,13 +273,13 @@ function tipText(event: PointerEvent): string {
 
 // Arrow keys step by event, as everywhere on the page.
 function onkeydown(event: KeyboardEvent): void {
-  if (event.key === 'PageUp') void session.goTo(session.time + length / 20);
-  else if (event.key === 'PageDown') void session.goTo(session.time - length / 20);
+  if (event.key === 'PageUp') void session.playback.goTo(session.shown.time + length / 20);
+  else if (event.key === 'PageDown') void session.playback.goTo(session.shown.time - length / 20);
   else return;
   event.preventDefault();
 }
 $effect(() => {
-  void session.time;
+  void session.shown.time;
   untrack(() => zoom.follow());
 });
 </script>
@@ -284,8 +287,8 @@ $effect(() => {
 <div class="timeline" bind:clientWidth={width}>
   <div class="rail" aria-hidden="true" bind:this={zoom.timeline}>
     <i class="all"></i>
-    <i class="known" style:width={percent(session.headTime)}></i>
-    <i class="done" style:width={percent(session.time)}></i>
+    <i class="known" style:width={percent(session.shown.headTime)}></i>
+    <i class="done" style:width={percent(session.shown.time)}></i>
     {#each marks as mark (`${mark.time} ${mark.name}`)}
       <span
         class="mark"
@@ -316,8 +319,8 @@ $effect(() => {
     {#if zoom.dropTime !== undefined}
       <i class="aim" data-aim style:left={percent(zoom.dropTime)}></i>
     {/if}
-    {#if within(session.time)}
-      <i class="knob" style:left={percent(session.time)}></i>
+    {#if within(session.shown.time)}
+      <i class="knob" style:left={percent(session.shown.time)}></i>
     {/if}
   </div>
   <input
@@ -326,10 +329,10 @@ $effect(() => {
     min={zoom.span.from}
     max={zoom.span.to}
     step="1"
-    value={session.time}
+    value={session.shown.time}
     aria-label="Timeline"
-    aria-valuetext="{formatTime(session.time)} of {formatTime(zoom.whole.to)}"
-    oninput={(event) => session.goTo(Number(event.currentTarget.value))}
+    aria-valuetext="{formatTime(session.shown.time)} of {formatTime(zoom.whole.to)}"
+    oninput={(event) => session.playback.goTo(Number(event.currentTarget.value))}
     {onkeydown}
   >
   <div
@@ -357,7 +360,7 @@ $effect(() => {
     >
       <span class="wide">If you change nothing:</span>
       <span class="name">{label}</span>
-      <button class="quiet" onclick={() => session.removeAction(id)}>Take it back</button>
+      <button class="quiet" onclick={() => session.actions.removeAction(id)}>Take it back</button>
     </p>
   {/if}
   {#if zoom.zoomed}

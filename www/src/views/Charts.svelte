@@ -9,12 +9,14 @@ const { session, views } = getPage();
 
 /** The server whose numbers are large. */
 const chosen = $derived(
-  session.selectedNode ?? session.leader ?? session.nodes.find(({ status }) => status === 'up'),
+  session.shown.selectedNode ??
+    session.shown.leader ??
+    session.shown.nodes.find(({ status }) => status === 'up'),
 );
 const explains = $derived(
   views.now
     ? 'Small numbers say how much a server differs from the leader.'
-    : `Thick lines and large numbers: n${chosen?.id}${chosen === session.leader ? ', the leader' : ''}.\nThin lines: the other servers.`,
+    : `Thick lines and large numbers: n${chosen?.id}${chosen === session.shown.leader ? ', the leader' : ''}.\nThin lines: the other servers.`,
 );
 </script>
 

@@ -16,18 +16,19 @@ import View from './View.svelte';
 /** The small form of the page, for articles: the cluster, its time, and a link to the full page. */
 const page = setPage(new Page());
 const { session, scenarios, zoom } = page;
+const { shown, playback, feedback } = session;
 const inset = { left: 0, right: 0, top: 0, bottom: 0 };
 let startError = $state('');
 
-tickWhile(() => session.playing, session);
+tickWhile(() => playback.playing, playback);
 
 onMount(() => {
-  session.library('scenarios').then(
+  session.queue.library('scenarios').then(
     async (known) => {
       scenarios.builtIn = known;
       await scenarios.startFresh();
       // A link shows its moment.
-      if (location.hash === '' && !session.playing) session.togglePlay();
+      if (location.hash === '' && !playback.playing) playback.togglePlay();
     },
     (error: unknown) => {
       startError = errorText(error);
@@ -43,20 +44,20 @@ function updateLink(event: Event & { currentTarget: HTMLAnchorElement }): void {
 
 <svelte:window onkeydown={(event) => onKey(event, page)} />
 
-<main aria-label="Cluster" aria-busy={session.busy > 0}>
+<main aria-label="Cluster" aria-busy={session.queue.busy > 0}>
   {#if startError !== ''}
     <StartFailed reason={startError} />
-  {:else if session.scenario === undefined}
+  {:else if shown.scenario === undefined}
     <Loading {inset} narrow />
   {:else}
-    <h1 class="visually-hidden">{session.scenario.name}</h1>
+    <h1 class="visually-hidden">{shown.scenario.name}</h1>
     {#if page.views.shown === 'cluster'}
       <Stage {page} {inset} narrow />
     {:else}
       <div class="view"><View /></div>
     {/if}
-    {#if session.problem}
-      <Problem problem={session.problem} onclose={() => (session.problem = undefined)} />
+    {#if feedback.problem}
+      <Problem problem={feedback.problem} onclose={() => (feedback.problem = undefined)} />
     {/if}
   {/if}
 </main>
@@ -69,12 +70,12 @@ function updateLink(event: Event & { currentTarget: HTMLAnchorElement }): void {
     min="0"
     max={zoom.whole.to}
     step="1"
-    value={session.time}
+    value={shown.time}
     aria-label="Timeline"
-    aria-valuetext={formatTime(session.time)}
-    oninput={(event) => session.goTo(event.currentTarget.valueAsNumber)}
+    aria-valuetext={formatTime(shown.time)}
+    oninput={(event) => playback.goTo(event.currentTarget.valueAsNumber)}
   >
-  <output class="visually-hidden" data-time={session.time} data-step={session.step}></output>
+  <output class="visually-hidden" data-time={shown.time} data-step={shown.step}></output>
   <a
     href="./"
     target="_blank"

@@ -30,14 +30,14 @@ const faults = $derived(
 const named = $derived.by(() => {
   const first = Math.max(
     0,
-    faults.filter(({ time }) => time <= session.time).length - NAMED_FAULTS,
+    faults.filter(({ time }) => time <= session.shown.time).length - NAMED_FAULTS,
   );
   return faults.slice(first, first + NAMED_FAULTS);
 });
-const isDown = $derived(session.nodes.find(({ id }) => id === chosen)?.status !== 'up');
+const isDown = $derived(session.shown.nodes.find(({ id }) => id === chosen)?.status !== 'up');
 
 $effect(() => {
-  void [session.run, session.scenario?.actions];
+  void [session.shown.run, session.shown.scenario?.actions];
   outdated = true;
 });
 $effect(() => {
@@ -46,7 +46,7 @@ $effect(() => {
   const known = untrack(() => series?.until.at(-1)) ?? 0;
   if (outdated || (result.until.at(-1) ?? 0) >= known) series = result;
   outdated = false;
-  void untrack(() => session.ask('faults', MAX_FAULTS)).then((found) => {
+  void untrack(() => session.queue.ask('faults', MAX_FAULTS)).then((found) => {
     if (found !== REPLACED) allFaults = found;
   });
 });
@@ -63,10 +63,10 @@ $effect(() => {
         servers={series.servers}
         {chosen}
         span={zoom.span}
-        time={session.time}
+        time={session.shown.time}
         {faults}
         {isDown}
-        ontime={(time) => void session.goTo(Math.min(time, session.headTime))}
+        ontime={(time) => void session.playback.goTo(Math.min(time, session.shown.headTime))}
         ontable={() => (table = chart.id)}
       />
     {/each}

@@ -54,12 +54,13 @@ const room = $derived(
 /** While time runs, the drawing is moved along. It is drawn anew when there are new requests. */
 let drawn = $state.raw({
   span: requests.span,
-  time: session.time,
+  time: session.shown.time,
   operations: requests.operations,
 });
 $effect.pre(() => {
   const { span, operations } = requests;
-  const { time, moving } = session;
+  const { time } = session.shown;
+  const { moving } = session.playback;
   const before = untrack(() => drawn);
   const length = span.to - span.from;
   const isClose =
@@ -85,7 +86,7 @@ const unanswered = $derived(bars.filter(({ operation }) => operation.ended === u
 const order = $derived(chart.order.filter(isInView));
 const rowCount = $derived(chart.rows.length);
 const breadth = $derived(Math.max(vertical ? width : height, chart.breadth + (vertical ? 90 : 40)));
-const now = $derived(pixelAt(axis, session.time));
+const now = $derived(pixelAt(axis, session.shown.time));
 const isNowVisible = $derived(now >= axis.begin - 1 && now <= axis.end + 1);
 
 const view = $derived(requests.view);
@@ -111,13 +112,19 @@ const orderName = $derived.by(() => {
 });
 
 $effect(() => {
-  void [session.step, session.run, session.scenario?.actions, requests.key, requests.contradiction];
+  void [
+    session.shown.step,
+    session.shown.run,
+    session.shown.scenario?.actions,
+    requests.key,
+    requests.contradiction,
+  ];
   void requests.until;
   untrack(() => requests.refresh());
 });
 $effect(() => () => requests.stop());
 $effect(() => {
-  void session.time;
+  void session.shown.time;
   requests.room = Math.max(
     8,
     Math.round((rowCount * (vertical ? height : width)) / REQUEST_LENGTH),
@@ -125,7 +132,7 @@ $effect(() => {
   untrack(() => requests.follow());
 });
 $effect(() => {
-  void session.opened;
+  void session.shown.opened;
   untrack(() => requests.choose('', undefined));
 });
 $effect(() => {
@@ -160,7 +167,7 @@ const moment = (along: number): string =>
   `M${point(along, vertical ? 26 : 12)}L${point(along, breadth - (vertical ? 60 : 22))}`;
 
 const show = (one: LabeledRequest): void => {
-  void session.goTo(one.ended ?? one.began);
+  void session.playback.goTo(one.ended ?? one.began);
 };
 /** Goes to the answer of a request, or else to the moment under the pointer. */
 function onclick(event: MouseEvent & { currentTarget: HTMLElement }): void {
@@ -169,7 +176,7 @@ function onclick(event: MouseEvent & { currentTarget: HTMLElement }): void {
   const one = requests.operations.find((known) => known.id === id);
   const along = pointIn(event.currentTarget, event)[vertical ? 'y' : 'x'];
   if (one) show(one);
-  else void session.goTo(timeAt(axis, along));
+  else void session.playback.goTo(timeAt(axis, along));
 }
 
 function menu(): MenuEntry[] {
@@ -388,7 +395,7 @@ function menu(): MenuEntry[] {
             text-anchor={vertical ? 'start' : 'end'}
             {...vertical ? { x: 26, y: axis.end - 8 } : { x: axis.end - 8, y: 20 }}
           >
-            now: {formatTime(session.time)}
+            now: {formatTime(session.shown.time)}
           </text>
         {/if}
         <g clip-path="url(#visible-time)">

@@ -19,6 +19,7 @@ import SequenceTip from './SequenceTip.svelte';
 
 const page = getPage();
 const { session, focus, diagram } = page;
+const { shown } = session;
 
 let canvas: HTMLCanvasElement | undefined = $state();
 let probe: HTMLElement | undefined = $state();
@@ -43,12 +44,12 @@ const messageCount = $derived(view?.counts.reduce((sum, count) => sum + count, 0
 
 // The diagram follows the moment shown, and reads what it lacks.
 $effect(() => {
-  void session.time;
+  void shown.time;
   untrack(() => diagram.follow());
 });
 $effect(() => {
-  void [diagram.span, diagram.hiddenGroups, diagram.traces, session.headTime, session.run];
-  void session.scenario?.actions;
+  void [diagram.span, diagram.hiddenGroups, diagram.traces, shown.headTime, shown.run];
+  void shown.scenario?.actions;
   untrack(() => diagram.fetch());
 });
 
@@ -64,8 +65,8 @@ let frame = 0;
 $effect(() => {
   const scene = view && {
     view,
-    now: session.time,
-    violations: session.violations,
+    now: shown.time,
+    violations: shown.violations,
     event: focus.event,
     hovered,
     chain: focus.chain,
@@ -103,7 +104,7 @@ function onclick(event: MouseEvent): void {
   const point = at(event);
   const found = view && hitTest(layout, view, point);
   if (view && found) pick(view, found, point);
-  else void session.goTo(timeAt(layout, alongTime(point)));
+  else void session.playback.goTo(timeAt(layout, alongTime(point)));
 }
 
 /** Shows the event of a mark or an arrow. If it stands for several, zooms in. */
@@ -131,7 +132,7 @@ const openMenu = (at: HTMLElement | Point): void => {
 /** A server, a client or the model. */
 function select(name: string): void {
   const id = Number(name.slice(1));
-  const node = name.startsWith('n') && session.nodes.find((known) => known.id === id);
+  const node = name.startsWith('n') && shown.nodes.find((known) => known.id === id);
   if (node) page.clickServer(node);
   else session.select(name === 'model' ? { model: true } : { client: id });
 }

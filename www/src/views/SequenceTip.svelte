@@ -64,7 +64,7 @@ $effect(() => {
   if (id === undefined) return;
   let wanted = true;
   const timer = setTimeout(async () => {
-    const events = await session.ask('stepEvents', stepOf(id));
+    const events = await session.queue.ask('stepEvents', stepOf(id));
     if (wanted && events !== REPLACED) event = events.find((one) => one.id === id);
   }, 80);
   return () => {

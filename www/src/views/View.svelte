@@ -21,7 +21,7 @@ const { views, session, incidents } = getPage();
   {:catch}
     {@render missing()}
   {/await}
-{:else if views.shown === 'requests' && (session.isReplay || incidents.filter)}
+{:else if views.shown === 'requests' && (session.shown.isReplay || incidents.filter)}
   {#await import('../summary/CommandList.svelte') then { default: CommandList }}
     <CommandList />
   {:catch}
