@@ -23,7 +23,8 @@ import { Scenarios } from '../share/scenarios.svelte';
 import { Story } from '../stories/story.svelte';
 import { Incidents } from '../summary/incidents.svelte';
 import { Panel } from './panel-state.svelte';
-import { Presenting, type Stepper } from './presenting.svelte';
+import { Presenting } from './presenting.svelte';
+import { Steps } from './steps';
 import { Views } from './views.svelte';
 
 /** At a button, or where the pointer was. */
@@ -64,6 +65,7 @@ export class Page {
   readonly search = new Search();
   readonly recovery = new RecoverySteps(this.session, this.panel);
   readonly story = new Story(this.session, this.panel);
+  readonly steps = new Steps(this.session, this.panel, this.recovery, this.story, this.lessons);
   readonly keys = new Keys(this.session, this.panel, this.lessons);
   readonly rules = new OwnRules(this.session, this.panel);
   readonly views = new Views();
@@ -73,7 +75,7 @@ export class Page {
   readonly focus = new Focus(this.session);
   readonly diagram = new SequenceDiagram(this.session);
   readonly prompt = new Prompt(this.session);
-  readonly presenting = new Presenting(this.session, this.panel, () => this.steps);
+  readonly presenting = new Presenting(this.panel);
   readonly theme = new ThemeChoice();
   readonly offline = new Offline();
 
@@ -113,21 +115,6 @@ export class Page {
       ({ group, name }) => group === story?.group && name === this.session.shown.scenario?.name,
     );
   });
-
-  /** The recovery, story or lesson that Next, Enter and Page Down go through. */
-  get steps(): Stepper | undefined {
-    if (this.panel.shown === 'recovery' && !(this.recovery.isOver && this.lessons.lesson))
-      return this.recovery;
-    if (this.panel.has('story')) return this.story;
-    return this.lessons.lesson && this.lessons;
-  }
-
-  /** For the key Enter. It gives away no solution, and goes through nothing that another panel covers. */
-  nextStep(): void {
-    const { steps, lessons, story } = this;
-    if (steps === lessons ? lessons.stepDone : steps !== story || story.isShown)
-      void steps?.forward();
-  }
 
   constructor() {
     const { session, panel, focus, diagram, zoom, views, lessons } = this;

@@ -1,29 +1,16 @@
 /** Present: the page for a projector. */
 import { untrack } from 'svelte';
 import { innerHeight, innerWidth } from 'svelte/reactivity/window';
-import { seekNext, seekPrevious } from '../session/seek';
-import type { Session } from '../session/session.svelte';
 import { scale } from '../ui/scale.svelte';
 import type { Panel } from './panel-state.svelte';
 
 /** The smallest layout in which the logs have their notes, and a panel fits beside the cluster. */
 const LAYOUT = { width: 1080, height: 600 };
 
-export interface Stepper {
-  forward: () => Promise<void>;
-  back: () => Promise<void>;
-}
-
 export class Presenting {
   isOn = $state(false);
-  /** A key that comes during a search would end it, and so be lost. */
-  #turns: Promise<void> = Promise.resolve();
 
-  constructor(
-    private readonly session: Session,
-    private readonly panel: Panel,
-    private readonly steps: () => Stepper | undefined,
-  ) {
+  constructor(private readonly panel: Panel) {
     $effect(() => {
       const fits = Math.min(
         (innerWidth.current ?? 0) / LAYOUT.width,
@@ -46,15 +33,5 @@ export class Presenting {
       if (this.panel.shown === 'share') this.panel.close();
       document.documentElement.requestFullscreen?.().catch(() => undefined);
     } else if (document.fullscreenElement) void document.exitFullscreen();
-  }
-
-  /** Goes to the next or previous key event. While the steps of a recovery, a story or a lesson are open, through those. */
-  turn(forward: boolean): void {
-    this.#turns = this.#turns.then(async () => {
-      const steps = this.steps();
-      if (steps === undefined) return (forward ? seekNext : seekPrevious)(this.session, 'keyEvent');
-      if (this.panel.shown !== 'recovery') this.panel.clear();
-      return forward ? steps.forward() : steps.back();
-    });
   }
 }

@@ -218,7 +218,7 @@ export const COMMANDS: readonly Command[] = [
     name: 'Next step of the lesson or story',
     icon: GraduationCap,
     key: 'Enter',
-    run: (page) => page.nextStep(),
+    run: ({ steps }) => steps.next(),
   },
   {
     id: 'prompt',

@@ -33,7 +33,7 @@ export function onKey(event: KeyboardEvent, page: Page): void {
   if (target?.closest('[role="dialog"], [role="menu"]')) return;
   if (page.presenting.isOn && !control && (event.key === 'PageDown' || event.key === 'PageUp')) {
     event.preventDefault();
-    page.presenting.turn(event.key === 'PageDown');
+    page.steps.turn(event.key === 'PageDown');
     return;
   }
   if (!control) {

@@ -21,7 +21,7 @@ const { lessons, panel } = getPage();
 
 const lesson = $derived(lessons.lesson);
 const step = $derived(lessons.step);
-const at = $derived(lessons.progress?.at ?? 0);
+const at = $derived(lessons.at);
 /** For screen readers: the current goal, or that the step is done. */
 const announcement = $derived.by(() => {
   if (step === undefined) return '';
@@ -105,10 +105,8 @@ const reveal = (element: HTMLElement): void => element.scrollIntoView({ block: '
         title={lessons.isOver ? 'Lesson complete' : lesson.title}
         onclose={() => lessons.leave()}
         label="Steps"
-        titles={lesson.steps.map(({ title }) => title)}
-        {at}
-        result={(place) =>
-          place < at || (place === at && lessons.stepDone) ? 'passed' : undefined}
+        list={lessons}
+        {forward}
       >
         {#snippet step(place: number)}
           {#if place === at}
@@ -117,10 +115,6 @@ const reveal = (element: HTMLElement): void => element.scrollIntoView({ block: '
               <span class="soft small">{source}</span>
             {/if}
           {/if}
-        {/snippet}
-        {#snippet buttons()}
-          <button class="quiet" disabled={at === 0} onclick={() => lessons.back()}>Back</button>
-          {@render forward()}
         {/snippet}
       </Steps>
     {/if}

@@ -1,5 +1,6 @@
 /** The lesson that is open on the page: connects its state with the run. */
 import { untrack } from 'svelte';
+import type { StepList } from '../app/steps';
 import type { Action, EventView } from '../core/core';
 import { errorText } from '../core/error-text';
 import { formatTime } from '../drawing/words';
@@ -29,7 +30,7 @@ interface DoneGoal {
   actions: readonly string[];
 }
 
-export class Lessons {
+export class Lessons implements StepList {
   lesson: Lesson | undefined = $state.raw();
   progress: Progress | undefined = $state.raw();
   /** "Show me" is running. */
@@ -46,7 +47,10 @@ export class Lessons {
   /** Whether a link has opened the lesson where someone left it. */
   isResumed = false;
 
-  readonly step = $derived(this.lesson?.steps[this.progress?.at ?? 0]);
+  readonly titles: readonly string[] = $derived(this.lesson?.steps.map(({ title }) => title) ?? []);
+  readonly at: number = $derived(this.progress?.at ?? 0);
+  readonly canGoBack: boolean = $derived(this.at > 0);
+  readonly step = $derived(this.lesson?.steps[this.at]);
   /** The key that the caches show first. */
   readonly key: string | undefined = $derived(
     this.offered ? FIRST_KEY : this.progress?.over ? undefined : this.step?.key,
@@ -299,7 +303,11 @@ export class Lessons {
   }
 
   async back(): Promise<void> {
-    if (this.progress?.at) await this.go(-1);
+    if (this.canGoBack) await this.go(-1);
+  }
+
+  result(place: number): 'passed' | undefined {
+    return place < this.at || (place === this.at && this.stepDone) ? 'passed' : undefined;
   }
 
   /** The request to a client that the current goal waits for. */

@@ -6,20 +6,12 @@ import Words from '../ui/Words.svelte';
 /** What a server does with its disk when it starts, step by step. */
 const { recovery, panel } = getPage();
 const view = $derived(recovery.view);
-
-/** With the known bug, all goes wrong after the first step. */
-function result(place: number): 'passed' | 'failed' | undefined {
-  if (place >= recovery.at && !recovery.isOver) return undefined;
-  return view?.trusted && place > 0 ? 'failed' : 'passed';
-}
 </script>
 
 <Steps
   title="n{recovery.server} {view?.trusted ? 'trusts' : 'checks'} its disk"
   label="Steps of the recovery"
-  titles={view?.phases.map(({ title }) => title) ?? []}
-  at={recovery.at}
-  {result}
+  list={recovery}
 >
   {#snippet step(place: number)}
     {@const { caption = '', table = [], text = [] } = view?.phases[place] ?? {}}
@@ -51,15 +43,14 @@ function result(place: number): 'passed' | 'failed' | undefined {
       <p class="soft"><Words text={caption} /></p>
     {/if}
   {/snippet}
-  {#snippet buttons()}
+  {#snippet offer()}
     {#if view?.trusted != null}
       <button class="link wide" onclick={() => recovery.switchTrust()}>
         What if it {view.trusted ? 'checked' : 'trusted'} the snapshot?
       </button>
     {/if}
-    <button class="quiet" disabled={!view || recovery.at === 0} onclick={() => recovery.back()}>
-      Back
-    </button>
+  {/snippet}
+  {#snippet forward()}
     {#if recovery.isOver}
       <button class="quiet" onclick={panel.back}>Done</button>
     {:else}

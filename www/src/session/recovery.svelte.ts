@@ -5,6 +5,7 @@
 import { untrack } from 'svelte';
 import { prefersReducedMotion } from 'svelte/motion';
 import type { Panel } from '../app/panel-state.svelte';
+import type { StepList } from '../app/steps';
 import type { KeyRecovery, LogRow, NodeView, RecoveryView } from '../core/core';
 import { lastOf } from '../drawing/log-axis';
 import type { Session } from './session.svelte';
@@ -17,7 +18,7 @@ const CATCH_UP_SPEED = 1 / 50;
 /** How long a server that doesn't catch up is waited for, in microseconds. */
 const MAX_WAIT = 10_000_000;
 
-export class RecoverySteps {
+export class RecoverySteps implements StepList {
   readonly #session: Session;
   readonly #panel: Panel;
   /** Whose start, and when. On another branch, the same time may have another step. */
@@ -41,6 +42,8 @@ export class RecoverySteps {
       ? this.view.phases.length - 1
       : this.#phase,
   );
+  readonly titles: readonly string[] = $derived(this.view?.phases.map(({ title }) => title) ?? []);
+  readonly canGoBack: boolean = $derived(this.view !== undefined && this.at > READ);
   readonly phase = $derived(this.view?.phases[this.at]);
   readonly isLast = $derived(this.at + 1 === this.view?.phases.length);
   /** Nothing is left to show. */
@@ -64,6 +67,12 @@ export class RecoverySteps {
   /** The latest recovery of a server, unless its start was an ordinary one. */
   of(server: number | undefined): RecoveryView | undefined {
     return this.#session.shown.logs?.servers.find(({ id }) => id === server)?.recovery ?? undefined;
+  }
+
+  /** With the known bug, all goes wrong after the first step. */
+  result(place: number): 'passed' | 'failed' | undefined {
+    if (place >= this.at && !this.isOver) return undefined;
+    return this.view?.trusted && place > READ ? 'failed' : 'passed';
   }
 
   /** Whether the server is shown before its decision. */

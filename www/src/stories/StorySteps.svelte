@@ -22,8 +22,8 @@ function done(): void {
 <Steps
   title={story.incident ?? session.shown.scenario?.name ?? ''}
   label="Steps of the story"
-  titles={story.steps.map(({ step }) => step.title)}
-  at={story.at}
+  list={story}
+  backLabel={run === 'whatIf' ? 'Back to the story' : 'Back'}
 >
   {#snippet step(place: number)}
     {#if place === story.at && current}
@@ -59,7 +59,7 @@ function done(): void {
       {/if}
     {/if}
   {/snippet}
-  {#snippet buttons()}
+  {#snippet offer()}
     {#if run === 'changed'}
       <button class="wide {neverComes ? 'solid' : 'link'}" onclick={() => story.returnToStory()}>
         Back to the story
@@ -67,13 +67,8 @@ function done(): void {
     {:else if story.isOver && run === 'told' && story.view?.whatIf}
       <button class="wide solid" onclick={() => story.openWhatIf()}>{story.view.whatIf}</button>
     {/if}
-    <button
-      class="quiet"
-      disabled={story.at === 0 && run !== 'whatIf'}
-      onclick={() => story.back()}
-    >
-      {run === 'whatIf' ? 'Back to the story' : 'Back'}
-    </button>
+  {/snippet}
+  {#snippet forward()}
     {#if story.isOver}
       <button class="quiet" onclick={done}>Done</button>
     {:else if !neverComes}

@@ -4,6 +4,7 @@ import { untrack } from 'svelte';
 import { prefersReducedMotion } from 'svelte/motion';
 import { SvelteMap } from 'svelte/reactivity';
 import type { Panel } from '../app/panel-state.svelte';
+import type { StepList } from '../app/steps';
 import type { EventView, StoryStepView, StoryView } from '../core/core';
 import { STARTED_AT } from '../session/playback.svelte';
 import { REPLACED } from '../session/replaced';
@@ -13,7 +14,7 @@ import type { Session } from '../session/session.svelte';
 const SPEED = 1 / 150;
 const LONGEST_WAY = 3_000_000;
 
-export class Story {
+export class Story implements StepList {
   view: StoryView | undefined = $state.raw();
   /** The title of the incident whose steps are told in the place of the scenario's. */
   incident: string | undefined = $state();
@@ -25,6 +26,7 @@ export class Story {
   #opened = 0;
 
   readonly steps: readonly StoryStepView[] = $derived(this.view?.steps ?? []);
+  readonly titles: readonly string[] = $derived(this.steps.map(({ step }) => step.title));
   readonly isShown: boolean = $derived.by(() => this.panel.shown === 'story');
   /** The last step that has happened; -1 before the first. */
   readonly reached: number = $derived.by(() => this.#lastUntil(this.session.shown.time));
@@ -36,6 +38,7 @@ export class Story {
       ? this.#stopped.at
       : Math.max(0, this.#lastUntil(playsTo ?? time));
   });
+  readonly canGoBack: boolean = $derived(this.at > 0 || this.view?.run === 'whatIf');
   readonly isOver: boolean = $derived(this.reached === this.steps.length - 1);
   /** The step whose very moment is shown. */
   readonly #present: StoryStepView | undefined = $derived.by(() =>

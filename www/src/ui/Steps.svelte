@@ -2,6 +2,7 @@
 import Check from '@lucide/svelte/icons/check';
 import X from '@lucide/svelte/icons/x';
 import type { Snippet } from 'svelte';
+import type { StepList } from '../app/steps';
 import PanelBody from './PanelBody.svelte';
 import PanelHeader from './PanelHeader.svelte';
 
@@ -11,16 +12,16 @@ interface Props {
   /** Closes it, if it is not one of the open panels. */
   onclose?: () => void;
   label: string;
-  titles: readonly string[];
-  /** From 0. */
-  at: number;
-  /** It takes the place of a step's number. */
-  result?: (place: number) => 'passed' | 'failed' | undefined;
+  list: StepList;
+  backLabel?: string;
   step: Snippet<[number]>;
-  /** One with the class `wide` has a line of its own. */
-  buttons: Snippet;
+  /** A button with the class `wide`, which has a line of its own. */
+  offer?: Snippet;
+  /** The buttons after Back. */
+  forward: Snippet;
 }
-let { title, onclose, label, titles, at, result, step, buttons }: Props = $props();
+let { title, onclose, label, list, backLabel = 'Back', step, offer, forward }: Props = $props();
+const { titles, at } = $derived(list);
 
 /** Again when its text has come. */
 function reveal(item: HTMLElement): () => void {
@@ -37,7 +38,7 @@ function reveal(item: HTMLElement): () => void {
   <PanelBody {label}>
     <ol aria-live="polite">
       {#each titles as name, place (place)}
-        {@const outcome = result?.(place)}
+        {@const outcome = list.result?.(place)}
         <li
           class={outcome}
           class:now={place === at}
@@ -63,7 +64,13 @@ function reveal(item: HTMLElement): () => void {
       {/each}
     </ol>
   </PanelBody>
-  <footer>{@render buttons()}</footer>
+  <footer>
+    {@render offer?.()}
+    <button class="quiet" disabled={!list.canGoBack} onclick={() => list.back()}>
+      {backLabel}
+    </button>
+    {@render forward()}
+  </footer>
 </div>
 
 <style>
