@@ -86,11 +86,6 @@ impl Playground {
         to_js(&self.0.recording())
     }
 
-    #[wasm_bindgen(js_name = commandsOn, unchecked_return_type = "CommandView[]")]
-    pub fn commands_on(&self, key: &str, max: u32) -> Result<JsValue, JsError> {
-        to_js(&self.0.commands_on(key, max as usize))
-    }
-
     #[wasm_bindgen(unchecked_return_type = "ScenarioView")]
     pub fn scenario(&self) -> Result<JsValue, JsError> {
         to_js(&self.0.scenario())
@@ -144,13 +139,6 @@ impl Playground {
     pub fn run_until(&mut self, time: f64, max_steps: u32) -> bool {
         self.make_room();
         self.0.run_until(instant(time), u64::from(max_steps))
-    }
-
-    #[wasm_bindgen(js_name = runUntilMessage)]
-    pub fn run_until_message(&mut self, time: f64, max_steps: u32) -> bool {
-        self.make_room();
-        self.0
-            .run_until_message(instant(time), u64::from(max_steps))
     }
 
     #[wasm_bindgen(js_name = runUntilStop)]
@@ -317,11 +305,6 @@ impl Playground {
         to_js(&self.0.comparison())
     }
 
-    #[wasm_bindgen(js_name = cacheEntries, unchecked_return_type = "CacheEntryView[]")]
-    pub fn cache_entries(&self, server: u32) -> Result<JsValue, JsError> {
-        to_js(&self.0.cache_entries(server))
-    }
-
     #[wasm_bindgen(js_name = cacheRows, unchecked_return_type = "CacheRowView[]")]
     pub fn cache_rows(&self, server: u32) -> Result<JsValue, JsError> {
         to_js(&self.0.cache_rows(server))
@@ -441,7 +424,7 @@ impl Playground {
 
 impl Playground {
     /// Before work that takes memory.
-    fn make_room(&mut self) {
+    pub(crate) fn make_room(&mut self) {
         memory::make_room();
         if memory::is_short() {
             self.0.save_memory();
@@ -449,6 +432,6 @@ impl Playground {
     }
 }
 
-fn instant(us: f64) -> Instant {
+pub(crate) fn instant(us: f64) -> Instant {
     Instant(us as u64)
 }
