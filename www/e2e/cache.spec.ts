@@ -79,7 +79,7 @@ test('the leader stops asking a model that lies, and tries again later', async (
 
 test('a client sends a Redis command, and shows the reply', async ({ page }) => {
   await open(page);
-  await drop(page, 'small.toml', SMALL.replace('flotilla = 1', 'flotilla = 2'));
+  await drop(page, 'small.toml', SMALL);
   await goTo(page, 500_000);
   await fasten(page, 16);
   await page.keyboard.press('Shift+1');

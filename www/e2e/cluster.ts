@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { expect, type Locator, type Page } from '@playwright/test';
 import type Axe from 'axe-core';
+import { NEWEST_LEVEL } from '../src/share/newest-level';
 import { Tab } from './tab';
 
 declare const flotilla: { stepForward: () => Promise<void> };
@@ -268,8 +269,15 @@ export async function playUntil(page: Page, seen: () => Promise<void>): Promise<
   await settled(page);
 }
 
+/** How a new scenario file begins. */
+export const HEADER = `flotilla = ${NEWEST_LEVEL}`;
+
+/** The same scenario as a file that names only this level, as those of earlier releases do. */
+export const atLevel = (level: number, file: string): string =>
+  file.replace(HEADER, `flotilla = ${level}`);
+
 /** A scenario of the test's own: nothing happens in it but what the test does. */
-export const SMALL = `flotilla = 1
+export const SMALL = `${HEADER}
 name = "Small"
 seed = 5
 end = "60s"
@@ -277,7 +285,7 @@ nodes = 3
 `;
 
 /** A cluster at work, one of whose servers is cut off. */
-export const BUSY = `flotilla = 1
+export const BUSY = `${HEADER}
 name = "Busy"
 seed = 11
 end = "4s"
@@ -302,7 +310,7 @@ pause = "2s"
 `;
 
 /** Five servers far apart and eight busy clients: about two hundred messages are on their way. */
-export const CROWD = `flotilla = 1
+export const CROWD = `${HEADER}
 name = "Crowd"
 seed = 7
 end = "600s"

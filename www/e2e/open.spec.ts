@@ -5,6 +5,7 @@ import { deflateSync, strToU8 } from 'fflate';
 import {
   alertOf,
   alone,
+  atLevel,
   drop,
   expect,
   open,
@@ -72,7 +73,7 @@ const LINKS: [what: string, hash: string, why: RegExp][] = [
   ['whose lesson has no step', `#s1=${whole}&l=${packed('{"id":"election"}')}`, /damaged/],
   ['whose scenario is invalid', `#s1=${packed('flotilla = 1\nnodes = 0\n')}`, /nodes|name|seed/],
   ['whose scenario is not TOML', `#s1=${packed('flotilla = = 1')}`, /line|expected/],
-  ['of a later kind of scenario', `#s1=${packed(SMALL.replace('= 1', '= 99'))}`, /99/],
+  ['of a later kind of scenario', `#s1=${packed(atLevel(99, SMALL))}`, /99/],
 ];
 test('an invalid link is explained', async ({ page }) => {
   await open(page, LINKS[0]?.[1]);

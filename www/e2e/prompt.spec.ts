@@ -4,6 +4,7 @@ import { replyText } from '../src/prompt/reply';
 import {
   accessible,
   alone,
+  atLevel,
   card,
   drop,
   expect,
@@ -64,9 +65,8 @@ test('replies are printed as by redis-cli', () => {
   expect(replyText(`*10\r\n${'+A\r\n'.repeat(10)}`)).toMatch(/^ 1\) A\n[\s\S]*\n10\) A$/);
 });
 
-async function openSmall(page: Page, level: number): Promise<void> {
+async function openSmall(page: Page, file: string): Promise<void> {
   await open(page);
-  const file = SMALL.replace('flotilla = 1', `flotilla = ${level}`);
   await drop(page, 'two.toml', `${file}[clients]\ncount = 2\n`);
   await expect(title(page)).toHaveText('Small');
   await goTo(page, 1_000_000);
@@ -74,7 +74,7 @@ async function openSmall(page: Page, level: number): Promise<void> {
 }
 
 test('at level 1 the prompt asks before it raises the level', async ({ page }) => {
-  await openSmall(page, 1);
+  await openSmall(page, atLevel(1, SMALL));
   await client(page, 1).click();
   await enter(page, 'SET a 1');
   await expect(waiting(page)).toContainText('Send CONFIG SET level 2 first?');
@@ -106,7 +106,7 @@ test('the lesson on replication follows a typed SET', async ({ page }) => {
 });
 
 test('a client waits and listens, and its connection ends with its server', async ({ page }) => {
-  await openSmall(page, 3);
+  await openSmall(page, SMALL);
   await client(page, 2).click();
   await type(page, 'PING', 'PONG');
   await client(page, 1).click();
@@ -132,7 +132,7 @@ test('a client waits and listens, and its connection ends with its server', asyn
 });
 
 test('a line that waits for a reply is not sent at an earlier moment', async ({ page }) => {
-  await openSmall(page, 3);
+  await openSmall(page, SMALL);
   await client(page, 1).click();
   await enter(page, 'BLPOP jobs 0');
   await expect(waiting(page)).toContainText('for an element');
@@ -152,7 +152,7 @@ test('a run with applications opens with its text, and says what is not checked'
   page,
 }) => {
   await open(page);
-  const file = `${SMALL.replace('flotilla = 1', 'flotilla = 3')}about = "Two workers get one job."
+  const file = `${SMALL}about = "Two workers get one job."
 actions = [{ at = "1s", do = "run_application", client = 1, application = "jobs", duration = "1s" }]`;
   await drop(page, 'jobs.toml', file);
   await expect(panel(page)).toContainText('Two workers get one job.');
@@ -165,7 +165,7 @@ actions = [{ at = "1s", do = "run_application", client = 1, application = "jobs"
 });
 
 test('commands go through the cluster, and are actions of the run', async ({ page }) => {
-  await openSmall(page, 3);
+  await openSmall(page, SMALL);
   await page.keyboard.press('Control+k');
   await page.getByRole('combobox', { name: 'Find anything' }).fill('SET foo "<b>a b</b>"');
   await page.keyboard.press('Enter');
@@ -216,7 +216,7 @@ test('commands go through the cluster, and are actions of the run', async ({ pag
 });
 
 test('commands of all types work, and the cache card shows their members', async ({ page }) => {
-  await openSmall(page, 2);
+  await openSmall(page, atLevel(2, SMALL));
   await client(page, 1).click();
   await field(page).fill('zincr');
   await field(page).press('Tab');

@@ -198,7 +198,7 @@ test('rows and kinds of messages can be hidden, and a table has the same', async
 
 test('in a busy run, near arrows become one', async ({ page }) => {
   await open(page);
-  await drop(page, 'crowd.toml', CROWD.replace('600s', '2s'));
+  await drop(page, 'crowd.toml', CROWD.replace('600s', '3s'));
   await page.keyboard.press('End');
   await view(page, 'Sequence').click();
   await choose(page, /^Disk writes/);

@@ -77,7 +77,8 @@ test('a crash is prevented by going back to it', async ({ page }) => {
 test('a key is read from a certain server', async ({ page }) => {
   await open(page);
   await drop(page, 'small.toml', SMALL);
-  await stepUntil(page, '[data-state="leader"]');
+  // A follower answers reads once it has measured the leader's time.
+  await goTo(page, 5_000_000);
   const counted = await count(page);
 
   await page.locator('[data-client="1"]').click();
