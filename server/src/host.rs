@@ -29,9 +29,8 @@ use crate::operators::log;
 use crate::host::timed::{Clock, TimedReplica, calendar};
 use flotilla_client::Connections;
 use flotilla_raft::Message;
-use flotilla_replica::{
-    DiskQueue, Effects, Envelope, Input, Inputs, OperatorCommand, Outcome, Request, Response,
-};
+use flotilla_replica::internal::{Effects, Input, Inputs};
+use flotilla_replica::{DiskQueue, Envelope, OperatorCommand, Outcome, Request, Response};
 
 use flotilla_types::{ClusterId, Duration, Incarnation, Instant, Level, NodeId};
 use std::collections::BTreeMap;
@@ -249,6 +248,9 @@ impl Host {
             Event::Message(envelope) => self.inputs.push(Input::Message(envelope)),
             Event::Complete(envelope) => self.send(envelope),
             Event::Model(response) => self.inputs.push(Input::Model(response)),
+            Event::SnapshotUnreadable(covers, error) => self
+                .inputs
+                .push(Input::SnapshotUnreadable { covers, error }),
             Event::ReadFailed(failed) => self.inputs.push(Input::ReadFailed(failed)),
             Event::Request(request) => self.inputs.push(Input::Request(request)),
             Event::Closed { connection } => {

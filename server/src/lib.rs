@@ -18,6 +18,8 @@ mod clients;
 mod cluster;
 mod host;
 mod operators;
+#[cfg_attr(not(test), deprecated = "working code uses the open types")]
+#[allow(deprecated)]
 mod released;
 mod security;
 
@@ -34,12 +36,14 @@ pub use operators::record;
 /// Prepares the folder of a server, and runs the server.
 pub mod serve {
     pub use crate::host::serve::ServeError;
+    #[allow(deprecated)]
     pub use crate::released::{init, serve, serve_with};
 }
 
 /// The settings of a server, from a TOML file, from the environment and from flags.
 pub mod settings {
     pub use crate::cli::settings::{Given, OWN, SettingsError, loopback};
+    #[allow(deprecated)]
     pub use crate::released::{AddedSettings, AllSettings, Settings, core_defaults, core_tables};
     pub use crate::security::passwords::Passwords;
 }

@@ -1,5 +1,7 @@
 //! What only callers of released versions need: their views of [`ServerSettings`], and the functions that take them.
 
+pub(crate) mod record;
+
 use crate::cli::settings::{Given, ServerSettings, SettingsError};
 use crate::host::model::ModelUrl;
 use crate::host::serve::{self as host, ServeError};

@@ -4,6 +4,9 @@
 //! What counts is the memory that a step allocates. It is the same on every machine, and everything
 //! that takes long here builds something: entries, pieces of a snapshot, parts of the store.
 
+// It uses the libraries as programs do, through their released names.
+#![allow(deprecated)]
+
 use allocation_counter::measure;
 use anyhow::{Result, ensure};
 use bytes::Bytes;

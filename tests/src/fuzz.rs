@@ -1,6 +1,9 @@
 //! The fuzz targets: every reader of bytes from elsewhere. Each function accepts any bytes and panics if
 //! a property fails. `fuzz/` calls them with a fuzzer's bytes, `tests/all/corpus.rs` with `fuzz/corpus/`.
 
+// It uses the libraries as programs do, through their released names.
+#![allow(deprecated)]
+
 use crate::image::{IDENTITY, Image};
 use bytes::Bytes;
 use flotilla_core::cache::{self, Cache, StampedCommand};

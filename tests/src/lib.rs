@@ -1,8 +1,11 @@
 //! The scenario files, a runner for them, and the fuzz targets.
 
-use flotilla_core::check::{self, Check, Checker};
-use flotilla_core::sim::{Scenario, Timeline, observed_expectations};
-use flotilla_core::view::{Explanation, Weight, explain, record};
+use flotilla_core::check::internal::Check;
+use flotilla_core::check::{self, Checker};
+use flotilla_core::sim::internal::{Scenario, Timeline};
+use flotilla_core::sim::observed_expectations;
+use flotilla_core::view::internal::explain;
+use flotilla_core::view::{Explanation, Weight, record};
 use std::fmt::Write;
 
 pub mod fuzz;
@@ -114,7 +117,7 @@ impl Run {
             for event in &step.events {
                 let explanation = explain(event);
                 if explanation.weight == Weight::Story {
-                    let _ = writeln!(text, "{} {}", step.time, record::event(event));
+                    let _ = writeln!(text, "{} {}", step.time, record::line(event));
                 }
                 watch(&explanation);
             }
@@ -127,10 +130,7 @@ impl Run {
             record::fields(&observed_expectations(world))
         );
         for rule in Check::ALL {
-            let mut seen = checker
-                .violations()
-                .iter()
-                .filter(|seen| seen.check == rule);
+            let mut seen = checker.failed().iter().filter(|seen| seen.check == rule);
             if let Some(first) = seen.next() {
                 let (rule, nodes) = (record::text(&rule), record::text(&first.nodes));
                 let _ = writeln!(text, "broken {rule} step={} nodes={nodes}", first.step);
@@ -139,7 +139,7 @@ impl Run {
         let unmet = check::expectations(world, checker).into_iter();
         let unmet = unmet.filter(|one| !one.met);
         let unmet = unmet.map(|one| format!("expected {}, found {}", one.what, one.found));
-        let broken = check::unexpected(world, checker).into_iter();
+        let broken = check::internal::unexpected(world, checker).into_iter();
         let broken = broken.map(|rule| format!("broken: {}", rule.name()));
         Run {
             record: text,

@@ -3,8 +3,10 @@
 
 #![cfg(target_arch = "wasm32")]
 
-use flotilla_core::check::failure_search::{CheckedRun, Verdict};
-use flotilla_core::sim::{RunMode, Scenario};
+use flotilla_core::check::failure_search::CheckedRun;
+use flotilla_core::check::internal::failure_search::Verdict;
+use flotilla_core::sim::RunMode;
+use flotilla_core::sim::internal::Scenario;
 use flotilla_core::types::Mutants;
 use flotilla_web::Playground;
 use wasm_bindgen_test::wasm_bindgen_test;

@@ -1,6 +1,7 @@
 //! How many answers the search for a linearization has decided. It claims nothing about the others.
 
-use flotilla_core::check::{Check, Checker};
+use flotilla_core::check::Checker;
+use flotilla_core::check::internal::Check;
 use std::fmt;
 
 /// A sweep fails if more answers in a million stay undecided.
@@ -21,7 +22,7 @@ impl Decisions {
     pub fn of(checker: &Checker) -> Decisions {
         let (undecided, given_up) = (checker.undecided_answers(), checker.undecided());
         // The answer whose search is given up counts as compared, too.
-        let answers = checker.compared(Check::Linearizable) + undecided - given_up;
+        let answers = checker.comparisons(Check::Linearizable) + undecided - given_up;
         Decisions {
             answers,
             undecided,

@@ -2,8 +2,10 @@
 
 use crate::decisions::Decisions;
 use anyhow::{Context, Error, ensure};
-use flotilla_core::check::failure_search::{CheckedRun, Coverage, CoverageMark, Failure, Verdict};
-use flotilla_core::sim::{RunMode, Scenario, bounds};
+use flotilla_core::check::failure_search::{CheckedRun, Coverage, CoverageMark};
+use flotilla_core::check::internal::failure_search::{Failure, Verdict};
+use flotilla_core::sim::internal::Scenario;
+use flotilla_core::sim::{RunMode, bounds};
 use flotilla_core::types::{Instant, Mutants};
 use indicatif::{ProgressBar, ProgressStyle};
 use std::cell::RefCell;
@@ -100,7 +102,7 @@ pub fn capture_panics() {
 
 /// Runs to the verdict. Returns the scenario too, with the actions that the faults added.
 pub fn finish(mut run: CheckedRun) -> (Outcome, Scenario) {
-    let verdict = panic::catch_unwind(AssertUnwindSafe(|| run.finish()));
+    let verdict = panic::catch_unwind(AssertUnwindSafe(|| run.run_to_end()));
     let problem = match verdict {
         Ok(Verdict::Passed) => None,
         Ok(Verdict::Failed(failure)) => Some(Problem::Failure(failure)),
@@ -114,7 +116,7 @@ pub fn finish(mut run: CheckedRun) -> (Outcome, Scenario) {
         decisions: Decisions::of(run.checker()),
         problem,
     };
-    (outcome, (**world.scenario()).clone())
+    (outcome, (**world.current_scenario()).clone())
 }
 
 /// Makes these runs until one fails. Reports the first failure in the order of `jobs`, whichever thread

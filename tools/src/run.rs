@@ -4,9 +4,11 @@ use crate::cli::{RunArgs, Tell};
 use crate::file;
 use anstream::println;
 use anyhow::{Context, Result};
-use flotilla_core::check::{self, Check, Checker};
-use flotilla_core::sim::{Scenario, Timeline};
-use flotilla_core::view::{Weight, explain, sends_command};
+use flotilla_core::check::internal::Check;
+use flotilla_core::check::{self, Checker};
+use flotilla_core::sim::internal::{Scenario, Timeline};
+use flotilla_core::view::Weight;
+use flotilla_core::view::internal::{explain, sends_command};
 
 /// Returns false if an expectation was not met or a check failed.
 pub fn run(args: &RunArgs) -> Result<bool> {
@@ -43,14 +45,9 @@ pub fn run(args: &RunArgs) -> Result<bool> {
         let met = if one.met { "met" } else { "NOT MET" };
         println!("{met}: {} ({})", one.what, one.found);
     }
-    let unexpected = check::unexpected(world, checker);
+    let unexpected = check::internal::unexpected(world, checker);
     for rule in Check::ALL {
-        let seen = || {
-            checker
-                .violations()
-                .iter()
-                .filter(|seen| seen.check == rule)
-        };
+        let seen = || checker.failed().iter().filter(|seen| seen.check == rule);
         let Some(first) = seen().next() else {
             continue;
         };

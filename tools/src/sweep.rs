@@ -7,8 +7,10 @@ use crate::pool::{self, Job, Problem, Tally};
 use crate::report;
 use anstream::eprintln;
 use anyhow::{Context, Result};
-use flotilla_core::check::failure_search::{CheckedRun, Counts, Shrinking};
-use flotilla_core::sim::{RunMode, Scenario};
+use flotilla_core::check::failure_search::{CheckedRun, Counts};
+use flotilla_core::check::internal::failure_search::Shrinking;
+use flotilla_core::sim::RunMode;
+use flotilla_core::sim::internal::Scenario;
 use flotilla_core::types::{Instant, Mutants};
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -90,14 +92,14 @@ fn listed_jobs(path: &Path) -> Result<Vec<Job>> {
 fn shrunk(args: &SweepArgs, tally: &Tally) -> Result<Found> {
     let (_, job, problem, scenario) = tally.first.clone().context("there is a failure")?;
     write(&args.out, (&job, "-whole"), &scenario.to_toml())?;
-    let before = Counts::of(&scenario);
+    let before = Counts::count(&scenario);
     let mode = Some(job.mode);
     if !args.json {
         let (mode, seed, says) = (job.mode.name(), job.seed, problem.says());
         eprintln!("{mode} {seed} fails: {says}\nShrinking it ...");
     }
     let fails = |scenario: &Scenario| {
-        let (outcome, _) = pool::finish(CheckedRun::replay_in_mode(scenario.clone(), mode));
+        let (outcome, _) = pool::finish(CheckedRun::of_scenario(scenario.clone(), mode));
         let same = outcome
             .problem
             .filter(|seen| seen.name() == problem.name())?;
@@ -114,7 +116,7 @@ fn shrunk(args: &SweepArgs, tally: &Tally) -> Result<Found> {
         // The failure did not repeat. Report the run as it is: that is worth knowing too.
         None => (*scenario, 1, false),
     };
-    let (outcome, mut small) = pool::finish(CheckedRun::replay_in_mode(small, mode));
+    let (outcome, mut small) = pool::finish(CheckedRun::of_scenario(small, mode));
     let shows = outcome
         .problem
         .as_ref()
@@ -134,7 +136,7 @@ fn shrunk(args: &SweepArgs, tally: &Tally) -> Result<Found> {
         job,
         problem,
         before,
-        after: Counts::of(&small),
+        after: Counts::count(&small),
         runs,
         minimal,
         file,

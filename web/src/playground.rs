@@ -1,7 +1,8 @@
 //! The run on the screen.
 
 use crate::{memory, to_js};
-use flotilla_core::sim::{Action, Recording, Scenario};
+use flotilla_core::sim::Recording;
+use flotilla_core::sim::internal::{Action, Scenario};
 use flotilla_core::types::Instant;
 use flotilla_core::view::{
     EventFilter, HistoryQuery, Look, Session, SettingChange, SettingRefusal, Stops, WindowQuery,
@@ -13,8 +14,7 @@ use wasm_bindgen::prelude::{JsError, JsValue, wasm_bindgen};
 /// TypeScript's view of `sim::Action`: the types of actions and operations are generated, and a
 /// request names its client beside them.
 #[wasm_bindgen(typescript_custom_section)]
-const ACTION: &str =
-    "export type Action = WorldAction | ConnectionAction | ({ client: ClientId } & Operation);";
+const ACTION: &str = "export type Action = AnyAction | ({ client: ClientId } & Operation);";
 
 #[wasm_bindgen]
 pub struct Playground(pub(crate) Session);

@@ -1,15 +1,14 @@
-//! Commands in the log, the operations of clients, and their answers.
+//! The operations of clients, and their answers.
 
 use super::config::PolicyKind;
-use super::level::{Founding, NamedSettings, Restarted};
+use super::level::NamedSettings;
 use super::query::{Found, Query};
 use super::refusal::Refusal;
 use super::state::Seen;
 use super::subscriptions::SubscriptionChange;
 use bytes::Bytes;
 use core::fmt;
-use flotilla_types::LogTime;
-use flotilla_types::{CalendarTime, Duration};
+use flotilla_types::CalendarTime;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -42,44 +41,12 @@ impl fmt::Display for EntryId {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct TimeToLive(pub u64);
 
-/// What a log entry contains: a command, and what only the leader knows.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct StampedCommand {
-    /// Log time as the leader estimated it when it proposed the command. Log time never goes back:
-    /// the state machine keeps the later of this stamp and its own time.
-    pub time: LogTime,
-    /// Reads that did not go through the log. All servers count them, so that all evict the same
-    /// keys.
-    pub reads: Vec<ReadCount>,
-    pub command: Command,
-}
-
 /// Reads of one cache entry outside the log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ReadCount {
     pub entry: EntryId,
     /// At least 1.
     pub times: u32,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub enum Command {
-    OpenSession,
-    /// Executes an operation once, however often the client sends it.
-    Apply(Apply),
-    /// Keeps a session from expiring.
-    KeepAlive(SessionId),
-    CloseSession(SessionId),
-    /// Only advances log time, which removes what has expired.
-    Advance,
-    /// Evicts the entries that a model chose. An entry that was written since then stays.
-    Evict(Vec<Victim>),
-    Configure(Configure),
-    /// Raises the cluster to [`Founding::level`]. This command and the following ones need level 2.
-    Found(Box<Founding>),
-    Restarted(Box<Restarted>),
-    /// Sets [`Calendar::ahead`](super::Calendar::ahead).
-    Ahead(Duration),
 }
 
 /// An entry that a model wants to evict.
@@ -474,83 +441,5 @@ impl Answer {
             | Answer::Reply(_)
             | Answer::Refused(_) => None,
         }
-    }
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("these {len} bytes are not a command that this version knows")]
-pub struct DecodeError {
-    len: usize,
-}
-
-/// More than most commands need besides their data, in bytes.
-const MOST_METADATA: usize = 32;
-/// The same for each of their operations.
-const OPERATION_METADATA: usize = 24;
-
-/// From level 3 on, this byte may follow an encoded [`Command::Advance`]. Servers then compare their contents at that
-/// entry. For the cache it changes nothing.
-const COMPARISON_TAG: u8 = b'c';
-
-impl StampedCommand {
-    /// A command without a stamp: no time passes, and no reads are counted.
-    #[must_use]
-    pub fn without_stamp(command: Command) -> StampedCommand {
-        StampedCommand {
-            time: LogTime::ZERO,
-            reads: Vec::new(),
-            command,
-        }
-    }
-
-    /// The payload of a log entry; never empty.
-    #[must_use]
-    pub fn encode(&self) -> Bytes {
-        let data = match &self.command {
-            Command::Apply(apply) => {
-                apply.operation.size() as usize + apply.operation.count() * OPERATION_METADATA
-            }
-            _ => 0,
-        };
-        let mut bytes = Vec::with_capacity(data + MOST_METADATA);
-        postcard::to_io(self, &mut bytes).expect("every command can be encoded");
-        if let Command::Found(founding) = &self.command {
-            bytes.extend(founding.suffix());
-        }
-        bytes.into()
-    }
-
-    /// The payload of an entry at which servers compare their [contents](crate::FrozenContents). It needs level 3.
-    ///
-    /// # Panics
-    /// The command is not [`Command::Advance`].
-    #[must_use]
-    pub fn encode_comparison(&self) -> Bytes {
-        assert_eq!(self.command, Command::Advance);
-        [&self.encode()[..], &[COMPARISON_TAG]].concat().into()
-    }
-
-    /// Whether [`StampedCommand::encode_comparison`] wrote the payload that this was decoded from.
-    #[must_use]
-    pub fn is_comparison(&self, payload: &[u8]) -> bool {
-        // Without the tag, it ends with the number of its variant.
-        matches!(self.command, Command::Advance) && payload.last() == Some(&COMPARISON_TAG)
-    }
-
-    /// Reads what [`StampedCommand::encode`] wrote.
-    ///
-    /// # Errors
-    /// The bytes are not a command, or they raise the cluster to a level that this version does not know.
-    pub fn decode(bytes: &[u8]) -> Result<StampedCommand, DecodeError> {
-        let error = DecodeError { len: bytes.len() };
-        let Ok((mut stamped, rest)) = postcard::take_from_bytes::<StampedCommand>(bytes) else {
-            return Err(error);
-        };
-        let is_whole = match &mut stamped.command {
-            Command::Found(founding) => founding.read_suffix(rest).is_some(),
-            Command::Advance => matches!(rest, [] | [COMPARISON_TAG]),
-            _ => rest.is_empty(),
-        };
-        is_whole.then_some(stamped).ok_or(error)
     }
 }

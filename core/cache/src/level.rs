@@ -1,7 +1,8 @@
 //! What the log decides from level 2 on: the level, the settings, and how log time relates to the calendar.
 
 use super::cluster_settings::ClusterSettings;
-use super::command::{Command, Expiry, Operation, StampedCommand};
+use super::codec::Command;
+use super::command::{Expiry, Operation};
 use super::config::Config;
 use super::config::PolicyKind;
 use super::query::Query;
@@ -41,9 +42,6 @@ impl Hash for Founding {
 fn lowest_founded() -> Level {
     Level::TWO
 }
-
-/// The name under which [`Operation::Configure`] asks for a level above 2.
-const LEVEL_SETTING: &str = "level";
 
 /// The settings with which a server was started have changed.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -91,12 +89,6 @@ impl Founding {
             _ => return None,
         };
         Some(())
-    }
-
-    /// It has no stamp, so that [`Founding::decode`] can tell it from other commands at once.
-    #[must_use]
-    pub fn stamped(self) -> StampedCommand {
-        StampedCommand::without_stamp(Command::Found(Box::new(self)))
     }
 
     /// `None` for the payload of any other entry. A level that this version does not know reads as 2: the server
@@ -182,31 +174,6 @@ impl Command {
 }
 
 impl Operation {
-    /// Asks the leader to raise the cluster to at least `level`, and to at least 2.
-    #[must_use]
-    pub fn raise_to(level: Level) -> Operation {
-        if level > lowest_founded() {
-            Operation::Configure(vec![(LEVEL_SETTING.into(), level.to_string())])
-        } else {
-            Operation::RaiseLevel
-        }
-    }
-
-    /// The level that it asks for, if it comes from [`Operation::raise_to`].
-    #[must_use]
-    pub fn raises_to(&self) -> Option<Level> {
-        match self {
-            Operation::RaiseLevel => Some(lowest_founded()),
-            Operation::Configure(settings) => match &settings[..] {
-                [(name, value)] if name == LEVEL_SETTING => {
-                    Level::new(value.parse().ok()?).filter(|level| *level > lowest_founded())
-                }
-                _ => None,
-            },
-            _ => None,
-        }
-    }
-
     /// The lowest level whose servers can all decode it. A Redis command may need a higher one, by its row.
     #[must_use]
     pub fn level(&self) -> Level {
@@ -247,13 +214,14 @@ impl Query {
 
 #[cfg(test)]
 mod tests {
-    use crate::{Cache, Config, Founding, RestoreError, StampedCommand};
+    use crate::internal::StampedCommand;
+    use crate::{Cache, Config, Founding, RestoreError};
     use flotilla_types::{CalendarTime, Index, Level};
 
     fn founding(level: Level) -> StampedCommand {
         let mut founding = Founding::new(1, CalendarTime(0), &Config::default());
         founding.level = level;
-        founding.stamped()
+        founding.into()
     }
 
     #[test]
@@ -275,7 +243,7 @@ mod tests {
     fn a_snapshot_stores_its_level_and_one_of_an_unknown_level_is_refused() {
         let mut cache = Cache::new(Config::default());
         for (level, format) in [(Level::TWO, 6), (Level::THREE, 7)] {
-            cache.apply(Index(level.number().into()), &founding(level));
+            cache.apply_entry(Index(level.number().into()), &founding(level));
             let snapshot = cache.snapshot();
             assert_eq!(snapshot[..2], [format, 0]);
             let restored = Cache::restore(Config::default(), &snapshot);

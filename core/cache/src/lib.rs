@@ -4,11 +4,12 @@
 //! [`Cache::apply`] applies the commands of the log in order. Log indexes are its version numbers
 //! and log time is its clock. It does not know terms, servers or wall-clock time.
 //!
-//! Start with `command.rs` and `query.rs`, then `state.rs`, `session.rs` and `snapshot.rs`. Redis
+//! Start with `log_command.rs`, `command.rs` and `query.rs`, then `state.rs`, `session.rs` and `snapshot.rs`. Redis
 //! commands get their meaning from an [`Interpreter`], and see a [`Keyspace`].
 
 mod candidate;
 mod cluster_settings;
+mod codec;
 mod collection;
 mod command;
 mod config;
@@ -16,6 +17,7 @@ pub mod eviction;
 mod frozen;
 mod key_index;
 mod level;
+mod log_command;
 pub mod model;
 mod mutants;
 pub mod naive;
@@ -24,6 +26,9 @@ mod notice;
 mod query;
 mod redis_command;
 mod refusal;
+#[cfg_attr(not(test), deprecated = "working code uses the open types")]
+#[allow(deprecated)]
+mod released;
 mod scripts;
 mod session;
 mod snapshot;
@@ -34,12 +39,13 @@ mod text;
 
 pub use candidate::Candidate;
 pub use cluster_settings::{AUTO_CAPACITY, ClusterSettings};
+pub use codec::{Command, DecodeError};
 pub use collection::{
     Collection, Consumer, ConsumerId, Group, GroupMut, Item, ItemRef, Kind, Pending, StreamId,
 };
 pub use command::{
-    Answer, Apply, Command, Condition, Configure, DecodeError, EntryId, Expiry, Operation,
-    ReadCount, RedisCommand, Sequence, SessionId, StampedCommand, TimeToLive, Victim,
+    Answer, Apply, Condition, Configure, EntryId, Expiry, Operation, ReadCount, RedisCommand,
+    Sequence, SessionId, TimeToLive, Victim,
 };
 pub use config::{AddedConfig, Config, PolicyKind};
 pub use frozen::FrozenContents;
@@ -48,6 +54,8 @@ pub use level::{Calendar, Founding, NamedSettings, Restarted};
 pub use notice::Notice;
 pub use query::{Description, Found, Query, VersionedValue};
 pub use refusal::Refusal;
+#[allow(deprecated)]
+pub use released::StampedCommand;
 pub use scripts::Scripts;
 pub use session::Session;
 pub use snapshot::{RestoreError, SnapshotReader, SnapshotWriter};
@@ -63,4 +71,5 @@ pub use text::text;
 #[doc(hidden)]
 pub mod internal {
     pub use crate::cluster_settings::{known_at, level_of_list};
+    pub use crate::log_command::{LogCommand, Raise, StampedCommand};
 }

@@ -3,12 +3,14 @@
 //! evict, but is told, and checks that the room was needed.
 
 use super::config::PolicyKind;
+use crate::internal::{LogCommand, StampedCommand};
 use crate::session::encoded_size;
 use crate::{
-    Answer, Apply, Command, Condition, Config, Description, Expiry, Found, Operation, Query,
-    Refusal, RemovalReason, Removed, StampedCommand, TimeToLive, VersionedValue,
+    Answer, Apply, Condition, Config, Description, Expiry, Found, Operation, Query, Refusal,
+    RemovalReason, Removed, TimeToLive, VersionedValue,
 };
 use bytes::Bytes;
+use flotilla_types::internal::Convert;
 use flotilla_types::{CalendarTime, Level};
 use flotilla_types::{Duration, LogTime, SmallMap};
 use std::collections::VecDeque;
@@ -63,6 +65,12 @@ enum Stop {
     Unknown,
 }
 
+/// From level 2 on, a command may name a time in the past.
+fn may_name_past(command: &LogCommand) -> bool {
+    let stored: Option<crate::Command> = command.clone().convert();
+    stored.is_none_or(|command| command.level() > Level::ONE)
+}
+
 impl NaiveCache {
     #[must_use]
     pub fn new(config: Config) -> NaiveCache {
@@ -99,7 +107,8 @@ impl NaiveCache {
     ///
     /// # Errors
     /// If that was wrong, or if the answer can't be known. Nothing can be compared from then on.
-    pub fn apply(
+    #[doc(hidden)]
+    pub fn apply_entry(
         &mut self,
         index: u64,
         stamped: &StampedCommand,
@@ -117,10 +126,8 @@ impl NaiveCache {
         let mut evicted = Evicted::new();
         for one in removed {
             match one.why {
-                // At level 2, the command itself may name a time in the past.
                 RemovalReason::Expired
-                    if self.keys.contains_key(&one.key)
-                        && stamped.command.level() == Level::ONE =>
+                    if self.keys.contains_key(&one.key) && !may_name_past(&stamped.command) =>
                 {
                     let why = format!("{:?} has not expired", one.key);
                     return Err(Incomparable::Wrong(why));
@@ -147,12 +154,12 @@ impl NaiveCache {
     fn execute_command(
         &mut self,
         index: u64,
-        command: &Command,
+        command: &LogCommand,
         evicted: &mut Evicted,
     ) -> Result<Answer, Incomparable> {
         let time = self.time;
         Ok(match command {
-            Command::OpenSession => {
+            LogCommand::OpenSession => {
                 while self.sessions.len() as u64 >= self.config.sessions {
                     let silent = self
                         .sessions
@@ -169,20 +176,20 @@ impl NaiveCache {
                 self.sessions.insert(index, session);
                 Answer::SessionOpened(crate::SessionId(index))
             }
-            Command::KeepAlive(session) => match self.sessions.get_mut(&session.0) {
+            LogCommand::KeepAlive(session) => match self.sessions.get_mut(&session.0) {
                 Some(known) => {
                     known.active = (time, index);
                     Answer::SessionKept
                 }
                 None => Answer::Refused(Refusal::SessionExpired { session: *session }),
             },
-            Command::CloseSession(session) => {
+            LogCommand::CloseSession(session) => {
                 self.sessions.remove(&session.0);
                 Answer::SessionClosed
             }
-            Command::Advance => Answer::Advanced,
-            Command::Apply(apply) => return self.apply_once(index, apply, evicted),
-            Command::Evict(chosen) => {
+            LogCommand::Advance | LogCommand::Compare => Answer::Advanced,
+            LogCommand::Apply(apply) => return self.apply_once(index, apply, evicted),
+            LogCommand::Evict(chosen) => {
                 let entries = evicted.len() as u64;
                 for key in evicted.drain(..) {
                     let version = self.keys.remove(&key).map(|cached| cached.version);
@@ -193,7 +200,7 @@ impl NaiveCache {
                 }
                 Answer::Evicted { entries }
             }
-            Command::Configure(change) => {
+            LogCommand::Configure(change) => {
                 if let Some(refusal) = Config::configure_refusal(change) {
                     return Ok(Answer::Refused(refusal));
                 }
@@ -204,27 +211,22 @@ impl NaiveCache {
                 }
                 Answer::Configured
             }
-            Command::Found(founding) if self.calendar.is_some() => {
+            LogCommand::Found(founding) if self.calendar.is_some() => {
                 self.level = self.level.max(founding.level);
                 Answer::Configured
             }
-            Command::Found(founding) => {
+            LogCommand::Found(founding) => {
                 self.level = founding.level;
                 self.calendar = Some((founding.epoch.0, 0));
                 let changed = self.change_settings(&founding.settings, evicted);
                 changed.map_err(|_| Incomparable::wrong(TOO_FULL))?
             }
-            command
-                if self.level >= Level::THREE
-                    && crate::eviction::Parameters::of(command).is_some() =>
-            {
-                Answer::Configured
-            }
-            Command::Restarted(restarted) => {
+            LogCommand::SetParameters(_) => Answer::Configured,
+            LogCommand::Restarted(restarted) => {
                 let changed = self.change_settings(&restarted.agreed, evicted);
                 changed.map_err(|_| Incomparable::wrong(TOO_FULL))?
             }
-            Command::Ahead(by) => {
+            LogCommand::Ahead(by) => {
                 self.calendar = self.calendar.map(|(epoch, _)| (epoch, by.0));
                 Answer::Advanced
             }

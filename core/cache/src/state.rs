@@ -2,11 +2,12 @@
 
 use super::candidate::Candidate;
 use super::command::SessionId;
-use super::command::{Answer, Apply, Command, EntryId, Operation, StampedCommand, Victim};
+use super::command::{Answer, Apply, EntryId, Operation, Victim};
 use super::config::{Config, PolicyKind};
-use super::eviction::{Eviction, Features, Parameters};
+use super::eviction::{Eviction, Features};
 use super::key_index::HashSecret;
 use super::level::Calendar;
+use super::log_command::{LogCommand, StampedCommand};
 use super::notice::Notice;
 use super::query::{Found, Query};
 use super::refusal::Refusal;
@@ -134,33 +135,16 @@ impl Cache {
 
     /// Applies the command at `index` of the log. The result depends on the log alone, and every
     /// server refuses the same commands. It refuses Redis commands: see [`Cache::apply_with`].
-    pub fn apply(&mut self, index: Index, stamped: &StampedCommand) -> Applied {
-        self.apply_with(index, stamped, None).0
+    #[doc(hidden)]
+    pub fn apply_entry(&mut self, index: Index, stamped: &StampedCommand) -> Applied {
+        let no_bugs = Mutants::default();
+        self.apply_entry_with(index, stamped, None, &mut Vec::new(), no_bugs)
+            .0
     }
 
-    /// Also returns the [work](MAX_WORK) of the entry's Redis commands.
-    pub fn apply_with(
-        &mut self,
-        index: Index,
-        stamped: &StampedCommand,
-        interpreter: Option<Interpreter<'_>>,
-    ) -> (Applied, u64) {
-        self.apply_with_notices(index, stamped, interpreter, &mut Vec::new())
-    }
-
-    /// Like [`Cache::apply_with`], and adds the entry's notices.
-    pub fn apply_with_notices(
-        &mut self,
-        index: Index,
-        stamped: &StampedCommand,
-        interpreter: Option<Interpreter<'_>>,
-        notices: &mut Vec<Notice>,
-    ) -> (Applied, u64) {
-        self.apply_with_bugs(index, stamped, interpreter, notices, Mutants::default())
-    }
-
-    /// Like [`Cache::apply_with_notices`], on a server that has these known bugs.
-    pub fn apply_with_bugs(
+    /// Runs Redis commands with the interpreter, on a server that has these known bugs, and adds the entry's notices.
+    #[doc(hidden)]
+    pub fn apply_entry_with(
         &mut self,
         index: Index,
         stamped: &StampedCommand,
@@ -179,19 +163,19 @@ impl Cache {
         }
         let now = (self.state.time, index.0);
         out.answer = match &stamped.command {
-            Command::OpenSession => {
+            LogCommand::OpenSession => {
                 while let Some(silent) = self.state.sessions.make_room(&self.config) {
                     out.sessions_expired.push(silent);
                 }
                 Answer::SessionOpened(self.state.sessions.open(now))
             }
-            Command::KeepAlive(session) => self.keep_alive(*session, now),
-            Command::CloseSession(session) => {
+            LogCommand::KeepAlive(session) => self.keep_alive(*session, now),
+            LogCommand::CloseSession(session) => {
                 self.state.sessions.close(*session);
                 self.state.end_subscriptions(*session, notices);
                 Answer::SessionClosed
             }
-            Command::Apply(apply) => self.apply_once(
+            LogCommand::Apply(apply) => self.apply_once(
                 index,
                 apply,
                 interpreter,
@@ -199,18 +183,17 @@ impl Cache {
                 (&mut work, notices),
                 &mut out,
             ),
-            Command::Advance => Answer::Advanced,
-            Command::Evict(chosen) => self.evict_chosen(chosen, &mut out),
-            Command::Configure(change) => self.configure(*change, &mut out),
-            Command::Found(founding) => self.found(founding, &mut out),
-            Command::Restarted(restarted) => match Parameters::of(&stamped.command) {
-                Some(parameters) if self.level() >= Level::THREE => {
-                    self.state.eviction.set_parameters(parameters);
-                    Answer::Configured
-                }
-                _ => self.change_settings(&restarted.agreed, &mut out),
-            },
-            Command::Ahead(by) => self.set_ahead(*by),
+            LogCommand::Advance | LogCommand::Compare => Answer::Advanced,
+            LogCommand::Evict(chosen) => self.evict_chosen(chosen, &mut out),
+            LogCommand::Configure(change) => self.configure(*change, &mut out),
+            LogCommand::Found(founding) => self.found(founding, &mut out),
+            LogCommand::Restarted(restarted) => self.change_settings(&restarted.agreed, &mut out),
+            LogCommand::SetParameters(new) if self.level() >= Level::THREE => {
+                self.state.eviction.set_parameters(*new);
+                Answer::Configured
+            }
+            LogCommand::SetParameters(new) => self.change_settings(&new.named(), &mut out),
+            LogCommand::Ahead(by) => self.set_ahead(*by),
         };
         // An item takes more than a unit of work to make, so garbage can't pile up.
         self.state.store.garbage.free(work / 8);

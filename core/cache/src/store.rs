@@ -11,7 +11,7 @@ use super::refusal::Refusal;
 use bytes::{Buf, Bytes};
 use core::hash::{Hash, Hasher};
 use ecow::EcoBytes;
-use flotilla_types::{Fingerprint, LogTime, NumberMap, Set, prefetch, sort_by_key};
+use flotilla_types::{Fingerprint, LogTime, NumberMap, Set, prefetch};
 use std::sync::Arc;
 use undo::Entries;
 
@@ -356,7 +356,7 @@ impl Store {
         let mut found: Vec<_> = all
             .filter(|(_, entry)| entry.key().starts_with(prefix))
             .collect();
-        sort_by_key(&mut found, |(_, entry)| entry.key());
+        found.sort_by_key(|(_, entry)| entry.key());
         found
     }
 

@@ -3,9 +3,9 @@
 
 use flotilla_cache::{Answer, Refusal};
 use flotilla_replica::{ClientId, Outcome, Response};
+use flotilla_sim::internal::{SimEvent, SimEventKind, Step};
 use flotilla_sim::{
-    Address, Answered, Client, ClientEvent, OperationResult, Payload, Place, SimEvent,
-    SimEventKind, Step, World,
+    Address, Answered, Client, ClientEvent, OperationResult, Payload, Place, World,
 };
 use flotilla_types::{NumberMap, SmallMap};
 
@@ -39,7 +39,9 @@ impl Answers {
     pub(super) fn observe(&mut self, world: &World, step: &Step) -> (u64, Option<String>) {
         // Through a server, one answer may end several operations or none.
         let has_connected = |client: &Client| world.has_connected(client.id());
-        if world.scenario().clients.connections > 0 || world.clients().iter().any(has_connected) {
+        if world.current_scenario().clients.connections > 0
+            || world.clients().iter().any(has_connected)
+        {
             return (0, None);
         }
         let (mut arrived, mut result, mut wrong) = (None, None, None);
@@ -146,7 +148,7 @@ fn is_outcome_unknown(result: &OperationResult) -> bool {
 }
 
 fn given_up_early(world: &World, client: ClientId, answered: &Answered) -> Option<String> {
-    let deadline = world.scenario().clients.deadline;
+    let deadline = world.current_scenario().clients.deadline;
     let waited = answered.answered_at.since(answered.invoked_at);
     let early = matches!(answered.result, OperationResult::GivenUp { .. }) && waited < deadline;
     early.then(|| {
@@ -171,7 +173,8 @@ fn forgotten(client: ClientId, answered: &Answered) -> Option<String> {
 mod tests {
     use super::Answers;
     use flotilla_cache::Refusal;
-    use flotilla_sim::{ClientEvent, OperationResult, Scenario, SimEventKind, Step, World};
+    use flotilla_sim::internal::{Scenario, SimEventKind, Step};
+    use flotilla_sim::{ClientEvent, OperationResult, World};
     use flotilla_types::Duration;
     use std::sync::Arc;
 
@@ -184,9 +187,9 @@ mod tests {
     /// What is wrong if the client reports these events, and how many answers were compared.
     fn observe(change: impl Fn(&mut Step)) -> (u64, Vec<String>) {
         let scenario = Scenario::parse(WRITES).expect("well-formed");
-        let mut world = World::new(Arc::new(scenario));
+        let mut world = World::of(Arc::new(scenario));
         let (mut answers, mut compared, mut wrong) = (Answers::default(), 0, Vec::new());
-        while let Some(mut step) = world.step().filter(|step| step.time.0 < 4_000_000) {
+        while let Some(mut step) = world.take_step().filter(|step| step.time.0 < 4_000_000) {
             change(&mut step);
             let (count, seen) = answers.observe(&world, &step);
             compared += count;

@@ -1,7 +1,8 @@
 //! Checks that a server stays within its limits in memory and on disk.
 
 use flotilla_cache::Cache;
-use flotilla_replica::{Event, Replica};
+use flotilla_replica::Replica;
+use flotilla_replica::internal::Event;
 use flotilla_sim::{SimDisk, World};
 use flotilla_storage::is_snapshot_file;
 use flotilla_types::NodeId;
@@ -40,7 +41,7 @@ fn measures(world: &World, node: NodeId, event: &Event) -> Vec<Measure> {
     };
     match event {
         Event::Applied { .. } => state(replica.cache()).into(),
-        Event::Raft(flotilla_raft::Event::LogCompacted { .. }) => {
+        Event::Raft(flotilla_raft::internal::Event::LogCompacted { .. }) => {
             log(replica).into_iter().collect()
         }
         Event::SnapshotTaken { .. } => disk(replica, on.device().disk()).into(),
@@ -100,8 +101,9 @@ fn disk(replica: &Replica, disk: &SimDisk) -> [Measure; 2] {
 #[cfg(test)]
 mod tests {
     use super::{MAX_SNAPSHOTS, Measure, measures};
-    use flotilla_replica::Event;
-    use flotilla_sim::{Place, Scenario, SimEventKind, World};
+    use flotilla_replica::internal::Event;
+    use flotilla_sim::internal::{Scenario, SimEventKind};
+    use flotilla_sim::{Place, World};
     use flotilla_types::{Duration, Instant, NodeId};
     use std::sync::Arc;
 
@@ -134,8 +136,8 @@ mod tests {
     fn each(text: &str, mut see: impl FnMut(&World, NodeId, &Event, &[Measure])) {
         let scenario = Scenario::parse(text).expect("well-formed");
         let end = Instant::ZERO + Duration::secs(4);
-        let mut world = World::new(Arc::new(scenario));
-        while let Some(step) = world.step().filter(|step| step.time < end) {
+        let mut world = World::of(Arc::new(scenario));
+        while let Some(step) = world.take_step().filter(|step| step.time < end) {
             for event in &step.events {
                 if let (Place::Node(node), SimEventKind::Replica(event)) =
                     (event.place, &event.kind)
@@ -159,7 +161,9 @@ mod tests {
                     assert_eq!((keys.max, open.max), (5_000, 1_000));
                     (bytes, sessions) = (bytes.max(keys.amount), sessions.max(open.amount));
                 }
-                Event::Raft(flotilla_raft::Event::LogCompacted { first, covers, .. }) => {
+                Event::Raft(flotilla_raft::internal::Event::LogCompacted {
+                    first, covers, ..
+                }) => {
                     let left = covers.index.0 - first.0 + 1;
                     let [log] = found else { panic!("{found:?}") };
                     assert_eq!((log.amount, log.max), (left, 2));

@@ -5,12 +5,16 @@ use serde::Serialize;
 /// For each check: its name, a short name for narrow places, what it tests, the source of that
 /// property, and what [`Checker::compared`](crate::Checker::compared) counts.
 macro_rules! checks {
-    ($($check:ident: $name:literal, $short:literal, $says:literal, $source:literal, $counted:literal;)+) => {
-        /// A property that is tested at every event.
-        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
-        pub enum Check {
-            $(#[doc = $says] #[doc = ""] #[doc = $source] $check,)+
+    ($($([$later:ident])? $check:ident: $name:literal, $short:literal, $says:literal, $source:literal, $counted:literal;)+) => {
+        flotilla_types::open! {
+            /// A property that is tested at every event.
+            #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+            pub enum Check {
+                $($([$later])? #[doc = $says] #[doc = ""] #[doc = $source] $check,)+
+            }
         }
+
+        pub const CHECKS: usize = [$($name),+].len();
 
         impl Check {
             pub const ALL: [Check; CHECKS] = [$(Check::$check),+];
@@ -46,8 +50,6 @@ macro_rules! checks {
         }
     };
 }
-
-pub const CHECKS: usize = 20;
 
 checks! {
     ElectionSafety: "Election Safety", "One leader",

@@ -8,8 +8,8 @@ use flotilla_sim::{Expectation, World};
 #[must_use]
 pub fn expectations(world: &World, checker: &Checker) -> Vec<Expectation> {
     let mut all = flotilla_sim::expectations(world);
-    let expected = &world.scenario().expect.broken;
-    let past = checker.violations().iter();
+    let expected = &world.current_scenario().expect.broken;
+    let past = checker.failed().iter();
     let past = past.take_while(|seen| seen.step <= world.steps());
     let failed: Vec<&str> = past.map(|seen| seen.check.name()).collect();
     for name in expected {
@@ -31,8 +31,8 @@ pub fn expectations(world: &World, checker: &Checker) -> Vec<Expectation> {
 
 /// The failed checks that the scenario does not expect to fail.
 pub fn unexpected(world: &World, checker: &Checker) -> Vec<Check> {
-    let expected = &world.scenario().expect.broken;
-    let seen = checker.violations().iter().map(|violation| violation.check);
+    let expected = &world.current_scenario().expect.broken;
+    let seen = checker.failed().iter().map(|violation| violation.check);
     seen.filter(|check| !expected.iter().any(|name| name == check.name()))
         .collect()
 }

@@ -16,26 +16,33 @@ use super::members::Members;
 use super::restarts::Acknowledged;
 pub(crate) use clients::read_at;
 use clients::{answer, sent_answer};
-use flotilla_cache::{Command, Execution, Sequence, SessionId};
+use flotilla_cache::Command;
+use flotilla_cache::internal::LogCommand;
+use flotilla_cache::{Execution, Sequence, SessionId};
 use flotilla_replica::{AppliedDigest, ClientId, Request, RequestBody, StopError};
-use flotilla_sim::{Address, ClientEvent, Observer, Payload, Place, SimEventKind, Step, World};
+use flotilla_sim::internal::{Observer, SimEventKind, Step};
+use flotilla_sim::{Address, ClientEvent, Payload, Place, World};
 use flotilla_storage::DiskError;
+use flotilla_types::internal::Convertible;
+use flotilla_types::open;
 use flotilla_types::{
     Incarnation, Index, Instant, List, Map, NodeId, NumberMap, Position, SmallMap, SmallSet, Term,
 };
 use std::sync::Arc;
 
-/// A failed check.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Violation {
-    pub check: Check,
-    /// The step after which the check failed.
-    pub step: u64,
-    pub time: Instant,
-    /// The servers involved, if known.
-    pub nodes: Vec<NodeId>,
-    /// What the check saw, with the numbers.
-    pub seen: String,
+open! {
+    /// A failed check.
+    #[derive(Clone, Debug, PartialEq, Eq)]
+    pub struct Violation {
+        pub check: Check,
+        /// The step after which the check failed.
+        pub step: u64,
+        pub time: Instant,
+        /// The servers involved, if known.
+        pub nodes: Vec<NodeId>,
+        /// What the check saw, with the numbers.
+        pub seen: String,
+    }
 }
 
 /// Observes a run. Cloning is cheap, so that it can travel in time with the simulation.
@@ -77,7 +84,7 @@ pub struct Checker {
     watch: Watch,
     /// Histories without a linearization, as many as are kept as violations.
     contradictions: List<Contradiction>,
-    violations: List<Violation>,
+    pub(crate) violations: Convertible<List<Violation>>,
     /// The number of comparisons of each check.
     comparisons: [u64; CHECKS],
 }
@@ -235,7 +242,8 @@ type Failures = Vec<(Check, Vec<NodeId>, String)>;
 impl Checker {
     /// In order of time.
     #[must_use]
-    pub fn violations(&self) -> &List<Violation> {
+    #[doc(hidden)]
+    pub fn failed(&self) -> &List<Violation> {
         &self.violations
     }
 
@@ -280,7 +288,8 @@ impl Checker {
 
     /// How often this check has compared something. At 0, it passes but says nothing.
     #[must_use]
-    pub fn compared(&self, check: Check) -> u64 {
+    #[doc(hidden)]
+    pub fn comparisons(&self, check: Check) -> u64 {
         match check {
             Check::Linearizable => self.history.checked(),
             check => self.comparisons[check as usize],
@@ -326,20 +335,24 @@ impl Checker {
         &mut self,
         world: &World,
         node: NodeId,
-        event: &flotilla_replica::Event,
+        event: &flotilla_replica::internal::Event,
         failures: &mut Failures,
     ) {
         let exceeded = bounds::exceeded(world, node, event);
         failures.extend(exceeded.map(|seen| (Check::WithinBounds, vec![node], seen)));
-        if matches!(event, flotilla_replica::Event::Applied { .. }) {
+        if matches!(event, flotilla_replica::internal::Event::Applied { .. }) {
             self.count(Check::WithinBounds);
         }
         match event {
-            flotilla_replica::Event::Raft(event) => self.on_raft(world, node, event, failures),
-            flotilla_replica::Event::Started { .. } => self.on_started(world, node, failures),
-            flotilla_replica::Event::Applied {
+            flotilla_replica::internal::Event::Raft(event) => {
+                self.on_raft(world, node, event, failures)
+            }
+            flotilla_replica::internal::Event::Started { .. } => {
+                self.on_started(world, node, failures)
+            }
+            flotilla_replica::internal::Event::Applied {
                 index,
-                command: Command::Apply(apply),
+                command: LogCommand::Apply(apply),
                 taken,
             } => {
                 if *taken == Execution::Done {
@@ -368,8 +381,10 @@ impl Checker {
                 }
                 self.on_applied(world, node, failures);
             }
-            flotilla_replica::Event::Applied { .. } => self.on_applied(world, node, failures),
-            flotilla_replica::Event::SnapshotTaken { .. } => {
+            flotilla_replica::internal::Event::Applied { .. } => {
+                self.on_applied(world, node, failures)
+            }
+            flotilla_replica::internal::Event::SnapshotTaken { .. } => {
                 self.compare_caches(world, node, failures);
             }
             _ => {}

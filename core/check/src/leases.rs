@@ -1,7 +1,8 @@
 //! Checks that no other leader is elected while a lease lasts, and that no lease lasts longer than
 //! the promises it relies on. Lease reads rely on this.
 
-use flotilla_sim::{SimEventKind, World};
+use flotilla_sim::World;
+use flotilla_sim::internal::SimEventKind;
 use flotilla_types::{NodeId, SmallSet, Term};
 
 #[derive(Clone, Debug, Default)]
@@ -34,7 +35,7 @@ impl Leases {
         if matches!(what, SimEventKind::ClockSet { .. }) {
             self.unaware.insert(node);
         }
-        let bound = world.scenario().server.raft.clock_drift_ppm;
+        let bound = world.current_scenario().server.raft.clock_drift_ppm;
         self.clock_beyond_bound |= match what {
             SimEventKind::ClockDrifts { ppm } => ppm.unsigned_abs() > bound,
             // Before there is a leader, there is no lease.
@@ -61,7 +62,7 @@ impl Leases {
         let now = place.clock().at(world.now());
         let until = raft.lease_until().filter(|until| now < *until)?;
         // It began when a message was sent, and the followers wait for so long after that.
-        let promised = world.scenario().server.raft.election_timeout_min;
+        let promised = world.current_scenario().server.raft.election_timeout_min;
         if until > now + promised && !self.unaware.contains(&node) {
             let left = until.since(now);
             let seen = format!(

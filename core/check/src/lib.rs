@@ -18,16 +18,37 @@ pub mod kv;
 mod leases;
 mod linear;
 mod members;
+#[cfg_attr(not(test), deprecated = "working code uses the open types")]
+#[allow(deprecated)]
+mod released;
 mod restarts;
 mod rule_test;
 #[cfg(test)]
 mod tests;
 
-pub use checks::Check;
-pub use expected::{expectations, unexpected};
-pub use invariants::{Checker, Violation};
+pub use expected::expectations;
+pub use invariants::Checker;
 pub use linear::{
     Call, Contradiction, Environment, EventTime, History, LinearizationPoint, OperationStatus,
     Outcome, Record, Recorded, Sent,
 };
-pub use rule_test::{Counterexample, Decided, RuleFailure, RuleTest, RuleVerdict, test_rules};
+#[allow(deprecated)]
+pub use released::{
+    Check, Counterexample, RuleFailure, RuleTest, RuleVerdict, Violation, test_rules, unexpected,
+};
+pub use rule_test::Decided;
+
+/// For the other crates of this workspace. It is outside the promise of compatibility.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::checks::Check;
+    pub use crate::expected::unexpected;
+    pub use crate::invariants::Violation;
+    pub use crate::rule_test::{Counterexample, RuleFailure, RuleTest, RuleVerdict, test_rules};
+
+    pub mod failure_search {
+        pub use crate::failure_search::run::Verdict;
+        pub use crate::failure_search::shrink::Shrinking;
+        pub use crate::failure_search::verdict::Failure;
+    }
+}

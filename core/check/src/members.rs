@@ -1,7 +1,7 @@
 //! Checks that each server uses the latest membership in its log.
 
 use flotilla_raft::{Entry, Membership, Payload, Raft};
-use flotilla_types::{Index, Position, SmallMap, Term, sort_by_key};
+use flotilla_types::{Index, Position, SmallMap, Term};
 use std::sync::Arc;
 
 /// The newest memberships that any log ever had.
@@ -67,7 +67,7 @@ impl Members {
         committed: impl Fn(Index) -> Option<Term>,
     ) -> Option<(Index, &Arc<Membership>)> {
         let mut known: Vec<_> = self.0.iter().filter(|(at, _)| at.index <= upto).collect();
-        sort_by_key(&mut known, |(at, _)| core::cmp::Reverse(at.index));
+        known.sort_by_key(|(at, _)| core::cmp::Reverse(at.index));
         for (at, membership) in known {
             if committed(at.index)? == at.term {
                 return Some((at.index, membership));
@@ -81,7 +81,8 @@ impl Members {
 mod tests {
     use super::Members;
     use flotilla_raft::Membership;
-    use flotilla_sim::{Scenario, World};
+    use flotilla_sim::World;
+    use flotilla_sim::internal::Scenario;
     use flotilla_types::{Index, Instant, NodeId, Position, Term};
     use std::sync::Arc;
 
@@ -100,9 +101,9 @@ mod tests {
     #[test]
     fn a_server_must_use_the_latest_committed_membership() {
         let scenario = Scenario::parse(SHRINKING).expect("well-formed");
-        let mut world = World::new(Arc::new(scenario));
+        let mut world = World::of(Arc::new(scenario));
         while world
-            .step()
+            .take_step()
             .is_some_and(|step| step.time < Instant(5_000_000))
         {}
         let raft = world.node(NodeId(1)).replica().expect("it runs").raft();

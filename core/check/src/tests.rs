@@ -1,9 +1,11 @@
 //! Scenarios that test the checker as a whole: new clusters, and checks that must fail.
 
 use super::leases::Leases;
-use super::{Check, Checker, expectations, unexpected};
-use flotilla_replica::Event;
-use flotilla_sim::{Place, Scenario, SimEvent, SimEventKind, Status, Step, Timeline, World};
+use crate::internal::{Check, unexpected};
+use crate::{Checker, expectations};
+use flotilla_replica::internal::Event;
+use flotilla_sim::internal::{Scenario, SimEvent, SimEventKind, Step, Timeline};
+use flotilla_sim::{Place, Status, World};
 use flotilla_types::{Instant, NodeId};
 use std::sync::Arc;
 
@@ -42,7 +44,7 @@ fn a_new_cluster_is_not_compared_with_the_old_one() {
         unmet, None,
         "one write failed the client that its session is over"
     );
-    let violations = timeline.observer().violations();
+    let violations = timeline.observer().failed();
     assert!(violations.is_empty(), "{violations:?}");
 }
 
@@ -71,14 +73,15 @@ fn a_leader_may_lack_entries_committed_in_later_terms() {
     let timeline = watch(text, |step| {
         let happened = step.events.iter().map(|event| &event.kind);
         terms.extend(happened.filter_map(|what| match what {
-            SimEventKind::Replica(Event::Raft(flotilla_raft::Event::BecameLeader {
-                term, ..
+            SimEventKind::Replica(Event::Raft(flotilla_raft::internal::Event::BecameLeader {
+                term,
+                ..
             })) => Some(term.0),
             _ => None,
         }));
     });
     assert_eq!(terms, [1, 3, 2]);
-    let violations = timeline.observer().violations();
+    let violations = timeline.observer().failed();
     assert!(violations.is_empty(), "{violations:?}");
 }
 
@@ -140,7 +143,7 @@ fn concurrent_requests_over_a_bad_network_pass_all_checks() {
         clients = { count = 2, window = 8, timeout = \"100ms\" }
         expect = { answered = true, hit_percent_at_least = 50, repeated_at_least = 1 }";
     let timeline = run(text);
-    let violations = timeline.observer().violations();
+    let violations = timeline.observer().failed();
     assert!(violations.is_empty(), "{violations:?}");
     let all = expectations(timeline.world(), timeline.observer());
     let unmet: Vec<_> = all.iter().filter(|one| !one.met).collect();
@@ -185,7 +188,7 @@ fn a_start_from_an_uncommitted_snapshot_fails() {
         snapshot = { entries = 1000000 }";
     let failed = |text: &str| {
         let timeline = run(text);
-        let mut violations = timeline.observer().violations().iter();
+        let mut violations = timeline.observer().failed().iter();
         let failed = violations.find(|one| one.check == Check::AppliedIsCommitted);
         failed.map(|failed| failed.nodes.clone())
     };
@@ -206,7 +209,7 @@ fn a_commit_before_a_majority_has_stored_the_entry_fails() {
         actions = [{ at = \"1s\", do = \"put\", client = 1, key = \"k\", value = \"v\" }]
         disk = { sync_latency = { constant = \"40ms\" } }";
     let timeline = run(early);
-    let first = timeline.observer().violations().front().cloned();
+    let first = timeline.observer().failed().front().cloned();
     let first = first.expect("the check is broken");
     assert_eq!(first.check, Check::CommittedIsDurable);
     assert!(
@@ -216,8 +219,8 @@ fn a_commit_before_a_majority_has_stored_the_entry_fails() {
     );
     let correct = run(&early.replace("mutants = [\"acknowledges-before-fsync\"]", ""));
     let checker = correct.observer();
-    assert!(checker.violations().is_empty());
-    assert!(checker.compared(Check::CommittedIsDurable) >= 2);
+    assert!(checker.failed().is_empty());
+    assert!(checker.comparisons(Check::CommittedIsDurable) >= 2);
 }
 
 /// Isolates a leader with a slow clock from followers with fast ones.
@@ -238,7 +241,7 @@ const STRANDED: &str = "flotilla = 1
 fn lease_failures(text: &str) -> Vec<String> {
     let timeline = run(text);
     let mut seen = Vec::new();
-    for violation in timeline.observer().violations() {
+    for violation in timeline.observer().failed() {
         assert_eq!(violation.check, Check::LeaseExcludes);
         seen.push(violation.seen.clone());
     }
@@ -263,7 +266,7 @@ fn a_lease_that_outlasts_an_election_fails_once() {
 fn leases_are_ignored_when_clocks_drift_beyond_the_bound() {
     let beyond = STRANDED.replace("clock_drift_ppm = 300000", "clock_drift_ppm = 10000");
     assert_eq!(lease_failures(&beyond), Vec::<String>::new());
-    let compared = |text: &str| run(text).observer().compared(Check::LeaseExcludes);
+    let compared = |text: &str| run(text).observer().comparisons(Check::LeaseExcludes);
     assert!(compared(&beyond) > 0, "before the clocks drift");
     assert!(compared(&beyond) < compared(STRANDED));
 }
@@ -294,9 +297,9 @@ fn a_lease_is_not_longer_than_an_election_timeout() {
             { at = \"1s\", do = \"jump_clock\", node = 3, back = \"900ms\" },
         ]";
     let scenario = Scenario::parse(back).expect("well-formed");
-    let mut world = World::new(Arc::new(scenario));
+    let mut world = World::of(Arc::new(scenario));
     let set = loop {
-        let step = world.step().expect("timers never end");
+        let step = world.take_step().expect("timers never end");
         let of_leader = |event: &&SimEvent| {
             let leader = world.leader().map(Place::Node);
             Some(event.place) == leader && matches!(event.kind, SimEventKind::ClockSet { .. })
@@ -350,9 +353,9 @@ fn a_lease_is_checked_while_it_lasts() {
             network = {{ latency = {{ constant = \"1ms\" }} }}"
         );
         let scenario = Scenario::parse(&text).expect("well-formed");
-        let mut world = World::new(Arc::new(scenario));
+        let mut world = World::of(Arc::new(scenario));
         while world.now() < Instant(at) {
-            world.step().expect("timers never end");
+            world.take_step().expect("timers never end");
         }
         assert_eq!(world.now(), Instant(at));
         world
@@ -380,7 +383,7 @@ fn checks_count_their_comparisons() {
     let compared = |text: &str| {
         let timeline = run(text);
         let checker = timeline.observer().clone();
-        move |check: Check| checker.compared(check)
+        move |check: Check| checker.comparisons(check)
     };
     let idle = compared("flotilla = 1\nname = \"idle\"\nend = \"2s\"\nnodes = 3");
     assert_eq!(idle(Check::ElectionSafety), 1);
@@ -439,7 +442,7 @@ fn a_read_of_an_expired_key_fails() {
         ]";
     let broken = |text: &str| {
         let timeline = run(text);
-        let violations = timeline.observer().violations().iter();
+        let violations = timeline.observer().failed().iter();
         violations.map(|one| one.check).collect::<Vec<_>>()
     };
     assert_eq!(broken(late), [Check::Linearizable]);

@@ -11,6 +11,7 @@ mod writes;
 pub use reads::ReadKind;
 
 use crate::{CallError, CallId, CallResult, Client, Event, Output, Reply};
+use flotilla_cache::internal::Raise;
 use flotilla_cache::{Answer, Command, Config, Found, Operation, Query, Refusal};
 use flotilla_replica::{Consistency, Outcome, Replica, Request, RequestBody, Response};
 use flotilla_types::{CalendarTime, Duration, Index, Instant, Level, NodeId, SmallMap, earlier};
@@ -256,7 +257,7 @@ impl<W> Calls<W> {
     pub fn on_too_old(&mut self, now: Instant, member: NodeId, request: &Request) {
         let refusal = match &request.body {
             RequestBody::Command(Command::Apply(apply))
-                if apply.operation.raises_to().is_some() =>
+                if Raise::of(&apply.operation).is_some() =>
             {
                 Refusal::MemberBelowLevel { member }
             }

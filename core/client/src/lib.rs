@@ -22,6 +22,9 @@
 //! [`Connections`] serves Redis clients with one such client. Its parts are [`Calls`], which combines
 //! their questions, and [`Waits`] and [`Subscribers`] for those that wait in a blocking command or for messages.
 
+// Tests apply commands in their stored form.
+#![cfg_attr(test, allow(deprecated))]
+
 mod call;
 mod calls;
 mod connections;

@@ -2,6 +2,9 @@
 //!
 //!     cargo run -p flotilla-raft --example replicated_sum
 
+// For this repository's own lint, which keeps its other code away from the released names.
+#![allow(deprecated)]
+
 use bytes::Bytes;
 use flotilla_raft::{Config, Membership, Message, Output, Payload, Persist};
 use flotilla_raft::{Raft, Restored, Snapshot};

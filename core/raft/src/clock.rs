@@ -5,7 +5,8 @@
 //! both cases. A jump back by less than the time since the last input can't be noticed here, so
 //! hosts use a monotonic clock.
 
-use crate::{ClockJump, Event, LeaderStickiness, Output, Raft, Role, StickinessReason};
+use crate::internal::{Event, Output};
+use crate::{ClockJump, LeaderStickiness, Raft, Role, StickinessReason};
 use flotilla_types::{Duration, Instant};
 use serde::{Deserialize, Serialize};
 
@@ -82,7 +83,8 @@ impl ClockReadings {
 
 impl Raft {
     /// Every input calls this first. Returns whether the clock jumped.
-    pub fn observe_clock(&mut self, now: Instant, out: &mut Output) -> bool {
+    #[doc(hidden)]
+    pub fn check_clock(&mut self, now: Instant, out: &mut Output) -> bool {
         let bound = self.config.clock_jump_bound;
         let jump = if now < self.latest {
             Some(ClockJump::Back {

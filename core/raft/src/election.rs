@@ -6,12 +6,12 @@
 //! Start with `vote_refusals`: it is the whole rule by which servers vote.
 
 use crate::durability::After;
+use crate::internal::{BugEffect, Event, Output};
 use crate::{
-    BugEffect, CampaignReason, CampaignType, Candidate, Event, LeaderStickiness, Message, Output,
-    PreCandidate, PreVoteRequest, PreVoteResponse, Raft, Role, Timer, VoteRefusal, VoteRequest,
-    VoteResponse,
+    CampaignReason, CampaignType, Candidate, LeaderStickiness, Message, PreCandidate,
+    PreVoteRequest, PreVoteResponse, Raft, Role, Timer, VoteRefusal, VoteRequest, VoteResponse,
 };
-use flotilla_types::{Duration, Instant, Level, Mutant, NodeId, Position, Term};
+use flotilla_types::{Duration, Instant, KnownBug, Level, NodeId, Position, Term};
 use std::sync::Arc;
 
 impl Raft {
@@ -118,7 +118,7 @@ impl Raft {
         candidate: NodeId,
         log: (Term, Position),
         campaign: Option<CampaignType>,
-    ) -> (Option<VoteRefusal>, Option<(Mutant, VoteRefusal)>) {
+    ) -> (Option<VoteRefusal>, Option<(KnownBug, VoteRefusal)>) {
         let mut ignored = None;
         for why in self.vote_refusals(now, candidate, log, campaign) {
             match self.bug_ignoring(&why) {

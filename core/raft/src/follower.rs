@@ -1,14 +1,15 @@
 //! How a follower stores the leader's entries (Raft paper, section 5.3).
 
 use crate::durability::After;
+use crate::internal::{BugEffect, Event, Output};
 use crate::reads::ForwardedReads;
 use crate::{
-    AppendOutcome, AppendRefusal, AppendRequest, AppendResponse, BugEffect, CommitReason,
-    CommittedConflict, Conflict, Entry, Event, Fit, FollowReason, Follower, LeaderStickiness,
-    Message, Output, Persist, Raft, Role, StickinessReason,
+    AppendOutcome, AppendRefusal, AppendRequest, AppendResponse, CommitReason, CommittedConflict,
+    Conflict, Entry, Fit, FollowReason, Follower, LeaderStickiness, Message, Persist, Raft, Role,
+    StickinessReason,
 };
 use core::iter;
-use flotilla_types::{Index, Instant, Mutant, NodeId, Position, Term};
+use flotilla_types::{Index, Instant, KnownBug, NodeId, Position, Term};
 
 impl Raft {
     /// Adopts a newer term, or follows the leader of the present one.
@@ -75,7 +76,7 @@ impl Raft {
             return;
         }
         let (round, is_heartbeat) = (request.round, request.entries.is_empty());
-        let mutant = Mutant::AcceptsLowerTerm;
+        let mutant = KnownBug::AcceptsLowerTerm;
         if self.has_mutant(mutant) && request.term < self.term {
             let term = request.term;
             out.report_bug(mutant, BugEffect::OlderLeaderFollowed { leader, term });
@@ -194,7 +195,7 @@ impl Raft {
             .iter()
             .take_while(|entry| self.has_entry(entry))
             .count();
-        let mutant = Mutant::TruncatesOnEveryAppend;
+        let mutant = KnownBug::TruncatesOnEveryAppend;
         let known = if self.has_mutant(mutant) {
             let (base, last) = (self.log.base().index, self.log.last().index);
             let below = |entry: &&Entry| entry.position.index <= base;
@@ -228,7 +229,7 @@ impl Raft {
                 last,
             });
         }
-        let compared = if self.has_mutant(Mutant::CommitsBeyondMatch) {
+        let compared = if self.has_mutant(KnownBug::CommitsBeyondMatch) {
             self.log.last().index
         } else {
             matched
@@ -239,14 +240,14 @@ impl Raft {
                 index: commit,
                 matched,
             };
-            out.report_bug(Mutant::CommitsBeyondMatch, effect);
+            out.report_bug(KnownBug::CommitsBeyondMatch, effect);
         }
         let why = || CommitReason::LeaderCommit {
             leader,
             commit: request.commit,
         };
         self.raise_commit(commit, why, out);
-        let (mutant, index) = (Mutant::AcknowledgesUncompared, self.log.last().index);
+        let (mutant, index) = (KnownBug::AcknowledgesUncompared, self.log.last().index);
         if index > matched && self.has_mutant(mutant) {
             out.report_bug(mutant, BugEffect::AcknowledgedUncompared { index, matched });
             return index;
@@ -279,7 +280,7 @@ impl Raft {
         self.commit = self.commit.min(before);
         let cut = self.log.term_at(first.index).unwrap_or(Term::ZERO);
         self.log.truncate_from(first.index);
-        let mutant = Mutant::OverwrittenCountsAsStored;
+        let mutant = KnownBug::OverwrittenCountsAsStored;
         if self.has_mutant(mutant) && self.durability.durable_last() < last.index {
             let first = first.index;
             out.report_bug(mutant, BugEffect::OverwrittenStillExpected { first });

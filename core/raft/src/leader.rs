@@ -2,16 +2,16 @@
 //! 5.3 and 5.4.2).
 
 use crate::clock::Reading;
+use crate::internal::{BugEffect, Event, Output};
 use crate::lease::Lease;
 use crate::quorum::majority;
 use crate::reads::LeaderReads;
 use crate::{
-    AppendOutcome, AppendRequest, AppendResponse, BugEffect, CommitReason, Conflict, Entry, Event,
-    EventLevel, FollowReason, Leader, Message, Output, Payload, Persist, Progress, ProgressState,
-    Raft, Role,
+    AppendOutcome, AppendRequest, AppendResponse, CommitReason, Conflict, Entry, EventLevel,
+    FollowReason, Leader, Message, Payload, Persist, Progress, ProgressState, Raft, Role,
 };
 use bytes::Bytes;
-use flotilla_types::{Index, Instant, Mutant, NodeId, Position};
+use flotilla_types::{Index, Instant, KnownBug, NodeId, Position};
 use serde::Serialize;
 use std::sync::Arc;
 
@@ -74,13 +74,14 @@ impl Raft {
 
     /// Appends all commands to the log, or none. They are committed later, or replaced by another
     /// leader's entries. Returns the position of the last one.
-    pub fn propose(
+    #[doc(hidden)]
+    pub fn propose_commands(
         &mut self,
         now: Instant,
         commands: &[Bytes],
         out: &mut Output,
     ) -> Result<Position, ProposeRefusal> {
-        self.observe_clock(now, out);
+        self.check_clock(now, out);
         let limit = self.config.uncommitted_bytes;
         let Role::Leader(leader) = &mut self.role else {
             return Err(ProposeRefusal::NotLeader);
@@ -283,7 +284,8 @@ impl Raft {
 
     /// Tells followers the commit index before the next heartbeat, except those that `is_told` names. Does nothing
     /// unless this server leads.
-    pub fn announce_commit(&self, is_told: &dyn Fn(NodeId) -> bool, out: &mut Output) {
+    #[doc(hidden)]
+    pub fn send_commit(&self, is_told: &dyn Fn(NodeId) -> bool, out: &mut Output) {
         let Role::Leader(leader) = &self.role else {
             return;
         };
@@ -437,13 +439,13 @@ impl Raft {
             return self.commit_by_rule(now, decision, out);
         }
         let (id, own_stored) = (self.id, self.durability.durable_last());
-        let own_counted = if self.has_mutant(Mutant::LeaderCountsUnsynced) {
+        let own_counted = if self.has_mutant(KnownBug::LeaderCountsUnsynced) {
             self.log.last().index
         } else {
             own_stored
         };
-        let counted = self.has_mutant(Mutant::LearnerCounted);
-        let takes_older = self.has_mutant(Mutant::CommitsOlderTerms);
+        let counted = self.has_mutant(KnownBug::LearnerCounted);
+        let takes_older = self.has_mutant(KnownBug::CommitsOlderTerms);
         let (membership, on_hold) = (Arc::clone(self.membership()), self.votes_on_hold());
         let Role::Leader(leader) = &mut self.role else {
             return;
@@ -483,14 +485,14 @@ impl Raft {
         if is_older {
             let entry = Position::new(held_term, held);
             let effect = BugEffect::CommittedOlderTerm { entry };
-            out.report_bug(Mutant::CommitsOlderTerms, effect);
+            out.report_bug(KnownBug::CommitsOlderTerms, effect);
         }
         let is_stored = |node: NodeId| stored(node, own_stored);
         if (counted || own_counted > own_stored) && membership.quorum().committed(is_stored) < held
         {
             let mutant = match counted {
-                true => Mutant::LearnerCounted,
-                false => Mutant::LeaderCountsUnsynced,
+                true => KnownBug::LearnerCounted,
+                false => KnownBug::LeaderCountsUnsynced,
             };
             out.report_bug(mutant, BugEffect::CommittedUnstored { index: held });
         }

@@ -5,8 +5,9 @@
 //! from then on. So the lease counts from when the round's messages were *sent*.
 //! [`Config::lease`](crate::Config::lease) is short enough to end first even with the worst clocks.
 
-use crate::{BugEffect, Event, LeaseRefusal, Output, Raft, Role};
-use flotilla_types::{Index, Instant, Mutant, NodeId};
+use crate::internal::{BugEffect, Event, Output};
+use crate::{LeaseRefusal, Raft, Role};
+use flotilla_types::{Index, Instant, KnownBug, NodeId};
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 
@@ -83,8 +84,8 @@ impl Raft {
         }
         let (id, membership) = (self.id, std::sync::Arc::clone(self.membership()));
         let on_hold = self.votes_on_hold();
-        let (late, now) = (self.has_mutant(Mutant::LeaseFromReceipt), self.latest);
-        let bugs = [Mutant::LeaseFromReceipt, Mutant::DriftIgnored];
+        let (late, now) = (self.has_mutant(KnownBug::LeaseFromReceipt), self.latest);
+        let bugs = [KnownBug::LeaseFromReceipt, KnownBug::DriftIgnored];
         let bug = bugs.into_iter().find(|bug| self.has_mutant(*bug));
         let Role::Leader(leader) = &mut self.role else {
             return;
@@ -122,7 +123,7 @@ impl Raft {
         if leader.lease.forfeited || !self.config.check_quorum {
             return None;
         }
-        let lasts = if self.has_mutant(Mutant::DriftIgnored) {
+        let lasts = if self.has_mutant(KnownBug::DriftIgnored) {
             self.config.election_timeout_min
         } else {
             self.config.lease()
@@ -137,7 +138,7 @@ impl Raft {
         if !self.config.check_quorum {
             return Some(LeaseRefusal::SwitchedOff);
         }
-        if self.commit < leader.first_of_term && !self.has_mutant(Mutant::ReadsBeforeOwnTerm) {
+        if self.commit < leader.first_of_term && !self.has_mutant(KnownBug::ReadsBeforeOwnTerm) {
             return Some(LeaseRefusal::NothingCommittedInTerm { term: self.term });
         }
         if leader.lease.forfeited {
@@ -159,7 +160,7 @@ impl Raft {
         if let Role::Leader(leader) = &self.role
             && self.commit < leader.first_of_term
         {
-            let (mutant, term) = (Mutant::ReadsBeforeOwnTerm, self.term);
+            let (mutant, term) = (KnownBug::ReadsBeforeOwnTerm, self.term);
             out.report_bug(mutant, BugEffect::ReadBeforeOwnTerm { term });
         }
         let until = self.lease_until().unwrap_or(now);

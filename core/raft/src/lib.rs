@@ -67,6 +67,9 @@ pub mod quorum;
 mod raft;
 mod reads;
 mod rejoin;
+#[cfg_attr(not(test), deprecated = "working code uses the open types")]
+#[allow(deprecated)]
+mod released;
 mod role;
 mod rules;
 mod slow_disk;
@@ -80,7 +83,7 @@ pub use clock::{ClockRate, ClockReadings};
 pub use config::Config;
 pub use entry::{Entry, Payload};
 pub use event::{
-    AppendRefusal, CampaignReason, ClockJump, CommitReason, Event, FollowReason, InstalledLog,
+    AppendRefusal, CampaignReason, ClockJump, CommitReason, FollowReason, InstalledLog,
     LeaseRefusal, TransferRefusal, VoteRefusal,
 };
 pub use leader::ProposeRefusal;
@@ -91,15 +94,22 @@ pub use message::{
     PreVoteResponse, ReadIndexRequest, ReadIndexResponse, ReadTag, ReadVia, SnapshotOutcome,
     SnapshotRequest, SnapshotResponse, Status, TimeoutNow, VoteRequest, VoteResponse,
 };
-pub use mutants::BugEffect;
-pub use output::{
-    CommittedConflict, EventLevel, Output, Persist, ReadId, ReadOutcome, ReceivedSnapshot,
-};
+pub use output::{CommittedConflict, EventLevel, Persist, ReadId, ReadOutcome, ReceivedSnapshot};
 pub use progress::{Inflight, Progress, ProgressState, SnapshotTransfer};
 pub use raft::{Raft, Restored};
 pub use rejoin::MemberIncarnation;
+#[allow(deprecated)]
+pub use released::{BugEffect, Event, Output};
 pub use role::{Candidate, Follower, Leader, PreCandidate, Role, Timer};
 pub use rules::{RuleAnswer, RuleDecision, RuleQuestion};
 pub use snapshot::{IncomingSnapshot, Snapshot};
 pub use stickiness::{Contact, LeaderStickiness, StickinessReason};
 pub use transfer::HandOver;
+
+/// For the other crates of this workspace. It is outside the promise of compatibility.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::event::Event;
+    pub use crate::mutants::BugEffect;
+    pub use crate::output::Output;
+}

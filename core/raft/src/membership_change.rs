@@ -1,11 +1,12 @@
 //! How a running server changes its membership: which one counts, and how the leader completes a
 //! change (Raft paper, section 6; dissertation, sections 4.2 and 4.3).
 
+use crate::internal::{BugEffect, Event, Output};
 use crate::{
-    BugEffect, ChangeRefusal, Event, FollowReason, Log, Membership, MembershipChange, Message,
-    Output, Payload, Progress, ProgressState, Raft, Role, TimeoutNow,
+    ChangeRefusal, FollowReason, Log, Membership, MembershipChange, Message, Payload, Progress,
+    ProgressState, Raft, Role, TimeoutNow,
 };
-use flotilla_types::{Index, Instant, Mutant, NodeId};
+use flotilla_types::{Index, Instant, KnownBug, NodeId};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -130,7 +131,7 @@ impl Raft {
 
     pub(super) fn other_voters(&self) -> Vec<NodeId> {
         let mut voters = self.membership().all_voters();
-        if self.has_mutant(Mutant::RemovedServersVote) {
+        if self.has_mutant(KnownBug::RemovedServersVote) {
             voters.extend(&self.membership().retired);
         }
         voters.retain(|voter| *voter != self.id);
@@ -141,7 +142,8 @@ impl Raft {
 /// The leader.
 impl Raft {
     /// Starts a change of the membership. The leader takes the later stages by itself.
-    pub fn change_membership(
+    #[doc(hidden)]
+    pub fn begin_change(
         &mut self,
         now: Instant,
         change: MembershipChange,
@@ -163,9 +165,9 @@ impl Raft {
         // Without new voters there is nothing to wait for.
         let skip = next.learners_to_promote().next().is_none();
         let at_once = next.joint().and_then(|joint| joint.leave_joint());
-        let at_once = at_once.filter(|_| self.has_mutant(Mutant::SingleStepChange));
+        let at_once = at_once.filter(|_| self.has_mutant(KnownBug::SingleStepChange));
         let next = if let Some(at_once) = at_once {
-            out.report_bug(Mutant::SingleStepChange, BugEffect::MembersChangedAtOnce);
+            out.report_bug(KnownBug::SingleStepChange, BugEffect::MembersChangedAtOnce);
             self.with_incarnations_of_new_voters(at_once)
         } else if skip {
             self.with_incarnations_of_new_voters(next.joint().unwrap_or(next))

@@ -1,103 +1,107 @@
-//! What the known bugs change (see [`Mutant`]).
+//! What the known bugs change (see [`KnownBug`]).
 
+use crate::internal::{Event, Output};
 use crate::quorum::{VoteResult, majority};
 use crate::{
-    AppendOutcome, AppendRefusal, AppendResponse, Event, Membership, Message, Output, Raft,
-    StickinessReason, VoteRefusal,
+    AppendOutcome, AppendRefusal, AppendResponse, Membership, Message, Raft, StickinessReason,
+    VoteRefusal,
 };
-use flotilla_types::{Index, Mutant, Mutants, NodeId, Position, Term};
+use flotilla_types::open;
+use flotilla_types::{Index, KnownBug, Mutants, NodeId, Position, Term};
 use serde::Serialize;
 
-/// What a server did wrong because of a known bug, with the numbers.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-pub enum BugEffect {
-    PreVoted {
-        candidate: NodeId,
-        despite: VoteRefusal,
-    },
-    Voted {
-        candidate: NodeId,
-        despite: VoteRefusal,
-    },
-    VoteNotStored {
-        candidate: NodeId,
-        term: Term,
-    },
-    /// A majority voted for the candidate only together with removed servers.
-    RemovedVotersCounted {
-        votes: Vec<NodeId>,
-    },
-    OlderLeaderFollowed {
-        leader: NodeId,
-        term: Term,
-    },
-    Appended {
-        leader: NodeId,
-        despite: AppendRefusal,
-    },
-    /// The entries are the leader's, too.
-    MatchingEntriesRemoved {
-        first: Index,
-        last: Index,
-    },
-    AcknowledgedUnstored {
-        leader: NodeId,
-        index: Index,
-    },
-    AcknowledgedUncompared {
-        index: Index,
-        /// The last entry that is the leader's for certain.
-        matched: Index,
-    },
-    /// The answer was for the leader of an older term.
-    OldAnswerSent {
-        leader: NodeId,
-        term: Term,
-    },
-    CommittedUnstored {
-        index: Index,
-    },
-    CommittedOlderTerm {
-        entry: Position,
-    },
-    CommittedUncompared {
-        index: Index,
-        /// The last entry that is the leader's for certain.
-        matched: Index,
-    },
-    ReadsUnconfirmed {
-        reads: u64,
-    },
-    ReadBeforeOwnTerm {
-        term: Term,
-    },
-    FollowerReadAlone,
-    ReadJoinedEarlierRound,
-    LeaseTooLong,
-    LeaseKept {
-        successor: NodeId,
-    },
-    MembersChangedAtOnce,
-    /// These entries may contradict the leader's.
-    SuffixKept {
-        first: Index,
-        last: Index,
-    },
-    OldEntriesKept {
-        covers: Position,
-    },
-    VoteRestoredEarly {
-        node: NodeId,
-    },
-    /// The disk's report about the removed entries from here on will count for the new ones.
-    OverwrittenStillExpected {
-        first: Index,
-    },
-    EarlierAnswerTaken,
+open! {
+    /// What a server did wrong because of a known bug, with the numbers.
+    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+    pub enum BugEffect {
+        PreVoted {
+            candidate: NodeId,
+            despite: VoteRefusal,
+        },
+        Voted {
+            candidate: NodeId,
+            despite: VoteRefusal,
+        },
+        VoteNotStored {
+            candidate: NodeId,
+            term: Term,
+        },
+        /// A majority voted for the candidate only together with removed servers.
+        RemovedVotersCounted {
+            votes: Vec<NodeId>,
+        },
+        OlderLeaderFollowed {
+            leader: NodeId,
+            term: Term,
+        },
+        Appended {
+            leader: NodeId,
+            despite: AppendRefusal,
+        },
+        /// The entries are the leader's, too.
+        MatchingEntriesRemoved {
+            first: Index,
+            last: Index,
+        },
+        AcknowledgedUnstored {
+            leader: NodeId,
+            index: Index,
+        },
+        AcknowledgedUncompared {
+            index: Index,
+            /// The last entry that is the leader's for certain.
+            matched: Index,
+        },
+        /// The answer was for the leader of an older term.
+        OldAnswerSent {
+            leader: NodeId,
+            term: Term,
+        },
+        CommittedUnstored {
+            index: Index,
+        },
+        CommittedOlderTerm {
+            entry: Position,
+        },
+        CommittedUncompared {
+            index: Index,
+            /// The last entry that is the leader's for certain.
+            matched: Index,
+        },
+        ReadsUnconfirmed {
+            reads: u64,
+        },
+        ReadBeforeOwnTerm {
+            term: Term,
+        },
+        FollowerReadAlone,
+        ReadJoinedEarlierRound,
+        LeaseTooLong,
+        LeaseKept {
+            successor: NodeId,
+        },
+        MembersChangedAtOnce,
+        /// These entries may contradict the leader's.
+        SuffixKept {
+            first: Index,
+            last: Index,
+        },
+        OldEntriesKept {
+            covers: Position,
+        },
+        VoteRestoredEarly {
+            node: NodeId,
+        },
+        /// The disk's report about the removed entries from here on will count for the new ones.
+        OverwrittenStillExpected {
+            first: Index,
+        },
+        EarlierAnswerTaken,
+    }
 }
 
 impl Output {
-    pub(super) fn report_bug(&mut self, mutant: Mutant, effect: BugEffect) {
+    pub(super) fn report_bug(&mut self, mutant: KnownBug, effect: BugEffect) {
         self.events.push(Event::KnownBug { mutant, effect });
     }
 }
@@ -115,16 +119,16 @@ impl Raft {
     }
 
     /// The known bug that makes this server vote despite `why`.
-    pub(super) fn bug_ignoring(&self, why: &VoteRefusal) -> Option<Mutant> {
+    pub(super) fn bug_ignoring(&self, why: &VoteRefusal) -> Option<KnownBug> {
         let restarted = StickinessReason::Restarted;
-        let bugs: &[Mutant] = match why {
-            VoteRefusal::AlreadyVoted { .. } => &[Mutant::VotesTwice],
-            VoteRefusal::LogBehind { .. } => &[Mutant::VotesWithoutLogCheck],
+        let bugs: &[KnownBug] = match why {
+            VoteRefusal::AlreadyVoted { .. } => &[KnownBug::VotesTwice],
+            VoteRefusal::LogBehind { .. } => &[KnownBug::VotesWithoutLogCheck],
             VoteRefusal::SticksToLeader { why, .. } if *why == restarted => {
-                &[Mutant::NoWaitAfterRestart, Mutant::VotesDespitePromise]
+                &[KnownBug::NoWaitAfterRestart, KnownBug::VotesDespitePromise]
             }
             VoteRefusal::SticksToLeader { .. } | VoteRefusal::Leads { .. } => {
-                &[Mutant::VotesDespitePromise]
+                &[KnownBug::VotesDespitePromise]
             }
             VoteRefusal::StaleTerm { .. }
             | VoteRefusal::VoteOnHold { .. }
@@ -134,14 +138,14 @@ impl Raft {
     }
 
     /// The known bug that makes this server accept entries despite `why`.
-    pub(super) fn bug_accepting(&self, why: &AppendRefusal) -> Option<Mutant> {
-        let bug = Mutant::AppendsWithoutPreviousCheck;
+    pub(super) fn bug_accepting(&self, why: &AppendRefusal) -> Option<KnownBug> {
+        let bug = KnownBug::AppendsWithoutPreviousCheck;
         let is_conflict = matches!(why, AppendRefusal::TermConflict { .. });
         (is_conflict && self.has_mutant(bug)).then_some(bug)
     }
 
-    pub(super) fn has_mutant(&self, mutant: Mutant) -> bool {
-        self.mutants.has(mutant)
+    pub(super) fn has_mutant(&self, mutant: KnownBug) -> bool {
+        self.mutants.is_on(mutant)
     }
 
     /// Known bugs break invariants that are asserted otherwise.
@@ -152,7 +156,7 @@ impl Raft {
     /// Raft refuses the message, so a reader's rule that differs accepts it.
     pub(super) fn accepts_older_leader(&self, from: NodeId, message: &Message) -> bool {
         matches!(message, Message::AppendRequest(request)
-            if self.has_mutant(Mutant::AcceptsLowerTerm) || self.append_decision(from, request).is_some())
+            if self.has_mutant(KnownBug::AcceptsLowerTerm) || self.append_decision(from, request).is_some())
     }
 
     /// Changes a message that waited for the disk, as it leaves.
@@ -161,7 +165,7 @@ impl Raft {
         (to, message): (NodeId, Message),
         out: &mut Output,
     ) -> (NodeId, Message) {
-        let mutant = Mutant::StaleDiskAcknowledgement;
+        let mutant = KnownBug::StaleDiskAcknowledgement;
         match (message, self.leader()) {
             // The entries on disk may be another leader's by now.
             (Message::AppendResponse(response), Some(leader))
@@ -181,7 +185,7 @@ impl Raft {
 
     /// Whether the candidate won. The known bug counts the votes of removed servers, too.
     pub(super) fn has_won(&self, result: VoteResult, votes: &[NodeId], out: &mut Output) -> bool {
-        let mutant = Mutant::RemovedServersVote;
+        let mutant = KnownBug::RemovedServersVote;
         let needed = majority(self.membership().voters.len());
         let wins_wrongly =
             result != VoteResult::Won && self.has_mutant(mutant) && votes.len() >= needed;
@@ -200,7 +204,7 @@ impl Raft {
         }) = message
             && *index > self.durability.durable_last()
         {
-            let (mutant, index) = (Mutant::AcknowledgesBeforeFsync, *index);
+            let (mutant, index) = (KnownBug::AcknowledgesBeforeFsync, *index);
             out.report_bug(mutant, BugEffect::AcknowledgedUnstored { leader, index });
         }
     }

@@ -1,6 +1,8 @@
 //! What the host must do after an input.
 
-use crate::{Entry, Event, Message};
+use crate::internal::Event;
+use crate::{Entry, Message};
+use flotilla_types::open;
 use flotilla_types::{Index, NodeId, Position, Rope, Term};
 use serde::{Deserialize, Serialize};
 
@@ -16,27 +18,29 @@ pub enum EventLevel {
     All,
 }
 
-/// Everything that a host must do after one input.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub struct Output {
-    /// Messages that may leave now.
-    pub messages: Vec<(NodeId, Message)>,
-    /// Records to write, in order. A host counts them from 1 over the whole run, and reports that
-    /// number to [`Raft::on_durable`](super::Raft::on_durable).
-    pub records: Vec<Persist>,
-    pub reads: Vec<(ReadId, ReadOutcome)>,
-    /// A complete snapshot from the leader. Store it, then call
-    /// [`Raft::on_snapshot_stored`](super::Raft::on_snapshot_stored).
-    pub received: Option<ReceivedSnapshot>,
-    /// Restore the state machine from the snapshot that covers this.
-    pub installed: Option<Position>,
-    pub events: Vec<Event>,
-    pub level: EventLevel,
-    /// Stop the server, and don't change its disk.
-    pub conflict: Option<CommittedConflict>,
-    /// Set by a host that has more inputs for the same moment: the leader sends nothing to its
-    /// followers until [`Raft::complete`](super::Raft::complete).
-    pub more_inputs: bool,
+open! {
+    /// Everything that a host must do after one input.
+    #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+    pub struct Output {
+        /// Messages that may leave now.
+        pub messages: Vec<(NodeId, Message)>,
+        /// Records to write, in order. A host counts them from 1 over the whole run, and reports that
+        /// number to [`Raft::on_durable`](super::Raft::on_durable).
+        pub records: Vec<Persist>,
+        pub reads: Vec<(ReadId, ReadOutcome)>,
+        /// A complete snapshot from the leader. Store it, then call
+        /// [`Raft::on_snapshot_stored`](super::Raft::on_snapshot_stored).
+        pub received: Option<ReceivedSnapshot>,
+        /// Restore the state machine from the snapshot that covers this.
+        pub installed: Option<Position>,
+        pub events: Vec<Event>,
+        pub level: EventLevel,
+        /// Stop the server, and don't change its disk.
+        pub conflict: Option<CommittedConflict>,
+        /// Set by a host that has more inputs for the same moment: the leader sends nothing to its
+        /// followers until [`Raft::complete`](super::Raft::complete).
+        pub more_inputs: bool,
+    }
 }
 
 impl Output {

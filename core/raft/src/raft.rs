@@ -6,16 +6,17 @@
 
 use super::slow_disk::VoteTimes;
 use crate::durability::{After, Durability};
+use crate::internal::{BugEffect, Event, Output};
 use crate::membership_change::Memberships;
 use crate::reads::ForwardedReads;
 use crate::{
-    AppendOutcome, AppendResponse, BugEffect, Config, Conflict, Entry, Event, FollowReason,
-    Follower, IncomingSnapshot, LeaderStickiness, Log, Membership, Message, Output, Persist, Role,
-    Snapshot, SnapshotOutcome, SnapshotResponse, Standing, StickinessReason, Timer,
+    AppendOutcome, AppendResponse, Config, Conflict, Entry, FollowReason, Follower,
+    IncomingSnapshot, LeaderStickiness, Log, Membership, Message, Persist, Role, Snapshot,
+    SnapshotOutcome, SnapshotResponse, Standing, StickinessReason, Timer,
 };
 use bytes::Bytes;
 use flotilla_types::{
-    Address, Duration, Fingerprint, Incarnation, Index, Instant, Level, Mutant, Mutants, NodeId,
+    Address, Duration, Fingerprint, Incarnation, Index, Instant, KnownBug, Level, Mutants, NodeId,
     Position, Rng, Term, earlier,
 };
 use serde::{Deserialize, Serialize};
@@ -157,7 +158,8 @@ impl Raft {
 
     /// The sender need not be a member. A new server knows no members yet, and a server that lags
     /// may not know the latest ones (dissertation, section 4.2.1).
-    pub fn on_message(
+    #[doc(hidden)]
+    pub fn handle_message(
         &mut self,
         now: Instant,
         from: impl Into<Address>,
@@ -169,7 +171,7 @@ impl Raft {
         if from == self.id || message.is_status() {
             return;
         }
-        self.observe_clock(now, out);
+        self.check_clock(now, out);
         if !self.record_incarnation(now, address, out) {
             return;
         }
@@ -200,7 +202,8 @@ impl Raft {
 
     /// Sends what the inputs since [`Output::more_inputs`] was set have left to send: one message
     /// for each follower instead of one for each input.
-    pub fn complete(&mut self, now: Instant, out: &mut Output) {
+    #[doc(hidden)]
+    pub fn finish_inputs(&mut self, now: Instant, out: &mut Output) {
         out.more_inputs = false;
         self.begin_read_round(now, out);
         self.after_input(now, out);
@@ -330,8 +333,9 @@ impl Raft {
     }
 
     /// Does nothing before the deadline.
-    pub fn on_deadline(&mut self, now: Instant, out: &mut Output) {
-        self.observe_clock(now, out);
+    #[doc(hidden)]
+    pub fn handle_deadline(&mut self, now: Instant, out: &mut Output) {
+        self.check_clock(now, out);
         if self.deadline().is_none_or(|deadline| now < deadline) {
             return self.assert_invariants();
         }
@@ -356,8 +360,9 @@ impl Raft {
     }
 
     /// All records up to `record` are durable. [`Output::records`] says how to count them.
-    pub fn on_durable(&mut self, now: Instant, record: u64, out: &mut Output) {
-        self.observe_clock(now, out);
+    #[doc(hidden)]
+    pub fn handle_durable(&mut self, now: Instant, record: u64, out: &mut Output) {
+        self.check_clock(now, out);
         let ready: Vec<_> = self.durability.mark_durable(record).collect();
         for sent in ready {
             let sent = self.with_mutants_applied(sent, out);
@@ -387,7 +392,7 @@ impl Raft {
 
     pub(super) fn persist_hard_state(&mut self, out: &mut Output) -> u64 {
         let (mut vote, term) = (self.vote, self.term);
-        let mutant = Mutant::VoteNotDurable;
+        let mutant = KnownBug::VoteNotDurable;
         if let Some(candidate) = vote.take_if(|_| self.has_mutant(mutant)) {
             out.report_bug(mutant, BugEffect::VoteNotStored { candidate, term });
         }
@@ -402,7 +407,7 @@ impl Raft {
         message: Message,
         out: &mut Output,
     ) {
-        if after == After::Log && self.has_mutant(Mutant::AcknowledgesBeforeFsync) {
+        if after == After::Log && self.has_mutant(KnownBug::AcknowledgesBeforeFsync) {
             self.report_early_answer(to, &message, out);
             out.messages.push((to, message));
         } else if let Some(message) = self.durability.hold_until_durable(after, to, message) {

@@ -6,11 +6,12 @@
 //! state. A leader with a lease needs no round.
 
 use super::event::CommitReason;
+use crate::internal::{BugEffect, Event, Output};
 use crate::{
-    BugEffect, Event, Leader, Message, Output, Raft, ReadId, ReadIndexRequest, ReadIndexResponse,
-    ReadOutcome, ReadTag, ReadVia, Role,
+    Leader, Message, Raft, ReadId, ReadIndexRequest, ReadIndexResponse, ReadOutcome, ReadTag,
+    ReadVia, Role,
 };
-use flotilla_types::{Duration, Index, Instant, Level, Mutant, NodeId};
+use flotilla_types::{Duration, Index, Instant, KnownBug, Level, NodeId};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -69,14 +70,15 @@ impl ForwardedReads {
 impl Raft {
     /// Finds the index that must be applied before this read is answered. [`Output::reads`] has the
     /// result, now or later.
-    pub fn read(&mut self, now: Instant, read: ReadId, via: ReadVia, out: &mut Output) {
-        self.observe_clock(now, out);
+    #[doc(hidden)]
+    pub fn begin_read(&mut self, now: Instant, read: ReadId, via: ReadVia, out: &mut Output) {
+        self.check_clock(now, out);
         let term = self.term;
-        let alone = self.has_mutant(Mutant::FollowerReadsAlone);
+        let alone = self.has_mutant(KnownBug::FollowerReadsAlone);
         match &mut self.role {
             Role::Leader(_) => self.read_as_leader(now, Reader::Own(read), via, out),
             Role::Follower(_) if alone => {
-                out.report_bug(Mutant::FollowerReadsAlone, BugEffect::FollowerReadAlone);
+                out.report_bug(KnownBug::FollowerReadsAlone, BugEffect::FollowerReadAlone);
                 out.reads.push((read, ReadOutcome::At(self.commit)));
             }
             Role::Follower(follower) => match follower.leader {
@@ -143,7 +145,7 @@ impl Raft {
                 out,
             );
         }
-        let mutant = Mutant::AnswerToEarlierRun;
+        let mutant = KnownBug::AnswerToEarlierRun;
         let (is_of_earlier_run, takes_any) =
             (response.read.run != self.run, self.has_mutant(mutant));
         let Role::Follower(follower) = &mut self.role else {
@@ -176,21 +178,21 @@ impl Raft {
             return self.answer_reader(reader, self.commit, out);
         }
         let (term, commit) = (self.term, self.commit);
-        let early = self.has_mutant(Mutant::ReadsBeforeOwnTerm);
-        let joins = self.has_mutant(Mutant::ReadJoinsEarlierRound);
+        let early = self.has_mutant(KnownBug::ReadsBeforeOwnTerm);
+        let joins = self.has_mutant(KnownBug::ReadJoinsEarlierRound);
         let Role::Leader(leader) = &mut self.role else {
             return;
         };
         if joins && let Some(confirming) = &mut leader.reads.confirming {
             let effect = BugEffect::ReadJoinedEarlierRound;
-            out.report_bug(Mutant::ReadJoinsEarlierRound, effect);
+            out.report_bug(KnownBug::ReadJoinsEarlierRound, effect);
             return confirming.readers.push(reader);
         }
         if commit < leader.first_of_term && leader.reads.queued.is_empty() {
             out.events.push(match early {
                 false => Event::ReadsDelayed { term },
                 true => Event::KnownBug {
-                    mutant: Mutant::ReadsBeforeOwnTerm,
+                    mutant: KnownBug::ReadsBeforeOwnTerm,
                     effect: BugEffect::ReadBeforeOwnTerm { term },
                 },
             });
@@ -203,7 +205,7 @@ impl Raft {
     /// come, or if the leader does not know yet what is committed.
     pub(super) fn begin_read_round(&mut self, now: Instant, out: &mut Output) {
         let commit = self.commit;
-        let early = self.has_mutant(Mutant::ReadsBeforeOwnTerm);
+        let early = self.has_mutant(KnownBug::ReadsBeforeOwnTerm);
         let Role::Leader(leader) = &mut self.role else {
             return;
         };
@@ -233,7 +235,7 @@ impl Raft {
         };
         let (id, membership) = (self.id, Arc::clone(self.membership()));
         let on_hold = self.votes_on_hold();
-        let trusts_itself = self.has_mutant(Mutant::ReadsWithoutConfirming);
+        let trusts_itself = self.has_mutant(KnownBug::ReadsWithoutConfirming);
         let Role::Leader(leader) = &mut self.role else {
             return;
         };
@@ -255,7 +257,7 @@ impl Raft {
         out.report(|| match is_confirmed {
             true => Event::ReadsConfirmed { reads, index, by },
             false => Event::KnownBug {
-                mutant: Mutant::ReadsWithoutConfirming,
+                mutant: KnownBug::ReadsWithoutConfirming,
                 effect: BugEffect::ReadsUnconfirmed { reads },
             },
         });

@@ -12,8 +12,9 @@
 //! at a time. So each quorum overlaps with the next, as if one server was added (dissertation,
 //! section 4.1), because the old incarnation can never be part of a quorum again.
 
-use crate::{BugEffect, Conflict, Event, Membership, Output, Progress, Raft, Role};
-use flotilla_types::{Address, Incarnation, Instant, Mutant, NodeId};
+use crate::internal::{BugEffect, Event, Output};
+use crate::{Conflict, Membership, Progress, Raft, Role};
+use flotilla_types::{Address, Incarnation, Instant, KnownBug, NodeId};
 use serde::{Deserialize, Serialize};
 
 /// A member whose incarnation is not its first.
@@ -205,7 +206,7 @@ impl Raft {
             return false;
         };
         let (matched, last) = (known.matched, conflict.last);
-        let is_ignored = self.has_mutant(Mutant::RecoveryClampsCommit);
+        let is_ignored = self.has_mutant(KnownBug::RecoveryClampsCommit);
         if last >= matched || round <= known.matched_round || is_ignored {
             return false;
         }
@@ -265,7 +266,7 @@ impl Raft {
         let ready = membership.incarnations.iter().filter(waits).find_map(|r| {
             let known = leader.progress.iter().find(|p| p.node == r.address.node)?;
             let is_caught_up = self.is_caught_up(now, known);
-            let mutant = Mutant::VoteRestoredEarly;
+            let mutant = KnownBug::VoteRestoredEarly;
             if !is_caught_up && self.has_mutant(mutant) {
                 out.report_bug(mutant, BugEffect::VoteRestoredEarly { node: known.node });
             }

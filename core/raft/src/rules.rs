@@ -3,7 +3,8 @@
 //! Each function here asks both, and returns a [`RuleDecision`] only if they differ. So a right rule
 //! gives the run of Raft itself, event for event.
 
-use crate::{AppendRequest, CampaignType, Event, Fit, Output, Raft, Role, VoteRefusal};
+use crate::internal::{Event, Output};
+use crate::{AppendRequest, CampaignType, Fit, Raft, Role, VoteRefusal};
 use flotilla_types::{Index, Instant, NodeId, Position, RuleKind, Term};
 use serde::Serialize;
 

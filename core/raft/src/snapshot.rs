@@ -5,13 +5,14 @@
 //! leader continues from there. So a lost piece costs only that piece.
 
 use crate::durability::After;
+use crate::internal::{BugEffect, Event, Output};
 use crate::membership_change::Memberships;
 use crate::{
-    BugEffect, CommitReason, Entry, Event, Fit, InstalledLog, Leader, Membership, Message, Output,
-    Persist, Progress, ProgressState, Raft, ReceivedSnapshot, Role, SnapshotOutcome,
-    SnapshotRequest, SnapshotResponse, SnapshotTransfer,
+    CommitReason, Entry, Fit, InstalledLog, Leader, Membership, Message, Persist, Progress,
+    ProgressState, Raft, ReceivedSnapshot, Role, SnapshotOutcome, SnapshotRequest,
+    SnapshotResponse, SnapshotTransfer,
 };
-use flotilla_types::{Duration, Index, Instant, Mutant, NodeId, Position, Rope};
+use flotilla_types::{Duration, Index, Instant, KnownBug, NodeId, Position, Rope};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -329,8 +330,9 @@ impl Raft {
 
     /// The host has stored the received snapshot that covers `snapshot.covers`. It replaces the
     /// beginning of the log, unless all of that is committed here by now.
-    pub fn on_snapshot_stored(&mut self, now: Instant, snapshot: Snapshot, out: &mut Output) {
-        self.observe_clock(now, out);
+    #[doc(hidden)]
+    pub fn handle_snapshot_stored(&mut self, now: Instant, snapshot: Snapshot, out: &mut Output) {
+        self.check_clock(now, out);
         let covers = snapshot.covers;
         let leader = self.leader();
         self.incoming = None;
@@ -348,10 +350,10 @@ impl Raft {
             self.log.compact(covers.index);
             self.memberships.compact(covers.index);
             (InstalledLog::SuffixKept { last }, Persist::Snapshot(covers))
-        } else if last > covers.index && self.has_mutant(Mutant::SnapshotKeepsSuffix) {
+        } else if last > covers.index && self.has_mutant(KnownBug::SnapshotKeepsSuffix) {
             let first = covers.index.next();
             let effect = BugEffect::SuffixKept { first, last };
-            out.report_bug(Mutant::SnapshotKeepsSuffix, effect);
+            out.report_bug(KnownBug::SnapshotKeepsSuffix, effect);
             let suffix: Vec<Entry> = self.log.range(covers.index, last).cloned().collect();
             self.log = super::log::Log::new(covers, suffix);
             self.memberships = Memberships::from_log(Arc::clone(&snapshot.membership), &self.log);
@@ -400,7 +402,8 @@ impl Raft {
 
     /// This server's own snapshot is stored, so the log may drop the entries that it covers. It
     /// keeps the last `trailing_entries`, so that a slow follower needs no snapshot.
-    pub fn on_snapshot_taken(&mut self, snapshot: Snapshot, out: &mut Output) {
+    #[doc(hidden)]
+    pub fn handle_snapshot_taken(&mut self, snapshot: Snapshot, out: &mut Output) {
         let covers = snapshot.covers;
         let newest = self
             .snapshot
@@ -421,7 +424,8 @@ impl Raft {
     }
 
     /// Drops the entries that the newest snapshot covers. A follower that lacks one gets the snapshot.
-    pub fn drop_trailing_entries(&mut self, now: Instant, out: &mut Output) {
+    #[doc(hidden)]
+    pub fn drop_covered_entries(&mut self, now: Instant, out: &mut Output) {
         if let Some(covers) = self.snapshot.as_ref().map(|held| held.covers) {
             self.compact_log(covers.index, covers, out);
             self.replicate(now, out);
@@ -430,7 +434,7 @@ impl Raft {
 
     fn compact_log(&mut self, cut: Index, covers: Position, out: &mut Output) {
         let before = self.log.len();
-        let mutant = Mutant::LogKeptForEver;
+        let mutant = KnownBug::LogKeptForEver;
         if !self.has_mutant(mutant) {
             self.log.compact(cut);
             self.memberships.compact(cut);

@@ -6,8 +6,9 @@
 //! candidate. So a leader that has sent it has no lease for the rest of its term, whether the
 //! transfer succeeds or not.
 
-use crate::{BugEffect, Event, Message, Output, Raft, Role, TimeoutNow, TransferRefusal};
-use flotilla_types::{Index, Instant, Mutant, NodeId};
+use crate::internal::{BugEffect, Event, Output};
+use crate::{Message, Raft, Role, TimeoutNow, TransferRefusal};
+use flotilla_types::{Index, Instant, KnownBug, NodeId};
 use serde::{Deserialize, Serialize};
 
 /// A transfer of leadership in progress.
@@ -22,7 +23,8 @@ pub struct HandOver {
 
 impl Raft {
     /// Starts to hand over leadership to `to`, or to the voter with the most complete log.
-    pub fn transfer_leadership(
+    #[doc(hidden)]
+    pub fn begin_transfer(
         &mut self,
         now: Instant,
         to: Option<NodeId>,
@@ -67,7 +69,7 @@ impl Raft {
     /// clients get their answers from the leader that they asked.
     pub(super) fn advance_hand_over(&mut self, out: &mut Output) {
         let (term, commit, last) = (self.term, self.commit, self.log.last().index);
-        let keeps_lease = self.has_mutant(Mutant::TransferKeepsLease);
+        let keeps_lease = self.has_mutant(KnownBug::TransferKeepsLease);
         let Role::Leader(leader) = &mut self.role else {
             return;
         };
@@ -83,7 +85,7 @@ impl Raft {
         hand_over.asked = true;
         if keeps_lease {
             let effect = BugEffect::LeaseKept { successor: to };
-            out.report_bug(Mutant::TransferKeepsLease, effect);
+            out.report_bug(KnownBug::TransferKeepsLease, effect);
         } else {
             leader.lease.forfeit();
         }

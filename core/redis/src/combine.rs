@@ -5,7 +5,6 @@ use crate::members::{FIND_WORK, reply, score};
 use crate::sets;
 use bytes::Bytes;
 use flotilla_cache::{Collection, Item, Keyspace, Kind, Refusal};
-use flotilla_types::sort_by_key;
 
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) enum Combination {
@@ -117,7 +116,7 @@ impl<'a> Sources<'a> {
 
     /// The smallest first. Redis adds scores in this order, too.
     fn sort(&mut self) {
-        sort_by_key(&mut self.all, |(set, _)| set.len());
+        self.all.sort_by_key(|(set, _)| set.len());
     }
 
     fn combine(mut self, combination: Combination) -> Result<Collection, Refusal> {

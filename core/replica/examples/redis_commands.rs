@@ -2,6 +2,9 @@
 //!
 //!     cargo run -p flotilla-replica --example redis_commands
 
+// For this repository's own lint, which keeps its other code away from the released names.
+#![allow(deprecated)]
+
 use flotilla_cache::{Answer, Apply, Command, Operation, RedisCommand, Sequence};
 use flotilla_redis::{Value, split_line};
 use flotilla_replica::{

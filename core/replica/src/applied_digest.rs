@@ -66,7 +66,8 @@ fn chain(before: u64, bytes: &[u8]) -> u64 {
 #[cfg(test)]
 mod tests {
     use super::AppliedDigest;
-    use flotilla_cache::{Cache, Command, Config, StampedCommand};
+    use flotilla_cache::internal::StampedCommand;
+    use flotilla_cache::{Cache, Command, Config};
     use flotilla_raft::{Entry, Payload};
     use flotilla_types::{Index, Level, Position, Term};
 
@@ -75,7 +76,7 @@ mod tests {
     fn the_digests_of_level_2_never_change() {
         let mut cache = Cache::new(Config::default());
         let mut digest = AppliedDigest::of_founding(7, &cache);
-        let command = StampedCommand::without_stamp(Command::OpenSession);
+        let command = StampedCommand::without_stamp(Command::OpenSession.into());
         for (payload, index) in [Payload::Noop, Payload::Command(command.encode())]
             .into_iter()
             .zip(2..)
@@ -83,7 +84,7 @@ mod tests {
             let position = Position::new(Term(1), Index(index));
             digest.add_entry(&Entry { position, payload }, Level::TWO);
         }
-        digest.add_effects(&cache.apply(Index(3), &command), Level::TWO);
+        digest.add_effects(&cache.apply_entry(Index(3), &command), Level::TWO);
         assert_eq!(
             (digest.entries, digest.effects),
             (3_673_541_892_353_063_380, 2_524_399_548_461_080_931)

@@ -8,7 +8,9 @@ use super::founding::Founded;
 use super::io::{Effects, Outcome};
 use super::pacing::RECORD_BYTES;
 use super::server::Replica;
-use flotilla_cache::{Command, Operation, Removed, SessionId, StampedCommand};
+use flotilla_cache::internal::LogCommand;
+use flotilla_cache::internal::StampedCommand;
+use flotilla_cache::{Operation, Removed, SessionId};
 use flotilla_raft::{Entry, EventLevel, Payload, Role};
 use flotilla_types::{Index, Instant, Level, Position};
 use std::sync::Arc;
@@ -50,7 +52,6 @@ impl Replica {
             self.applied.index
         );
         let (origin, proposed) = self.proposals.applied(term, index).unzip();
-        let mut is_comparison = false;
         let stamped = match &entry.payload {
             Payload::Noop | Payload::Membership(_) => None,
             Payload::Command(bytes) => {
@@ -59,7 +60,6 @@ impl Replica {
                     self.failed = Some(StopError::UnknownCommand { index });
                     return 0;
                 };
-                is_comparison = stamped.is_comparison(bytes);
                 Some(stamped)
             }
         };
@@ -76,12 +76,12 @@ impl Replica {
             return 1;
         };
         let operations = match &stamped.command {
-            Command::Apply(apply) => apply.operation.count(),
+            LogCommand::Apply(apply) => apply.operation.count(),
             _ => 1,
         };
         let leads = matches!(self.raft.role(), Role::Leader(_));
         self.observe_stamp(&stamped, now);
-        if let Command::Apply(apply) = &stamped.command
+        if let LogCommand::Apply(apply) = &stamped.command
             && leads
             && self.learns()
         {
@@ -98,7 +98,7 @@ impl Replica {
         self.apply_beside_cache(index, &stamped.command, out);
         self.learn_from_entry(&stamped.command, &applied, out);
         self.bound_frozen_contents(out);
-        if is_comparison && level >= Level::THREE {
+        if stamped.command == LogCommand::Compare && level >= Level::THREE {
             self.freeze_contents(out);
         }
         if self.cache.level() > level {
@@ -134,17 +134,17 @@ impl Replica {
     }
 
     /// The part of a command that concerns servers.
-    fn apply_beside_cache(&mut self, index: Index, command: &Command, out: &mut Effects) {
+    fn apply_beside_cache(&mut self, index: Index, command: &LogCommand, out: &mut Effects) {
         match (command, &mut self.founded) {
-            (Command::Found(founding), None) => {
+            (LogCommand::Found(founding), None) => {
                 self.founded = Some(Arc::new(Founded::new(index, founding)));
                 self.digest = AppliedDigest::of_founding(founding.id, &self.cache);
                 self.set_clock_rate();
             }
-            (Command::Restarted(restarted), Some(founded)) => {
+            (LogCommand::Restarted(restarted), Some(founded)) => {
                 Arc::make_mut(founded).apply(restarted)
             }
-            (Command::Ahead(by), _) => out.events.push(Event::LogTimeAhead { by: *by }),
+            (LogCommand::Ahead(by), _) => out.events.push(Event::LogTimeAhead { by: *by }),
             _ => {}
         }
     }
@@ -174,9 +174,9 @@ impl Replica {
     }
 }
 
-fn changes_settings(command: &Command) -> bool {
+fn changes_settings(command: &LogCommand) -> bool {
     match command {
-        Command::Apply(apply) => matches!(apply.operation, Operation::Configure(_)),
-        command => matches!(command, Command::Restarted(_)),
+        LogCommand::Apply(apply) => matches!(apply.operation, Operation::Configure(_)),
+        command => matches!(command, LogCommand::Restarted(_)),
     }
 }

@@ -6,8 +6,8 @@
 //!
 //! All of this comes before the first entry. `founding.rs` continues from there.
 
+use super::alert::Alert;
 use super::peer_report::PeerReport;
-use super::server_alert::ServerAlert;
 use flotilla_storage::{is_snapshot_file, segment_sequence};
 use flotilla_types::{Index, NodeId};
 use std::collections::BTreeSet;
@@ -41,9 +41,10 @@ impl Bootstrap {
     /// For a server that bootstraps with a list of so many. An empty server can't know that its list lacks members, so
     /// the operator must hear of it while the data is there.
     #[must_use]
-    pub fn alert(server: NodeId, listed: u32, members: &[NodeId]) -> Option<ServerAlert> {
+    #[doc(hidden)]
+    pub fn unsafe_list_alert(server: NodeId, listed: u32, members: &[NodeId]) -> Option<Alert> {
         let unlisted = Vec::from_iter(members.iter().copied().filter(|node| node.0 > listed));
-        (!unlisted.is_empty()).then_some(ServerAlert::BootstrapUnsafe { server, unlisted })
+        (!unlisted.is_empty()).then_some(Alert::BootstrapUnsafe { server, unlisted })
     }
 
     pub fn on_report(&mut self, from: NodeId, report: &PeerReport) {

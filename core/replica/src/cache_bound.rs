@@ -3,7 +3,7 @@
 use flotilla_cache::Cache;
 use flotilla_types::Level;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, serde::Serialize)]
 #[non_exhaustive]
 pub struct CacheBound {
     /// The name under which an operator changes it.

@@ -4,12 +4,12 @@
 //! knows a range for each clock. If its own clock lies within the range of the majority, it is the most
 //! precise one. Otherwise the earliest time of that range counts.
 
+use super::alert::Alert;
 use super::event::Event;
 use super::format;
 use super::io::Effects;
 use super::server::Replica;
-use super::server_alert::ServerAlert;
-use flotilla_cache::Command;
+use flotilla_cache::internal::LogCommand;
 use flotilla_types::{CalendarTime, Duration, Index, Instant, LogTime, NodeId, encoded_as};
 use smallvec::SmallVec;
 
@@ -96,12 +96,12 @@ impl Replica {
     }
 
     /// An alert for each member whose clock is far from [`Replica::majority_calendar`], if that is known.
-    pub(super) fn differing_calendars(&self, now: Instant) -> Option<Vec<ServerAlert>> {
+    pub(super) fn differing_calendars(&self, now: Instant) -> Option<Vec<Alert>> {
         let time = self.majority_calendar(now)?;
         let alert = |server| {
             let (least, most) = self.range_of(server, now)?;
             let (by, is_ahead) = (least.since(time).max(time.since(most)), least > time);
-            (by > NOTABLE).then_some(ServerAlert::WallClockDiffers {
+            (by > NOTABLE).then_some(Alert::WallClockDiffers {
                 server,
                 by,
                 is_ahead,
@@ -138,7 +138,7 @@ impl Replica {
             Duration::ZERO
         };
         if ahead.0.abs_diff(known.ahead.0) > NOTABLE.0 {
-            self.propose_own(now, Command::Ahead(ahead));
+            self.propose_own(now, LogCommand::Ahead(ahead));
         }
     }
 }

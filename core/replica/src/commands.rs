@@ -3,9 +3,8 @@
 use super::format;
 use super::server::Replica;
 use bytes::Bytes;
-use flotilla_cache::{
-    Applied, Found, Keyspace, Operation, Query, RedisCommand, RemovalReason, StampedCommand,
-};
+use flotilla_cache::internal::StampedCommand;
+use flotilla_cache::{Applied, Found, Keyspace, Operation, Query, RedisCommand, RemovalReason};
 use flotilla_redis::keys_of;
 use flotilla_types::{Fingerprint, Index, Instant, Level, LogTime, encoded_as};
 
@@ -49,7 +48,7 @@ impl Replica {
         let interpreter = |keyspace: &mut Keyspace<'_>, command: &RedisCommand| {
             flotilla_redis::execute(keyspace, command, engine)
         };
-        let (applied, work) = self.cache.apply_with_bugs(
+        let (applied, work) = self.cache.apply_entry_with(
             index,
             stamped,
             Some(&interpreter),

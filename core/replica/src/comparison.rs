@@ -220,7 +220,7 @@ impl Replica {
             .is_some_and(|held| held.covers.index >= index)
         {
             self.comparison.snapshot_wanted = None;
-            self.raft.drop_trailing_entries(now, &mut self.output);
+            self.raft.drop_covered_entries(now, &mut self.output);
         } else {
             self.take_snapshot(SnapshotReason::ServerDiffers, out);
         }

@@ -1,13 +1,16 @@
 //! The settings of one server, layer by layer.
 
 use super::alerts_config::AlertsConfig;
+use super::cache_overrides::CacheOverrides;
 use super::log_time::LogTimeConfig;
 use super::model_service::ModelConfig;
 use super::read_digest::DigestConfig;
+use flotilla_redis::ScriptEngine;
 use flotilla_types::{
     ClusterId, ConfigError, Duration, Incarnation, Level, Mutants, NodeId, Settings, settings,
 };
 use serde::{Deserialize, Serialize};
+use std::sync::Arc;
 
 /// All servers of a cluster use the same.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -151,4 +154,29 @@ pub struct Member {
     /// The server then keeps no snapshot in memory. Its host reads what a follower needs from the
     /// file: see [`SnapshotRequest::to_read`](flotilla_raft::SnapshotRequest::to_read).
     pub snapshots_in_files: bool,
+}
+
+/// All that a host gives a replica at its start, besides its disk.
+#[derive(Clone, Debug)]
+pub struct Setup {
+    pub config: Arc<Config>,
+    pub member: Member,
+    pub seed: u64,
+    /// Without an engine, scripts get an error, so all servers of a cluster need the same.
+    pub scripts: Option<Arc<dyn ScriptEngine>>,
+    /// Either all servers of a cluster have some, or none.
+    pub overrides: CacheOverrides,
+}
+
+impl Setup {
+    #[must_use]
+    pub fn new(config: Arc<Config>, member: Member, seed: u64) -> Setup {
+        Setup {
+            config,
+            member,
+            seed,
+            scripts: None,
+            overrides: CacheOverrides::default(),
+        }
+    }
 }

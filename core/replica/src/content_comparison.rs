@@ -9,7 +9,8 @@ use super::applied_digest::AppliedDigest;
 use super::format;
 use super::io::{Discarded, Effects};
 use super::server::Replica;
-use flotilla_cache::{Cache, Command, FrozenContents};
+use flotilla_cache::internal::LogCommand;
+use flotilla_cache::{Cache, FrozenContents};
 use flotilla_types::{Duration, Index, Instant, Level, encoded_as};
 use serde::{Deserialize, Serialize};
 
@@ -181,8 +182,7 @@ impl Replica {
         let pause = least.max(Duration(readings * parts * PART_INTERVAL.0));
         let is_due = (contents.idle_since).is_some_and(|since| now.since(since) >= pause);
         if is_due && !contents.is_reading() && self.raft.membership().members().len() > 1 {
-            let entry = self.stamped(now, Command::Advance).encode_comparison();
-            self.propose_encoded(now, entry);
+            self.propose_own(now, LogCommand::Compare);
         }
     }
 }

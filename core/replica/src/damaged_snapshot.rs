@@ -3,12 +3,11 @@
 
 use super::event::SnapshotReason;
 use super::format;
-use super::io::{Effects, Envelope, ReadError};
+use super::io::{Effects, Envelope};
 use super::server::Replica;
-use flotilla_cache::Command;
+use flotilla_cache::internal::LogCommand;
 use flotilla_raft::{Message, ProgressState, Role, SnapshotOutcome};
-use flotilla_storage::{DiskError, is_snapshot_file};
-use flotilla_types::{Instant, Position, encoded_as};
+use flotilla_types::{Index, Instant, Position, encoded_as};
 
 /// A follower also begins again after a restart, or if the first piece was lost.
 const MAX_REFUSALS: u32 = 3;
@@ -22,20 +21,11 @@ pub(super) struct Refusals {
 
 encoded_as!(Refusals => format::Refusals { covers, count });
 
-impl ReadError {
-    pub(super) fn is_of_snapshot(&self) -> bool {
-        let (DiskError::NotFound { file }
-        | DiskError::Full { file }
-        | DiskError::Failed { file, .. }) = &self.error;
-        is_snapshot_file(file)
-    }
-}
-
 impl Replica {
     /// A failure of an earlier snapshot needs nothing: the follower gets the newest one.
-    pub(super) fn on_snapshot_unreadable(&mut self, failed: &ReadError) {
+    pub(super) fn on_snapshot_unreadable(&mut self, last: Index) {
         let newest = self.raft.snapshot().map(|held| held.covers);
-        if let Some(covers) = newest.filter(|covers| covers.index == failed.first) {
+        if let Some(covers) = newest.filter(|covers| covers.index == last) {
             let count = MAX_REFUSALS;
             self.snapshot_refusals = Refusals { covers, count };
         }
@@ -78,7 +68,7 @@ impl Replica {
         self.take_snapshot(SnapshotReason::Damaged, out);
         // The next snapshot must cover more.
         if self.raft.log().last().index == self.snapshot_at && covers.index == self.snapshot_at {
-            self.propose_own(now, Command::Advance);
+            self.propose_own(now, LogCommand::Advance);
         }
     }
 }

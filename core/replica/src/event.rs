@@ -3,230 +3,243 @@
 use super::error::StopError;
 use super::io::{Busy, ClientId, ReadError, Staleness};
 use super::model_service::AnswerFlaw;
-use flotilla_cache::{Command, Execution, Refusal, Removed, SessionId};
+use flotilla_cache::eviction::Parameters;
+use flotilla_cache::internal::LogCommand;
+use flotilla_cache::{Execution, Refusal, Removed, SessionId};
+use flotilla_raft::internal::Event as RaftEvent;
 use flotilla_storage::{DiskError, Finding};
-use flotilla_types::{ClusterId, Duration, Incarnation, Index, Level, Mutant, NodeId, Position};
+use flotilla_types::open;
+use flotilla_types::{ClusterId, Duration, Incarnation, Index, KnownBug, Level, NodeId, Position};
 use serde::Serialize;
 
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-pub enum Event {
-    Raft(flotilla_raft::Event),
-    Recovery(Finding),
-    Started {
-        last: Position,
-        commit: Index,
-    },
-    Applied {
-        index: Index,
-        command: Command,
-        taken: Execution,
-    },
-    /// A newer version wrote the command. The server stops before it.
-    UnknownCommand {
-        index: Index,
-    },
-    ReadServed {
-        client: ClientId,
-        index: Index,
-        staleness: Option<Staleness>,
-    },
-    /// The server asked the client to wait and send the request again.
-    AnsweredBusy {
-        client: ClientId,
-        why: Busy,
-    },
-    OperatorRefused {
-        why: OperatorRefusal,
-    },
-    /// An operator shuts the server down. It accepts no more requests.
-    ShutdownStarted {
-        /// The next leader, if this server leads.
-        successor: Option<NodeId>,
-    },
-    /// All requests are answered and all data is durable: the server has shut down.
-    ShutDown,
-    /// Only the leader can handle the request.
-    RequestRedirected {
-        client: ClientId,
-        leader: Option<NodeId>,
-    },
-    /// The server no longer leads, so it cannot know whether these requests will succeed.
-    RequestsAbandoned {
-        requests: u64,
-    },
-    /// The server begins to write a snapshot.
-    SnapshotTaken {
-        /// The last entry that the snapshot covers.
-        covers: Position,
-        bytes: u64,
-        why: SnapshotReason,
-    },
-    /// The snapshot and the record that names it are durable.
-    SnapshotDurable {
-        /// The last entry that the snapshot covers.
-        covers: Position,
-    },
-    /// The server removed files that recovery had set aside, because they were too large together.
-    QuarantineTrimmed {
-        files: u64,
-        bytes: u64,
-    },
-    /// The message is for another cluster or another server.
-    ForeignMessageRefused {
-        from: NodeId,
-        /// The cluster that the message names.
-        cluster: ClusterId,
-    },
-    /// After a failed write the server cannot know what is durable, so it stops.
-    DiskFailed {
-        error: DiskError,
-    },
-    /// The cache cannot read a snapshot from a leader.
-    RestoreFailed {
-        /// The last entry that the snapshot covers.
-        covers: Position,
-        error: String,
-    },
-    /// The cluster continues without this incarnation: the disk is an old copy or has lost data.
-    /// The server stops, and the host starts it again.
-    Superseded {
-        /// The lowest incarnation that the cluster still accepts.
-        by: Incarnation,
-    },
-    /// A known bug: the server starts from a snapshot without checking its owner.
-    ForeignSnapshotTrusted {
-        mutant: Mutant,
-        /// The last entry that the snapshot covers.
-        covers: Position,
-        /// The cluster that the snapshot belongs to.
-        cluster: ClusterId,
-    },
-    /// While it applied an entry, the cache evicted keys or found them expired.
-    KeysRemoved {
-        index: Index,
-        removed: Vec<Removed>,
-    },
-    /// These clients were silent for too long.
-    SessionsExpired {
-        sessions: Vec<SessionId>,
-    },
-    /// The cache is nearly full, so the leader asks the model service which keys to evict.
-    ModelAsked {
-        /// The number of the question.
-        request: u64,
-        /// The number of keys in the question.
-        candidates: u64,
-        bytes: u64,
-    },
-    ModelAnswered {
-        /// The number of the question.
-        request: u64,
-        after: Duration,
-        /// The number of keys to evict.
-        chosen: u64,
-        bytes: u64,
-    },
-    /// The leader ignores the answer, and the cache evicts by its own rule.
-    ModelAnswerUnusable {
-        /// The number of the question.
-        request: u64,
-        flaw: AnswerFlaw,
-    },
-    /// After too many unusable answers, the leader stops asking for a while.
-    ModelPaused {
-        /// In a row.
-        failures: u32,
-        pause: Duration,
-    },
-    /// After a pause, the model service gave a usable answer.
-    ModelUsableAgain,
-    /// A leader's snapshot arrived, which covers more than this server's unfinished one.
-    SnapshotAbandoned {
-        /// The last entry that the snapshot covers.
-        covers: Position,
-    },
-    /// The leader contradicts entries that are committed here. The server stops and leaves its disk
-    /// unchanged.
-    CommittedConflict {
-        error: flotilla_raft::CommittedConflict,
-    },
-    /// A known bug made the server do something wrong.
-    KnownBug {
-        mutant: Mutant,
-        effect: BugEffect,
-    },
-    /// A follower lacks entries that are damaged on the leader's disk.
-    EntriesUnreadable(ReadError),
-    /// The server stops and leaves its disk unchanged.
-    Stopped(StopError),
-    /// The server has applied the entry that founds the cluster, or raises its level.
-    LevelReached {
-        level: Level,
-        index: Index,
-    },
-    /// The server has applied an entry that changes a setting of the cache.
-    SettingChanged {
-        name: String,
-        value: String,
-    },
-    /// The server was started with another value than the cluster's, and uses the cluster's.
-    SettingDiffers {
-        name: String,
-        own: String,
-        used: String,
-    },
-    /// The leader finds no majority of calendar clocks that agree, so keys may expire late.
-    CalendarsDisagree,
-    /// Calendar clocks went back. Lifetimes still run down, but downtime counts only beyond this.
-    LogTimeAhead {
-        by: Duration,
-    },
-    /// The leader tells a server that its digest is not that of a majority.
-    ServerDiffers {
-        server: NodeId,
-        index: Index,
-    },
-    /// The same entries had other results on this server than on a majority. It sets its data aside.
-    Diverged {
-        index: Index,
-    },
+open! {
+    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+    pub enum Event {
+        Raft(RaftEvent),
+        Recovery(Finding),
+        Started {
+            last: Position,
+            commit: Index,
+        },
+        Applied {
+            index: Index,
+            command: LogCommand,
+            taken: Execution,
+        },
+        /// A newer version wrote the command. The server stops before it.
+        UnknownCommand {
+            index: Index,
+        },
+        ReadServed {
+            client: ClientId,
+            index: Index,
+            staleness: Option<Staleness>,
+        },
+        /// The server asked the client to wait and send the request again.
+        AnsweredBusy {
+            client: ClientId,
+            why: Busy,
+        },
+        OperatorRefused {
+            why: OperatorRefusal,
+        },
+        /// An operator shuts the server down. It accepts no more requests.
+        ShutdownStarted {
+            /// The next leader, if this server leads.
+            successor: Option<NodeId>,
+        },
+        /// All requests are answered and all data is durable: the server has shut down.
+        ShutDown,
+        /// Only the leader can handle the request.
+        RequestRedirected {
+            client: ClientId,
+            leader: Option<NodeId>,
+        },
+        /// The server no longer leads, so it cannot know whether these requests will succeed.
+        RequestsAbandoned {
+            requests: u64,
+        },
+        /// The server begins to write a snapshot.
+        SnapshotTaken {
+            /// The last entry that the snapshot covers.
+            covers: Position,
+            bytes: u64,
+            why: SnapshotReason,
+        },
+        /// The snapshot and the record that names it are durable.
+        SnapshotDurable {
+            /// The last entry that the snapshot covers.
+            covers: Position,
+        },
+        /// The server removed files that recovery had set aside, because they were too large together.
+        QuarantineTrimmed {
+            files: u64,
+            bytes: u64,
+        },
+        /// The message is for another cluster or another server.
+        ForeignMessageRefused {
+            from: NodeId,
+            /// The cluster that the message names.
+            cluster: ClusterId,
+        },
+        /// After a failed write the server cannot know what is durable, so it stops.
+        DiskFailed {
+            error: DiskError,
+        },
+        /// The cache cannot read a snapshot from a leader.
+        RestoreFailed {
+            /// The last entry that the snapshot covers.
+            covers: Position,
+            error: String,
+        },
+        /// The cluster continues without this incarnation: the disk is an old copy or has lost data.
+        /// The server stops, and the host starts it again.
+        Superseded {
+            /// The lowest incarnation that the cluster still accepts.
+            by: Incarnation,
+        },
+        /// A known bug: the server starts from a snapshot without checking its owner.
+        ForeignSnapshotTrusted {
+            mutant: KnownBug,
+            /// The last entry that the snapshot covers.
+            covers: Position,
+            /// The cluster that the snapshot belongs to.
+            cluster: ClusterId,
+        },
+        /// While it applied an entry, the cache evicted keys or found them expired.
+        KeysRemoved {
+            index: Index,
+            removed: Vec<Removed>,
+        },
+        /// These clients were silent for too long.
+        SessionsExpired {
+            sessions: Vec<SessionId>,
+        },
+        /// The cache is nearly full, so the leader asks the model service which keys to evict.
+        ModelAsked {
+            /// The number of the question.
+            request: u64,
+            /// The number of keys in the question.
+            candidates: u64,
+            bytes: u64,
+        },
+        ModelAnswered {
+            /// The number of the question.
+            request: u64,
+            after: Duration,
+            /// The number of keys to evict.
+            chosen: u64,
+            bytes: u64,
+        },
+        /// The leader ignores the answer, and the cache evicts by its own rule.
+        ModelAnswerUnusable {
+            /// The number of the question.
+            request: u64,
+            flaw: AnswerFlaw,
+        },
+        /// After too many unusable answers, the leader stops asking for a while.
+        ModelPaused {
+            /// In a row.
+            failures: u32,
+            pause: Duration,
+        },
+        /// After a pause, the model service gave a usable answer.
+        ModelUsableAgain,
+        /// A leader's snapshot arrived, which covers more than this server's unfinished one.
+        SnapshotAbandoned {
+            /// The last entry that the snapshot covers.
+            covers: Position,
+        },
+        /// The leader contradicts entries that are committed here. The server stops and leaves its disk
+        /// unchanged.
+        CommittedConflict {
+            error: flotilla_raft::CommittedConflict,
+        },
+        /// A known bug made the server do something wrong.
+        KnownBug {
+            mutant: KnownBug,
+            effect: BugEffect,
+        },
+        /// A follower lacks entries that are damaged on the leader's disk.
+        EntriesUnreadable(ReadError),
+        /// The server stops and leaves its disk unchanged.
+        Stopped(StopError),
+        /// The server has applied the entry that founds the cluster, or raises its level.
+        LevelReached {
+            level: Level,
+            index: Index,
+        },
+        /// The server has applied an entry that changes a setting of the cache.
+        SettingChanged {
+            name: String,
+            value: String,
+        },
+        /// The server was started with another value than the cluster's, and uses the cluster's.
+        SettingDiffers {
+            name: String,
+            own: String,
+            used: String,
+        },
+        /// The leader finds no majority of calendar clocks that agree, so keys may expire late.
+        CalendarsDisagree,
+        /// Calendar clocks went back. Lifetimes still run down, but downtime counts only beyond this.
+        LogTimeAhead {
+            by: Duration,
+        },
+        /// The leader tells a server that its digest is not that of a majority.
+        ServerDiffers {
+            server: NodeId,
+            index: Index,
+        },
+        /// The same entries had other results on this server than on a majority. It sets its data aside.
+        Diverged {
+            index: Index,
+        },
+        [later]
+        /// The server has applied an entry with other parameters for the learned policy.
+        ParametersChanged {
+            parameters: Parameters,
+        },
+    }
 }
 
-/// What a server did wrong because of a known bug, beside those of consensus
-/// ([`flotilla_raft::BugEffect`]).
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-pub enum BugEffect {
-    /// Its disk lost data, and it continues as the same incarnation.
-    LostDataIgnored,
-    AppliedUncommitted {
-        index: Index,
-    },
-    AppliedAgain {
-        index: Index,
-    },
-    /// The answer to its request says that nothing changed.
-    AnswerForgotten {
-        index: Index,
-    },
-    /// The server has not applied this entry yet.
-    ReadBeforeApplied {
-        index: Index,
-    },
-    /// Instead of the time in the entry.
-    AppliedAtOwnTime {
-        index: Index,
-    },
-    /// Eviction depends on a read that only this server knows.
-    ReadCountedAlone,
-    ExpiredKeyServed,
-    /// The snapshot's keys and values were not installed.
-    OldStateKept {
-        covers: Position,
-    },
-    SessionsLeftOut {
-        covers: Position,
-    },
-    SnapshotNotSynced,
+open! {
+    /// What a server did wrong because of a known bug, beside those of consensus
+    /// ([`flotilla_raft::BugEffect`]).
+    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+    pub enum BugEffect {
+        /// Its disk lost data, and it continues as the same incarnation.
+        LostDataIgnored,
+        AppliedUncommitted {
+            index: Index,
+        },
+        AppliedAgain {
+            index: Index,
+        },
+        /// The answer to its request says that nothing changed.
+        AnswerForgotten {
+            index: Index,
+        },
+        /// The server has not applied this entry yet.
+        ReadBeforeApplied {
+            index: Index,
+        },
+        /// Instead of the time in the entry.
+        AppliedAtOwnTime {
+            index: Index,
+        },
+        /// Eviction depends on a read that only this server knows.
+        ReadCountedAlone,
+        ExpiredKeyServed,
+        /// The snapshot's keys and values were not installed.
+        OldStateKept {
+            covers: Position,
+        },
+        SessionsLeftOut {
+            covers: Position,
+        },
+        SnapshotNotSynced,
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, thiserror::Error)]

@@ -9,7 +9,8 @@ use crate::{
     snapshot_queue, status, term_history,
 };
 use flotilla_cache::eviction::{Feedback, Sample, Shadows};
-use flotilla_cache::{Candidate, Command, EntryId, NamedSettings, Query, StampedCommand};
+use flotilla_cache::internal::StampedCommand;
+use flotilla_cache::{Candidate, Command, EntryId, NamedSettings, Query};
 use flotilla_raft::{ClockJump, Raft, ReadId};
 use flotilla_storage::{DiskOp, Quarantine, Record, SnapshotMark, Wal};
 use flotilla_types::{

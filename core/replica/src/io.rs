@@ -8,30 +8,42 @@ use flotilla_cache::{Answer, Candidate, Command, Configure, EntryId, Found, Quer
 use flotilla_raft::{Contact, MembershipChange, Message};
 use flotilla_redis::{operation_level, query_level};
 use flotilla_storage::{Disk, DiskError, DiskOp, EntryRange};
+use flotilla_types::open;
 use flotilla_types::{CalendarTime, ClusterId, Incarnation, Index, Level, NodeId};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub enum Input {
-    Message(Envelope),
-    Request(Request),
-    /// This write and all earlier ones of its queue are durable.
-    Durable(WriteId),
-    /// Part of the write may be on the disk.
-    WriteFailed {
-        write: WriteId,
-        error: DiskError,
-    },
-    /// The time that [`Replica::deadline`](super::Replica::deadline) returned has come.
-    Deadline,
-    Operator(OperatorCommand),
-    /// The model service answered, or is unreachable.
-    Model(ModelResponse),
-    ReadFailed(ReadError),
-    /// What the machine's calendar clock shows now. At level 2, a host passes it in at the start and
-    /// whenever the clock was set, as [`Inputs`](super::Inputs) does, or else never.
-    Calendar(CalendarTime),
+open! {
+    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+    #[serde(remote = "Self")]
+    pub enum Input {
+        Message(Envelope),
+        Request(Request),
+        /// This write and all earlier ones of its queue are durable.
+        Durable(WriteId),
+        /// Part of the write may be on the disk.
+        WriteFailed {
+            write: WriteId,
+            error: DiskError,
+        },
+        /// The time that [`Replica::deadline`](crate::Replica::deadline) returned has come.
+        Deadline,
+        Operator(OperatorCommand),
+        /// The model service answered, or is unreachable.
+        Model(ModelResponse),
+        ReadFailed(ReadError),
+        /// What the machine's calendar clock shows now. At level 2, a host passes it in at the start and
+        /// whenever the clock was set, as [`Inputs`](crate::internal::Inputs) does, or else never.
+        Calendar(CalendarTime),
+        [later]
+        /// The host could not read a piece of this server's snapshot. The leader then writes a new one.
+        #[serde(skip)]
+        SnapshotUnreadable {
+            /// The last entry that the snapshot covers.
+            covers: Index,
+            error: DiskError,
+        },
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -103,22 +115,24 @@ pub enum OperatorCommand {
     ConfigureCache(Configure),
 }
 
-/// What the host must do, in this order. The host clears it afterwards.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub struct Effects {
-    /// The network may lose, delay, duplicate and reorder them.
-    pub messages: Vec<Envelope>,
-    /// The host completes and sends them.
-    pub reads: Vec<EntryRead>,
-    /// The host executes them and reports each as [`Input::Durable`] or [`Input::WriteFailed`].
-    pub writes: Vec<Write>,
-    pub answers: Vec<Response>,
-    /// For the model service. The host reports an answer as [`Input::Model`]. It may be late or
-    /// never come.
-    pub questions: Vec<ModelRequest>,
-    pub events: Vec<Event>,
-    /// To drop where it delays nothing: a large state may take as long as thousands of requests.
-    pub discarded: Vec<Discarded>,
+open! {
+    /// What the host must do, in this order. The host clears it afterwards.
+    #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+    pub struct Effects {
+        /// The network may lose, delay, duplicate and reorder them.
+        pub messages: Vec<Envelope>,
+        /// The host completes and sends them.
+        pub reads: Vec<EntryRead>,
+        /// The host executes them and reports each as [`Input::Durable`] or [`Input::WriteFailed`].
+        pub writes: Vec<Write>,
+        pub answers: Vec<Response>,
+        /// For the model service. The host reports an answer as [`Input::Model`]. It may be late or
+        /// never come.
+        pub questions: Vec<ModelRequest>,
+        pub events: Vec<Event>,
+        /// To drop where it delays nothing: a large state may take as long as thousands of requests.
+        pub discarded: Vec<Discarded>,
+    }
 }
 
 /// State that a server no longer needs.
@@ -229,8 +243,8 @@ pub struct EntryRead {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, thiserror::Error)]
 #[error("can't read the log from entry {first} on: {error}")]
 pub struct ReadError {
-    /// The first entry of the message. A host may also report a piece of a snapshot, with the last entry that the
-    /// snapshot covers. The leader then writes a new one.
+    /// The first entry of the message. In [`Input::ReadFailed`](crate::internal::Input::ReadFailed), a host may also report a piece
+    /// of a snapshot, with the last entry that the snapshot covers. The leader then writes a new one.
     pub first: Index,
     pub error: DiskError,
 }

@@ -5,9 +5,8 @@ use super::event::Event;
 use super::io::Effects;
 use super::server::Replica;
 use flotilla_cache::eviction::{Parameters, Shadows};
-use flotilla_cache::{
-    Applied, Cache, Command, Execution, Operation, ReadCount, RemovalReason, key_hash,
-};
+use flotilla_cache::internal::LogCommand;
+use flotilla_cache::{Applied, Cache, Execution, Operation, ReadCount, RemovalReason, key_hash};
 use flotilla_redis::{Run, find};
 use flotilla_types::Instant;
 
@@ -35,13 +34,13 @@ impl Replica {
     /// Right after the command was applied.
     pub(super) fn learn_from_entry(
         &mut self,
-        command: &Command,
+        command: &LogCommand,
         applied: &Applied,
         out: &mut Effects,
     ) {
-        if let Some(new) = Parameters::of(command).and(self.cache.parameters()) {
-            let (name, value) = (Parameters::SETTING.into(), new.to_string());
-            out.events.push(Event::SettingChanged { name, value });
+        if let (LogCommand::SetParameters(_), Some(parameters)) = (command, self.cache.parameters())
+        {
+            out.events.push(Event::ParametersChanged { parameters });
         }
         let Some(present) = self.parameters_to_choose() else {
             self.shadows = None;
@@ -56,7 +55,7 @@ impl Replica {
                 shadows.remove(key_hash(&removed.key));
             }
         }
-        if let (Command::Apply(apply), Execution::Done) = (command, applied.execution) {
+        if let (LogCommand::Apply(apply), Execution::Done) = (command, applied.execution) {
             learn_from_operation(shadows, cache, &apply.operation);
         }
     }
@@ -75,7 +74,7 @@ impl Replica {
                 .parameters()
                 .is_some_and(|present| present != chosen)
         {
-            self.propose_own(now, chosen.command());
+            self.propose_own(now, LogCommand::SetParameters(chosen));
         }
     }
 }

@@ -10,6 +10,7 @@
 //! A host asks `bootstrap.rs` whether it may found a cluster, `readiness.rs` whether its server is
 //! ready, `monitor.rs` which alerts it has, and `member_order.rs` whether the members may change.
 
+mod alert;
 mod alerts;
 mod alerts_config;
 mod applied_digest;
@@ -49,11 +50,13 @@ mod peer_report;
 mod read_digest;
 mod readiness;
 pub mod recording;
+#[cfg_attr(not(test), deprecated = "working code uses the open types")]
+#[allow(deprecated)]
+mod released;
 mod replicated_settings;
 mod requests;
 mod restore;
 mod server;
-mod server_alert;
 mod serving;
 mod shutdown;
 mod snapshot_queue;
@@ -65,7 +68,7 @@ mod test_bench;
 #[cfg(test)]
 mod test_cluster;
 
-pub use alerts::{Alert, AlertKey, AlertKind, DiskUsage, QuorumCount, Severity};
+pub use alert::{DiskUsage, QuorumCount, Severity};
 pub use alerts_config::AlertsConfig;
 pub use applied_digest::AppliedDigest;
 pub use bootstrap::{Bootstrap, Founders};
@@ -74,21 +77,39 @@ pub use cache_overrides::CacheOverrides;
 pub use commands::KeyStats;
 pub use config::{Config, Member, SnapshotConfig};
 pub use error::{StartError, StopError};
-pub use event::{BugEffect, Event, OperatorRefusal, SnapshotReason};
-pub use inputs::Inputs;
+pub use event::{OperatorRefusal, SnapshotReason};
 pub use io::{
-    Busy, ClientId, Consistency, Discarded, DiskQueue, Effects, EntryRead, Envelope, Input,
-    ModelError, ModelRequest, ModelResponse, OperatorCommand, Outcome, ReadError, Request,
-    RequestBody, Response, Score, Scored, Staleness, Write, WriteId,
+    Busy, ClientId, Consistency, Discarded, DiskQueue, EntryRead, Envelope, ModelError,
+    ModelRequest, ModelResponse, OperatorCommand, Outcome, ReadError, Request, RequestBody,
+    Response, Score, Scored, Staleness, Write, WriteId,
 };
 pub use log_time::LogTimeConfig;
 pub use member_order::{MemberOrder, OrderRefusal};
 pub use metrics::{FollowerMetrics, Metrics, RoleKind, Sent};
 pub use model_service::{AnswerFlaw, ModelConfig, ModelState};
-pub use monitor::{HostFacts, Monitor};
+pub use monitor::HostFacts;
 pub use peer_report::PeerReport;
 pub use read_digest::DigestConfig;
 pub use readiness::{NotReady, Readiness};
+#[allow(deprecated)]
+pub use released::{
+    BugEffect, Effects, Event, Input, Inputs,
+    alerts::{Alert, AlertKey, AlertKind, Monitor, ServerAlert, ServerAlertKind},
+};
 pub use restore::restore_disk;
 pub use server::Replica;
-pub use server_alert::{ServerAlert, ServerAlertKind};
+
+/// For the other crates of this workspace. It is outside the promise of compatibility.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::alert::{Alert, AlertKey, AlertKind};
+    pub use crate::config::Setup;
+    pub use crate::event::{BugEffect, Event};
+    pub use crate::inputs::Inputs;
+    pub use crate::io::{Effects, Input};
+    pub use crate::monitor::Monitor;
+
+    pub mod recording {
+        pub use crate::recording::records::{Begin, Record, Step, Timed, digest, sent};
+    }
+}

@@ -11,10 +11,12 @@ use super::format;
 use super::io::Effects;
 use super::requests::RequestOrigin;
 use super::server::Replica;
-use flotilla_cache::{Command, Query, StampedCommand};
+use flotilla_cache::Query;
+use flotilla_cache::internal::LogCommand;
+use flotilla_cache::internal::StampedCommand;
 use flotilla_raft::Role;
 use flotilla_types::{
-    Duration, Index, Instant, Level, LogTime, Mutant, Term, earlier, encoded_as, settings,
+    Duration, Index, Instant, KnownBug, Level, LogTime, Term, earlier, encoded_as, settings,
 };
 
 settings! {
@@ -102,7 +104,7 @@ impl Replica {
 
     /// The command is about to be applied.
     pub(super) fn observe_stamp(&mut self, stamped: &StampedCommand, now: Instant) {
-        if let Command::Found(_) = stamped.command {
+        if let LogCommand::Found(_) = stamped.command {
             // It has no time. From here on, an estimate from level 1 could only be ahead of the calendar.
             if self.calendar.is_some() && self.founded.is_none() {
                 self.log_clock.set(self.cache.time(), now);
@@ -121,9 +123,9 @@ impl Replica {
     }
 
     /// Adds the log time and the digest of reads, which only the leader knows.
-    pub(super) fn stamped(&mut self, now: Instant, command: Command) -> StampedCommand {
+    pub(super) fn stamped(&mut self, now: Instant, command: LogCommand) -> StampedCommand {
         let mut digest = self.config.digest.clone();
-        if let Command::Apply(apply) = &command
+        if let LogCommand::Apply(apply) = &command
             && self.level() >= Level::THREE
             && self.cache.bytes_to_free(500_000) > 0
         {
@@ -166,9 +168,9 @@ impl Replica {
         if self.advance_at(now).is_none_or(|at| at > now) {
             return;
         }
-        let advance = [self.stamped(now, Command::Advance).encode()];
+        let advance = [self.stamped(now, LogCommand::Advance).encode()];
         self.time_advance.not_before = now + self.config.log_time.advance_interval;
-        match self.raft.propose(now, &advance, &mut self.output) {
+        match self.raft.propose_commands(now, &advance, &mut self.output) {
             Ok(at) => self.time_advance.in_flight = Some((at.term, at.index)),
             // A busy leader writes other entries, which also advance time.
             Err(_) => self.time_advance.again_at = self.time_advance.not_before,
@@ -199,7 +201,7 @@ impl Replica {
         if !self.expires_by(&query, until) {
             return Some((origin, query));
         }
-        let mutant = Mutant::ServesExpiredKeys;
+        let mutant = KnownBug::ServesExpiredKeys;
         if self.has_mutant(mutant) {
             let effect = BugEffect::ExpiredKeyServed;
             out.events.push(Event::KnownBug { mutant, effect });

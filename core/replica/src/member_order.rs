@@ -136,7 +136,7 @@ impl Replica {
 #[cfg(test)]
 mod tests {
     use super::{MemberOrder, OrderRefusal};
-    use crate::Input;
+    use crate::internal::Input;
     use crate::test_bench::TestBench;
     use flotilla_types::words::list;
     use flotilla_types::{CalendarTime, Duration, Level, NodeId};

@@ -14,11 +14,10 @@ use super::io::{Effects, ModelError, ModelRequest, ModelResponse, Scored};
 use super::server::Replica;
 use bytes::Bytes;
 use flotilla_cache::eviction::{Feedback, Sample};
-use flotilla_cache::{Candidate, Command, EntryId, PolicyKind, Victim, key_hash};
+use flotilla_cache::internal::LogCommand;
+use flotilla_cache::{Candidate, EntryId, PolicyKind, Victim, key_hash};
 use flotilla_raft::Role;
-use flotilla_types::{
-    Duration, Index, Instant, List, SmallMap, Term, encoded_as, settings, sort_by_key,
-};
+use flotilla_types::{Duration, Index, Instant, List, SmallMap, Term, encoded_as, settings};
 use serde::Serialize;
 
 settings! {
@@ -343,9 +342,9 @@ impl Replica {
         if chosen.is_empty() {
             return;
         }
-        let evict = [self.stamped(now, Command::Evict(chosen)).encode()];
+        let evict = [self.stamped(now, LogCommand::Evict(chosen)).encode()];
         // If the leader cannot propose now, the policy's own rule evicts.
-        if let Ok(at) = self.raft.propose(now, &evict, &mut self.output) {
+        if let Ok(at) = self.raft.propose_commands(now, &evict, &mut self.output) {
             self.model_client.eviction_in_flight = Some((at.term, at.index));
         }
     }
@@ -405,9 +404,7 @@ fn rank_candidates(
         return Err(AnswerFlaw::Missing { scored, asked });
     }
     let mut order: Vec<(EntryId, u64)> = ranked.into_iter().collect();
-    sort_by_key(&mut order, |(entry, score)| {
-        (core::cmp::Reverse(*score), *entry)
-    });
+    order.sort_by_key(|(entry, score)| (core::cmp::Reverse(*score), *entry));
     Ok(order.into_iter().map(|(entry, _)| entry).collect())
 }
 

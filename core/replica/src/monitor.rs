@@ -1,12 +1,13 @@
-//! Decides which alerts a server has. [`Replica::alerts`] sees only the present state of one replica. This adds what
+//! Decides which alerts a server has. [`Replica::present_alerts`] sees only the present state of one replica. This adds what
 //! came before, what the other servers report, and what only the host knows. It never changes what a replica does.
 
-use super::alerts::{Alert, DiskUsage};
+use super::alert::{
+    Alert, AlertKind, CERTIFICATE_DAYS, DiskUsage, EVICTION_MINUTES, NEARLY_FULL_PERCENT,
+};
 use super::bootstrap::Bootstrap;
 use super::cache_bound::CacheBound;
 use super::peer_report::PeerReport;
 use super::server::Replica;
-use super::server_alert::{ServerAlert, ServerAlertKind};
 use flotilla_cache::PolicyKind;
 use flotilla_raft::{ClockJump, Progress, Role};
 use flotilla_types::{CalendarTime, Duration, Index, Instant, Level, NodeId};
@@ -34,7 +35,7 @@ pub struct Monitor {
     started: Instant,
     /// What the server has applied, up to what its disk calls committed. Applying these belongs to the start.
     replay: Range<Index>,
-    raised: Vec<ServerAlert>,
+    raised: Vec<Alert>,
     has_skipped_update: bool,
     /// Empty unless this server leads.
     contacts: BTreeMap<NodeId, Contact>,
@@ -58,12 +59,9 @@ struct Contact {
 }
 
 impl Monitor {
-    pub const CERTIFICATE_NOTICE: Duration = Duration::secs(30 * 86_400);
+    pub const CERTIFICATE_NOTICE: Duration = Duration::secs(CERTIFICATE_DAYS * 86_400);
     /// How long the alert lasts after the last eviction of a queue.
-    pub const EVICTION_NOTICE: Duration = Duration::secs(3_600);
-    /// The alert ends 5 points lower, so that a cache near this share does not raise it again and again.
-    pub const NEARLY_FULL_PERCENT: u64 = 90;
-
+    pub const EVICTION_NOTICE: Duration = Duration::secs(EVICTION_MINUTES * 60);
     /// `now` is after [`Replica::start`], which can take minutes.
     #[must_use]
     pub fn new(replica: &Replica, now: Instant) -> Monitor {
@@ -86,7 +84,7 @@ impl Monitor {
 
     /// As of the last update.
     #[must_use]
-    pub fn alerts(&self) -> &[ServerAlert] {
+    pub fn alerts(&self) -> &[Alert] {
         &self.raised
     }
 
@@ -100,39 +98,38 @@ impl Monitor {
             return;
         }
         if host.is_removed {
-            self.raised = vec![ServerAlert::Removed];
+            self.raised = vec![Alert::Removed];
             return;
         }
-        let released = self.released_alerts(replica, now, host.disk);
-        let mut alerts = Vec::from_iter(released.into_iter().map(ServerAlert::Released));
+        let mut alerts = self.replica_alerts(replica, now, host.disk);
         self.founding_alerts(replica, now, host, &mut alerts);
         match replica.differing_calendars(now) {
             Some(differing) => alerts.extend(differing),
             // It is asking for the clocks again.
             None if replica.leads_in().is_some() => {
-                alerts.extend(self.of_kind(ServerAlertKind::WallClockDiffers).cloned());
+                alerts.extend(self.of_kind(AlertKind::WallClockDiffers).cloned());
             }
             None => {}
         }
         let end = host.certificate_end;
         alerts.extend(end.and_then(|end| Monitor::certificate_alert(end, host.calendar)));
         let failure = host.renewal_failure.clone();
-        alerts.extend(failure.map(|why| ServerAlert::RenewalFailed { why }));
+        alerts.extend(failure.map(|why| Alert::RenewalFailed { why }));
         self.cache_alerts(replica, now, &mut alerts);
         self.raised = alerts;
     }
 
     #[must_use]
-    pub fn certificate_alert(end: CalendarTime, now: CalendarTime) -> Option<ServerAlert> {
+    pub fn certificate_alert(end: CalendarTime, now: CalendarTime) -> Option<Alert> {
         if now > end {
-            return Some(ServerAlert::CertificateEnded { end });
+            return Some(Alert::CertificateEnded { end });
         }
         (end.since(now) <= Monitor::CERTIFICATE_NOTICE)
-            .then_some(ServerAlert::CertificateEndsSoon { end })
+            .then_some(Alert::CertificateEndsSoon { end })
     }
 
-    /// [`Replica::alerts`], corrected for starts and pauses.
-    pub fn released_alerts(
+    /// [`Replica::present_alerts`], corrected for starts and pauses.
+    pub fn replica_alerts(
         &mut self,
         replica: &Replica,
         now: Instant,
@@ -148,7 +145,7 @@ impl Monitor {
         alerts
     }
 
-    fn of_kind(&self, kind: ServerAlertKind) -> impl Iterator<Item = &ServerAlert> {
+    fn of_kind(&self, kind: AlertKind) -> impl Iterator<Item = &Alert> {
         self.raised.iter().filter(move |alert| alert.kind() == kind)
     }
 
@@ -200,11 +197,11 @@ impl Monitor {
         replica: &Replica,
         now: Instant,
         host: &HostFacts,
-        alerts: &mut Vec<ServerAlert>,
+        alerts: &mut Vec<Alert>,
     ) {
         for (&server, (at, report)) in &self.reports {
             if now.since(*at) < PeerReport::LIFE && report.has_other_founding(replica) {
-                alerts.push(ServerAlert::OtherFounding { server });
+                alerts.push(Alert::OtherFounding { server });
             }
         }
         let members = replica.raft.membership().members();
@@ -213,11 +210,13 @@ impl Monitor {
                 _ if server == replica.id() => host.bootstraps_with,
                 report => report.and_then(|(_, report)| report.bootstraps_with),
             };
-            alerts.extend(listed.and_then(|listed| Bootstrap::alert(server, listed, &members)));
+            alerts.extend(
+                listed.and_then(|listed| Bootstrap::unsafe_list_alert(server, listed, &members)),
+            );
         }
     }
 
-    fn cache_alerts(&mut self, replica: &Replica, now: Instant, alerts: &mut Vec<ServerAlert>) {
+    fn cache_alerts(&mut self, replica: &Replica, now: Instant, alerts: &mut Vec<Alert>) {
         let cache = &replica.cache;
         let before = std::mem::replace(&mut self.evicted_queues, cache.evicted_queues());
         let recent = &mut self.recently_evicted;
@@ -226,16 +225,17 @@ impl Monitor {
             let earlier = recent.map_or(0, |(_, keys)| keys);
             *recent = Some((now, earlier + self.evicted_queues - before));
         }
-        alerts.extend(recent.map(|(_, keys)| ServerAlert::QueueEvicted { keys }));
+        alerts.extend(recent.map(|(_, keys)| Alert::QueueEvicted { keys }));
 
-        let threshold = match self.of_kind(ServerAlertKind::CacheNearlyFull).next() {
-            Some(_) => Monitor::NEARLY_FULL_PERCENT - 5,
-            None => Monitor::NEARLY_FULL_PERCENT,
+        // The alert ends 5 points lower, so that a cache near this share does not raise it again and again.
+        let threshold = match self.of_kind(AlertKind::CacheNearlyFull).next() {
+            Some(_) => NEARLY_FULL_PERCENT - 5,
+            None => NEARLY_FULL_PERCENT,
         };
         let refuses = cache.level() > Level::ONE && cache.policy() == PolicyKind::NoEviction;
         let bound = CacheBound::of(cache);
         if refuses && bound.percent() >= threshold {
-            alerts.push(ServerAlert::CacheNearlyFull(bound));
+            alerts.push(Alert::CacheNearlyFull(bound));
         }
     }
 }

@@ -7,12 +7,12 @@ use super::io::{DiskQueue, Effects};
 use super::requests::RequestOrigin;
 use super::server::Replica;
 use super::snapshots::{RestoredSnapshot, restore};
-use flotilla_cache::{
-    Answer, Applied, Cache, Command, Execution, Operation, Query, StampedCommand,
-};
+use flotilla_cache::internal::LogCommand;
+use flotilla_cache::internal::StampedCommand;
+use flotilla_cache::{Answer, Applied, Cache, Execution, Operation, Query};
 use flotilla_raft::Role;
 use flotilla_storage::{Disk, DiskOp, is_snapshot_file};
-use flotilla_types::{Index, Instant, KnownBug, Mutant, Rope};
+use flotilla_types::{Index, Instant, KnownBug, Rope};
 use std::borrow::Cow;
 
 #[cfg(test)]
@@ -26,8 +26,8 @@ pub(super) fn trusted_snapshot(
     disk: &dyn Disk,
     out: &mut Effects,
 ) -> Option<RestoredSnapshot> {
-    let mutant = Mutant::RecoveryIgnoresIdentity;
-    if !member.mutants.has(mutant) {
+    let mutant = KnownBug::RecoveryIgnoresIdentity;
+    if !member.mutants.is_on(mutant) {
         return None;
     }
     let names = disk.list().into_iter().map(|info| info.name);
@@ -63,7 +63,7 @@ pub(super) fn remove_syncs(out: &mut Effects) {
         let before = write.ops.len();
         write.ops.retain(|op| !op.is_barrier());
         if write.ops.len() < before {
-            let mutant = Mutant::SnapshotNamedBeforeData;
+            let mutant = KnownBug::SnapshotNamedBeforeData;
             let effect = BugEffect::SnapshotNotSynced;
             out.events.push(Event::KnownBug { mutant, effect });
         }
@@ -78,14 +78,14 @@ fn has_redis_commands(operation: &Operation) -> bool {
 }
 
 impl Replica {
-    pub(super) fn has_mutant(&self, mutant: Mutant) -> bool {
-        self.member.mutants.has(mutant)
+    pub(super) fn has_mutant(&self, mutant: KnownBug) -> bool {
+        self.member.mutants.is_on(mutant)
     }
 
     /// The last entry to apply: the commit index, or the end of the log with the known bug.
     pub(super) fn applies_up_to(&self, out: &mut Effects) -> Index {
         let leads = matches!(self.raft.role(), Role::Leader(_));
-        let mutant = Mutant::AnswersBeforeCommit;
+        let mutant = KnownBug::AnswersBeforeCommit;
         if leads && self.has_mutant(mutant) {
             let index = self.raft.log().last().index;
             if index > self.applied.index.max(self.raft.commit()) {
@@ -104,21 +104,21 @@ impl Replica {
         mut stamped: StampedCommand,
         out: &mut Effects,
     ) -> StampedCommand {
-        let mutant = Mutant::ExpiryOnLocalClock;
+        let mutant = KnownBug::ExpiryOnLocalClock;
         if self.has_mutant(mutant) && self.log_clock.estimate(now) > stamped.time {
             stamped.time = self.log_clock.estimate(now);
             let effect = BugEffect::AppliedAtOwnTime { index };
             out.events.push(Event::KnownBug { mutant, effect });
         }
-        let mutant = Mutant::DuplicateAppliedTwice;
-        if let Command::Apply(apply) = &stamped.command
+        let mutant = KnownBug::DuplicateAppliedTwice;
+        if let LogCommand::Apply(apply) = &stamped.command
             && self.has_mutant(mutant)
             && self.cache.forget_answer(apply.session, apply.sequence)
         {
             let effect = BugEffect::AppliedAgain { index };
             out.events.push(Event::KnownBug { mutant, effect });
         }
-        if let Command::Apply(apply) = &stamped.command
+        if let LogCommand::Apply(apply) = &stamped.command
             && self.member.mutants.is_on(KnownBug::CommandRunsTwice)
             && has_redis_commands(&apply.operation)
         {
@@ -129,7 +129,7 @@ impl Replica {
 
     /// The next read whose entry is applied. With the known bug, one entry may be missing.
     pub(super) fn next_answerable(&mut self, out: &mut Effects) -> Option<(RequestOrigin, Query)> {
-        let (applied, mutant) = (self.applied.index, Mutant::ReadsBeforeApplied);
+        let (applied, mutant) = (self.applied.index, KnownBug::ReadsBeforeApplied);
         let due = self.reads.next_answerable(applied);
         if due.is_some() || !self.has_mutant(mutant) {
             return due;
@@ -145,15 +145,15 @@ impl Replica {
     pub(super) fn forget_if_mutant(
         &mut self,
         index: Index,
-        (command, applied): (&Command, &Applied),
+        (command, applied): (&LogCommand, &Applied),
         out: &mut Effects,
     ) {
-        let mutant = Mutant::RefusalForgotten;
+        let mutant = KnownBug::RefusalForgotten;
         let refused = matches!(
             applied.answer,
             Answer::NotSwapped { .. } | Answer::BatchNotDone { .. } | Answer::Refused(_)
         );
-        if let Command::Apply(apply) = command
+        if let LogCommand::Apply(apply) = command
             && refused
             && applied.execution == Execution::Done
             && self.has_mutant(mutant)
@@ -166,7 +166,7 @@ impl Replica {
 
     /// The cache as the snapshot will contain it.
     pub(super) fn cache_for_snapshot(&self) -> Cow<'_, Cache> {
-        if !self.has_mutant(Mutant::SnapshotWithoutSessions) {
+        if !self.has_mutant(KnownBug::SnapshotWithoutSessions) {
             return Cow::Borrowed(&self.cache);
         }
         let mut cache = self.cache.clone();
@@ -176,7 +176,7 @@ impl Replica {
 
     /// Uses this server's reads for eviction without writing them to the log.
     pub(super) fn touch_if_mutant(&mut self, query: &Query, out: &mut Effects) {
-        let mutant = Mutant::EvictionOnLocalState;
+        let mutant = KnownBug::EvictionOnLocalState;
         if !self.has_mutant(mutant) {
             return;
         }

@@ -49,7 +49,7 @@ impl Replica {
             let mut sent = out.messages.iter().filter(|envelope| envelope.to == node);
             sent.any(|it| matches!(&it.message, Message::AppendRequest(append) if append.commit == commit))
         };
-        self.raft.announce_commit(&is_told, &mut self.output);
+        self.raft.send_commit(&is_told, &mut self.output);
         self.send(out);
     }
 }

@@ -31,11 +31,11 @@ encoded_as! {
 }
 
 impl Observations {
-    pub(super) fn record_event(&mut self, now: Instant, event: &flotilla_raft::Event) {
+    pub(super) fn record_event(&mut self, now: Instant, event: &flotilla_raft::internal::Event) {
         match event {
-            flotilla_raft::Event::BecameCandidate { .. } => self.elections_started += 1,
-            flotilla_raft::Event::BecameLeader { .. } => self.elections_won += 1,
-            flotilla_raft::Event::ClockJumped { jump } => {
+            flotilla_raft::internal::Event::BecameCandidate { .. } => self.elections_started += 1,
+            flotilla_raft::internal::Event::BecameLeader { .. } => self.elections_won += 1,
+            flotilla_raft::internal::Event::ClockJumped { jump } => {
                 self.clock_jump = Some((now, *jump));
                 // Times by the old clock mean nothing now.
                 self.leaderless_since = self.leaderless_since.map(|_| now);

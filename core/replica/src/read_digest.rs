@@ -7,7 +7,7 @@
 
 use super::format;
 use flotilla_cache::{EntryId, ReadCount};
-use flotilla_types::{Duration, Index, Instant, NumberMap, encoded_as, settings, sort_by_key};
+use flotilla_types::{Duration, Index, Instant, NumberMap, encoded_as, settings};
 
 settings! {
     /// How the leader reports reads to all servers, so that they know which keys are in use.
@@ -89,7 +89,7 @@ impl ReadDigest {
             .iter()
             .map(|(entry, (last, _))| (*last, EntryId(entry)))
             .collect();
-        sort_by_key(&mut order, |(last, _)| *last);
+        order.sort_by_key(|(last, _)| *last);
         order.truncate(keys);
         let taken = order.into_iter().filter_map(|(_, entry)| {
             let (_, times) = self.waiting.remove(entry.0)?;

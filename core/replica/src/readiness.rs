@@ -90,8 +90,9 @@ impl Readiness {
 #[cfg(test)]
 mod tests {
     use super::{CATCH_UP_REPORTS, NotReady, PeerReport, Readiness};
+    use crate::internal::Input;
     use crate::test_bench::{CLUSTER, TestBench};
-    use crate::{Envelope, Input, OperatorCommand};
+    use crate::{Envelope, OperatorCommand};
     use flotilla_raft::{AppendRequest, Entry, Message, Payload};
     use flotilla_types::{Duration, Incarnation, Index, NodeId, Position, Term};
 

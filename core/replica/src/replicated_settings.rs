@@ -9,8 +9,9 @@ use super::event::Event;
 use super::founding::Founded;
 use super::io::Effects;
 use super::server::Replica;
+use flotilla_cache::internal::LogCommand;
 use flotilla_cache::internal::known_at;
-use flotilla_cache::{AddedConfig, Command, NamedSettings, Restarted};
+use flotilla_cache::{AddedConfig, NamedSettings, Restarted};
 use flotilla_types::{Instant, NodeId};
 
 impl Founded {
@@ -71,7 +72,7 @@ impl Replica {
         let said = said.filter(|(_, settings)| are_overridden(settings) == has_overrides);
         let changes = founded.and_then(|it| it.changes(said, &voters));
         if let Some(restarted) = changes {
-            self.propose_own(now, Command::Restarted(Box::new(restarted)));
+            self.propose_own(now, LogCommand::Restarted(Box::new(restarted)));
         }
     }
 

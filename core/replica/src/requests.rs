@@ -2,7 +2,8 @@
 
 use super::format;
 use super::io::{ClientId, Outcome, Request, Response};
-use flotilla_cache::{Query, StampedCommand};
+use flotilla_cache::Query;
+use flotilla_cache::internal::StampedCommand;
 use flotilla_raft::ReadId;
 use flotilla_types::{Index, Map, NumberMap, Term, encoded_as};
 

@@ -6,7 +6,8 @@ use super::cache_overrides::CacheOverrides;
 use super::codec;
 use super::commands::KeyStats;
 use super::comparison::Comparison;
-use super::config::{Config, Member};
+use super::config::Member;
+use super::config::{Config, Setup};
 use super::content_comparison::ContentComparison;
 use super::damaged_snapshot::Refusals;
 use super::error::{StartError, StopError};
@@ -30,11 +31,13 @@ use super::snapshots::{RestoredState, restore_file};
 use super::status::Statuses;
 use flotilla_cache::Cache;
 use flotilla_cache::eviction::Shadows;
-use flotilla_raft::{EventLevel, Membership, Message, Output, Raft, ReadOutcome, Restored, Role};
+use flotilla_cache::internal::StampedCommand;
+use flotilla_raft::internal::Output;
+use flotilla_raft::{EventLevel, Membership, Message, Raft, ReadOutcome, Restored, Role};
 use flotilla_redis::ScriptEngine;
 use flotilla_storage::{self, Disk, DiskError, Quarantine, SnapshotMark, Wal};
 use flotilla_types::{
-    Address, CalendarTime, Incarnation, Index, Instant, Level, Mutant, NodeId, Position, Term,
+    Address, CalendarTime, Incarnation, Index, Instant, KnownBug, Level, NodeId, Position, Term,
     earlier,
 };
 use std::sync::Arc;
@@ -116,45 +119,20 @@ impl Replica {
     ///
     /// # Errors
     /// The server must not start with this disk. Nothing was changed.
-    pub fn start(
-        config: Arc<Config>,
-        member: Member,
-        seed: u64,
+    #[doc(hidden)]
+    pub fn start_from(
+        setup: Setup,
         disk: &dyn Disk,
-        start: (Instant, &mut Effects),
+        now: Instant,
+        out: &mut Effects,
     ) -> Result<Replica, StartError> {
-        Replica::start_with_scripts(None, config, member, seed, disk, start)
-    }
-
-    /// Like [`Replica::start`]. Without an engine, scripts get an error, so all servers of a cluster need the same.
-    ///
-    /// # Errors
-    /// The server must not start with this disk. Nothing was changed.
-    pub fn start_with_scripts(
-        scripts: Option<Arc<dyn ScriptEngine>>,
-        config: Arc<Config>,
-        member: Member,
-        seed: u64,
-        disk: &dyn Disk,
-        start: (Instant, &mut Effects),
-    ) -> Result<Replica, StartError> {
-        let overrides = CacheOverrides::default();
-        Replica::start_with_overrides(overrides, scripts, config, member, seed, disk, start)
-    }
-
-    /// Like [`Replica::start_with_scripts`]. Either all servers of a cluster have overrides, or none.
-    ///
-    /// # Errors
-    /// The server must not start with this disk. Nothing was changed.
-    pub fn start_with_overrides(
-        overrides: CacheOverrides,
-        scripts: Option<Arc<dyn ScriptEngine>>,
-        config: Arc<Config>,
-        member: Member,
-        seed: u64,
-        disk: &dyn Disk,
-        (now, out): (Instant, &mut Effects),
-    ) -> Result<Replica, StartError> {
+        let Setup {
+            config,
+            member,
+            seed,
+            scripts,
+            overrides,
+        } = setup;
         let (mut recovered, unloaded) = long_log::recover(&config, &member, disk)?;
         let restored = match &recovered.snapshot_before_repairs() {
             Some(file) => Some(restore_file(&config, &member, (disk, file))?),
@@ -174,8 +152,8 @@ impl Replica {
             .as_ref()
             .map_or(Position::ZERO, |snapshot| snapshot.covers);
         let mut incarnation = recovered.identity.incarnation;
-        let mutant = Mutant::RecoveryClampsCommit;
-        if member.mutants.has(mutant) {
+        let mutant = KnownBug::RecoveryClampsCommit;
+        if member.mutants.is_on(mutant) {
             if incarnation > Incarnation::FIRST {
                 let effect = BugEffect::LostDataIgnored;
                 out.events.push(Event::KnownBug { mutant, effect });
@@ -264,7 +242,7 @@ impl Replica {
             let founding = replica.draw_founding(*level, CalendarTime::default(), cache);
             replica
                 .raft
-                .set_founding_command(founding.stamped().encode());
+                .set_founding_command(StampedCommand::from(founding).encode());
         }
         replica.apply_from_disk((disk, unloaded), now, out)?;
         replica.process_output(now, out);
@@ -282,14 +260,10 @@ impl Replica {
         self.output.level
     }
 
-    /// Handles one input at `now`, and adds to `out` what the host must do.
-    pub fn step(&mut self, now: Instant, input: Input, out: &mut Effects) {
-        self.step_all(now, [input], out);
-    }
-
     /// Handles inputs that wait at the same time. The requests among them share one message to each
     /// follower and one write to the log.
-    pub fn step_all(
+    #[doc(hidden)]
+    pub fn take_step(
         &mut self,
         now: Instant,
         inputs: impl IntoIterator<Item = Input>,
@@ -303,7 +277,7 @@ impl Replica {
         while !self.has_stopped()
             && let Some(first) = inputs.next()
         {
-            if self.raft.observe_clock(now, &mut self.output) {
+            if self.raft.check_clock(now, &mut self.output) {
                 self.count_pause(now, calendar_before);
                 self.log_clock.jumped(self.called_at, now);
                 self.status.forget_time();
@@ -319,7 +293,7 @@ impl Replica {
                 self.on_input(now, next, out);
             }
             if self.output.more_inputs {
-                self.raft.complete(now, &mut self.output);
+                self.raft.finish_inputs(now, &mut self.output);
             }
             self.finish_step(now, out);
         }
@@ -338,12 +312,10 @@ impl Replica {
             Input::Request(request) => self.on_request(now, request, out),
             Input::Durable(write) => self.on_durable(now, write, out),
             Input::WriteFailed { write: _, error } => self.fail(error, out),
-            Input::Deadline => self.raft.on_deadline(now, &mut self.output),
+            Input::Deadline => self.raft.handle_deadline(now, &mut self.output),
             Input::Operator(command) => self.on_operator(now, command, out),
             Input::Model(response) => self.on_model(now, response, out),
-            Input::ReadFailed(failed) if failed.is_of_snapshot() => {
-                self.on_snapshot_unreadable(&failed)
-            }
+            Input::SnapshotUnreadable { covers, error: _ } => self.on_snapshot_unreadable(covers),
             Input::ReadFailed(failed) => self.on_read_failed(now, failed, out),
             Input::Calendar(time) => self.on_calendar(now, time),
         }
@@ -371,7 +343,7 @@ impl Replica {
             self.process_status(now, out);
             self.assert_invariants();
         }
-        if self.has_mutant(Mutant::SnapshotNamedBeforeData) {
+        if self.has_mutant(KnownBug::SnapshotNamedBeforeData) {
             mutants::remove_syncs(out);
         }
         self.cache.free_garbage();
@@ -447,7 +419,7 @@ impl Replica {
             message,
             ..
         } = envelope;
-        let obeys = !self.has_mutant(Mutant::RecoveryClampsCommit);
+        let obeys = !self.has_mutant(KnownBug::RecoveryClampsCommit);
         if to_incarnation > self.raft.incarnation() && obeys {
             self.superseded = Some(to_incarnation);
             let by = to_incarnation;
@@ -457,7 +429,9 @@ impl Replica {
         let from = Address { node, incarnation };
         match message.is_status() {
             true => self.on_status(now, from, message, out),
-            false => self.raft.on_message(now, from, message, &mut self.output),
+            false => self
+                .raft
+                .handle_message(now, from, message, &mut self.output),
         }
     }
 
@@ -469,11 +443,11 @@ impl Replica {
             }
             _ if self.shutdown.is_some() => Some(OperatorRefusal::ShuttingDown),
             OperatorCommand::TransferLeadership { to } => {
-                let started = self.raft.transfer_leadership(now, to, &mut self.output);
+                let started = self.raft.begin_transfer(now, to, &mut self.output);
                 started.err().map(OperatorRefusal::Transfer)
             }
             OperatorCommand::ChangeMembership(change) => {
-                let begun = self.raft.change_membership(now, change, &mut self.output);
+                let begun = self.raft.begin_change(now, change, &mut self.output);
                 begun.err().map(OperatorRefusal::Change)
             }
             OperatorCommand::ShutDown => {
@@ -498,7 +472,7 @@ impl Replica {
                 }
                 let max = self.config.snapshot.piece_bytes;
                 self.snapshot_queue.release(max, out);
-                self.raft.on_durable(now, upto, &mut self.output);
+                self.raft.handle_durable(now, upto, &mut self.output);
             }
             DiskQueue::Snapshot => self.snapshot_written(now, write.number, out),
         }

@@ -4,6 +4,7 @@ use super::event::{Event, OperatorRefusal};
 use super::io::{Busy, Consistency, Effects, Outcome, Request, RequestBody, Staleness};
 use super::requests::RequestOrigin;
 use super::server::Replica;
+use flotilla_cache::internal::LogCommand;
 use flotilla_cache::{Command, Configure, EntryId, Found, Query, ReadCount, Refusal};
 use flotilla_raft::{EventLevel, ProposeRefusal, ReadVia, Role};
 use flotilla_types::{Index, Instant, Level, LogTime};
@@ -49,7 +50,7 @@ impl Replica {
                     }
                 };
                 let read = self.reads.insert(origin, query);
-                self.raft.read(now, read, via, &mut self.output);
+                self.raft.begin_read(now, read, via, &mut self.output);
             }
         }
     }
@@ -68,10 +69,10 @@ impl Replica {
             let refused = Outcome::Refused(Refusal::BatchInBatch);
             return out.answers.push(origin.response(refused));
         }
-        let stamped = self.stamped(now, command);
+        let stamped = self.stamped(now, command.into());
         match self
             .raft
-            .propose(now, &[stamped.encode()], &mut self.output)
+            .propose_commands(now, &[stamped.encode()], &mut self.output)
         {
             Ok(at) => self.proposals.insert(at.term, at.index, origin, stamped),
             Err(ProposeRefusal::NotLeader) => self.redirect(origin, out),
@@ -96,8 +97,8 @@ impl Replica {
         if let Some(refusal) = too_new.or(flotilla_cache::Config::configure_refusal(&change)) {
             return Err(OperatorRefusal::Configure(refusal));
         }
-        let commands = [self.stamped(now, Command::Configure(change)).encode()];
-        let proposed = self.raft.propose(now, &commands, &mut self.output);
+        let commands = [self.stamped(now, LogCommand::Configure(change)).encode()];
+        let proposed = self.raft.propose_commands(now, &commands, &mut self.output);
         proposed.map(|_| ()).map_err(OperatorRefusal::Propose)
     }
 

@@ -33,7 +33,7 @@ impl Replica {
 
     pub(super) fn begin_shutdown(&mut self, now: Instant, out: &mut Effects) {
         // A leader without another voter cannot hand over leadership.
-        let handed = self.raft.transfer_leadership(now, None, &mut self.output);
+        let handed = self.raft.begin_transfer(now, None, &mut self.output);
         let successor = handed.ok().or_else(|| self.raft.handing_over_to());
         self.shutdown = Some(Shutdown {
             until: Some(now + self.config.raft.transfer_timeout),

@@ -13,7 +13,7 @@ use super::snapshot_queue::SnapshotJob;
 use flotilla_cache::Cache;
 use flotilla_raft::{IncomingSnapshot, Membership, Snapshot};
 use flotilla_storage::{Disk, Identity, RecoveryError, SnapshotFile};
-use flotilla_types::{ClusterId, Index, Instant, Level, Mutant, Position, Rope};
+use flotilla_types::{ClusterId, Index, Instant, KnownBug, Level, Position, Rope};
 use std::sync::Arc;
 
 impl Replica {
@@ -54,7 +54,7 @@ impl Replica {
         }
         out.events.push(Event::EntriesUnreadable(failed));
         if first <= self.snapshot_at {
-            self.raft.drop_trailing_entries(now, &mut self.output);
+            self.raft.drop_covered_entries(now, &mut self.output);
         } else {
             self.take_snapshot(SnapshotReason::EntriesUnreadable, out);
         }
@@ -80,7 +80,7 @@ impl Replica {
         };
         let bytes = self.cache.bytes();
         out.events.push(Event::SnapshotTaken { covers, bytes, why });
-        let mutant = Mutant::SnapshotWithoutSessions;
+        let mutant = KnownBug::SnapshotWithoutSessions;
         if self.has_mutant(mutant) && self.cache.session_count() > 0 {
             let effect = BugEffect::SessionsLeftOut { covers };
             out.events.push(Event::KnownBug { mutant, effect });
@@ -190,12 +190,12 @@ impl Replica {
         match saved.restored {
             None => self
                 .raft
-                .on_snapshot_taken(saved.snapshot, &mut self.output),
+                .handle_snapshot_taken(saved.snapshot, &mut self.output),
             Some(state) if !self.admits_snapshot(state.founded.as_deref(), out) => {}
             Some(state) => {
                 self.note_founding();
                 self.raft
-                    .on_snapshot_stored(now, saved.snapshot, &mut self.output);
+                    .handle_snapshot_stored(now, saved.snapshot, &mut self.output);
                 self.received_state = self.output.installed.map(|_| state);
             }
         }
@@ -205,7 +205,7 @@ impl Replica {
     pub(super) fn install(&mut self, covers: Position, out: &mut Effects) {
         let state = self.received_state.take();
         let state = state.expect("what is installed was restored before it was stored");
-        let mutant = Mutant::InstallKeepsState;
+        let mutant = KnownBug::InstallKeepsState;
         if self.has_mutant(mutant) {
             let effect = BugEffect::OldStateKept { covers };
             out.events.push(Event::KnownBug { mutant, effect });
@@ -355,8 +355,9 @@ pub(super) fn restore(
 mod tests {
     use super::restore;
     use crate::codec::{SnapshotEncoder, SnapshotHead};
+    use crate::internal::{Event, Input};
     use crate::test_bench::TestBench;
-    use crate::{AppliedDigest, Config, Event, Input};
+    use crate::{AppliedDigest, Config};
     use flotilla_cache::Cache;
     use flotilla_raft::Membership;
     use flotilla_types::{ClusterId, Duration, Index, Level, NodeId, Position, Rope, Term};

@@ -16,8 +16,9 @@ use super::io::{Consistency, Effects, Request, RequestBody};
 use super::requests::RequestOrigin;
 use super::server::Replica;
 use bytes::Bytes;
+use flotilla_cache::NamedSettings;
 use flotilla_cache::ReadCount;
-use flotilla_cache::{Command, NamedSettings};
+use flotilla_cache::internal::LogCommand;
 use flotilla_raft::{Message, Role, Status};
 use flotilla_types::{
     Address, CalendarTime, Duration, Index, Instant, Level, LogTime, NodeId, SmallMap, Term,
@@ -546,13 +547,12 @@ impl Replica {
     }
 
     /// If consensus refuses it, the next round finds the same reason again.
-    pub(super) fn propose_own(&mut self, now: Instant, command: Command) {
+    pub(super) fn propose_own(&mut self, now: Instant, command: LogCommand) {
         let payload = self.stamped(now, command).encode();
-        self.propose_encoded(now, payload);
-    }
-
-    pub(super) fn propose_encoded(&mut self, now: Instant, payload: Bytes) {
-        if let Ok(position) = self.raft.propose(now, &[payload], &mut self.output) {
+        if let Ok(position) = self
+            .raft
+            .propose_commands(now, &[payload], &mut self.output)
+        {
             self.status.proposed = position.index;
         }
     }

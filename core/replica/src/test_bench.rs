@@ -1,9 +1,10 @@
 //! A test bench for one server. Its disk stores writes at once, and simulated peers answer its
 //! messages.
 
+use crate::internal::Setup;
+use crate::internal::{Effects, Input};
 use crate::{
-    ClientId, Config, DiskQueue, Effects, Envelope, Input, Member, Replica, Request, RequestBody,
-    WriteId,
+    ClientId, Config, DiskQueue, Envelope, Member, Replica, Request, RequestBody, WriteId,
 };
 use bytes::Bytes;
 use flotilla_cache::Command;
@@ -73,8 +74,12 @@ impl TestBench {
             snapshots_in_files: false,
         };
         let mut effects = Effects::default();
-        let start = (Instant::ZERO, &mut effects);
-        let replica = Replica::start(Arc::new(config), member, 1, &EmptyDisk, start);
+        let replica = Replica::start_from(
+            Setup::new(Arc::new(config), member, 1),
+            &EmptyDisk,
+            Instant::ZERO,
+            &mut effects,
+        );
         TestBench {
             replica: replica.expect("an empty disk is a fine start"),
             now: Instant::ZERO,
@@ -94,7 +99,7 @@ impl TestBench {
         let mut inputs = vec![input];
         while let Some(input) = inputs.pop() {
             let mut effects = Effects::default();
-            self.replica.step(self.now, input, &mut effects);
+            self.replica.take_step(self.now, [input], &mut effects);
             self.output.answers.extend(effects.answers);
             self.output.events.extend(effects.events);
             self.output.questions.extend(effects.questions);

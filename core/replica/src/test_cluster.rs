@@ -1,10 +1,12 @@
 //! Real replicas at level 3, for tests that reach into one of them. Messages and writes take no time.
 
-use crate::recording::digest;
+use crate::internal::Setup;
+use crate::internal::recording::digest;
+use crate::internal::{Effects, Event, Input, Inputs};
 use crate::test_bench::CLUSTER;
 use crate::{
-    ClientId, Config, Consistency, Effects, Envelope, Event, Input, Inputs, Member,
-    OperatorCommand, Outcome, Replica, Request, RequestBody,
+    ClientId, Config, Consistency, Envelope, Member, OperatorCommand, Outcome, Replica, Request,
+    RequestBody,
 };
 use bytes::Bytes;
 use flotilla_cache::{Answer, Apply, Command, Operation, Query, RedisCommand, Sequence, SessionId};
@@ -161,7 +163,12 @@ impl TestCluster {
         };
         let (config, now, mut out) = (self.config.clone(), self.clock(id), Effects::default());
         let server = self.server(id);
-        let replica = Replica::start(config, member, id.into(), &server.disk, (now, &mut out));
+        let replica = Replica::start_from(
+            Setup::new(config, member, id.into()),
+            &server.disk,
+            now,
+            &mut out,
+        );
         server.replica = Some(replica.expect("its disk is whole"));
         (server.inputs, server.replay) = Default::default();
         self.carry_out(id, out);
@@ -281,9 +288,9 @@ impl TestCluster {
         }
         let inputs = server.inputs.take(replica, now, calendar);
         let (mut out, mut again) = (Effects::default(), Effects::default());
-        replica.step_all(now, inputs.clone(), &mut out);
+        replica.take_step(now, inputs.clone(), &mut out);
         if let Some(replay) = &mut server.replay {
-            replay.step_all(now, inputs, &mut again);
+            replay.take_step(now, inputs, &mut again);
             assert_eq!(digest(&again), digest(&out), "{again:?}\n{out:?}");
             assert_eq!(replay.deadline(), replica.deadline());
         }

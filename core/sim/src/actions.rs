@@ -3,12 +3,13 @@
 use super::client::Client;
 use super::network::MessageId;
 use super::node::{Node, Status};
-use super::scenario::{Action, ConnectionAction, Keep, Operation, Workload};
+use super::scenario::{Action, Keep, Operation, Workload};
 use super::step::{ActionRefusal, DuplicationReason, LossReason, Place, SimEventKind};
 use super::world::World;
 use flotilla_cache::Configure;
 use flotilla_raft::MembershipChange;
-use flotilla_replica::{ClientId, Input, OperatorCommand};
+use flotilla_replica::internal::Input;
+use flotilla_replica::{ClientId, OperatorCommand};
 use flotilla_types::{Duration, Fingerprint, NodeId};
 
 pub(super) fn act(world: &mut World, action: &Action) {
@@ -122,10 +123,12 @@ pub(super) fn act(world: &mut World, action: &Action) {
         Action::KeepImage { node, image } => world.keep_image(*node, image),
         Action::RestoreImage { node, image } => world.restore_image(*node, image),
         Action::RecreateCluster { except } => world.recreate_cluster(except),
-        Action::Ask { client, operation } => match ConnectionAction::of(action) {
-            Some(action) => world.act_on_connection(action),
-            None => world.enqueue(*client, [operation.clone()]),
-        },
+        Action::Ask { client, operation } => world.enqueue(*client, [operation.clone()]),
+        Action::Send { client, .. }
+        | Action::Close { client, .. }
+        | Action::RunApplication { client, .. } => {
+            world.act_on_connection(*client, action);
+        }
         Action::ConfigureCache {
             policy,
             capacity_bytes,
@@ -238,7 +241,7 @@ impl World {
     fn start_workload(&mut self, workload: &Workload) {
         // Another workload of the same clients draws from another stream.
         let began = self.now();
-        let seed = self.scenario().seed;
+        let seed = self.current_scenario().seed;
         for client in self.clients_named(workload.client) {
             let stream = Fingerprint::of(&(seed, "workload", client.0, began));
             self.with_client(client, |client, now, out| {

@@ -7,12 +7,14 @@
 use super::node::{Node, Status};
 use super::step::{Place, SimEventKind};
 use super::world::World;
-use flotilla_replica::{Alert, DiskUsage, Monitor};
-use flotilla_types::{Instant, Level};
+use flotilla_replica::DiskUsage;
+use flotilla_replica::internal::{Alert, Monitor};
+use flotilla_types::internal::Convertible;
+use flotilla_types::{Instant, Level, open};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Alerts {
-    raised: Vec<RaisedAlert>,
+    raised: Convertible<Vec<RaisedAlert>>,
     monitor: Monitor,
     /// The server has changed since the last check.
     stale: bool,
@@ -20,11 +22,13 @@ pub(super) struct Alerts {
     due: Option<Instant>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct RaisedAlert {
-    /// With its numbers from when it was raised.
-    pub alert: Alert,
-    pub at: Instant,
+open! {
+    #[derive(Clone, Debug, PartialEq, Eq)]
+    pub struct RaisedAlert {
+        /// With its numbers from when it was raised.
+        pub alert: Alert,
+        pub at: Instant,
+    }
 }
 
 impl Alerts {
@@ -33,7 +37,7 @@ impl Alerts {
         self.stale = true;
     }
 
-    pub(super) fn raised(&self) -> &[RaisedAlert] {
+    pub(super) fn raised(&self) -> &Convertible<Vec<RaisedAlert>> {
         &self.raised
     }
 
@@ -103,8 +107,8 @@ fn check(node: &mut Node, now: Instant) -> Vec<SimEventKind> {
         true => node
             .alerts
             .monitor
-            .released_alerts(replica, clock_now, usage),
-        false => replica.alerts(clock_now, usage),
+            .replica_alerts(replica, clock_now, usage),
+        false => replica.present_alerts(clock_now, usage),
     };
     if alerts.is_empty() && node.alerts.raised.is_empty() {
         return Vec::new();

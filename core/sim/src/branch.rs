@@ -59,14 +59,18 @@ impl Branch {
     /// The actions that the other branch does not have.
     #[must_use]
     pub fn own_actions(&self, other: &Branch) -> Vec<&TimedAction> {
-        let mut theirs: Vec<_> = other.scenario.actions.iter().collect();
-        let mut own: Vec<_> = self.scenario.actions.iter().collect();
-        own.retain(|action| {
-            let same = theirs.iter().position(|their| their == action);
-            same.map(|place| theirs.remove(place)).is_none()
-        });
-        own
+        lacking(&self.scenario.actions, &other.scenario.actions)
     }
+}
+
+/// Those of `own` that `theirs` does not have as often.
+pub(crate) fn lacking<'a, T: PartialEq>(own: &'a [T], theirs: &[T]) -> Vec<&'a T> {
+    let mut theirs = Vec::from_iter(theirs);
+    let lacks = |action: &&T| {
+        let same = theirs.iter().position(|their| their == action);
+        same.map(|place| theirs.remove(place)).is_none()
+    };
+    own.iter().filter(lacks).collect()
 }
 
 /// The earliest time at which two runs can differ. `None` if their settings differ, so they have

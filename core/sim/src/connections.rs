@@ -17,17 +17,18 @@ pub(crate) use served::Served;
 
 use crate::client::ClientOutput;
 use crate::node::Status;
-use crate::scenario::ConnectionAction;
+use crate::scenario::Action;
 use crate::step::ActionRefusal;
 use crate::world::World;
 use bytes::Bytes;
 use flotilla_client::ConnectionState;
 use flotilla_replica::{ClientId, Response};
 use flotilla_types::{Fingerprint, Instant, NodeId, Rng, SmallMap};
+use serde::Serialize;
 use std::sync::Arc;
 
 /// What a client has done or seen on one of its connections.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 #[non_exhaustive]
 pub struct ConnectionEvent {
     pub client: ClientId,
@@ -47,7 +48,7 @@ impl ConnectionEvent {
     }
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 #[non_exhaustive]
 pub enum Traffic {
     Opened {
@@ -65,7 +66,7 @@ pub enum Traffic {
     Closed(ClosedBy),
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
 #[non_exhaustive]
 pub enum ClosedBy {
     Client,
@@ -78,12 +79,6 @@ pub enum ClosedBy {
 }
 
 impl World {
-    /// Those of the latest step.
-    #[must_use]
-    pub fn connection_events(&self) -> &[ConnectionEvent] {
-        &self.connection_events
-    }
-
     /// The server at which this client's connections end. `None` if it has never had one, or that server is down.
     #[must_use]
     pub fn server_of(&self, client: ClientId) -> Option<NodeId> {
@@ -109,10 +104,10 @@ impl World {
             .is_some_and(|it| it.runs_application())
     }
 
-    pub(crate) fn act_on_connection(&mut self, action: ConnectionAction) {
-        let (client, now) = (action.client(), self.now());
+    pub(crate) fn act_on_connection(&mut self, client: ClientId, action: &Action) {
+        let now = self.now();
         let rng = Rng::new(Fingerprint::of(&(
-            self.scenario().seed,
+            self.current_scenario().seed,
             "connections",
             client,
         )));
@@ -130,7 +125,7 @@ impl World {
     pub fn server_of_request(&self, client: ClientId, request: u64) -> Option<NodeId> {
         let served = self.served.get(&client)?;
         // A client that goes through a server by `clients.connections` has high numbers too.
-        let is_own = self.scenario().clients.connections > 0 && !served.has_asked(request);
+        let is_own = self.current_scenario().clients.connections > 0 && !served.has_asked(request);
         served.server_of_request(request).filter(|_| !is_own)
     }
 

@@ -30,9 +30,9 @@ impl World {
         }
         let mut scenario = Scenario::parse(OTHER_CLUSTER).expect("it is a valid scenario");
         // The seed names the cluster.
-        scenario.seed = self.scenario().seed ^ 1;
+        scenario.seed = self.current_scenario().seed ^ 1;
         let end = scenario.end;
-        let mut other = World::new(Arc::new(scenario));
+        let mut other = World::of(Arc::new(scenario));
         while other.step_before(Some(end)).is_some() {}
 
         let theirs = other.nodes[0].device.disk();

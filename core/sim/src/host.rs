@@ -8,7 +8,8 @@ use super::step::{Cause, LossReason, Place, SimEventKind};
 use super::world::{Due, World};
 use bytes::Bytes;
 use flotilla_raft::{Message, SnapshotRequest};
-use flotilla_replica::{Effects, Envelope, Input};
+use flotilla_replica::Envelope;
+use flotilla_replica::internal::{Effects, Input};
 use flotilla_storage::{Disk, read_snapshot_piece};
 use flotilla_types::{Incarnation, NodeId};
 use std::sync::Arc;
@@ -93,7 +94,7 @@ impl World {
         let mut effects = Effects::default();
         let replica = Arc::make_mut(replica);
         let inputs = node.inputs.take(replica, now, calendar);
-        replica.step_all(now, inputs, &mut effects);
+        replica.take_step(now, inputs, &mut effects);
         if node.input_queue.gathers() {
             effects.merge_acknowledgements();
         }

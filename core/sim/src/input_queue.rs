@@ -10,7 +10,7 @@
 //! With `network.gather`, inputs always wait a little, and the server handles all that are there in one step.
 
 use super::network::InFlight;
-use flotilla_replica::Input;
+use flotilla_replica::internal::Input;
 use flotilla_types::{Duration, Instant, List};
 
 /// How long an input takes a slow server, times its factor. With factor 1 it takes no time.

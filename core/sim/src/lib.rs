@@ -33,6 +33,8 @@ mod node;
 mod observed;
 mod operators;
 mod recorded;
+#[cfg_attr(not(test), deprecated = "working code uses the open types")]
+#[allow(deprecated)]
 mod released;
 mod scenario;
 mod service;
@@ -43,8 +45,6 @@ mod timeline;
 mod timers;
 mod world;
 
-pub use alerts::RaisedAlert;
-pub use branch::{Branch, branch_point};
 pub use capacity::Capacity;
 pub use client::{
     Answered, Answers, Client, ClientConfig, ClientEvent, ClientOutput, OperationResult,
@@ -63,26 +63,38 @@ pub use hit_history::{HitCount, HitHistory};
 pub use input_queue::InputQueue;
 pub use latency::Latency;
 pub use message_kind::MessageKind;
-pub use nemesis::{
-    Endurance, FaultKind, FaultyRun, IDLE_WITHIN, RuleRun, RunMode, all_faults_undone,
-};
+pub use nemesis::{Endurance, FaultyRun, IDLE_WITHIN, RuleRun, RunMode, all_faults_undone};
 pub use network::{Address, InFlight, MessageId, Network, NetworkConfig, Payload};
 pub use node::{Failure, LastCrash, Node, Status};
 pub use observed::observed_expectations;
 pub use recorded::{OpenError, Recording, Rerun, RerunResult};
-pub use released::Mode;
-pub use scenario::{
-    Action, DiskConfig, Distribution, Expect, Field, FieldKind, Gaps, Keep, Operation, ReadPath,
-    Scenario, ScenarioError, SyntaxError, TimedAction, VERSION, Verb, Workload, bounds,
+#[allow(deprecated)]
+pub use released::{
+    ActionRefusal, Cause, RaisedAlert, SimEvent, SimEventKind, Step,
+    actions::{Action, ConnectionAction, TimedAction},
+    modes::{FaultKind, Mode},
+    scenario::{Scenario, Story, WhatIf, branch_point, own_actions},
+    timeline::{Branch, Observer, Replay, Timeline},
 };
-pub use scenario::{Answer, Exercise, Question, Task, own_actions};
-pub use scenario::{Application, ConnectionAction};
-pub use scenario::{Story, StoryStage, StoryStep, WhatIf};
+pub use scenario::{
+    Answer, Application, DiskConfig, Distribution, Exercise, Expect, Field, FieldKind, Gaps, Keep,
+    Operation, Question, ReadPath, ScenarioError, StoryStage, StoryStep, SyntaxError, Task,
+    VERSION, Verb, Workload, bounds,
+};
 pub use service::{ModelService, ServiceConfig, ServiceMode};
 pub use start::LastStart;
-pub use step::{
-    ActionRefusal, Cause, DuplicationReason, LossReason, Place, SimEvent, SimEventKind, Step,
-};
+pub use step::{DuplicationReason, LossReason, Place};
 pub use stored::StoredState;
-pub use timeline::{Checkpoints, Observer, Replay, StepTimes, Timeline};
+pub use timeline::{Checkpoints, StepTimes};
 pub use world::World;
+
+/// For the other crates of this workspace. It is outside the promise of compatibility.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::alerts::RaisedAlert;
+    pub use crate::branch::{Branch, branch_point};
+    pub use crate::nemesis::FaultKind;
+    pub use crate::scenario::{Action, Scenario, Story, TimedAction, WhatIf, own_actions};
+    pub use crate::step::{ActionRefusal, Cause, SimEvent, SimEventKind, Step};
+    pub use crate::timeline::{Observer, Replay, Timeline};
+}

@@ -9,7 +9,7 @@ use super::operators::Setup;
 use super::scenario::Keep;
 use super::start::LastStart;
 use flotilla_raft::CommittedConflict;
-use flotilla_replica::Inputs;
+use flotilla_replica::internal::Inputs;
 use flotilla_replica::{Replica, StartError, StopError};
 use flotilla_storage::{DiskError, Finding};
 use flotilla_types::Duration;
@@ -263,7 +263,8 @@ impl Node {
 
     /// The alerts that are raised now, oldest first. Empty while the server does not run.
     #[must_use]
-    pub fn alerts(&self) -> &[RaisedAlert] {
+    #[doc(hidden)]
+    pub fn raised_alerts(&self) -> &[RaisedAlert] {
         self.alerts.raised()
     }
 

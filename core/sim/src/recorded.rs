@@ -21,10 +21,10 @@ use crate::scenario::Scenario;
 use crate::step::{Cause, LossReason, Place, SimEventKind};
 use crate::world::{Due, World};
 use clients::OpenRequests;
-use flotilla_replica::recording::{
-    Begin, BeginError, Note, Record, RecordedScripts, ScriptRun, Step, Timed, digest, message_key,
-};
-use flotilla_replica::{DiskQueue, Effects, Input, Write};
+use flotilla_replica::internal::recording::{Begin, Record, Step, Timed, digest};
+use flotilla_replica::internal::{Effects, Input};
+use flotilla_replica::recording::{BeginError, Note, RecordedScripts, ScriptRun, message_key};
+use flotilla_replica::{DiskQueue, Write};
 use flotilla_storage::Identity;
 use flotilla_types::{Duration, Instant, NodeId};
 use std::sync::Arc;
@@ -92,8 +92,9 @@ impl World {
     /// The cluster at time 0 of a recording. `scenario` is [`Recording::scenario`], maybe with actions, and with other
     /// settings for the time after the first one.
     #[must_use]
-    pub fn recorded(scenario: Arc<Scenario>, recording: Arc<Recording>) -> World {
-        let mut world = World::new(scenario);
+    #[doc(hidden)]
+    pub fn of_recording(scenario: Arc<Scenario>, recording: Arc<Recording>) -> World {
+        let mut world = World::of(scenario);
         world.queue.clear();
         world
             .nodes
@@ -117,7 +118,7 @@ impl World {
                 .events
                 .pop()
                 .filter(|last| matches!(last.kind, SimEventKind::ReplayDiffers { .. }));
-            if let Some(crate::SimEvent {
+            if let Some(crate::internal::SimEvent {
                 place: Place::Node(node),
                 kind,
             }) = last
@@ -229,7 +230,7 @@ impl World {
             }
             Record::Paused if self.node(id).replica().is_some() => self.pause(id),
             Record::Resumed if self.node(id).input_queue.is_paused() => self.resume(id),
-            Record::Paused | Record::Resumed => {}
+            Record::Paused | Record::Resumed | Record::Notes { .. } => {}
             Record::End => {
                 self.playback().state = State::Stopped;
                 self.record(Place::World, SimEventKind::RecordingEnds);
@@ -361,7 +362,7 @@ impl World {
         node.clock.align(now, step.at);
         let mut effects = Effects::default();
         if let Status::Up(replica) = &mut node.status {
-            if Arc::make_mut(replica).repeat(step, &scripts, &mut effects) {
+            if Arc::make_mut(replica).repeat_step(step, &scripts, &mut effects) {
                 node.alerts.mark_stale();
                 node.note_change();
                 self.show_effects(timed, step, effects);

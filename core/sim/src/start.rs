@@ -4,7 +4,9 @@ use super::disk::SimDisk;
 use super::node::{Failure, Node, Status};
 use super::step::{Place, SimEventKind};
 use super::world::World;
-use flotilla_replica::{Effects, Event, Inputs, Member, Replica, StartError};
+use flotilla_replica::internal::Setup;
+use flotilla_replica::internal::{Effects, Event, Inputs};
+use flotilla_replica::{Member, Replica, StartError};
 use flotilla_storage::Identity;
 use flotilla_types::{ClusterId, Fingerprint, Index, Instant, NodeId, Position};
 use std::sync::Arc;
@@ -30,7 +32,10 @@ impl World {
     pub(super) fn start(&mut self, id: NodeId) {
         let now = self.node(id).clock.at(self.now());
         let cluster = self.node(id).setup.cluster(self.cluster());
-        let first = self.scenario().voters.unwrap_or(self.scenario().nodes);
+        let first = self
+            .current_scenario()
+            .voters
+            .unwrap_or(self.current_scenario().nodes);
         // Servers that are not among the first voters learn the members from the leader.
         let first = if id.0 <= first { first } else { 0 };
         let voters = (1..=first).map(NodeId).collect();
@@ -39,8 +44,8 @@ impl World {
             node: id,
             incarnation: self.node(id).next_incarnation(),
             voters,
-            mutants: self.scenario().mutants,
-            snapshots_in_files: self.scenario().disk.snapshots_in_files,
+            mutants: self.current_scenario().mutants,
+            snapshots_in_files: self.current_scenario().disk.snapshots_in_files,
         };
         let identity = Identity {
             cluster,
@@ -48,7 +53,7 @@ impl World {
             incarnation: member.incarnation,
         };
         let config = Arc::clone(self.node(id).setup.config.as_ref().unwrap_or(&self.config));
-        let seed = self.scenario().seed;
+        let seed = self.current_scenario().seed;
         let scripts = self.scripts();
         let node = self.node_mut(id);
         node.powered = true;
@@ -58,8 +63,11 @@ impl World {
         let seed = Fingerprint::of(&(seed, "replica", id, run));
         let mut effects = Effects::default();
         let disk = node.device.disk();
-        let started =
-            Replica::start_with_scripts(scripts, config, member, seed, disk, (now, &mut effects));
+        let setup = Setup {
+            scripts,
+            ..Setup::new(config, member, seed)
+        };
+        let started = Replica::start_from(setup, disk, now, &mut effects);
         if self.finish_start(identity, started, &effects) {
             self.carry_out_effects(id, effects);
         }

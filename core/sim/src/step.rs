@@ -1,64 +1,84 @@
 //! The events of one step, and its cause.
 
 use super::client::ClientEvent;
+use super::connections::ConnectionEvent;
 use super::disk::LostData;
 use super::message_kind::MessageKind;
 use super::network::{Address, MessageId};
 use super::scenario::Action;
 use super::service::ServiceMode;
-use flotilla_replica::{Alert, AlertKey, ClientId, DiskQueue, StartError, StopError, WriteId};
+use flotilla_replica::internal::Event as ReplicaEvent;
+use flotilla_replica::internal::{Alert, AlertKey};
+use flotilla_replica::{ClientId, DiskQueue, StartError, StopError, WriteId};
+use flotilla_types::open;
 use flotilla_types::{ClusterId, Duration, Instant, NodeId, Position};
 use serde::Serialize;
 
-/// Simulated time grows with every step, so a time names a step.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-pub struct Step {
-    /// Counted from 1.
-    pub number: u64,
-    pub time: Instant,
-    pub cause: Cause,
-    pub events: Vec<SimEvent>,
+open! {
+    /// Simulated time grows with every step, so a time names a step.
+    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+    pub struct Step {
+        /// Counted from 1.
+        pub number: u64,
+        pub time: Instant,
+        pub cause: Cause,
+        pub events: Vec<SimEvent>,
+    }
 }
 
-/// What triggered a step.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-pub enum Cause {
-    /// By the scenario or by hand.
-    Action(Box<Action>),
-    /// The first start of a server.
-    Boot(NodeId),
-    Arrival(MessageId),
-    Deadline(NodeId),
-    ClientDeadline(ClientId),
-    /// A sync is done.
-    Disk(NodeId, DiskQueue),
-    /// The model service has an answer.
-    Model,
-    /// A paused or slow server handled the input that had waited longest.
-    QueuedInput {
-        node: NodeId,
-        /// The step in which the input arrived.
-        since: u64,
-    },
-    /// A recording has it, and not what led to it.
-    Recorded(Place),
+open! {
+    /// What triggered a step.
+    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+    pub enum Cause {
+        /// By the scenario or by hand.
+        Action(Box<Action>),
+        /// The first start of a server.
+        Boot(NodeId),
+        Arrival(MessageId),
+        Deadline(NodeId),
+        ClientDeadline(ClientId),
+        /// A sync is done.
+        Disk(NodeId, DiskQueue),
+        /// The model service has an answer.
+        Model,
+        /// A paused or slow server handled the input that had waited longest.
+        QueuedInput {
+            node: NodeId,
+            /// The step in which the input arrived.
+            since: u64,
+        },
+        /// A recording has it, and not what led to it.
+        Recorded(Place),
+    }
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-pub struct SimEvent {
-    pub place: Place,
-    pub kind: SimEventKind,
+open! {
+    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+    pub struct SimEvent {
+        pub place: Place,
+        pub kind: SimEventKind,
+    }
+}
+
+impl Step {
+    /// What happened on the connections of Redis clients.
+    pub fn traffic(&self) -> impl Iterator<Item = &ConnectionEvent> {
+        self.events.iter().filter_map(|event| match &event.kind {
+            SimEventKind::Connection(event) => Some(event),
+            _ => None,
+        })
+    }
 }
 
 impl SimEvent {
     pub(super) fn names_a_bug(&self) -> bool {
-        use flotilla_replica::Event::{ForeignSnapshotTrusted, KnownBug, Raft};
+        use flotilla_replica::internal::Event::{ForeignSnapshotTrusted, KnownBug, Raft};
         matches!(
             self.kind,
             SimEventKind::Replica(
                 KnownBug { .. }
                     | ForeignSnapshotTrusted { .. }
-                    | Raft(flotilla_raft::Event::KnownBug { .. })
+                    | Raft(flotilla_raft::internal::Event::KnownBug { .. })
             )
         )
     }
@@ -94,223 +114,228 @@ impl From<Address> for Place {
     }
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-pub enum SimEventKind {
-    Replica(flotilla_replica::Event),
-    Client(ClientEvent),
-    Sent {
-        message: MessageId,
-        kind: MessageKind,
-        to: Address,
-    },
-    Delivered {
-        message: MessageId,
-        kind: MessageKind,
-        from: Address,
-        /// The step in which it was sent.
-        sent_step: u64,
-    },
-    MessageLost {
-        message: MessageId,
-        kind: MessageKind,
-        from: Address,
-        to: Address,
-        why: LossReason,
-    },
-    MessageDelayed {
-        message: MessageId,
-        /// Its new time of arrival.
-        until: Instant,
-    },
-    WriteIssued {
-        write: WriteId,
-        /// How many bytes it appends.
-        bytes: u64,
-    },
-    WriteDurable {
-        write: WriteId,
-    },
-    Crashed {
-        lost: LostData,
-    },
-    Started {
-        /// Counts the server's starts, from 1.
-        run: u64,
-    },
-    /// Recovery refused to start.
-    StartFailed {
-        error: StartError,
-    },
-    /// The server stopped itself.
-    Stopped {
-        error: StopError,
-    },
-    AlertRaised {
-        alert: Alert,
-    },
-    AlertCleared {
-        alert: AlertKey,
-        lasted: Duration,
-    },
-    /// Links between servers were cut.
-    NetworkCut {
-        /// Each direction, from and to.
-        cuts: Vec<(NodeId, NodeId)>,
-    },
-    NetworkHealed {
-        /// How many directions had been cut.
-        cuts: u64,
-    },
-    ActionRefused {
-        why: ActionRefusal,
-    },
-    /// The server's clock has another rate from now on.
-    ClockDrifts {
-        /// How much faster than simulated time, in parts per million; negative if slower.
-        ppm: i64,
-    },
-    ClockSet {
-        /// The old reading.
-        from: Instant,
-        /// The new reading.
-        to: Instant,
-    },
-    MessageDuplicated {
-        message: MessageId,
-        copy: MessageId,
-        why: DuplicationReason,
-    },
-    /// The cut of one direction was undone.
-    NetworkMended {
-        from: NodeId,
-        to: NodeId,
-    },
-    /// Some of the data that was not synced survived the crash.
-    UnsyncedSurvived {
-        bytes: u64,
-        /// Changes of names.
-        names: u64,
-        /// Lost bytes that read as zeros, because something behind them survived.
-        zeros: u64,
-    },
-    /// The server's process ended. Its page cache stays.
-    Killed {
-        /// Bytes in the page cache that a crash would remove.
-        unsynced: u64,
-    },
-    BitFlipped {
-        file: String,
-        offset: u64,
-        bit: u8,
-    },
-    FileTorn {
-        file: String,
-        bytes: u64,
-    },
-    FileRemoved {
-        file: String,
-    },
-    DiskWiped {
-        files: u64,
-        bytes: u64,
-    },
-    DiskResized {
-        /// In bytes; `None` if unlimited.
-        capacity: Option<u64>,
-        /// In bytes.
-        used: u64,
-    },
-    DiskSlowed {
-        /// How many times as long as configured a sync takes.
-        factor: u32,
-    },
-    SyncsWillFail {
-        count: u64,
-    },
-    DiskSaved {
-        image: String,
-        files: u64,
-        bytes: u64,
-    },
-    DiskRestored {
-        image: String,
-        /// The server whose disk was copied.
-        of: NodeId,
-        saved_at: Instant,
-    },
-    /// An operator started a new cluster.
-    ClusterRecreated {
-        cluster: ClusterId,
-        /// Servers that stay down and keep their disks.
-        except: Vec<NodeId>,
-    },
-    ModelServiceChanged {
-        mode: ServiceMode,
-    },
-    Paused,
-    Resumed {
-        /// How many inputs waited.
-        waiting: u64,
-    },
-    ServerSlowed {
-        /// Milliseconds for each input; 1 is normal and takes no time.
-        factor: u32,
-    },
-    /// An input arrived at a paused or slow server.
-    InputQueued {
-        /// `None` for an input that is not a message.
-        message: Option<MessageId>,
-        /// How many inputs wait before it.
-        ahead: u64,
-    },
-    MessageDeliveredNow {
-        message: MessageId,
-        /// When it would have arrived.
-        instead_of: Instant,
-    },
-    /// People set the election timers.
-    TimersSet {
-        /// Each server, and when its timer fires in simulated time.
-        timers: Vec<(NodeId, Instant)>,
-    },
-    ForeignSnapshotAdded {
-        covers: Position,
-        cluster: ClusterId,
-    },
-    CalendarSet {
-        /// How far it is ahead of simulated time, in microseconds; negative if behind.
-        offset: i64,
-    },
-    /// In the server's file, for its next start.
-    SettingEdited {
-        name: String,
-        value: String,
-    },
-    /// In the server's file, for its next start.
-    ClusterEdited {
-        cluster: ClusterId,
-        is_mistyped: bool,
-    },
-    /// The server was told that it never ran.
-    Initialized,
-    /// The server runs, and what it does is recorded from here on.
-    RecordingBegins,
-    /// What the server does is not recorded from here on.
-    NotRecorded,
-    RecordingEnds,
-    /// The server has done something else than the real one, so the replay stops.
-    ReplayDiffers {
-        /// In words.
-        input: String,
-        /// Of the real server.
-        release: String,
-    },
-    /// A real server's write to its log.
-    SyncWasSlow {
-        took: Duration,
-    },
-    /// It takes over from a recording.
-    SimulationBegins,
+open! {
+    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+    pub enum SimEventKind {
+        Replica(ReplicaEvent),
+        Client(ClientEvent),
+        Sent {
+            message: MessageId,
+            kind: MessageKind,
+            to: Address,
+        },
+        Delivered {
+            message: MessageId,
+            kind: MessageKind,
+            from: Address,
+            /// The step in which it was sent.
+            sent_step: u64,
+        },
+        MessageLost {
+            message: MessageId,
+            kind: MessageKind,
+            from: Address,
+            to: Address,
+            why: LossReason,
+        },
+        MessageDelayed {
+            message: MessageId,
+            /// Its new time of arrival.
+            until: Instant,
+        },
+        WriteIssued {
+            write: WriteId,
+            /// How many bytes it appends.
+            bytes: u64,
+        },
+        WriteDurable {
+            write: WriteId,
+        },
+        Crashed {
+            lost: LostData,
+        },
+        Started {
+            /// Counts the server's starts, from 1.
+            run: u64,
+        },
+        /// Recovery refused to start.
+        StartFailed {
+            error: StartError,
+        },
+        /// The server stopped itself.
+        Stopped {
+            error: StopError,
+        },
+        AlertRaised {
+            alert: Alert,
+        },
+        AlertCleared {
+            alert: AlertKey,
+            lasted: Duration,
+        },
+        /// Links between servers were cut.
+        NetworkCut {
+            /// Each direction, from and to.
+            cuts: Vec<(NodeId, NodeId)>,
+        },
+        NetworkHealed {
+            /// How many directions had been cut.
+            cuts: u64,
+        },
+        ActionRefused {
+            why: ActionRefusal,
+        },
+        /// The server's clock has another rate from now on.
+        ClockDrifts {
+            /// How much faster than simulated time, in parts per million; negative if slower.
+            ppm: i64,
+        },
+        ClockSet {
+            /// The old reading.
+            from: Instant,
+            /// The new reading.
+            to: Instant,
+        },
+        MessageDuplicated {
+            message: MessageId,
+            copy: MessageId,
+            why: DuplicationReason,
+        },
+        /// The cut of one direction was undone.
+        NetworkMended {
+            from: NodeId,
+            to: NodeId,
+        },
+        /// Some of the data that was not synced survived the crash.
+        UnsyncedSurvived {
+            bytes: u64,
+            /// Changes of names.
+            names: u64,
+            /// Lost bytes that read as zeros, because something behind them survived.
+            zeros: u64,
+        },
+        /// The server's process ended. Its page cache stays.
+        Killed {
+            /// Bytes in the page cache that a crash would remove.
+            unsynced: u64,
+        },
+        BitFlipped {
+            file: String,
+            offset: u64,
+            bit: u8,
+        },
+        FileTorn {
+            file: String,
+            bytes: u64,
+        },
+        FileRemoved {
+            file: String,
+        },
+        DiskWiped {
+            files: u64,
+            bytes: u64,
+        },
+        DiskResized {
+            /// In bytes; `None` if unlimited.
+            capacity: Option<u64>,
+            /// In bytes.
+            used: u64,
+        },
+        DiskSlowed {
+            /// How many times as long as configured a sync takes.
+            factor: u32,
+        },
+        SyncsWillFail {
+            count: u64,
+        },
+        DiskSaved {
+            image: String,
+            files: u64,
+            bytes: u64,
+        },
+        DiskRestored {
+            image: String,
+            /// The server whose disk was copied.
+            of: NodeId,
+            saved_at: Instant,
+        },
+        /// An operator started a new cluster.
+        ClusterRecreated {
+            cluster: ClusterId,
+            /// Servers that stay down and keep their disks.
+            except: Vec<NodeId>,
+        },
+        ModelServiceChanged {
+            mode: ServiceMode,
+        },
+        Paused,
+        Resumed {
+            /// How many inputs waited.
+            waiting: u64,
+        },
+        ServerSlowed {
+            /// Milliseconds for each input; 1 is normal and takes no time.
+            factor: u32,
+        },
+        /// An input arrived at a paused or slow server.
+        InputQueued {
+            /// `None` for an input that is not a message.
+            message: Option<MessageId>,
+            /// How many inputs wait before it.
+            ahead: u64,
+        },
+        MessageDeliveredNow {
+            message: MessageId,
+            /// When it would have arrived.
+            instead_of: Instant,
+        },
+        /// People set the election timers.
+        TimersSet {
+            /// Each server, and when its timer fires in simulated time.
+            timers: Vec<(NodeId, Instant)>,
+        },
+        ForeignSnapshotAdded {
+            covers: Position,
+            cluster: ClusterId,
+        },
+        CalendarSet {
+            /// How far it is ahead of simulated time, in microseconds; negative if behind.
+            offset: i64,
+        },
+        /// In the server's file, for its next start.
+        SettingEdited {
+            name: String,
+            value: String,
+        },
+        /// In the server's file, for its next start.
+        ClusterEdited {
+            cluster: ClusterId,
+            is_mistyped: bool,
+        },
+        /// The server was told that it never ran.
+        Initialized,
+        /// The server runs, and what it does is recorded from here on.
+        RecordingBegins,
+        /// What the server does is not recorded from here on.
+        NotRecorded,
+        RecordingEnds,
+        /// The server has done something else than the real one, so the replay stops.
+        ReplayDiffers {
+            /// In words.
+            input: String,
+            /// Of the real server.
+            release: String,
+        },
+        /// A real server's write to its log.
+        SyncWasSlow {
+            took: Duration,
+        },
+        /// It takes over from a recording.
+        SimulationBegins,
+        [later]
+        /// On a connection of a Redis client.
+        Connection(ConnectionEvent),
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
@@ -333,42 +358,44 @@ pub enum LossReason {
     NotRecorded,
 }
 
-/// Each text says why the action was not done, and what to do instead.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, thiserror::Error)]
-pub enum ActionRefusal {
-    #[error("{node} is already down.")]
-    IsDown { node: NodeId },
-    #[error("{node} is already running.")]
-    IsUp { node: NodeId },
-    #[error("Message {message} has arrived or was not sent yet.")]
-    NotInFlight { message: MessageId },
-    #[error("There is no leader right now.")]
-    NoLeader,
-    #[error("The link from {from} to {to} is not cut.")]
-    NotCut { from: NodeId, to: NodeId },
-    #[error("Crash {node} first. You can't change the files of a running server.")]
-    MustNotRun { node: NodeId },
-    #[error("{node} has no file {file}.")]
-    NoSuchFile { node: NodeId, file: String },
-    #[error("{file} of {node} has only {len} bytes.")]
-    BeyondEnd {
-        node: NodeId,
-        file: String,
-        len: u64,
-    },
-    #[error("There is no disk copy {image}. Save one first.")]
-    NoSuchImage { image: String },
-    #[error("{client} has no open session. Send a write first.")]
-    NoSession { client: ClientId },
-    #[error("{} has no workload.", client.map_or("No client".into(), |client| client.to_string()))]
-    NoWorkload {
-        /// All clients if `None`.
-        client: Option<ClientId>,
-    },
-    #[error("{node} is already paused.")]
-    IsPaused { node: NodeId },
-    #[error("{node} is not paused.")]
-    NotPaused { node: NodeId },
-    #[error("No election timer is running.")]
-    NoTimers,
+open! {
+    /// Each text says why the action was not done, and what to do instead.
+    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, thiserror::Error)]
+    pub enum ActionRefusal {
+        #[error("{node} is already down.")]
+        IsDown { node: NodeId },
+        #[error("{node} is already running.")]
+        IsUp { node: NodeId },
+        #[error("Message {message} has arrived or was not sent yet.")]
+        NotInFlight { message: MessageId },
+        #[error("There is no leader right now.")]
+        NoLeader,
+        #[error("The link from {from} to {to} is not cut.")]
+        NotCut { from: NodeId, to: NodeId },
+        #[error("Crash {node} first. You can't change the files of a running server.")]
+        MustNotRun { node: NodeId },
+        #[error("{node} has no file {file}.")]
+        NoSuchFile { node: NodeId, file: String },
+        #[error("{file} of {node} has only {len} bytes.")]
+        BeyondEnd {
+            node: NodeId,
+            file: String,
+            len: u64,
+        },
+        #[error("There is no disk copy {image}. Save one first.")]
+        NoSuchImage { image: String },
+        #[error("{client} has no open session. Send a write first.")]
+        NoSession { client: ClientId },
+        #[error("{} has no workload.", client.map_or("No client".into(), |client| client.to_string()))]
+        NoWorkload {
+            /// All clients if `None`.
+            client: Option<ClientId>,
+        },
+        #[error("{node} is already paused.")]
+        IsPaused { node: NodeId },
+        #[error("{node} is not paused.")]
+        NotPaused { node: NodeId },
+        #[error("No election timer is running.")]
+        NoTimers,
+    }
 }

@@ -98,7 +98,7 @@ impl<O: Observer> Replay<O> {
 
 impl<O: Observer> Moment<O> {
     fn step(&mut self) -> Option<Step> {
-        let step = self.world.step()?;
+        let step = self.world.take_step()?;
         self.observer.observe(&self.world, &step);
         self.replay_cost += replay_cost(&step);
         Some(step)
@@ -124,13 +124,13 @@ const NEARBY: u64 = 48;
 impl<O: Observer> Timeline<O> {
     #[must_use]
     pub fn new(scenario: Scenario, observer: O) -> Timeline<O> {
-        Timeline::of(World::new(Arc::new(scenario)), observer)
+        Timeline::of(World::of(Arc::new(scenario)), observer)
     }
 
     /// `world` has had no step.
     #[must_use]
     pub fn of(world: World, observer: O) -> Timeline<O> {
-        let opened = world.scenario().actions.len() as u32;
+        let opened = world.current_scenario().actions.len() as u32;
         let present = Moment {
             world,
             observer,
@@ -224,7 +224,7 @@ impl<O: Observer> Timeline<O> {
         let world = self.world();
         let recording = world
             .recording()
-            .filter(|_| world.scenario().actions.is_empty());
+            .filter(|_| world.current_scenario().actions.is_empty());
         recording.map_or(Instant::ZERO + bounds::END, |recording| recording.end())
     }
 
@@ -326,7 +326,7 @@ impl<O: Observer> Timeline<O> {
         let mut moment = self.nearest(number).clone();
         moment
             .world
-            .set_scenario(Arc::clone(self.world().scenario()));
+            .set_scenario(Arc::clone(self.world().current_scenario()));
         moment.world.set_recording(self.world().recording());
         moment
     }
@@ -420,7 +420,7 @@ impl<O: Observer> Timeline<O> {
     /// # Errors
     /// If the action is impossible, or the scenario has too many actions.
     pub fn act(&mut self, action: Action) -> Result<Step, ConfigError> {
-        let mut scenario = Scenario::clone(self.world().scenario());
+        let mut scenario = Scenario::clone(self.world().current_scenario());
         let done = self.world().actions_done();
         let future = scenario.actions.split_off(done);
         let kept = self.ids[done..].iter().copied().zip(future);
@@ -462,7 +462,7 @@ impl<O: Observer> Timeline<O> {
     #[must_use]
     pub fn branch(&self) -> Branch {
         Branch {
-            scenario: Arc::clone(self.world().scenario()),
+            scenario: Arc::clone(self.world().current_scenario()),
             ids: self.ids.clone(),
         }
     }
@@ -504,7 +504,7 @@ impl<O: Observer> Timeline<O> {
     /// The last explored step that both branches share, and the last time at which they surely
     /// agree.
     fn shared_with(&self, branch: &Branch) -> (u64, Instant) {
-        let branch_point = branch_point(self.world().scenario(), &branch.scenario);
+        let branch_point = branch_point(self.world().current_scenario(), &branch.scenario);
         let last = Instant(branch_point.map_or(0, |time| time.0.saturating_sub(1)));
         (self.step_at(last), last)
     }

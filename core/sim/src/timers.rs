@@ -4,7 +4,7 @@
 use super::node::Node;
 use super::step::{ActionRefusal, Place, SimEventKind};
 use super::world::World;
-use flotilla_types::{Duration, Instant, NodeId, sort_by_key};
+use flotilla_types::{Duration, Instant, NodeId};
 
 /// In simulated time.
 struct RunningTimer {
@@ -26,8 +26,8 @@ impl World {
     /// range starts when the newest timer was set, so no timeout is too short.
     pub(super) fn spread_timers(&mut self) {
         let mut running = self.running_timers();
-        sort_by_key(&mut running, |timer| (timer.fires_at, timer.node));
-        let raft = &self.scenario().server.raft;
+        running.sort_by_key(|timer| (timer.fires_at, timer.node));
+        let raft = &self.current_scenario().server.raft;
         let (min, max) = (raft.election_timeout_min, raft.election_timeout_max);
         let newest = running.iter().map(|timer| timer.set_at).max();
         let first = newest.unwrap_or_default() + min;

@@ -1,6 +1,6 @@
 //! The world: servers with their disks, the network, the clients, and the order of all events.
 //!
-//! This is a discrete-event simulation: [`World::step`] handles the earliest event that is due.
+//! This is a discrete-event simulation: [`World::take_step`] handles the earliest event that is due.
 //! Nothing happens between steps, so skipping simulated time costs nothing. All randomness comes
 //! from the scenario's seed. Each link, disk, client and server has a random stream of its own.
 //!
@@ -26,8 +26,10 @@ use super::scenario::{Scenario, TimedAction};
 use super::service::{ModelService, ServiceMode};
 use super::step::{Cause, DuplicationReason, LossReason, Place, SimEvent, SimEventKind, Step};
 use flotilla_cache::Execution;
-use flotilla_replica::{ClientId, DiskQueue, Input, Replica, Write};
+use flotilla_replica::internal::Input;
+use flotilla_replica::{ClientId, DiskQueue, Replica, Write};
 use flotilla_storage::DiskOp;
+use flotilla_types::internal::Convertible;
 use flotilla_types::{ClusterId, Fingerprint, Instant, NodeId, Rng, SmallMap};
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
@@ -36,7 +38,7 @@ use std::sync::Arc;
 /// original does.
 #[derive(Clone, Debug)]
 pub struct World {
-    scenario: Arc<Scenario>,
+    pub(super) scenario: Convertible<Arc<Scenario>>,
     pub(super) config: Arc<flotilla_replica::Config>,
     now: Instant,
     steps: u64,
@@ -48,6 +50,7 @@ pub struct World {
     pub(super) clients: Vec<Client>,
     /// The clients that have had a connection.
     pub(super) served: SmallMap<ClientId, Arc<Served>>,
+    /// What they did in the latest step.
     pub(super) connection_events: Vec<ConnectionEvent>,
     service: ModelService,
     hit_history: HitHistory,
@@ -96,7 +99,8 @@ enum Next {
 impl World {
     /// All servers are about to start with empty disks.
     #[must_use]
-    pub fn new(scenario: Arc<Scenario>) -> World {
+    #[doc(hidden)]
+    pub fn of(scenario: Arc<Scenario>) -> World {
         let seed = scenario.seed;
         let stream = |purpose: &str, id: u32| Rng::new(Fingerprint::of(&(seed, purpose, id)));
         let disk = &scenario.disk;
@@ -136,7 +140,7 @@ impl World {
             hides_bugs: false,
             events: Vec::new(),
             playback: None,
-            scenario,
+            scenario: Convertible::new(scenario),
         };
         for id in 1..=world.scenario.nodes {
             world.schedule(Instant::ZERO, Due::Boot(NodeId(id)));
@@ -145,11 +149,12 @@ impl World {
     }
 
     /// Handles the earliest event that is due. `None` if nothing is left to happen.
-    pub fn step(&mut self) -> Option<Step> {
+    #[doc(hidden)]
+    pub fn take_step(&mut self) -> Option<Step> {
         self.step_before(None)
     }
 
-    /// Like `step`, but returns `None` if the next event is at or after `limit`.
+    /// Like `take_step`, but returns `None` if the next event is at or after `limit`.
     pub(super) fn step_before(&mut self, limit: Option<Instant>) -> Option<Step> {
         let (time, next) = self.next()?;
         if limit.is_some_and(|limit| limit <= time) {
@@ -163,6 +168,11 @@ impl World {
         self.follow_servers();
         self.serve_connections();
         self.update_alerts(time);
+        let traffic = self.connection_events.iter().map(|event| SimEvent {
+            place: Place::Client(event.client),
+            kind: SimEventKind::Connection(event.clone()),
+        });
+        self.events.extend(traffic);
         let events = std::mem::take(&mut self.events);
         let mut step = Step {
             number: self.steps,
@@ -170,10 +180,8 @@ impl World {
             cause,
             events,
         };
-        step.hash(&mut self.fingerprint);
-        for event in &self.connection_events {
-            event.hash(&mut self.fingerprint);
-        }
+        #[allow(deprecated)]
+        crate::released::add_to_fingerprint(&step, &mut self.fingerprint);
         if self.hides_bugs {
             step.events.retain(|event| !event.names_a_bug());
         }
@@ -304,18 +312,22 @@ impl World {
         self.record(Place::Model, SimEventKind::ModelServiceChanged { mode });
     }
 
-    pub(super) fn count_event(&mut self, id: NodeId, event: &flotilla_replica::Event) {
+    pub(super) fn count_event(&mut self, id: NodeId, event: &flotilla_replica::internal::Event) {
         match event {
-            flotilla_replica::Event::Raft(flotilla_raft::Event::BecameLeader { term, .. }) => {
+            flotilla_replica::internal::Event::Raft(
+                flotilla_raft::internal::Event::BecameLeader { term, .. },
+            ) => {
                 self.leader_terms.insert(self.recreations, term.0);
             }
-            flotilla_replica::Event::Raft(flotilla_raft::Event::SnapshotInstalled { .. }) => {
+            flotilla_replica::internal::Event::Raft(
+                flotilla_raft::internal::Event::SnapshotInstalled { .. },
+            ) => {
                 self.node_mut(id).snapshots_installed += 1;
             }
-            flotilla_replica::Event::Raft(flotilla_raft::Event::LeaseRead { .. }) => {
-                self.lease_reads += 1
-            }
-            flotilla_replica::Event::Applied {
+            flotilla_replica::internal::Event::Raft(
+                flotilla_raft::internal::Event::LeaseRead { .. },
+            ) => self.lease_reads += 1,
+            flotilla_replica::internal::Event::Applied {
                 index,
                 taken: Execution::Duplicate,
                 ..
@@ -592,7 +604,8 @@ impl World {
 /// Read access.
 impl World {
     #[must_use]
-    pub fn scenario(&self) -> &Arc<Scenario> {
+    #[doc(hidden)]
+    pub fn current_scenario(&self) -> &Arc<Scenario> {
         &self.scenario
     }
 
@@ -600,15 +613,15 @@ impl World {
     pub(super) fn set_scenario(&mut self, scenario: Arc<Scenario>) {
         // Servers get their settings when the world is made. Branches that differ in them share no step.
         if self.steps() == 0 && scenario.server != self.scenario.server {
-            *self = World::new(scenario);
+            *self = World::of(scenario);
         } else {
-            self.scenario = scenario;
+            *self.scenario = scenario;
         }
     }
 
     /// Adds an action behind those of its time. That time must not have passed.
     pub(super) fn add_action(&mut self, action: TimedAction) {
-        let actions = &mut Arc::make_mut(&mut self.scenario).actions;
+        let actions = &mut Arc::make_mut(&mut *self.scenario).actions;
         let later = actions[self.next_action..]
             .iter()
             .rev()
@@ -619,7 +632,7 @@ impl World {
     /// Discards the actions that are done. The future of the run does not change.
     pub(super) fn discard_past(&mut self) {
         let done = std::mem::take(&mut self.next_action);
-        Arc::make_mut(&mut self.scenario).actions.drain(..done);
+        Arc::make_mut(&mut *self.scenario).actions.drain(..done);
     }
 
     #[must_use]

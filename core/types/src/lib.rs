@@ -9,6 +9,9 @@ mod fingerprint;
 mod ids;
 mod level;
 mod mutants;
+mod open;
+#[cfg_attr(not(test), deprecated = "working code uses the open types")]
+#[allow(deprecated)]
 mod released;
 mod rng;
 mod rope;
@@ -23,11 +26,18 @@ pub use error::{ConfigError, check_range, nearest};
 pub use fingerprint::Fingerprint;
 pub use ids::{Address, ClusterId, Incarnation, Index, NodeId, Position, Term};
 pub use level::Level;
-pub use mutants::{KnownBug, Mutant, Mutants, Subject};
-pub use released::sort_by_key;
+pub use mutants::{KnownBug, Mutants, Subject};
+#[allow(deprecated)]
+pub use released::{Mutant, sort_by_key};
 pub use rng::Rng;
 pub use rope::Rope;
 pub use rules::{Expression, ExpressionError, RuleKind, Rules};
 pub use settings::prose;
 pub use settings::{Setting, SettingKind, SettingValue, Settings};
 pub use time::{CalendarTime, Duration, DurationError, Instant, LogTime, earlier};
+
+/// For the other crates of this workspace. It is outside the promise of compatibility.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::open::{Convert, Convertible, convert_all, field};
+}

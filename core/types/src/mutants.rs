@@ -20,37 +20,16 @@ pub enum Subject {
 }
 
 /// For each known bug: its subject, its name in scenario files, what a server does wrong, and a
-/// source. Those before `[later]` are also cases of the closed [`Mutant`].
+/// source.
 macro_rules! known_bugs {
-    (
-        $($bug:ident: $subject:ident, $name:literal, $description:literal, $source:literal;)+
-        [later] $($later:tt)*
-    ) => {
-        /// The known bugs that release 0.2.0 has, which events can name. [`KnownBug`] has all.
-        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
-        #[serde(rename_all = "kebab-case")]
-        pub enum Mutant {
-            $(#[doc = $description] $bug,)+
-        }
-
-        impl Mutant {
-            pub const ALL: &[Mutant] = &[$(Mutant::$bug),+];
-        }
-
-        impl From<Mutant> for KnownBug {
-            #[inline]
-            fn from(mutant: Mutant) -> KnownBug {
-                match mutant { $(Mutant::$bug => KnownBug::$bug,)+ }
+    ($($([$later:ident])? $bug:ident: $subject:ident, $name:literal, $description:literal, $source:literal;)+) => {
+        crate::open! {
+            #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+            #[serde(rename_all = "kebab-case")]
+            #[non_exhaustive]
+            pub enum KnownBug {
+                $($([$later])? #[doc = $description] $bug,)+
             }
-        }
-
-        known_bugs! { $($bug: $subject, $name, $description, $source;)+ $($later)* }
-    };
-    ($($bug:ident: $subject:ident, $name:literal, $description:literal, $source:literal;)+) => {
-        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-        #[non_exhaustive]
-        pub enum KnownBug {
-            $(#[doc = $description] $bug,)+
         }
 
         impl KnownBug {
@@ -225,36 +204,6 @@ impl KnownBug {
     pub fn named(name: &str) -> Option<KnownBug> {
         KnownBug::ALL.iter().copied().find(|bug| bug.name() == name)
     }
-
-    /// Whether an event names it when it acts. The events for that are closed, and hold a [`Mutant`].
-    #[must_use]
-    pub fn has_events(self) -> bool {
-        Mutant::ALL.iter().any(|mutant| self == (*mutant).into())
-    }
-}
-
-impl Mutant {
-    /// Its name in scenario files.
-    #[must_use]
-    pub fn name(self) -> &'static str {
-        KnownBug::from(self).name()
-    }
-
-    #[must_use]
-    pub fn subject(self) -> Subject {
-        KnownBug::from(self).subject()
-    }
-
-    #[must_use]
-    pub fn description(self) -> &'static str {
-        KnownBug::from(self).description()
-    }
-
-    /// Where it happened, or who warns of it.
-    #[must_use]
-    pub fn source(self) -> &'static str {
-        KnownBug::from(self).source()
-    }
 }
 
 /// The known bugs that are switched on, and the rules that a reader has replaced.
@@ -349,30 +298,16 @@ impl Mutants {
         false
     }
 
-    #[must_use]
-    #[inline]
-    pub fn has(self, mutant: Mutant) -> bool {
-        self.is_on(mutant.into())
-    }
-
     /// The known bugs that are on.
     pub fn bugs(self) -> impl Iterator<Item = KnownBug> {
         let all = KnownBug::ALL.iter().copied();
         all.filter(move |bug| self.is_on(*bug))
     }
-
-    /// The part of [`Mutants::bugs`] that release 0.2.0 has.
-    pub fn iter(self) -> impl Iterator<Item = Mutant> {
-        Mutant::ALL
-            .iter()
-            .copied()
-            .filter(move |mutant| self.has(*mutant))
-    }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{KnownBug, Mutant, Mutants};
+    use super::{KnownBug, Mutants};
 
     #[test]
     fn an_unknown_name_is_rejected_with_the_known_ones() {
@@ -385,22 +320,9 @@ mod tests {
     fn named_bugs_are_switched_on_if_built_in() {
         let names: Vec<String> = KnownBug::ALL.iter().map(|m| m.name().into()).collect();
         match Mutants::named(&names) {
-            Ok(mutants) => {
-                assert!(mutants.bugs().eq(KnownBug::ALL.iter().copied()));
-                assert!(mutants.iter().eq(Mutant::ALL.iter().copied()));
-            }
+            Ok(mutants) => assert!(mutants.bugs().eq(KnownBug::ALL.iter().copied())),
             Err(error) => assert!(error.to_string().contains("feature"), "{error}"),
         }
         assert_eq!(Mutants::default().bugs().count(), 0);
-    }
-
-    /// The number is the bug's bit, which fingerprints contain.
-    #[test]
-    fn a_released_bug_has_the_same_number_in_both_lists() {
-        for &mutant in Mutant::ALL {
-            assert_eq!(KnownBug::from(mutant) as u64, mutant as u64);
-        }
-        let with_events = KnownBug::ALL.iter().filter(|bug| bug.has_events());
-        assert_eq!((Mutant::ALL.len(), with_events.count()), (41, 41));
     }
 }

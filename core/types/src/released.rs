@@ -1,5 +1,63 @@
 //! What only callers of earlier releases need.
 
+use crate::internal::Convert;
+use crate::mutants::{self, KnownBug, Mutants, Subject};
+use serde::Serialize;
+
+crate::released! {
+    /// The known bugs that release 0.2.0 has. [`KnownBug`] has all.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, strum::VariantArray)]
+    #[serde(rename_all = "kebab-case")]
+    pub enum Mutant from mutants::KnownBug;
+}
+
+impl Mutant {
+    pub const ALL: &[Mutant] = <Mutant as strum::VariantArray>::VARIANTS;
+
+    /// Its name in scenario files.
+    #[must_use]
+    pub fn name(self) -> &'static str {
+        KnownBug::from(self).name()
+    }
+
+    #[must_use]
+    pub fn subject(self) -> Subject {
+        KnownBug::from(self).subject()
+    }
+
+    #[must_use]
+    pub fn description(self) -> &'static str {
+        KnownBug::from(self).description()
+    }
+
+    /// Where it happened, or who warns of it.
+    #[must_use]
+    pub fn source(self) -> &'static str {
+        KnownBug::from(self).source()
+    }
+}
+
+impl KnownBug {
+    /// Whether the released events, which hold a [`Mutant`], name it when it acts.
+    #[must_use]
+    pub fn has_events(self) -> bool {
+        Convert::<Mutant>::convert(self).is_some()
+    }
+}
+
+impl Mutants {
+    #[must_use]
+    #[inline]
+    pub fn has(self, mutant: Mutant) -> bool {
+        self.is_on(mutant.into())
+    }
+
+    /// The part of [`Mutants::bugs`] that release 0.2.0 has.
+    pub fn iter(self) -> impl Iterator<Item = Mutant> {
+        self.bugs().filter_map(Convert::convert)
+    }
+}
+
 /// The same as [`slice::sort_by_key`]: items with equal keys keep their order.
 pub fn sort_by_key<T, K: Ord>(items: &mut [T], key: impl Fn(&T) -> K) {
     items.sort_by_key(key);

@@ -3,7 +3,8 @@
 use super::causes::{self, RunObserver, SentMessage};
 use super::model::{ExportView, MessageKind, Rule, Weight};
 use super::session::views;
-use flotilla_sim::{MessageId, SimEventKind, Timeline};
+use flotilla_sim::MessageId;
+use flotilla_sim::internal::{SimEventKind, Timeline};
 use flotilla_types::SmallSet;
 use serde::Serialize;
 
@@ -120,7 +121,7 @@ fn message_of(what: &SimEventKind) -> Option<MessageId> {
 mod tests {
     use super::{MAX_EVENTS, json_lines};
     use crate::causes::RunObserver;
-    use flotilla_sim::{Scenario, SimEvent, SimEventKind, Timeline};
+    use flotilla_sim::internal::{Scenario, SimEvent, SimEventKind, Timeline};
     use flotilla_types::Instant;
     use std::collections::BTreeSet;
 

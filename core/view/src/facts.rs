@@ -3,7 +3,8 @@
 use super::model::Facts;
 use flotilla_cache::{Answer, text};
 use flotilla_redis::Value;
-use flotilla_sim::{ClientEvent, OperationResult, SimEventKind};
+use flotilla_sim::internal::SimEventKind;
+use flotilla_sim::{ClientEvent, OperationResult};
 
 pub(super) fn of(what: &SimEventKind) -> Option<Facts> {
     match what {

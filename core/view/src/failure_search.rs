@@ -9,10 +9,10 @@ use super::model::{
 };
 use super::session::checks::violation;
 use flotilla_check::Checker;
-use flotilla_check::failure_search::{
-    CheckedRun, Counts, Coverage, CoverageMark, Failure, Shrinking, Verdict,
-};
-use flotilla_sim::{Observer, RunMode, Scenario, ScenarioError, World, bounds};
+use flotilla_check::failure_search::{CheckedRun, Counts, Coverage, CoverageMark};
+use flotilla_check::internal::failure_search::{Failure, Shrinking, Verdict};
+use flotilla_sim::internal::{Observer, Scenario};
+use flotilla_sim::{RunMode, ScenarioError, World, bounds};
 use flotilla_types::{ConfigError, Instant, KnownBug, Mutants, Subject};
 use std::sync::Arc;
 
@@ -154,7 +154,7 @@ impl FailureSearch {
             .run
             .take()
             .unwrap_or_else(|| CheckedRun::in_mode(mode, seed, mutants));
-        let verdict = run.run(max_steps);
+        let verdict = run.take_steps(max_steps);
         let (steps, now) = (run.world().steps(), run.world().now());
         report.steps += steps - self.reported.0;
         report.simulated += now.since(self.reported.1).as_micros();
@@ -167,7 +167,7 @@ impl FailureSearch {
         report.undecided += run.checker().undecided();
         coverage.add(run.coverage());
         if let Verdict::Failed(failure) = verdict {
-            let scenario = Scenario::clone(run.world().scenario());
+            let scenario = Scenario::clone(run.world().current_scenario());
             report.found = Some(failure_view((mode, seed), &failure, scenario));
         }
         self.reported = (0, Instant::ZERO);
@@ -205,7 +205,7 @@ fn failure_view(
         description,
         step: failure.step(),
         time: failure.time().map(|time| time.0),
-        size: size(Counts::of(&scenario)),
+        size: size(Counts::count(&scenario)),
         toml: scenario.to_toml(),
     }
 }
@@ -229,13 +229,13 @@ pub fn shrink(
 ) -> Result<ShrunkView, ScenarioError> {
     let scenario = Scenario::parse(&whole.toml)?;
     let mode = named(&whole.mode).map_err(ScenarioError::Impossible)?;
-    let before = size(Counts::of(&scenario));
+    let before = size(Counts::count(&scenario));
     let (mut runs, mut best) = (0, before);
     let fails = |candidate: &Scenario| {
         let failed = failure(candidate, mode).filter(|failure| failure.name() == whole.check);
         runs += 1;
         if failed.is_some() {
-            best = size(Counts::of(candidate));
+            best = size(Counts::count(candidate));
         }
         report(ShrinkView { runs, size: best });
         failed.map(|failed| failed.time().unwrap_or(candidate.end))
@@ -261,7 +261,7 @@ pub fn shrink(
 }
 
 fn failure(scenario: &Scenario, mode: RunMode) -> Option<Failure> {
-    match CheckedRun::replay_in_mode(scenario.clone(), Some(mode)).finish() {
+    match CheckedRun::of_scenario(scenario.clone(), Some(mode)).run_to_end() {
         Verdict::Failed(failure) => Some(failure),
         Verdict::Passed => None,
     }
@@ -280,19 +280,19 @@ impl ScenarioRun {
     pub fn new(toml: &str) -> Result<ScenarioRun, ScenarioError> {
         let scenario = Scenario::parse(toml)?;
         Ok(ScenarioRun {
-            world: World::new(Arc::new(scenario)),
+            world: World::of(Arc::new(scenario)),
             checker: Checker::default(),
         })
     }
 
     /// Simulates at most `steps` steps.
     pub fn work(&mut self, steps: u64) -> ScenarioRunReport {
-        let end = self.world.scenario().end;
+        let end = self.world.current_scenario().end;
         let mut over = false;
         for _ in 0..steps {
             over |= self.world.next_time().is_none_or(|next| next > end);
-            over |= !self.checker.violations().is_empty();
-            let step = (!over).then(|| self.world.step()).flatten();
+            over |= !self.checker.failed().is_empty();
+            let step = (!over).then(|| self.world.take_step()).flatten();
             let Some(step) = step else {
                 break;
             };
@@ -302,7 +302,7 @@ impl ScenarioRun {
             time: self.world.now().0,
             end: end.0,
             over,
-            broken: self.checker.violations().front().map(violation),
+            broken: self.checker.failed().front().map(violation),
         }
     }
 }
@@ -311,8 +311,10 @@ impl ScenarioRun {
 mod tests {
     use super::{FailureSearch, ScenarioRun, Shard, failure_view, shrink};
     use crate::{FailureView, Session};
-    use flotilla_check::failure_search::{CheckedRun, Failure};
-    use flotilla_sim::{RunMode, Scenario};
+    use flotilla_check::failure_search::CheckedRun;
+    use flotilla_check::internal::failure_search::Failure;
+    use flotilla_sim::RunMode;
+    use flotilla_sim::internal::Scenario;
     use flotilla_types::{Instant, Mutants};
 
     const ONLY: Shard = Shard { index: 0, count: 1 };
@@ -397,7 +399,7 @@ mod tests {
     fn a_wrong_reply_is_told_with_its_check_and_its_run_opens() {
         for mode in [RunMode::Shipped, RunMode::ShippedCalm] {
             let run = CheckedRun::in_mode(mode, 1, Mutants::default());
-            let scenario = Scenario::clone(run.world().scenario());
+            let scenario = Scenario::clone(run.world().current_scenario());
             let failure = Failure::Wrong {
                 name: "Jobs",
                 at: Instant(2_000_000),
@@ -413,7 +415,7 @@ mod tests {
 
             let mut session = Session::parse(&found.toml).expect("it can be read");
             session.run_until(Instant(2_000_000), u64::MAX);
-            let mut searched = Session::new(scenario);
+            let mut searched = Session::of(scenario);
             searched.run_until(Instant(2_000_000), u64::MAX);
             assert_eq!(session.fingerprint(), searched.fingerprint());
             assert!(session.has_applications());

@@ -7,10 +7,12 @@
 pub(crate) mod commands;
 mod records;
 
-use flotilla_cache::{Command, Sequence, SessionId};
-use flotilla_raft::Event as RaftEvent;
-use flotilla_replica::Event;
-use flotilla_sim::{Place, SimEventKind, Step, World};
+use flotilla_cache::internal::LogCommand;
+use flotilla_cache::{Sequence, SessionId};
+use flotilla_raft::internal::Event as RaftEvent;
+use flotilla_replica::internal::Event;
+use flotilla_sim::internal::{SimEventKind, Step};
+use flotilla_sim::{Place, World};
 use flotilla_types::{Index, Instant, NodeId, SmallMap};
 pub(crate) use records::{Reader, Record, What};
 
@@ -62,7 +64,7 @@ impl Journal {
                 index,
                 by_snapshot: command.is_none(),
                 request: match command {
-                    Some(Command::Apply(it)) => Some((it.session, it.sequence)),
+                    Some(LogCommand::Apply(it)) => Some((it.session, it.sequence)),
                     _ => None,
                 },
             };

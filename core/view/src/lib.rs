@@ -32,6 +32,8 @@ mod messages;
 mod metrics;
 mod model;
 mod recovery;
+#[cfg_attr(not(test), deprecated = "working code uses the open types")]
+#[allow(deprecated)]
 mod released;
 mod rules;
 mod saved;
@@ -43,15 +45,25 @@ mod stage;
 mod summary;
 
 pub use diagram::WindowQuery;
-pub use explain::{CAPTION_WORDS, Explanation, explain};
+pub use explain::{CAPTION_WORDS, Explanation};
 pub use failure_search::{FailureSearch, ScenarioRun, Shard, coverage, modes, mutants, shrink};
 pub use model::*;
+#[allow(deprecated)]
 pub use released::inspection::{
     FileCheck, Found, Inspection, Owner, Part, Recovery, SegmentPart, SnapshotPart, inspect,
 };
+#[allow(deprecated)]
+pub use released::{explain, sends_command};
 pub use rules::{RuleSearch, rule_error, rule_infos};
 pub use session::checks::checks;
 pub use session::exercise::goals;
 pub use session::prompt::{command_words, redis_commands};
 pub use session::transcript::{can_send, real_server_commands};
-pub use session::{EventFilter, Look, Session, Stops, sends_command};
+pub use session::{EventFilter, Look, Session, Stops};
+
+/// For the other crates of this workspace. It is outside the promise of compatibility.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::explain::explain;
+    pub use crate::session::sends_command;
+}

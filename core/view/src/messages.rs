@@ -7,7 +7,8 @@ use super::model::{Field, MessageDetail, MessageKind, MessageView};
 use flotilla_cache::Command;
 use flotilla_raft::{AppendOutcome, Message, SnapshotOutcome};
 use flotilla_replica::{Consistency, Outcome, RequestBody, Scored};
-use flotilla_sim::{InFlight, MessageId, Payload, SimEventKind, Step, World};
+use flotilla_sim::internal::{SimEventKind, Step};
+use flotilla_sim::{InFlight, MessageId, Payload, World};
 use std::sync::Arc;
 
 pub(super) fn message(world: &World, message: &InFlight, kind: MessageKind) -> MessageView {
@@ -138,7 +139,7 @@ pub(super) fn message_detail(world: &World, sent: &InFlight, kind: MessageKind) 
         Payload::Peer(envelope) => peer_detail(sent, &envelope.message),
         Payload::Request(request) => {
             let what = match &request.body {
-                RequestBody::Command(command) => command_text(command),
+                RequestBody::Command(command) => command_text(&command.clone().into()),
                 RequestBody::Read { query, consistency } => {
                     let how = match consistency {
                         Consistency::Quorum => "",

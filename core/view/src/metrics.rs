@@ -1,24 +1,21 @@
 //! A server's metrics and alerts as rows: names, values, units and hints.
 
-use super::explain::alerts::{explain, title};
+use super::explain::alerts::explain;
 use super::model::{AlertView, MetricGroup, MetricRow};
 use flotilla_replica::Metrics;
 use flotilla_replica::metric::{GROUPS, Metric, OF_FOLLOWER, Value};
 use flotilla_sim::Node;
-use flotilla_types::sort_by_key;
 
 /// Worst first.
 pub(super) fn alerts(node: &Node) -> Vec<AlertView> {
-    let mut raised: Vec<_> = node.alerts().iter().collect();
-    sort_by_key(&mut raised, |raised| {
-        core::cmp::Reverse(raised.alert.key().kind.severity())
-    });
-    let view = |raised: &flotilla_sim::RaisedAlert| {
+    let mut raised: Vec<_> = node.raised_alerts().iter().collect();
+    raised.sort_by_key(|raised| core::cmp::Reverse(raised.alert.key().kind.severity()));
+    let view = |raised: &flotilla_sim::internal::RaisedAlert| {
         let key = raised.alert.key();
         let (caption, reason) = explain(node.id(), &raised.alert);
         AlertView {
             name: key.kind.name().into(),
-            title: title(key.kind).into(),
+            title: key.kind.title().into(),
             follower: key.follower.map(|id| id.0),
             severity: key.kind.severity(),
             since: raised.at.0,

@@ -5,19 +5,23 @@
 
 use super::explain::explain;
 use core::fmt::Display;
-use flotilla_replica::Event;
-use flotilla_sim::{SimEvent, SimEventKind};
+use flotilla_replica::internal::Event;
+use flotilla_sim::internal::{SimEvent, SimEventKind};
 use flotilla_types::{ClusterId, Duration};
 use serde::Serialize;
 use serde::de::value::Error;
 use serde::ser::{self, Serializer};
+
+#[allow(deprecated)]
+pub use crate::released::event;
 
 /// Longer texts are cut, in characters.
 const TEXT: usize = 40;
 
 /// Where something happened, its kind, and its fields.
 #[must_use]
-pub fn event(sim_event: &SimEvent) -> String {
+#[doc(hidden)]
+pub fn line(sim_event: &SimEvent) -> String {
     let fields = match &sim_event.kind {
         SimEventKind::Replica(Event::Raft(event)) => fields(event),
         SimEventKind::Replica(Event::Recovery(finding)) => fields(finding),
@@ -317,13 +321,13 @@ impl ser::SerializeMap for Parts<'_> {
 
 #[cfg(test)]
 mod tests {
-    use super::{event, fields};
+    use super::fields;
     use flotilla_cache::SessionId;
     use flotilla_raft::{CampaignReason, CommitReason, VoteRefusal};
-    use flotilla_replica::{ClientId, Event};
-    use flotilla_sim::{
-        ClientEvent, LostData, MessageId, Operation, Place, SimEvent, SimEventKind,
-    };
+    use flotilla_replica::ClientId;
+    use flotilla_replica::internal::Event;
+    use flotilla_sim::internal::{SimEvent, SimEventKind};
+    use flotilla_sim::{ClientEvent, LostData, MessageId, Operation, Place};
     use flotilla_types::{Address, Duration, Incarnation, Index, Instant, NodeId, Position, Term};
     use std::sync::Arc;
 
@@ -336,14 +340,14 @@ mod tests {
         let waited = Duration::millis(150);
         let table = [
             (
-                raft(flotilla_raft::Event::BecameCandidate {
+                raft(flotilla_raft::internal::Event::BecameCandidate {
                     term: Term(2),
                     why: CampaignReason::NoLeader { waited },
                 }),
                 "n1 candidate term=2 why=no-leader(waited=150ms)",
             ),
             (
-                raft(flotilla_raft::Event::BecameLeader {
+                raft(flotilla_raft::internal::Event::BecameLeader {
                     term: Term(2),
                     votes: vec![NodeId(1), NodeId(3)],
                     needed: 2,
@@ -351,7 +355,7 @@ mod tests {
                 "n1 leader term=2 votes=(n1 n3) needed=2",
             ),
             (
-                raft(flotilla_raft::Event::VoteRefused {
+                raft(flotilla_raft::internal::Event::VoteRefused {
                     candidate: NodeId(2),
                     why: VoteRefusal::LogBehind {
                         candidate_last: at(1, 3),
@@ -361,7 +365,7 @@ mod tests {
                 "n1 vote-refused candidate=n2 why=log-behind(candidate-last=3@t1 own-last=13@t2)",
             ),
             (
-                raft(flotilla_raft::Event::CommitAdvanced {
+                raft(flotilla_raft::internal::Event::CommitAdvanced {
                     from: Index(3),
                     to: Index(4),
                     why: CommitReason::Quorum {
@@ -373,7 +377,7 @@ mod tests {
                 "n1 committed from=3 to=4 why=quorum(matched=(n1:4 n2:4) needed=2)",
             ),
             (
-                raft(flotilla_raft::Event::FormerIncarnationRefused {
+                raft(flotilla_raft::internal::Event::FormerIncarnationRefused {
                     from: Address::from(NodeId(2)),
                     known: Incarnation(3),
                 }),
@@ -410,7 +414,7 @@ mod tests {
             ),
         ];
         for ((place, what), line) in table {
-            assert_eq!(event(&SimEvent { place, kind: what }), line);
+            assert_eq!(super::line(&SimEvent { place, kind: what }), line);
         }
     }
 

@@ -5,9 +5,41 @@ pub(crate) mod inspection;
 use crate::journal::What;
 use crate::model::{CacheEntryView, CommandView};
 use crate::session::{Session, Stops, redis_keys};
-use flotilla_types::Instant;
+use crate::{Explanation, internal as open};
+use flotilla_sim::{Action, Scenario, SimEvent, Step};
+use flotilla_types::{ConfigError, Instant};
+
+#[must_use]
+pub fn explain(sim_event: &SimEvent) -> Explanation {
+    open::explain(&sim_event.clone().into())
+}
+
+/// Whether a client sends a Redis command to the cluster in this step.
+#[must_use]
+pub fn sends_command(step: &Step) -> bool {
+    open::sends_command(&step.clone().into())
+}
+
+/// Where something happened, its kind, and its fields.
+#[must_use]
+pub fn event(sim_event: &SimEvent) -> String {
+    crate::record::line(&sim_event.clone().into())
+}
 
 impl Session {
+    #[must_use]
+    pub fn new(scenario: Scenario) -> Session {
+        Session::of(scenario.into())
+    }
+
+    /// Carries out an action at the moment shown. Returns why it was refused, if it was.
+    ///
+    /// # Errors
+    /// If the action is impossible, or the scenario has too many actions.
+    pub fn act(&mut self, action: Action) -> Result<Option<String>, ConfigError> {
+        self.carry_out(action.into())
+    }
+
     /// The newest Redis commands on a key, at most `max`.
     #[must_use]
     pub fn commands_on(&self, key: &str, max: usize) -> Vec<CommandView> {

@@ -4,9 +4,11 @@ use super::explain::rules::{decision, values};
 use super::model::{
     RuleDecisionView, RuleDifference, RuleError, RuleFailureView, RuleInfo, RuleReport,
 };
-use flotilla_check::{Check, Counterexample, Decided, RuleFailure, RuleTest, RuleVerdict};
+use flotilla_check::Decided;
+use flotilla_check::internal::{Check, Counterexample, RuleFailure, RuleTest, RuleVerdict};
 use flotilla_raft::RuleQuestion;
-use flotilla_sim::{Expect, Scenario};
+use flotilla_sim::Expect;
+use flotilla_sim::internal::Scenario;
 use flotilla_types::{ConfigError, Duration, Expression, Mutants, RuleKind, Rules};
 
 #[must_use]
@@ -228,7 +230,8 @@ mod tests {
             ("[rules]\nvote = 1", "`vote` is 1"),
             ("rules = \"true\"", "must be a table"),
         ] {
-            let error = flotilla_sim::Scenario::parse(&format!("{FILE}{table}")).expect_err(table);
+            let error = flotilla_sim::internal::Scenario::parse(&format!("{FILE}{table}"))
+                .expect_err(table);
             assert!(error.to_string().contains(part), "{error}");
         }
     }

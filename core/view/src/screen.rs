@@ -10,7 +10,7 @@ use super::model::{
     TimerView, VotesView,
 };
 use super::{cache, disk, messages, metrics};
-use flotilla_cache::StampedCommand;
+use flotilla_cache::internal::StampedCommand;
 use flotilla_raft::{Payload as EntryPayload, Progress, ProgressState, Raft, Role, Standing};
 use flotilla_replica::{Replica, RoleKind};
 use flotilla_sim::{Client, Clock, Node, Status, StoredState, World};
@@ -327,7 +327,8 @@ fn log(replica: &Replica) -> (Vec<EntryView>, u64) {
 #[cfg(test)]
 mod tests {
     use crate::{NodeStatus, NodeView};
-    use flotilla_sim::{Scenario, World};
+    use flotilla_sim::World;
+    use flotilla_sim::internal::Scenario;
     use flotilla_types::Instant;
     use std::sync::Arc;
 
@@ -347,7 +348,7 @@ mod tests {
             .next_time()
             .is_some_and(|next| next <= Instant(ms * 1_000))
         {
-            world.step();
+            world.take_step();
         }
         let view = super::node(&world.nodes()[0]);
         let NodeView {
@@ -369,7 +370,7 @@ mod tests {
     #[test]
     fn a_server_that_is_down_shows_what_its_disk_has() {
         let scenario = Scenario::parse(SCENARIO).expect("a scenario");
-        let mut world = World::new(Arc::new(scenario));
+        let mut world = World::of(Arc::new(scenario));
         let (running, log_in_memory, terms) = log(&mut world, 2_900);
         assert_eq!(log_in_memory, [1, 1, 4, 1, 4, 4]);
         // The commit index is stored with the next write.

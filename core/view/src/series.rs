@@ -12,7 +12,8 @@ pub(super) use compare::compare;
 
 use super::model::SeriesView;
 use flotilla_replica::{Replica, WriteId};
-use flotilla_sim::{Address, ClientEvent, Node, Place, SimEventKind, Step, World};
+use flotilla_sim::internal::{SimEventKind, Step};
+use flotilla_sim::{Address, ClientEvent, Node, Place, World};
 use flotilla_types::{Duration, Instant, List, NodeId};
 use std::iter::Sum;
 use std::sync::Arc;
@@ -73,7 +74,7 @@ struct State {
 impl Series {
     pub fn observe(&mut self, world: &World, step: &Step) {
         if self.span == Duration::ZERO {
-            let wanted = world.scenario().end.0 / SPANS as u64;
+            let wanted = world.current_scenario().end.0 / SPANS as u64;
             self.span = Duration::micros(wanted).max(MIN_SPAN);
             self.counts.resize(world.nodes().len(), Counts::default());
         }

@@ -18,9 +18,8 @@ use super::model::{
     SeriesView, SettingChange, SettingsTable, WhyView, WindowView,
 };
 use super::{cache, export, messages, saved, series, settings};
-use flotilla_sim::{
-    Action, Exercise, MessageId, Node, Scenario, ScenarioError, Step, Story, Timeline, World,
-};
+use flotilla_sim::internal::{Action, Scenario, Step, Story, Timeline};
+use flotilla_sim::{Exercise, MessageId, Node, ScenarioError, World};
 use flotilla_types::{ConfigError, Index, Instant};
 use std::sync::Arc;
 
@@ -81,8 +80,9 @@ pub struct Session {
 
 impl Session {
     #[must_use]
-    pub fn new(scenario: Scenario) -> Session {
-        Session::of(World::new(Arc::new(scenario)))
+    #[doc(hidden)]
+    pub fn of(scenario: Scenario) -> Session {
+        Session::of_world(World::of(Arc::new(scenario)))
     }
 
     /// Begins again. A recording, an exercise or a story stays.
@@ -90,9 +90,10 @@ impl Session {
         let (story, keys) = (self.story.take(), std::mem::take(&mut self.keys));
         let changes = self.changes + 1;
         *self = match self.timeline.world().recording() {
-            Some(recording) => {
-                Session::of(World::recorded(Arc::new(scenario), Arc::clone(recording)))
-            }
+            Some(recording) => Session::of_world(World::of_recording(
+                Arc::new(scenario),
+                Arc::clone(recording),
+            )),
             None => Session::with_exercise(scenario, self.exercise.take()),
         };
         self.story = story.map(|it| OpenStory {
@@ -102,7 +103,7 @@ impl Session {
         (self.keys, self.changes) = (keys, changes);
     }
 
-    fn of(world: World) -> Session {
+    fn of_world(world: World) -> Session {
         Session {
             timeline: Timeline::of(world, RunObserver::default()),
             log: EventLog::default(),
@@ -123,7 +124,7 @@ impl Session {
     /// What is wrong in the text, where, and what would be right.
     pub fn parse(text: &str) -> Result<Session, ScenarioError> {
         let scenario = Scenario::parse(text)?;
-        let exercise = Exercise::parse(text, &scenario)?;
+        let exercise = Exercise::read_from(text, &scenario)?;
         let exercise = exercise.map(|file| OpenExercise::new(file, &scenario));
         let story = Story::parse(text, &scenario)?;
         if story.is_some() && exercise.is_some() {
@@ -147,7 +148,7 @@ impl Session {
     /// The seed is not below 2^53.
     pub fn reseed(&mut self, seed: u64) -> Result<(), ConfigError> {
         self.check_not_fixed("the seed")?;
-        let mut scenario = Scenario::clone(self.timeline.world().scenario());
+        let mut scenario = Scenario::clone(self.timeline.world().current_scenario());
         scenario.seed = seed;
         scenario.validate()?;
         self.restart(scenario);
@@ -163,7 +164,11 @@ impl Session {
         self.check_not_fixed("the setting")?;
         let pairs = changes.iter();
         let pairs = pairs.map(|change| (change.path.as_str(), change.value.as_str()));
-        let scenario = self.timeline.world().scenario().with_settings(pairs)?;
+        let scenario = self
+            .timeline
+            .world()
+            .current_scenario()
+            .with_settings(pairs)?;
         self.restart(scenario);
         Ok(())
     }
@@ -235,7 +240,8 @@ impl Session {
     ///
     /// # Errors
     /// The action names something that does not exist.
-    pub fn act(&mut self, action: Action) -> Result<Option<String>, ConfigError> {
+    #[doc(hidden)]
+    pub fn carry_out(&mut self, action: Action) -> Result<Option<String>, ConfigError> {
         self.check_allowed(self.timeline.cursor(), &action)?;
         let shown = self.timeline.world().steps();
         let former = self.timeline.has_future().then(|| self.current_branch());
@@ -373,7 +379,8 @@ impl Session {
     #[must_use]
     pub fn toml(&self) -> String {
         let exercise = self.exercise_file().map(|file| file.to_toml());
-        self.timeline.world().scenario().to_toml() + &exercise.unwrap_or_else(|| self.story_toml())
+        self.timeline.world().current_scenario().to_toml()
+            + &exercise.unwrap_or_else(|| self.story_toml())
     }
 
     /// The run as a scenario that expects what is true at its end.
@@ -381,12 +388,15 @@ impl Session {
     /// # Errors
     /// The end is too far away for a test.
     pub fn as_test(&self) -> Result<SavedTest, ConfigError> {
-        saved::as_test(self.timeline.world().scenario(), self.timeline.cursor())
+        saved::as_test(
+            self.timeline.world().current_scenario(),
+            self.timeline.cursor(),
+        )
     }
 
     #[must_use]
     pub fn scenario(&self) -> ScenarioView {
-        let scenario = self.timeline.world().scenario();
+        let scenario = self.timeline.world().current_scenario();
         ScenarioView {
             name: scenario.name.clone(),
             about: scenario.about.clone(),

@@ -1,16 +1,17 @@
 //! A scenario's settings, for the page to offer.
 
 use super::model::{SettingRefusal, SettingView, SettingsTable};
-use flotilla_sim::{Scenario, World};
+use flotilla_sim::World;
+use flotilla_sim::internal::Scenario;
 use flotilla_types::{ConfigError, Settings};
 
 /// The defaults of a recording are those of real servers.
 pub(super) fn of_world(world: &World) -> Vec<SettingsTable> {
-    let mut all = tables(world.scenario());
+    let mut all = tables(world.current_scenario());
     if let Some(recording) = world.recording() {
         let usual = tables(&Scenario {
             server: flotilla_replica::Config::for_servers(),
-            ..recording.scenario()
+            ..recording.to_scenario()
         });
         let usual = usual.into_iter().flat_map(|table| table.settings);
         for (own, usual) in all

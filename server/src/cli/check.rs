@@ -10,7 +10,7 @@ use crate::operators::words::{date, size};
 use crate::operators::{alerts, limits};
 use crate::security::tls::Tls;
 use anyhow::{Context as _, Error, Result, ensure};
-use flotilla_replica::Monitor;
+use flotilla_replica::internal::Monitor;
 use flotilla_storage::{DirectoryReader, Finding, Identity, RecoveryError, recover_in_parts};
 use flotilla_types::Incarnation;
 use std::io;

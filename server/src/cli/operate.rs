@@ -56,7 +56,7 @@ fn warn_of_short_lists(status: &Status, add: &[u32], remove: &[u32]) {
         let node = NodeId(server.node);
         if let Some(alert) = server
             .bootstraps_with
-            .and_then(|listed| Bootstrap::alert(node, listed, &members))
+            .and_then(|listed| Bootstrap::unsafe_list_alert(node, listed, &members))
         {
             print(&format!("Warning: {}.\n", alerts::text(&alert)));
         // It is down, or has an earlier release.

@@ -451,7 +451,7 @@ fn replay(file: &Path) -> Result<()> {
     }
     let recording = Recording::read(&bytes).map_err(|error| in_file(&error))?;
     let (steps, release) = (recording.steps(), recording.release());
-    let replica = recording.replay(|_| {}).map_err(|error| {
+    let replica = recording.repeat(|_| {}).map_err(|error| {
         let own = env!("CARGO_PKG_VERSION");
         let error = in_file(&error);
         anyhow!("{error}. Release {release} recorded its {steps} steps, and this is {own}")

@@ -15,10 +15,13 @@ use anyhow::{Context, Result, anyhow, bail, ensure};
 use bytes::Bytes;
 use flotilla_raft::EventLevel;
 use flotilla_redis::Value;
+use flotilla_replica::internal::Effects;
+use flotilla_replica::internal::recording::digest;
+use flotilla_replica::internal::recording::{Begin, Record, Timed};
 use flotilla_replica::recording::{
-    self, Begin, Header, Record, RecordedScripts, RecordingError, Timed, decode, frame_at,
+    self, Header, RecordedScripts, RecordingError, decode, frame_at,
 };
-use flotilla_replica::{Config, Effects, Replica};
+use flotilla_replica::{Config, Replica};
 use flotilla_storage::DirectoryReader;
 use flotilla_types::{CalendarTime, Duration, NodeId};
 use std::collections::BTreeMap;
@@ -321,10 +324,10 @@ pub fn replay(file: &[u8]) -> Result<String> {
         };
         let mut effects = Effects::default();
         match (record, replicas.get_mut(&node)) {
-            (Record::Step(step), Some((replica, release))) if step.notes().is_none() => {
+            (Record::Step(step), Some((replica, release))) => {
                 scripts.add(&step.scripts);
                 ensure!(
-                    unless_impossible(|| replica.repeat(&step, &scripts, &mut effects))
+                    unless_impossible(|| replica.repeat_step(&step, &scripts, &mut effects))
                         == Some(true),
                     differs(step.inputs_in_words(), release)
                 );
@@ -382,6 +385,5 @@ fn begin_again(begin: &Begin, scripts: &RecordedScripts) -> Option<Replica> {
     };
     let mut effects = Effects::default();
     let replica = begin.replica(&disk, scripts, &mut effects).ok()?;
-    (begin.checkpoint.is_some() || recording::digest(&effects) == begin.step.digest)
-        .then_some(replica)
+    (begin.checkpoint.is_some() || digest(&effects) == begin.step.digest).then_some(replica)
 }

@@ -11,7 +11,8 @@ use crate::operators::backup::{self, Backup};
 use crate::operators::record::Start;
 use anyhow::{Context, Result, bail, ensure};
 use flotilla_cache::Cache;
-use flotilla_replica::{Effects, Event, restore_disk};
+use flotilla_replica::internal::{Effects, Event};
+use flotilla_replica::restore_disk;
 use flotilla_storage::DirectoryReader;
 use flotilla_types::{ClusterId, Index};
 use std::io::Write as _;
@@ -98,7 +99,7 @@ pub fn rescue(dir: &Path, file: Option<&PathBuf>, settings: &ServerSettings) -> 
     };
     let _ = writeln!(std::io::stderr(), "reading {}", dir.display());
     let mut effects = Effects::default();
-    let replica = start.replica(&disk, &mut effects)?;
+    let replica = start.replica_with(&Default::default(), None, &disk, &mut effects)?;
     let (commit, is_on_hold) = (replica.raft().commit(), replica.raft().is_vote_on_hold());
     let term = replica.raft().log().last().term;
     let (cache, last) = replica.into_whole_state()?;

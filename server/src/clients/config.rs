@@ -140,7 +140,7 @@ fn raise(level: &str, settings: usize) -> Result<Operation, Error> {
         return Err(Error::new(ConfigError::new(LEVEL, level, accepted)));
     };
     match settings {
-        1 => Ok(Operation::raise_to(level)),
+        1 => Ok(flotilla_cache::internal::Raise(level).into()),
         _ => Err(Error::new(format_args!(
             "set `{LEVEL}` alone, before other settings"
         ))),

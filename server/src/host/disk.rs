@@ -5,7 +5,7 @@ mod freeing;
 
 use crate::host::{Event, Inbox};
 use flotilla_raft::Message;
-use flotilla_replica::{DiskQueue, EntryRead, Envelope, ReadError, Write};
+use flotilla_replica::{DiskQueue, EntryRead, Envelope, Write};
 use flotilla_storage::{Directory, DiskOp};
 use flotilla_types::Duration;
 use freeing::Freeing;
@@ -80,7 +80,7 @@ impl DiskThreads {
         let _ = self.reads.tasks.send(Task::Read(envelope));
     }
 
-    /// The result is [`Event::Complete`] or [`Event::ReadFailed`].
+    /// The result is [`Event::Complete`] or [`Event::SnapshotUnreadable`].
     pub fn read_entries(&self, read: EntryRead) {
         let _ = self.reads.tasks.send(Task::ReadEntries(read));
     }
@@ -186,8 +186,7 @@ fn read(mut envelope: Envelope, directory: &Directory, inbox: &Inbox) {
         }
         Err(error) => {
             tracing::warn!("can't send a snapshot, so a newer one replaces it: {error}");
-            let first = piece.covers.index;
-            inbox.send(Event::ReadFailed(ReadError { first, error }));
+            inbox.send(Event::SnapshotUnreadable(piece.covers.index, error));
         }
     }
 }

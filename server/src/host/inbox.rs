@@ -126,6 +126,8 @@ pub enum Event {
     /// A message to another server has the entries, or the bytes of the snapshot, that it lacked.
     Complete(Envelope),
     ReadFailed(ReadError),
+    /// With the last entry that it covers.
+    SnapshotUnreadable(flotilla_types::Index, flotilla_storage::DiskError),
     Model(ModelResponse),
     /// A request that another server has passed on.
     Request(Request),

@@ -17,9 +17,8 @@ use crate::operators::{advice, alerts, info, metrics};
 use crate::security::renewal::Renewal;
 use flotilla_raft::Standing;
 use flotilla_redis::Value;
-use flotilla_replica::{
-    Event, Founders, HostFacts, Monitor, NotReady, PeerReport, Readiness, Replica, StopError,
-};
+use flotilla_replica::internal::{Event, Monitor};
+use flotilla_replica::{Founders, HostFacts, NotReady, PeerReport, Readiness, Replica, StopError};
 use flotilla_types::{Index, Instant, Level, NodeId};
 use std::collections::BTreeMap;
 use std::path::PathBuf;

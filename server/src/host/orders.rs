@@ -5,7 +5,8 @@ use crate::cluster::note::{Note, Order};
 use crate::operators::advice::NO_MAJORITY;
 use flotilla_raft::MembershipChange;
 use flotilla_redis::{Error, Value};
-use flotilla_replica::{Input, MemberOrder, OperatorCommand};
+use flotilla_replica::internal::Input;
+use flotilla_replica::{MemberOrder, OperatorCommand};
 use flotilla_types::{Duration, Instant, Level, NodeId};
 use std::collections::BTreeMap;
 

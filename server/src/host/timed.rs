@@ -5,7 +5,8 @@ use crate::operators::record::{Recorder, Start};
 use crate::operators::recorder::{ClientNotes, FlightRecorder};
 use crate::operators::stats::Stats;
 use flotilla_cache::Notice;
-use flotilla_replica::{CacheOverrides, Effects, Inputs, Replica, StartError};
+use flotilla_replica::internal::{Effects, Inputs};
+use flotilla_replica::{CacheOverrides, Replica, StartError};
 use flotilla_storage::Disk;
 use flotilla_types::{CalendarTime, Duration, Instant};
 use std::time;
@@ -134,10 +135,10 @@ impl TimedReplica {
         let copy = self.recorder.as_ref().map(|_| inputs.clone());
         match &mut self.flight_recorder {
             Some(recorder) => recorder.step(&mut self.replica, (now, inputs), &mut self.effects),
-            None => self.replica.step_all(now, inputs, &mut self.effects),
+            None => self.replica.take_step(now, inputs, &mut self.effects),
         }
         if let (Some(recorder), Some(inputs)) = (&mut self.recorder, copy) {
-            recorder.step(now, &inputs, &self.effects);
+            recorder.add_step(now, &inputs, &self.effects);
         }
         if let Some(earlier) = &mut earlier {
             earlier.append(&mut self.effects);

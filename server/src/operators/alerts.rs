@@ -2,67 +2,19 @@
 
 use super::words::{date, size, span};
 use crate::cluster::note::AlertReport;
-use flotilla_replica::{Alert, ServerAlert, ServerAlertKind, Severity};
+use flotilla_replica::Severity;
+use flotilla_replica::internal::{Alert, AlertKind};
 use flotilla_types::words::{count, list};
 use tracing::{error, info, warn};
 
-pub fn severity(kind: ServerAlertKind) -> &'static str {
+pub fn severity(kind: AlertKind) -> &'static str {
     match kind.severity() {
         Severity::Warning => "warning",
         Severity::Critical => "critical",
     }
 }
 
-pub fn text(alert: &ServerAlert) -> String {
-    match alert {
-        ServerAlert::Released(alert) => released_text(alert),
-        ServerAlert::Removed => {
-            "this server was removed from the cluster, and can be stopped".into()
-        }
-        ServerAlert::OtherFounding { server } => format!(
-            "{server} has the same cluster id but another founding, so there are two clusters with different data. \
-             Copy the folders of all servers before anything else"
-        ),
-        ServerAlert::BootstrapUnsafe { server, unlisted } => format!(
-            "{server} has --bootstrap, and its `servers` lacks {}. After the loss of its disk, it could found a \
-             second, empty cluster. Restart {server} with all members in `servers`, or without --bootstrap",
-            list(unlisted)
-        ),
-        ServerAlert::WallClockDiffers {
-            server,
-            by,
-            is_ahead,
-        } => format!(
-            "the wall clock of {server} is {} {} the cluster's time: compare the clocks of all servers",
-            span(*by),
-            if *is_ahead { "ahead of" } else { "behind" }
-        ),
-        ServerAlert::CertificateEndsSoon { end } => format!(
-            "the certificate ends on {}, and new connections will then fail: renew it",
-            date(*end)
-        ),
-        ServerAlert::CertificateEnded { end } => format!(
-            "the certificate ended on {}, so new connections fail. Renew it, and restart no server before that",
-            date(*end)
-        ),
-        ServerAlert::RenewalFailed { why } => {
-            format!("keeps the former certificates or passwords, and tries again: {why}")
-        }
-        ServerAlert::QueueEvicted { keys } => format!(
-            "the full cache has evicted {} without an expiry, so jobs may be lost. Queues need the policy noeviction",
-            count(*keys, "list or stream", "lists or streams")
-        ),
-        ServerAlert::CacheNearlyFull(bound) => format!(
-            "the cache has reached {}% of {} ({}), and with noeviction a full one refuses writes",
-            bound.percent(),
-            size(bound.bytes),
-            bound.setting
-        ),
-        other => other.kind().name().into(),
-    }
-}
-
-fn released_text(alert: &Alert) -> String {
+pub fn text(alert: &Alert) -> String {
     match alert {
         Alert::NoLeader { lasting, .. } => {
             format!("this server has had no leader for {}", span(*lasting))
@@ -108,10 +60,50 @@ fn released_text(alert: &Alert) -> String {
             "{} may have lost data, and the others are no majority. Keep every folder: one may be the last copy",
             list(on_hold)
         ),
+        Alert::Removed => "this server was removed from the cluster, and can be stopped".into(),
+        Alert::OtherFounding { server } => format!(
+            "{server} has the same cluster id but another founding, so there are two clusters with different data. \
+             Copy the folders of all servers before anything else"
+        ),
+        Alert::BootstrapUnsafe { server, unlisted } => format!(
+            "{server} has --bootstrap, and its `servers` lacks {}. After the loss of its disk, it could found a \
+             second, empty cluster. Restart {server} with all members in `servers`, or without --bootstrap",
+            list(unlisted)
+        ),
+        Alert::WallClockDiffers {
+            server,
+            by,
+            is_ahead,
+        } => format!(
+            "the wall clock of {server} is {} {} the cluster's time: compare the clocks of all servers",
+            span(*by),
+            if *is_ahead { "ahead of" } else { "behind" }
+        ),
+        Alert::CertificateEndsSoon { end } => format!(
+            "the certificate ends on {}, and new connections will then fail: renew it",
+            date(*end)
+        ),
+        Alert::CertificateEnded { end } => format!(
+            "the certificate ended on {}, so new connections fail. Renew it, and restart no server before that",
+            date(*end)
+        ),
+        Alert::RenewalFailed { why } => {
+            format!("keeps the former certificates or passwords, and tries again: {why}")
+        }
+        Alert::QueueEvicted { keys } => format!(
+            "the full cache has evicted {} without an expiry, so jobs may be lost. Queues need the policy noeviction",
+            count(*keys, "list or stream", "lists or streams")
+        ),
+        Alert::CacheNearlyFull(bound) => format!(
+            "the cache has reached {}% of {} ({}), and with noeviction a full one refuses writes",
+            bound.percent(),
+            size(bound.bytes),
+            bound.setting
+        ),
     }
 }
 
-pub fn report(alert: &ServerAlert) -> AlertReport {
+pub fn report(alert: &Alert) -> AlertReport {
     let kind = alert.kind();
     AlertReport {
         name: kind.name().into(),
@@ -120,12 +112,11 @@ pub fn report(alert: &ServerAlert) -> AlertReport {
     }
 }
 
-pub fn log_changes(before: &[ServerAlert], after: &[ServerAlert]) {
-    let lacks =
-        |all: &[ServerAlert], alert: &ServerAlert| all.iter().all(|it| it.key() != alert.key());
-    let is_new = |alert: &&ServerAlert| match alert {
+pub fn log_changes(before: &[Alert], after: &[Alert]) {
+    let lacks = |all: &[Alert], alert: &Alert| all.iter().all(|it| it.key() != alert.key());
+    let is_new = |alert: &&Alert| match alert {
         // Each further attempt of the operator gets its reason.
-        ServerAlert::RenewalFailed { .. } => !before.contains(alert),
+        Alert::RenewalFailed { .. } => !before.contains(alert),
         _ => lacks(before, alert),
     };
     for alert in after.iter().filter(is_new) {

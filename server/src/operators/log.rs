@@ -1,10 +1,11 @@
 //! Which events of the core a server logs, and in which words.
 
 use super::advice;
-use flotilla_cache::eviction::Parameters;
 use flotilla_client::Event as ClientEvent;
-use flotilla_raft::{Event as RaftEvent, FollowReason};
-use flotilla_replica::{Event, Replica};
+use flotilla_raft::FollowReason;
+use flotilla_raft::internal::Event as RaftEvent;
+use flotilla_replica::Replica;
+use flotilla_replica::internal::Event;
 use flotilla_storage::Finding;
 use flotilla_types::words::list;
 use flotilla_types::{ClusterId, Duration};
@@ -50,9 +51,7 @@ pub fn event(event: &Event, cluster: ClusterId, replica: &Replica) {
         Event::LevelReached { level, index } => {
             info!("the cluster has level {level} from entry {index} on")
         }
-        Event::SettingChanged { name, value } if name == Parameters::SETTING => {
-            tracing::debug!("evicts by: {value}")
-        }
+        Event::ParametersChanged { parameters } => tracing::debug!("evicts by: {parameters}"),
         Event::SettingChanged { name, value } => info!("cache.{name} is now {value}"),
         Event::SettingDiffers { name, own, used } => warn!(
             "cache.{name} is {own} in this server's settings, but it uses the cluster's {used}. To change \

@@ -6,8 +6,9 @@ use super::{alerts, process};
 use crate::clients::registry::Registry;
 use crate::cluster::note::Report;
 use flotilla_redis::COMMANDS;
+use flotilla_replica::internal::AlertKind;
 use flotilla_replica::metric::{GROUPS, Metric, OF_FOLLOWER, Value};
-use flotilla_replica::{CacheBound, Replica, ServerAlertKind};
+use flotilla_replica::{CacheBound, Replica};
 use flotilla_types::Instant;
 use std::fmt::{Display, Write as _};
 
@@ -139,7 +140,7 @@ pub fn text(
     for metric in OF_FOLLOWER {
         text.of_table("follower_", metric, &followers);
     }
-    let alert = |kind: ServerAlertKind| {
+    let alert = |kind: AlertKind| {
         let is_raised = report.alerts.iter().any(|alert| alert.name == kind.name());
         (
             format!(
@@ -153,7 +154,7 @@ pub fn text(
     text.family(
         "alert",
         "1 while the alert is raised",
-        ServerAlertKind::all().map(alert),
+        AlertKind::ALL.iter().copied().map(alert),
     );
     text.family(
         "info",

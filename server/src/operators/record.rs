@@ -15,15 +15,19 @@
 use crate::cli::settings::set_core;
 use bytes::Bytes;
 use flotilla_raft::EventLevel;
-use flotilla_replica::{CacheOverrides, Config, Effects, Input, Member, Replica, StartError};
+use flotilla_replica::internal::{Effects, Input, Setup};
+use flotilla_replica::{CacheOverrides, Config, Member, Replica, StartError};
 use flotilla_storage::{Disk, DiskError, FileInfo};
-use flotilla_types::{ClusterId, Fingerprint, Incarnation, Instant, Mutants, NodeId};
+use flotilla_types::{ClusterId, Incarnation, Instant, Mutants, NodeId};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, BufWriter, Write};
 use std::path::Path;
 use std::sync::Arc;
+
+#[allow(deprecated)]
+pub use crate::released::record::replay;
 
 /// The last byte is the version of the format.
 const MAGIC: &[u8; 9] = b"FLOTREC\0\x05";
@@ -69,10 +73,6 @@ impl Start {
         }
     }
 
-    pub fn replica(&self, disk: &dyn Disk, out: &mut Effects) -> Result<Replica, StartError> {
-        self.replica_with(&CacheOverrides::default(), None, disk, out)
-    }
-
     /// Without `scripts`, it has Lua.
     pub(crate) fn replica_with(
         &self,
@@ -82,15 +82,12 @@ impl Start {
         out: &mut Effects,
     ) -> Result<Replica, StartError> {
         let (config, member) = (Arc::new(self.config.clone()), self.member());
-        let replica = Replica::start_with_overrides(
-            overrides.clone(),
-            scripts.or(Some(Arc::new(flotilla_lua::Lua))),
-            config,
-            member,
-            self.seed,
-            disk,
-            (self.at, out),
-        )?;
+        let setup = Setup {
+            scripts: scripts.or(Some(Arc::new(flotilla_lua::Lua))),
+            overrides: overrides.clone(),
+            ..Setup::new(config, member, self.seed)
+        };
+        let replica = Replica::start_from(setup, disk, self.at, out)?;
         Ok(replica.with_event_level(self.events))
     }
 
@@ -174,8 +171,8 @@ impl Recorder {
         Ok(Recorder { file: Some(file) })
     }
 
-    pub fn step(&mut self, at: Instant, inputs: &[Input], effects: &Effects) {
-        let effects = Fingerprint::of(effects);
+    pub(crate) fn add_step(&mut self, at: Instant, inputs: &[Input], effects: &Effects) {
+        let effects = digest(effects);
         self.attempt(|file| {
             write(
                 file,
@@ -199,6 +196,12 @@ impl Recorder {
             self.file = None;
         }
     }
+}
+
+/// Such a file has digests of the events of release 0.3.0, whichever release writes it.
+#[allow(deprecated)]
+fn digest(effects: &Effects) -> u64 {
+    crate::released::record::digest(effects)
 }
 
 fn write(file: &mut impl Write, value: &impl Serialize) -> io::Result<()> {
@@ -286,7 +289,10 @@ impl<'a> Recording<'a> {
 
     /// Repeats the steps up to the first that has other effects. `watch` gets the effects of the start
     /// and of each step before that one. Returns the replica at the end.
-    pub fn replay(&self, mut watch: impl FnMut(&mut Effects)) -> Result<Replica, ReplayError> {
+    pub(crate) fn repeat(
+        &self,
+        mut watch: impl FnMut(&mut Effects),
+    ) -> Result<Replica, ReplayError> {
         let mut effects = Effects::default();
         let replica = self
             .start
@@ -297,8 +303,8 @@ impl<'a> Recording<'a> {
             let step = step.expect("`read` has decoded every step");
             effects.clear();
             let stepped =
-                unless_impossible(|| replica.step_all(step.at, step.inputs, &mut effects));
-            if stepped.is_none() || Fingerprint::of(&effects) != step.effects {
+                unless_impossible(|| replica.take_step(step.at, step.inputs, &mut effects));
+            if stepped.is_none() || digest(&effects) != step.effects {
                 let at = step.at;
                 return Err(ReplayError::Different { number, at });
             }
@@ -312,15 +318,6 @@ impl<'a> Recording<'a> {
 /// step that breaks this, which is a difference like any other. The replica must not be used afterwards.
 pub(crate) fn unless_impossible<T>(step: impl FnOnce() -> T) -> Option<T> {
     std::panic::catch_unwind(std::panic::AssertUnwindSafe(step)).ok()
-}
-
-/// [`Recording::read`] and [`Recording::replay`] in one. Also returns the number of steps.
-pub fn replay(
-    recording: &[u8],
-    watch: impl FnMut(&mut Effects),
-) -> Result<(Replica, u64), ReplayError> {
-    let recording = Recording::read(recording).map_err(|_| ReplayError::Format)?;
-    Ok((recording.replay(watch)?, recording.steps))
 }
 
 /// `None` at the end, or if the rest is unfinished.

@@ -21,10 +21,10 @@ use crate::host::disk::DiskThreads;
 use crate::host::timed::{Clock, calendar};
 use bytes::Bytes;
 use flotilla_redis::ScriptEngine;
-use flotilla_replica::recording::{
-    self, Begin, File as KeptFile, MAX_PAGE_BYTES, Note, Step, encode, frame,
-};
-use flotilla_replica::{CacheOverrides, Effects, Input, Replica};
+use flotilla_replica::internal::recording::{Begin, Step, digest, sent};
+use flotilla_replica::internal::{Effects, Input};
+use flotilla_replica::recording::{File as KeptFile, MAX_PAGE_BYTES, Note, encode, frame};
+use flotilla_replica::{CacheOverrides, Replica};
 use flotilla_storage::{Directory, Disk as _};
 use flotilla_types::{Duration, Instant, Level};
 use parts::{Folder, Head};
@@ -173,14 +173,14 @@ impl FlightRecorder {
 
     /// `effects` are those of the start.
     pub fn started(&mut self, effects: &Effects) {
-        let digest = recording::digest(effects);
+        let digest = digest(effects);
         let at = self.keeper.begin.step.at;
         let step = Step {
             at,
             inputs: Vec::new(),
             scripts: self.scripts.take(&mut Vec::new()),
             digest,
-            sent: recording::sent(effects),
+            sent: sent(effects),
         };
         if let Some(files) = self.first_files.take() {
             self.keeper.write_begin(self.number, files, step, None);
@@ -199,15 +199,12 @@ impl FlightRecorder {
         // The fields of a `Step`, without a copy of the inputs.
         frame(&mut self.buffer, |out| {
             encode(&(at, &inputs), out);
-            replica.step_all(at, inputs, effects);
+            replica.take_step(at, inputs, effects);
             encode(
-                &(
-                    self.scripts.take(&mut self.clients.notes),
-                    recording::digest(effects),
-                ),
+                &(self.scripts.take(&mut self.clients.notes), digest(effects)),
                 out,
             );
-            encode(&recording::sent(effects), out);
+            encode(&sent(effects), out);
         });
         self.frame_notes(at, replica);
         if !effects.writes.is_empty() {
@@ -234,7 +231,7 @@ impl FlightRecorder {
             return;
         }
         if replica.level() >= Level::THREE {
-            let notes = Step::of_notes(at, self.clients.notes.clone().into());
+            let notes = Step::storing_notes(at, self.clients.notes.clone().into());
             frame(&mut self.buffer, |out| encode(&notes, out));
         }
         self.clients.clear(replica.level() >= Level::THREE);

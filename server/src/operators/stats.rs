@@ -1,7 +1,8 @@
 //! What a server measures about its own work.
 
 use crate::clients::registry::Counter;
-use flotilla_replica::{Event, KeyStats};
+use flotilla_replica::KeyStats;
+use flotilla_replica::internal::Event;
 use flotilla_types::{Duration, Instant};
 
 #[derive(Debug, Default)]

@@ -5,7 +5,8 @@ use crate::common::{
     write,
 };
 use anyhow::{Context, Result};
-use flotilla_core::sim::{Action, Recording};
+use flotilla_core::sim::Recording;
+use flotilla_core::sim::internal::Action;
 use flotilla_core::types::{Instant, NodeId};
 use flotilla_core::view::{Frame, NodeStatus, Session};
 use flotilla_soak::cluster::{Cluster, wait_for};
@@ -138,8 +139,8 @@ fn it_stays_within_its_size_and_replays_from_checkpoints_with_scripts_snapshots_
 
     // A simulated restart applies the scripts of the log again.
     for node in [1, 2, 3].map(NodeId) {
-        session.act(Action::Kill { node })?;
-        session.act(Action::Restart { node })?;
+        session.carry_out(Action::Kill { node })?;
+        session.carry_out(Action::Restart { node })?;
     }
     session.seek(Instant(frame.time + 2_000_000), u64::MAX);
     assert_eq!(session.frame().violations, []);

@@ -2,6 +2,8 @@
 //! `steps.rs` is apart, because it replaces the allocator, and `external` has those that need Redis, Python or Node.js.
 //!
 //! `cargo test -p flotilla --test all killed` runs one module.
+// It uses the libraries as programs do, through their released names.
+#![allow(deprecated)]
 #![cfg(unix)]
 
 mod backup;

@@ -1,7 +1,8 @@
 //! Flotilla's consensus in the loop.
 
 use bytes::Bytes;
-use flotilla_core::raft::{Config, EventLevel, Membership, Message, Output, Raft, Restored, Role};
+use flotilla_core::raft::internal::Output;
+use flotilla_core::raft::{Config, EventLevel, Membership, Message, Raft, Restored, Role};
 use flotilla_core::types::{Index, Instant, NodeId};
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -53,7 +54,7 @@ impl Cluster {
     fn elect(&mut self) {
         let deadline = self.servers[0].deadline();
         self.now = deadline.expect("a voter waits for a leader");
-        self.servers[0].on_deadline(self.now, &mut self.out);
+        self.servers[0].handle_deadline(self.now, &mut self.out);
         self.settle(0);
         self.deliver();
         assert!(
@@ -65,7 +66,7 @@ impl Cluster {
     fn propose(&mut self, payload: &Bytes, count: u64) {
         let payloads = vec![payload.clone(); count as usize];
         self.servers[0]
-            .propose(self.now, &payloads, &mut self.out)
+            .propose_commands(self.now, &payloads, &mut self.out)
             .expect("it leads");
         self.settle(0);
     }
@@ -73,7 +74,7 @@ impl Cluster {
     fn deliver(&mut self) {
         while let Some((from, to, message)) = self.mail.pop_front() {
             let place = to.0 as usize - 1;
-            self.servers[place].on_message(self.now, from, message, &mut self.out);
+            self.servers[place].handle_message(self.now, from, message, &mut self.out);
             self.settle(place);
         }
     }
@@ -83,7 +84,7 @@ impl Cluster {
         let server = &mut self.servers[place];
         if !self.out.records.is_empty() {
             self.out.records.clear();
-            server.on_durable(self.now, server.records_issued(), &mut self.out);
+            server.handle_durable(self.now, server.records_issued(), &mut self.out);
             self.out.records.clear();
         }
         let from = server.id();

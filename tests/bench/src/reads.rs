@@ -4,13 +4,12 @@
 
 use bytes::Bytes;
 use flotilla_core::cache::{Apply, Command, Operation, Query, Sequence, SessionId};
+use flotilla_core::replica::internal::{Effects, Input, Setup};
 use flotilla_core::replica::{
-    ClientId, Config, Consistency, Effects, Input, Member, Outcome, Replica, Request, RequestBody,
+    ClientId, Config, Consistency, Member, Outcome, Replica, Request, RequestBody,
 };
-use flotilla_core::sim::{
-    Action, Address, ClientEvent, Latency, ReadPath, Scenario, SimDisk, SimEventKind, TimedAction,
-    Timeline,
-};
+use flotilla_core::sim::internal::{Action, Scenario, SimEventKind, TimedAction, Timeline};
+use flotilla_core::sim::{Address, ClientEvent, Latency, ReadPath, SimDisk};
 use flotilla_core::types::{ClusterId, Duration, Incarnation, Instant, Mutants, NodeId};
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -235,8 +234,12 @@ impl Cluster {
                 snapshots_in_files: false,
             };
             let mut out = Effects::default();
-            let start = (cluster.now, &mut out);
-            let server = Replica::start(Arc::clone(&config), member, 7, &disk, start);
+            let server = Replica::start_from(
+                Setup::new(Arc::clone(&config), member, 7),
+                &disk,
+                cluster.now,
+                &mut out,
+            );
             cluster.servers.push(server.expect("an empty disk"));
         }
         let deadline = cluster.servers[0].deadline().expect("a voter waits");
@@ -266,7 +269,7 @@ impl Cluster {
         let mut inputs = VecDeque::from([(place, input)]);
         let mut out = Effects::default();
         while let Some((place, input)) = inputs.pop_front() {
-            self.servers[place].step(self.now, input, &mut out);
+            self.servers[place].take_step(self.now, [input], &mut out);
             for write in out.writes.drain(..) {
                 inputs.push_back((place, Input::Durable(write.id)));
             }

@@ -1,7 +1,7 @@
 //! Steps of the simulation per second, with checks and texts as in the page: native, and in Node.js if
 //! the page's WebAssembly has been built.
 
-use flotilla_core::sim::Scenario;
+use flotilla_core::sim::internal::Scenario;
 use flotilla_core::types::{Duration, Instant};
 use flotilla_core::view::Session;
 use std::path::Path;
@@ -60,7 +60,7 @@ fn scenario(seconds: u64) -> String {
 fn run(text: &str, seconds: u64) -> (f64, u64) {
     let scenario = Scenario::parse(text).expect("well-formed");
     let start = std::time::Instant::now();
-    let mut session = Session::new(scenario);
+    let mut session = Session::of(scenario);
     session.run_until(Instant::ZERO + Duration::secs(seconds), u64::MAX);
     let elapsed = start.elapsed().as_secs_f64();
     let steps = session.frame().step;

@@ -5,9 +5,10 @@
 //! keep all that it has acknowledged.
 
 use flotilla_core::cache::{Answer, Command, SessionId};
+use flotilla_core::replica::internal::{Effects, Input, Setup};
 use flotilla_core::replica::{
-    Bootstrap, ClientId, Config, Effects, Envelope, Founders, Input, Member, Outcome, PeerReport,
-    Replica, Request, RequestBody, WriteId,
+    Bootstrap, ClientId, Config, Envelope, Founders, Member, Outcome, PeerReport, Replica, Request,
+    RequestBody, WriteId,
 };
 use flotilla_core::sim::{SimDisk, Survivors};
 use flotilla_core::storage::{self, Disk, DiskOp, Identity};
@@ -230,7 +231,12 @@ impl Cluster<'_> {
             snapshots_in_files: false,
         };
         let mut effects = Effects::default();
-        let replica = Replica::start(config, member, seed, &server.disk, (now, &mut effects));
+        let replica = Replica::start_from(
+            Setup::new(config, member, seed),
+            &server.disk,
+            now,
+            &mut effects,
+        );
         server.process = Process::Serves(Box::new(replica.expect("its disk is its own")));
         self.carry_out(id, effects);
         self.step(id, Input::Calendar(CalendarTime(now.0)));
@@ -343,7 +349,7 @@ impl Cluster<'_> {
         let Process::Serves(replica) = &mut self.server(id).process else {
             return;
         };
-        replica.step(now, input, &mut effects);
+        replica.take_step(now, [input], &mut effects);
         assert_eq!(replica.failure(), None, "seed {seed}: {id} stops");
         let (founding, superseded) = (replica.founding(), replica.superseded());
         if let Some(own) = founding {

@@ -2,9 +2,11 @@
 
 mod sentinel;
 
-use flotilla_core::cache::{Command, PolicyKind};
-use flotilla_core::replica::{Config, Event};
-use flotilla_core::sim::{ClosedBy, Place, Scenario, SimEventKind, Traffic, World};
+use flotilla_core::cache::PolicyKind;
+use flotilla_core::replica::Config;
+use flotilla_core::replica::internal::Event;
+use flotilla_core::sim::internal::{Scenario, SimEventKind};
+use flotilla_core::sim::{ClosedBy, Place, Traffic, World};
 use flotilla_core::types::{Duration, Instant, Level, NodeId};
 use std::sync::Arc;
 
@@ -44,10 +46,10 @@ fn run_with(actions: &[String], change: impl Fn(&mut Config)) -> Run {
     let mut scenario = Scenario::parse(&text).unwrap_or_else(|error| panic!("{error}"));
     scenario.server = Config::for_servers();
     change(&mut scenario.server);
-    let (end, mut world) = (scenario.end, World::new(Arc::new(scenario)));
+    let (end, mut world) = (scenario.end, World::of(Arc::new(scenario)));
     let (mut traffic, mut operations, mut snapshots) = (Vec::new(), 0, 0);
-    while let Some(step) = world.step().filter(|step| step.time < end) {
-        let events = world.connection_events().iter();
+    while let Some(step) = world.take_step().filter(|step| step.time < end) {
+        let events = step.traffic();
         traffic.extend(events.map(|it| (step.time, it.client.0, it.traffic.clone())));
         for event in step
             .events
@@ -59,7 +61,7 @@ fn run_with(actions: &[String], change: impl Fn(&mut Config)) -> Run {
                 SimEventKind::Replica(Event::SnapshotTaken { .. })
             ));
             if let SimEventKind::Replica(Event::Applied {
-                command: Command::Apply(apply),
+                command: flotilla_core::cache::internal::LogCommand::Apply(apply),
                 ..
             }) = &event.kind
             {

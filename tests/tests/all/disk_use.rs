@@ -1,5 +1,8 @@
 //! However many writes there are, a server's disk holds what its configuration says, and no more.
 
+// It uses the libraries as programs do, through their released names.
+#![allow(deprecated)]
+
 use bytes::Bytes;
 use flotilla_core::cache::{Apply, Command, Operation, Sequence, SessionId, StampedCommand};
 use flotilla_core::replica::{

@@ -2,8 +2,9 @@
 
 use expect_test::expect_file;
 use flotilla_core::redis::{COMMANDS, Command, Family, Run, commands_at, lacking_commands};
-use flotilla_core::replica::{AlertKind, Monitor, ServerAlertKind};
-use flotilla_core::sim::{Action, Expect, Field, Scenario, Verb};
+use flotilla_core::replica::internal::AlertKind;
+use flotilla_core::sim::internal::{Action, Scenario};
+use flotilla_core::sim::{Expect, Field, Verb};
 use flotilla_core::storage::cases::{self, Row};
 use flotilla_core::types::{Level, Setting, SettingKind};
 use std::sync::{Mutex, PoisonError};
@@ -225,146 +226,27 @@ fn every_expectation_is_documented() {
 
 #[test]
 fn every_alert_is_documented() {
-    let row = |kind: ServerAlertKind| {
-        let (cause, advice) = explain(kind);
-        let severity = format!("{:?}", kind.severity()).to_lowercase();
-        let shown = match kind {
-            ServerAlertKind::Released(_) => "yes",
-            _ => "no",
+    #[allow(deprecated)]
+    let defaults = flotilla::settings::core_defaults().named();
+    let row = |kind: &AlertKind| {
+        let with_default = |cause: String, (name, value): &(String, String)| {
+            cause.replace(&format!("`{name}`"), &format!("`{name}` ({value})"))
         };
-        let name = kind.name();
-        format!("| `{name}` | {severity} | {cause} | {advice} | {shown} |\n")
+        let cause = defaults.iter().fold(kind.cause(), with_default);
+        let severity = format!("{:?}", kind.severity()).to_lowercase();
+        format!(
+            "| `{}` | {severity} | {cause} | {} |\n",
+            kind.name(),
+            kind.advice()
+        )
     };
-    let rows: String = ServerAlertKind::all().map(row).collect();
-    let table = format!(
-        "| alert | severity | cause | what to do | in the page |\n|---|---|---|---|---|\n{rows}"
-    );
+    let rows: String = AlertKind::ALL.iter().map(row).collect();
+    let table = format!("| alert | severity | cause | what to do |\n|---|---|---|---|\n{rows}");
     let place = (
-        "<!-- Generated from ServerAlertKind",
+        "<!-- Generated from AlertKind",
         "<!-- End of the alerts. -->",
     );
     check("docs/operations.md", place, &table);
-}
-
-/// An alert's cause, with the server's defaults, and what an operator does about it.
-fn explain(kind: ServerAlertKind) -> (String, &'static str) {
-    match kind {
-        ServerAlertKind::Released(kind) => explain_released(kind),
-        ServerAlertKind::Removed => ("This server was removed from the cluster.".into(), "Point its clients to a member, and stop it."),
-        ServerAlertKind::OtherFounding => (
-            "A server has the same cluster id, but another history.".into(),
-            "Copy all data directories, and then [choose one history](#two-histories).",
-        ),
-        ServerAlertKind::BootstrapUnsafe => (
-            "A member has `--bootstrap`, and its `servers` lacks other members. After the loss of its disk, it \
-             could found a second cluster.".into(),
-            "Restart it with all members in `servers`, or without `--bootstrap`.",
-        ),
-        ServerAlertKind::WallClockDiffers => (
-            "A member's wall clock is more than a second from the time by which keys expire. The leader reports it.".into(),
-            "Compare the clocks of all servers, and set the wrong one.",
-        ),
-        ServerAlertKind::CertificateEndsSoon => (
-            format!("The server's certificate or its authority ends within {} days.", Monitor::CERTIFICATE_NOTICE.as_micros() / 86_400_000_000),
-            "[Renew it](#renew-certificates).",
-        ),
-        ServerAlertKind::CertificateEnded => (
-            "The certificate has ended. Open connections go on, and new ones fail.".into(),
-            "[Renew it](#renew-certificates), and restart no server before that.",
-        ),
-        ServerAlertKind::RenewalFailed => (
-            "The files with certificates or passwords can't be used, so the server keeps the former ones.".into(),
-            "Correct what the alert names, before the server's next start.",
-        ),
-        ServerAlertKind::QueueEvicted => (
-            format!("The full cache has evicted a list or a stream without an expiry, within the last {} minutes.", Monitor::EVICTION_NOTICE.as_micros() / 60_000_000),
-            "If it held jobs, they are lost. Give [queues](queues.md) the policy `noeviction`.",
-        ),
-        ServerAlertKind::CacheNearlyFull => (
-            format!("The policy is `noeviction`, and the cache has reached {}% of [its bound](#the-bound-of-the-cache).", Monitor::NEARLY_FULL_PERCENT),
-            "Raise the setting that the alert names, or let workers drain their queues.",
-        ),
-        other => panic!("describe the alert {}", other.name()),
-    }
-}
-
-fn explain_released(kind: AlertKind) -> (String, &'static str) {
-    let config = flotilla::settings::core_defaults();
-    let (alerts, raft) = (&config.alerts, &config.raft);
-    let ms = |time: flotilla_core::types::Duration| time.as_micros() / 1_000;
-    match kind {
-        AlertKind::NoLeader => (
-            format!(
-                "This server has had no leader for {} ms (`alerts.leaderless`).",
-                ms(alerts.leaderless)
-            ),
-            "If all servers report it, start the missing ones or repair the network. Only if their disks are lost for good, \
-             [rescue](#rescue) the cluster. If only this server reports it, check its network and its certificate.",
-        ),
-        AlertKind::QuorumAtRisk => (
-            "The leader reaches so few voters that one more failure would stop the cluster.".into(),
-            "Bring back or [replace](#members) the missing server, and stop no other.",
-        ),
-        AlertKind::QuorumLost => (
-            "The leader reaches no majority, and is about to step down.".into(),
-            "Do the same as for `no-leader`.",
-        ),
-        AlertKind::FollowerSilent => (
-            format!(
-                "The leader has not heard from a follower for {} ms (`alerts.follower_silence`).",
-                ms(alerts.follower_silence)
-            ),
-            "Read that server's output. Start it, or replace it.",
-        ),
-        AlertKind::FollowerBehind => (
-            format!(
-                "A follower has lacked more than {} entries (`alerts.follower_lag`) for {} ms \
-                 (`alerts.follower_lag_for`).",
-                alerts.follower_lag,
-                ms(alerts.follower_lag_for)
-            ),
-            "This is normal after a start. If it lasts, the follower's disk or network is too slow for the writes.",
-        ),
-        AlertKind::ApplyStalled => (
-            format!(
-                "The server has committed entries, but has applied none for {} ms (`alerts.apply_stall`).",
-                ms(alerts.apply_stall)
-            ),
-            "Look for a long script in `SLOWLOG`, and for a lack of memory or CPU time.",
-        ),
-        AlertKind::DiskNearlyFull => (
-            format!(
-                "The file system is more than {}% full (`alerts.disk_percent`). A server stops when it is full.",
-                alerts.disk_percent
-            ),
-            "Provide [the planned space](server.md#memory-and-disk). Delete nothing in the data directory. \
-             [Files that were set aside](storage.md#files-that-were-set-aside) can move to another disk.",
-        ),
-        AlertKind::ClockBeyondBound => (
-            "The clocks of a follower and the leader drift apart faster than leases allow (`raft.clock_drift_ppm`)."
-                .into(),
-            "Repair the clock. Until then, use `reads = \"quorum\"`.",
-        ),
-        AlertKind::ClockJumped => (
-            format!(
-                "The machine was suspended, or did not run the server for {} ms (`raft.clock_jump_bound`). The \
-                 alert lasts for `alerts.clock_jump`.",
-                ms(raft.clock_jump_bound)
-            ),
-            "Do nothing if it is rare. Otherwise reserve CPU time for the server.",
-        ),
-        AlertKind::VoteOnHold => (
-            "The server [may have lost data](raft.md#servers-that-lost-data), so it does not vote until it has \
-             caught up."
-                .into(),
-            "Wait, and stop no other server.",
-        ),
-        AlertKind::TooManyVotesOnHold => (
-            "So many servers have lost data that no leader can be elected.".into(),
-            "Keep and copy every data directory. If the lost disks can't be brought back, \
-             [rescue](#rescue) the most complete one.",
-        ),
-    }
 }
 
 #[test]

@@ -7,13 +7,12 @@ use flate2::read::DeflateDecoder;
 use flotilla_core::cache::eviction::Parameters;
 use flotilla_core::raft::{self, CommittedConflict, Membership};
 use flotilla_core::replica::{self, StartError, StopError};
-use flotilla_core::sim::{
-    Address, Expect, LossReason, MessageId, MessageKind, Place, Scenario, SimEvent, SimEventKind,
-    World,
-};
+use flotilla_core::sim::internal::{Scenario, SimEvent, SimEventKind};
+use flotilla_core::sim::{Address, Expect, LossReason, MessageId, MessageKind, Place, World};
 use flotilla_core::storage::DiskError;
 use flotilla_core::types::{ClusterId, Index, Instant, Level, NodeId, Position, Term};
-use flotilla_core::view::{CAPTION_WORDS, Explanation, Session, explain};
+use flotilla_core::view::internal::explain;
+use flotilla_core::view::{CAPTION_WORDS, Explanation, Session};
 use flotilla_tests::{FILES, Run};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -100,9 +99,9 @@ fn links() -> Vec<(String, World)> {
             .split_once('&')?;
         let packed = URL_SAFE_NO_PAD.decode(packed).ok()?;
         let toml = std::io::read_to_string(DeflateDecoder::new(&*packed)).ok()?;
-        let mut world = World::new(Arc::new(Scenario::parse(&toml).ok()?));
+        let mut world = World::of(Arc::new(Scenario::parse(&toml).ok()?));
         while world.steps() < link["step"].as_u64()? {
-            world.step()?;
+            world.take_step()?;
         }
         Some((link["what"].as_str()?.into(), world))
     };
@@ -112,8 +111,8 @@ fn links() -> Vec<(String, World)> {
 
 /// Events that occur in no scenario.
 fn rare() -> Vec<SimEvent> {
-    use raft::Event as Raft;
-    use replica::Event as Replica;
+    use raft::internal::Event as Raft;
+    use replica::internal::Event as Replica;
     let (first, second) = (NodeId(1), NodeId(2));
     let covers = Position::new(Term(2), Index(13));
     let message = MessageId(7);
@@ -160,9 +159,8 @@ fn rare() -> Vec<SimEvent> {
             error: "it is too short".into(),
         }),
         SimEventKind::Replica(Replica::UnknownCommand { index: Index(13) }),
-        SimEventKind::Replica(Replica::SettingChanged {
-            name: Parameters::SETTING.into(),
-            value: Parameters::USUAL.to_string(),
+        SimEventKind::Replica(Replica::ParametersChanged {
+            parameters: Parameters::USUAL,
         }),
         SimEventKind::Replica(Replica::LevelReached {
             level: Level::TWO,

@@ -1,8 +1,9 @@
 //! In each failure from practice, what its text names as the remedy prevents the failure.
 
-use flotilla_core::sim::{Scenario, World};
+use flotilla_core::sim::World;
+use flotilla_core::sim::internal::Scenario;
 use flotilla_core::types::{Instant, Mutants};
-use flotilla_core::view::explain;
+use flotilla_core::view::internal::explain;
 use flotilla_tests::FILES;
 use std::sync::Arc;
 
@@ -14,9 +15,9 @@ fn scenario(id: &str) -> Scenario {
 /// How many terms had a leader, and the captions of the clients' answers.
 fn run(scenario: Scenario) -> (u64, Vec<String>) {
     let (end, mut answers) = (scenario.end, Vec::new());
-    let mut world = World::new(Arc::new(scenario));
+    let mut world = World::of(Arc::new(scenario));
     while world.now() < end
-        && let Some(step) = world.step()
+        && let Some(step) = world.take_step()
     {
         let told = step.events.iter().map(explain);
         answers.extend(told.filter(|it| it.kind == "answered").map(|it| it.caption));

@@ -1,9 +1,11 @@
 //! The scenario files in `tests/released` run as they did, and checkpoints keep their bytes.
 //! `golden.rs` opens the links of 0.1.0.
 
-use flotilla_core::replica::Effects;
-use flotilla_core::replica::recording::{Record, RecordedScripts, Timed, decode, frame_at, header};
-use flotilla_core::sim::{Expect, Scenario, SimDisk};
+use flotilla_core::replica::internal::Effects;
+use flotilla_core::replica::internal::recording::{Record, Timed};
+use flotilla_core::replica::recording::{RecordedScripts, decode, frame_at, header};
+use flotilla_core::sim::internal::Scenario;
+use flotilla_core::sim::{Expect, SimDisk};
 use flotilla_core::types::Instant;
 use flotilla_core::view::Session;
 use flotilla_tests::Run;

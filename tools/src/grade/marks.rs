@@ -4,8 +4,10 @@ use super::folder::File;
 use crate::cli::GradeArgs;
 use crate::file;
 use anyhow::{Context, Result, anyhow, bail, ensure};
-use flotilla_core::check::{Checker, RuleFailure, RuleVerdict, test_rules};
-use flotilla_core::sim::{Exercise, Observer, Scenario, World, bounds, own_actions};
+use flotilla_core::check::Checker;
+use flotilla_core::check::internal::{RuleFailure, RuleVerdict, test_rules};
+use flotilla_core::sim::internal::{Observer, Scenario, own_actions};
+use flotilla_core::sim::{Exercise, World, bounds};
 use flotilla_core::types::{Mutants, RuleKind, Rules};
 use flotilla_core::view::goals;
 use std::fs;
@@ -121,7 +123,7 @@ impl Teacher {
             Part::Bug => {
                 let named = match answer.bug.as_str() {
                     "" => Err(anyhow!("names no bug")),
-                    bug if Some(bug) == task.hidden_bug(&self.scenario) => Ok(()),
+                    bug if Some(bug) == task.bug_to_find(&self.scenario) => Ok(()),
                     bug => Err(anyhow!("names the bug {bug}")),
                 };
                 passes(named, &mut row.notes)
@@ -166,7 +168,7 @@ impl Teacher {
 
     fn check_goals(&self, theirs: &Scenario) -> Result<()> {
         let task = &self.exercise.exercise;
-        let mut replay = task.replay(&self.scenario, &theirs.actions)?;
+        let mut replay = task.with_answer(&self.scenario, &theirs.actions)?;
         replay.mutants = self.with_their_rule(theirs)?;
         let own = replay.actions.len() - self.scenario.actions.len();
         let (world, checker) = self.run(replay)?;
@@ -208,12 +210,12 @@ impl Teacher {
 
     fn run(&self, scenario: Scenario) -> Result<(World, Checker)> {
         let (end, max) = (scenario.end, self.max_steps);
-        let (mut world, mut checker) = (World::new(Arc::new(scenario)), Checker::default());
+        let (mut world, mut checker) = (World::of(Arc::new(scenario)), Checker::default());
         while world.next_time().is_some_and(|next| next <= end) {
             if world.steps() >= max {
                 bail!("the run takes more than {max} steps (--max-steps)");
             }
-            if let Some(step) = world.step() {
+            if let Some(step) = world.take_step() {
                 checker.observe(&world, &step);
             }
         }
@@ -226,7 +228,7 @@ fn parse(text: &str) -> Result<(Scenario, Exercise)> {
     // Without its causes, which repeat its text.
     let plain = |error| anyhow!("{error}");
     let scenario = Scenario::parse(text).map_err(plain)?;
-    let exercise = Exercise::parse(text, &scenario).map_err(plain)?;
+    let exercise = Exercise::read_from(text, &scenario).map_err(plain)?;
     let exercise = exercise.context("it is a scenario without `[exercise]`")?;
     Ok((scenario, exercise))
 }

@@ -179,6 +179,7 @@ fn the_released_types_of_view_have_the_same_content() {
     let fields = printed.as_object_mut().expect("an object");
     fields.retain(|name, _| !["directory", "inUseBy", "sound"].contains(&name.as_str()));
     let disk = DirectoryReader::open(place.path()).expect("it is there");
+    #[allow(deprecated)]
     let released = flotilla_core::view::inspect(&disk, true).expect("it can be read");
     assert_eq!(serde_json::json!(released), printed);
 }

@@ -1,6 +1,5 @@
-//! The parameters of S3-FIFO that the learned policy chooses, and the entry that carries them.
+//! The parameters of S3-FIFO that the learned policy chooses.
 
-use crate::{Command, Restarted};
 use core::fmt;
 use serde::{Deserialize, Serialize};
 
@@ -35,49 +34,8 @@ impl Parameters {
         prefers_small: false,
     };
 
-    /// Their name in an entry and in events. It is no setting that clients can change.
-    pub const SETTING: &str = "eviction_parameters";
-
-    pub(super) fn are_possible(self) -> bool {
+    pub(crate) fn are_possible(self) -> bool {
         self.small_percent <= 100
-    }
-
-    /// Makes all servers evict by them, if the policy [has parameters](crate::Cache::parameters) then.
-    #[must_use]
-    pub fn command(self) -> Command {
-        let numbers = [
-            self.small_percent,
-            self.uses_to_stay,
-            self.has_ghosts.into(),
-            self.ignores_bursts.into(),
-            self.prefers_small.into(),
-        ];
-        let value = numbers.map(|number| number.to_string()).join(" ");
-        let agreed = vec![(Parameters::SETTING.into(), value)];
-        Command::Restarted(Box::new(Restarted::new(Vec::new(), agreed)))
-    }
-
-    /// `None` unless the command comes from [`Parameters::command`].
-    #[must_use]
-    pub fn of(command: &Command) -> Option<Parameters> {
-        let Command::Restarted(restarted) = command else {
-            return None;
-        };
-        let (_, value) = restarted
-            .agreed
-            .first()
-            .filter(|(name, _)| name == Parameters::SETTING)?;
-        let mut numbers = value
-            .split(' ')
-            .map_while(|number| number.parse::<u8>().ok());
-        let read = Parameters {
-            small_percent: numbers.next()?,
-            uses_to_stay: numbers.next()?,
-            has_ghosts: numbers.next()? > 0,
-            ignores_bursts: numbers.next()? > 0,
-            prefers_small: numbers.next()? > 0,
-        };
-        read.are_possible().then_some(read)
     }
 }
 

@@ -75,13 +75,13 @@ impl Applications {
     }
 
     /// The error has the name of the check that fails, and what it saw.
-    pub(super) fn observe(
+    pub(super) fn observe<'a>(
         &mut self,
         now: Instant,
-        events: &[ConnectionEvent],
+        events: impl IntoIterator<Item = &'a ConnectionEvent>,
         is_served: impl Fn(ClientId) -> bool,
     ) -> Result<(), (&'static str, String)> {
-        for event in events.iter().filter(|it| !is_sentinel_message(it)) {
+        for event in events.into_iter().filter(|it| !is_sentinel_message(it)) {
             if let Some(judged) = self.dialogues.judge(event, self.is_calm) {
                 named("Dialogues", judged)?;
                 continue;

@@ -1,8 +1,9 @@
 //! Remembers whose clock was set. Such a server can't know how long it has waited until it notices,
 //! and it may never notice a small change.
 
-use flotilla_replica::Event;
-use flotilla_sim::{Place, SimEventKind, Step};
+use flotilla_replica::internal::Event;
+use flotilla_sim::Place;
+use flotilla_sim::internal::{SimEventKind, Step};
 use flotilla_types::{NodeId, SmallSet};
 
 #[derive(Clone, Debug, Default)]
@@ -21,7 +22,7 @@ impl Clocks {
                     Place::Node(node),
                     SimEventKind::Replica(
                         Event::Started { .. }
-                        | Event::Raft(flotilla_raft::Event::ClockJumped { .. }),
+                        | Event::Raft(flotilla_raft::internal::Event::ClockJumped { .. }),
                     ),
                 ) => {
                     self.set.remove(&node);
@@ -40,7 +41,8 @@ impl Clocks {
 #[cfg(test)]
 mod tests {
     use super::Clocks;
-    use flotilla_sim::{Action, Scenario, TimedAction, World};
+    use flotilla_sim::World;
+    use flotilla_sim::internal::{Action, Scenario, TimedAction};
     use flotilla_types::{Duration, Instant, NodeId};
     use std::sync::Arc;
 
@@ -55,9 +57,9 @@ mod tests {
         let mut scenario = Scenario::new("jump", 1, 3);
         scenario.end = Instant(2_000_000);
         scenario.actions = vec![TimedAction { at, action }];
-        let (mut world, mut clocks) = (World::new(Arc::new(scenario)), Clocks::default());
+        let (mut world, mut clocks) = (World::of(Arc::new(scenario)), Clocks::default());
         let mut unknown = 0;
-        while let Some(step) = world.step().filter(|step| step.time.0 < 2_000_000) {
+        while let Some(step) = world.take_step().filter(|step| step.time.0 < 2_000_000) {
             clocks.observe(&step);
             unknown += u64::from(!clocks.are_known_to(node));
             assert!(clocks.are_known_to(NodeId(2)));

@@ -1,13 +1,14 @@
 //! Compares the replies to Redis commands with the same functions on a single cache that applies the log. The log
 //! is then the order that makes them linearizable, if no reply comes from before an earlier one.
 
-use flotilla_cache::{Answer, Cache, Command, Operation, StampedCommand};
+use flotilla_cache::internal::LogCommand;
+use flotilla_cache::internal::StampedCommand;
+use flotilla_cache::{Answer, Cache, Operation};
 use flotilla_raft::Payload;
 use flotilla_redis::{Flag, execute, find, read};
 use flotilla_replica::Replica;
-use flotilla_sim::{
-    Answered, ClientEvent, Node, OperationResult, ReadPath, SimEventKind, Step, World,
-};
+use flotilla_sim::internal::{SimEventKind, Step};
+use flotilla_sim::{Answered, ClientEvent, Node, OperationResult, ReadPath, World};
 use flotilla_types::{Index, Instant, SmallMap};
 
 /// A client gets its answer soon after the entry was applied.
@@ -133,12 +134,14 @@ impl Applied {
         if let Payload::Command(bytes) = payload
             && let Ok(stamped) = StampedCommand::decode(bytes)
         {
-            let (applied, _) = cache.apply_with(
+            let (applied, _) = cache.apply_entry_with(
                 index,
                 &stamped,
                 Some(&|keyspace, command| execute(keyspace, command, None)),
+                &mut Vec::new(),
+                Default::default(),
             );
-            if let Command::Apply(apply) = stamped.command {
+            if let LogCommand::Apply(apply) = stamped.command {
                 answers = match (apply.operation, applied.answer) {
                     (Operation::Series(all), Answer::Series(answers)) => {
                         all.into_iter().zip(answers).collect()
@@ -155,7 +158,8 @@ impl Applied {
 mod tests {
     use super::Commands;
     use flotilla_cache::Answer;
-    use flotilla_sim::{ClientEvent, OperationResult, Scenario, SimEventKind, World};
+    use flotilla_sim::internal::{Scenario, SimEventKind};
+    use flotilla_sim::{ClientEvent, OperationResult, World};
     use flotilla_types::Instant;
     use std::sync::Arc;
 
@@ -170,9 +174,12 @@ mod tests {
 
     /// What is wrong, if the result of the command with this number is changed.
     fn wrong(number: usize, change: fn(&mut u64, &mut Answer)) -> Option<String> {
-        let mut world = World::new(Arc::new(Scenario::parse(COUNTER).expect("well-formed")));
+        let mut world = World::of(Arc::new(Scenario::parse(COUNTER).expect("well-formed")));
         let (mut commands, mut count) = (Commands::default(), 0);
-        while let Some(mut step) = world.step().filter(|step| step.time < Instant(4_000_000)) {
+        while let Some(mut step) = world
+            .take_step()
+            .filter(|step| step.time < Instant(4_000_000))
+        {
             for event in &mut step.events {
                 if let SimEventKind::Client(ClientEvent::Answered(answered)) = &mut event.kind
                     && let OperationResult::Applied { index, answer } =

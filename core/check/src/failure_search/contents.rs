@@ -3,12 +3,15 @@
 
 use bytes::Bytes;
 use flotilla_cache::Query;
+use flotilla_cache::internal::StampedCommand;
 use flotilla_cache::naive::{Incomparable, NaiveCache};
-use flotilla_cache::{Answer, Removed, StampedCommand};
+use flotilla_cache::{Answer, Removed};
 use flotilla_raft::Payload;
+use flotilla_replica::Outcome;
+use flotilla_replica::internal::Event;
 use flotilla_replica::{ClientId, Request, RequestBody, Response};
-use flotilla_replica::{Event, Outcome};
-use flotilla_sim::{Address, Payload as Sent, Place, Scenario, SimEventKind, Step, World};
+use flotilla_sim::internal::{Scenario, SimEventKind, Step};
+use flotilla_sim::{Address, Payload as Sent, Place, World};
 use flotilla_types::{Index, NodeId, SmallMap};
 
 #[derive(Clone, Debug)]
@@ -44,7 +47,7 @@ impl Contents {
         for (place, event) in step.events.iter().enumerate() {
             match (event.place, &event.kind) {
                 (_, SimEventKind::ClusterRecreated { .. }) => {
-                    *self = Contents::of(world.scenario());
+                    *self = Contents::of(world.current_scenario());
                 }
                 (Place::Node(node), SimEventKind::Replica(Event::Applied { index, .. }))
                     if self.is_comparable && *index > self.applied =>
@@ -129,7 +132,7 @@ impl Contents {
         };
         let stamped = StampedCommand::decode(bytes).ok()?;
         self.applied = index;
-        match self.naive.apply(index.0, &stamped, removed) {
+        match self.naive.apply_entry(index.0, &stamped, removed) {
             Ok(answer) => {
                 self.answers.insert(index, answer);
                 if self.answers.len() > ANSWERS {
@@ -197,7 +200,8 @@ impl Contents {
 #[cfg(test)]
 mod tests {
     use super::Contents;
-    use flotilla_sim::{Scenario, World};
+    use flotilla_sim::World;
+    use flotilla_sim::internal::Scenario;
     use flotilla_types::Instant;
     use std::sync::Arc;
 
@@ -216,8 +220,8 @@ mod tests {
         let mut expected = scenario.clone();
         change(&mut expected);
         let (mut contents, end) = (Contents::of(&expected), Instant(4_000_000));
-        let mut world = World::new(Arc::new(scenario));
-        while let Some(step) = world.step().filter(|step| step.time < end) {
+        let mut world = World::of(Arc::new(scenario));
+        while let Some(step) = world.take_step().filter(|step| step.time < end) {
             if let Some(differs) = contents.observe(&world, &step) {
                 return Some(differs);
             }

@@ -1,14 +1,16 @@
 //! Counts the situations that runs came across. If one never occurs, the search does not test it.
 
+use flotilla_cache::internal::LogCommand;
 use flotilla_cache::{Answer, Execution, Kind, Refusal, RemovalReason};
-use flotilla_cache::{Apply, Command, Operation};
+use flotilla_cache::{Apply, Operation};
 use flotilla_raft::Message;
 use flotilla_redis::{Family, Run};
-use flotilla_replica::Event;
 use flotilla_replica::StopError;
+use flotilla_replica::internal::Event;
+use flotilla_sim::internal::{Observer, SimEvent, SimEventKind, Step};
 use flotilla_sim::{
-    Answered, Client, ClientEvent, LossReason, MessageId, Observer, OperationResult, Payload,
-    Place, ReadPath, RetryReason, SimEvent, SimEventKind, Step, World,
+    Answered, Client, ClientEvent, LossReason, MessageId, OperationResult, Payload, Place,
+    ReadPath, RetryReason, World,
 };
 use flotilla_storage::cases::Case;
 use flotilla_types::Index;
@@ -176,7 +178,8 @@ impl Observer for Coverage {
                     {
                         self.count_one(CoverageMark::SnapshotDuringChange);
                     }
-                    if let Event::Raft(flotilla_raft::Event::SnapshotInstalled { .. }) = event
+                    if let Event::Raft(flotilla_raft::internal::Event::SnapshotInstalled { .. }) =
+                        event
                         && let Place::Node(node) = place
                     {
                         self.on_installed(world, *node);
@@ -320,7 +323,7 @@ impl Coverage {
             } => self.count_one(CoverageMark::DuplicateAnswered),
             Event::Applied {
                 command:
-                    Command::Apply(Apply {
+                    LogCommand::Apply(Apply {
                         operation: Operation::Series(_),
                         ..
                     }),
@@ -349,8 +352,8 @@ impl Coverage {
         }
     }
 
-    fn on_raft(&mut self, event: &flotilla_raft::Event) {
-        use flotilla_raft::Event as E;
+    fn on_raft(&mut self, event: &flotilla_raft::internal::Event) {
+        use flotilla_raft::internal::Event as E;
         let mark = match event {
             E::BecameLeader { .. } => CoverageMark::LeaderElected,
             E::BecamePreCandidate {

@@ -4,7 +4,8 @@
 use bytes::Bytes;
 use flotilla_cache::{Command, Operation};
 use flotilla_replica::{ClientId, RequestBody};
-use flotilla_sim::{Action, ClosedBy, IDLE_WITHIN, Payload, SimEventKind, Step, Traffic, World};
+use flotilla_sim::internal::{Action, SimEventKind, Step};
+use flotilla_sim::{ClosedBy, IDLE_WITHIN, Payload, Traffic, World};
 use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Clone, Debug, Default)]
@@ -25,7 +26,7 @@ fn own_key(words: &[Bytes]) -> Option<&Bytes> {
 /// for as long as a session lasts, was no member or has lost data leaves them to its session.
 pub(super) fn left_subscriptions(world: &World) -> Option<String> {
     let (scenario, cache) = (
-        world.scenario(),
+        world.current_scenario(),
         world.node(world.leader()?).replica()?.cache(),
     );
     let mut actions = scenario.actions.iter();
@@ -74,7 +75,7 @@ impl Departures {
                 ));
             }
         }
-        for event in world.connection_events() {
+        for event in step.traffic() {
             let connection = (event.client, event.connection);
             match &event.traffic {
                 Traffic::Sent(words) => self

@@ -3,6 +3,7 @@
 
 use flotilla_raft::Standing;
 use flotilla_replica::ClientId;
+use flotilla_sim::internal::Step;
 use flotilla_sim::{ClosedBy, ConnectionEvent, Traffic, World};
 use flotilla_types::{Duration, Instant, NodeId};
 use std::collections::{BTreeMap, VecDeque};
@@ -50,7 +51,7 @@ fn line(bytes: &[u8], place: usize) -> &str {
 }
 
 impl Discovery {
-    pub(super) fn observe(&mut self, world: &World) -> Option<String> {
+    pub(super) fn observe(&mut self, world: &World, step: &Step) -> Option<String> {
         let now = world.now();
         for node in world.nodes() {
             let server = self.servers.entry(node.id()).or_default();
@@ -66,7 +67,7 @@ impl Discovery {
                 server.had_leader_at = now;
             }
         }
-        let mut events = world.connection_events().iter();
+        let mut events = step.traffic();
         events.find_map(|event| {
             let server = world.server_of(event.client).map(|it| self.servers[&it]);
             let wrong = self.judge(now, event, server.unwrap_or_default())?;

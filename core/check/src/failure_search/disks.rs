@@ -4,8 +4,9 @@
 
 use crate::Checker;
 use flotilla_raft::Raft;
-use flotilla_replica::Event;
-use flotilla_sim::{Place, SimDisk, SimEventKind, Step, Survivors, World};
+use flotilla_replica::internal::Event;
+use flotilla_sim::internal::{SimEventKind, Step};
+use flotilla_sim::{Place, SimDisk, Survivors, World};
 use flotilla_storage::{Completeness, Identity, Recovered, recover, survey};
 use flotilla_types::{Incarnation, NodeId, Position, SmallSet};
 
@@ -29,7 +30,9 @@ impl Disks {
                 return None;
             };
             match event {
-                Event::Raft(flotilla_raft::Event::SnapshotInstalled { covers, .. }) => {
+                Event::Raft(flotilla_raft::internal::Event::SnapshotInstalled {
+                    covers, ..
+                }) => {
                     self.installed.insert((node, *covers));
                     None
                 }
@@ -115,7 +118,8 @@ pub(super) fn covered(found: &Recovered) -> Position {
 mod tests {
     use super::Disks;
     use crate::Checker;
-    use flotilla_sim::{Action, Scenario, TimedAction, World};
+    use flotilla_sim::World;
+    use flotilla_sim::internal::{Action, Scenario, TimedAction};
     use flotilla_types::{Instant, NodeId};
     use std::sync::Arc;
 
@@ -143,9 +147,9 @@ mod tests {
             },
         };
         scenario.actions.splice(1..1, damaged.map(flip));
-        let (mut world, mut disks) = (World::new(Arc::new(scenario)), Disks::default());
+        let (mut world, mut disks) = (World::of(Arc::new(scenario)), Disks::default());
         let (mut lacks, mut kept) = (None, Vec::new());
-        while let Some(step) = world.step().filter(|step| step.time.0 < 5_000_000) {
+        while let Some(step) = world.take_step().filter(|step| step.time.0 < 5_000_000) {
             if step.time.0 < 4_000_000 {
                 let replica = world.node(NodeId(1)).replica().expect("it runs");
                 let snapshots = replica.wal().snapshots();

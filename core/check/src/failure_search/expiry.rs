@@ -1,9 +1,11 @@
 //! Compares log time at level 2 with true time: keys expire neither early nor late. From level 3 on, that also
 //! holds for the time by which a follower answers reads.
 
-use flotilla_cache::Command;
-use flotilla_replica::{Event, Replica};
-use flotilla_sim::{Place, SimEventKind, Step, World};
+use flotilla_cache::internal::LogCommand;
+use flotilla_replica::Replica;
+use flotilla_replica::internal::Event;
+use flotilla_sim::internal::{SimEventKind, Step};
+use flotilla_sim::{Place, World};
 use flotilla_types::{Duration, Index, Instant, Level, NodeId, SmallMap, SmallSet};
 
 #[derive(Clone, Debug, Default)]
@@ -28,7 +30,7 @@ const READING_LASTS: Duration = Duration::millis(3_100);
 impl Expiry {
     /// Returns which entry or read has a wrong time.
     pub(super) fn observe(&mut self, world: &World, step: &Step) -> Option<String> {
-        let bound = world.scenario().server.raft.clock_drift_ppm;
+        let bound = world.current_scenario().server.raft.clock_drift_ppm;
         for event in &step.events {
             match (event.place, &event.kind) {
                 (Place::Node(node), SimEventKind::CalendarSet { offset: 1.. }) => {
@@ -43,21 +45,23 @@ impl Expiry {
                 }
                 (
                     _,
-                    SimEventKind::Replica(Event::Raft(flotilla_raft::Event::BecameLeader {
-                        ..
-                    })),
+                    SimEventKind::Replica(Event::Raft(
+                        flotilla_raft::internal::Event::BecameLeader { .. },
+                    )),
                 ) => {
-                    let first = world.scenario().voters.unwrap_or(world.scenario().nodes);
+                    let first = world
+                        .current_scenario()
+                        .voters
+                        .unwrap_or(world.current_scenario().nodes);
                     if !std::mem::replace(&mut self.had_leader, true) {
                         self.fewest_voters = first as usize;
                     }
                 }
                 (
                     _,
-                    SimEventKind::Replica(Event::Raft(flotilla_raft::Event::MembershipAdopted {
-                        membership,
-                        ..
-                    })),
+                    SimEventKind::Replica(Event::Raft(
+                        flotilla_raft::internal::Event::MembershipAdopted { membership, .. },
+                    )),
                 ) => {
                     self.fewest_voters = self.fewest_voters.min(membership.voters.len());
                 }
@@ -126,7 +130,7 @@ impl Expiry {
             let time = Instant((epoch + Duration(stamped.time.0)).0);
             let is_early = time > world.now() + tolerance && !may_be_early;
             let is_late = time + late_by < world.now() && self.behind.is_empty();
-            let is_request = matches!(stamped.command, Command::Apply(_));
+            let is_request = matches!(stamped.command, LogCommand::Apply(_));
             // At level 1, log time has no calendar: the first one may have been wrong.
             let is_shifted = epoch.0 > 0 && !(self.ahead.is_empty() && self.behind.is_empty());
             (is_request && !is_shifted && (is_early || is_late))
@@ -136,7 +140,7 @@ impl Expiry {
 
     /// With a wrong clock of its own, a leader knows the time only within a round trip.
     fn tolerance(&self, world: &World) -> Duration {
-        let config = &world.scenario().server;
+        let config = &world.current_scenario().server;
         let exact = config.log_time.resolution + PRECISION;
         if self.ahead.is_empty() && self.behind.is_empty() {
             return exact;
@@ -147,11 +151,11 @@ impl Expiry {
 
 /// How late the time is that a server knows from another one: a round trip, and the drift since then.
 fn reading_error(world: &World) -> Duration {
-    world.scenario().server.raft.election_timeout_max + drift(world)
+    world.current_scenario().server.raft.election_timeout_max + drift(world)
 }
 
 /// How far an estimate falls behind while its reading lasts.
 fn drift(world: &World) -> Duration {
-    let ppm = world.scenario().server.raft.clock_drift_ppm;
+    let ppm = world.current_scenario().server.raft.clock_drift_ppm;
     Duration(READING_LASTS.0 * 2 * ppm / 1_000_000)
 }

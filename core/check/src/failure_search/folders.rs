@@ -1,7 +1,8 @@
 //! Checks that no folder grows beyond its bound at level 2, while nothing fails. Writers are slowed for that.
 
-use flotilla_replica::Event;
-use flotilla_sim::{Node, Place, SimEventKind, Step, World};
+use flotilla_replica::internal::Event;
+use flotilla_sim::internal::{SimEventKind, Step};
+use flotilla_sim::{Node, Place, World};
 use flotilla_types::Level;
 
 /// More than the entry of a request has in a run without faults.
@@ -9,7 +10,7 @@ const ENTRY_BYTES: u64 = 400;
 
 /// Returns whose folder is too large. It is largest when a snapshot has become durable.
 pub(super) fn observe(world: &World, step: &Step) -> Option<String> {
-    let is_paced = world.scenario().server.level > Level::ONE;
+    let is_paced = world.current_scenario().server.level > Level::ONE;
     step.events
         .iter()
         .filter(|_| is_paced)
@@ -23,7 +24,7 @@ pub(super) fn observe(world: &World, step: &Step) -> Option<String> {
 
 /// The log has the entries since the beginning of the third snapshot from the end.
 pub(super) fn too_large(world: &World, node: &Node) -> Option<String> {
-    let (replica, scenario) = (node.replica()?, world.scenario());
+    let (replica, scenario) = (node.replica()?, world.current_scenario());
     let files = node.device().disk().files().map(|file| file.info);
     let log: u64 = files
         .filter(|file| flotilla_storage::segment_sequence(&file.name).is_some())

@@ -1,8 +1,10 @@
 //! What must hold even after a majority was told to forget: a server that still has committed entries keeps
 //! them, and does not go on with a leader that has others.
 
-use flotilla_replica::{AppliedDigest, Event, Replica};
-use flotilla_sim::{Place, SimEventKind, Step, World};
+use flotilla_replica::internal::Event;
+use flotilla_replica::{AppliedDigest, Replica};
+use flotilla_sim::internal::{SimEventKind, Step};
+use flotilla_sim::{Place, World};
 use flotilla_types::{Fingerprint, Index, Level, List, NodeId, SmallMap};
 
 /// A digest of each applied entry, from the first on.
@@ -31,9 +33,9 @@ impl Histories {
                     self.is_majority_wrong = true
                 }
                 SimEventKind::Started { .. } => drop(self.applied.remove(&node)),
-                SimEventKind::Replica(Event::Raft(flotilla_raft::Event::SnapshotInstalled {
-                    ..
-                })) => {
+                SimEventKind::Replica(Event::Raft(
+                    flotilla_raft::internal::Event::SnapshotInstalled { .. },
+                )) => {
                     wrong = wrong.or(self.on_installed(world, node));
                 }
                 _ => {}

@@ -4,11 +4,10 @@
 use super::clocks::Clocks;
 use flotilla_cache::{Answer, Command, Refusal};
 use flotilla_raft::{Message, Role};
-use flotilla_replica::{ClientId, Event, Outcome, Request, RequestBody};
-use flotilla_sim::{
-    Address, Client, ClientEvent, MessageId, Node, Payload, Place, SimEvent, SimEventKind, Step,
-    World,
-};
+use flotilla_replica::internal::Event;
+use flotilla_replica::{ClientId, Outcome, Request, RequestBody};
+use flotilla_sim::internal::{SimEvent, SimEventKind, Step};
+use flotilla_sim::{Address, Client, ClientEvent, MessageId, Node, Payload, Place, World};
 use flotilla_types::{Duration, Index, Instant, NodeId, SmallMap};
 
 #[derive(Clone, Debug, Default)]
@@ -73,7 +72,7 @@ impl Late {
                             self.unanswered.insert((node, client, request), now);
                         }
                         (Place::Client(client), Some((_, request))) => {
-                            let deadline = world.scenario().clients.deadline;
+                            let deadline = world.current_scenario().clients.deadline;
                             let waiting = self.clients.get_or_default(client);
                             waiting.hear((now, deadline), request);
                         }
@@ -89,8 +88,8 @@ impl Late {
                     SimEventKind::Resumed { .. }
                     | SimEventKind::ServerSlowed { .. }
                     | SimEventKind::Replica(Event::Raft(
-                        flotilla_raft::Event::ClockJumped { .. }
-                        | flotilla_raft::Event::BecameLeader { .. },
+                        flotilla_raft::internal::Event::ClockJumped { .. }
+                        | flotilla_raft::internal::Event::BecameLeader { .. },
                     )),
                 ) => {
                     self.sent.retain(|(from, _), _| *from != node);
@@ -153,7 +152,7 @@ impl Late {
         if queue.is_paused() || queue.slowness() > 1 || queue.waiting() > 0 {
             return None;
         }
-        let config = &world.scenario().server.raft;
+        let config = &world.current_scenario().server.raft;
         if let Role::Leader(_) = raft.role() {
             let others = raft.membership().members().into_iter();
             let mut silent = others.filter(|other| *other != id).filter_map(|other| {
@@ -217,7 +216,7 @@ impl Waiting {
     }
 
     fn late(&mut self, world: &World, client: &Client) -> Option<String> {
-        let (id, now, config) = (client.id(), world.now(), &world.scenario().clients);
+        let (id, now, config) = (client.id(), world.now(), &world.current_scenario().clients);
         // The simulation takes one step in a microsecond, and many messages may come before the client's turn.
         let is_due = client.deadline().is_some_and(|at| at <= now);
         if is_due || client.paused_until().is_some() {
@@ -274,7 +273,8 @@ mod tests {
     use super::Late;
     use crate::failure_search::clocks::Clocks;
     use flotilla_replica::ClientId;
-    use flotilla_sim::{Scenario, World};
+    use flotilla_sim::World;
+    use flotilla_sim::internal::Scenario;
     use flotilla_types::Instant;
     use std::sync::Arc;
 
@@ -288,8 +288,11 @@ mod tests {
     /// Who is late if `change` spoils what is known after each step.
     fn observe(change: impl Fn(&World, &mut Late)) -> Option<String> {
         let scenario = Scenario::parse(WRITES).expect("well-formed");
-        let (mut world, mut late) = (World::new(Arc::new(scenario)), Late::default());
-        while let Some(step) = world.step().filter(|step| step.time < Instant(5_000_000)) {
+        let (mut world, mut late) = (World::of(Arc::new(scenario)), Late::default());
+        while let Some(step) = world
+            .take_step()
+            .filter(|step| step.time < Instant(5_000_000))
+        {
             let who = late.observe(&world, &step, &Clocks::default());
             if who.is_some() {
                 return who;

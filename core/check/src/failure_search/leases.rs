@@ -4,7 +4,8 @@
 
 use super::clocks::Clocks;
 use flotilla_raft::{Message, Raft, Role};
-use flotilla_sim::{Address, Node, Payload, Place, SimEventKind, Step, World};
+use flotilla_sim::internal::{SimEventKind, Step};
+use flotilla_sim::{Address, Node, Payload, Place, World};
 use flotilla_types::{NodeId, SmallSet, Term};
 
 #[derive(Clone, Debug, Default)]
@@ -84,7 +85,8 @@ fn is_free(world: &World, node: &Node, raft: &Raft) -> bool {
 mod tests {
     use super::Leases;
     use crate::failure_search::clocks::Clocks;
-    use flotilla_sim::{Action, Scenario, TimedAction, World};
+    use flotilla_sim::World;
+    use flotilla_sim::internal::{Action, Scenario, TimedAction};
     use flotilla_types::{Instant, NodeId, Term};
     use std::sync::Arc;
 
@@ -96,10 +98,10 @@ mod tests {
         scenario.end = Instant(2_000_000);
         let timed = |action| TimedAction { at: SECOND, action };
         scenario.actions = actions.into_iter().map(timed).collect();
-        let mut world = World::new(Arc::new(scenario));
+        let mut world = World::of(Arc::new(scenario));
         let mut leases = Leases::default();
         leases.gave_up.extend(gave_up);
-        while let Some(step) = world.step().filter(|step| step.time.0 < 2_000_000) {
+        while let Some(step) = world.take_step().filter(|step| step.time.0 < 2_000_000) {
             let wrong = leases.observe(&world, &step, &Clocks::default());
             if wrong.is_some() {
                 return (wrong, world);

@@ -1,9 +1,10 @@
 //! The same mistake at both levels: at level 1 a check fails or keys expire late, and at level 2 not. The last tests
 //! are for what level 3 adds.
 
-use super::{CheckedRun, Verdict};
+use super::run::{CheckedRun, Verdict};
 use flotilla_replica::StopError;
-use flotilla_sim::{Failure, Place, Scenario, SimEventKind, Status, World};
+use flotilla_sim::internal::{Scenario, SimEventKind};
+use flotilla_sim::{Failure, Place, Status, World};
 use flotilla_types::NodeId;
 use std::sync::Arc;
 
@@ -18,9 +19,9 @@ fn scenario(level: u8, actions: &str) -> Scenario {
 /// Without checks.
 fn end(level: u8, actions: &str) -> World {
     let scenario = Arc::new(scenario(level, actions));
-    let mut world = World::new(Arc::clone(&scenario));
+    let mut world = World::of(Arc::clone(&scenario));
     while world.next_time().is_some_and(|next| next < scenario.end) {
-        world.step();
+        world.take_step();
     }
     world
 }
@@ -54,7 +55,7 @@ const RAISE: &str = "{ at = '10s', do = 'raise_level', client = 1 },";
 #[test]
 fn another_setting_of_one_server_changes_no_result() {
     let actions = other_capacity(2, 1_024) + WRITES;
-    let verdict = |level| CheckedRun::replay(scenario(level, &actions), None).finish();
+    let verdict = |level| CheckedRun::of_scenario(scenario(level, &actions), None).run_to_end();
     assert!(matches!(verdict(1), Verdict::Failed(_)));
     assert_eq!(verdict(2), Verdict::Passed);
 }
@@ -182,9 +183,9 @@ fn under_load(tables: &str, actions: &str) -> (World, bool) {
         {{ at = '5s', do = 'workload', for = '20s', rate = 40, keys = 40, value_least = 200, value_most = 200, reads_percent = 0 }}]\n{tables}"
     );
     let scenario = Arc::new(Scenario::parse(&text).unwrap_or_else(|error| panic!("{error}")));
-    let (mut world, mut is_too_large) = (World::new(Arc::clone(&scenario)), false);
+    let (mut world, mut is_too_large) = (World::of(Arc::clone(&scenario)), false);
     while world.next_time().is_some_and(|next| next < scenario.end) {
-        world.step();
+        world.take_step();
         is_too_large |= world.steps() % 50 == 0
             && world
                 .nodes()
@@ -237,8 +238,8 @@ fn quiet(level: u8, actions: &str) -> Scenario {
 /// Without checks. Also returns how many writes n1 has issued to its disk.
 fn quiet_end(level: u8, actions: &str) -> (World, usize) {
     let scenario = Arc::new(quiet(level, actions));
-    let (mut world, mut writes) = (World::new(Arc::clone(&scenario)), 0);
-    while let Some(step) = world.step().filter(|step| step.time < scenario.end) {
+    let (mut world, mut writes) = (World::of(Arc::clone(&scenario)), 0);
+    while let Some(step) = world.take_step().filter(|step| step.time < scenario.end) {
         let of_first = step.events.iter();
         writes += of_first
             .filter(|event| event.place == Place::Node(NodeId(1)))
@@ -287,6 +288,6 @@ fn a_follower_that_was_paused_answers_by_the_present_time() {
         { at = '3s', do = 'pause', node = 2 }, { at = '4100ms', do = 'cut', from = 1, to = 2 },
         { at = '7s', do = 'heal' }, { at = '7s', do = 'resume', node = 2 },
         { at = '7050ms', do = 'redis', client = 1, command = 'PTTL k', node = 2, path = 'quorum' },";
-    let verdict = CheckedRun::replay(quiet(3, actions), None).finish();
+    let verdict = CheckedRun::of_scenario(quiet(3, actions), None).run_to_end();
     assert_eq!(verdict, Verdict::Passed);
 }

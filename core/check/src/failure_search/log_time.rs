@@ -2,11 +2,14 @@
 //! with the server's own clock, except while that clock jumped. So a leader must not let keys
 //! expire early or late, and no follower may return an expired key.
 
-use flotilla_cache::{Found, StampedCommand, VersionedValue};
+use flotilla_cache::internal::StampedCommand;
+use flotilla_cache::{Found, VersionedValue};
 use flotilla_raft::Entry;
 use flotilla_raft::{Payload as EntryPayload, Role};
-use flotilla_replica::{Event, Outcome, Replica};
-use flotilla_sim::{Action, Address, Cause, Payload, Place, SimEvent, SimEventKind, Step, World};
+use flotilla_replica::internal::Event;
+use flotilla_replica::{Outcome, Replica};
+use flotilla_sim::internal::{Action, Cause, SimEvent, SimEventKind, Step};
+use flotilla_sim::{Address, Payload, Place, World};
 use flotilla_types::Level;
 use flotilla_types::{Index, Instant, LogTime, NodeId, SmallMap};
 
@@ -54,9 +57,9 @@ impl LogTimes {
                 }
                 // Among several inputs, it is not known in which role it applied an entry.
                 SimEventKind::Replica(Event::Raft(
-                    flotilla_raft::Event::BecameLeader { .. }
-                    | flotilla_raft::Event::BecameFollower { .. },
-                )) if world.scenario().network.gather.0 > 0 => {
+                    flotilla_raft::internal::Event::BecameLeader { .. }
+                    | flotilla_raft::internal::Event::BecameFollower { .. },
+                )) if world.current_scenario().network.gather.0 > 0 => {
                     self.servers.remove(&node);
                 }
                 SimEventKind::Replica(Event::Applied { index, .. }) => {
@@ -176,7 +179,9 @@ fn stepped(world: &World, step: &Step) -> Option<NodeId> {
 fn is_clock_jump(kind: &SimEventKind) -> bool {
     matches!(
         kind,
-        SimEventKind::Replica(Event::Raft(flotilla_raft::Event::ClockJumped { .. }))
+        SimEventKind::Replica(Event::Raft(
+            flotilla_raft::internal::Event::ClockJumped { .. }
+        ))
     )
 }
 
@@ -208,7 +213,8 @@ fn values(found: &Found) -> impl Iterator<Item = &VersionedValue> {
 #[cfg(test)]
 mod tests {
     use super::LogTimes;
-    use flotilla_sim::{Scenario, World};
+    use flotilla_sim::World;
+    use flotilla_sim::internal::Scenario;
     use flotilla_types::{Duration, Instant, LogTime};
     use std::sync::Arc;
 
@@ -227,9 +233,12 @@ mod tests {
     /// What contradicts the model if it is ahead by `more` from this time on.
     fn observe(from: u64, more: u64) -> Option<String> {
         let scenario = Scenario::parse(EXPIRING).expect("well-formed");
-        let (mut world, mut times) = (World::new(Arc::new(scenario)), LogTimes::default());
+        let (mut world, mut times) = (World::of(Arc::new(scenario)), LogTimes::default());
         let mut spoiled = false;
-        while let Some(step) = world.step().filter(|step| step.time < Instant(4_000_000)) {
+        while let Some(step) = world
+            .take_step()
+            .filter(|step| step.time < Instant(4_000_000))
+        {
             if step.time.0 >= from && !spoiled {
                 spoiled = true;
                 for known in times.servers.values_mut() {

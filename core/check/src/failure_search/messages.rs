@@ -3,7 +3,8 @@
 //! other server (dissertation, section 4.2.3). Leases rely on that.
 
 use flotilla_raft::{CampaignType, Message};
-use flotilla_sim::{MessageId, Payload, Place, SimEventKind, Step, World};
+use flotilla_sim::internal::{SimEventKind, Step};
+use flotilla_sim::{MessageId, Payload, Place, World};
 use flotilla_types::{Duration, Incarnation, Instant, NodeId, SmallMap, SmallSet, Term};
 
 #[derive(Clone, Debug, Default)]
@@ -48,8 +49,8 @@ impl What {
 
 /// Consensus never sees a status, and pieces of a snapshot may wait for the disk.
 fn is_handled_at_once(world: &World, message: &Message) -> bool {
-    let may_wait =
-        world.scenario().disk.snapshots_in_files && matches!(message, Message::SnapshotRequest(_));
+    let may_wait = world.current_scenario().disk.snapshots_in_files
+        && matches!(message, Message::SnapshotRequest(_));
     !message.is_status() && !may_wait
 }
 
@@ -93,15 +94,15 @@ impl Messages {
                 }
                 (
                     _,
-                    SimEventKind::Replica(flotilla_replica::Event::Raft(
-                        flotilla_raft::Event::VoteGranted { candidate, .. }
-                        | flotilla_raft::Event::PreVoteGranted { candidate, .. },
+                    SimEventKind::Replica(flotilla_replica::internal::Event::Raft(
+                        flotilla_raft::internal::Event::VoteGranted { candidate, .. }
+                        | flotilla_raft::internal::Event::PreVoteGranted { candidate, .. },
                     )),
                 ) => voted = Some(*candidate),
                 _ => {}
             }
         }
-        if world.scenario().network.gather > Duration::ZERO {
+        if world.current_scenario().network.gather > Duration::ZERO {
             // Of several messages in one step, it is not known which one a vote answers.
             voted = None;
         }
@@ -138,7 +139,7 @@ impl Messages {
         let candidate = voted.filter(|_| asked == What::AsksForVote)?;
         let (incarnation, heard) = self.heard.get(&node)?;
         let raft = world.node(node).replica()?.raft();
-        let config = &world.scenario().server.raft;
+        let config = &world.current_scenario().server.raft;
         let comparable = raft.incarnation() == *incarnation && !self.clock_set.contains(&node);
         // Its clock may be so much faster.
         let least =
@@ -152,7 +153,8 @@ impl Messages {
 #[cfg(test)]
 mod tests {
     use super::Messages;
-    use flotilla_sim::{Scenario, World};
+    use flotilla_sim::World;
+    use flotilla_sim::internal::Scenario;
     use flotilla_types::{Instant, Term};
     use std::sync::Arc;
 
@@ -168,8 +170,11 @@ mod tests {
     /// What is wrong if `change` spoils what is known after each step.
     fn observe(change: impl Fn(&mut Messages, Instant)) -> Option<String> {
         let scenario = Scenario::parse(CUT_OFF).expect("well-formed");
-        let (mut world, mut messages) = (World::new(Arc::new(scenario)), Messages::default());
-        while let Some(step) = world.step().filter(|step| step.time < Instant(3_000_000)) {
+        let (mut world, mut messages) = (World::of(Arc::new(scenario)), Messages::default());
+        while let Some(step) = world
+            .take_step()
+            .filter(|step| step.time < Instant(3_000_000))
+        {
             let wrong = messages.observe(&world, &step);
             if wrong.is_some() {
                 return wrong;

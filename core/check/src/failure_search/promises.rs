@@ -6,8 +6,10 @@
 use super::disks::{covered, recovered};
 use crate::Checker;
 use flotilla_raft::{AppendOutcome, Fit, Message, Role, SnapshotOutcome};
-use flotilla_replica::{Envelope, Event};
-use flotilla_sim::{Address, Payload, Place, RunMode, SimEventKind, Step, Survivors, World};
+use flotilla_replica::Envelope;
+use flotilla_replica::internal::Event;
+use flotilla_sim::internal::{SimEventKind, Step};
+use flotilla_sim::{Address, Payload, Place, RunMode, Survivors, World};
 use flotilla_storage::Recovered;
 use flotilla_types::{NodeId, Position, SmallMap, SmallSet, Term};
 
@@ -59,8 +61,8 @@ impl Promises {
                 SimEventKind::Replica(
                     Event::Started { .. }
                     | Event::Raft(
-                        flotilla_raft::Event::LogTruncated { .. }
-                        | flotilla_raft::Event::SnapshotInstalled { .. },
+                        flotilla_raft::internal::Event::LogTruncated { .. }
+                        | flotilla_raft::internal::Event::SnapshotInstalled { .. },
                     ),
                 ) => {
                     self.kept.remove(&node);
@@ -226,7 +228,8 @@ fn unknown_to_leader(world: &World, leader: NodeId, promise: Promise) -> Option<
 mod tests {
     use super::{Promise, Promises};
     use crate::Checker;
-    use flotilla_sim::{Scenario, World};
+    use flotilla_sim::World;
+    use flotilla_sim::internal::Scenario;
     use flotilla_types::{Index, Instant, NodeId, Position, Term};
     use std::sync::Arc;
 
@@ -239,8 +242,11 @@ mod tests {
     #[test]
     fn servers_keep_what_they_say() {
         let scenario = Scenario::parse(WRITES).expect("well-formed");
-        let (mut world, mut promises) = (World::new(Arc::new(scenario)), Promises::default());
-        while let Some(step) = world.step().filter(|step| step.time < Instant(3_000_000)) {
+        let (mut world, mut promises) = (World::of(Arc::new(scenario)), Promises::default());
+        while let Some(step) = world
+            .take_step()
+            .filter(|step| step.time < Instant(3_000_000))
+        {
             let broken = promises.observe(&world, &step, &Checker::default());
             assert_eq!(broken, None);
         }

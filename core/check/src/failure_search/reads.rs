@@ -4,7 +4,8 @@
 
 use crate::invariants::read_at;
 use flotilla_replica::ClientId;
-use flotilla_sim::{ClientEvent, Place, SimEventKind, Step, World};
+use flotilla_sim::internal::{SimEventKind, Step};
+use flotilla_sim::{ClientEvent, Place, World};
 use flotilla_types::{Index, Instant, SmallMap};
 
 #[derive(Clone, Debug, Default)]
@@ -52,7 +53,8 @@ impl Reads {
 #[cfg(test)]
 mod tests {
     use super::Reads;
-    use flotilla_sim::{Scenario, World};
+    use flotilla_sim::World;
+    use flotilla_sim::internal::Scenario;
     use flotilla_types::{Index, Instant};
     use std::sync::Arc;
 
@@ -69,8 +71,11 @@ mod tests {
     /// Which read is outdated if so many more entries were committed before each.
     fn observe(more: u64) -> Option<String> {
         let scenario = Scenario::parse(READS).expect("well-formed");
-        let (mut world, mut reads) = (World::new(Arc::new(scenario)), Reads::default());
-        while let Some(step) = world.step().filter(|step| step.time < Instant(3_000_000)) {
+        let (mut world, mut reads) = (World::of(Arc::new(scenario)), Reads::default());
+        while let Some(step) = world
+            .take_step()
+            .filter(|step| step.time < Instant(3_000_000))
+        {
             let outdated = reads.observe(&world, &step);
             if outdated.is_some() {
                 return outdated;

@@ -2,8 +2,9 @@
 //! of its earlier run.
 
 use flotilla_raft::{Message, ReadTag, Role};
-use flotilla_replica::Event;
-use flotilla_sim::{MessageId, Payload, Place, SimEventKind, Step, World};
+use flotilla_replica::internal::Event;
+use flotilla_sim::internal::{SimEventKind, Step};
+use flotilla_sim::{MessageId, Payload, Place, World};
 use flotilla_types::{Address, Index, NodeId, SmallMap};
 
 #[derive(Clone, Debug, Default)]
@@ -33,11 +34,9 @@ impl Returns {
                 }
                 (
                     _,
-                    SimEventKind::Replica(Event::Raft(flotilla_raft::Event::VoteRestored {
-                        address,
-                        last,
-                        ..
-                    })),
+                    SimEventKind::Replica(Event::Raft(
+                        flotilla_raft::internal::Event::VoteRestored { address, last, .. },
+                    )),
                 ) => {
                     wrong = wrong.or(lacks_entries(world, *address, *last));
                 }
@@ -47,7 +46,7 @@ impl Returns {
         // Among other inputs, another one may have ended the read.
         if let [(node, Some(run))] = arrived[..]
             && run < world.node(node).runs()
-            && world.scenario().network.gather.0 == 0
+            && world.current_scenario().network.gather.0 == 0
             && waiting_reads(world, node).is_some_and(|now| Some(&now) < self.waiting.get(&node))
         {
             wrong = Some(format!(
@@ -92,7 +91,7 @@ fn waiting_reads(world: &World, node: NodeId) -> Option<usize> {
 fn lacks_entries(world: &World, address: Address, last: Index) -> Option<String> {
     let raft = world.member(address.node)?.raft();
     let stored = raft.log().last().index;
-    let is_behind = last.since(stored) > world.scenario().server.raft.promotion_lag;
+    let is_behind = last.since(stored) > world.current_scenario().server.raft.promotion_lag;
     (raft.incarnation() == address.incarnation && is_behind).then(|| {
         let node = address.node;
         format!("the vote of {node} counts again, and it has only {stored} of {last} entries")

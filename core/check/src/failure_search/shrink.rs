@@ -5,7 +5,8 @@
 //! IEEE TSE 2002): it tries to remove large parts first, then smaller ones, then each action alone
 //! until all are needed.
 
-use flotilla_sim::{Action, Operation, Scenario, TimedAction, Workload};
+use flotilla_sim::internal::{Action, Scenario, TimedAction};
+use flotilla_sim::{Operation, Workload};
 use flotilla_types::{Instant, NodeId};
 
 /// The size of a scenario.
@@ -18,7 +19,8 @@ pub struct Counts {
 
 impl Counts {
     #[must_use]
-    pub fn of(scenario: &Scenario) -> Counts {
+    #[doc(hidden)]
+    pub fn count(scenario: &Scenario) -> Counts {
         Counts {
             actions: scenario.actions.len(),
             nodes: scenario.nodes,
@@ -30,10 +32,10 @@ impl Counts {
 /// Shrinks a scenario. `fails` runs it, and returns the time of the failure if it is the same
 /// failure as before.
 pub struct Shrinking<F> {
-    best: Scenario,
-    fails: F,
-    runs: u64,
-    max_runs: u64,
+    pub(crate) best: Scenario,
+    pub(crate) fails: F,
+    pub(crate) runs: u64,
+    pub(crate) max_runs: u64,
 }
 
 impl<F: FnMut(&Scenario) -> Option<Instant>> Shrinking<F> {

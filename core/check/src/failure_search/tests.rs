@@ -1,22 +1,32 @@
+use super::run::{CheckedRun, IDLE_TEST_INTERVAL, Verdict};
+use super::shrink::Shrinking;
 use super::*;
 use flotilla_cache::PolicyKind;
-use flotilla_cache::eviction::Parameters;
-use flotilla_replica::{ClientId, Event};
-use flotilla_sim::{Action, ClientEvent, Operation, TimedAction};
-use flotilla_types::{Level, Mutants, Rng};
+use flotilla_replica::ClientId;
+use flotilla_replica::internal::Event;
+use flotilla_sim::internal::{Action, TimedAction};
+use flotilla_sim::internal::{Scenario, SimEventKind};
+use flotilla_sim::{ClientEvent, Operation};
+use flotilla_sim::{Endurance, FaultyRun, RunMode, World};
+use flotilla_types::{Duration, Instant, Mutants};
+use flotilla_types::{Level, Rng};
 use proptest::prelude::*;
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 #[test]
 fn the_learned_policy_changes_its_parameters_in_runs_with_and_without_faults() {
     for mode in [RunMode::Shipped, RunMode::ShippedCalm] {
         let runs = (0..50).map(|seed| FaultyRun::in_mode(mode, seed, Mutants::default()));
-        let mut learning =
-            runs.filter(|run| run.world().scenario().server.cache.policy == PolicyKind::Learned);
-        let is_change = |kind: &SimEventKind| matches!(kind, SimEventKind::Replica(Event::SettingChanged { name, .. }) if name == Parameters::SETTING);
+        let mut learning = runs.filter(|run| {
+            run.world().current_scenario().server.cache.policy == PolicyKind::Learned
+        });
+        let is_change = |kind: &SimEventKind| {
+            matches!(kind, SimEventKind::Replica(Event::ParametersChanged { .. }))
+        };
         let changes = |mut run: FaultyRun| {
             let ends = run.ends();
-            let mut steps = std::iter::from_fn(|| run.step().filter(|step| step.time < ends));
+            let mut steps = std::iter::from_fn(|| run.take_step().filter(|step| step.time < ends));
             steps.any(|step| step.events.iter().any(|event| is_change(&event.kind)))
         };
         assert!(learning.any(changes), "{mode:?}");
@@ -29,8 +39,8 @@ fn only_the_mode_upgrade_rises_to_level_3_and_runs_its_commands() {
     for (mode, seeds) in [(RunMode::Upgrade, 0..20), (RunMode::Storm, 14..16)] {
         for seed in seeds {
             let mut run = FaultyRun::in_mode(mode, seed, Mutants::default());
-            let began = run.world().scenario().server.level;
-            while let Some(step) = run.step().filter(|step| step.time < run.ends()) {
+            let began = run.world().current_scenario().server.level;
+            while let Some(step) = run.take_step().filter(|step| step.time < run.ends()) {
                 for event in &step.events {
                     let what = match &event.kind {
                         SimEventKind::Replica(Event::LevelReached { level, .. })
@@ -73,7 +83,7 @@ fn only_the_mode_upgrade_rises_to_level_3_and_runs_its_commands() {
 #[test]
 fn in_one_stored_run_every_test_for_an_idle_cluster_meets_a_keep_alive() {
     let run = CheckedRun::in_mode(RunMode::Calm, 77_000_471, Mutants::default());
-    let keep_alive = run.world().scenario().clients.keep_alive;
+    let keep_alive = run.world().current_scenario().clients.keep_alive;
     assert_eq!(IDLE_TEST_INTERVAL.0 % keep_alive.0, 0);
 }
 
@@ -84,8 +94,8 @@ fn a_cluster_that_lost_half_of_its_disks_need_not_become_idle() {
         let mut scenario = Scenario::new("forgets", 1, nodes);
         scenario.end = Instant(20_000_000);
         scenario.expect.leader = true;
-        let mut world = World::new(Arc::new(scenario.clone()));
-        while world.now() < Instant(1_000_000) && world.step().is_some() {}
+        let mut world = World::of(Arc::new(scenario.clone()));
+        while world.now() < Instant(1_000_000) && world.take_step().is_some() {}
         let node = world.leader().expect("elected by now");
         let wiped = [
             (1_000_000, Action::crash(node)),
@@ -97,8 +107,8 @@ fn a_cluster_that_lost_half_of_its_disks_need_not_become_idle() {
             action,
         };
         scenario.actions = wiped.map(timed).to_vec();
-        let mut run = CheckedRun::replay_in_mode(scenario, Some(RunMode::StorageTrouble));
-        assert_eq!(run.finish(), Verdict::Passed, "{nodes}");
+        let mut run = CheckedRun::of_scenario(scenario, Some(RunMode::StorageTrouble));
+        assert_eq!(run.run_to_end(), Verdict::Passed, "{nodes}");
         let why = reasons_not_idle(run.world());
         assert_eq!(why.is_empty(), nodes == 3, "{why:?}");
     }
@@ -117,7 +127,7 @@ fn a_long_run_uses_constant_memory_and_becomes_idle() {
     };
     let endure = || {
         let mut run = CheckedRun::enduring(&endurance);
-        assert_eq!(run.finish(), Verdict::Passed);
+        assert_eq!(run.run_to_end(), Verdict::Passed);
         run
     };
     let run = endure();
@@ -128,7 +138,7 @@ fn a_long_run_uses_constant_memory_and_becomes_idle() {
         .map(|client| client.answers().all)
         .sum();
     assert!(answered > 1_000, "{answered}");
-    assert!(world.scenario().actions.len() < 100);
+    assert!(world.current_scenario().actions.len() < 100);
     for mark in [
         CoverageMark::LeaderElected,
         CoverageMark::MessageCut,
@@ -149,7 +159,7 @@ fn scenario_with(count: usize) -> Scenario {
             value: "v".into(),
             ttl: None,
         }
-        .of(ClientId(1)),
+        .asked_by(ClientId(1)),
     };
     scenario.actions = (0..count).map(put).collect();
     scenario

@@ -1,36 +1,39 @@
 //! What counts as a failure, and why a cluster is not idle.
 
-use crate::{Check, Violation};
+use crate::internal::{Check, Violation};
 use core::fmt;
 use flotilla_raft::Role;
-use flotilla_replica::{Alert, Replica};
-use flotilla_sim::{
-    ClientEvent, Node, RetryReason, RunMode, SimEventKind, Status, Step, World, expectations,
-};
+use flotilla_replica::Replica;
+use flotilla_replica::internal::Alert;
+use flotilla_sim::internal::{SimEventKind, Step};
+use flotilla_sim::{ClientEvent, Node, RetryReason, RunMode, Status, World, expectations};
+use flotilla_types::open;
 use flotilla_types::{Duration, Instant, LogTime};
 
 /// The leader writes an entry that removes what has expired, and all members apply it.
 const EXPIRY_WITHIN: Duration = Duration::secs(1);
 
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Failure {
-    CheckFailed(Violation),
-    /// The cluster did not become idle in time after the last fault.
-    NotIdle {
-        /// When the run stopped waiting.
-        at: Instant,
-        why: Vec<String>,
-    },
-    /// The run has taken too many steps.
-    TooManySteps {
-        steps: u64,
-    },
-    /// Something else went wrong.
-    Wrong {
-        name: &'static str,
-        at: Instant,
-        seen: String,
-    },
+open! {
+    #[derive(Clone, Debug, PartialEq, Eq)]
+    pub enum Failure {
+        CheckFailed(Violation),
+        /// The cluster did not become idle in time after the last fault.
+        NotIdle {
+            /// When the run stopped waiting.
+            at: Instant,
+            why: Vec<String>,
+        },
+        /// The run has taken too many steps.
+        TooManySteps {
+            steps: u64,
+        },
+        /// Something else went wrong.
+        Wrong {
+            name: &'static str,
+            at: Instant,
+            seen: String,
+        },
+    }
 }
 
 impl Failure {
@@ -182,7 +185,7 @@ fn unfinished(world: &World, node: &Node) -> Vec<String> {
     {
         why.push("an expired key or session is still there".into());
     }
-    let lasting = node.alerts().iter().map(|raised| &raised.alert);
+    let lasting = node.raised_alerts().iter().map(|raised| &raised.alert);
     let lasting = lasting.filter(|alert| !is_justified(world, alert));
     why.extend(lasting.map(|alert| format!("the alert {} lasts", alert.key().kind.name())));
     why.into_iter()

@@ -3,7 +3,6 @@
 use super::search::{Event, Search, TooManyOrders};
 use super::values::Values;
 use super::{Call, Operation};
-use flotilla_types::sort_by_key;
 
 /// All calls on one key.
 pub(super) struct Timeline<'a> {
@@ -34,7 +33,7 @@ impl<'a> Timeline<'a> {
             events.push((one.began, event(false)));
             events.extend(one.ended.as_ref().map(|(ended, _)| (*ended, event(true))));
         }
-        sort_by_key(&mut events, |(time, event)| (*time, event.is_answer));
+        events.sort_by_key(|(time, event)| (*time, event.is_answer));
         let events: Vec<Event> = events.into_iter().map(|(_, event)| event).collect();
         let answers = events.iter().filter(|event| event.is_answer);
         Timeline {
@@ -119,7 +118,7 @@ impl<'a> Timeline<'a> {
                 size += 1;
                 continue;
             }
-            sort_by_key(&mut chosen, |place| *place);
+            chosen.sort_by_key(|place| *place);
             if self.contradict(&chosen) {
                 return chosen;
             }

@@ -4,7 +4,7 @@ use super::call::{Call, Footprint, Response};
 use super::search::{Budget, Calls, Linearization, Search, SearchResult};
 use bytes::Bytes;
 use core::fmt;
-use flotilla_types::{SmallSet, sort_by_key};
+use flotilla_types::SmallSet;
 use std::sync::Arc;
 
 /// Operations whose answers contradict each other, whatever the other answers were.
@@ -78,7 +78,7 @@ pub(super) fn smallest(
             .filter_map(|number| writers.get(number))
             .cloned(),
     );
-    sort_by_key(&mut calls, |call| call.began);
+    calls.sort_by_key(|call| call.began);
     calls.dedup();
     Contradiction { calls, why }
 }

@@ -4,7 +4,7 @@ use super::call::{Call, EffectIndex, Footprint};
 use super::model::{Context, Environment, State};
 use super::record::WitnessOrder;
 use core::iter;
-use flotilla_types::{SmallMap, SmallSet, sort_by_key};
+use flotilla_types::{SmallMap, SmallSet};
 use std::sync::Arc;
 
 pub(super) type Calls = SmallMap<u64, Arc<Call>>;
@@ -85,7 +85,7 @@ impl<'a> Concurrent<'a> {
                 .map(|effect_index| (effect_index, call.number()))
         };
         let mut indexed: Vec<(EffectIndex, u64)> = calls.iter().filter_map(with_mark).collect();
-        sort_by_key(&mut indexed, |(effect_index, _)| effect_index.index());
+        indexed.sort_by_key(|(effect_index, _)| effect_index.index());
         Concurrent { calls, indexed }
     }
 
@@ -110,7 +110,7 @@ impl Search<'_> {
     pub(super) fn answered(&self) -> Vec<&Arc<Call>> {
         let mut answered: Vec<&Arc<Call>> = self.calls.values().collect();
         answered.retain(|call| call.ended().is_some());
-        sort_by_key(&mut answered, |call| call.ended());
+        answered.sort_by_key(|call| call.ended());
         answered
     }
 

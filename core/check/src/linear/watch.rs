@@ -1,11 +1,12 @@
 //! Observes when keys may disappear: clocks, leaders and the capacity of caches.
 
 use super::model::Environment;
-use flotilla_cache::Command;
 use flotilla_cache::RemovalReason;
+use flotilla_cache::internal::LogCommand;
 use flotilla_raft::CommitReason;
-use flotilla_replica::Event;
-use flotilla_sim::{ClientEvent, Operation, Place, SimEvent, SimEventKind, World};
+use flotilla_replica::internal::Event;
+use flotilla_sim::internal::{SimEvent, SimEventKind};
+use flotilla_sim::{ClientEvent, Operation, Place, World};
 use flotilla_types::{Instant, Map, NodeId};
 use std::sync::Arc;
 
@@ -42,16 +43,18 @@ impl Watch {
 
     /// A leader knows all earlier stamps once it has committed an entry. After a jump of its clock,
     /// its log time stood still for a while.
-    fn on_raft(&mut self, now: Instant, node: NodeId, event: &flotilla_raft::Event) {
+    fn on_raft(&mut self, now: Instant, node: NodeId, event: &flotilla_raft::internal::Event) {
         match (event, &mut self.leader) {
-            (flotilla_raft::Event::BecameLeader { .. }, leader) => *leader = Some((node, None)),
-            (flotilla_raft::Event::ClockJumped { .. }, Some((leader, since)))
+            (flotilla_raft::internal::Event::BecameLeader { .. }, leader) => {
+                *leader = Some((node, None))
+            }
+            (flotilla_raft::internal::Event::ClockJumped { .. }, Some((leader, since)))
                 if *leader == node =>
             {
                 *since = None;
             }
             (
-                flotilla_raft::Event::CommitAdvanced {
+                flotilla_raft::internal::Event::CommitAdvanced {
                     why: CommitReason::Quorum { .. },
                     ..
                 },
@@ -96,14 +99,14 @@ impl Watch {
             }
             SimEventKind::Client(ClientEvent::Invoked(operation)) => {
                 self.count(operation);
-                self.environment.resolution = world.scenario().server.log_time.resolution;
+                self.environment.resolution = world.current_scenario().server.log_time.resolution;
 
                 let replicas = world.nodes().iter().filter_map(|node| node.replica());
                 let capacity = replicas.map(|replica| replica.cache().capacity()).min();
                 self.on_capacity(capacity);
             }
             SimEventKind::Replica(Event::Applied {
-                command: Command::Configure(change),
+                command: LogCommand::Configure(change),
                 ..
             }) => self.on_capacity(change.capacity),
             _ => {}
@@ -171,10 +174,13 @@ fn has_maxmemory(world: &World) -> bool {
 #[cfg(test)]
 mod tests {
     use super::Watch;
-    use flotilla_cache::{Command, Configure, Execution};
+    use flotilla_cache::internal::LogCommand;
+    use flotilla_cache::{Configure, Execution};
     use flotilla_raft::{ClockJump, CommitReason};
-    use flotilla_replica::{ClientId, Event};
-    use flotilla_sim::{ClientEvent, Operation, Place, Scenario, SimEvent, SimEventKind, World};
+    use flotilla_replica::ClientId;
+    use flotilla_replica::internal::Event;
+    use flotilla_sim::internal::{Scenario, SimEvent, SimEventKind};
+    use flotilla_sim::{ClientEvent, Operation, Place, World};
     use flotilla_types::{Duration, Index, Instant, NodeId, Term};
     use std::sync::Arc;
 
@@ -185,9 +191,9 @@ mod tests {
              cache = {{ capacity_bytes = {capacity} }}"
         );
         let scenario = Scenario::parse(&text).expect("well-formed");
-        let mut world = World::new(Arc::new(scenario));
+        let mut world = World::of(Arc::new(scenario));
         while world.nodes().iter().any(|node| node.replica().is_none()) {
-            world.step().expect("they are switched on");
+            world.take_step().expect("they are switched on");
         }
         world
     }
@@ -242,7 +248,7 @@ mod tests {
         let configure = |capacity| {
             SimEventKind::Replica(Event::Applied {
                 index: Index(9),
-                command: Command::Configure(Configure {
+                command: LogCommand::Configure(Configure {
                     policy: None,
                     capacity,
                 }),
@@ -271,7 +277,7 @@ mod tests {
         let (from, to) = (Instant(5), Instant(6));
         see(&mut watch, &world, SimEventKind::ClockSet { from, to });
         assert!(!watch.environment().clocks_set, "there is no leader yet");
-        let leads = flotilla_raft::Event::BecameLeader {
+        let leads = flotilla_raft::internal::Event::BecameLeader {
             term: Term(1),
             votes: Vec::new(),
             needed: 2,
@@ -289,12 +295,12 @@ mod tests {
     fn a_leader_knows_log_time_from_its_first_commit_until_its_clock_jumps() {
         let world = world(1_024);
         let (mut watch, now) = (Watch::default(), world.now());
-        let leads = flotilla_raft::Event::BecameLeader {
+        let leads = flotilla_raft::internal::Event::BecameLeader {
             term: Term(1),
             votes: Vec::new(),
             needed: 2,
         };
-        let commits = flotilla_raft::Event::CommitAdvanced {
+        let commits = flotilla_raft::internal::Event::CommitAdvanced {
             from: Index(0),
             to: Index(1),
             why: CommitReason::Quorum {
@@ -309,7 +315,7 @@ mod tests {
             (commits.clone(), None),
             (leads.clone(), None),
             (commits.clone(), Some(now)),
-            (flotilla_raft::Event::ClockJumped { jump }, None),
+            (flotilla_raft::internal::Event::ClockJumped { jump }, None),
             (commits, Some(now)),
             (leads, None),
         ] {

@@ -1,8 +1,10 @@
 use super::{Counterexample, RuleFailure, RuleTest, RuleVerdict, test_rules};
 use crate::Checker;
-use flotilla_raft::{Event as RaftEvent, RuleAnswer};
-use flotilla_replica::Event;
-use flotilla_sim::{FaultyRun, Observer, RuleRun, RunMode, Scenario, SimEventKind, World};
+use flotilla_raft::RuleAnswer;
+use flotilla_raft::internal::Event as RaftEvent;
+use flotilla_replica::internal::Event;
+use flotilla_sim::internal::{Observer, Scenario, SimEventKind};
+use flotilla_sim::{FaultyRun, RuleRun, RunMode, World};
 use flotilla_types::RuleKind;
 use std::sync::Arc;
 
@@ -119,19 +121,19 @@ fn assert_repeats(example: &Counterexample) {
         .expect("the file keeps the rule");
     let said_yes = decided.decision.answer != RuleAnswer::No;
     assert_eq!(rule.holds(&decided.decision.values), said_yes);
-    let (mut world, mut checker) = (World::new(Arc::new(scenario)), Checker::default());
+    let (mut world, mut checker) = (World::of(Arc::new(scenario)), Checker::default());
     let expected = SimEventKind::Replica(Event::Raft(RaftEvent::RuleDiffers(
         decided.decision.clone(),
     )));
     while world.steps() < example.step {
-        let step = world.step().expect("the run goes on");
+        let step = world.take_step().expect("the run goes on");
         checker.observe(&world, &step);
         if step.number == decided.step {
             assert!(step.events.iter().any(|event| event.kind == expected));
         }
     }
     if let RuleFailure::CheckFailed(violation) = &example.failure {
-        assert_eq!(checker.violations().front(), Some(violation));
+        assert_eq!(checker.failed().front(), Some(violation));
     }
 }
 
@@ -206,7 +208,7 @@ fn the_rules_of_raft_as_expressions_give_the_run_of_raft() {
     let fingerprint = |seed, mutants| {
         let mut run = RuleRun::new(seed, mutants);
         while !run.has_all_actions() {
-            run.step();
+            run.take_step();
         }
         run.world().fingerprint()
     };
@@ -229,11 +231,11 @@ fn no_wrong_rule_makes_a_server_panic() {
         let mut checker = Checker::default();
         while !run.is_over()
             && run.world().steps() < 8_000
-            && let Some(step) = run.step()
+            && let Some(step) = run.take_step()
         {
             checker.observe(run.world(), &step);
         }
-        failed += u64::from(!checker.violations().is_empty());
+        failed += u64::from(!checker.failed().is_empty());
     }
     assert!(failed >= 3, "only {failed} runs went on after a failure");
 }

@@ -1,10 +1,14 @@
 //! Judges one run with a reader's rules.
 
 use super::Counterexample;
-use crate::{Checker, Violation};
-use flotilla_raft::{Event as RaftEvent, RuleAnswer, RuleDecision, RuleQuestion};
-use flotilla_replica::Event;
-use flotilla_sim::{Observer, Place, Scenario, SimEventKind, Step, World};
+use crate::Checker;
+use crate::internal::Violation;
+use flotilla_raft::internal::Event as RaftEvent;
+use flotilla_raft::{RuleAnswer, RuleDecision, RuleQuestion};
+use flotilla_replica::internal::Event;
+use flotilla_sim::internal::{Observer, Scenario, SimEventKind, Step};
+use flotilla_sim::{Place, World};
+use flotilla_types::open;
 use flotilla_types::{Duration, Index, Instant, NodeId};
 use std::sync::Arc;
 
@@ -13,17 +17,19 @@ const PATIENCE: Duration = Duration::secs(5);
 /// A leader repeats a rejected append at once, so a rule that always rejects makes ever more messages.
 const MAX_STEPS: u64 = 15_000;
 
-/// What went wrong in a run with a reader's rules.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum RuleFailure {
-    CheckFailed(Violation),
-    /// The rule demands what no server can do. The decision says what.
-    Impossible,
-    /// The cluster does not commit everything, although it does with the rules of Raft.
-    NoProgress {
-        /// What is missing, in a sentence.
-        seen: String,
-    },
+open! {
+    /// What went wrong in a run with a reader's rules.
+    #[derive(Clone, Debug, PartialEq, Eq)]
+    pub enum RuleFailure {
+        CheckFailed(Violation),
+        /// The rule demands what no server can do. The decision says what.
+        Impossible,
+        /// The cluster does not commit everything, although it does with the rules of Raft.
+        NoProgress {
+            /// What is missing, in a sentence.
+            seen: String,
+        },
+    }
 }
 
 impl RuleFailure {
@@ -63,9 +69,9 @@ pub(super) struct Trial {
 
 impl Trial {
     pub(super) fn replay(scenario: Scenario) -> Outcome {
-        let (mut world, mut trial) = (World::new(Arc::new(scenario)), Trial::default());
+        let (mut world, mut trial) = (World::of(Arc::new(scenario)), Trial::default());
         loop {
-            let step = world.step();
+            let step = world.take_step();
             if let Some(outcome) = trial.observe(&world, step, true) {
                 return outcome;
             }
@@ -83,7 +89,7 @@ impl Trial {
         step: Option<Step>,
         has_all_actions: bool,
     ) -> Option<Outcome> {
-        let actions = &world.scenario().actions;
+        let actions = &world.current_scenario().actions;
         let is_over = has_all_actions && world.actions_done() == actions.len();
         let last_action = actions.last().map_or(Instant::ZERO, |timed| timed.at);
         if let Some(step) = &step {
@@ -91,7 +97,7 @@ impl Trial {
             if self.note_decisions(step, is_over.then_some(last_action)) {
                 return Some(self.failed(world, RuleFailure::Impossible));
             }
-            if let Some(violation) = self.checker.violations().front() {
+            if let Some(violation) = self.checker.failed().front() {
                 return Some(self.failed(world, RuleFailure::CheckFailed(violation.clone())));
             }
         }
@@ -146,7 +152,7 @@ impl Trial {
             RuleFailure::NoProgress { .. } => (&self.refused, &self.granted),
             RuleFailure::CheckFailed(_) | RuleFailure::Impossible => (&self.granted, &self.refused),
         };
-        let mut scenario = Scenario::clone(world.scenario());
+        let mut scenario = Scenario::clone(world.current_scenario());
         scenario.end = scenario.end.max(world.now());
         Outcome::Failed(Box::new(Counterexample {
             scenario,

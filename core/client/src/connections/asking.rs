@@ -6,6 +6,7 @@ use super::question::{CommandQuestion, Purpose, plain};
 use super::{Shared, Waiter};
 use crate::{Answers, Asked, CallError, ReadKind};
 use bytes::Bytes;
+use flotilla_cache::internal::Raise;
 use flotilla_cache::{Answer, Found, Operation, Query, Refusal};
 use flotilla_redis::{Error, Value};
 use flotilla_types::{Duration, Index, Level};
@@ -191,7 +192,7 @@ impl<H: ConnectionHost> Connection<H> {
             }
             // An older leader takes a request for a level that it lacks for one to change a setting.
             (_, asked, Answer::Refused(Refusal::Setting(_) | Refusal::Level { .. }))
-                if asked.raises_to().is_some() =>
+                if Raise::of(&asked).is_some() =>
             {
                 let why = "the level stays, because the leader runs an older release: upgrade all servers first";
                 Error::new(why).into()

@@ -1,8 +1,9 @@
 //! Votes and pre-votes: which ones a server gives, and which ones count.
 
 use super::{Cluster, N1, N2, N3, at, default_config, paper_config};
+use crate::internal::Event;
 use crate::{
-    CampaignReason, CampaignType, Config, Event, Membership, Message, Persist, PreVoteRequest,
+    CampaignReason, CampaignType, Config, Membership, Message, Persist, PreVoteRequest,
     PreVoteResponse, Raft, ReadId, ReadOutcome, ReadVia, Restored, Role, VoteRefusal, VoteRequest,
     VoteResponse,
 };
@@ -19,7 +20,7 @@ fn vote_request(term: u64) -> Message {
 
 fn receive(cluster: &mut Cluster, to: NodeId, from: NodeId, message: Message) {
     cluster.with(to, |server, now, out| {
-        server.on_message(now, from, message, out);
+        server.handle_message(now, from, message, out);
     });
 }
 
@@ -129,11 +130,11 @@ fn a_single_server_leads_once_its_vote_is_durable_however_long_that_takes() {
     cluster.wake(N1);
     for _ in 0..1_000 {
         cluster.now = cluster.now + Duration::millis(1);
-        cluster.with(N1, |server, now, out| server.on_deadline(now, out));
+        cluster.with(N1, |server, now, out| server.handle_deadline(now, out));
     }
     assert!(matches!(cluster.server(N1).role(), Role::Candidate(_)));
     assert_eq!(cluster.server(N1).election_timer(), None);
-    cluster.with(N1, |server, now, out| server.on_durable(now, 1, out));
+    cluster.with(N1, |server, now, out| server.handle_durable(now, 1, out));
     assert!(matches!(cluster.server(N1).role(), Role::Leader(_)));
     assert_eq!(cluster.server(N1).term(), Term(1));
 }
@@ -147,7 +148,9 @@ fn a_durable_vote_of_an_earlier_term_is_not_the_vote_of_the_candidate() {
     assert_eq!(cluster.server(N1).term(), Term(2));
     let own = |event: &Event| matches!(event, Event::VoteCounted { from: N1, .. });
     for (record, counts) in [(1, false), (2, true)] {
-        cluster.with(N1, |server, now, out| server.on_durable(now, record, out));
+        cluster.with(N1, |server, now, out| {
+            server.handle_durable(now, record, out)
+        });
         assert_eq!(cluster.events(N1).iter().any(own), counts, "{record}");
     }
 }
@@ -157,7 +160,9 @@ fn a_candidate_counts_its_own_vote_once() {
     let mut cluster = Cluster::new(&[&[], &[], &[]]);
     cluster.wake(N1);
     let newest = cluster.server(N1).records_issued();
-    cluster.with(N1, |server, now, out| server.on_durable(now, newest, out));
+    cluster.with(N1, |server, now, out| {
+        server.handle_durable(now, newest, out)
+    });
     let own = |event: &&Event| matches!(event, Event::VoteCounted { from: N1, .. });
     assert_eq!(cluster.events(N1).iter().filter(own).count(), 1);
 }
@@ -280,7 +285,7 @@ fn a_tie_is_only_with_a_voter_whose_answer_is_missing() {
         granted: true,
     };
     cluster.with(N1, |server, now, out| {
-        server.on_message(now, N2, Message::PreVoteResponse(answer), out);
+        server.handle_message(now, N2, Message::PreVoteResponse(answer), out);
     });
     let now = cluster.now;
     let refusal = |other| {
@@ -315,7 +320,7 @@ fn a_vote_goes_only_to_a_log_that_is_at_least_as_up_to_date() {
         };
         let message = Message::VoteRequest(request);
         cluster.with(N1, |server, now, out| {
-            server.on_message(now, N2, message, out)
+            server.handle_message(now, N2, message, out)
         });
         let (_, _, answer) = cluster.messages.pop_front().expect("an answer");
         let Message::VoteResponse(answer) = answer else {
@@ -335,7 +340,7 @@ fn a_server_votes_once_per_term() {
             campaign: CampaignType::Election,
         });
         cluster.with(N1, |server, now, out| {
-            server.on_message(now, from, message, out)
+            server.handle_message(now, from, message, out)
         });
         let Some((_, _, Message::VoteResponse(answer))) = cluster.messages.pop_front() else {
             panic!("an answer");
@@ -363,7 +368,7 @@ fn a_vote_leaves_only_when_it_is_durable() {
         campaign: CampaignType::Election,
     });
     cluster.with(N1, |server, now, out| {
-        server.on_message(now, N2, message, out)
+        server.handle_message(now, N2, message, out)
     });
     assert!(cluster.messages.is_empty());
     let vote = Persist::HardState {
@@ -373,13 +378,15 @@ fn a_vote_leaves_only_when_it_is_durable() {
     assert!(cluster.output(N1).records.contains(&vote));
     let newest = cluster.server(N1).records_issued();
     cluster.with(N1, |server, now, out| {
-        server.on_durable(now, newest - 1, out)
+        server.handle_durable(now, newest - 1, out)
     });
     assert!(
         cluster.messages.is_empty(),
         "the new term alone is not the vote"
     );
-    cluster.with(N1, |server, now, out| server.on_durable(now, newest, out));
+    cluster.with(N1, |server, now, out| {
+        server.handle_durable(now, newest, out)
+    });
     assert_eq!(cluster.messages.len(), 1);
 }
 
@@ -389,7 +396,7 @@ fn a_candidate_asks_for_votes_only_when_its_own_is_durable() {
     cluster.fast_disks = false;
     cluster.wake(N1);
     assert!(cluster.messages.is_empty());
-    cluster.with(N1, |server, now, out| server.on_durable(now, 1, out));
+    cluster.with(N1, |server, now, out| server.handle_durable(now, 1, out));
     assert_eq!(cluster.messages.len(), 2);
 }
 
@@ -400,7 +407,7 @@ fn a_single_server_elects_itself_and_commits_alone() {
     cluster.propose(N1, "alone");
     assert_eq!(cluster.server(N1).commit(), Index(2));
     cluster.with(N1, |server, now, out| {
-        server.read(now, ReadId(1), ReadVia::Quorum, out)
+        server.begin_read(now, ReadId(1), ReadVia::Quorum, out)
     });
     assert_eq!(
         cluster.output(N1).reads,

@@ -1,18 +1,18 @@
 //! Leases, stickiness to a leader, and check-quorum.
 
 use super::{Cluster, N1, N2, N3, N4, N5, default_config};
+use crate::internal::Event;
 use crate::lease::Lease;
 use crate::{
-    CampaignType, ClockJump, Config, Contact, Event, FollowReason, LeaseRefusal, Membership,
-    Message, Raft, ReadId, ReadOutcome, ReadVia, Restored, Role, StickinessReason, VoteRefusal,
-    VoteRequest,
+    CampaignType, ClockJump, Config, Contact, FollowReason, LeaseRefusal, Membership, Message,
+    Raft, ReadId, ReadOutcome, ReadVia, Restored, Role, StickinessReason, VoteRefusal, VoteRequest,
 };
 use flotilla_types::{Duration, Index, Instant, NodeId, Position, Term};
 use std::sync::Arc;
 
 fn lease_read(cluster: &mut Cluster, read: u64) {
     cluster.with(N1, |server, now, out| {
-        server.read(now, ReadId(read), ReadVia::Lease, out);
+        server.begin_read(now, ReadId(read), ReadVia::Lease, out);
     });
 }
 
@@ -35,7 +35,7 @@ fn asked_for_vote(cluster: &mut Cluster, voter: NodeId, campaign: CampaignType) 
         campaign,
     });
     cluster.with(voter, |server, now, out| {
-        server.on_message(now, N3, request, out);
+        server.handle_message(now, N3, request, out);
     });
 }
 
@@ -89,7 +89,7 @@ fn a_follower_names_its_leader_only_while_it_hears_from_it() {
     cluster.now = cluster.now + default_config().election_timeout_max + Duration::micros(1);
     for (node, named) in [(N1, Some(N1)), (N2, None)] {
         cluster.with(node, |server, now, out| {
-            server.read(now, ReadId(1), ReadVia::Lease, out);
+            server.begin_read(now, ReadId(1), ReadVia::Lease, out);
         });
         assert_eq!(cluster.server(node).leader(), Some(N1));
         assert_eq!(cluster.server(node).recent_leader(), named, "{node}");
@@ -112,7 +112,7 @@ fn there_is_no_lease_without_check_quorum_or_after_a_transfer() {
     let mut cluster = leased();
     assert!(cluster.server(N1).lease_until().is_some());
     cluster.with(N1, |server, now, out| {
-        let to = server.transfer_leadership(now, Some(N2), out);
+        let to = server.begin_transfer(now, Some(N2), out);
         assert_eq!(to, Ok(N2));
     });
     assert_eq!(cluster.server(N1).lease_until(), None);
@@ -182,7 +182,7 @@ fn a_new_leader_has_no_lease_before_its_first_commit() {
     while !matches!(cluster.server(N1).role(), Role::Leader(_)) {
         let (from, to, message) = cluster.messages.pop_front().expect("an election");
         cluster.with(to, |server, now, out| {
-            server.on_message(now, from, message, out)
+            server.handle_message(now, from, message, out)
         });
     }
     lease_read(&mut cluster, 1);

@@ -1,10 +1,9 @@
 //! Tests of a few servers whose messages are delivered by hand.
 
-use crate::{
-    Config, Entry, Event, Membership, Message, Output, Payload, Raft, Restored, Role, Snapshot,
-};
+use crate::internal::{Event, Output};
+use crate::{Config, Entry, Membership, Message, Payload, Raft, Restored, Role, Snapshot};
 use bytes::Bytes;
-use flotilla_types::{Duration, Index, Instant, Mutant, Mutants, NodeId, Position, Term};
+use flotilla_types::{Duration, Index, Instant, KnownBug, Mutants, NodeId, Position, Term};
 use std::collections::VecDeque;
 use std::sync::Arc;
 
@@ -110,7 +109,7 @@ impl Cluster {
         }
     }
 
-    fn with_mutant(mut self, mutant: Mutant) -> Cluster {
+    fn with_mutant(mut self, mutant: KnownBug) -> Cluster {
         let mutants = Mutants::named(&[mutant.name().into()]).expect("tests have the feature");
         let servers = self.servers.into_iter();
         self.servers = servers.map(|one| one.with_mutants(mutants)).collect();
@@ -137,7 +136,7 @@ impl Cluster {
         work(server, now, &mut out);
         if fast {
             let newest = server.records_issued();
-            server.on_durable(now, newest, &mut out);
+            server.handle_durable(now, newest, &mut out);
         }
         let messages = out
             .messages
@@ -157,7 +156,7 @@ impl Cluster {
     fn wake(&mut self, id: NodeId) {
         let deadline = self.server(id).deadline();
         self.now = self.now.max(deadline.expect("a voter has a deadline"));
-        self.with(id, |server, now, out| server.on_deadline(now, out));
+        self.with(id, |server, now, out| server.handle_deadline(now, out));
     }
 
     /// Delivers messages until none is in flight.
@@ -165,7 +164,7 @@ impl Cluster {
         while let Some((from, to, message)) = self.messages.pop_front() {
             if !self.isolated.contains(&from) && !self.isolated.contains(&to) {
                 self.with(to, |server, now, out| {
-                    server.on_message(now, from, message, out)
+                    server.handle_message(now, from, message, out)
                 });
             }
         }
@@ -177,7 +176,7 @@ impl Cluster {
         for (from, to, message) in all {
             if to == id {
                 self.with(to, |server, now, out| {
-                    server.on_message(now, from, message, out)
+                    server.handle_message(now, from, message, out)
                 });
             } else {
                 self.messages.push_back((from, to, message));
@@ -197,7 +196,9 @@ impl Cluster {
     fn propose(&mut self, id: NodeId, text: &'static str) {
         let command = Bytes::from_static(text.as_bytes());
         self.with(id, |server, now, out| {
-            server.propose(now, &[command], out).expect("it leads");
+            server
+                .propose_commands(now, &[command], out)
+                .expect("it leads");
         });
     }
 

@@ -1,9 +1,10 @@
 //! Voters that return after they lost data.
 
 use super::{Cluster, N1, N2, N3, N4, at, default_config};
+use crate::internal::{Event, Output};
 use crate::{
-    AppendOutcome, AppendResponse, CampaignType, Conflict, Event, MemberIncarnation, Membership,
-    MembershipChange, Message, Output, PreVoteRequest, Progress, Raft, Restored, Role, Standing,
+    AppendOutcome, AppendResponse, CampaignType, Conflict, MemberIncarnation, Membership,
+    MembershipChange, Message, PreVoteRequest, Progress, Raft, Restored, Role, Standing,
     VoteRefusal, VoteRequest, VoteResponse,
 };
 use flotilla_types::{Address, Incarnation, Index, Instant, NodeId, Term};
@@ -31,7 +32,7 @@ fn deliver(cluster: &mut Cluster) {
         if !cluster.isolated.contains(&from) && !cluster.isolated.contains(&to) {
             let sender = address(from, cluster.server(from).incarnation());
             cluster.with(to, |server, now, out| {
-                server.on_message(now, sender, message, out);
+                server.handle_message(now, sender, message, out);
             });
         }
     }
@@ -63,7 +64,7 @@ fn hear(cluster: &mut Cluster, node: NodeId, from: Address) {
     };
     let message = Message::PreVoteRequest(question);
     cluster.with(node, |server, now, out| {
-        server.on_message(now, from, message, out);
+        server.handle_message(now, from, message, out);
     });
 }
 
@@ -103,7 +104,7 @@ fn a_server_that_lost_data_neither_votes_nor_starts_elections() {
     cluster.now = cluster.now + default_config().election_timeout_min;
     for request in requests {
         cluster.with(N3, |server, now, out| {
-            server.on_message(now, N2, request, out);
+            server.handle_message(now, N2, request, out);
         });
     }
     let (candidate, incarnation) = (N2, SECOND);
@@ -191,7 +192,7 @@ fn a_vote_on_hold_elects_no_leader() {
         let vote = Message::VoteResponse(VoteResponse { term, granted });
         let voter = address(N3, incarnation);
         cluster.with(N1, |server, now, out| {
-            server.on_message(now, voter, vote, out);
+            server.handle_message(now, voter, vote, out);
         });
         let leads = matches!(cluster.server(N1).role(), Role::Leader(_));
         assert_eq!(leads, elected, "{voter}");
@@ -276,7 +277,7 @@ fn a_rejection_older_than_the_acknowledgement_shows_no_loss() {
         };
         let message = Message::AppendResponse(response);
         cluster.with(N1, |server, now, out| {
-            server.on_message(now, N2, message, out);
+            server.handle_message(now, N2, message, out);
         });
     };
     refuse(&mut cluster, round, Index::ZERO);
@@ -332,7 +333,7 @@ fn a_new_voter_gets_its_vote_under_its_present_incarnation() {
                 voters: vec![N1, N2, N3, N4],
                 learners: vec![],
             };
-            assert_eq!(server.change_membership(now, change, out), Ok(()));
+            assert_eq!(server.begin_change(now, change, out), Ok(()));
         });
         heartbeat(&mut cluster, 4);
         let membership = cluster.server(N1).membership();
@@ -353,7 +354,7 @@ fn the_leader_forgets_a_removed_server_that_lost_its_data() {
             voters: vec![N1, N2],
             learners: vec![],
         };
-        assert_eq!(server.change_membership(now, change, out), Ok(()));
+        assert_eq!(server.begin_change(now, change, out), Ok(()));
     });
     deliver(&mut cluster);
     start_empty(&mut cluster, N3, SECOND);

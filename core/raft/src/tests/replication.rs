@@ -1,12 +1,13 @@
 //! How logs become equal, and when an entry is committed.
 
 use super::{Cluster, N1, N2, N3, at, entries, paper_config, snapshot};
+use crate::internal::{BugEffect, Event};
 use crate::{
-    AppendOutcome, AppendRequest, AppendResponse, BugEffect, CommittedConflict, Config, Event,
-    Membership, Message, Raft, Restored, Role,
+    AppendOutcome, AppendRequest, AppendResponse, CommittedConflict, Config, Membership, Message,
+    Raft, Restored, Role,
 };
 use bytes::Bytes;
-use flotilla_types::{Index, Mutant, NodeId, Term};
+use flotilla_types::{Index, KnownBug, NodeId, Term};
 use std::sync::Arc;
 
 /// Only a server of another cluster could send one.
@@ -21,7 +22,7 @@ fn a_leader_ignores_an_acknowledgement_beyond_its_own_log() {
             clock: now,
             outcome: AppendOutcome::Accepted { matched: Index(9) },
         };
-        server.on_message(now, N2, Message::AppendResponse(response), out);
+        server.handle_message(now, N2, Message::AppendResponse(response), out);
     });
     let server = cluster.server(N1);
     assert_eq!(server.commit(), Index(1));
@@ -102,7 +103,9 @@ fn an_entry_is_committed_once_it_is_durable_on_a_majority_of_disks() {
         "no disk has stored it"
     );
     let newest = cluster.server(N2).records_issued();
-    cluster.with(N2, |server, now, out| server.on_durable(now, newest, out));
+    cluster.with(N2, |server, now, out| {
+        server.handle_durable(now, newest, out)
+    });
     cluster.deliver();
     assert_eq!(
         cluster.server(N1).commit(),
@@ -110,7 +113,9 @@ fn an_entry_is_committed_once_it_is_durable_on_a_majority_of_disks() {
         "one of three disks has stored it"
     );
     let newest = cluster.server(N1).records_issued();
-    cluster.with(N1, |server, now, out| server.on_durable(now, newest, out));
+    cluster.with(N1, |server, now, out| {
+        server.handle_durable(now, newest, out)
+    });
     assert_eq!(cluster.server(N1).commit(), Index(2));
 }
 
@@ -167,7 +172,7 @@ fn with_an_older_entry_on_a_majority(mut cluster: Cluster) -> Cluster {
     while !matches!(cluster.server(N1).role(), Role::Leader(_)) {
         let (from, to, message) = cluster.messages.pop_front().expect("an election");
         cluster.with(to, |server, now, out| {
-            server.on_message(now, from, message, out)
+            server.handle_message(now, from, message, out)
         });
     }
     // The entry of its own term is lost on the way; the heartbeat finds index 2 on both.
@@ -175,11 +180,11 @@ fn with_an_older_entry_on_a_majority(mut cluster: Cluster) -> Cluster {
     cluster.wake(N1);
     let (from, to, heartbeat) = cluster.messages.pop_front().expect("a heartbeat");
     cluster.with(to, |server, now, out| {
-        server.on_message(now, from, heartbeat, out)
+        server.handle_message(now, from, heartbeat, out)
     });
     let (from, to, response) = cluster.messages.pop_back().expect("its answer");
     cluster.with(to, |server, now, out| {
-        server.on_message(now, from, response, out)
+        server.handle_message(now, from, response, out)
     });
     cluster
 }
@@ -213,7 +218,9 @@ fn an_old_append_removes_no_newer_entries() {
     cluster.propose(N1, "b");
     cluster.deliver();
     assert_eq!(cluster.terms(N2), [1, 1, 1]);
-    cluster.with(N2, |server, now, out| server.on_message(now, N1, old, out));
+    cluster.with(N2, |server, now, out| {
+        server.handle_message(now, N1, old, out)
+    });
     assert_eq!(cluster.terms(N2), [1, 1, 1]);
 }
 
@@ -296,7 +303,7 @@ fn an_append_before_the_base_skips_entries_that_the_snapshot_covers() {
     let mut cluster = Cluster::new(&[&[], &[], &[]]);
     let stored = snapshot(at(1, 3), Bytes::new());
     cluster.with(N1, |server, now, out| {
-        server.on_snapshot_stored(now, stored, out)
+        server.handle_snapshot_stored(now, stored, out)
     });
     let request = AppendRequest {
         term: Term(1),
@@ -308,7 +315,7 @@ fn an_append_before_the_base_skips_entries_that_the_snapshot_covers() {
     };
     let message = Message::AppendRequest(request);
     cluster.with(N1, |server, now, out| {
-        server.on_message(now, N2, message, out)
+        server.handle_message(now, N2, message, out)
     });
     let server = cluster.server(N1);
     assert_eq!(
@@ -320,7 +327,7 @@ fn an_append_before_the_base_skips_entries_that_the_snapshot_covers() {
 
 #[test]
 fn the_known_bug_that_commits_older_terms_names_the_entry() {
-    let mutant = Mutant::CommitsOlderTerms;
+    let mutant = KnownBug::CommitsOlderTerms;
     let cluster = Cluster::new(&[&[1, 2], &[1, 2], &[1]]).with_mutant(mutant);
     let mut cluster = with_an_older_entry_on_a_majority(cluster);
     assert_eq!(cluster.server(N1).commit(), Index(2));
@@ -332,7 +339,7 @@ fn the_known_bug_that_commits_older_terms_names_the_entry() {
 /// N2's disk stores an entry of N1 only when N3 leads already.
 #[test]
 fn the_known_bug_that_answers_a_new_leader_for_an_old_one_says_so() {
-    let mutant = Mutant::StaleDiskAcknowledgement;
+    let mutant = KnownBug::StaleDiskAcknowledgement;
     let mut cluster = Cluster::new(&[&[], &[], &[]]).with_mutant(mutant);
     cluster.fast_disks = false;
     for (leader, term, last) in [(N1, 1, 1), (N3, 2, 0)] {
@@ -346,11 +353,13 @@ fn the_known_bug_that_answers_a_new_leader_for_an_old_one_says_so() {
         };
         let request = Message::AppendRequest(request);
         cluster.with(N2, |server, now, out| {
-            server.on_message(now, leader, request, out)
+            server.handle_message(now, leader, request, out)
         });
     }
     let newest = cluster.server(N2).records_issued();
-    cluster.with(N2, |server, now, out| server.on_durable(now, newest, out));
+    cluster.with(N2, |server, now, out| {
+        server.handle_durable(now, newest, out)
+    });
     let (leader, term) = (N3, Term(1));
     let effect = BugEffect::OldAnswerSent { leader, term };
     let named = Event::KnownBug { mutant, effect };
@@ -394,9 +403,9 @@ fn entries_that_are_only_on_the_disk_leave_in_one_message_at_a_time() {
         }
         cluster.with(to, |server, now, out| {
             if to == N1 {
-                server.on_message(now, from, message.clone(), out);
+                server.handle_message(now, from, message.clone(), out);
             }
-            server.on_message(now, from, message, out)
+            server.handle_message(now, from, message, out)
         });
     }
     assert_eq!(reads, [(1, 3), (3, 3), (3, 3), (5, 1)]);

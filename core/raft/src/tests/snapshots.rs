@@ -1,8 +1,9 @@
 //! Snapshots between servers, and the entries that they replace.
 
 use super::{Cluster, N1, N2, N3, N4, N5, at, paper_config, snapshot};
+use crate::internal::Event;
 use crate::{
-    Config, Event, InstalledLog, Message, ProgressState, Role, SnapshotOutcome, SnapshotRequest,
+    Config, InstalledLog, Message, ProgressState, Role, SnapshotOutcome, SnapshotRequest,
     SnapshotResponse, SnapshotTransfer,
 };
 use bytes::Bytes;
@@ -38,7 +39,9 @@ fn sending(bytes: usize, snapshot_bytes_per_second: u64) -> Cluster {
 
 fn take_snapshot(cluster: &mut Cluster, covers: Position, bytes: usize) {
     let taken = snapshot(covers, Bytes::from(vec![7; bytes]));
-    cluster.with(N1, |server, _, out| server.on_snapshot_taken(taken, out));
+    cluster.with(N1, |server, _, out| {
+        server.handle_snapshot_taken(taken, out)
+    });
 }
 
 /// The offset and length of each piece in flight.
@@ -72,7 +75,7 @@ fn each_answer_lets_the_next_piece_leave() {
     cluster.deliver_to(N3);
     let (from, to, answer) = cluster.messages.pop_front().expect("four answers");
     cluster.with(to, |server, now, out| {
-        server.on_message(now, from, answer, out);
+        server.handle_message(now, from, answer, out);
     });
     assert_eq!(pieces(&cluster), [(4_096, 904)], "the last one is shorter");
     cluster.deliver();
@@ -203,7 +206,7 @@ fn answers_about_an_older_snapshot_do_not_count_for_a_newer_one() {
     cluster.messages.clear();
     for (from, to, answer) in answers {
         cluster.with(to, |server, now, out| {
-            server.on_message(now, from, answer, out);
+            server.handle_message(now, from, answer, out);
         });
     }
     assert_eq!(transfer(&mut cluster).acknowledged, 0);
@@ -223,7 +226,7 @@ fn a_leader_ignores_a_snapshot_answer_beyond_its_own_log() {
         };
         let message = Message::SnapshotResponse(response);
         cluster.with(N1, |server, now, out| {
-            server.on_message(now, N3, message, out);
+            server.handle_message(now, N3, message, out);
         });
         let finished = |event: &Event| matches!(event, Event::SnapshotSendFinished { .. });
         cluster.events(N1).iter().any(finished)
@@ -257,7 +260,7 @@ fn whole() -> (u64, u32) {
 /// Returns how many bytes the follower reports.
 fn receive(cluster: &mut Cluster, message: Message) -> u64 {
     cluster.with(N3, |server, now, out| {
-        server.on_message(now, N1, message, out);
+        server.handle_message(now, N1, message, out);
     });
     match cluster.messages.pop_back() {
         Some((N3, N1, Message::SnapshotResponse(response))) => match response.outcome {
@@ -326,7 +329,7 @@ fn a_follower_reports_an_installed_snapshot_to_the_leader() {
     let mut cluster = receiving();
     let stored = snapshot(at(1, 6), Bytes::from_static(WHOLE));
     cluster.with(N3, |server, now, out| {
-        server.on_snapshot_stored(now, stored, out);
+        server.handle_snapshot_stored(now, stored, out);
     });
     let matched = Index(6);
     let response = SnapshotResponse {
@@ -377,7 +380,9 @@ fn a_lost_piece_of_a_snapshot_is_sent_again() {
     }
     let data = Bytes::from(vec![7; 10_000]);
     let taken = snapshot(at(1, 6), data.clone());
-    cluster.with(N1, |server, _, out| server.on_snapshot_taken(taken, out));
+    cluster.with(N1, |server, _, out| {
+        server.handle_snapshot_taken(taken, out)
+    });
     assert_eq!(cluster.server(N1).log().first(), Index(7));
     cluster.isolated.clear();
     let mut lost = false;
@@ -390,7 +395,7 @@ fn a_lost_piece_of_a_snapshot_is_sent_again() {
                 continue;
             }
             cluster.with(to, |server, now, out| {
-                server.on_message(now, from, message, out)
+                server.handle_message(now, from, message, out)
             });
         }
     }
@@ -403,7 +408,7 @@ fn a_lost_piece_of_a_snapshot_is_sent_again() {
     assert_eq!((received.covers, received.data), expected);
     let stored = snapshot(received.covers, data);
     cluster.with(N3, |server, now, out| {
-        server.on_snapshot_stored(now, stored, out)
+        server.handle_snapshot_stored(now, stored, out)
     });
     cluster.deliver();
     cluster.wake(N1);
@@ -448,7 +453,7 @@ fn an_installed_snapshot_keeps_later_entries_only_if_the_log_matches() {
         let mut cluster = Cluster::new(&[log, &[], &[]]);
         let stored = snapshot(covers, Bytes::new());
         cluster.with(N1, |server, now, out| {
-            server.on_snapshot_stored(now, stored, out)
+            server.handle_snapshot_stored(now, stored, out)
         });
         let installed = Event::SnapshotInstalled {
             covers,

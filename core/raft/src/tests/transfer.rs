@@ -1,9 +1,10 @@
 //! Transfers of leadership, and limits on what a leader accepts.
 
 use super::{Cluster, N1, N2, N3, default_config, paper_config};
+use crate::internal::{Event, Output};
 use crate::{
-    Config, Event, LeaseRefusal, Message, Output, ProposeRefusal, Raft, ReadId, ReadVia, Restored,
-    Role, TimeoutNow, TransferRefusal,
+    Config, LeaseRefusal, Message, ProposeRefusal, Raft, ReadId, ReadVia, Restored, Role,
+    TimeoutNow, TransferRefusal,
 };
 use bytes::Bytes;
 use flotilla_types::{NodeId, Term};
@@ -20,7 +21,7 @@ fn leading() -> Cluster {
 fn hand_over(cluster: &mut Cluster, to: Option<NodeId>) -> Result<NodeId, TransferRefusal> {
     let mut begun = Err(TransferRefusal::NotLeader);
     cluster.with(N1, |server, now, out| {
-        begun = server.transfer_leadership(now, to, out)
+        begun = server.begin_transfer(now, to, out)
     });
     begun
 }
@@ -36,7 +37,7 @@ fn propose(cluster: &mut Cluster, bytes: usize) -> Result<(), ProposeRefusal> {
     let mut outcome = Ok(());
     let command = Bytes::from(vec![0; bytes]);
     cluster.with(N1, |server, now, out| {
-        outcome = server.propose(now, &[command], out).map(|_| ());
+        outcome = server.propose_commands(now, &[command], out).map(|_| ());
     });
     outcome
 }
@@ -101,7 +102,7 @@ fn a_failed_transfer_still_ends_the_lease() {
     assert_eq!(propose(&mut cluster, 1), Ok(()));
     cluster.deliver();
     cluster.with(N1, |server, now, out| {
-        server.read(now, ReadId(1), ReadVia::Lease, out);
+        server.begin_read(now, ReadId(1), ReadVia::Lease, out);
     });
     let why = LeaseRefusal::GivenUp;
     assert!(
@@ -221,7 +222,9 @@ fn a_successor_waits_until_every_entry_is_committed() {
     cluster.deliver();
     let durable = |cluster: &mut Cluster, node| {
         let newest = cluster.server(node).records_issued();
-        cluster.with(node, |server, now, out| server.on_durable(now, newest, out));
+        cluster.with(node, |server, now, out| {
+            server.handle_durable(now, newest, out)
+        });
         cluster.deliver();
     };
     durable(&mut cluster, N2);
@@ -250,7 +253,7 @@ fn a_non_member_ignores_the_request_to_take_over() {
     cluster.outputs.push(Output::default());
     let request = Message::TimeoutNow(TimeoutNow { term: Term(1) });
     cluster.with(NodeId(4), |server, now, out| {
-        server.on_message(now, N1, request, out);
+        server.handle_message(now, N1, request, out);
     });
     let server = cluster.server(NodeId(4));
     assert!(matches!(server.role(), Role::Follower(_)));

@@ -1,8 +1,9 @@
 //! Raises and clears each alert.
 
-use super::{Alert, AlertKind, DiskUsage, QuorumCount, Severity};
+use crate::Replica;
+use crate::alert::{Alert, AlertKind, DiskUsage, QuorumCount, Severity};
+use crate::internal::Input;
 use crate::test_bench::TestBench;
-use crate::{Input, Replica};
 use flotilla_raft::ClockJump;
 use flotilla_types::{Duration, Index, Instant, NodeId};
 
@@ -22,7 +23,7 @@ impl TestBench {
 }
 
 fn kinds(replica: &Replica, now: Instant) -> Vec<AlertKind> {
-    let alerts = replica.alerts(now, None);
+    let alerts = replica.present_alerts(now, None);
     alerts.iter().map(|alert| alert.key().kind).collect()
 }
 
@@ -38,7 +39,7 @@ fn a_member_without_a_leader_raises_an_alert() {
     bench.wait(MS(1));
     let (lasting, limit) = (Duration::secs(1), Duration::secs(1));
     let alert = Alert::NoLeader { lasting, limit };
-    assert_eq!(bench.replica.alerts(bench.now, None), [alert]);
+    assert_eq!(bench.replica.present_alerts(bench.now, None), [alert]);
     assert_eq!(
         bench.replica.metrics(bench.now).leaderless_for,
         Some(bench.now.since(Instant::ZERO))
@@ -58,7 +59,7 @@ fn a_leader_warns_if_one_more_failure_stops_writes() {
     bench.wait(MS(400));
     assert_eq!(bench.kinds(), []);
     bench.wait(MS(200));
-    let first = bench.replica.alerts(bench.now, None).remove(0);
+    let first = bench.replica.present_alerts(bench.now, None).remove(0);
     let count = QuorumCount {
         voters: 3,
         reachable: 2,
@@ -152,7 +153,7 @@ fn a_follower_that_stays_behind_raises_an_alert() {
         limit: 10,
         lasting: Duration::secs(1),
     };
-    assert_eq!(bench.replica.alerts(bench.now, None), [alert]);
+    assert_eq!(bench.replica.present_alerts(bench.now, None), [alert]);
     let followers = bench.replica.metrics(bench.now).followers;
     assert_eq!((followers[0].lag, followers[1].lag), (Some(0), Some(11)));
     bench.only_these_respond(&[2, 3]);
@@ -183,7 +184,7 @@ fn a_nearly_full_disk_raises_an_alert() {
             used,
             capacity: 100,
         };
-        bench.replica.alerts(bench.now, Some(usage)).len()
+        bench.replica.present_alerts(bench.now, Some(usage)).len()
     };
     assert_eq!((kinds(89), kinds(90), kinds(91)), (0, 0, 1));
     let largest = DiskUsage {
@@ -214,7 +215,7 @@ fn a_clock_jump_raises_an_alert_for_ten_seconds() {
     bench.step(Input::Deadline);
     let (jump, ago) = (ClockJump::Forward { late: MS(30) }, Duration::ZERO);
     let alert = Alert::ClockJumped { jump, ago };
-    assert_eq!(bench.replica.alerts(bench.now, None), [alert]);
+    assert_eq!(bench.replica.present_alerts(bench.now, None), [alert]);
     bench.wait(MS(9_999));
     assert_eq!(bench.kinds(), [AlertKind::ClockJumped]);
     assert_eq!(bench.changes_as_announced(), []);

@@ -1,6 +1,7 @@
 use super::{MAX_STEP_WORK, PART_INTERVAL, PART_WORK};
+use crate::internal::Event;
 use crate::test_cluster::TestCluster;
-use crate::{Consistency, Event, OperatorCommand, StopError};
+use crate::{Consistency, OperatorCommand, StopError};
 use flotilla_cache::Cache;
 use flotilla_types::{Duration, Index};
 

@@ -1,5 +1,6 @@
+use crate::Consistency;
+use crate::internal::Input;
 use crate::test_cluster::TestCluster;
-use crate::{Consistency, Input};
 use flotilla_types::{Duration, Instant};
 
 const PAUSE: Duration = Duration::secs(4);

@@ -1,10 +1,10 @@
 //! What the leader does with each kind of answer from a model service.
 
 use super::AnswerFlaw;
+use crate::internal::{Event, Input};
 use crate::test_bench::TestBench;
 use crate::{
-    ClientId, Event, Input, ModelError, ModelRequest, ModelResponse, Request, RequestBody, Score,
-    Scored,
+    ClientId, ModelError, ModelRequest, ModelResponse, Request, RequestBody, Score, Scored,
 };
 use bytes::Bytes;
 use flotilla_cache::{

@@ -1,8 +1,8 @@
 //! The alarms that depend on exact times. The tests of the server raise the other alerts.
 
 use super::{HostFacts, Monitor};
+use crate::internal::{Alert, Input};
 use crate::test_bench::TestBench;
-use crate::{Input, ServerAlert};
 use flotilla_types::{CalendarTime, Duration, NodeId};
 
 const MS: fn(u64) -> Duration = Duration::millis;
@@ -77,7 +77,7 @@ fn a_clock_that_restarts_is_not_beyond_its_bound_but_a_fast_one_is() {
     let mut was_measured = false;
     for _ in 0..40 {
         bench.wait(MS(500));
-        was_measured |= !bench.replica.alerts(bench.now, None).is_empty();
+        was_measured |= !bench.replica.present_alerts(bench.now, None).is_empty();
         assert_eq!(names(&mut monitor, &bench), NONE);
     }
     assert!(was_measured);
@@ -92,6 +92,6 @@ fn a_certificate_raises_an_alert_thirty_days_before_its_end() {
     let end = CalendarTime(100 * day);
     let at = |now| Monitor::certificate_alert(end, CalendarTime(now));
     assert_eq!(at(70 * day - 1), None);
-    assert_eq!(at(70 * day), Some(ServerAlert::CertificateEndsSoon { end }));
-    assert_eq!(at(end.0 + 1), Some(ServerAlert::CertificateEnded { end }));
+    assert_eq!(at(70 * day), Some(Alert::CertificateEndsSoon { end }));
+    assert_eq!(at(end.0 + 1), Some(Alert::CertificateEnded { end }));
 }

@@ -1,7 +1,8 @@
 //! Each test sends the same requests to a correct server and to one with a known bug.
 
+use crate::internal::Input;
 use crate::test_bench::TestBench;
-use crate::{ClientId, Input, Outcome, Request, RequestBody};
+use crate::{ClientId, Outcome, Request, RequestBody};
 use flotilla_cache::{
     Answer, Apply, Command, Found, Operation, Query, RedisCommand, Sequence, SessionId,
 };

@@ -8,7 +8,7 @@ use super::{encode, take};
 use crate::{Config, DiskQueue, Member, Replica, WriteId, format};
 use bytes::Bytes;
 use flotilla_cache::{Cache, SnapshotWriter};
-use flotilla_raft::Output;
+use flotilla_raft::internal::Output;
 use flotilla_types::{Level, Mutants};
 use std::iter;
 use std::sync::Arc;

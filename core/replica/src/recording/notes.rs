@@ -1,12 +1,9 @@
 //! What a server knows beside the steps of its replica: the commands of its clients, and how long work took.
-//!
-//! From level 3 on, a recording has notes. [`Record`](super::Record) is closed, so they travel in a [`Step`] without
-//! inputs, which a replica does not repeat.
 
-use super::{ScriptRun, Step, take};
+use super::take;
 use bytes::Bytes;
 use core::hash::{Hash, Hasher};
-use flotilla_types::{Duration, Fingerprint, Instant};
+use flotilla_types::{Duration, Fingerprint};
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 
@@ -40,7 +37,7 @@ pub enum Note<'a> {
     Script {
         /// The [digest](words_digest) of its keys and arguments.
         arguments: u64,
-        /// See [`ScriptRun::key`].
+        /// See [`ScriptRun::key`](super::ScriptRun::key).
         run: u64,
         took: Duration,
     },
@@ -65,26 +62,5 @@ impl Note<'_> {
     /// Up to the first one that this release does not know.
     pub fn decode_all(mut encoded: &[u8]) -> impl Iterator<Item = Note<'static>> {
         core::iter::from_fn(move || take(&mut encoded))
-    }
-}
-
-impl Step {
-    /// `encoded` has one [encoded](super::encode) note after the other.
-    #[must_use]
-    pub fn of_notes(at: Instant, encoded: Bytes) -> Step {
-        Step {
-            at,
-            scripts: vec![ScriptRun::carrying(encoded)],
-            ..Step::default()
-        }
-    }
-
-    /// `None` for a step of a replica.
-    #[must_use]
-    pub fn notes(&self) -> Option<&Bytes> {
-        self.scripts
-            .first()
-            .filter(|_| self.inputs.is_empty())?
-            .carried()
     }
 }

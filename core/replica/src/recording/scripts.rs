@@ -58,7 +58,7 @@ impl ScriptRun {
         self.calls.iter().map(|(_, words, _)| &words[..])
     }
 
-    pub(super) fn carrying(notes: Bytes) -> ScriptRun {
+    pub(crate) fn carrying(notes: Bytes) -> ScriptRun {
         ScriptRun {
             key: NOTES,
             calls: Vec::new(),
@@ -67,7 +67,7 @@ impl ScriptRun {
         }
     }
 
-    pub(super) fn carried(&self) -> Option<&Bytes> {
+    pub(crate) fn carried(&self) -> Option<&Bytes> {
         self.reply.as_ref().ok().filter(|_| self.key == NOTES)
     }
 

@@ -3,9 +3,8 @@ use crate::codec::{SnapshotEncoder, SnapshotHead};
 use crate::io::{Effects, Write};
 use crate::snapshots::Restoration;
 use bytes::Bytes;
-use flotilla_cache::{
-    Apply, Cache, Command, Config, Operation, Sequence, SessionId, StampedCommand,
-};
+use flotilla_cache::internal::StampedCommand;
+use flotilla_cache::{Apply, Cache, Command, Config, Operation, Sequence, SessionId};
 use flotilla_raft::Membership;
 use flotilla_storage::{DiskOp, Identity, open_snapshot};
 use flotilla_types::{ClusterId, Incarnation, Index, NodeId, Position, Rope, Term};
@@ -21,9 +20,9 @@ const PIECE: u64 = 100;
 
 fn cache(keys: u64) -> Cache {
     let mut cache = Cache::new(Config::default());
-    cache.apply(
+    cache.apply_entry(
         Index(1),
-        &StampedCommand::without_stamp(Command::OpenSession),
+        &StampedCommand::without_stamp(Command::OpenSession.into()),
     );
     for number in 1..=keys {
         let apply = Apply {
@@ -36,9 +35,9 @@ fn cache(keys: u64) -> Cache {
                 ttl: None,
             },
         };
-        cache.apply(
+        cache.apply_entry(
             Index(number + 1),
-            &StampedCommand::without_stamp(Command::Apply(apply)),
+            &StampedCommand::without_stamp(Command::Apply(apply).into()),
         );
     }
     cache

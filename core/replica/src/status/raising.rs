@@ -1,20 +1,23 @@
 //! The leader raises the level once every member has said that it can use it.
 //!
-//! A request for that waits here until the level is reached. Then it goes through the log as
-//! [`Operation::RaiseLevel`], which changes nothing.
+//! A request for that waits here until the level is reached. Then it goes through the log as a request for
+//! level 2, which changes nothing.
 
 use crate::io::{Effects, Outcome, Request, RequestBody};
 use crate::requests::RequestOrigin;
 use crate::server::Replica;
 use bytes::Bytes;
-use flotilla_cache::{Command, Operation, Refusal, Restarted};
+use flotilla_cache::internal::{LogCommand, Raise, StampedCommand};
+use flotilla_cache::{Command, Refusal, Restarted};
 use flotilla_raft::Role;
 use flotilla_types::{CalendarTime, Duration, Instant, Level, NodeId};
 
 /// The level that a request asks for.
 fn wanted(request: &Request) -> Option<Level> {
     match &request.body {
-        RequestBody::Command(Command::Apply(apply)) => apply.operation.raises_to(),
+        RequestBody::Command(Command::Apply(apply)) => {
+            Raise::of(&apply.operation).map(|Raise(level)| level)
+        }
         _ => None,
     }
 }
@@ -38,7 +41,7 @@ impl Replica {
         };
         if level <= self.level() {
             if let RequestBody::Command(Command::Apply(apply)) = &mut request.body {
-                apply.operation = Operation::RaiseLevel;
+                apply.operation = Raise(Level::TWO).into();
             }
             return Some(request);
         }
@@ -108,11 +111,11 @@ impl Replica {
         let commands = match self.cache.calendar() {
             Some(calendar) => {
                 let founding = self.draw_founding(level, calendar.epoch, self.cache.config());
-                vec![founding.stamped().encode()]
+                vec![StampedCommand::from(founding).encode()]
             }
             None => self.leave_level_one(now, level),
         };
-        if let Ok(position) = self.raft.propose(now, &commands, &mut self.output) {
+        if let Ok(position) = self.raft.propose_commands(now, &commands, &mut self.output) {
             self.status.proposed = position.index;
             if self.level() == Level::ONE {
                 self.status.held = self.status.take_waiting();
@@ -135,11 +138,11 @@ impl Replica {
         let servers: Vec<_> = said
             .map(|(node, settings)| (node, settings.clone()))
             .collect();
-        let mut commands = vec![founding.stamped().encode()];
+        let mut commands = vec![StampedCommand::from(founding).encode()];
         if !servers.is_empty() {
             let restarted = Restarted::new(servers, Vec::new());
             commands.push(
-                self.stamped(now, Command::Restarted(Box::new(restarted)))
+                self.stamped(now, LogCommand::Restarted(Box::new(restarted)))
                     .encode(),
             );
         }

@@ -1,7 +1,8 @@
 //! Alerts begin and end with the trouble that they report, and change nothing else.
 
-use crate::{Action, Cause, Node, Place, Scenario, SimEventKind, Step, TimedAction, World};
-use flotilla_replica::{AlertKey, AlertKind};
+use crate::internal::{Action, Cause, Scenario, SimEventKind, Step, TimedAction};
+use crate::{Node, Place, World};
+use flotilla_replica::internal::{AlertKey, AlertKind};
 use flotilla_types::{Duration, Instant, NodeId, Rng};
 use std::sync::Arc;
 
@@ -14,14 +15,14 @@ fn world(actions: &str, settings: &str) -> World {
         actions = [ {actions} ]
         {settings}"
     );
-    World::new(Arc::new(Scenario::parse(&text).expect("well-formed")))
+    World::of(Arc::new(Scenario::parse(&text).expect("well-formed")))
 }
 
 fn run(world: &mut World, until_ms: u64) -> Vec<Step> {
     let until = Instant(until_ms * 1_000);
     let mut steps = Vec::new();
     while world.next_time().is_some_and(|next| next <= until) {
-        steps.extend(world.step());
+        steps.extend(world.take_step());
     }
     steps
 }
@@ -31,15 +32,15 @@ fn leader(world: &World) -> NodeId {
 }
 
 fn act(world: &mut World, action: Action) {
-    let mut scenario = Scenario::clone(world.scenario());
+    let mut scenario = Scenario::clone(world.current_scenario());
     let at = world.now();
     scenario.actions.push(TimedAction { at, action });
     world.set_scenario(Arc::new(scenario));
-    world.step();
+    world.take_step();
 }
 
 fn kinds(node: &Node) -> Vec<AlertKind> {
-    let raised = node.alerts().iter();
+    let raised = node.raised_alerts().iter();
     raised.map(|raised| raised.alert.key().kind).collect()
 }
 
@@ -135,15 +136,19 @@ fn alerts_match_the_server_after_every_step() {
     let mut world = world(STORM, &format!("{ROUGH}\n[alerts]\nfollower_lag = 10"));
     let (mut rng, mut seen) = (Rng::new(1), 0);
     while world.now() < Instant(20_000_000) {
-        world.step();
+        world.take_step();
         let node = world.node(NodeId(rng.between(1, 3) as u32));
         let Some(replica) = node.replica() else {
             assert_eq!(kinds(node), []);
             continue;
         };
-        let expected = replica.alerts(world.now(), None);
+        let expected = replica.present_alerts(world.now(), None);
         let mut expected: Vec<AlertKey> = expected.iter().map(|alert| alert.key()).collect();
-        let mut raised: Vec<AlertKey> = node.alerts().iter().map(|one| one.alert.key()).collect();
+        let mut raised: Vec<AlertKey> = node
+            .raised_alerts()
+            .iter()
+            .map(|one| one.alert.key())
+            .collect();
         expected.sort_unstable();
         raised.sort_unstable();
         assert_eq!(expected, raised, "{} at {}", node.id(), world.now());

@@ -14,7 +14,7 @@ mod wakeups;
 
 pub(crate) use wakeups::WAITERS;
 
-use crate::scenario::{Application, ConnectionAction};
+use crate::scenario::{Action, Application};
 use flotilla_redis::Value;
 use flotilla_replica::ClientId;
 use flotilla_types::{Duration, Instant, Rng};
@@ -155,12 +155,12 @@ impl Program {
     /// `None` if the action runs no application. `number` is that of its connection.
     pub(super) fn new(
         now: Instant,
-        action: &ConnectionAction,
+        action: &Action,
         number: u32,
         place: u32,
         mut rng: Rng,
     ) -> Option<Program> {
-        let &ConnectionAction::RunApplication {
+        let &Action::RunApplication {
             client,
             application,
             duration,

@@ -25,7 +25,7 @@ fn change(name: &str, value: String) -> Result<Operation, Error> {
     }
     let level = value.parse().ok().and_then(Level::new);
     match level.filter(|level| name == LEVEL && *level > Level::ONE) {
-        Some(level) => Ok(Operation::raise_to(level)),
+        Some(level) => Ok(flotilla_cache::internal::Raise(level).into()),
         None => Err(Error::new(format_args!(
             "a simulated server can set `{LEVEL}` to a number from 2 to {}, and the settings that `CONFIG GET {TABLE}*` lists",
             Level::NEWEST

@@ -5,7 +5,7 @@ use super::host::Host;
 use super::{ClosedBy, ConnectionEvent, Traffic};
 use crate::client::{Client, ClientOutput, shown};
 use crate::node::Node;
-use crate::scenario::{ConnectionAction, MAX_CONNECTIONS, ReadPath};
+use crate::scenario::{Action, MAX_CONNECTIONS, ReadPath};
 use bytes::Bytes;
 use flotilla_cache::Notice;
 use flotilla_client::{
@@ -129,13 +129,13 @@ impl Served {
     pub(super) fn act(
         &mut self,
         now: Instant,
-        action: ConnectionAction,
+        action: &Action,
         nodes: &[Node],
         events: &mut Vec<ConnectionEvent>,
     ) -> Result<(), NodeId> {
-        match action {
-            ConnectionAction::Send {
-                lines,
+        match *action {
+            Action::Send {
+                ref lines,
                 connection,
                 node,
                 ..
@@ -144,17 +144,17 @@ impl Served {
                     self.wanted = node;
                 }
                 self.connect(nodes)?;
-                self.send(connection, &lines, events);
+                self.send(connection, lines, events);
             }
-            ConnectionAction::Close {
+            Action::Close {
                 connection,
                 only_sending: true,
                 ..
             } => self.end_input(connection, events),
-            ConnectionAction::Close { connection, .. } => {
+            Action::Close { connection, .. } => {
                 self.close(now, connection, ClosedBy::Client, events);
             }
-            ConnectionAction::RunApplication {
+            Action::RunApplication {
                 connections,
                 node,
                 path,
@@ -168,11 +168,12 @@ impl Served {
                 for place in 0..connections {
                     self.last_program += 1;
                     let rng = Rng::new(self.rng.below(u64::MAX));
-                    let program = Program::new(now, &action, self.last_program, place, rng);
+                    let program = Program::new(now, action, self.last_program, place, rng);
                     self.programs
                         .extend(program.map(|it| (self.last_program, it)));
                 }
             }
+            _ => unreachable!("no other action concerns connections"),
         }
         Ok(())
     }

@@ -1,7 +1,7 @@
 //! What a crash leaves of unsynced data: nothing, everything, or any part.
 
 use super::SimDisk;
-use flotilla_types::{SmallMap, sort_by_key};
+use flotilla_types::SmallMap;
 use serde::Serialize;
 
 /// A running program sees the change at once. It is durable once the directory is synced.
@@ -144,7 +144,7 @@ impl SimDisk {
                 appends.extend(unsynced.map(|(number, bytes)| (number, name.clone(), bytes)));
             }
         }
-        sort_by_key(&mut appends, |(number, ..)| *number);
+        appends.sort_by_key(|(number, ..)| *number);
         appends
     }
 

@@ -41,7 +41,7 @@ struct Rows {
 }
 
 pub(super) fn draw(world: &World, level: Level, rng: &mut Rng) -> Option<Action> {
-    let has_types = level > Level::TWO || world.scenario().seed % 32 == 15;
+    let has_types = level > Level::TWO || world.current_scenario().seed % 32 == 15;
     let rows = Rows { level, has_types };
     let operation = match rng.chance(100_000) {
         true => Operation::Batch {
@@ -55,7 +55,7 @@ pub(super) fn draw(world: &World, level: Level, rng: &mut Rng) -> Option<Action>
             rng,
         ),
     };
-    Some(operation.of(requests::client_without_queue(world, rng)?))
+    Some(operation.asked_by(requests::client_without_queue(world, rng)?))
 }
 
 fn is_type(family: Family) -> bool {

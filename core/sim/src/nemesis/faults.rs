@@ -120,7 +120,12 @@ pub(super) fn draw(
         }
         FaultKind::IsolateSlowLeader => {
             let leader = world.leader().filter(|_| all.len() > 1)?;
-            let bound = world.scenario().server.raft.clock_drift_ppm.min(900_000) as i64;
+            let bound = world
+                .current_scenario()
+                .server
+                .raft
+                .clock_drift_ppm
+                .min(900_000) as i64;
             let drifts = |ppm: i64| {
                 let of = move |node| if node == leader { -ppm } else { ppm };
                 let drift = move |node| Action::DriftClock {
@@ -302,7 +307,7 @@ fn with_undo(action: Action, undo: Action) -> Option<Fault> {
 /// No timer runs for so long, so the server notices the jump.
 fn noticed_jump(world: &World, node: NodeId, rng: &mut Rng) -> Action {
     let least = 2 * world
-        .scenario()
+        .current_scenario()
         .server
         .raft
         .election_timeout_max
@@ -399,7 +404,7 @@ fn keep(rng: &mut Rng) -> Keep {
 
 /// A drift of up to `times` the bound that leases rely on.
 fn drift(world: &World, rng: &mut Rng, times: u64) -> Option<Fault> {
-    let bound = world.scenario().server.raft.clock_drift_ppm * times;
+    let bound = world.current_scenario().server.raft.clock_drift_ppm * times;
     let node = pick(rng, &ids(world, |_| true))?;
     let ppm = rng.between(bound / 2, bound.min(900_000)) as i64;
     // The worst case is a slow leader with fast followers.
@@ -492,7 +497,7 @@ pub(super) fn undo_everything(world: &World) -> Vec<Action> {
         if disk.failing_syncs() > 0 {
             actions.push(Action::FailSyncs { node: id, count: 0 });
         }
-        if disk.capacity() != world.scenario().disk.capacity_bytes {
+        if disk.capacity() != world.current_scenario().disk.capacity_bytes {
             actions.push(Action::ResizeDisk {
                 node: id,
                 bytes: None,

@@ -31,7 +31,6 @@ pub use mode::{FaultKind, RunMode};
 pub use rule_run::RuleRun;
 
 use super::network::{InFlight, Payload};
-use super::released::Mode;
 use super::scenario::{Action, ReadPath, TimedAction};
 use super::step::Step;
 use super::world::World;
@@ -108,12 +107,6 @@ pub struct FaultyRun {
 }
 
 impl FaultyRun {
-    /// [`FaultyRun::in_mode`] for a mode of release 0.2.0.
-    #[must_use]
-    pub fn new(mode: Mode, seed: u64, mutants: Mutants) -> FaultyRun {
-        FaultyRun::in_mode(mode.into(), seed, mutants)
-    }
-
     /// All servers have the known bugs `mutants`.
     #[must_use]
     pub fn in_mode(mode: RunMode, seed: u64, mutants: Mutants) -> FaultyRun {
@@ -154,7 +147,7 @@ impl FaultyRun {
             rng,
         };
         FaultyRun {
-            world: World::new(Arc::new(drawn.scenario)),
+            world: World::of(Arc::new(drawn.scenario)),
             nemesis,
             discards_at: None,
         }
@@ -187,7 +180,7 @@ impl FaultyRun {
             rng: rng.clone(),
         };
         FaultyRun {
-            world: World::new(Arc::new(endurance.scenario(&mut rng))),
+            world: World::of(Arc::new(endurance.scenario(&mut rng))),
             nemesis,
             discards_at: Some(DISCARD_EVERY),
         }
@@ -195,7 +188,8 @@ impl FaultyRun {
 
     /// Takes the next step, after the nemesis has added its actions. `None` if nothing is left to
     /// happen.
-    pub fn step(&mut self) -> Option<Step> {
+    #[doc(hidden)]
+    pub fn take_step(&mut self) -> Option<Step> {
         let step = loop {
             let next_action_at = self.nemesis.next_action_at();
             if let Some(step) = self.world.step_before(next_action_at) {
@@ -233,7 +227,7 @@ impl FaultyRun {
     pub fn is_over(&self) -> bool {
         let world = &self.world;
         self.nemesis.next_action_at().is_none()
-            && world.actions_done() == world.scenario().actions.len()
+            && world.actions_done() == world.current_scenario().actions.len()
     }
 }
 
@@ -407,7 +401,7 @@ impl Nemesis {
 /// the cluster become idle.
 #[must_use]
 pub fn all_faults_undone(world: &World) -> bool {
-    let actions = world.scenario().actions.iter();
+    let actions = world.current_scenario().actions.iter();
     let mut touched: SmallSet<NodeId> = actions
         .filter_map(|timed| match timed.action {
             Action::Corrupt { node, .. }
@@ -419,7 +413,7 @@ pub fn all_faults_undone(world: &World) -> bool {
             _ => None,
         })
         .collect();
-    let may_stay_down = !world.scenario().expect.equal;
+    let may_stay_down = !world.current_scenario().expect.equal;
     let mut left = faults::undo_everything(world);
     left.retain(|action| match action {
         Action::Restart { node } if may_stay_down => {

@@ -1,100 +1,102 @@
 //! The modes of the nemesis, and the faults of each.
 
-use flotilla_types::Level;
+use flotilla_types::{Level, open};
 
-/// A fault that the nemesis can inject.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum FaultKind {
-    Crash,
-    CrashLeader,
-    Kill,
-    ShutDown,
-    Partition,
-    OneWay,
-    IsolateLeader,
-    Drop,
-    DropSnapshotResponse,
-    /// A follower restarts while the answer to one of its reads is in flight.
-    RestartReader,
-    Delay,
-    Duplicate,
-    SlowDisk,
-    FailSyncs,
-    FullDisk,
-    DamageDisk,
-    Wipe,
-    /// Within the bound that leases rely on.
-    Drift,
-    /// Beyond the bound that leases rely on.
-    DriftBeyond,
-    /// By so much that the server notices it, so leases stay safe.
-    Jump,
-    /// The same for a leader while a client waits for a lease read.
-    JumpDuringRead,
-    /// By so little that the server may not notice it.
-    SmallJump,
-    Snapshot,
-    /// The leader takes a snapshot while it sends an older one.
-    NewerSnapshot,
-    /// A server takes a snapshot during a change of members.
-    SnapshotDuringChange,
-    Transfer,
-    Membership,
-    /// Isolates a leader that changes the members, before another server knows.
-    IsolateDuringChange,
-    Configure,
-    Model,
-    /// Crashes a server that has just voted for a candidate, or is about to.
-    CrashVoter,
-    /// Crashes a leader before it has committed an entry of its own term.
-    CrashNewLeader,
-    /// Cuts the links to a leader while another server starts an election or takes over.
-    IsolateOldLeader,
-    /// Partitions the network during a change of members.
-    PartitionChange,
-    /// No server hears the leader, and the leader hears only one server.
-    MuteLeader,
-    /// Restarts a voter while a candidate asks it to vote against its leader, and isolates the
-    /// leader.
-    RestartVoter,
-    /// Isolates the leader and slows its clock, while all other clocks run fast, within the bound.
-    IsolateSlowLeader,
-    /// Delays a follower's answer, and mutes the leader meanwhile.
-    LateAnswer,
-    /// The same for a leader that is about to be replaced.
-    LateAnswerToOldLeader,
-    /// Isolates one leader after the other, each before another server has its newest entry. The
-    /// leader before it returns meanwhile.
-    AlternateLeaders,
-    /// Isolates a leader once a majority has stored entries of an earlier leader, but no other
-    /// server has one of its own term (Raft paper, figure 8).
-    IsolateFigure8Leader,
-    /// Half of the time the leader pauses.
-    Pause,
-    SlowServer,
-    /// The client resumes when its session has expired.
-    PauseClient,
-    /// A client writes to a key that has expired and is still there.
-    WriteToExpired,
-    /// One server's calendar clock is wrong for a while.
-    WrongCalendar,
-    /// All calendar clocks are ahead for a while, so log time gets ahead of them.
-    AllCalendarsAhead,
-    RaiseLevel,
-    /// A client changes a setting.
-    SetSetting,
-    /// One server or all of them restart with another setting.
-    EditSetting,
-    /// Some servers restart with a wrong cluster id, and later with the right one.
-    MistypeCluster,
-    /// All servers but one get `init` again.
-    InitAgain,
-    /// A server gets an old copy of its disk while the leader is down and another one lags.
-    OldCopy,
-    /// Delays the end of a snapshot until the follower has got further.
-    LateSnapshot,
-    /// A follower takes a snapshot just before it has the whole one of the leader.
-    SnapshotDuringTransfer,
+open! {
+    /// A fault that the nemesis can inject.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+    pub enum FaultKind {
+        Crash,
+        CrashLeader,
+        Kill,
+        ShutDown,
+        Partition,
+        OneWay,
+        IsolateLeader,
+        Drop,
+        DropSnapshotResponse,
+        /// A follower restarts while the answer to one of its reads is in flight.
+        RestartReader,
+        Delay,
+        Duplicate,
+        SlowDisk,
+        FailSyncs,
+        FullDisk,
+        DamageDisk,
+        Wipe,
+        /// Within the bound that leases rely on.
+        Drift,
+        /// Beyond the bound that leases rely on.
+        DriftBeyond,
+        /// By so much that the server notices it, so leases stay safe.
+        Jump,
+        /// The same for a leader while a client waits for a lease read.
+        JumpDuringRead,
+        /// By so little that the server may not notice it.
+        SmallJump,
+        Snapshot,
+        /// The leader takes a snapshot while it sends an older one.
+        NewerSnapshot,
+        /// A server takes a snapshot during a change of members.
+        SnapshotDuringChange,
+        Transfer,
+        Membership,
+        /// Isolates a leader that changes the members, before another server knows.
+        IsolateDuringChange,
+        Configure,
+        Model,
+        /// Crashes a server that has just voted for a candidate, or is about to.
+        CrashVoter,
+        /// Crashes a leader before it has committed an entry of its own term.
+        CrashNewLeader,
+        /// Cuts the links to a leader while another server starts an election or takes over.
+        IsolateOldLeader,
+        /// Partitions the network during a change of members.
+        PartitionChange,
+        /// No server hears the leader, and the leader hears only one server.
+        MuteLeader,
+        /// Restarts a voter while a candidate asks it to vote against its leader, and isolates the
+        /// leader.
+        RestartVoter,
+        /// Isolates the leader and slows its clock, while all other clocks run fast, within the bound.
+        IsolateSlowLeader,
+        /// Delays a follower's answer, and mutes the leader meanwhile.
+        LateAnswer,
+        /// The same for a leader that is about to be replaced.
+        LateAnswerToOldLeader,
+        /// Isolates one leader after the other, each before another server has its newest entry. The
+        /// leader before it returns meanwhile.
+        AlternateLeaders,
+        /// Isolates a leader once a majority has stored entries of an earlier leader, but no other
+        /// server has one of its own term (Raft paper, figure 8).
+        IsolateFigure8Leader,
+        /// Half of the time the leader pauses.
+        Pause,
+        SlowServer,
+        /// The client resumes when its session has expired.
+        PauseClient,
+        /// A client writes to a key that has expired and is still there.
+        WriteToExpired,
+        /// One server's calendar clock is wrong for a while.
+        WrongCalendar,
+        /// All calendar clocks are ahead for a while, so log time gets ahead of them.
+        AllCalendarsAhead,
+        RaiseLevel,
+        /// A client changes a setting.
+        SetSetting,
+        /// One server or all of them restart with another setting.
+        EditSetting,
+        /// Some servers restart with a wrong cluster id, and later with the right one.
+        MistypeCluster,
+        /// All servers but one get `init` again.
+        InitAgain,
+        /// A server gets an old copy of its disk while the leader is down and another one lags.
+        OldCopy,
+        /// Delays the end of a snapshot until the follower has got further.
+        LateSnapshot,
+        /// A follower takes a snapshot just before it has the whole one of the leader.
+        SnapshotDuringTransfer,
+    }
 }
 
 impl FaultKind {

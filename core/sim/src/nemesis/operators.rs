@@ -2,7 +2,8 @@
 
 use super::faults::Fault;
 use super::{FaultKind, pick, requests};
-use crate::{Action, Node, Operation, World};
+use crate::internal::Action;
+use crate::{Node, Operation, World};
 use flotilla_cache::PolicyKind;
 use flotilla_types::{Duration, Level, NodeId, Rng};
 
@@ -19,7 +20,7 @@ pub(super) fn raise(world: &World, highest: Level, rng: &mut Rng) -> Option<Faul
         },
         false => Operation::RaiseLevel {},
     };
-    (leader.level() < highest).then(|| (vec![raise.of(client)], Vec::new()))
+    (leader.level() < highest).then(|| (vec![raise.asked_by(client)], Vec::new()))
 }
 
 /// Switches the learned policy between scores and parameters, if the cluster has that policy and level 3.
@@ -38,11 +39,11 @@ fn other_way_to_learn(world: &World) -> Option<(String, String)> {
 pub(super) fn draw(kind: FaultKind, world: &World, rng: &mut Rng) -> Option<Fault> {
     let all: Vec<NodeId> = world.nodes().iter().map(Node::id).collect();
     // At level 1, nothing protects a cluster from the mistakes that need this.
-    let is_level_two = world.scenario().server.level >= Level::TWO;
+    let is_level_two = world.current_scenario().server.level >= Level::TWO;
     match kind {
         FaultKind::WrongCalendar => {
             // Always the same one, so that it stays a minority where there can be one.
-            let node = all[world.scenario().seed as usize % all.len()];
+            let node = all[world.current_scenario().seed as usize % all.len()];
             let by = Some(Duration::millis(50 << rng.below(12)));
             let (ahead, behind) = if rng.chance(600_000) {
                 (by, None)
@@ -71,7 +72,7 @@ pub(super) fn draw(kind: FaultKind, world: &World, rng: &mut Rng) -> Option<Faul
             let (name, value) = other_way_to_learn(world).unwrap_or(setting(rng));
             let set = Operation::SetSetting { name, value };
             Some((
-                vec![set.of(requests::client_without_queue(world, rng)?)],
+                vec![set.asked_by(requests::client_without_queue(world, rng)?)],
                 Vec::new(),
             ))
         }

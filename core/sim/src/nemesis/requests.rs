@@ -20,7 +20,7 @@ pub(super) const SMALL_RESULT: u64 = 64 << 10;
 pub(super) fn draw(world: &World, lease_reads: bool, rng: &mut Rng) -> Action {
     let clients: Vec<ClientId> = world.clients().iter().map(Client::id).collect();
     let client = pick(rng, &clients).unwrap_or(ClientId(1));
-    operation(world, lease_reads, rng).of(client)
+    operation(world, lease_reads, rng).asked_by(client)
 }
 
 /// Each client writes once more. It must succeed, because nothing fails any more.
@@ -32,7 +32,7 @@ pub(super) fn last_writes(world: &World) -> impl Iterator<Item = Action> + '_ {
             value: client.id().to_string(),
             ttl: None,
         };
-        write.of(client.id())
+        write.asked_by(client.id())
     })
 }
 
@@ -72,7 +72,7 @@ pub(super) fn probe(
             path,
         },
     };
-    Some(operation.of(client_without_queue(world, rng)?))
+    Some(operation.asked_by(client_without_queue(world, rng)?))
 }
 
 fn operation(world: &World, lease_reads: bool, rng: &mut Rng) -> Operation {
@@ -194,11 +194,11 @@ pub(super) fn write_to_expired(world: &World, rng: &mut Rng) -> Option<Action> {
             ttl,
         },
     };
-    Some(operation.of(client_without_queue(world, rng)?))
+    Some(operation.asked_by(client_without_queue(world, rng)?))
 }
 
 fn is_result_small(world: &World) -> bool {
-    world.scenario().server.cache.found_bytes == SMALL_RESULT
+    world.current_scenario().server.cache.found_bytes == SMALL_RESULT
 }
 
 /// Its reads may find too much together.

@@ -10,8 +10,10 @@ use crate::network::Address;
 use crate::scenario::{Action, Operation, Scenario, TimedAction};
 use crate::step::{Place, SimEventKind, Step};
 use crate::world::World;
-use flotilla_raft::{Event as RaftEvent, RuleAnswer, RuleDecision, RuleQuestion};
-use flotilla_replica::{ClientId, Event};
+use flotilla_raft::internal::Event as RaftEvent;
+use flotilla_raft::{RuleAnswer, RuleDecision, RuleQuestion};
+use flotilla_replica::ClientId;
+use flotilla_replica::internal::Event;
 use flotilla_types::{Duration, Fingerprint, Instant, Level, Mutants, NodeId, Rng};
 use std::sync::Arc;
 
@@ -61,7 +63,7 @@ impl RuleRun {
             (raft.append_entries, raft.inflight_appends) = (1, 1);
         }
         RuleRun {
-            world: World::new(Arc::new(scenario)),
+            world: World::of(Arc::new(scenario)),
             ends: Some(Instant::ZERO + Duration::millis(rng.between(1_000, 3_500))),
             next_fault: Instant::ZERO + Duration::millis(rng.between(1, 900)),
             next_write: Instant::ZERO + Duration::millis(rng.between(200, 900)),
@@ -85,7 +87,8 @@ impl RuleRun {
     }
 
     /// Takes the next step, with the actions that are due before it. `None` if nothing is left to happen.
-    pub fn step(&mut self) -> Option<Step> {
+    #[doc(hidden)]
+    pub fn take_step(&mut self) -> Option<Step> {
         loop {
             let due = self
                 .ends

@@ -4,9 +4,7 @@ use super::mode::{FaultKind, RunMode};
 use super::pick;
 use crate::connections::WAITERS;
 use crate::latency::Latency;
-use crate::scenario::{
-    Action, Application, ConnectionAction, Operation, ReadPath, Scenario, TimedAction,
-};
+use crate::scenario::{Action, Application, Operation, ReadPath, Scenario, TimedAction};
 use flotilla_cache::PolicyKind;
 use flotilla_client::ConnectionsConfig;
 use flotilla_replica::{CacheOverrides, ClientId, Config};
@@ -124,7 +122,7 @@ pub(super) fn applications(
     if learns {
         // As on a server without `model.url`.
         let (name, value) = ("model_scores".into(), "false".into());
-        let action = Operation::SetSetting { name, value }.of(ClientId(1));
+        let action = Operation::SetSetting { name, value }.asked_by(ClientId(1));
         actions.push(TimedAction {
             at: APPLICATIONS_BEGIN,
             action,
@@ -136,7 +134,7 @@ pub(super) fn applications(
         for node in (1..=scenario.nodes).map(NodeId) {
             let (mut at, mut duration) = (APPLICATIONS_BEGIN, APPLICATIONS_LAST);
             let mut run = |connections, at, duration| {
-                let action = ConnectionAction::RunApplication {
+                let action = Action::RunApplication {
                     client: ClientId(node.0),
                     application,
                     duration,
@@ -147,7 +145,6 @@ pub(super) fn applications(
                     pause,
                     burst,
                 };
-                let action = action.into();
                 actions.push(TimedAction { at, action });
             };
             match application {
@@ -172,7 +169,7 @@ pub(super) fn applications(
     if mode == RunMode::Shipped && rng.chance(800_000) {
         actions.extend(absence(scenario, rng));
     }
-    flotilla_types::sort_by_key(&mut actions, |timed| timed.at);
+    actions.sort_by_key(|timed| timed.at);
     actions
 }
 

@@ -4,7 +4,7 @@ use crate::scenario::{Operation, Scenario};
 fn run(mode: RunMode, seed: u64) -> FaultyRun {
     let mut run = FaultyRun::in_mode(mode, seed, Mutants::default());
     let until = run.ends() + RESTART_AGAIN_AFTER + Duration::secs(1);
-    while run.world().now() < until && run.step().is_some() {}
+    while run.world().now() < until && run.take_step().is_some() {}
     run
 }
 
@@ -15,12 +15,12 @@ fn a_run_with_a_nemesis_replays_from_its_file() {
     for &mode in RunMode::ALL {
         for seed in 0..4 {
             let run = run(mode, seed);
-            let text = run.world().scenario().to_toml();
+            let text = run.world().current_scenario().to_toml();
             let explain = |error| format!("{mode:?} {seed}: {error}\n{text}");
             let read = Scenario::parse(&text).map_err(explain).expect("accepted");
-            assert_eq!(read, **run.world().scenario(), "{mode:?} {seed}");
-            let mut again = World::new(Arc::new(read));
-            while again.steps() < run.world().steps() && again.step().is_some() {}
+            assert_eq!(read, **run.world().current_scenario(), "{mode:?} {seed}");
+            let mut again = World::of(Arc::new(read));
+            while again.steps() < run.world().steps() && again.take_step().is_some() {}
             let fingerprint = run.world().fingerprint();
             assert_eq!(again.fingerprint(), fingerprint, "{mode:?} {seed}");
         }
@@ -51,13 +51,13 @@ fn cut_off(kind: FaultKind, seed: u64) -> Vec<(NodeId, bool)> {
     run.nemesis.kinds = vec![kind];
     let mut all = Vec::new();
     while run.world().now() < run.ends() {
-        let known = run.world().scenario().actions.len();
+        let known = run.world().current_scenario().actions.len();
         let before = opportunity::figure_8_leader(run.world());
-        if run.step().is_none() {
+        if run.take_step().is_none() {
             break;
         }
         let after = opportunity::figure_8_leader(run.world());
-        for pair in run.world().scenario().actions[known..].windows(2) {
+        for pair in run.world().current_scenario().actions[known..].windows(2) {
             if let [Action::Heal {}, Action::Isolate { node }] = [&pair[0].action, &pair[1].action]
             {
                 all.push((*node, [before, after].contains(&Some(*node))));
@@ -111,8 +111,8 @@ fn clients_write_to_keys_that_have_expired() {
     let writes = |seed| {
         let mut run = FaultyRun::in_mode(RunMode::FlakyNetwork, seed, Mutants::default());
         run.nemesis.kinds = vec![FaultKind::WriteToExpired];
-        while run.world().now() < run.ends() && run.step().is_some() {}
-        let actions = run.world().scenario().actions.iter();
+        while run.world().now() < run.ends() && run.take_step().is_some() {}
+        let actions = run.world().current_scenario().actions.iter();
         actions.filter(|timed| is_write(&timed.action)).count()
     };
     let all: usize = (0..20).map(writes).sum();

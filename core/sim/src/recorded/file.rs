@@ -3,9 +3,9 @@
 use crate::latency::Latency;
 use crate::scenario::{Scenario, bounds};
 use bytes::Bytes;
+use flotilla_replica::internal::recording::{Record, Timed};
 use flotilla_replica::recording::{
-    Header, MAX_PAGE_BYTES, MAX_PAGE_SERVERS, Record, RecordingError, Timed, decode, frame_at,
-    header,
+    Header, MAX_PAGE_BYTES, MAX_PAGE_SERVERS, RecordingError, decode, frame_at, header,
 };
 use flotilla_types::{Duration, Instant, List, NodeId, SmallMap};
 use std::sync::Arc;
@@ -136,9 +136,7 @@ impl Recording {
                     && !self.is_complete
             };
             let timed = decode(frame).filter(is_possible).ok_or(damaged)?;
-            if let Record::Step(step) = &timed.record
-                && let Some(encoded) = step.notes()
-            {
+            if let Record::Notes { encoded, .. } = &timed.record {
                 let (place, time) = (
                     self.records.len(),
                     timed.time.min(Instant::ZERO + bounds::END),
@@ -194,7 +192,8 @@ impl Recording {
 
     /// What a simulation continues with.
     #[must_use]
-    pub fn scenario(&self) -> Scenario {
+    #[doc(hidden)]
+    pub fn to_scenario(&self) -> Scenario {
         let scenario = self
             .scenario
             .as_deref()

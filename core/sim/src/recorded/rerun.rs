@@ -3,7 +3,7 @@
 //! The cluster begins empty, so each seed draws its own timers. Its first leader takes the place of the recorded one.
 
 use crate::connections::Traffic;
-use crate::scenario::{Action, ConnectionAction, Scenario, TimedAction};
+use crate::scenario::{Action, Scenario, TimedAction};
 use crate::world::World;
 use flotilla_replica::ClientId;
 use flotilla_types::{Duration, Instant, NodeId, SmallMap};
@@ -85,18 +85,20 @@ impl Rerun {
     }
 
     /// A kill, shutdown, restart, pause, resumption, isolation, healing or slow disk.
-    pub fn add_fault(&mut self, at: Instant, action: Action) {
+    #[doc(hidden)]
+    pub fn add_action(&mut self, at: Instant, action: Action) {
         self.faults.push(TimedAction { at, action });
     }
 
     /// `None` if the cluster elects no leader, or does not finish.
     #[must_use]
-    pub fn run(&self, mut scenario: Scenario, leader: NodeId) -> Option<RerunResult> {
+    #[doc(hidden)]
+    pub fn simulate(&self, mut scenario: Scenario, leader: NodeId) -> Option<RerunResult> {
         scenario.actions.clear();
         (scenario.clients.count, scenario.clients.connections) = (scenario.nodes, 0);
-        let mut world = World::new(Arc::new(scenario));
+        let mut world = World::of(Arc::new(scenario));
         while world.leader().is_none() {
-            world.step().filter(|step| step.number < MAX_STEPS)?;
+            world.take_step().filter(|step| step.number < MAX_STEPS)?;
         }
         let (elected, zero) = (
             world.leader()?,
@@ -140,9 +142,10 @@ impl Rerun {
                     action: Action::Simulate {},
                 });
             }
-            let now = world.step().filter(|step| step.number < MAX_STEPS)?.time;
+            let step = world.take_step().filter(|step| step.number < MAX_STEPS)?;
+            let now = step.time;
             let mut touched = Vec::new();
-            for event in world.connection_events() {
+            for event in step.traffic() {
                 let open = &mut connections.get_or_default(event.connection).open;
                 let ended = match event.traffic {
                     Traffic::Reply(_) => open.len().min(1),
@@ -191,12 +194,15 @@ impl Connection<'_> {
                 (1..=next.lines.len())
                     .map(|line| (is_timed && line == next.lines.len()).then_some(at)),
             );
-            world.act_on_connection(ConnectionAction::Send {
-                client: ClientId(server.0),
-                lines: next.lines.clone(),
-                connection: next.connection,
-                node: Some(server),
-            });
+            world.act_on_connection(
+                ClientId(server.0),
+                &Action::Send {
+                    client: ClientId(server.0),
+                    lines: next.lines.clone(),
+                    connection: next.connection,
+                    node: Some(server),
+                },
+            );
             world.add_action(TimedAction {
                 at,
                 action: Action::Simulate {},

@@ -17,7 +17,7 @@ impl World {
         self.record(Place::World, SimEventKind::SimulationBegins);
         self.give_up_requests(None);
         self.playback().state = State::SimulatedSince(now);
-        let (config, mutants) = (Arc::clone(&self.config), self.scenario().mutants);
+        let (config, mutants) = (Arc::clone(&self.config), self.current_scenario().mutants);
         let playback = self.playback();
         let (scripts, began) = (playback.scripts.clone(), playback.recording.header().began);
         for node in &mut self.nodes {
@@ -65,7 +65,7 @@ impl World {
         match &self.playback {
             Some(playback) => playback.scripts.engine(),
             // The scenarios of release 0.2.0 keep their replies.
-            None if self.scenario().server.level <= flotilla_types::Level::TWO => None,
+            None if self.current_scenario().server.level <= flotilla_types::Level::TWO => None,
             None => Some(Arc::new(crate::connections::CallList)),
         }
     }

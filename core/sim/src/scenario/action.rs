@@ -1,7 +1,7 @@
 //! The actions of a scenario.
 
 use super::TimeSpan;
-use super::connection_action::ConnectionAction;
+use super::application::Application;
 use super::described::{
     self, Field, FieldError, FieldKind, FieldValue, Row, Unread, Verb, Written, described, table,
 };
@@ -11,16 +11,19 @@ use super::workload::Workload;
 use crate::network::MessageId;
 use crate::service::ServiceMode;
 use flotilla_cache::PolicyKind;
+use flotilla_client::ConnectionsConfig;
 use flotilla_replica::ClientId;
-use flotilla_types::{Instant, NodeId};
+use flotilla_types::{Duration, Instant, NodeId, open};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 use std::sync::LazyLock;
 use strum::{IntoStaticStr, VariantArray, VariantNames};
 
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct TimedAction {
-    pub at: Instant,
-    pub action: Action,
+open! {
+    #[derive(Clone, Debug, PartialEq, Eq, Hash)]
+    pub struct TimedAction {
+        pub at: Instant,
+        pub action: Action,
+    }
 }
 
 described! {
@@ -28,7 +31,7 @@ described! {
     /// node = 1 }`. The page and the documents show the comments of its variants and fields.
     #[derive(Clone, Debug, PartialEq, Eq, Hash, IntoStaticStr, VariantNames)]
     #[cfg_attr(feature = "typescript", derive(tsify::Tsify))]
-    #[cfg_attr(feature = "typescript", tsify(rename = "WorldAction"))]
+    #[cfg_attr(feature = "typescript", tsify(rename = "AnyAction"))]
     #[cfg_attr(feature = "typescript", serde(tag = "do", rename_all = "snake_case"))]
     #[strum(serialize_all = "snake_case")]
     pub enum Action {
@@ -224,6 +227,43 @@ described! {
         Init { node: NodeId },
         /// In the recording of a real cluster, lets the simulation take over, as any action does. It does nothing else.
         Simulate {},
+        [later]
+        /// A client sends Redis commands over a connection, all at once. It connects first if needed. Needs level 2.
+        Send {
+            client: ClientId,
+            /// Each as for redis-cli, like `BLPOP jobs 0`.
+            lines: Vec<String>,
+            /// Which of the client's connections; 1 if left out.
+            connection: u32 = 1,
+            /// The client's server, if it has none yet; any that runs if left out.
+            node: Option<NodeId> = None,
+        },
+        /// A client closes a connection.
+        Close {
+            client: ClientId,
+            /// Which of the client's connections; 1 if left out.
+            connection: u32 = 1,
+            /// Whether it still reads the replies.
+            only_sending: bool = false,
+        },
+        /// A client runs an application, whose connections send commands and act on the replies. Needs level 2.
+        RunApplication {
+            client: ClientId,
+            application: Application,
+            duration: TimeSpan,
+            /// How many; 1 if left out.
+            connections: u32 = 1,
+            /// The client's server, if it has none yet; any that runs if left out.
+            node: Option<NodeId> = None,
+            /// How its server answers reads, if the client has none yet. `log` counts as `quorum`.
+            path: ReadPath = ReadPath::default(),
+            /// Its server's `request_timeout`, if the client has no server yet; 4 s if left out.
+            timeout: TimeSpan = ConnectionsConfig::REQUEST_TIMEOUT,
+            /// The longest pause between a reply and the next command; 50 ms if left out.
+            pause: TimeSpan = Duration::millis(50),
+            /// It alternately works and is silent for this long, counted from the start of the run.
+            burst: Option<TimeSpan> = None,
+        },
     }
 }
 
@@ -241,7 +281,6 @@ static VERBS: LazyLock<Vec<Verb>> = LazyLock::new(|| {
         verb.fields.insert(0, client);
         verb
     }));
-    verbs.extend(ConnectionAction::verbs());
     verbs
 });
 
@@ -265,7 +304,7 @@ impl Action {
         &VERBS
     }
 
-    pub(super) fn read(fields: &Table) -> Result<Action, FieldError> {
+    pub(crate) fn read(fields: &Table) -> Result<Action, FieldError> {
         let row = Row::acting(fields)?;
         if Operation::VARIANTS.contains(&row.verb) {
             let client = row.field("client", None)?;
@@ -277,9 +316,6 @@ impl Action {
             })?;
             return Ok(Action::Ask { client, operation });
         }
-        if ConnectionAction::VARIANTS.contains(&row.verb) {
-            return ConnectionAction::read(row).map(Action::from);
-        }
         let known: Vec<&str> = VERBS.iter().map(|verb| verb.name).collect();
         if !known.contains(&row.verb) {
             return Err(row.unknown_verb(&known));
@@ -288,10 +324,7 @@ impl Action {
     }
 
     /// The fields of its row. A request and its client share one.
-    pub(super) fn written(&self) -> Written {
-        if let Some(action) = ConnectionAction::of(self) {
-            return action.written();
-        }
+    pub(crate) fn written(&self) -> Written {
         let mut fields = vec![("do", self.verb().into())];
         if let Action::Ask { client, operation } = self {
             fields.push(("client", Value::Integer(client.0.into())));
@@ -305,10 +338,21 @@ impl Action {
     /// The value of `do`.
     #[must_use]
     pub fn verb(&self) -> &'static str {
-        let Action::Ask { operation, .. } = self else {
-            return self.into();
-        };
-        ConnectionAction::of(self).map_or(operation.into(), |action| action.into())
+        match self {
+            Action::Ask { operation, .. } => operation.into(),
+            action => action.into(),
+        }
+    }
+
+    /// The client, if it does this on its connections.
+    #[must_use]
+    pub fn connected_client(&self) -> Option<ClientId> {
+        match self {
+            Action::Send { client, .. }
+            | Action::Close { client, .. }
+            | Action::RunApplication { client, .. } => Some(*client),
+            _ => None,
+        }
     }
 
     /// A crash after which the disk's settings decide what survives.
@@ -318,19 +362,22 @@ impl Action {
         Action::Crash { node, keep }
     }
 
-    /// How many operations it gives to a client.
+    /// How many operations it gives to a client; roughly for an application.
     #[must_use]
     pub fn operations(&self) -> u64 {
-        if let Action::Workload(workload) = self {
-            return workload.operations();
+        match self {
+            Action::Workload(workload) => workload.operations(),
+            Action::Write { keys, .. } | Action::Read { keys, .. } => *keys,
+            Action::Ask { .. } => 1,
+            Action::Send { lines, .. } => lines.len() as u64,
+            Action::RunApplication {
+                duration,
+                connections,
+                pause,
+                ..
+            } => u64::from(*connections) * (1 + 2 * duration.0 / pause.0.max(1)),
+            _ => 0,
         }
-        if let Action::Write { keys, .. } | Action::Read { keys, .. } = self {
-            return *keys;
-        }
-        if let Some(action) = ConnectionAction::of(self) {
-            return action.operations();
-        }
-        u64::from(matches!(self, Action::Ask { .. }))
     }
 }
 

@@ -3,7 +3,7 @@
 //! and the documents use it too.
 
 use super::action::ReadPath;
-use super::connection_action::Application;
+use super::application::Application;
 use super::value::{Table, Value};
 use super::workload::{Distribution, Gaps};
 use crate::network::MessageId;
@@ -98,7 +98,7 @@ impl FieldKind {
 
 /// An error in the fields of an action, a request or a table.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct FieldError {
+pub(crate) struct FieldError {
     /// The word to point at, if the error is about one.
     pub(super) word: Option<String>,
     pub(super) message: String,
@@ -352,7 +352,7 @@ impl<'a> Row<'a> {
 }
 
 /// Fields with their values, in the order of their declaration.
-pub(super) type Written = Vec<(&'static str, Value)>;
+pub(crate) type Written = Vec<(&'static str, Value)>;
 
 /// Adds a field unless it has its default.
 pub(super) fn write<T: FieldValue + PartialEq>(
@@ -377,7 +377,7 @@ pub(super) fn serialize<S: Serializer>(fields: &Written, serializer: S) -> Resul
     all.end()
 }
 
-pub(super) fn table(fields: Written) -> Table {
+pub(crate) fn table(fields: Written) -> Table {
     let fields = fields.into_iter().map(|(name, value)| (name.into(), value));
     fields.collect()
 }
@@ -399,24 +399,23 @@ pub(super) fn table(fields: Written) -> Table {
 /// ```
 macro_rules! described {
     ($(#[$of_type:meta])* pub enum $name:ident { $(
-        $(#[doc = $about:literal])* $(#[cfg_attr($($also:tt)*)])? $verb:ident
+        $([$later:ident])? $(#[doc = $about:literal])* $(#[cfg_attr($($also:tt)*)])? $verb:ident
             $({ $(
                 $(#[doc = $doc:literal])*
                 $field:ident $(as $named:literal)?: $type:ty $(= $default:expr)?
             ),* $(,)? })?
             $(($inner:ident))?
     ),* $(,)? }) => {
-        $(#[$of_type])*
-        pub enum $name { $(
-            $(#[doc = $about])* $(#[cfg_attr($($also)*)])? $verb
+        ::flotilla_types::open! { $(#[$of_type])* pub enum $name { $(
+            $([$later])? $(#[doc = $about])* $(#[cfg_attr($($also)*)])? $verb
                 $({ $(
                     $(#[doc = $doc])*
                     $(#[doc = concat!("\n\nDefault: `", stringify!($default), "`")]
                     #[cfg_attr(feature = "typescript", tsify(optional))])?
                     $field: $type
                 ),* })?
-                $(($inner))?
-        ),* }
+                $(($inner))?,
+        )* } }
 
         impl $name {
             /// The comment of each variant, and its fields.

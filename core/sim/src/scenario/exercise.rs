@@ -4,7 +4,6 @@
 
 use super::TimeSpan;
 use super::action::{Action, TimedAction};
-use super::connection_action::ConnectionAction;
 use super::described::{FieldError, Row, Written, described, shorten, table};
 use super::model::{Expect, Scenario, bounds};
 use super::parse::ScenarioError;
@@ -90,7 +89,8 @@ impl Exercise {
     ///
     /// # Errors
     /// What is wrong, where, and what is accepted.
-    pub fn parse(text: &str, scenario: &Scenario) -> Result<Option<Exercise>, ScenarioError> {
+    #[doc(hidden)]
+    pub fn read_from(text: &str, scenario: &Scenario) -> Result<Option<Exercise>, ScenarioError> {
         let file = value::parse(text);
         let file = file.map_err(|e| ScenarioError::Syntax(SyntaxError::new(text, &e)))?;
         if TABLES.iter().all(|name| file.get(*name).is_none()) {
@@ -99,7 +99,7 @@ impl Exercise {
         let exercise = Exercise::read(&file).map_err(|(table, error)| {
             ScenarioError::Syntax(SyntaxError::in_table(text, table, &error))
         })?;
-        let valid = exercise.validate(scenario);
+        let valid = exercise.validate_for(scenario);
         valid.map_err(ScenarioError::Impossible)?;
         Ok(Some(exercise))
     }
@@ -144,7 +144,8 @@ impl Exercise {
 
     /// # Errors
     /// The first field that is wrong, or doesn't fit the scenario.
-    pub fn validate(&self, scenario: &Scenario) -> Result<(), ConfigError> {
+    #[doc(hidden)]
+    pub fn validate_for(&self, scenario: &Scenario) -> Result<(), ConfigError> {
         let task = self.exercise.validate(scenario);
         task.map_err(|error| error.within("exercise"))?;
         let (questions, answer) = (&self.questions, &self.answer);
@@ -241,7 +242,7 @@ impl Task {
         for bug in &self.bugs {
             check_name("bugs", bug, "a known bug", &bugs)?;
         }
-        if !self.bugs.is_empty() && self.hidden_bug(scenario).is_none() {
+        if !self.bugs.is_empty() && self.bug_to_find(scenario).is_none() {
             let accepted = "a list with the one bug that `mutants` switches on";
             return Err(ConfigError::unread("bugs", &self.bugs.join(", "), accepted));
         }
@@ -259,7 +260,8 @@ impl Task {
 
     /// The bug that a student has to name.
     #[must_use]
-    pub fn hidden_bug(&self, scenario: &Scenario) -> Option<&'static str> {
+    #[doc(hidden)]
+    pub fn bug_to_find(&self, scenario: &Scenario) -> Option<&'static str> {
         let mut on = scenario.mutants.bugs();
         let bug = on.next()?.name();
         (on.next().is_none() && self.bugs.iter().any(|one| one == bug)).then_some(bug)
@@ -270,18 +272,17 @@ impl Task {
     fn allows(&self, action: &Action) -> bool {
         let has = |verb: &str| self.allow.iter().any(|allowed| allowed == verb);
         has(action.verb())
-            || match ConnectionAction::of(action) {
-                Some(ConnectionAction::Send { lines, .. }) => {
-                    lines.iter().all(|line| has(verb_of_line(line)))
-                }
-                Some(ConnectionAction::Close { .. }) => has("send") || has("redis"),
+            || match action {
+                Action::Send { lines, .. } => lines.iter().all(|line| has(verb_of_line(line))),
+                Action::Close { .. } => has("send") || has("redis"),
                 _ => false,
             }
     }
 
     /// # Errors
     /// A student may not do this, or not at this time.
-    pub fn check_action(&self, at: Instant, action: &Action) -> Result<(), ConfigError> {
+    #[doc(hidden)]
+    pub fn check_allowed(&self, at: Instant, action: &Action) -> Result<(), ConfigError> {
         if !self.allows(action) {
             let accepted = match self.allow.is_empty() {
                 true => "left out: this exercise allows no actions".into(),
@@ -302,7 +303,8 @@ impl Task {
     ///
     /// # Errors
     /// An action is not allowed, or not possible in this scenario.
-    pub fn replay(
+    #[doc(hidden)]
+    pub fn with_answer(
         &self,
         teachers: &Scenario,
         handed_in: &[TimedAction],
@@ -312,7 +314,7 @@ impl Task {
         let mut actions = Vec::new();
         for (timed, number) in handed_in.iter().zip(1..) {
             if own.binary_search(&number).is_ok() {
-                self.check_action(timed.at, &timed.action)?;
+                self.check_allowed(timed.at, &timed.action)?;
                 timed.validate(teachers.nodes, teachers.clients.count)?;
                 while let Some(earlier) = given.next_if(|one| one.at < timed.at) {
                     actions.push(earlier.clone());

@@ -4,13 +4,13 @@
 //! them. Each error names the wrong value and what is accepted.
 //!
 //! Start with `model.rs` (what a scenario is). `action.rs`, `operation.rs`, `workload.rs` and
-//! `connection_action.rs` declare what can happen in it, and `validate.rs` checks that it is possible. `described.rs`
+//! `application.rs` declare what can happen in it, and `validate.rs` checks that it is possible. `described.rs`
 //! reads these declarations for errors, forms and documents. `parse.rs` reads a file, `write.rs`
 //! writes it, and `tables.rs` finds settings by their paths. `exercise.rs` and `story.rs` have what a teacher adds.
 
 mod action;
-mod connection_action;
-mod described;
+mod application;
+pub(crate) mod described;
 mod exercise;
 mod model;
 mod operation;
@@ -22,12 +22,12 @@ mod tables;
 #[cfg(test)]
 mod tests;
 mod validate;
-mod value;
+pub(crate) mod value;
 mod workload;
 mod write;
 
 /// [`flotilla_types::Duration`] under a name that TypeScript knows as a text, "50ms".
-type TimeSpan = flotilla_types::Duration;
+pub(crate) type TimeSpan = flotilla_types::Duration;
 
 #[cfg(feature = "typescript")]
 mod typescript {
@@ -38,8 +38,7 @@ mod typescript {
 }
 
 pub use action::{Action, Keep, ReadPath, TimedAction};
-pub(crate) use connection_action::MAX_CONNECTIONS;
-pub use connection_action::{Application, ConnectionAction};
+pub use application::Application;
 pub use described::{Field, FieldKind, Verb};
 pub use exercise::{Answer, Exercise, Question, Task, own_actions};
 pub use model::{DiskConfig, Expect, Scenario, bounds};
@@ -47,5 +46,5 @@ pub use operation::Operation;
 pub use parse::{ScenarioError, VERSION};
 pub use story::{Story, StoryStage, StoryStep, WhatIf};
 pub use syntax::SyntaxError;
-pub(super) use validate::check_totals;
+pub(super) use validate::{MAX_CONNECTIONS, check_totals};
 pub use workload::{Distribution, Gaps, Workload};

@@ -9,36 +9,39 @@ use crate::latency::Latency;
 use crate::network::NetworkConfig;
 use crate::service::ServiceConfig;
 use flotilla_types::{
-    ConfigError, Duration, Instant, Mutants, NodeId, Settings, SmallMap, check_range, settings,
+    ConfigError, Duration, Instant, Mutants, NodeId, Settings, SmallMap, check_range, open,
+    settings,
 };
 
-/// One run: its settings, its seed, and the actions with their times. The same scenario gives the
-/// same run on every target.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Scenario {
-    pub name: String,
-    pub about: String,
-    /// The source of all randomness; below 2^53, so that every language can represent it.
-    pub seed: u64,
-    pub end: Instant,
-    pub nodes: u32,
-    /// How many servers, from the first on, start as voters; all if `None`. The others learn of the
-    /// cluster from its leader.
-    pub voters: Option<u32>,
-    /// The known bugs of all servers, and the rules that a reader has replaced.
-    pub mutants: Mutants,
-    /// The settings that all servers share.
-    pub server: flotilla_replica::Config,
-    pub network: NetworkConfig,
-    pub disk: DiskConfig,
-    pub clients: ClientConfig,
-    pub service: ServiceConfig,
-    /// In the order of time.
-    pub actions: Vec<TimedAction>,
-    /// What must be true at the end.
-    pub expect: Expect,
-    /// What was changed when it was read, in sentences; empty if nothing was. It is not written.
-    pub notice: String,
+open! {
+    /// One run: its settings, its seed, and the actions with their times. The same scenario gives the
+    /// same run on every target.
+    #[derive(Clone, Debug, PartialEq, Eq)]
+    pub struct Scenario {
+        pub name: String,
+        pub about: String,
+        /// The source of all randomness; below 2^53, so that every language can represent it.
+        pub seed: u64,
+        pub end: Instant,
+        pub nodes: u32,
+        /// How many servers, from the first on, start as voters; all if `None`. The others learn of the
+        /// cluster from its leader.
+        pub voters: Option<u32>,
+        /// The known bugs of all servers, and the rules that a reader has replaced.
+        pub mutants: Mutants,
+        /// The settings that all servers share.
+        pub server: flotilla_replica::Config,
+        pub network: NetworkConfig,
+        pub disk: DiskConfig,
+        pub clients: ClientConfig,
+        pub service: ServiceConfig,
+        /// In the order of time.
+        pub actions: Vec<TimedAction>,
+        /// What must be true at the end.
+        pub expect: Expect,
+        /// What was changed when it was read, in sentences; empty if nothing was. It is not written.
+        pub notice: String,
+    }
 }
 
 settings! {

@@ -191,7 +191,8 @@ impl Operation {
 
     /// The action with which this client sends it.
     #[must_use]
-    pub fn of(self, client: ClientId) -> Action {
+    #[doc(hidden)]
+    pub fn asked_by(self, client: ClientId) -> Action {
         let operation = self;
         Action::Ask { client, operation }
     }

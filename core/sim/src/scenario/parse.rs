@@ -8,9 +8,7 @@ use super::validate::check_totals;
 use super::value::{self, Table, Value};
 use super::{exercise, story};
 use flotilla_cache::PolicyKind;
-use flotilla_types::{
-    ConfigError, Duration, Instant, Level, Mutants, Settings, SmallSet, sort_by_key,
-};
+use flotilla_types::{ConfigError, Duration, Instant, Level, Mutants, Settings, SmallSet};
 use std::slice;
 
 /// The newest version of the format. The version of a file is the level at which its cluster starts.
@@ -140,7 +138,7 @@ impl Scenario {
         }
         check_totals(&self.actions).map_err(ScenarioError::Impossible)?;
         // The sort is stable, so actions of the same time keep the order of the file.
-        sort_by_key(&mut self.actions, |timed| timed.at);
+        self.actions.sort_by_key(|timed| timed.at);
         Ok(())
     }
 

@@ -11,7 +11,8 @@ use super::syntax::SyntaxError;
 use super::validate::{check_text, check_totals};
 use super::value::{self, Table, Value};
 use super::write::{action_row, add_table};
-use flotilla_types::{ConfigError, Duration, Mutants, SmallMap, check_range, sort_by_key};
+use flotilla_types::open;
+use flotilla_types::{ConfigError, Duration, Mutants, SmallMap, check_range};
 
 /// The tables of a file that belong to its story.
 pub(super) const TABLES: [&str; 3] = ["story", "steps", "what_if"];
@@ -86,25 +87,29 @@ described! {
     }
 }
 
-/// A last step, in a run that differs from the story's.
-#[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct WhatIf {
-    pub step: StoryStep,
-    /// With the changes.
-    pub scenario: Scenario,
-    /// The lines of the file that make the changes.
-    changes: Vec<String>,
+open! {
+    /// A last step, in a run that differs from the story's.
+    #[derive(Clone, Debug, PartialEq, Eq)]
+    #[non_exhaustive]
+    pub struct WhatIf {
+        pub step: StoryStep,
+        /// With the changes.
+        pub scenario: Scenario,
+        /// The lines of the file that make the changes.
+        pub changes: Vec<String>,
+    }
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct Story {
-    /// The run that it tells.
-    pub told: Scenario,
-    pub stage: StoryStage,
-    pub steps: Vec<StoryStep>,
-    pub what_if: Option<WhatIf>,
+open! {
+    #[derive(Clone, Debug, PartialEq, Eq)]
+    #[non_exhaustive]
+    pub struct Story {
+        /// The run that it tells.
+        pub told: Scenario,
+        pub stage: StoryStage,
+        pub steps: Vec<StoryStep>,
+        pub what_if: Option<WhatIf>,
+    }
 }
 
 impl Story {
@@ -283,7 +288,7 @@ impl WhatIf {
             changes.push(format!("actions = [{}]", written.join(", ")));
             scenario.actions.extend(added);
             check_totals(&scenario.actions).map_err(at_field)?;
-            sort_by_key(&mut scenario.actions, |timed| timed.at);
+            scenario.actions.sort_by_key(|timed| timed.at);
         }
         if scenario == *told {
             let message = "`[what_if]` changes nothing, so add `actions`, `mutants` or `settings`";

@@ -96,7 +96,7 @@ fn a_scenario_is_written_in_a_readable_form() {
         at(4, Action::JumpClock { node: NodeId(3), forward: None, back: Some(Duration::millis(400)) }),
         at(4, Action::Mend { from: NodeId(1), to: NodeId(2) }),
         at(4, Action::Duplicate { message: MessageId(17) }),
-        at(5, Operation::Get {  key: "a-1".into(), node: Some(NodeId(2)), path: ReadPath::Lease }.of(client)),
+        at(5, Operation::Get {  key: "a-1".into(), node: Some(NodeId(2)), path: ReadPath::Lease }.asked_by(client)),
         at(6, Action::TransferLeadership { to: None }),
         at(7, Action::ChangeMembership { voters: vec![NodeId(1), NodeId(2)], learners: vec![] }),
         at(8, Action::ShutDown { node: NodeId(1) }),
@@ -619,14 +619,14 @@ fn action() -> impl Strategy<Value = Action> {
             .prop_map(|(message, by)| Action::Delay { message, by: Duration(by) }),
         requests::request(),
         (client(), names(), maybe(), path())
-            .prop_map(|(client, key, node, path)| Operation::Get {  key, node, path }.of(client)),
+            .prop_map(|(client, key, node, path)| Operation::Get {  key, node, path }.asked_by(client)),
         maybe().prop_map(|to| Action::TransferLeadership { to }),
         node().prop_map(|node| Action::ShutDown { node }),
         (1u32..=5, 1u32..=5).prop_map(|(voters, learner)| Action::ChangeMembership {
             voters: (1..=voters).map(NodeId).collect(),
             learners: vec![NodeId(learner)],
         }),
-        (client(), names()).prop_map(|(client, key)| Operation::Delete {  key }.of(client)),
+        (client(), names()).prop_map(|(client, key)| Operation::Delete {  key }.asked_by(client)),
         (client(), keys(), names(), first())
             .prop_map(|(client, keys, prefix, first)| Action::Write { client, keys, prefix, first }),
         (client(), keys(), names(), first(), maybe(), path()).prop_map(

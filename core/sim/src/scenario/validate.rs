@@ -5,8 +5,12 @@ use super::action::{Action, Keep, TimedAction};
 use super::model::{Scenario, bounds};
 use crate::clock::Clock;
 use crate::network::MessageId;
+use flotilla_redis::split_line;
 use flotilla_replica::ClientId;
 use flotilla_types::{ConfigError, Duration, Instant, NodeId, Settings, check_range};
+
+/// Of one application, and by hand.
+pub(crate) const MAX_CONNECTIONS: u32 = 100;
 
 impl Action {
     /// # Errors
@@ -167,10 +171,46 @@ impl Action {
                 operation,
             } => {
                 client(*id)?;
-                match super::ConnectionAction::of(self) {
-                    Some(action) => client(action.client()).and_then(|()| action.validate(nodes)),
-                    None => operation.validate(nodes),
-                }
+                operation.validate(nodes)
+            }
+            Action::Send {
+                client: id,
+                lines,
+                connection,
+                node,
+            } => {
+                client(*id)?;
+                check_range("connection", *connection, 1, MAX_CONNECTIONS)?;
+                check_range("the number of lines", lines.len(), 1, bounds::AT_ONCE)?;
+                lines.iter().try_for_each(|line| check_line(line))?;
+                node.map_or(Ok(()), |node| server("node", node))
+            }
+            Action::Close {
+                client: id,
+                connection,
+                only_sending: _,
+            } => {
+                client(*id)?;
+                check_range("connection", *connection, 1, MAX_CONNECTIONS)
+            }
+            Action::RunApplication {
+                client: id,
+                duration,
+                connections,
+                node,
+                pause,
+                burst,
+                timeout,
+                ..
+            } => {
+                client(*id)?;
+                let least = Duration::millis(1);
+                check_range("connections", *connections, 1, MAX_CONNECTIONS)?;
+                check_range("duration", *duration, least, bounds::END)?;
+                check_range("timeout", *timeout, least, bounds::END)?;
+                check_range("pause", *pause, least, bounds::END)?;
+                check_range("burst", burst.unwrap_or(least), least, bounds::END)?;
+                node.map_or(Ok(()), |node| server("node", node))
             }
             Action::ConfigureCache {
                 policy,
@@ -343,6 +383,18 @@ fn check_configuration(policy: bool, capacity: Option<u64>) -> Result<(), Config
             "capacity_bytes",
             "not given",
             "a number of bytes, unless `policy` is given",
+        )),
+    }
+}
+
+fn check_line(line: &str) -> Result<(), ConfigError> {
+    check_text("lines", line, 1, bounds::VALUE)?;
+    match split_line(line.as_bytes()) {
+        Some(words) if !words.is_empty() => Ok(()),
+        _ => Err(ConfigError::new(
+            "lines",
+            line,
+            "words, whose quotes are closed",
         )),
     }
 }

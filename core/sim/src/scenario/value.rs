@@ -11,11 +11,11 @@ use serde::{Deserialize, Deserializer, Serialize};
 use toml::de::{DeTable, DeValue};
 use toml_writer::TomlWrite;
 
-pub(super) type Table = SmallMap<String, Value>;
+pub(crate) type Table = SmallMap<String, Value>;
 
 #[derive(Clone, Serialize)]
 #[serde(untagged)]
-pub(super) enum Value {
+pub(crate) enum Value {
     String(String),
     Integer(i64),
     Boolean(bool),
@@ -25,7 +25,7 @@ pub(super) enum Value {
     Other(String),
 }
 
-pub(super) fn parse(text: &str) -> Result<Table, toml::de::Error> {
+pub(crate) fn parse(text: &str) -> Result<Table, toml::de::Error> {
     Ok(table_of(DeTable::parse(text)?.get_ref(), text))
 }
 
@@ -81,7 +81,7 @@ impl Value {
         Some(items)
     }
 
-    pub(super) fn as_table(&self) -> Option<&Table> {
+    pub(crate) fn as_table(&self) -> Option<&Table> {
         let Value::Table(table) = self else {
             return None;
         };

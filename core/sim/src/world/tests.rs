@@ -8,9 +8,10 @@ mod pauses;
 mod requests;
 
 use super::World;
+use crate::internal::{Action, Cause, Scenario, SimEventKind, Step, TimedAction, Timeline};
 use crate::{
-    Action, Cause, Clock, DuplicationReason, Keep, Latency, MessageId, Operation, Place, ReadPath,
-    Scenario, SimEventKind, Step, TimedAction, Timeline, Workload, expectations,
+    Clock, DuplicationReason, Keep, Latency, MessageId, Operation, Place, ReadPath, Workload,
+    expectations,
 };
 use flotilla_replica::ClientId;
 use flotilla_storage::Disk;
@@ -29,14 +30,14 @@ fn scenario() -> Scenario {
 fn world(change: impl FnOnce(&mut Scenario)) -> World {
     let mut scenario = scenario();
     change(&mut scenario);
-    World::new(Arc::new(scenario))
+    World::of(Arc::new(scenario))
 }
 
 fn run(world: &mut World, until: Duration) -> Vec<Step> {
     let until = Instant::ZERO + until;
     let mut steps = Vec::new();
     while world.next_time().is_some_and(|next| next <= until) {
-        steps.extend(world.step());
+        steps.extend(world.take_step());
     }
     steps
 }
@@ -48,7 +49,7 @@ fn at(ms: u64, action: Action) -> TimedAction {
 
 /// Any action, possible at this moment or not.
 fn any_action(rng: &mut Rng, world: &World) -> Action {
-    let nodes = world.scenario().nodes;
+    let nodes = world.current_scenario().nodes;
     let node = NodeId(rng.between(1, u64::from(nodes)) as u32);
     let client = ClientId(rng.between(1, world.clients().len() as u64) as u32);
     let flying: Vec<MessageId> = world.network().in_flight().map(|sent| sent.id).collect();
@@ -73,7 +74,7 @@ fn any_action(rng: &mut Rng, world: &World) -> Action {
             let by = Duration::micros(rng.between(1, 1_000_000));
             Action::Delay { message, by }
         }
-        9 => Operation::Delete { key }.of(client),
+        9 => Operation::Delete { key }.asked_by(client),
         10 => {
             let node = Some(node);
             Operation::Get {
@@ -81,7 +82,7 @@ fn any_action(rng: &mut Rng, world: &World) -> Action {
                 node,
                 path: ReadPath::default(),
             }
-            .of(client)
+            .asked_by(client)
         }
         11 => {
             let (keys, prefix, first) = (rng.between(1, 30), "w".into(), 1);
@@ -144,9 +145,9 @@ fn any_request(rng: &mut Rng, client: ClientId, key: String) -> Action {
         add: 1,
     }];
     match rng.below(8) {
-        0 => Operation::Touch { key, ttl }.of(client),
-        1 => Operation::Increment { key, add: 1 }.of(client),
-        2 => Operation::Batch { operations }.of(client),
+        0 => Operation::Touch { key, ttl }.asked_by(client),
+        1 => Operation::Increment { key, add: 1 }.asked_by(client),
+        2 => Operation::Batch { operations }.asked_by(client),
         3 => Action::ConfigureCache {
             policy: None,
             capacity_bytes: Some(rng.between(1, 4_000)),
@@ -164,13 +165,13 @@ fn any_request(rng: &mut Rng, client: ClientId, key: String) -> Action {
             value: "v".into(),
             ttl,
         }
-        .of(client),
+        .asked_by(client),
         _ => Operation::GetMany {
             of: vec![key],
             node: None,
             path: ReadPath::Log,
         }
-        .of(client),
+        .asked_by(client),
     }
 }
 
@@ -288,11 +289,11 @@ fn random_actions_never_panic_and_replay_from_their_file() {
     let mut seen = [0u64; 27];
     for seed in 0..120 {
         let session = storm(seed);
-        let text = session.world().scenario().to_toml();
+        let text = session.world().current_scenario().to_toml();
         let scenario = Scenario::parse(&text).expect("was written just now");
-        let mut world = World::new(Arc::new(scenario));
+        let mut world = World::of(Arc::new(scenario));
         let steps: Vec<Step> = (0..session.world().steps())
-            .map(|_| world.step().expect("as in the session"))
+            .map(|_| world.take_step().expect("as in the session"))
             .collect();
         let (replayed, shown) = (world.fingerprint(), session.world().fingerprint());
         assert_eq!(replayed, shown, "seed {seed}\n{text}");
@@ -372,7 +373,7 @@ fn a_request_to_a_crashed_server_does_not_change_the_others() {
                 node,
                 path: ReadPath::default(),
             }
-            .of(client),
+            .asked_by(client),
         ));
     });
     assert!(quiet.len() > 200, "{}", quiet.len());

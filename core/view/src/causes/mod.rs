@@ -17,9 +17,11 @@ use super::model::{
     CauseView, CommitView, EventView, MarkerKind, ReasonView, VoterView, Weight, WhyView,
 };
 use super::session::{marker, views};
-use flotilla_raft::{CommitReason, Event as RaftEvent};
-use flotilla_replica::Event as ReplicaEvent;
-use flotilla_sim::{Cause, ClientEvent, MessageId, Place, SimEventKind, Step, Timeline, World};
+use flotilla_raft::CommitReason;
+use flotilla_raft::internal::Event as RaftEvent;
+use flotilla_replica::internal::Event as ReplicaEvent;
+use flotilla_sim::internal::{Cause, SimEventKind, Step, Timeline};
+use flotilla_sim::{ClientEvent, MessageId, Place, World};
 use flotilla_types::SmallMap;
 use std::sync::Arc;
 

@@ -11,9 +11,9 @@ use flotilla_raft::{
     AppendOutcome, CampaignReason, CommitReason, FollowReason, Message, Role, Timer,
 };
 use flotilla_replica::{ClientId, DiskQueue, WriteId};
+use flotilla_sim::internal::{Cause, Observer, SimEvent, SimEventKind, Step};
 use flotilla_sim::{
-    Address, Cause, ClientEvent, InFlight, LossReason, MessageId, Node, Observer, Payload, Place,
-    RetryReason, SimEvent, SimEventKind, Step, World,
+    Address, ClientEvent, InFlight, LossReason, MessageId, Node, Payload, Place, RetryReason, World,
 };
 use flotilla_types::{Index, Instant, NodeId, NumberMap, SmallMap};
 
@@ -249,7 +249,7 @@ impl OpenCauses {
             let waited = timer.value.fires_at.since(timer.value.set_at);
             self.link(timer.step, None, Reason::ElectionTimer { node, waited });
         } else if let (Some(_), Some(leads)) = (heartbeat, leads) {
-            let every = world.scenario().server.raft.heartbeat_interval;
+            let every = world.current_scenario().server.raft.heartbeat_interval;
             self.link(leads.step, None, Reason::HeartbeatTimer { node, every });
         } else if let Some(deadline) = deadline {
             self.link(deadline.step, None, Reason::Timer { node });
@@ -283,7 +283,10 @@ impl OpenCauses {
     fn explain(&mut self, world: &World, at: (u64, usize), event: &SimEvent) {
         let explains = Some(at.1);
         match (&event.kind, event.place) {
-            (SimEventKind::Replica(flotilla_replica::Event::Raft(event)), Place::Node(node)) => {
+            (
+                SimEventKind::Replica(flotilla_replica::internal::Event::Raft(event)),
+                Place::Node(node),
+            ) => {
                 self.explain_raft(world, (node, at), event);
             }
             (SimEventKind::MessageLost { to, why, .. }, _) if *why == LossReason::ReceiverDown => {
@@ -318,12 +321,12 @@ impl OpenCauses {
         &mut self,
         world: &World,
         (node, (step, place)): (NodeId, (u64, usize)),
-        event: &flotilla_raft::Event,
+        event: &flotilla_raft::internal::Event,
     ) {
         let explains = Some(place);
         match event {
-            flotilla_raft::Event::BecamePreCandidate { why, .. }
-            | flotilla_raft::Event::BecameCandidate { why, .. } => match why {
+            flotilla_raft::internal::Event::BecamePreCandidate { why, .. }
+            | flotilla_raft::internal::Event::BecameCandidate { why, .. } => match why {
                 CampaignReason::NoLeader { .. } => {
                     let causes = self.server(node);
                     let since = causes.election_timer.map_or(0, |timer| timer.step);
@@ -335,8 +338,8 @@ impl OpenCauses {
                 CampaignReason::NoMajority { .. } => self.missing_votes(world, node, explains),
                 CampaignReason::AskedByLeader { .. } => {}
             },
-            flotilla_raft::Event::BecameLeader { .. } => self.votes(node, step, explains),
-            flotilla_raft::Event::BecameFollower {
+            flotilla_raft::internal::Event::BecameLeader { .. } => self.votes(node, step, explains),
+            flotilla_raft::internal::Event::BecameFollower {
                 why: FollowReason::QuorumLost { heard, .. },
                 ..
             } => {
@@ -345,7 +348,7 @@ impl OpenCauses {
                     self.silence((silent, Address::Node(node)), 0, explains);
                 }
             }
-            flotilla_raft::Event::CommitAdvanced {
+            flotilla_raft::internal::Event::CommitAdvanced {
                 to,
                 why: CommitReason::Quorum { matched, .. },
                 ..
@@ -564,8 +567,8 @@ impl ServerCauses {
             | SimEventKind::Killed { .. }
             | SimEventKind::Stopped { .. }
             | SimEventKind::StartFailed { .. }
-            | SimEventKind::Replica(flotilla_replica::Event::ShutDown) => self.stop(step),
-            SimEventKind::Replica(flotilla_replica::Event::Superseded { .. }) => {
+            | SimEventKind::Replica(flotilla_replica::internal::Event::ShutDown) => self.stop(step),
+            SimEventKind::Replica(flotilla_replica::internal::Event::Superseded { .. }) => {
                 self.stop(step);
                 self.superseded = Some(step);
             }
@@ -577,7 +580,7 @@ impl ServerCauses {
             SimEventKind::Started { .. } | SimEventKind::RecordingBegins => {
                 *self = ServerCauses::default()
             }
-            SimEventKind::Replica(flotilla_replica::Event::Raft(event)) => {
+            SimEventKind::Replica(flotilla_replica::internal::Event::Raft(event)) => {
                 self.record_raft(step, event)
             }
             _ => {}
@@ -592,22 +595,22 @@ impl ServerCauses {
         };
     }
 
-    fn record_raft(&mut self, step: u64, event: &flotilla_raft::Event) {
+    fn record_raft(&mut self, step: u64, event: &flotilla_raft::internal::Event) {
         match event {
-            flotilla_raft::Event::BecamePreCandidate { .. }
-            | flotilla_raft::Event::BecameCandidate { .. } => {
+            flotilla_raft::internal::Event::BecamePreCandidate { .. }
+            | flotilla_raft::internal::Event::BecameCandidate { .. } => {
                 self.votes.clear();
             }
-            flotilla_raft::Event::VoteCounted { from, granted, .. }
-            | flotilla_raft::Event::PreVoteCounted { from, granted, .. }
+            flotilla_raft::internal::Event::VoteCounted { from, granted, .. }
+            | flotilla_raft::internal::Event::PreVoteCounted { from, granted, .. }
                 if *granted =>
             {
                 self.votes.push((*from, step));
             }
-            flotilla_raft::Event::CommitAdvanced { to, .. } => {
+            flotilla_raft::internal::Event::CommitAdvanced { to, .. } => {
                 self.proposed.retain(|(_, last, _)| last > to);
             }
-            flotilla_raft::Event::BecameFollower { .. } => {
+            flotilla_raft::internal::Event::BecameFollower { .. } => {
                 self.votes.clear();
                 self.proposed.clear();
             }

@@ -6,10 +6,8 @@ use crate::model::{CauseView, ReasonKind, WhyView};
 use crate::session::views;
 use expect_test::expect;
 use flotilla_raft::CommitReason;
-use flotilla_sim::{
-    Action, Address, Cause, LossReason, MessageId, Place, Scenario, SimEvent, SimEventKind, Step,
-    Timeline,
-};
+use flotilla_sim::internal::{Action, Cause, Scenario, SimEvent, SimEventKind, Step, Timeline};
+use flotilla_sim::{Address, LossReason, MessageId, Place};
 use flotilla_types::{Duration, Index, Instant, NodeId};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -102,11 +100,11 @@ fn has(step: &Step, place: Place, what: impl Fn(&SimEventKind) -> bool) -> bool 
     events.any(|event| event.place == place && what(&event.kind))
 }
 
-fn says(step: &Step, node: NodeId, what: impl Fn(&flotilla_raft::Event) -> bool) -> bool {
+fn says(step: &Step, node: NodeId, what: impl Fn(&flotilla_raft::internal::Event) -> bool) -> bool {
     has(
         step,
         Place::Node(node),
-        |happened| matches!(happened, SimEventKind::Replica(flotilla_replica::Event::Raft(event)) if what(event)),
+        |happened| matches!(happened, SimEventKind::Replica(flotilla_replica::internal::Event::Raft(event)) if what(event)),
     )
 }
 
@@ -153,21 +151,21 @@ fn is_right(reason: &Reason, cause: &Step, effect: &Step) -> bool {
             effect.time.since(cause.time + *waited) < Duration::micros(50)
         }
         Reason::HeartbeatTimer { node, .. } => says(cause, *node, |event| {
-            matches!(event, flotilla_raft::Event::BecameLeader { .. })
+            matches!(event, flotilla_raft::internal::Event::BecameLeader { .. })
         }),
         Reason::Timer { .. } | Reason::ClientTimer { .. } => true,
         Reason::Superseded { node } => has(cause, Place::Node(*node), |what| {
             matches!(
                 what,
-                SimEventKind::Replica(flotilla_replica::Event::Superseded { .. })
+                SimEventKind::Replica(flotilla_replica::internal::Event::Superseded { .. })
             )
         }),
         Reason::Asked { .. } => has(cause, Place::Model, |what| {
             matches!(what, SimEventKind::Delivered { .. })
         }),
         Reason::Vote { node, voter } => says(cause, *node, |event| match event {
-            flotilla_raft::Event::VoteCounted { from, granted, .. }
-            | flotilla_raft::Event::PreVoteCounted { from, granted, .. } => {
+            flotilla_raft::internal::Event::VoteCounted { from, granted, .. }
+            | flotilla_raft::internal::Event::PreVoteCounted { from, granted, .. } => {
                 *granted && from == voter
             }
             _ => false,
@@ -201,7 +199,7 @@ fn is_right(reason: &Reason, cause: &Step, effect: &Step) -> bool {
             |what| matches!(what, SimEventKind::MessageLost { from: f, to: t, .. } if (f, t) == (from, to)),
         ),
         Reason::SteppedDown { node } => says(cause, *node, |event| {
-            matches!(event, flotilla_raft::Event::BecameFollower { .. })
+            matches!(event, flotilla_raft::internal::Event::BecameFollower { .. })
         }),
         Reason::Invoked { .. } => unreachable!("checked by the caller"),
     }
@@ -377,8 +375,8 @@ fn an_election_leads_back_to_votes_timeout_and_crash() {
     let won = find(&steps, |event| {
         matches!(
             event.kind,
-            SimEventKind::Replica(flotilla_replica::Event::Raft(
-                flotilla_raft::Event::BecameLeader { .. }
+            SimEventKind::Replica(flotilla_replica::internal::Event::Raft(
+                flotilla_raft::internal::Event::BecameLeader { .. }
             ))
         )
     });
@@ -439,11 +437,15 @@ fn an_election_that_is_tried_again_names_the_faults_at_once() {
         ]
     "#);
     let asks_again = find(&steps, |event| {
-        let SimEventKind::Replica(flotilla_replica::Event::Raft(raft)) = &event.kind else {
+        let SimEventKind::Replica(flotilla_replica::internal::Event::Raft(raft)) = &event.kind
+        else {
             return false;
         };
         event.place == Place::Node(NodeId(3))
-            && matches!(raft, flotilla_raft::Event::BecamePreCandidate { .. })
+            && matches!(
+                raft,
+                flotilla_raft::internal::Event::BecamePreCandidate { .. }
+            )
     });
     let why = why(&timeline, asks_again, 400).expect("there is such an event");
     let attempts = why.causes.iter().take_while(|cause| cause.origin.is_none());
@@ -506,8 +508,8 @@ fn a_write_is_not_explained_by_the_writes_before_it() {
     let committed = |event: &SimEvent| {
         matches!(
             &event.kind,
-            SimEventKind::Replica(flotilla_replica::Event::Raft(
-                flotilla_raft::Event::CommitAdvanced {
+            SimEventKind::Replica(flotilla_replica::internal::Event::Raft(
+                flotilla_raft::internal::Event::CommitAdvanced {
                     why: CommitReason::Quorum { .. },
                     ..
                 },
@@ -539,8 +541,8 @@ fn what_was_done_by_hand_is_told_from_the_scenario() {
 fn each_cause_is_told_in_a_few_words() {
     let (timeline, steps) = run(CRASH);
     let committed = |event: &SimEvent| {
-        matches!(&event.kind, SimEventKind::Replica(flotilla_replica::Event::Raft(
-            flotilla_raft::Event::CommitAdvanced { to, why: CommitReason::Quorum { .. }, .. },
+        matches!(&event.kind, SimEventKind::Replica(flotilla_replica::internal::Event::Raft(
+            flotilla_raft::internal::Event::CommitAdvanced { to, why: CommitReason::Quorum { .. }, .. },
         )) if to.0 == 3)
     };
     let why = why(&timeline, find(&steps, committed), 6).expect("entry 3 is committed");

@@ -15,7 +15,7 @@ use self::slice::{
 };
 use super::causes::RunObserver;
 use super::model::{ArrowsView, BandView, CutSpanView, MarksView, MessageKind, Weight, WindowView};
-use flotilla_sim::{Replay, Scenario, Timeline, branch_point};
+use flotilla_sim::internal::{Replay, Scenario, Timeline, branch_point};
 use flotilla_types::{Instant, SmallMap};
 use serde::Deserialize;
 use std::collections::VecDeque;
@@ -164,7 +164,7 @@ impl Diagram {
 
     /// After a change of branch, forgets slices that the branches do not share.
     fn follow(&mut self, timeline: &Timeline<RunObserver>) {
-        let now = timeline.world().scenario();
+        let now = timeline.world().current_scenario();
         let known = self.scenario.replace(Arc::clone(now));
         let Some(known) = known.filter(|known| !Arc::ptr_eq(known, now)) else {
             return;

@@ -4,9 +4,11 @@ use crate::causes::{RunObserver, SentMessage};
 use crate::explain::explain;
 use crate::messages::{labeled, new_labels};
 use crate::model::{BandRole, MessageKind, Weight};
-use flotilla_raft::{Event as RaftEvent, Role};
-use flotilla_replica::Event as ReplicaEvent;
-use flotilla_sim::{Address, MessageId, Node, Place, SimEvent, SimEventKind, Status, Step, World};
+use flotilla_raft::Role;
+use flotilla_raft::internal::Event as RaftEvent;
+use flotilla_replica::internal::Event as ReplicaEvent;
+use flotilla_sim::internal::{SimEvent, SimEventKind, Step};
+use flotilla_sim::{Address, MessageId, Node, Place, Status, World};
 use flotilla_types::{Index, Instant, SmallMap, SmallSet};
 use std::sync::Arc;
 

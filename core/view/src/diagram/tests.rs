@@ -3,7 +3,7 @@
 use super::{Diagram, MAX_FULL, MAX_FULL_IN_WINDOW, STEPS, STEPS_PER_QUERY, WindowQuery};
 use crate::causes::RunObserver;
 use crate::model::{BandRole, BandView, MessageKind, WindowView};
-use flotilla_sim::{Action, Scenario, SimEventKind, Step, Timeline};
+use flotilla_sim::internal::{Action, Scenario, SimEventKind, Step, Timeline};
 use flotilla_types::{Instant, NodeId};
 use std::collections::BTreeMap;
 

@@ -2,8 +2,10 @@
 
 use super::cache::{command_text, key_count};
 use super::{Explanation, count, detail, faults, list, quote, span, story, world};
-use flotilla_cache::{Command, Configure};
-use flotilla_sim::{Action, Application, ConnectionAction, Place, SimEventKind};
+use flotilla_cache::Configure;
+use flotilla_cache::internal::LogCommand;
+use flotilla_sim::internal::{Action, SimEventKind};
+use flotilla_sim::{Application, Place};
 use flotilla_types::{Duration, NodeId};
 
 /// For the timeline: `n3 crashed`.
@@ -57,10 +59,25 @@ pub(crate) fn label(action: &Action) -> String {
         | Action::MistypeCluster { node }
         | Action::CorrectCluster { node } => format!("{node}'s settings changed"),
         Action::Init { node } => format!("{node} made new"),
-        Action::Ask { client, operation } => match ConnectionAction::of(action) {
-            Some(action) => connection_label(&action),
-            None => format!("{client}'s request: {}", quote(operation.to_string(), 6).0),
-        },
+        Action::Ask { client, operation } => {
+            format!("{client}'s request: {}", quote(operation.to_string(), 6).0)
+        }
+        Action::Send { client, lines, .. } => {
+            format!("{client} sent: {}", quote(lines.join("; "), 6).0)
+        }
+        Action::Close {
+            client,
+            only_sending: true,
+            ..
+        } => format!("{client} stopped sending"),
+        Action::Close { client, .. } => format!("{client} closed a connection"),
+        Action::RunApplication {
+            client,
+            application,
+            ..
+        } => {
+            format!("{client} started an application: {}", application.name())
+        }
     }
 }
 
@@ -114,7 +131,7 @@ pub(crate) fn sentence(action: &Action) -> String {
             capacity_bytes,
         } => {
             let (policy, capacity) = (*policy, *capacity_bytes);
-            let change = command_text(&Command::Configure(Configure { policy, capacity }));
+            let change = command_text(&LogCommand::Configure(Configure { policy, capacity }));
             format!("The cache gets new settings: {change}.")
         }
         Action::ModelService { mode } => {
@@ -181,67 +198,40 @@ pub(crate) fn sentence(action: &Action) -> String {
             format!("The cluster's id is corrected in {node}'s settings.")
         }
         Action::Init { node } => caption(*node, &SimEventKind::Initialized),
-        Action::Ask { client, operation } => match ConnectionAction::of(action) {
-            Some(action) => connection_sentence(&action),
-            None => format!("{client} asks: {operation}"),
-        },
-    }
-}
-
-fn connection_label(action: &ConnectionAction) -> String {
-    let client = action.client();
-    match action {
-        ConnectionAction::Send { lines, .. } => {
-            format!("{client} sent: {}", quote(lines.join("; "), 6).0)
-        }
-        ConnectionAction::Close {
-            only_sending: true, ..
-        } => format!("{client} stopped sending"),
-        ConnectionAction::Close { .. } => format!("{client} closed a connection"),
-        ConnectionAction::RunApplication { application, .. } => {
-            format!("{client} started an application: {}", application.name())
-        }
-        _ => format!("{client} used a connection"),
-    }
-}
-
-fn connection_sentence(action: &ConnectionAction) -> String {
-    let client = action.client();
-    let named = |connection: &u32| match connection {
-        1 => "its connection".into(),
-        _ => format!("its connection {connection}"),
-    };
-    match action {
-        ConnectionAction::Send {
+        Action::Ask { client, operation } => format!("{client} asks: {operation}"),
+        Action::Send {
+            client,
             lines,
             connection: 1,
             ..
-        } => {
-            format!("{client} sends: {}", lines.join("; "))
-        }
-        ConnectionAction::Send {
-            lines, connection, ..
-        } => {
-            format!(
-                "{client} sends on {}: {}",
-                named(connection),
-                lines.join("; ")
-            )
-        }
-        ConnectionAction::Close {
+        } => format!("{client} sends: {}", lines.join("; ")),
+        Action::Send {
+            client,
+            lines,
             connection,
-            only_sending: true,
             ..
         } => {
             format!(
-                "{client} stops sending on {}, but still reads.",
-                named(connection)
+                "{client} sends on {}: {}",
+                connection_name(*connection),
+                lines.join("; ")
             )
         }
-        ConnectionAction::Close { connection, .. } => {
-            format!("{client} closes {}.", named(connection))
+        Action::Close {
+            client,
+            connection,
+            only_sending: true,
+        } => {
+            format!(
+                "{client} stops sending on {}, but still reads.",
+                connection_name(*connection)
+            )
         }
-        ConnectionAction::RunApplication {
+        Action::Close {
+            client, connection, ..
+        } => format!("{client} closes {}.", connection_name(*connection)),
+        Action::RunApplication {
+            client,
             application,
             duration,
             connections,
@@ -251,7 +241,13 @@ fn connection_sentence(action: &ConnectionAction) -> String {
             let (does, duration) = (work(*application), span(*duration));
             format!("{client} {does} for {duration}, on {connections}.")
         }
-        _ => format!("{client} uses a connection."),
+    }
+}
+
+pub(super) fn connection_name(connection: u32) -> String {
+    match connection {
+        1 => "its connection".into(),
+        _ => format!("its connection {connection}"),
     }
 }
 
@@ -276,10 +272,10 @@ fn work(application: Application) -> &'static str {
 }
 
 /// The action as an event.
-pub(crate) fn explain(action: &ConnectionAction) -> Explanation {
-    let (caption, whole) = quote(connection_sentence(action), super::CAPTION_WORDS);
+pub(crate) fn explain(action: &Action) -> Explanation {
+    let (caption, whole) = quote(sentence(action), super::CAPTION_WORDS);
     match action {
-        ConnectionAction::RunApplication { .. } => story("application", caption, whole),
+        Action::RunApplication { .. } => story("application", caption, whole),
         _ => detail("connection", caption, whole),
     }
 }
@@ -300,7 +296,7 @@ fn clock_set(node: NodeId, forward: Option<Duration>, back: Option<Duration>) ->
 #[cfg(test)]
 mod tests {
     use super::{label, sentence};
-    use flotilla_sim::Scenario;
+    use flotilla_sim::internal::Scenario;
 
     #[test]
     fn each_application_has_its_own_words() {

@@ -1,8 +1,9 @@
 //! Alerts in words: what is wrong, and the setting that decided when to say so.
 
-use super::{Explanation, count, detail, list, ms, number, rejoin, span, story};
+use super::{Explanation, count, detail, list, ms, number, rejoin, size, span, story};
 use flotilla_raft::{ClockJump, ClockRate};
-use flotilla_replica::{Alert, AlertKey, AlertKind, QuorumCount};
+use flotilla_replica::QuorumCount;
+use flotilla_replica::internal::{Alert, AlertKey, AlertKind};
 use flotilla_types::{Duration, NodeId};
 
 pub(super) fn raised(node: NodeId, alert: &Alert) -> Explanation {
@@ -12,7 +13,7 @@ pub(super) fn raised(node: NodeId, alert: &Alert) -> Explanation {
 }
 
 pub(super) fn cleared(node: NodeId, alert: AlertKey, lasted: Duration) -> Explanation {
-    let title = title(alert.kind);
+    let title = alert.kind.title();
     let about = alert.follower.map(|follower| format!(" ({follower})"));
     let about = about.unwrap_or_default();
     let explanation = detail(
@@ -21,23 +22,6 @@ pub(super) fn cleared(node: NodeId, alert: AlertKey, lasted: Duration) -> Explan
         Some(format!("It lasted {}.", span(lasted))),
     );
     by_setting(explanation, alert.kind)
-}
-
-/// What it is called, in a word or two.
-pub(crate) fn title(kind: AlertKind) -> &'static str {
-    match kind {
-        AlertKind::NoLeader => "no leader",
-        AlertKind::QuorumAtRisk => "one failure from stopping",
-        AlertKind::QuorumLost => "no majority",
-        AlertKind::FollowerSilent => "follower silent",
-        AlertKind::FollowerBehind => "follower behind",
-        AlertKind::ApplyStalled => "not applying entries",
-        AlertKind::DiskNearlyFull => "disk almost full",
-        AlertKind::ClockBeyondBound => "clock too far off",
-        AlertKind::ClockJumped => "clock jumped",
-        AlertKind::VoteOnHold => "vote on hold",
-        AlertKind::TooManyVotesOnHold => "too many votes on hold",
-    }
 }
 
 /// The setting that decides when it is raised.
@@ -52,14 +36,17 @@ fn setting(kind: AlertKind) -> Option<&'static str> {
         AlertKind::DiskNearlyFull => "alerts.disk_percent",
         AlertKind::ClockBeyondBound => "raft.clock_drift_ppm",
         AlertKind::ClockJumped => "alerts.clock_jump",
-        AlertKind::VoteOnHold | AlertKind::TooManyVotesOnHold => return None,
+        _ => return None,
     })
 }
 
 fn by_setting(explanation: Explanation, kind: AlertKind) -> Explanation {
     match setting(kind) {
         Some(setting) => explanation.by(&format!("Threshold {setting}"), "Configuration"),
-        None => explanation.by(rejoin::RULE, rejoin::SOURCE),
+        None if matches!(kind, AlertKind::VoteOnHold | AlertKind::TooManyVotesOnHold) => {
+            explanation.by(rejoin::RULE, rejoin::SOURCE)
+        }
+        None => explanation.by(&format!("Alert {}", kind.name()), "docs/operations.md"),
     }
 }
 
@@ -176,6 +163,45 @@ pub(crate) fn explain(node: NodeId, alert: &Alert) -> (String, String) {
             "No leader can be elected: too many votes are on hold.".into(),
             rejoin::stuck(on_hold, *needed),
         ),
+        Alert::Removed => (
+            format!("{node} was removed from the cluster."),
+            format!("{node} gets no further entries. Point its clients to a member, and stop it."),
+        ),
+        Alert::OtherFounding { server } => (
+            format!("{server} has the same cluster id as {node}, but another history."),
+            "The cluster was founded twice, so there are two sets of data. A person must choose one.".into(),
+        ),
+        Alert::BootstrapUnsafe { server, unlisted } => (
+            format!("With an empty disk, {server} could found a second cluster."),
+            format!(
+                "{server} founds a cluster if all servers in its settings are empty, and these lack {}.",
+                list(unlisted)
+            ),
+        ),
+        Alert::WallClockDiffers { server, by, is_ahead } => (
+            format!(
+                "{server}'s calendar clock is {} {} the cluster's time.",
+                span(*by),
+                if *is_ahead { "ahead of" } else { "behind" }
+            ),
+            "Keys expire by the time that a majority has reached, so one wrong clock changes nothing.".into(),
+        ),
+        Alert::QueueEvicted { keys } => (
+            format!("The full cache has evicted {}.", count(*keys, "list or stream", "lists or streams")),
+            "Without an expiry, such a key may have held jobs. Queues need the policy noeviction.".into(),
+        ),
+        Alert::CacheNearlyFull(bound) => (
+            format!("{node}'s cache is {}% full, and evicts nothing.", bound.percent()),
+            format!(
+                "With the policy noeviction, a full cache refuses writes. {} is {}.",
+                bound.setting,
+                size(bound.bytes)
+            ),
+        ),
+        // Simulated servers have no certificates.
+        Alert::CertificateEndsSoon { .. } | Alert::CertificateEnded { .. } | Alert::RenewalFailed { .. } => {
+            (format!("{node}: {}.", alert.kind().title()), alert.kind().cause())
+        }
     }
 }
 
@@ -198,7 +224,8 @@ mod tests {
     use super::explain;
     use expect_test::expect;
     use flotilla_raft::{ClockJump, ClockRate};
-    use flotilla_replica::{Alert, DiskUsage, QuorumCount};
+    use flotilla_replica::internal::Alert;
+    use flotilla_replica::{DiskUsage, QuorumCount};
     use flotilla_types::{Duration, Incarnation, Index, NodeId};
 
     #[test]

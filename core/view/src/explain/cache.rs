@@ -2,32 +2,33 @@
 
 use super::world::result_text;
 use crate::model::Tone;
-use flotilla_cache::eviction::Parameters;
-use flotilla_cache::{Answer, Command, Configure, Found, RemovalReason, text};
+use flotilla_cache::internal::LogCommand;
+use flotilla_cache::{Answer, Configure, Found, RemovalReason, text};
 use flotilla_redis::Value;
 use flotilla_sim::OperationResult;
 use flotilla_types::{Instant, Level};
 
-pub(crate) fn command_text(command: &Command) -> String {
+pub(crate) fn command_text(command: &LogCommand) -> String {
     match command {
-        Command::OpenSession => "open a session (needed before a client's first write)".into(),
-        Command::KeepAlive(session) => format!("keep session {session} open"),
-        Command::CloseSession(session) => format!("close session {session}"),
-        Command::Apply(apply) => apply.operation.to_string(),
-        Command::Advance => "advance the log's time".into(),
-        Command::Found(founding) if founding.level > Level::TWO => {
+        LogCommand::OpenSession => "open a session (needed before a client's first write)".into(),
+        LogCommand::KeepAlive(session) => format!("keep session {session} open"),
+        LogCommand::CloseSession(session) => format!("close session {session}"),
+        LogCommand::Apply(apply) => apply.operation.to_string(),
+        LogCommand::Advance => "advance the log's time".into(),
+        LogCommand::Found(founding) if founding.level > Level::TWO => {
             format!("record that the cluster has level {}", founding.level)
         }
-        Command::Found(_) => "record the cluster's identity and settings".into(),
-        Command::Restarted(_) => match Parameters::of(command) {
-            Some(parameters) => format!("evict by new parameters: {parameters}"),
-            None => "record the settings that servers have started with".into(),
-        },
-        Command::Ahead(by) => format!("record that the log's time is {by} ahead of the calendar"),
-        Command::Evict(chosen) => {
+        LogCommand::Found(_) => "record the cluster's identity and settings".into(),
+        LogCommand::Restarted(_) => "record the settings that servers have started with".into(),
+        LogCommand::Compare => "compare the contents of all servers".into(),
+        LogCommand::SetParameters(parameters) => format!("evict by new parameters: {parameters}"),
+        LogCommand::Ahead(by) => {
+            format!("record that the log's time is {by} ahead of the calendar")
+        }
+        LogCommand::Evict(chosen) => {
             format!("evict {} that the model suggested", key_count(chosen.len()))
         }
-        Command::Configure(Configure { policy, capacity }) => {
+        LogCommand::Configure(Configure { policy, capacity }) => {
             let policy = policy.map(|policy| format!("evict by {policy}"));
             let capacity = capacity.map(|bytes| format!("hold at most {bytes} bytes"));
             let changes: Vec<String> = policy.into_iter().chain(capacity).collect();

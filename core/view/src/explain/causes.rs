@@ -4,9 +4,9 @@ use super::ms;
 use super::world::a_message;
 use crate::causes::{Reason, SentMessage};
 use crate::model::{MessageKind, ReasonKind};
-use flotilla_raft::Event as RaftEvent;
-use flotilla_replica::Event as ReplicaEvent;
-use flotilla_sim::{Cause, SimEvent, SimEventKind};
+use flotilla_raft::internal::Event as RaftEvent;
+use flotilla_replica::internal::Event as ReplicaEvent;
+use flotilla_sim::internal::{Cause, SimEvent, SimEventKind};
 use flotilla_types::Instant;
 
 /// What a reason is called, its message, and its sentence, which stands beside the earlier step. The two

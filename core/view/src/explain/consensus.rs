@@ -4,9 +4,10 @@ use super::{
     Explanation, count, detail, dissertation, ends, entries, entry, known_bugs, leases, list,
     membership, ms, number, paper, rejoin, span, story, trace,
 };
+use flotilla_raft::internal::Event;
 use flotilla_raft::{
-    AppendRefusal, CampaignReason, CommitReason, Event, FollowReason, InstalledLog,
-    StickinessReason, VoteRefusal,
+    AppendRefusal, CampaignReason, CommitReason, FollowReason, InstalledLog, StickinessReason,
+    VoteRefusal,
 };
 use flotilla_types::{Index, NodeId, Position, Term};
 

@@ -1,6 +1,7 @@
 //! What leaves the cache by itself, and what the model has to do with it, in words.
 
 use super::{Explanation, count, detail, dissertation, list, ms, number, quote, span, story};
+use flotilla_cache::eviction::Parameters;
 use flotilla_cache::{RemovalReason, Removed, SessionId, text};
 use flotilla_replica::AnswerFlaw;
 use flotilla_types::{Duration, Index, NodeId};
@@ -181,7 +182,7 @@ pub(super) fn model_back(node: NodeId) -> Explanation {
     .by(RULE, SOURCE)
 }
 
-pub(super) fn new_parameters(node: NodeId, parameters: &str) -> Explanation {
+pub(super) fn new_parameters(node: NodeId, parameters: Parameters) -> Explanation {
     story(
         "new-parameters",
         format!("{node} evicts by new parameters: {parameters}."),

@@ -2,11 +2,12 @@
 
 use super::consensus::refusal;
 use super::{Explanation, count, detail, entries, story};
-use flotilla_raft::{AppendRefusal, BugEffect, VoteRefusal};
-use flotilla_types::{Mutant, NodeId};
+use flotilla_raft::internal::BugEffect;
+use flotilla_raft::{AppendRefusal, VoteRefusal};
+use flotilla_types::{KnownBug, NodeId};
 
 /// `n1 votes for n3 in term 2, but it has already voted for n2.`
-pub(super) fn consensus(node: NodeId, mutant: Mutant, effect: &BugEffect) -> Explanation {
+pub(super) fn consensus(node: NodeId, mutant: KnownBug, effect: &BugEffect) -> Explanation {
     let caption = match effect {
         BugEffect::PreVoted { candidate, despite } => {
             let (because, ..) = refusal(node, *candidate, despite);
@@ -124,10 +125,10 @@ pub(super) fn consensus(node: NodeId, mutant: Mutant, effect: &BugEffect) -> Exp
 /// Those of a replica outside consensus.
 pub(super) fn replica(
     node: NodeId,
-    mutant: Mutant,
-    effect: &flotilla_replica::BugEffect,
+    mutant: KnownBug,
+    effect: &flotilla_replica::internal::BugEffect,
 ) -> Explanation {
-    use flotilla_replica::BugEffect;
+    use flotilla_replica::internal::BugEffect;
     let caption = match effect {
         BugEffect::LostDataIgnored => {
             format!("{node} continues as if its disk had lost nothing.")
@@ -172,7 +173,7 @@ pub(super) fn replica(
 }
 
 /// What happens with every write would hide the rest of the story.
-fn explain(mutant: Mutant, caption: String, often: bool) -> Explanation {
+fn explain(mutant: KnownBug, caption: String, often: bool) -> Explanation {
     let reason = Some(format!("This is the known bug. {}", mutant.description()));
     match often {
         true => detail("known-bug", caption, reason),

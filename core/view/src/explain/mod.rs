@@ -5,6 +5,7 @@ pub(crate) mod actions;
 pub(crate) mod alerts;
 pub(crate) mod cache;
 pub(crate) mod causes;
+mod connections;
 mod consensus;
 mod eviction;
 pub(crate) mod faults;
@@ -26,9 +27,11 @@ pub(crate) mod world;
 use super::model::{Rule, Weight};
 use core::fmt::Display;
 use flotilla_cache::Execution;
-use flotilla_raft::{CommitReason, Event as RaftEvent};
-use flotilla_replica::Event as ReplicaEvent;
-use flotilla_sim::{ClientEvent, SimEvent, SimEventKind};
+use flotilla_raft::CommitReason;
+use flotilla_raft::internal::Event as RaftEvent;
+use flotilla_replica::internal::Event as ReplicaEvent;
+use flotilla_sim::ClientEvent;
+use flotilla_sim::internal::{SimEvent, SimEventKind};
 pub(crate) use flotilla_types::words::{count, ends, entries, entry, number, sentence};
 use flotilla_types::{Duration, Instant};
 
@@ -63,6 +66,7 @@ pub(crate) fn weight(event: &SimEvent) -> Weight {
         | SimEventKind::WriteIssued { .. }
         | SimEventKind::WriteDurable { .. }
         | SimEventKind::InputQueued { .. }
+        | SimEventKind::Connection(_)
         | SimEventKind::Replica(
             ReplicaEvent::ReadServed { .. }
             | ReplicaEvent::Applied {

@@ -6,10 +6,11 @@ use super::{
     Explanation, consensus, count, detail, dissertation, end, ends, entry, eviction, known_bugs,
     ms, paper, quote, recovery, rejoin, sentence, size, story, trace,
 };
-use flotilla_cache::eviction::Parameters;
-use flotilla_cache::{Command, Execution};
+use flotilla_cache::Execution;
+use flotilla_cache::internal::LogCommand;
 use flotilla_raft::{CommittedConflict, Contact};
-use flotilla_replica::{Busy, Event, OperatorRefusal, SnapshotReason, Staleness};
+use flotilla_replica::internal::Event;
+use flotilla_replica::{Busy, OperatorRefusal, SnapshotReason, Staleness};
 use flotilla_types::{Index, NodeId};
 
 pub(super) fn explain(node: NodeId, event: &Event) -> Explanation {
@@ -85,7 +86,7 @@ pub(super) fn explain(node: NodeId, event: &Event) -> Explanation {
         ),
         Event::Stopped(error) => operators::stopped(node, error),
         Event::LevelReached { level, index } => operators::level_reached(node, *level, *index),
-Event::SettingChanged { name, value } if name == Parameters::SETTING => eviction::new_parameters(node, value),
+Event::ParametersChanged { parameters } => eviction::new_parameters(node, *parameters),
         Event::SettingChanged { name, value } => operators::setting_changed(node, name, value),
         Event::SettingDiffers { name, own, used } => operators::setting_differs(node, name, (own, used)),
         Event::CalendarsDisagree => operators::calendars_disagree(node),
@@ -250,9 +251,9 @@ SnapshotReason::ServerDiffers => format!("A server whose data differs needs it. 
     }
 }
 
-fn applied(node: NodeId, index: Index, command: &Command, taken: Execution) -> Explanation {
+fn applied(node: NodeId, index: Index, command: &LogCommand, taken: Execution) -> Explanation {
     let (what, number) = match command {
-        Command::Apply(apply) => {
+        LogCommand::Apply(apply) => {
             let (session, number) = (apply.session, apply.sequence.0);
             let number = format!("It is request {number} of session {session}.");
             (apply.operation.to_string(), Some(number))

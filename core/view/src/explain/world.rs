@@ -9,15 +9,17 @@ use super::{
 };
 use flotilla_cache::{Answer, text};
 use flotilla_replica::{DiskQueue, Staleness, WriteId};
+use flotilla_sim::internal::SimEventKind;
 use flotilla_sim::{
     Address, Answered, ClientEvent, DuplicationReason, LossReason, MessageId, MessageKind,
-    OperationResult, Place, RetryReason, SimEventKind,
+    OperationResult, Place, RetryReason,
 };
 use flotilla_types::{Duration, Instant, NodeId, SmallSet};
 
 pub(super) fn explain(place: Place, what: &SimEventKind) -> Explanation {
     match what {
         SimEventKind::Replica(event) => server::explain(node_of(place), event),
+        SimEventKind::Connection(event) => super::connections::explain(event),
         SimEventKind::Client(event) => client(place, event),
         SimEventKind::Sent { message, kind, to } => trace(
             "sent",

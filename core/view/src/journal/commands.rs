@@ -9,11 +9,12 @@ use crate::explain::cache::told;
 use bytes::Bytes;
 use flotilla_cache::{Answer, Operation, Removed};
 use flotilla_redis::{Flag, Run, blocking, find, number};
+use flotilla_replica::ClientId;
+use flotilla_replica::internal::Event;
 use flotilla_replica::recording::{Note, ScriptRun, words_digest};
-use flotilla_replica::{ClientId, Event};
+use flotilla_sim::internal::{SimEventKind, Step};
 use flotilla_sim::{
-    Answered, ClosedBy, ConnectionEvent, Operation as Request, OperationResult, SimEventKind, Step,
-    Traffic, World,
+    Answered, ClosedBy, ConnectionEvent, Operation as Request, OperationResult, Traffic, World,
 };
 use flotilla_types::{Duration, Fingerprint, Index, Instant, Level, NodeId, SmallMap};
 use std::collections::{BTreeSet, VecDeque};
@@ -222,7 +223,7 @@ impl Commands {
     }
 
     /// After the records of the step.
-    pub fn on_step(&mut self, world: &World, step: &Step) {
+    pub fn on_step(&mut self, step: &Step) {
         if let Some((id, at)) = &mut self.latest_write {
             for event in &step.events {
                 if let SimEventKind::Replica(Event::Applied { index, .. }) = event.kind
@@ -232,7 +233,7 @@ impl Commands {
                 }
             }
         }
-        for event in world.connection_events() {
+        for event in step.traffic() {
             self.on_traffic(step, event);
         }
     }

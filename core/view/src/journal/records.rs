@@ -3,12 +3,12 @@
 use crate::key::{Key, requests};
 use crate::session::{event_id, event_step};
 use bytes::Bytes;
+use flotilla_cache::internal::LogCommand;
 use flotilla_cache::{Answer, Command, Execution, Operation, Removed, Sequence, SessionId};
-use flotilla_replica::{ClientId, Event, Replica, RequestBody};
-use flotilla_sim::{
-    Answered, ClientEvent, MessageId, Operation as Request, Payload, Place, SimEventKind, Step,
-    World,
-};
+use flotilla_replica::internal::Event;
+use flotilla_replica::{ClientId, Replica, RequestBody};
+use flotilla_sim::internal::{SimEventKind, Step};
+use flotilla_sim::{Answered, ClientEvent, MessageId, Operation as Request, Payload, Place, World};
 use flotilla_types::{Index, Instant, NodeId};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -149,10 +149,12 @@ impl Reader {
         &self,
         world: &World,
         server: NodeId,
-        entry: &Command,
+        entry: &LogCommand,
         mut add: impl FnMut(Applied),
     ) {
-        let Command::Apply(apply) = entry else { return };
+        let LogCommand::Apply(apply) = entry else {
+            return;
+        };
         let cache = world.node(server).replica().map(Replica::cache);
         let session = cache.and_then(|it| it.sessions().find(|(id, _)| *id == apply.session));
         let answers = session

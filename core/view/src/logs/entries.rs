@@ -1,7 +1,7 @@
 //! Lists of entries in which neighbors that look alike are one item. They are ordered by index.
 
 use crate::model::{EntriesLook, EntriesView};
-use flotilla_types::{Position, sort_by_key};
+use flotilla_types::Position;
 
 impl EntriesView {
     pub(crate) fn new((first, last): (u64, u64), term: u64, look: EntriesLook) -> EntriesView {
@@ -58,7 +58,7 @@ pub(crate) fn mark(list: &mut Vec<EntriesView>, (first, last): (u64, u64), lacki
     let gaps = gaps.filter(|(from, next)| from < next);
     let gaps = gaps.map(|(from, next)| EntriesView::new((from, next - 1), 0, lacking));
     marked.extend(gaps.collect::<Vec<_>>());
-    sort_by_key(&mut marked, |one| one.first);
+    marked.sort_by_key(|one| one.first);
     marked.iter_mut().for_each(|one| one.differs = true);
     let before = within(list, 0, first.saturating_sub(1));
     *list = [before, marked, within(list, last + 1, u64::MAX)].concat();

@@ -7,7 +7,7 @@ use crate::model::{BarLook, BarView, EntriesLook, EntriesView, LogRow, LogRowKin
 use flotilla_storage::{
     Disk, Ending, Identity, Record, SnapshotError, SurveyedSegment, SurveyedSnapshot, survey,
 };
-use flotilla_types::{Index, Position, Term, sort_by_key};
+use flotilla_types::{Index, Position, Term};
 
 /// No log is that long, and the page can't count further.
 const MAX_INDEX: u64 = 1 << 53;
@@ -57,7 +57,7 @@ impl Files {
         let survey = survey(disk).unwrap_or_default();
         let snapshots = survey.snapshots.into_iter().filter_map(SnapshotFound::of);
         let mut snapshots: Vec<_> = snapshots.collect();
-        sort_by_key(&mut snapshots, |one| u64::MAX - one.covers.index.0);
+        snapshots.sort_by_key(|one| u64::MAX - one.covers.index.0);
         let segments = survey.segments.iter();
         Files {
             identity,

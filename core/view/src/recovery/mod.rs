@@ -15,14 +15,16 @@ use super::logs::files::Files;
 use super::logs::short_name;
 use super::model::{ComparedView, LogRow, RecoveryPhase, RecoveryView, Tone};
 use differences::{Comparison, Difference};
-use flotilla_replica::{Event, StartError};
-use flotilla_sim::{LastStart, Node, Place, SimEvent, SimEventKind, Step, World};
+use flotilla_replica::StartError;
+use flotilla_replica::internal::Event;
+use flotilla_sim::internal::{SimEvent, SimEventKind, Step};
+use flotilla_sim::{LastStart, Node, Place, World};
 use flotilla_storage::cases::{Case, Outcome};
 use flotilla_storage::{
     AsideReason, Config, Disk, Finding, Identity, Recovered, RecoveryError, recover,
     segment_sequence,
 };
-use flotilla_types::{ClusterId, Index, Instant, NodeId, Position, sort_by_key};
+use flotilla_types::{ClusterId, Index, Instant, NodeId, Position};
 
 /// More rows would not fit the table. The gravest come first.
 const MAX_DIFFERENCES: usize = 3;
@@ -232,9 +234,7 @@ fn differences(
             all.extend(comparison.of(finding));
         }
     }
-    sort_by_key(&mut all, |one| {
-        Outcome::Refused as u64 - one.case.outcome() as u64
-    });
+    all.sort_by_key(|one| Outcome::Refused as u64 - one.case.outcome() as u64);
     all.truncate(MAX_DIFFERENCES);
     all
 }

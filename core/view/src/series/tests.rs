@@ -1,6 +1,6 @@
 use super::{MIN_SPAN, SPANS};
 use crate::{ComparisonView, SeriesView, Session};
-use flotilla_sim::{Action, Scenario};
+use flotilla_sim::internal::{Action, Scenario};
 use flotilla_types::{Instant, NodeId};
 
 const SCENARIO: &str = r#"
@@ -77,7 +77,7 @@ fn after_going_back_the_series_is_that_of_the_moment_shown() {
 fn a_series_is_bounded() {
     let text = SCENARIO.replace("end = \"6s\"", "end = \"500ms\"");
     let scenario = Scenario::parse(&text[..text.find("actions").expect("it has some")]);
-    let mut session = Session::new(scenario.expect("well-formed"));
+    let mut session = Session::of(scenario.expect("well-formed"));
     session.run_until(Instant(4_000_000), u64::MAX);
     let before = session.series();
     assert_eq!(before.until[0], MIN_SPAN.0);
@@ -103,7 +103,7 @@ fn servers_are_compared_with_their_leader() {
     let leader = session.comparison().leader.expect("it was elected");
     let follower = NodeId(leader % 3 + 1);
     session
-        .act(Action::Isolate { node: follower })
+        .carry_out(Action::Isolate { node: follower })
         .expect("possible");
     session.run_until(Instant(1_900_000), u64::MAX);
     let table = session.comparison();
@@ -114,7 +114,9 @@ fn servers_are_compared_with_their_leader() {
     let number = |text: &str| text.parse::<i64>().expect("a number");
     assert_eq!((beside, none), (Some(number(&text) - number(&ahead)), None));
     assert!(number(&text) < number(&ahead));
-    session.act(Action::crash(follower)).expect("possible");
+    session
+        .carry_out(Action::crash(follower))
+        .expect("possible");
     session.run_until(Instant(1_950_000), u64::MAX);
     let table = session.comparison();
     assert_eq!(row(&table, "Status", behind).0, "down");
@@ -134,7 +136,7 @@ fn a_slow_disk_and_an_election_show_in_their_charts_and_as_faults() {
     let (term, disk) = (newest(&session, "term"), newest(&session, "disk"));
     assert!((0.1..20.0).contains(&disk), "{disk} ms");
     session
-        .act(Action::SlowDisk {
+        .carry_out(Action::SlowDisk {
             node: NodeId(follower),
             factor: 20,
         })
@@ -142,7 +144,7 @@ fn a_slow_disk_and_an_election_show_in_their_charts_and_as_faults() {
     session.run_until(Instant(1_500_000), u64::MAX);
     assert!(newest(&session, "disk") > 5.0 * disk);
     session
-        .act(Action::crash(NodeId(leader)))
+        .carry_out(Action::crash(NodeId(leader)))
         .expect("possible");
     session.run_until(Instant(1_990_000), u64::MAX);
     assert!(newest(&session, "term") > term);
@@ -150,6 +152,6 @@ fn a_slow_disk_and_an_election_show_in_their_charts_and_as_faults() {
         |session: &Session| Vec::from_iter(session.faults(9).iter().map(|fault| fault.time));
     assert_eq!(times(&session), [1_000_000, 1_500_000]);
     session.seek(Instant(1_200_000), 0);
-    session.act(Action::Heal {}).expect("possible");
+    session.carry_out(Action::Heal {}).expect("possible");
     assert_eq!(times(&session), [1_000_000]);
 }

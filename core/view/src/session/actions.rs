@@ -3,7 +3,8 @@
 use super::Session;
 use crate::explain::actions;
 use crate::model::{ActionFacts, ActionView, MarkerKind};
-use flotilla_sim::{Action, Place, TimedAction};
+use flotilla_sim::Place;
+use flotilla_sim::internal::{Action, TimedAction};
 use flotilla_types::{ConfigError, Instant};
 
 impl Session {
@@ -103,6 +104,9 @@ fn place_and_marker(action: &Action) -> (Place, Option<MarkerKind>) {
         Action::Write { client, .. }
         | Action::Read { client, .. }
         | Action::PauseClient { client, .. }
+        | Action::Send { client, .. }
+        | Action::Close { client, .. }
+        | Action::RunApplication { client, .. }
         | Action::Ask { client, .. } => (Place::Client(client), None),
         Action::Isolate { .. }
         | Action::Partition { .. }

@@ -6,8 +6,9 @@
 use super::Session;
 use crate::explain::ms;
 use crate::model::BranchView;
-use flotilla_sim::{Branch, Cause, ConnectionAction, Place, Step};
-use flotilla_types::{ConfigError, Instant, sort_by_key};
+use flotilla_sim::Place;
+use flotilla_sim::internal::{Branch, Cause, Step};
+use flotilla_types::{ConfigError, Instant};
 
 /// Besides the current one. The oldest is deleted first.
 const MAX_KEPT: usize = 32;
@@ -126,7 +127,7 @@ pub(super) fn name_for(step: &Step) -> String {
         return at;
     };
     let verb = action.verb().replace('_', " ");
-    let client = ConnectionAction::of(action).map(|action| Place::Client(action.client()));
+    let client = action.connected_client().map(Place::Client);
     match client.or(step.events.first().map(|first| first.place)) {
         Some(place @ (Place::Node(_) | Place::Client(_))) => format!("{place} {verb} at {at}"),
         Some(Place::World | Place::Model) | None => format!("{verb} at {at}"),
@@ -140,7 +141,7 @@ impl Session {
         let kept = self.branches.kept.iter();
         let mut all: Vec<BranchView> = kept.map(|branch| view(branch, false)).collect();
         all.push(view(&self.current_branch(), true));
-        sort_by_key(&mut all, |branch| branch.id);
+        all.sort_by_key(|branch| branch.id);
         all
     }
 

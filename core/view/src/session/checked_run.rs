@@ -4,8 +4,10 @@
 //! For more of a past moment than is kept here, a replay makes the checker of that moment.
 
 use crate::causes::RunObserver;
-use flotilla_check::{Check, Checker, Violation};
-use flotilla_sim::{Checkpoints, Observer, Step, StepTimes, Timeline, World};
+use flotilla_check::Checker;
+use flotilla_check::internal::{Check, Violation};
+use flotilla_sim::internal::{Observer, Step, Timeline};
+use flotilla_sim::{Checkpoints, StepTimes, World};
 
 #[derive(Debug)]
 pub(super) struct CheckedRun {
@@ -42,7 +44,7 @@ impl CheckedRun {
         let latest = &mut self.latest;
         latest.observe(world, step);
         for (check, times) in Check::ALL.into_iter().zip(&mut self.comparisons) {
-            while times.count() < latest.compared(check) {
+            while times.count() < latest.comparisons(check) {
                 times.push(step.time);
             }
         }
@@ -56,13 +58,13 @@ impl CheckedRun {
     }
 
     pub fn failed_in(&self, step: u64) -> impl DoubleEndedIterator<Item = &Violation> {
-        let all = self.latest.violations().iter();
+        let all = self.latest.failed().iter();
         all.filter(move |violation| violation.step == step)
     }
 
     /// The checks that had failed after this step, in order of time.
     pub fn violations(&self, step: u64) -> impl Iterator<Item = &Violation> {
-        let all = self.latest.violations().iter();
+        let all = self.latest.failed().iter();
         all.take_while(move |violation| violation.step <= step)
     }
 
@@ -101,7 +103,7 @@ impl CheckedRun {
             self.checked = step;
             self.checkpoints.forget_after(step);
             for (check, times) in Check::ALL.into_iter().zip(&mut self.comparisons) {
-                times.truncate(self.latest.compared(check));
+                times.truncate(self.latest.comparisons(check));
             }
         }
     }

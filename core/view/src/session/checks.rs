@@ -8,9 +8,11 @@ use crate::model::{
     CheckInfo, CheckStanding, CheckState, ContradictionView, FateView, HistoryQuery, HistoryView,
     KeyView, LabeledHistory, OperationView, ViolationView,
 };
-use flotilla_check::{Call, Check, Checker, Contradiction, OperationStatus, Recorded};
-use flotilla_sim::{OperationResult, ReadPath, Scenario, World};
-use flotilla_types::{ConfigError, Mutants, RuleKind, SmallMap, SmallSet, sort_by_key};
+use flotilla_check::internal::Check;
+use flotilla_check::{Call, Checker, Contradiction, OperationStatus, Recorded};
+use flotilla_sim::internal::Scenario;
+use flotilla_sim::{OperationResult, ReadPath, World};
+use flotilla_types::{ConfigError, Mutants, RuleKind, SmallMap, SmallSet};
 
 /// Of one query.
 const MAX_OPERATIONS: usize = 500;
@@ -47,7 +49,7 @@ pub(super) fn states(checks: &CheckedRun, world: &World) -> Vec<CheckState> {
     checks.compared(world).map(state).collect()
 }
 
-pub(crate) fn violation(violation: &flotilla_check::Violation) -> ViolationView {
+pub(crate) fn violation(violation: &flotilla_check::internal::Violation) -> ViolationView {
     ViolationView {
         step: violation.step,
         time: violation.time.0,
@@ -64,7 +66,7 @@ impl Session {
     /// A name is unknown. The run then stays as it is.
     pub fn set_mutants(&mut self, names: &[String]) -> Result<(), ConfigError> {
         self.check_not_fixed("the choice of known bugs")?;
-        let mut scenario = Scenario::clone(self.timeline.world().scenario());
+        let mut scenario = Scenario::clone(self.timeline.world().current_scenario());
         scenario.mutants = Mutants::named(names)?.with_rules(*scenario.mutants.rules())?;
         self.restart(scenario);
         Ok(())
@@ -76,7 +78,7 @@ impl Session {
     /// The name is unknown, or the text is no expression. The run then stays as it is.
     pub fn set_rule(&mut self, name: &str, text: &str) -> Result<(), ConfigError> {
         self.check_own_rule(name)?;
-        let mut scenario = Scenario::clone(self.timeline.world().scenario());
+        let mut scenario = Scenario::clone(self.timeline.world().current_scenario());
         scenario.mutants = crate::rules::with_rule(scenario.mutants, name, text)?;
         self.restart(scenario);
         Ok(())
@@ -85,7 +87,7 @@ impl Session {
     /// The expression of each rule, in the order of [`rule_infos`](crate::rule_infos); empty where Raft decides.
     #[must_use]
     pub fn rules(&self) -> Vec<String> {
-        let rules = self.timeline.world().scenario().mutants.rules();
+        let rules = self.timeline.world().current_scenario().mutants.rules();
         let text = |kind: &RuleKind| {
             rules
                 .get(*kind)
@@ -205,7 +207,7 @@ fn is_part_of(contradiction: &Contradiction, call: &Call) -> bool {
 
 /// Each contradiction was found together with a violation, and both lists have the same order.
 fn contradictions(checker: &Checker) -> Vec<ContradictionView> {
-    let violations = checker.violations().iter();
+    let violations = checker.failed().iter();
     let noticed = violations.filter(|one| one.check == Check::Linearizable);
     let all = checker.contradictions().iter().zip(noticed);
     all.map(|(contradiction, noticed)| ContradictionView {
@@ -225,9 +227,7 @@ fn contradictions(checker: &Checker) -> Vec<ContradictionView> {
 fn number(views: &mut [OperationView], operations: &[&Recorded]) {
     let mut order: Vec<usize> = (0..operations.len()).collect();
     order.retain(|at| operations[*at].point.is_some());
-    sort_by_key(&mut order, |at| {
-        (operations[*at].point, operations[*at].call.began)
-    });
+    order.sort_by_key(|at| (operations[*at].point, operations[*at].call.began));
     for (at, place) in order.into_iter().zip(1..) {
         views[at].place = Some(place);
     }
@@ -250,9 +250,7 @@ fn keys(checker: &Checker) -> Vec<KeyView> {
         *many.get_or_default(key) += 1;
     }
     let mut busiest: Vec<(&str, u64)> = many.into_iter().collect();
-    sort_by_key(&mut busiest, |(key, operations)| {
-        (core::cmp::Reverse(*operations), *key)
-    });
+    busiest.sort_by_key(|(key, operations)| (core::cmp::Reverse(*operations), *key));
     // A key without which a contradiction cannot be seen is always offered.
     let needed: SmallSet<&str> = checker
         .contradictions()
@@ -275,7 +273,7 @@ fn keys(checker: &Checker) -> Vec<KeyView> {
 mod tests {
     use super::{CheckStanding, HistoryQuery, Session, checks};
     use crate::{FateView, HistoryView};
-    use flotilla_sim::Action;
+    use flotilla_sim::internal::Action;
     use flotilla_types::Instant;
 
     const WITH_BUG: &str = include_str!("../../../../tests/scenarios/log-lost-believed.toml");
@@ -283,7 +281,7 @@ mod tests {
 
     fn at_the_end(text: &str) -> Session {
         let mut session = Session::parse(text).expect("a scenario");
-        let end = session.timeline.world().scenario().end;
+        let end = session.timeline.world().current_scenario().end;
         session.run_until(end, u64::MAX);
         session
     }
@@ -330,7 +328,7 @@ mod tests {
             assert_eq!(seen(&mut session), seen(&mut straight), "{time}");
         }
         session.seek(Instant(end / 2), 0);
-        session.act(Action::Heal {}).expect("always possible");
+        session.carry_out(Action::Heal {}).expect("always possible");
         session.run_until(Instant(end), u64::MAX);
         let mut again = Session::parse(&session.toml()).expect("a scenario");
         again.run_until(Instant(end), u64::MAX);
@@ -347,7 +345,7 @@ mod tests {
             .set_mutants(&["recovery-ignores-identity".into()])
             .expect("built in for tests");
         assert_eq!(session.scenario().mutants, ["recovery-ignores-identity"]);
-        let end = session.timeline.world().scenario().end;
+        let end = session.timeline.world().current_scenario().end;
         session.run_until(end, u64::MAX);
         assert!(!session.frame().violations.is_empty());
         let error = session.set_mutants(&["none-such".into()]);

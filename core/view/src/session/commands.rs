@@ -2,7 +2,8 @@
 
 use super::Session;
 use flotilla_redis::keys_of;
-use flotilla_sim::{ClientEvent, Operation, SimEventKind, Step};
+use flotilla_sim::internal::{SimEventKind, Step};
+use flotilla_sim::{ClientEvent, Operation};
 
 /// Whether a client sends a Redis command to the cluster in this step. The checker doesn't judge its reply.
 #[must_use]

@@ -9,7 +9,7 @@ use crate::model::{
 };
 use crate::screen;
 use flotilla_check::Checker;
-use flotilla_sim::{Branch, Observer, Replay, Step, TimedAction, branch_point};
+use flotilla_sim::internal::{Branch, Observer, Replay, Step, TimedAction, branch_point};
 use flotilla_types::{ConfigError, Instant, SmallMap};
 use std::sync::Arc;
 
@@ -52,7 +52,7 @@ impl Side {
             sentence: actions::sentence(&timed.action),
         });
         Side {
-            violations: checker.violations().len(),
+            violations: checker.failed().len(),
             replay,
             checker,
             actions: actions.collect(),
@@ -104,7 +104,7 @@ impl Side {
     }
 
     fn view(&self, name: &str, other: &Side) -> SideView {
-        let violations = self.checker.violations().iter();
+        let violations = self.checker.failed().iter();
         SideView {
             name: name.into(),
             actions: self.actions.clone(),

@@ -2,7 +2,8 @@
 
 use super::Session;
 use crate::model::{ConnectionsView, ForwardedMessage};
-use flotilla_sim::{Address, ConnectionAction, InFlight, Payload, World};
+use flotilla_sim::internal::Action;
+use flotilla_sim::{Address, InFlight, Payload, World};
 
 impl Session {
     /// At the moment shown.
@@ -12,7 +13,9 @@ impl Session {
         let prompts = world.clients().iter().map(|it| self.prompt_state(it.id()));
         let messages = world.network().in_flight();
         ConnectionsView {
-            level: self.level().max(world.scenario().server.level.number()),
+            level: self
+                .level()
+                .max(world.current_scenario().server.level.number()),
             has_redis_commands: self.has_redis_commands(),
             prompts: prompts
                 .filter(|it| it.changed_at > 0 || it.server.is_some())
@@ -24,9 +27,8 @@ impl Session {
     /// Whether the scenario starts an application at any time. Only the failure search judges what that sees.
     #[must_use]
     pub fn has_applications(&self) -> bool {
-        let actions = self.timeline.world().scenario().actions.iter();
-        let mut actions = actions.filter_map(|timed| ConnectionAction::of(&timed.action));
-        actions.any(|action| matches!(action, ConnectionAction::RunApplication { .. }))
+        let mut actions = self.timeline.world().current_scenario().actions.iter();
+        actions.any(|timed| matches!(timed.action, Action::RunApplication { .. }))
     }
 }
 

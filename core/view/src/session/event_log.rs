@@ -7,16 +7,17 @@ use super::prompt::Exchanges;
 use super::search::is_fault;
 use super::transcript::Transcripts;
 use crate::causes::RunObserver;
-use crate::explain::{Explanation, actions, alerts, explain, weight};
+use crate::explain::{Explanation, actions, explain, weight};
 use crate::journal::Journal;
 use crate::model::{EventView, KeyRecovery, Marker, MarkerKind, Weight};
 use crate::summary::Summary;
 use crate::{facts, recovery};
-use flotilla_raft::{CommitReason, Event as RaftEvent};
-use flotilla_replica::Event as ReplicaEvent;
-use flotilla_sim::{
-    Action, Cause, ConnectionAction, Place, SimEvent, SimEventKind, Step, Timeline, World,
-};
+use flotilla_raft::CommitReason;
+use flotilla_raft::internal::Event as RaftEvent;
+use flotilla_replica::ClientId;
+use flotilla_replica::internal::Event as ReplicaEvent;
+use flotilla_sim::internal::{Action, Cause, SimEvent, SimEventKind, Step, Timeline};
+use flotilla_sim::{Place, World};
 use flotilla_types::{Index, Instant};
 
 const MAX_EVENTS: usize = 4_000;
@@ -56,22 +57,23 @@ pub(super) struct Recorded {
 enum Happened {
     Event(SimEvent),
     /// See [`untold`].
-    Action(Box<ConnectionAction>),
+    Action(ClientId, Box<Action>),
 }
 
-/// The simulation has no event for an action of a connection, only for the requests that it leads to. So the action
+/// An action of a connection has only the events of its traffic, and of the requests that it leads to. So the action
 /// itself is told, as the last event of its step.
 fn untold(step: &Step) -> Option<Recorded> {
     let Cause::Action(action) = &step.cause else {
         return None;
     };
-    let action = ConnectionAction::of(action)?;
-    let is_told = matches!(action, ConnectionAction::Send { .. }) && !step.events.is_empty();
+    let client = action.connected_client()?;
+    let is_told =
+        matches!(**action, Action::Send { .. }) && step.events.len() > step.traffic().count();
     (!is_told).then(|| Recorded {
         step: step.number,
         time: step.time,
         place: step.events.len(),
-        event: Happened::Action(action.into()),
+        event: Happened::Action(client, action.clone()),
     })
 }
 
@@ -99,8 +101,8 @@ impl Recorded {
         let at = (self.step, self.time);
         match &self.event {
             Happened::Event(event) => view(at, self.place, event),
-            Happened::Action(action) => {
-                let client = Place::Client(action.client());
+            Happened::Action(client, action) => {
+                let client = Place::Client(*client);
                 told(at, self.place, client, actions::explain(action))
             }
         }
@@ -136,12 +138,13 @@ impl EventLog {
             });
         }
         if let Cause::Action(action) = &step.cause
-            && let Action::Ask { .. } = **action
+            && (matches!(**action, Action::Ask { .. }) || action.connected_client().is_some())
         {
             self.markers.push(Marker {
                 time: step.time.0,
                 kind: MarkerKind::Request,
-                label: ConnectionAction::of(action)
+                label: action
+                    .connected_client()
                     .map_or("request".into(), |_| actions::label(action)),
                 node: None,
                 term: None,
@@ -283,7 +286,7 @@ pub(crate) fn marker(step: &Step, event: &SimEvent) -> Option<Marker> {
             format!("{place} installed a snapshot"),
         ),
         SimEventKind::AlertRaised { alert } => {
-            let title = alerts::title(alert.key().kind);
+            let title = alert.kind().title();
             (MarkerKind::Alert, format!("{place}: {title}"))
         }
         SimEventKind::Crashed { .. } => (MarkerKind::Crash, format!("{place} crashed")),

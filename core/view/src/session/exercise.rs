@@ -6,9 +6,9 @@ use super::Session;
 use crate::model::{ExerciseChoices, ExerciseFiles, ExerciseView, GoalChoice};
 use crate::saved;
 use flotilla_check::Checker;
+use flotilla_sim::internal::{Action, Scenario, TimedAction, own_actions};
 use flotilla_sim::{
-    Action, Client, Exercise, Expect, Expectation, Scenario, Task, TimedAction, World,
-    check_expect, observed_expectations, own_actions,
+    Client, Exercise, Expect, Expectation, Task, World, check_expect, observed_expectations,
 };
 use flotilla_types::{ConfigError, Instant};
 use std::sync::Arc;
@@ -44,7 +44,7 @@ impl OpenExercise {
 pub fn goals(task: &Task, own: usize, world: &World, checker: &Checker) -> Vec<Expectation> {
     let mut goals = flotilla_check::expectations(world, checker);
     if !task.bugs.is_empty() {
-        let first = checker.violations().iter().next();
+        let first = checker.failed().iter().next();
         let failed = first.filter(|seen| seen.step <= world.steps());
         goals.push(Expectation {
             what: "a check fails".into(),
@@ -65,11 +65,11 @@ pub fn goals(task: &Task, own: usize, world: &World, checker: &Checker) -> Vec<E
 
 impl Session {
     pub(super) fn with_exercise(scenario: Scenario, exercise: Option<OpenExercise>) -> Session {
-        let mut world = World::new(Arc::new(scenario));
+        let mut world = World::of(Arc::new(scenario));
         if exercise.as_ref().is_some_and(OpenExercise::hides_bug) {
             world.hide_bugs();
         }
-        let mut session = Session::of(world);
+        let mut session = Session::of_world(world);
         session.exercise = exercise;
         session
     }
@@ -78,7 +78,7 @@ impl Session {
     pub(super) fn exercise_file(&self) -> Option<Exercise> {
         let open = self.exercise.as_ref()?;
         let mut file = open.file.clone();
-        let actions = &self.timeline.world().scenario().actions;
+        let actions = &self.timeline.world().current_scenario().actions;
         file.answer.own_actions = own_actions(&open.given, actions);
         Some(file)
     }
@@ -88,7 +88,7 @@ impl Session {
         let file = self.exercise_file()?;
         let task = &file.exercise;
         let shows_bug = task.show_answers && !file.answer.bug.is_empty();
-        let bug = task.hidden_bug(self.timeline.world().scenario());
+        let bug = task.bug_to_find(self.timeline.world().current_scenario());
         Some(ExerciseView {
             start: (Instant::ZERO + task.start).0,
             right_bug: bug.filter(|_| shows_bug).map(Into::into),
@@ -119,7 +119,7 @@ impl Session {
         if made.len() >= file.questions.len() {
             file.answer.predictions.clone_from(made);
         }
-        file.validate(self.timeline.world().scenario())?;
+        file.validate_for(self.timeline.world().current_scenario())?;
         open.file = file;
         self.changes += 1;
         Ok(())
@@ -144,7 +144,7 @@ impl Session {
 
     pub(super) fn check_allowed(&self, at: Instant, action: &Action) -> Result<(), ConfigError> {
         let open = self.exercise.as_ref();
-        open.map_or(Ok(()), |open| open.file.exercise.check_action(at, action))
+        open.map_or(Ok(()), |open| open.file.exercise.check_allowed(at, action))
     }
 
     /// Refuses to move or remove an action of the teacher.
@@ -214,7 +214,7 @@ impl Session {
             scenario.expect = self.achieved()?.only(goals);
         }
         scenario.validate()?;
-        exercise.validate(&scenario)?;
+        exercise.validate_for(&scenario)?;
         let teachers = scenario.to_toml() + &exercise.to_toml();
         exercise.hand_out();
         let students = scenario.to_toml() + &exercise.to_toml();
@@ -223,7 +223,7 @@ impl Session {
 
     /// All that `[expect]` can say of the end of this run. Unlike a saved test, it has counts of zero.
     fn achieved(&self) -> Result<Expect, ConfigError> {
-        let (world, checker) = saved::run(self.timeline.world().scenario())?;
+        let (world, checker) = saved::run(self.timeline.world().current_scenario())?;
         let mut all = observed_expectations(&world);
         all.broken = saved::failed_checks(&checker);
         let sum = |count: fn(&Client) -> u64| world.clients().iter().map(count).sum::<u64>();

@@ -4,7 +4,7 @@ use super::event_log::Recorded;
 use super::{Session, checks, views};
 use crate::model::{EventView, Frame, LogsView, MessageView, NodeDetail, PageUpdate};
 use crate::{cache, screen};
-use flotilla_sim::Step;
+use flotilla_sim::internal::Step;
 use flotilla_types::{Fingerprint, SmallMap};
 use serde::Serialize;
 
@@ -149,7 +149,7 @@ impl Session {
             changed_messages(&mut self.page.messages, screen::messages(world, causes));
         let end = world
             .recording()
-            .map_or(world.scenario().end, |recording| recording.end());
+            .map_or(world.current_scenario().end, |recording| recording.end());
         let over = self.timeline.cursor() >= end && world.recording().is_none();
         Frame {
             time: self.timeline.cursor().0,

@@ -7,10 +7,8 @@ use crate::model::{ExchangeView, PromptView, RedisCommandInfo};
 use flotilla_cache::{Answer, Found, Seen};
 use flotilla_redis::{COMMANDS, Error, Flag, Run, Value, Version, find, split_line};
 use flotilla_replica::ClientId;
-use flotilla_sim::{
-    Action, Answered, Cause, ClientEvent, ConnectionAction, Node, Operation, OperationResult,
-    Place, SimEvent, SimEventKind, Step,
-};
+use flotilla_sim::internal::{Action, Cause, SimEvent, SimEventKind, Step};
+use flotilla_sim::{Answered, ClientEvent, Node, Operation, OperationResult, Place};
 use std::sync::Arc;
 
 /// Of one client, so many exchanges are shown.
@@ -34,7 +32,6 @@ impl Exchanges {
         if let Cause::Action(action) = &step.cause
             && let Action::Ask { client, operation } = &**action
             && is_command(operation)
-            && ConnectionAction::of(action).is_none()
         {
             self.0.push(Exchange {
                 step: step.number,

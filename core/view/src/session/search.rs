@@ -10,8 +10,9 @@ use crate::explain::explain;
 use crate::explain::search as words;
 use crate::model::SearchResult;
 use crate::recovery;
-use flotilla_raft::Event as RaftEvent;
-use flotilla_sim::{Cause, LossReason, Place, Replay, SimEventKind, Step};
+use flotilla_raft::internal::Event as RaftEvent;
+use flotilla_sim::internal::{Cause, Replay, SimEventKind, Step};
+use flotilla_sim::{LossReason, Place};
 use flotilla_types::{Duration, Instant, NodeId};
 use serde::Deserialize;
 
@@ -92,7 +93,7 @@ fn describe_first(step: &Step, matches: impl Fn(Place, &SimEventKind) -> bool) -
 fn describe_raft(step: &Step, matches: impl Fn(&RaftEvent) -> bool) -> Option<String> {
     describe_first(
         step,
-        |_, what| matches!(what, SimEventKind::Replica(flotilla_replica::Event::Raft(event)) if matches(event)),
+        |_, what| matches!(what, SimEventKind::Replica(flotilla_replica::internal::Event::Raft(event)) if matches(event)),
     )
 }
 
@@ -269,7 +270,7 @@ impl Session {
         let in_progress = |search: &Search| {
             search.outcome.is_none() && search.goal == goal && search.step == step
         };
-        let end = self.timeline.world().scenario().end;
+        let end = self.timeline.world().current_scenario().end;
         let latest = began + MAX_WAIT;
         let until = match goal {
             Goal::Next(_) if began < end => end,

@@ -2,7 +2,8 @@
 
 use super::{Session, views};
 use crate::model::{EventView, StoryRun, StoryStepView, StoryView};
-use flotilla_sim::{Scenario, Story, StoryStep, World, branch_point};
+use flotilla_sim::internal::{Scenario, Story, branch_point};
+use flotilla_sim::{StoryStep, World};
 use flotilla_types::{Duration, Instant};
 use std::sync::Arc;
 
@@ -42,13 +43,16 @@ impl Session {
     /// None if the scenario has no story. It simulates the run up to the last step, apart from the timeline.
     #[must_use]
     pub fn story(&self) -> Option<StoryView> {
-        let (open, scenario) = (self.story.as_ref()?, self.timeline.world().scenario());
+        let (open, scenario) = (
+            self.story.as_ref()?,
+            self.timeline.world().current_scenario(),
+        );
         let (run, what_if) = (open.run(scenario), open.file.what_if.as_ref());
         let steps = match what_if {
             Some(it) if run == StoryRun::WhatIf => core::slice::from_ref(&it.step),
             _ => &open.file.steps,
         };
-        let mut world = World::new(Arc::clone(scenario));
+        let mut world = World::of(Arc::clone(scenario));
         let mut time = Some(Instant::ZERO);
         let steps = steps.iter().map(|step| {
             let found = time.and_then(|before| moment(&mut world, step, before));
@@ -89,7 +93,7 @@ impl Session {
                 ..open
             });
         }
-        let shown = self.timeline.world().scenario();
+        let shown = self.timeline.world().current_scenario();
         if **shown != scenario {
             let at = branch_point(shown, &scenario).unwrap_or(Instant::ZERO);
             let branch = self.timeline.branch_with(scenario);
@@ -99,7 +103,7 @@ impl Session {
     }
 
     pub(super) fn story_toml(&self) -> String {
-        let shown = self.timeline.world().scenario();
+        let shown = self.timeline.world().current_scenario();
         let open = self.story.as_ref();
         open.map(|it| it.file.to_toml(shown)).unwrap_or_default()
     }
@@ -118,8 +122,8 @@ fn moment(
     };
     let matches =
         |it: &EventView| it.kind == *kind && step.on.as_ref().is_none_or(|on| *on == it.place);
-    while world.steps() < MAX_STEPS && world.next_time()? <= world.scenario().end {
-        let next = world.step()?;
+    while world.steps() < MAX_STEPS && world.next_time()? <= world.current_scenario().end {
+        let next = world.take_step()?;
         if next.time >= from
             && let Some(event) = views(&next).find(matches)
         {

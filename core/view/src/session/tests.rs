@@ -3,7 +3,7 @@ use std::collections::BTreeMap;
 use super::{Look, Session};
 use crate::explain::{explain, weight};
 use crate::{MarkerKind, SettingChange, Weight, screen};
-use flotilla_sim::Action;
+use flotilla_sim::internal::Action;
 use flotilla_types::{Duration, Instant, NodeId};
 
 const SCENARIO: &str = "flotilla = 1\nname = \"x\"\nseed = 3\nend = \"9s\"\nnodes = 3\n\
@@ -89,7 +89,9 @@ fn frames_put_together_are_all_messages_in_flight() {
     let late = session.timeline.world().network().in_flight().next();
     let message = late.expect("a message is in flight").id;
     let by = Duration(1_000);
-    session.act(Action::Delay { message, by }).expect("late");
+    session
+        .carry_out(Action::Delay { message, by })
+        .expect("late");
     update(&mut session);
     for time in [20_000, 4_000_000, 900_000, 1_200_000] {
         session.seek(Instant(time), u64::MAX);
@@ -127,7 +129,7 @@ fn details_put_together_are_all_servers() {
         node: NodeId(3),
         image: "copy".into(),
     };
-    session.act(copy).expect("a copy");
+    session.carry_out(copy).expect("a copy");
     update(&mut session);
     for time in [20_000, 4_000_000, 900_000, 1_200_000] {
         session.seek(Instant(time), u64::MAX);
@@ -159,7 +161,7 @@ fn servers_take_turns_when_one_is_sent_at_a_time() {
 fn a_failed_check_is_marked_once() {
     let text = include_str!("../../../../tests/scenarios/log-lost-believed.toml");
     let mut session = Session::parse(text).expect("a scenario");
-    let end = session.timeline.world().scenario().end;
+    let end = session.timeline.world().current_scenario().end;
     for _ in 0..2 {
         session.seek(Instant(0), 0);
         while !session.run_until(end, 100) {}
@@ -272,7 +274,7 @@ fn the_file_and_the_logs_are_sent_only_after_a_change() {
         assert_eq!(session.changed_logs().is_some(), is_new, "{ms}");
     }
     session
-        .act(flotilla_sim::Action::Heal {})
+        .carry_out(flotilla_sim::internal::Action::Heal {})
         .expect("possible");
     session.remove_action(1).expect("an action");
     session.reseed(5).expect("a seed");

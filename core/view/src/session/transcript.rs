@@ -14,12 +14,11 @@ use crate::model::{Awaited, OpenCommand, PromptState, TranscriptLine};
 use bytes::Bytes;
 use flotilla_client::ConnectionState;
 use flotilla_redis::{COMMANDS, Run, ServerCommand, blocking, split_line};
-use flotilla_replica::{ClientId, Event as ReplicaEvent};
-use flotilla_sim::{
-    Cause, ClientEvent, ClosedBy, ConnectionAction, Node, Operation, Place, SimEvent, SimEventKind,
-    Step, Traffic, World,
-};
-use flotilla_types::{Duration, Index, Instant, NodeId, sort_by_key};
+use flotilla_replica::ClientId;
+use flotilla_replica::internal::Event as ReplicaEvent;
+use flotilla_sim::internal::{Action, Cause, SimEvent, SimEventKind, Step};
+use flotilla_sim::{ClientEvent, ClosedBy, Node, Operation, Place, Traffic, World};
+use flotilla_types::{Duration, Index, Instant, NodeId};
 use std::collections::BTreeMap;
 
 /// The number of a prompt's connection among those of its client.
@@ -92,16 +91,16 @@ impl Transcripts {
         let mut inputs = Vec::new().into_iter();
         let mut sender = None;
         if let Cause::Action(action) = &step.cause
-            && let Some(ConnectionAction::Send {
+            && let Action::Send {
                 client,
                 lines,
                 connection: PROMPT,
                 ..
-            }) = ConnectionAction::of(action)
+            } = &**action
         {
-            (sender, inputs) = (Some(client), lines.into_iter());
+            (sender, inputs) = (Some(*client), lines.clone().into_iter());
         }
-        for event in world.connection_events() {
+        for event in step.traffic() {
             if event.connection == PROMPT {
                 let transcript = self.0.entry(event.client).or_default();
                 transcript.add((world, step), event.client, &event.traffic, &mut inputs);
@@ -434,7 +433,7 @@ impl Session {
         let own = self.log.transcripts.until(id, step);
         let newest = &own[own.len().saturating_sub(SHOWN)..];
         lines.extend(newest.iter().map(|line| line.view(id, step)));
-        sort_by_key(&mut lines, |line| line.step);
+        lines.sort_by_key(|line| line.step);
         lines
     }
 

@@ -9,8 +9,8 @@ use crate::explain::cache::{command_text, told};
 use crate::explain::requests::short;
 use crate::key::{Key, requests};
 use crate::model::{EventSubject, StageClient, StageEntry};
-use flotilla_cache::eviction::Parameters;
-use flotilla_cache::{Answer, Command, Operation, StampedCommand};
+use flotilla_cache::internal::{LogCommand, StampedCommand};
+use flotilla_cache::{Answer, Operation};
 use flotilla_raft::{Entry, Payload};
 use flotilla_sim::{Client, Operation as Request, OperationResult, World};
 use flotilla_types::NodeId;
@@ -19,7 +19,7 @@ pub(crate) use recent::Recent;
 const SHOWN_KEYS: usize = 3;
 
 /// None for the entries of Raft itself.
-pub(crate) fn command_of(entry: &Entry) -> Option<Command> {
+pub(crate) fn command_of(entry: &Entry) -> Option<LogCommand> {
     let Payload::Command(bytes) = &entry.payload else {
         return None;
     };
@@ -27,14 +27,15 @@ pub(crate) fn command_of(entry: &Entry) -> Option<Command> {
 }
 
 /// Short enough for a cell.
-fn label(command: &Command) -> String {
+fn label(command: &LogCommand) -> String {
     match command {
-        Command::OpenSession => "open a session".into(),
-        Command::Advance => "time passes".into(),
-        _ if Parameters::of(command).is_some() => "parameters".into(),
-        Command::Found(_) | Command::Restarted(_) => "settings".into(),
+        LogCommand::OpenSession => "open a session".into(),
+        LogCommand::Advance => "time passes".into(),
+        LogCommand::Compare => "compare contents".into(),
+        LogCommand::SetParameters(_) => "parameters".into(),
+        LogCommand::Found(_) | LogCommand::Restarted(_) => "settings".into(),
         many if requests(many).len() > 1 => format!("{} commands", requests(many).len()),
-        Command::Apply(apply) => request_label(&apply.operation),
+        LogCommand::Apply(apply) => request_label(&apply.operation),
         other => command_text(other),
     }
 }

@@ -4,11 +4,12 @@ use super::SHOWN_KEYS;
 use crate::key::{Key, requests};
 use crate::model::StageCommit;
 use flotilla_cache::{Answer, Cache, Execution, Operation, RemovalReason};
-use flotilla_raft::{CommitReason, Entry, Event as RaftEvent};
-use flotilla_replica::{ClientId, Event, Replica};
-use flotilla_sim::{
-    Answered, ClientEvent, Operation as Request, OperationResult, Place, SimEventKind, Step, World,
-};
+use flotilla_raft::internal::Event as RaftEvent;
+use flotilla_raft::{CommitReason, Entry};
+use flotilla_replica::internal::Event;
+use flotilla_replica::{ClientId, Replica};
+use flotilla_sim::internal::{SimEventKind, Step};
+use flotilla_sim::{Answered, ClientEvent, Operation as Request, OperationResult, Place, World};
 use flotilla_types::{Index, Instant, LogTime, NodeId, Position, SmallMap};
 use std::collections::VecDeque;
 

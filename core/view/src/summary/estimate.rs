@@ -8,7 +8,8 @@ use crate::journal::commands::Command;
 use crate::model::{EstimatePlan, Waits};
 use bytes::Bytes;
 use flotilla_redis::{Family, Run, join_line};
-use flotilla_sim::{Action, Latency, Rerun, Scenario, World};
+use flotilla_sim::internal::{Action, Scenario};
+use flotilla_sim::{Latency, Rerun, World};
 use flotilla_types::{Duration, Instant, NodeId};
 
 /// What is played before an incident, and after its longest wait.
@@ -157,7 +158,7 @@ impl Summary {
 
     /// The recorded settings, with disks like the recorded ones.
     pub fn recorded_scenario(&self, world: &World) -> Option<Scenario> {
-        let (mut scenario, sync) = (world.recording()?.scenario(), self.faults.usual_sync().0);
+        let (mut scenario, sync) = (world.recording()?.to_scenario(), self.faults.usual_sync().0);
         scenario.disk.sync_latency =
             Latency::Uniform(Duration(sync * 9 / 10), Duration(sync * 11 / 10));
         scenario.server.level = scenario.server.level.max(flotilla_types::Level::TWO);
@@ -195,7 +196,7 @@ impl Summary {
             .faults
             .leader_at(part.from)
             .filter(|it| (1..=scenario.nodes).contains(&it.0));
-        let result = rerun.run(scenario, leader.unwrap_or(NodeId(1)))?;
+        let result = rerun.simulate(scenario, leader.unwrap_or(NodeId(1)))?;
         Some(self.waits_of(&result.waits, result.elections))
     }
 
@@ -267,7 +268,7 @@ impl Summary {
                     | Kind::Waits => continue,
                 };
                 for (time, action) in [fault.from].into_iter().chain(until).zip(actions) {
-                    rerun.add_fault(Instant(time.0.saturating_sub(part.from.0)), action);
+                    rerun.add_action(Instant(time.0.saturating_sub(part.from.0)), action);
                 }
             }
         }

@@ -2,9 +2,12 @@
 //! their effects.
 
 use flotilla_cache::RemovalReason;
-use flotilla_raft::{CampaignReason, Event as RaftEvent, FollowReason};
-use flotilla_replica::{DiskQueue, Event};
-use flotilla_sim::{Address, Node, Place, SimEventKind, Step, World};
+use flotilla_raft::internal::Event as RaftEvent;
+use flotilla_raft::{CampaignReason, FollowReason};
+use flotilla_replica::DiskQueue;
+use flotilla_replica::internal::Event;
+use flotilla_sim::internal::{SimEventKind, Step};
+use flotilla_sim::{Address, Node, Place, World};
 use flotilla_types::{Duration, Index, Instant, NodeId, Term};
 
 /// A real server whose timer is so late has not run.

@@ -15,7 +15,8 @@ use crate::journal::Reader;
 use crate::journal::commands::Commands;
 use faults::Faults;
 use flotilla_replica::recording::Note;
-use flotilla_sim::{SimEventKind, Step, World};
+use flotilla_sim::World;
+use flotilla_sim::internal::{SimEventKind, Step};
 use flotilla_types::{Duration, Instant};
 use incidents::Incident;
 
@@ -67,7 +68,7 @@ impl Summary {
             .any(|it| matches!(it.kind, SimEventKind::ReplayDiffers { .. }));
         self.reader
             .read(world, step, |record| self.commands.on_record(world, record));
-        self.commands.on_step(world, step);
+        self.commands.on_step(step);
         self.faults.observe(world, step);
         self.commands.settle(world, self.overtaken());
         if step

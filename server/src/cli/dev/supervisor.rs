@@ -3,7 +3,7 @@
 use super::{DevError, stopped};
 use crate::cli::live::{Act, Happenings};
 use crate::cli::settings::{names, variable};
-use flotilla_replica::recording::Record;
+use flotilla_replica::internal::recording::Record;
 use std::io::{self, Write as _};
 use std::path::PathBuf;
 use std::process::Stdio;

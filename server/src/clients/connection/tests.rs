@@ -8,7 +8,9 @@ use crate::clients::session::Session;
 use crate::host::{Event, Events, FromSocket, ToSocket, inbox};
 use bytes::Buf;
 use flotilla_client::{ConnectionId, Connections, ConnectionsConfig};
-use flotilla_replica::{Config, Effects, Member, Replica};
+use flotilla_replica::internal::Effects;
+use flotilla_replica::internal::Setup;
+use flotilla_replica::{Config, Member, Replica};
 use flotilla_types::{CalendarTime, ClusterId, Incarnation, Instant, NodeId, Rng};
 
 const ID: ConnectionId = ConnectionId(1);
@@ -42,7 +44,13 @@ impl Client {
             connection: Connection::new(ID, address, &registry),
             events,
             connections: Connections::new(&connections, Rng::new(1)),
-            replica: Replica::start(config.into(), member, 1, &disk, start).expect("it starts"),
+            replica: Replica::start_from(
+                Setup::new(config.into(), member, 1),
+                &disk,
+                start.0,
+                start.1,
+            )
+            .expect("it starts"),
             _folder: folder,
         }
     }

@@ -3,7 +3,7 @@
 //! | name | content |
 //! |---|---|
 //! | `00000017.steps` | frames: a [`Head`], and each `Step`. A kill may leave the last one unfinished |
-//! | `00000017.begin` | one frame: a [`Begin`](flotilla_replica::recording::Begin), whose files have only names and lengths. It may be missing, or damaged by a power failure |
+//! | `00000017.begin` | one frame: a [`Begin`](flotilla_replica::internal::recording::Begin), whose files have only names and lengths. It may be missing, or damaged by a power failure |
 //! | `00000017.file.NAME` | each of those files |
 
 use crate::cli::files::Unfinished;

@@ -4,7 +4,8 @@ use super::merge::Merger;
 use super::parts::{FORMAT, Folder, Head, name, split};
 use anyhow::{Context, Result, ensure};
 use bytes::Bytes;
-use flotilla_replica::recording::{Begin, File, Record, RecordingError, Step, decode, frame_at};
+use flotilla_replica::internal::recording::{Begin, Record, Step};
+use flotilla_replica::recording::{File, RecordingError, decode, frame_at};
 use flotilla_types::{CalendarTime, Instant, NodeId};
 use std::collections::BTreeMap;
 
@@ -161,7 +162,7 @@ impl Reader {
             while let Ok((frame, next)) = frame_at(&bytes, offset) {
                 let step: Step = decode(frame)
                     .context("a step can't be read: use the release that recorded it")?;
-                self.push(merger, step.at, &Record::Step(step));
+                self.push(merger, step.at, &Record::of_stored_step(step));
                 offset = next;
             }
             self.next.1 += offset as u64;

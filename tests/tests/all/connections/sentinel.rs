@@ -1,7 +1,8 @@
 //! What clients of Sentinel see when the leader changes, and when their server is cut off.
 
 use super::{ClosedBy, Config, Scenario, application, run, send};
-use flotilla_core::check::failure_search::{CheckedRun, Verdict};
+use flotilla_core::check::failure_search::CheckedRun;
+use flotilla_core::check::internal::failure_search::Verdict;
 use flotilla_core::sim::RunMode;
 
 const ASK: &str = "SENTINEL GET-MASTER-ADDR-BY-NAME flotilla";
@@ -117,6 +118,6 @@ fn clients_of_sentinel_pass_the_checks_of_random_runs() {
 );
     let mut scenario = Scenario::parse(&text).expect("a scenario");
     scenario.server = Config::for_servers();
-    let verdict = CheckedRun::replay_in_mode(scenario, Some(RunMode::Shipped)).finish();
+    let verdict = CheckedRun::of_scenario(scenario, Some(RunMode::Shipped)).run_to_end();
     assert_eq!(verdict, Verdict::Passed);
 }

@@ -1,9 +1,10 @@
 //! A few servers, their disks and the messages between them, all driven by the script.
 
 use bytes::Bytes;
+use flotilla_core::raft::internal::{Event, Output};
 use flotilla_core::raft::{
-    Config, Entry, Event, Membership, Message, Output, Payload, Persist, Raft, ReadId, ReadOutcome,
-    Restored, Snapshot,
+    Config, Entry, Membership, Message, Payload, Persist, Raft, ReadId, ReadOutcome, Restored,
+    Snapshot,
 };
 use flotilla_core::types::{Address, Incarnation, Index, Instant, NodeId, Position, Rope, Term};
 use std::collections::{BTreeMap, BTreeSet};
@@ -208,7 +209,7 @@ impl Cluster {
         self.lines.push(Line::Stored(id, covers));
         let now = self.now;
         self.machine(id).durable.files.push(snapshot.clone());
-        self.server(id).on_snapshot_stored(now, snapshot, out);
+        self.server(id).handle_snapshot_stored(now, snapshot, out);
     }
 
     /// Finds the snapshot with these bytes where it was taken, because its membership is not in the
@@ -242,7 +243,7 @@ impl Cluster {
         machine.durable_records += count as u64;
         let durable_records = machine.durable_records;
         if count > 0 {
-            self.server(id).on_durable(now, durable_records, out);
+            self.server(id).handle_durable(now, durable_records, out);
         }
     }
 
@@ -284,7 +285,9 @@ impl Cluster {
         let data = Bytes::from(format!("{}|{state}", numbers(&membership.voters)));
         let snapshot = Snapshot::new(covers, membership, data);
         self.machine(id).durable.files.push(snapshot.clone());
-        self.with(id, |server, _, out| server.on_snapshot_taken(snapshot, out));
+        self.with(id, |server, _, out| {
+            server.handle_snapshot_taken(snapshot, out)
+        });
     }
 
     /// Cuts all links between these servers and the others.
@@ -328,7 +331,7 @@ impl Cluster {
             return false;
         }
         self.with(to, |server, now, out| {
-            server.on_message(now, from, message, out)
+            server.handle_message(now, from, message, out)
         });
         true
     }

@@ -204,7 +204,7 @@ fn time(cluster: &mut Cluster, verb: &str, args: &mut Args) -> Outcome {
                 .deadline()
                 .ok_or("it waits for nothing")?;
             cluster.now = cluster.now.max(due);
-            cluster.with(id, |server, now, out| server.on_deadline(now, out));
+            cluster.with(id, |server, now, out| server.handle_deadline(now, out));
         }
         "tick" => {
             let span: Duration = args.word()?.parse()?;
@@ -248,7 +248,7 @@ fn wake_next(cluster: &mut Cluster, until: Instant) -> bool {
     let due = next_deadline(cluster).filter(|(due, _)| *due <= until);
     cluster.now = due.map_or(until, |(due, _)| cluster.now.max(due));
     if let Some((_, id)) = due {
-        cluster.with(id, |server, now, out| server.on_deadline(now, out));
+        cluster.with(id, |server, now, out| server.handle_deadline(now, out));
     }
     due.is_some()
 }
@@ -266,7 +266,9 @@ fn ask(cluster: &mut Cluster, verb: &str, args: &mut Args) -> Outcome {
     match verb {
         "propose" => {
             let commands: Vec<Bytes> = args.words.drain(..).map(Bytes::from).collect();
-            let taken = cluster.with(id, |server, now, out| server.propose(now, &commands, out));
+            let taken = cluster.with(id, |server, now, out| {
+                server.propose_commands(now, &commands, out)
+            });
             return Ok(match taken {
                 Ok(_) => String::new(),
                 Err(ProposeRefusal::NotLeader) => format!("{id} does not lead\n"),
@@ -285,7 +287,9 @@ fn ask(cluster: &mut Cluster, verb: &str, args: &mut Args) -> Outcome {
                 ReadVia::Quorum
             };
             let read = cluster.next_read(id);
-            cluster.with(id, |server, now, out| server.read(now, read, via, out));
+            cluster.with(id, |server, now, out| {
+                server.begin_read(now, read, via, out)
+            });
         }
         "snapshot" => cluster.snapshot(id),
         "transfer" => {
@@ -294,14 +298,14 @@ fn ask(cluster: &mut Cluster, verb: &str, args: &mut Args) -> Outcome {
             } else {
                 Some(args.node()?)
             };
-            let begun = cluster.with(id, |s, now, out| s.transfer_leadership(now, to, out));
+            let begun = cluster.with(id, |s, now, out| s.begin_transfer(now, to, out));
             return Ok(refusal(id, begun.err()));
         }
         _ => {
             let list = |text: Option<String>| nodes(&text.unwrap_or_default());
             let (voters, learners) = (list(args.take("voters"))?, list(args.take("learners"))?);
             let change = MembershipChange { voters, learners };
-            let begun = cluster.with(id, |s, now, out| s.change_membership(now, change, out));
+            let begun = cluster.with(id, |s, now, out| s.begin_change(now, change, out));
             return Ok(refusal(id, begun.err()));
         }
     }

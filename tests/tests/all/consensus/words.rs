@@ -6,16 +6,17 @@ use flotilla_core::raft::{
     ReadOutcome, ReadVia, Role, SnapshotOutcome,
 };
 use flotilla_core::replica;
-use flotilla_core::sim::{Place, SimEvent, SimEventKind};
+use flotilla_core::sim::Place;
+use flotilla_core::sim::internal::{SimEvent, SimEventKind};
 use flotilla_core::types::NodeId;
 use flotilla_core::view::record;
 
 pub fn line(line: &Line) -> String {
     match line {
         Line::Event(node, event) => {
-            let what = SimEventKind::Replica(replica::Event::Raft(event.clone()));
+            let what = SimEventKind::Replica(replica::internal::Event::Raft(event.clone()));
             let place = Place::Node(*node);
-            record::event(&SimEvent { place, kind: what })
+            record::line(&SimEvent { place, kind: what })
         }
         Line::Applied(node, index, text) => format!("{node} applies {text} at index {index}"),
         Line::Stored(node, covers) => format!("{node} has stored the snapshot of {covers}"),

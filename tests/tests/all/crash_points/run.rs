@@ -3,9 +3,10 @@
 use super::memory::{Memory, records};
 use flotilla_core::cache::Command;
 use flotilla_core::raft::Role;
+use flotilla_core::replica::internal::{Effects, Input, Setup};
 use flotilla_core::replica::{
-    ClientId, Config, DiskQueue, Effects, Envelope, Input, Member, OperatorCommand, Replica,
-    Request, RequestBody, Write,
+    ClientId, Config, DiskQueue, Envelope, Member, OperatorCommand, Replica, Request, RequestBody,
+    Write,
 };
 use flotilla_core::sim::SimDisk;
 use flotilla_core::storage::{DiskOp, Record};
@@ -155,9 +156,14 @@ impl Cluster {
                 snapshots_in_files: false,
             };
             let (disk, mut effects) = (SimDisk::default(), Effects::default());
-            let start = (Instant::ZERO, &mut effects);
             let (config, seed) = (Arc::clone(&config), u64::from(node.0));
-            let replica = Replica::start(config, member, seed, &disk, start).expect("it is empty");
+            let replica = Replica::start_from(
+                Setup::new(config, member, seed),
+                &disk,
+                Instant::ZERO,
+                &mut effects,
+            )
+            .expect("it is empty");
             cluster.servers.push(Server {
                 replica,
                 disk,
@@ -274,7 +280,9 @@ impl Cluster {
 
     fn feed(&mut self, id: NodeId, input: Input) {
         let (now, mut effects) = (self.now, Effects::default());
-        self.server(id).replica.step(now, input, &mut effects);
+        self.server(id)
+            .replica
+            .take_step(now, [input], &mut effects);
         self.take(id, effects);
     }
 

@@ -3,7 +3,8 @@
 use super::cluster::{Cluster, State};
 use super::server::{Durable, Server, StepOutput};
 use flotilla_core::raft::{self, CampaignReason, Log, Payload, Role, quorum::majority};
-use flotilla_core::replica::{Event, Outcome};
+use flotilla_core::replica::Outcome;
+use flotilla_core::replica::internal::Event;
 use flotilla_core::types::{Index, NodeId, Term};
 use std::sync::Arc;
 
@@ -272,7 +273,7 @@ pub fn check(state: &mut State, node: NodeId, before: &Server, output: &StepOutp
 
 fn elected(state: &mut State, node: NodeId, output: &StepOutput) {
     for event in &output.events {
-        let Event::Raft(raft::Event::BecameLeader { term, .. }) = event else {
+        let Event::Raft(raft::internal::Event::BecameLeader { term, .. }) = event else {
             continue;
         };
         let other = |(led, who): &(Term, NodeId)| led == term && *who != node;
@@ -412,24 +413,24 @@ fn mark(event: &Event) -> Option<CoverageMark> {
         return None;
     };
     match event {
-        raft::Event::BecameLeader { .. } => Some(CoverageMark::LeaderElected),
-        raft::Event::BecameCandidate {
+        raft::internal::Event::BecameLeader { .. } => Some(CoverageMark::LeaderElected),
+        raft::internal::Event::BecameCandidate {
             why: CampaignReason::AskedByLeader { .. },
             ..
         } => Some(CoverageMark::HandedOver),
-        raft::Event::LogTruncated { .. } => Some(CoverageMark::TailTruncated),
-        raft::Event::CommitWithheld { .. } => Some(CoverageMark::OldTermWithheld),
-        raft::Event::SnapshotInstalled { log, .. } => Some(match log {
+        raft::internal::Event::LogTruncated { .. } => Some(CoverageMark::TailTruncated),
+        raft::internal::Event::CommitWithheld { .. } => Some(CoverageMark::OldTermWithheld),
+        raft::internal::Event::SnapshotInstalled { log, .. } => Some(match log {
             raft::InstalledLog::SuffixKept { .. } => CoverageMark::SnapshotInstalled,
             raft::InstalledLog::Replaced { .. } => CoverageMark::LogReplaced,
         }),
-        raft::Event::LeaseRead { .. } => Some(CoverageMark::LeaseReadServed),
-        raft::Event::LeaseReadRefused { .. } => Some(CoverageMark::LeaseRefused),
-        raft::Event::ReadsConfirmed { .. } => Some(CoverageMark::QuorumReadServed),
-        raft::Event::LearnerCaughtUp { .. } => Some(CoverageMark::LearnerPromoted),
-        raft::Event::VoteRestored { .. } => Some(CoverageMark::VoteRestored),
-        raft::Event::TooManyVotesOnHold { .. } => Some(CoverageMark::TooManyVotesOnHold),
-        raft::Event::MembershipCommitted { .. } => Some(CoverageMark::ChangeCommitted),
+        raft::internal::Event::LeaseRead { .. } => Some(CoverageMark::LeaseReadServed),
+        raft::internal::Event::LeaseReadRefused { .. } => Some(CoverageMark::LeaseRefused),
+        raft::internal::Event::ReadsConfirmed { .. } => Some(CoverageMark::QuorumReadServed),
+        raft::internal::Event::LearnerCaughtUp { .. } => Some(CoverageMark::LearnerPromoted),
+        raft::internal::Event::VoteRestored { .. } => Some(CoverageMark::VoteRestored),
+        raft::internal::Event::TooManyVotesOnHold { .. } => Some(CoverageMark::TooManyVotesOnHold),
+        raft::internal::Event::MembershipCommitted { .. } => Some(CoverageMark::ChangeCommitted),
         _ => None,
     }
 }

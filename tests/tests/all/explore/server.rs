@@ -3,8 +3,9 @@
 use super::disk::MemoryDisk;
 use super::rules::{Rule, Rules};
 use flotilla_core::raft::{AppendOutcome, Message};
+use flotilla_core::replica::internal::{Effects, Event, Input, Setup};
 use flotilla_core::replica::{
-    Config, DiskQueue, Effects, Envelope, Event, Input, Member, Outcome, Replica, Response, Write,
+    Config, DiskQueue, Envelope, Member, Outcome, Replica, Response, Write,
 };
 use flotilla_core::storage::{self, HardState, Identity, LogEntry};
 use flotilla_core::types::{ClusterId, Incarnation, Index, Instant, Mutants, NodeId, Position};
@@ -97,9 +98,13 @@ impl Server {
             snapshots_in_files: false,
         };
         let mut effects = Effects::default();
-        let start = (clock, &mut effects);
-        let replica = Replica::start(Arc::clone(config), member, u64::from(node.0), &disk, start)
-            .expect("a crash alone leaves nothing that a start refuses");
+        let replica = Replica::start_from(
+            Setup::new(Arc::clone(config), member, u64::from(node.0)),
+            &disk,
+            clock,
+            &mut effects,
+        )
+        .expect("a crash alone leaves nothing that a start refuses");
         let mut server = Server {
             replica,
             clock,
@@ -134,7 +139,7 @@ impl Server {
 
     pub fn step(&mut self, input: Input, disks: Disks, output: &mut StepOutput) {
         let mut effects = Effects::default();
-        self.replica.step(self.clock, input, &mut effects);
+        self.replica.take_step(self.clock, [input], &mut effects);
         self.take(effects, output);
         self.finish_writes(disks, output);
     }
@@ -146,7 +151,7 @@ impl Server {
         if let Some(done) = self.writes.iter().position(|p| p.write.id.queue == lane) {
             let id = self.writes.remove(done).write.id;
             self.replica
-                .step(self.clock, Input::Durable(id), &mut effects);
+                .take_step(self.clock, [Input::Durable(id)], &mut effects);
         }
         self.take(effects, output);
     }

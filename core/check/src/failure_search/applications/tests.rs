@@ -117,7 +117,7 @@ fn random_runs_complete_operations_for_every_check() {
     let mut missing = Vec::from(PREFIXES.map(|(_, topic)| topic));
     for seed in 0..20 {
         let mut run = CheckedRun::in_mode(RunMode::ShippedCalm, seed, Mutants::default());
-        assert_eq!(run.run(2_000), None);
+        assert_eq!(run.take_steps(2_000), None);
         let history = &run
             .applications
             .as_ref()

@@ -42,22 +42,22 @@ pub(super) fn request() -> impl Strategy<Value = Action> {
     let policies = proptest::sample::select(PolicyKind::ALL.to_vec());
     prop_oneof![
         (client(), names(), names(), ttl())
-            .prop_map(|(client, key, value, ttl)| Operation::Put {  key, value, ttl }.of(client)),
-        (client(), names(), ttl()).prop_map(|(client, key, ttl)| Operation::Touch {  key, ttl }.of(client)),
+            .prop_map(|(client, key, value, ttl)| Operation::Put {  key, value, ttl }.asked_by(client)),
+        (client(), names(), ttl()).prop_map(|(client, key, ttl)| Operation::Touch {  key, ttl }.asked_by(client)),
         (client(), names(), of(1u64..1 << 53), names(), ttl())
             .prop_map(|(client, key, expected, value, ttl)| {
-                Operation::CompareAndSwap {  key, expected, value, ttl }.of(client)
+                Operation::CompareAndSwap {  key, expected, value, ttl }.asked_by(client)
             }),
         (client(), names(), any::<i64>())
-            .prop_map(|(client, key, add)| Operation::Increment {  key, add }.of(client)),
+            .prop_map(|(client, key, add)| Operation::Increment {  key, add }.asked_by(client)),
         (client(), list(), of(node()), path())
-            .prop_map(|(client, of, node, path)| Operation::GetMany {  of, node, path }.of(client)),
+            .prop_map(|(client, of, node, path)| Operation::GetMany {  of, node, path }.asked_by(client)),
         (client(), names(), of(names()), 1u32..1_000, of(node()), path())
             .prop_map(|(client, prefix, after, limit, node, path)| {
-                Operation::List {  prefix, after, limit, node, path }.of(client)
+                Operation::List {  prefix, after, limit, node, path }.asked_by(client)
             }),
         (client(), proptest::collection::vec(step(), 1..4))
-            .prop_map(|(client, operations)| Operation::Batch {  operations }.of(client)),
+            .prop_map(|(client, operations)| Operation::Batch {  operations }.asked_by(client)),
         (policies, of(1u64..1 << 40)).prop_map(|(policy, capacity_bytes)| {
             let policy = Some(policy);
             Action::ConfigureCache { policy, capacity_bytes }

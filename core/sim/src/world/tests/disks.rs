@@ -1,10 +1,10 @@
 //! Full and shortened disks.
 
 use super::{at, run, world};
-use crate::{
-    Action, Capacity, Failure, Operation, Scenario, SimEventKind, Status, TimedAction, World,
-};
-use flotilla_replica::{AlertKind, ClientId, StopError};
+use crate::internal::{Action, Scenario, SimEventKind, TimedAction};
+use crate::{Capacity, Failure, Operation, Status, World};
+use flotilla_replica::internal::AlertKind;
+use flotilla_replica::{ClientId, StopError};
 use flotilla_storage::{Disk, DiskError, FileInfo, is_snapshot_file};
 use flotilla_types::{Duration, NodeId};
 
@@ -20,7 +20,7 @@ fn small(change: impl FnOnce(&mut Scenario)) -> World {
             value,
             ttl: None,
         }
-        .of(client);
+        .asked_by(client);
         at(1_000 + n, put)
     };
     world(|scenario| {

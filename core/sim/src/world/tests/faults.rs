@@ -1,9 +1,8 @@
 //! Crashes, killed processes, and failing disks.
 
 use super::{at, run, world};
-use crate::{
-    Action, ActionRefusal, Failure, Keep, Latency, Scenario, SimEventKind, Status, Step, World,
-};
+use crate::internal::{Action, ActionRefusal, Scenario, SimEventKind, Step};
+use crate::{Failure, Keep, Latency, Status, World};
 use flotilla_storage::{Disk, DiskError};
 use flotilla_types::{Duration, Instant, NodeId};
 

@@ -1,10 +1,8 @@
 //! Paused and slow servers, messages that are delivered now, and timers that are set by hand.
 
 use super::{at, run, world};
-use crate::{
-    Action, ActionRefusal, Address, Cause, ClientEvent, LossReason, MessageId, Operation, Place,
-    Scenario, SimEventKind, Step, World,
-};
+use crate::internal::{Action, ActionRefusal, Cause, Scenario, SimEventKind, Step};
+use crate::{Address, ClientEvent, LossReason, MessageId, Operation, Place, World};
 use flotilla_raft::Role;
 use flotilla_replica::ClientId;
 use flotilla_types::{Duration, Instant, NodeId};
@@ -105,10 +103,13 @@ fn a_resumed_follower_handles_messages_before_its_timers() {
     let mut world = doing([(1_000, pause(follower)), (1_900, resume(follower))]);
     let steps = run(&mut world, Duration::secs(4));
     assert_eq!(world.elections(), 1);
-    let of_raft = |kind: &SimEventKind, wanted: fn(&flotilla_raft::Event) -> bool| matches!(kind, SimEventKind::Replica(flotilla_replica::Event::Raft(event)) if wanted(event));
+    let of_raft = |kind: &SimEventKind, wanted: fn(&flotilla_raft::internal::Event) -> bool| matches!(kind, SimEventKind::Replica(flotilla_replica::internal::Event::Raft(event)) if wanted(event));
     let stood = at_node(&steps, follower).filter(|(time, kind)| {
         let asks = of_raft(kind, |event| {
-            matches!(event, flotilla_raft::Event::BecamePreCandidate { .. })
+            matches!(
+                event,
+                flotilla_raft::internal::Event::BecamePreCandidate { .. }
+            )
         });
         *time > Instant(1_000_000) && asks
     });
@@ -223,7 +224,7 @@ fn a_full_input_queue_drops_messages() {
     let follower = NodeId(2);
     let mut lost = 0;
     for _ in 0..400_000 {
-        let Some(step) = world.step() else { break };
+        let Some(step) = world.take_step() else { break };
         lost += step
             .events
             .iter()
@@ -255,7 +256,7 @@ fn flying(change: impl Fn(&mut Scenario)) -> (World, MessageId, Instant) {
     run(&mut world, Duration::secs(1));
     let mut sent = None;
     while sent.is_none() {
-        world.step();
+        world.take_step();
         let between = |to: Address| matches!(to, Address::Node(_));
         let flying = world.network().in_flight();
         let mut flying = flying.filter(|it| between(it.from) && between(it.to));
@@ -272,7 +273,7 @@ fn a_message_delivered_now_arrives_in_the_next_step() {
     let now = world.now();
     let action = Action::Deliver { message };
     world.add_action(at(0, action.clone()));
-    let step = world.step().expect("the action");
+    let step = world.take_step().expect("the action");
     assert_eq!(step.cause, Cause::Action(Box::new(action)));
     let instead_of = would;
     let delivered_now = SimEventKind::MessageDeliveredNow {
@@ -280,7 +281,7 @@ fn a_message_delivered_now_arrives_in_the_next_step() {
         instead_of,
     };
     assert_eq!(step.events[0].kind, delivered_now);
-    let step = world.step().expect("the arrival");
+    let step = world.take_step().expect("the arrival");
     assert_eq!(step.cause, Cause::Arrival(message));
     assert_eq!(step.time, now + Duration::micros(2));
     assert!(matches!(
@@ -288,7 +289,7 @@ fn a_message_delivered_now_arrives_in_the_next_step() {
         SimEventKind::Delivered { .. }
     ));
     world.add_action(at(0, Action::Deliver { message }));
-    let step = world.step().expect("the action");
+    let step = world.take_step().expect("the action");
     assert_eq!(refusals(&[step]), [ActionRefusal::NotInFlight { message }]);
 }
 
@@ -340,7 +341,7 @@ fn timers_are_aligned_or_spread_evenly() {
     assert!(within(&aligned, 0), "{aligned:?}");
     assert!(aligned[0] + Duration(1) >= *before.iter().max().expect("four of them"));
     let world = five(Some(Action::SpreadTimers {}));
-    let raft = &world.scenario().server.raft;
+    let raft = &world.current_scenario().server.raft;
     let range = raft.election_timeout_max.0 - raft.election_timeout_min.0;
     let mut spread: Vec<(Instant, Instant)> = before.drain(..).zip(timers(&world)).collect();
     spread.sort_unstable();
@@ -361,8 +362,8 @@ fn aligned_timers_start_elections_at_once() {
         let asks = |kind: &SimEventKind| {
             matches!(
                 kind,
-                SimEventKind::Replica(flotilla_replica::Event::Raft(
-                    flotilla_raft::Event::BecamePreCandidate { .. }
+                SimEventKind::Replica(flotilla_replica::internal::Event::Raft(
+                    flotilla_raft::internal::Event::BecamePreCandidate { .. }
                 ))
             )
         };
@@ -411,7 +412,7 @@ fn a_paused_client_continues_when_its_session_has_expired() {
             value: "x".into(),
             ttl: None,
         }
-        .of(ClientId(1))
+        .asked_by(ClientId(1))
     };
     let pause = || Action::PauseClient {
         client: ClientId(1),

@@ -1,10 +1,8 @@
 //! Requests reach the cache and come back, and a workload is the same each time.
 
 use super::{at, run, world};
-use crate::{
-    Action, ActionRefusal, ClientEvent, Operation, OperationResult, ReadPath, Scenario,
-    SimEventKind, Step, Workload, World,
-};
+use crate::internal::{Action, ActionRefusal, Scenario, SimEventKind, Step};
+use crate::{ClientEvent, Operation, OperationResult, ReadPath, Workload, World};
 use flotilla_cache::{Answer, PolicyKind, Refusal};
 use flotilla_replica::{ClientId, OperatorRefusal};
 use flotilla_types::Duration;
@@ -42,12 +40,12 @@ fn put(key: &str, value: &str, ttl: Option<Duration>) -> Action {
         value: value.into(),
         ttl,
     }
-    .of(C1)
+    .asked_by(C1)
 }
 
 fn increment(key: &str, add: i64) -> Action {
     let (client, key) = (C1, key.into());
-    Operation::Increment { key, add }.of(client)
+    Operation::Increment { key, add }.asked_by(client)
 }
 
 fn compare_and_set(expected: Option<u64>, value: &str) -> Action {
@@ -57,7 +55,7 @@ fn compare_and_set(expected: Option<u64>, value: &str) -> Action {
         value: value.into(),
         ttl: None,
     }
-    .of(C1)
+    .asked_by(C1)
 }
 
 fn refusals(steps: &[Step]) -> Vec<&SimEventKind> {
@@ -66,7 +64,7 @@ fn refusals(steps: &[Step]) -> Vec<&SimEventKind> {
         matches!(
             kind,
             SimEventKind::ActionRefused { .. }
-                | SimEventKind::Replica(flotilla_replica::Event::OperatorRefused { .. })
+                | SimEventKind::Replica(flotilla_replica::internal::Event::OperatorRefused { .. })
         )
     });
     refusals.collect()
@@ -125,14 +123,14 @@ fn keys_expire_after_their_ttl() {
             key: key.into(),
             ttl,
         }
-        .of(C1)
+        .asked_by(C1)
     };
     let get_all = Operation::GetMany {
         of: ["a", "b", "c"].map(String::from).into(),
         node: None,
         path: ReadPath::Log,
     }
-    .of(C1);
+    .asked_by(C1);
     let results = results(&[
         put("a", "1", ttl(350)),
         put("b", "2", ttl(350)),
@@ -165,7 +163,7 @@ fn keys_are_listed_a_page_at_a_time() {
             node: None,
             path: ReadPath::Quorum,
         }
-        .of(C1)
+        .asked_by(C1)
     };
     let write = Action::Write {
         client: C1,
@@ -202,7 +200,7 @@ fn a_batch_is_applied_as_a_whole_or_not_at_all() {
                 },
             ],
         }
-        .of(C1)
+        .asked_by(C1)
     };
     let results = results(&[batch(Some(9)), batch(None), increment("n", 0)]);
     let results: Vec<_> = results.iter().map(applied).collect();
@@ -236,7 +234,7 @@ fn cache_settings_change_on_all_servers() {
     }
     let mut world = acting(&[configure(None, Some(1))], |_| {});
     let steps = run(&mut world, Duration::secs(2));
-    let [SimEventKind::Replica(flotilla_replica::Event::OperatorRefused { why })] =
+    let [SimEventKind::Replica(flotilla_replica::internal::Event::OperatorRefused { why })] =
         refusals(&steps)[..]
     else {
         panic!("one refusal");

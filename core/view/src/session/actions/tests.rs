@@ -1,6 +1,7 @@
 use super::Session;
 use flotilla_replica::ClientId;
-use flotilla_sim::{Action, Operation, SimEventKind};
+use flotilla_sim::Operation;
+use flotilla_sim::internal::{Action, SimEventKind};
 use flotilla_types::{Instant, NodeId};
 
 const SCENARIO: &str = "flotilla = 1\nname = \"x\"\nseed = 3\nend = \"9s\"\nnodes = 3\nactions = [
@@ -13,7 +14,9 @@ const END: Instant = Instant(6_000_000);
 fn session() -> Session {
     let mut session = Session::parse(SCENARIO).expect("a scenario");
     session.run_until(Instant(5_000_000), u64::MAX);
-    session.act(Action::crash(NodeId(3))).expect("it is up");
+    session
+        .carry_out(Action::crash(NodeId(3)))
+        .expect("it is up");
     session.run_until(END, u64::MAX);
     session
 }
@@ -29,7 +32,7 @@ fn faults(session: &Session) -> Vec<(u64, String)> {
                 SimEventKind::Crashed { .. } | SimEventKind::ActionRefused { .. }
             )
         });
-        let texts = faulty.map(|event| crate::explain(event).caption);
+        let texts = faulty.map(|event| crate::explain::explain(event).caption);
         faults.extend(texts.map(|text| (step.time.0 / 1_000_000, text)));
     });
     faults
@@ -156,7 +159,9 @@ fn taking_back_an_action_opens_the_branch_before_it() {
     session.run_until(END, u64::MAX);
     let before = session.fingerprint();
     session.seek(Instant(1_000_000), u64::MAX);
-    session.act(Action::crash(NodeId(3))).expect("it is up");
+    session
+        .carry_out(Action::crash(NodeId(3)))
+        .expect("it is up");
     let last = last_by_hand(&session).expect("the crash");
     let kept = session.remove_action(last).expect("it was done by hand");
     assert_eq!(kept, "n3 crash at 1000 ms");
@@ -174,7 +179,9 @@ fn the_last_action_by_hand_is_the_newest_and_not_the_latest() {
         key: "n".into(),
         add: 1,
     };
-    session.act(put.of(ClientId(1))).expect("there is a client");
+    session
+        .carry_out(put.asked_by(ClientId(1)))
+        .expect("there is a client");
     assert_eq!(last_by_hand(&session), Some(5));
     session.move_action(5, Instant(500_000)).expect("possible");
     assert_eq!(labels(&session)[0].0, 5);
@@ -209,7 +216,7 @@ fn the_facts_of_an_action_name_its_mark() {
         Action::Heal {},
         Action::Pause { node },
     ] {
-        session.act(action).expect("possible");
+        session.carry_out(action).expect("possible");
         let facts = session.action_facts().pop().expect("it was added");
         let (markers, now) = (session.frame().markers, session.timeline.cursor().0);
         let mark = markers

@@ -1,7 +1,8 @@
 use super::Session;
 use crate::{BranchComparison, EventView, NodeStatus, SideView};
 use flotilla_replica::ClientId;
-use flotilla_sim::{Action, Operation};
+use flotilla_sim::Operation;
+use flotilla_sim::internal::Action;
 use flotilla_types::{Instant, NodeId};
 
 const SCENARIO: &str = "flotilla = 1\nname = \"x\"\nseed = 3\nend = \"9s\"\nnodes = 3\nactions = [
@@ -16,7 +17,9 @@ fn branched() -> Session {
     let mut session = Session::parse(SCENARIO).expect("a scenario");
     session.run_until(HEAD, u64::MAX);
     session.seek(FORK, u64::MAX);
-    session.act(Action::crash(NodeId(1))).expect("it is up");
+    session
+        .carry_out(Action::crash(NodeId(1)))
+        .expect("it is up");
     session.run_until(HEAD, u64::MAX);
     session
 }
@@ -132,7 +135,7 @@ fn a_removed_action_is_compared_at_once() {
         (&NodeStatus::Up, &NodeStatus::Down)
     );
 
-    session.act(Action::Heal {}).expect("always possible");
+    session.carry_out(Action::Heal {}).expect("always possible");
     while !session.compare(2, 100).expect("it is kept") {}
     let compared = session.branch_comparison().expect("it is done");
     assert_eq!(compared.at, HEAD.0, "nothing followed from the action yet");
@@ -143,7 +146,7 @@ fn branches_with_the_same_actions_are_the_same() {
     let mut session = branched();
     for _ in 0..2 {
         session.go_to_step(100);
-        session.act(Action::Heal {}).expect("always possible");
+        session.carry_out(Action::Heal {}).expect("always possible");
         session.run_until(HEAD, u64::MAX);
     }
     while !session.compare(3, 100).expect("it is kept") {}
@@ -160,7 +163,7 @@ fn a_comparison_starts_again_after_an_action() {
     assert!(!session.compare(1, 5).expect("it is kept"));
     let (client, key) = (ClientId(1), "k".into());
     session
-        .act(Operation::Delete { key }.of(client))
+        .carry_out(Operation::Delete { key }.asked_by(client))
         .expect("there is a client");
     let compared = compare(&mut session);
     assert_eq!(own_actions(&compared.ours).len(), 2);
@@ -171,13 +174,13 @@ fn a_comparison_starts_again_after_an_action() {
 fn failed_checks_belong_to_their_branch() {
     let text = include_str!("../../../../../tests/scenarios/log-lost-believed.toml");
     let mut session = Session::parse(text).expect("a scenario");
-    let end = session.timeline.world().scenario().end;
+    let end = session.timeline.world().current_scenario().end;
     session.run_until(end, u64::MAX);
     let broken = session.frame().violations;
     session.seek(Instant(1_000), u64::MAX);
-    for node in 1..=session.timeline.world().scenario().nodes {
+    for node in 1..=session.timeline.world().current_scenario().nodes {
         session
-            .act(Action::crash(NodeId(node)))
+            .carry_out(Action::crash(NodeId(node)))
             .expect("there is one");
     }
     session.run_until(end, u64::MAX);

@@ -1,6 +1,7 @@
 use crate::session::stage::tests::{at, run};
 use crate::{KeyName, SentQuery, Session};
-use flotilla_sim::{Action, Payload};
+use flotilla_sim::Payload;
+use flotilla_sim::internal::Action;
 use flotilla_types::Duration;
 
 fn history(session: &Session) -> Vec<String> {
@@ -133,7 +134,7 @@ fn delay(session: &mut Session, by: Duration) {
     let message = request.expect("it was just sent").id;
     drop(messages);
     session
-        .act(Action::Delay { message, by })
+        .carry_out(Action::Delay { message, by })
         .expect("possible");
 }
 

@@ -1,7 +1,8 @@
 use super::command_words;
 use crate::{Session, Stops};
 use flotilla_replica::ClientId;
-use flotilla_sim::{Action, Operation, ReadPath, Scenario};
+use flotilla_sim::internal::{Action, Scenario};
+use flotilla_sim::{Operation, ReadPath};
 use flotilla_types::{Duration, Instant, NodeId};
 
 const SCENARIO: &str = r#"
@@ -37,7 +38,7 @@ fn later(session: &Session, millis: u64) -> Instant {
 /// Returns the reply, with spaces for line ends.
 fn send(session: &mut Session, client: u32, operation: Operation) -> String {
     session
-        .act(operation.of(ClientId(client)))
+        .carry_out(operation.asked_by(ClientId(client)))
         .expect("possible");
     let stops = Stops {
         reply: Some(client),
@@ -54,7 +55,9 @@ fn send(session: &mut Session, client: u32, operation: Operation) -> String {
 }
 
 fn request(session: &mut Session, operation: Operation) {
-    session.act(operation.of(ClientId(2))).expect("possible");
+    session
+        .carry_out(operation.asked_by(ClientId(2)))
+        .expect("possible");
     session.run_until(later(session, 200), u64::MAX);
 }
 
@@ -102,7 +105,9 @@ fn failures_get_the_errors_of_the_server() {
     );
     assert_eq!(send(&mut session, 1, redis("GET a")), "$-1");
     for node in [1, 2] {
-        session.act(Action::crash(NodeId(node))).expect("possible");
+        session
+            .carry_out(Action::crash(NodeId(node)))
+            .expect("possible");
     }
     assert!(send(&mut session, 1, redis("SET a 1")).starts_with("-UNCERTAIN "));
     assert!(send(&mut session, 1, redis("GET a")).starts_with("-CLUSTERDOWN "));
@@ -121,7 +126,9 @@ fn the_prompt_is_that_of_the_moment_and_the_branch_shown() {
     session.go_to_step(asked);
     assert_eq!(replies(&session), [""]);
     for node in [1, 2] {
-        session.act(Action::crash(NodeId(node))).expect("possible");
+        session
+            .carry_out(Action::crash(NodeId(node)))
+            .expect("possible");
     }
     session.run_until(later(&session, 1_000), u64::MAX);
     assert_eq!(replies(&session), [""]);
@@ -185,7 +192,7 @@ fn no_check_fails_when_commands_and_other_requests_share_keys() {
             );
         }
         assert_eq!(
-            session.log.checks.latest().violations().len(),
+            session.log.checks.latest().failed().len(),
             0,
             "{commands:?}"
         );

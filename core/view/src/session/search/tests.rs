@@ -1,5 +1,6 @@
 use super::{EventFilter, Session};
-use flotilla_sim::{Action, Cause, Operation, Place, SimEventKind, Step};
+use flotilla_sim::internal::{Action, Cause, SimEventKind, Step};
+use flotilla_sim::{Operation, Place};
 use flotilla_types::{Instant, NodeId};
 
 const SCENARIO: &str = "flotilla = 1\nname = \"x\"\nseed = 3\nend = \"9s\"\nnodes = 3\nactions = [
@@ -31,7 +32,7 @@ fn at(session: &Session) -> (u64, bool) {
 /// Finds all matching steps by looking at each.
 fn all(text: &str, matches: impl Fn(&Session, &Step) -> bool) -> Vec<u64> {
     let mut session = session(text);
-    let end = session.timeline.world().scenario().end;
+    let end = session.timeline.world().current_scenario().end;
     let mut steps = Vec::new();
     while session.timeline.world().next_time() <= Some(end) {
         let step = session.next_step().expect("timers never end");
@@ -43,7 +44,10 @@ fn all(text: &str, matches: impl Fn(&Session, &Step) -> bool) -> Vec<u64> {
 }
 
 fn has_kind(kinds: &[&str], step: &Step) -> bool {
-    let mut kinds_of_step = step.events.iter().map(|one| crate::explain(one).kind);
+    let mut kinds_of_step = step
+        .events
+        .iter()
+        .map(|one| crate::explain::explain(one).kind);
     kinds_of_step.any(|kind| kinds.contains(&kind))
 }
 
@@ -54,7 +58,7 @@ fn check(text: &str, filter: EventFilter, wanted: &[u64]) {
     for step in wanted {
         assert_eq!(next(&mut session, filter), (*step, true), "{filter:?}");
     }
-    let end = session.timeline.world().scenario().end;
+    let end = session.timeline.world().current_scenario().end;
     assert!(!next(&mut session, filter).1, "{filter:?}: no further one");
     assert_eq!(session.timeline.cursor(), end);
     for step in wanted.iter().rev() {
@@ -202,7 +206,7 @@ fn a_cluster_that_stays_busy_ends_the_search_after_a_minute() {
     let mut session = session(SCENARIO);
     session.run_until(Instant(1_900_000), u64::MAX);
     let isolate = Action::Isolate { node: NodeId(3) };
-    session.act(isolate).expect("there are three");
+    session.carry_out(isolate).expect("there are three");
     session.run_until(Instant(2_500_000), u64::MAX);
     let began = session.timeline.cursor();
     // n2 comes back at 3 s, and n3 never hears of it.
@@ -211,8 +215,8 @@ fn a_cluster_that_stays_busy_ends_the_search_after_a_minute() {
         value: "w".into(),
         ttl: None,
     }
-    .of(flotilla_replica::ClientId(1));
-    session.act(put).expect("there is a client");
+    .asked_by(flotilla_replica::ClientId(1));
+    session.carry_out(put).expect("there is a client");
     let (idle, sentence) = run_until_idle(&mut session);
     assert!(!idle, "{sentence}");
     assert!(sentence.contains("n3"), "{sentence}");

@@ -1,7 +1,7 @@
 use crate::session::stage::tests::{at, caches};
 use crate::{Session, StoryRun};
 use core::fmt::Write;
-use flotilla_sim::Action;
+use flotilla_sim::internal::Action;
 use flotilla_types::{Instant, NodeId};
 
 const STORIES: [&str; 8] = [
@@ -96,7 +96,7 @@ fn a_change_can_prevent_a_step_and_there_is_a_way_back() {
     let session = &mut open(&file("story-write"));
     let told = at(session, 1_001).story();
     session
-        .act(Action::Isolate { node: NodeId(3) })
+        .carry_out(Action::Isolate { node: NodeId(3) })
         .expect("a server");
     let changed = session.story().expect("a story");
     assert_eq!(changed.run, StoryRun::Changed);

@@ -2,7 +2,8 @@ use super::{can_send, real_server_commands};
 use crate::{Awaited, Session, Stops};
 use expect_test::expect;
 use flotilla_replica::ClientId;
-use flotilla_sim::{Action, ConnectionAction, Operation, ReadPath};
+use flotilla_sim::internal::Action;
+use flotilla_sim::{Operation, ReadPath};
 use flotilla_types::{Duration, Instant, NodeId};
 
 const SCENARIO: &str = r#"flotilla = 3
@@ -23,13 +24,13 @@ fn later(session: &Session, millis: u64) -> Instant {
 }
 
 fn send(session: &mut Session, client: u32, line: &str) {
-    let action = ConnectionAction::Send {
+    let action = Action::Send {
         client: ClientId(client),
         lines: vec![line.into()],
         connection: 1,
         node: None,
     };
-    session.act(action.into()).expect("possible");
+    session.carry_out(action.into()).expect("possible");
 }
 
 /// As the page does: it plays while a prompt expects more.
@@ -137,7 +138,9 @@ fn a_blocking_command_waits_through_a_change_of_leader() {
     let mut session = start(SCENARIO);
     type_lines(&mut session, 1, &["BLPOP jobs 0"]);
     assert_eq!(session.timeline.world().leader(), Some(NodeId(2)));
-    session.act(Action::crash(NodeId(2))).expect("possible");
+    session
+        .carry_out(Action::crash(NodeId(2)))
+        .expect("possible");
     session.run_until(later(&session, 2_000), u64::MAX);
     assert_eq!(waits_for(&session, 1), Some(Awaited::Element));
     type_lines(&mut session, 2, &["RPUSH jobs a"]);
@@ -203,12 +206,12 @@ fn a_subscriber_gets_messages_until_it_closes() {
     let event = lines.last().and_then(|line| line.event);
     assert!(session.why(event.expect("an entry"), 10).is_some());
     type_lines(&mut session, 1, &["PING"]);
-    let close = ConnectionAction::Close {
+    let close = Action::Close {
         client: ClientId(1),
         connection: 1,
         only_sending: false,
     };
-    session.act(close.into()).expect("possible");
+    session.carry_out(close.into()).expect("possible");
     type_lines(&mut session, 2, &["PUBLISH b unheard"]);
     expect![[r#"
         Connected to n1.
@@ -225,10 +228,14 @@ fn a_connection_ends_with_its_server() {
     let mut session = start(SCENARIO);
     type_lines(&mut session, 1, &["SELECT 1"]);
     send(&mut session, 1, "SET a 1");
-    session.act(Action::crash(NodeId(1))).expect("possible");
+    session
+        .carry_out(Action::crash(NodeId(1)))
+        .expect("possible");
     type_lines(&mut session, 1, &["SET b 1", "QUIT"]);
     for node in [2, 3] {
-        session.act(Action::crash(NodeId(node))).expect("possible");
+        session
+            .carry_out(Action::crash(NodeId(node)))
+            .expect("possible");
     }
     type_lines(&mut session, 1, &["GET b"]);
     expect![[r#"
@@ -350,11 +357,15 @@ fn no_check_fails_when_a_prompt_changes_the_keys_of_other_requests() {
             node: None,
             path: ReadPath::default(),
         };
-        session.act(put.of(ClientId(2))).expect("possible");
+        session
+            .carry_out(put.asked_by(ClientId(2)))
+            .expect("possible");
         session.run_until(later(&session, 200), u64::MAX);
         assert!(!session.has_redis_commands());
         type_lines(&mut session, 1, lines);
-        session.act(get.of(ClientId(2))).expect("possible");
+        session
+            .carry_out(get.asked_by(ClientId(2)))
+            .expect("possible");
         session.run_until(later(&session, 200), u64::MAX);
         assert!(session.has_redis_commands());
         assert_eq!(session.frame().violations, [], "{lines:?}");

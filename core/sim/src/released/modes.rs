@@ -1,6 +1,14 @@
-//! Closed types of release 0.2.0 that have an open successor. Only released functions take them.
+//! The modes of release 0.2.0, and the faults of release 0.3.0.
 
-use crate::nemesis::{RunMode, mode_named};
+use crate::internal as open;
+use crate::nemesis::{FaultyRun, RunMode, mode_named};
+use flotilla_types::{Mutants, released};
+
+released! {
+    /// A fault that the nemesis can inject.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+    pub enum FaultKind from open::FaultKind;
+}
 
 /// The modes that release 0.2.0 has. [`RunMode`] has all, and describes them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -58,5 +66,13 @@ impl Mode {
     #[must_use]
     pub fn is_survivable(self) -> bool {
         RunMode::from(self).is_survivable()
+    }
+}
+
+impl FaultyRun {
+    /// [`FaultyRun::in_mode`] for a mode of release 0.2.0.
+    #[must_use]
+    pub fn new(mode: Mode, seed: u64, mutants: Mutants) -> FaultyRun {
+        FaultyRun::in_mode(mode.into(), seed, mutants)
     }
 }

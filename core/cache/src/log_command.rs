@@ -1,0 +1,71 @@
+//! What an entry of the log contains. `codec.rs` has its bytes.
+
+use crate::eviction::Parameters;
+use crate::{Apply, Command, Configure, Founding, ReadCount, Restarted, SessionId, Victim};
+use flotilla_types::{Duration, Level, LogTime, open};
+use serde::{Deserialize, Serialize};
+
+open! {
+    /// What a log entry contains: a command, and what only the leader knows.
+    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+    pub struct StampedCommand {
+        /// Log time as the leader estimated it when it proposed the command. Log time never goes back:
+        /// the state machine keeps the later of this stamp and its own time.
+        pub time: LogTime,
+        /// Reads that did not go through the log. All servers count them, so that all evict the same
+        /// keys.
+        pub reads: Vec<ReadCount>,
+        pub command: LogCommand,
+    }
+}
+
+open! {
+    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+    #[serde(from = "Command")]
+    pub enum LogCommand {
+        OpenSession,
+        /// Executes an operation once, however often the client sends it.
+        Apply(Apply),
+        /// Keeps a session from expiring.
+        KeepAlive(SessionId),
+        CloseSession(SessionId),
+        /// Only advances log time, which removes what has expired.
+        Advance,
+        /// Evicts the entries that a model chose. An entry that was written since then stays.
+        Evict(Vec<Victim>),
+        Configure(Configure),
+        /// Raises the cluster to [`Founding::level`]. This command and the following ones need level 2.
+        Found(Box<Founding>),
+        Restarted(Box<Restarted>),
+        /// Sets [`Calendar::ahead`](crate::Calendar::ahead).
+        Ahead(Duration),
+        [later]
+        /// Servers compare their [contents](crate::FrozenContents) at this entry. The cache only advances time. Level 3.
+        Compare,
+        /// All servers evict by them, if the policy [has parameters](crate::Cache::parameters) then. Level 3.
+        SetParameters(Parameters),
+    }
+}
+
+impl StampedCommand {
+    /// A command without a stamp: no time passes, and no reads are counted.
+    #[must_use]
+    pub fn without_stamp(command: LogCommand) -> StampedCommand {
+        StampedCommand {
+            time: LogTime::ZERO,
+            reads: Vec::new(),
+            command,
+        }
+    }
+}
+
+/// A founding has no stamp, so that [`Founding::decode`] can tell it from other commands at once.
+impl From<Founding> for StampedCommand {
+    fn from(founding: Founding) -> StampedCommand {
+        StampedCommand::without_stamp(LogCommand::Found(Box::new(founding)))
+    }
+}
+
+/// A client's request that the leader raise the cluster to at least this level. The leader proposes a [`Founding`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Raise(pub Level);

@@ -1,0 +1,174 @@
+//! The entries of release 0.3.0, whose commands are in their stored form, and the functions that take them.
+
+use crate::codec::PARAMETERS_SETTING;
+use crate::eviction::Parameters;
+use crate::internal::{self as open, Raise};
+use crate::naive::{Incomparable, NaiveCache};
+use crate::{
+    Answer, Applied, Cache, Command, Command as LogCommand, DecodeError, Founding, Interpreter,
+    Notice, Operation, ReadCount, Removed,
+};
+use bytes::Bytes;
+use flotilla_types::internal::Convert;
+use flotilla_types::{Index, Level, LogTime, Mutants, released};
+use serde::{Deserialize, Serialize};
+
+released! {
+    /// What a log entry contains: a command, and what only the leader knows.
+    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+    pub struct StampedCommand from open::StampedCommand;
+}
+
+impl StampedCommand {
+    /// A command without a stamp: no time passes, and no reads are counted.
+    #[must_use]
+    pub fn without_stamp(command: Command) -> StampedCommand {
+        StampedCommand {
+            time: LogTime::ZERO,
+            reads: Vec::new(),
+            command,
+        }
+    }
+
+    /// The payload of a log entry; never empty.
+    #[must_use]
+    pub fn encode(&self) -> Bytes {
+        self.to_open().encode()
+    }
+
+    /// The payload of an entry at which servers compare their [contents](crate::FrozenContents). It needs level 3.
+    ///
+    /// # Panics
+    /// The command is not [`Command::Advance`].
+    #[must_use]
+    pub fn encode_comparison(&self) -> Bytes {
+        assert_eq!(self.command, Command::Advance);
+        let command = open::LogCommand::Compare;
+        open::StampedCommand {
+            command,
+            ..self.to_open()
+        }
+        .encode()
+    }
+
+    /// Whether [`StampedCommand::encode_comparison`] wrote the payload that this was decoded from.
+    #[must_use]
+    pub fn is_comparison(&self, payload: &[u8]) -> bool {
+        self.command == Command::Advance
+            && open::StampedCommand::decode(payload)
+                .is_ok_and(|it| it.command == open::LogCommand::Compare)
+    }
+
+    /// Reads what [`StampedCommand::encode`] wrote.
+    ///
+    /// # Errors
+    /// The bytes are not a command, or they raise the cluster to a level that this version does not know.
+    pub fn decode(bytes: &[u8]) -> Result<StampedCommand, DecodeError> {
+        let stamped = open::StampedCommand::decode(bytes)?;
+        stamped.convert().ok_or(DecodeError { len: bytes.len() })
+    }
+
+    fn to_open(&self) -> open::StampedCommand {
+        self.clone().into()
+    }
+}
+
+impl Cache {
+    /// Applies the command at `index` of the log. The result depends on the log alone, and every
+    /// server refuses the same commands. It refuses Redis commands: see [`Cache::apply_with`].
+    pub fn apply(&mut self, index: Index, stamped: &StampedCommand) -> Applied {
+        self.apply_with(index, stamped, None).0
+    }
+
+    /// Also returns the [work](crate::MAX_WORK) of the entry's Redis commands.
+    pub fn apply_with(
+        &mut self,
+        index: Index,
+        stamped: &StampedCommand,
+        interpreter: Option<Interpreter<'_>>,
+    ) -> (Applied, u64) {
+        self.apply_with_notices(index, stamped, interpreter, &mut Vec::new())
+    }
+
+    /// Like [`Cache::apply_with`], and adds the entry's notices.
+    pub fn apply_with_notices(
+        &mut self,
+        index: Index,
+        stamped: &StampedCommand,
+        interpreter: Option<Interpreter<'_>>,
+        notices: &mut Vec<Notice>,
+    ) -> (Applied, u64) {
+        self.apply_with_bugs(index, stamped, interpreter, notices, Mutants::default())
+    }
+
+    /// Like [`Cache::apply_with_notices`], on a server that has these known bugs.
+    pub fn apply_with_bugs(
+        &mut self,
+        index: Index,
+        stamped: &StampedCommand,
+        interpreter: Option<Interpreter<'_>>,
+        notices: &mut Vec<Notice>,
+        mutants: Mutants,
+    ) -> (Applied, u64) {
+        self.apply_entry_with(index, &stamped.to_open(), interpreter, notices, mutants)
+    }
+}
+
+impl NaiveCache {
+    /// `removed` is what the real cache removed with this command.
+    ///
+    /// # Errors
+    /// If that was wrong, or if the answer can't be known. Nothing can be compared from then on.
+    pub fn apply(
+        &mut self,
+        index: u64,
+        stamped: &StampedCommand,
+        removed: &[Removed],
+    ) -> Result<Answer, Incomparable> {
+        self.apply_entry(index, &stamped.to_open(), removed)
+    }
+}
+
+impl Founding {
+    /// It has no stamp, so that [`Founding::decode`] can tell it from other commands at once.
+    #[must_use]
+    pub fn stamped(self) -> StampedCommand {
+        StampedCommand::without_stamp(Command::Found(Box::new(self)))
+    }
+}
+
+impl Parameters {
+    /// Their name in an entry and in events. It is no setting that clients can change.
+    pub const SETTING: &str = PARAMETERS_SETTING;
+
+    /// Makes all servers evict by them, if the policy [has parameters](crate::Cache::parameters) then.
+    #[must_use]
+    pub fn command(self) -> Command {
+        open::LogCommand::SetParameters(self)
+            .convert()
+            .expect("it has a stored form")
+    }
+
+    /// `None` unless the command comes from [`Parameters::command`].
+    #[must_use]
+    pub fn of(command: &Command) -> Option<Parameters> {
+        match command {
+            Command::Restarted(restarted) => Parameters::read(&restarted.agreed),
+            _ => None,
+        }
+    }
+}
+
+impl Operation {
+    /// Asks the leader to raise the cluster to at least `level`, and to at least 2.
+    #[must_use]
+    pub fn raise_to(level: Level) -> Operation {
+        Raise(level).into()
+    }
+
+    /// The level that it asks for, if it comes from [`Operation::raise_to`].
+    #[must_use]
+    pub fn raises_to(&self) -> Option<Level> {
+        Raise::of(self).map(|Raise(level)| level)
+    }
+}

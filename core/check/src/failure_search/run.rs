@@ -1,0 +1,346 @@
+//! One run with all checks, up to its verdict.
+
+use super::applications::Applications;
+use super::clocks::Clocks;
+use super::commands::Commands;
+use super::contents::Contents;
+use super::departures::Departures;
+use super::disks::Disks;
+use super::expiry::Expiry;
+use super::histories::Histories;
+use super::late::Late;
+use super::leases::Leases;
+use super::log_time::LogTimes;
+use super::messages::Messages;
+use super::promises::Promises;
+use super::reads::Reads;
+use super::returns::Returns;
+use super::snapshots::Snapshots;
+use super::verdict::{self, Failure, reasons_not_idle};
+use super::{Coverage, applications, departures, folders};
+use crate::Checker;
+use flotilla_replica::internal::Event;
+use flotilla_sim::internal::{Observer, Scenario, SimEventKind, Step};
+use flotilla_sim::{Endurance, FaultyRun, Place, RunMode, World};
+use flotilla_types::open;
+use flotilla_types::{Duration, Instant, Mutants, Rng};
+use std::sync::Arc;
+
+/// Runs that become idle take far fewer steps than this.
+const MAX_STEPS: u64 = 400_000;
+/// The mean interval between tests for an idle cluster.
+pub(super) const IDLE_TEST_INTERVAL: Duration = Duration::millis(500);
+
+/// Runs one seed or scenario to a [`Verdict`].
+#[derive(Clone, Debug)]
+pub struct CheckedRun {
+    run: Run,
+    /// Determines which checks may fail; `None` for a scenario from elsewhere.
+    mode: Option<RunMode>,
+    checker: Checker,
+    pub(super) applications: Option<Applications>,
+    clocks: Clocks,
+    commands: Commands,
+    contents: Contents,
+    departures: Departures,
+    disks: Disks,
+    snapshots: Snapshots,
+    expiry: Expiry,
+    /// `None` if no operator will make a majority forget: it needs memory for each entry.
+    histories: Option<Histories>,
+    returns: Returns,
+    late: Late,
+    leases: Leases,
+    log_times: LogTimes,
+    promises: Promises,
+    messages: Messages,
+    reads: Reads,
+    coverage: Coverage,
+    idle_test_at: Instant,
+    max_steps: u64,
+}
+
+#[derive(Clone, Debug)]
+enum Run {
+    FaultyRun(Box<FaultyRun>),
+    Plain(Box<World>),
+}
+
+open! {
+    #[derive(Clone, Debug, PartialEq, Eq)]
+    pub enum Verdict {
+        /// All checks passed, and the cluster became idle.
+        Passed,
+        Failed(Failure),
+    }
+}
+
+impl CheckedRun {
+    /// The run of a mode and a seed, with known bugs.
+    #[must_use]
+    pub fn in_mode(mode: RunMode, seed: u64, mutants: Mutants) -> CheckedRun {
+        CheckedRun::faulty(FaultyRun::in_mode(mode, seed, mutants), mode)
+    }
+
+    /// A run of days, in constant memory.
+    #[must_use]
+    pub fn enduring(endurance: &Endurance) -> CheckedRun {
+        CheckedRun {
+            max_steps: u64::MAX,
+            ..CheckedRun::faulty(FaultyRun::endurance(endurance), RunMode::FlakyNetwork)
+        }
+    }
+
+    /// Runs a scenario, usually one that a search has found. The cluster has the time between the
+    /// last action and the end to become idle. The mode determines which checks may fail.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn of_scenario(scenario: Scenario, mode: Option<RunMode>) -> CheckedRun {
+        let last = scenario.actions.last().map(|timed| timed.at);
+        let run = Run::Plain(Box::new(World::of(Arc::new(scenario))));
+        CheckedRun::of(run, mode, last.unwrap_or(Instant::ZERO))
+    }
+
+    fn faulty(run: FaultyRun, mode: RunMode) -> CheckedRun {
+        let ends = run.ends();
+        CheckedRun::of(Run::FaultyRun(Box::new(run)), Some(mode), ends)
+    }
+
+    /// From `ends` on, nothing disturbs the cluster.
+    fn of(run: Run, mode: Option<RunMode>, ends: Instant) -> CheckedRun {
+        CheckedRun {
+            applications: Applications::of(mode),
+            clocks: Clocks::default(),
+            commands: Commands::default(),
+            contents: Contents::of(run.world().current_scenario()),
+            run,
+            mode,
+            checker: Checker::default(),
+            departures: Departures::default(),
+            disks: Disks::default(),
+            snapshots: Snapshots::default(),
+            expiry: Expiry::default(),
+            histories: (mode == Some(RunMode::DisksBeyond)).then(Histories::default),
+            returns: Returns::default(),
+            late: Late::default(),
+            leases: Leases::default(),
+            log_times: LogTimes::default(),
+            promises: Promises::of(mode),
+            messages: Messages::default(),
+            reads: Reads::default(),
+            coverage: Coverage::default(),
+            idle_test_at: ends + IDLE_TEST_INTERVAL,
+            max_steps: MAX_STEPS,
+        }
+    }
+
+    /// Runs at most `max_steps` steps; `None` if there is no verdict yet.
+    #[doc(hidden)]
+    pub fn take_steps(&mut self, max_steps: u64) -> Option<Verdict> {
+        for _ in 0..max_steps {
+            if let Some(verdict) = self.step() {
+                return Some(verdict);
+            }
+        }
+        None
+    }
+
+    #[doc(hidden)]
+    pub fn run_to_end(&mut self) -> Verdict {
+        loop {
+            if let Some(verdict) = self.step() {
+                return verdict;
+            }
+        }
+    }
+
+    fn step(&mut self) -> Option<Verdict> {
+        if self.are_faults_over() && self.is_idle_test_due() {
+            let unnoticed = self
+                .histories
+                .as_ref()
+                .and_then(|it| it.unnoticed(self.world()));
+            let mut why = reasons_not_idle(self.world());
+            if self.applications.is_some() {
+                why.extend(departures::left_subscriptions(self.world()));
+            }
+            let survivable = self.mode.is_none_or(RunMode::is_survivable);
+            let end = self.world().current_scenario().end;
+            let over = self.idle_test_at >= end || self.run.next_time().is_none();
+            let demanded = (survivable && self.must_become_idle()) || unnoticed.is_some();
+            why.extend(unnoticed);
+            if why.is_empty() || (over && !demanded) {
+                return Some(Verdict::Passed);
+            }
+            if over {
+                let at = self.world().now();
+                return Some(Verdict::Failed(Failure::NotIdle { at, why }));
+            }
+            // At a fixed interval, every test could meet the keep-alive of a client.
+            let wait = Rng::new(self.idle_test_at.0).between(1, 2 * IDLE_TEST_INTERVAL.0);
+            self.idle_test_at = self.idle_test_at + Duration(wait);
+            return None;
+        }
+        let step = self.run.step()?;
+        if !self
+            .histories
+            .as_ref()
+            .is_some_and(|it| it.is_majority_wrong)
+        {
+            self.checker.observe(self.run.world(), &step);
+        }
+        self.coverage.observe(self.run.world(), &step);
+        self.check_invariants(&step);
+        if let Some(failure) = self.failure(&step) {
+            return Some(Verdict::Failed(failure));
+        }
+        (step.number >= self.max_steps).then_some(Verdict::Failed(Failure::TooManySteps {
+            steps: step.number,
+        }))
+    }
+
+    fn failure(&mut self, step: &Step) -> Option<Failure> {
+        let wrong = |(name, seen)| Failure::Wrong {
+            name,
+            at: step.time,
+            seen,
+        };
+        if let Some(histories) = &mut self.histories {
+            let lost = histories.observe(self.run.world(), step);
+            if lost.is_some() || histories.is_majority_wrong {
+                return lost.map(|seen| wrong(("Histories", seen)));
+            }
+        }
+        let mut violations = self.checker.failed().iter();
+        match violations.find(|seen| !verdict::is_allowed(self.mode, seen.check)) {
+            Some(violation) => Some(Failure::CheckFailed(violation.clone())),
+            None => self.wrong(step).map(wrong),
+        }
+    }
+
+    /// The name of the first check that fails of those that are too slow for the page, and what it saw.
+    fn wrong(&mut self, step: &Step) -> Option<(&'static str, String)> {
+        let (world, checker) = (self.run.world(), &self.checker);
+        if let Some(applications) = &mut self.applications
+            && let Err(wrong) = applications.observe(step.time, step.traffic(), |client| {
+                applications::is_served(world, client)
+            })
+        {
+            return Some(wrong);
+        }
+        if let Some(applications) = &mut self.applications
+            && let Some(wrong) = applications.discovery.observe(world, step)
+        {
+            return Some(("Discovery", wrong));
+        }
+        let is_survivable = self.mode.is_none_or(RunMode::is_survivable);
+        let clocks_keep_bound = self.mode != Some(RunMode::ClocksBeyond);
+        let is_calm = self.mode == Some(RunMode::Calm);
+        let calm = is_calm.then(|| verdict::disturbance(world, step)).flatten();
+        self.clocks.observe(step);
+        let clocks = &self.clocks;
+        let leases = self.leases.observe(world, step, clocks);
+        let messages = self.messages.observe(world, step);
+        let promises = self.promises.observe(world, step, checker);
+        let reads = self.reads.observe(world, step);
+        let all = [
+            ("Contents", self.contents.observe(world, step)),
+            (
+                "Commands",
+                (is_survivable && self.applications.is_none())
+                    .then(|| self.commands.observe(world, step))
+                    .flatten(),
+            ),
+            ("Departures", self.departures.observe(world, step)),
+            ("Restart", self.disks.observe(world, step, checker)),
+            ("Snapshots", self.snapshots.observe(world, step, checker)),
+            ("Promises", promises.filter(|_| is_survivable)),
+            ("Messages", messages.filter(|_| clocks_keep_bound)),
+            ("Leases", leases.filter(|_| clocks_keep_bound)),
+            ("Log time", self.log_times.observe(world, step)),
+            ("Late", self.late.observe(world, step, clocks)),
+            ("Reads", reads.filter(|_| is_survivable)),
+            ("Calm", calm),
+            (
+                "Folder",
+                is_calm.then(|| folders::observe(world, step)).flatten(),
+            ),
+            ("Expiry", self.expiry.observe(world, step)),
+            ("Returns", self.returns.observe(world, step)),
+        ];
+        all.into_iter().find_map(|(name, seen)| Some((name, seen?)))
+    }
+
+    /// Panics if an invariant of a server is broken. The cache is large, so it is checked only when
+    /// the server takes a snapshot.
+    fn check_invariants(&self, step: &Step) {
+        for event in &step.events {
+            if let (Place::Node(node), SimEventKind::Replica(event)) = (event.place, &event.kind)
+                && let Some(replica) = self.world().node(node).replica()
+            {
+                replica.check_invariants();
+                if let Event::SnapshotTaken { .. } = event {
+                    replica.cache().check_invariants();
+                }
+            }
+        }
+    }
+
+    /// Whether all events before the next test have happened.
+    fn is_idle_test_due(&self) -> bool {
+        let test_at = self.idle_test_at.min(self.world().current_scenario().end);
+        self.run.next_time().is_none_or(|next| next > test_at)
+    }
+
+    /// Whether the cluster must become idle. Random faults are always healed at the end; a scenario
+    /// may leave some.
+    fn must_become_idle(&self) -> bool {
+        match &self.run {
+            Run::FaultyRun(_) => true,
+            Run::Plain(world) => flotilla_sim::all_faults_undone(world),
+        }
+    }
+
+    /// Whether all faults and actions are over.
+    fn are_faults_over(&self) -> bool {
+        match &self.run {
+            Run::FaultyRun(faulty) => faulty.is_over(),
+            Run::Plain(world) => world.actions_done() == world.current_scenario().actions.len(),
+        }
+    }
+
+    #[must_use]
+    pub fn world(&self) -> &World {
+        self.run.world()
+    }
+
+    #[must_use]
+    pub fn coverage(&self) -> &Coverage {
+        &self.coverage
+    }
+
+    #[must_use]
+    pub fn checker(&self) -> &Checker {
+        &self.checker
+    }
+}
+
+impl Run {
+    fn world(&self) -> &World {
+        match self {
+            Run::FaultyRun(faulty) => faulty.world(),
+            Run::Plain(world) => world,
+        }
+    }
+
+    fn step(&mut self) -> Option<Step> {
+        match self {
+            Run::FaultyRun(faulty) => faulty.take_step(),
+            Run::Plain(world) => world.take_step(),
+        }
+    }
+
+    fn next_time(&self) -> Option<Instant> {
+        self.world().next_time()
+    }
+}

@@ -1,0 +1,93 @@
+//! Two things are stored with the bytes of an older case, which only this file knows. Notes are the reply of a script, in a
+//! step without inputs. An unreadable snapshot is a failed read of the log that names the snapshot's file.
+
+use super::ScriptRun;
+use super::records::{Record, Step};
+use crate::io::{Input, ReadError};
+use bytes::Bytes;
+use flotilla_storage::{DiskError, is_snapshot_file};
+use flotilla_types::Instant;
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+impl Step {
+    /// For the files of a running server, which have only steps.
+    #[must_use]
+    pub fn storing_notes(at: Instant, encoded: Bytes) -> Step {
+        let scripts = vec![ScriptRun::carrying(encoded)];
+        Step {
+            at,
+            scripts,
+            ..Step::default()
+        }
+    }
+}
+
+impl Record {
+    #[must_use]
+    pub fn of_stored_step(step: Step) -> Record {
+        let first = step.scripts.first().filter(|_| step.inputs.is_empty());
+        match first.and_then(ScriptRun::carried).cloned() {
+            Some(encoded) => Record::Notes {
+                at: step.at,
+                encoded,
+            },
+            None => Record::Step(step),
+        }
+    }
+}
+
+impl Serialize for Record {
+    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+        match self {
+            Record::Notes { at, encoded } => {
+                Record::serialize(&Record::Step(Step::storing_notes(*at, encoded.clone())), to)
+            }
+            record => Record::serialize(record, to),
+        }
+    }
+}
+
+impl<'de> Deserialize<'de> for Record {
+    fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Record, D::Error> {
+        Ok(match Record::deserialize(from)? {
+            Record::Step(step) => Record::of_stored_step(step),
+            record => record,
+        })
+    }
+}
+
+impl Input {
+    pub(crate) fn of_stored_read_error(failed: ReadError) -> Input {
+        let (DiskError::NotFound { file }
+        | DiskError::Full { file }
+        | DiskError::Failed { file, .. }) = &failed.error;
+        match is_snapshot_file(file) {
+            true => Input::SnapshotUnreadable {
+                covers: failed.first,
+                error: failed.error,
+            },
+            false => Input::ReadFailed(failed),
+        }
+    }
+}
+
+impl Serialize for Input {
+    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+        match self {
+            Input::SnapshotUnreadable { covers, error } => {
+                let (first, error) = (*covers, error.clone());
+                Input::serialize(&Input::ReadFailed(ReadError { first, error }), to)
+            }
+            input => Input::serialize(input, to),
+        }
+    }
+}
+
+impl<'de> Deserialize<'de> for Input {
+    fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Input, D::Error> {
+        Ok(match Input::deserialize(from)? {
+            Input::ReadFailed(failed) => Input::of_stored_read_error(failed),
+            input => input,
+        })
+    }
+}

@@ -1,0 +1,245 @@
+//! The records of a recording, and how a replica repeats them.
+
+use super::{BeginError, File, RecordedScripts, ScriptRun, encode, message_key};
+use crate::internal::{Effects, Input, Setup};
+use crate::{CacheOverrides, Config, Member, Replica};
+use bytes::Bytes;
+use flotilla_storage::Disk;
+use flotilla_types::{ClusterId, Fingerprint, Incarnation, Instant, Level, Mutants, NodeId, open};
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+
+open! {
+    #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+    pub struct Timed {
+        /// Servers make their checkpoints at different times. All that happened before the last of them has time 0.
+        pub time: Instant,
+        pub node: NodeId,
+        /// For each of [`Step::sent`], the microseconds until it arrived. `None` if no recorded step got it.
+        pub delays: Vec<Option<u64>>,
+        pub record: Record,
+    }
+}
+
+open! {
+    #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+    #[serde(remote = "Self")]
+    pub enum Record {
+        Step(Step),
+        Begin(Box<Begin>),
+        /// The process has ended, unless the replica had stopped itself.
+        Killed,
+        /// What the server did from here on was not recorded.
+        Missing,
+        Paused,
+        Resumed,
+        End,
+        [later]
+        /// One [encoded](encode) [`Note`](super::Note) after the other. Level 3.
+        #[serde(skip)]
+        Notes {
+            /// By the server's own clock.
+            at: Instant,
+            encoded: Bytes,
+        },
+    }
+}
+
+open! {
+    /// One call of [`Replica::take_step`].
+    #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+    pub struct Step {
+        /// By the server's own clock.
+        pub at: Instant,
+        pub inputs: Vec<Input>,
+        pub scripts: Vec<ScriptRun>,
+        /// See [`digest`](crate::internal::recording::digest).
+        pub digest: u32,
+        /// The receivers and [keys](crate::recording::message_key) of its messages, after [`Effects::merge_acknowledgements`].
+        pub sent: Vec<(NodeId, u32)>,
+    }
+}
+
+open! {
+    /// All that is needed to continue with the next step of a server.
+    #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+    pub struct Begin {
+        /// Of that server.
+        pub release: String,
+        /// See [`Config::named`] and [`CacheOverrides::named`].
+        pub settings: Vec<(String, String)>,
+        pub level: Level,
+        pub cluster: ClusterId,
+        pub node: NodeId,
+        pub incarnation: Incarnation,
+        pub voters: Vec<NodeId>,
+        pub seed: u64,
+        /// See [`Replica::checkpoint`]. `None` if the server starts from its files.
+        pub checkpoint: Option<Bytes>,
+        /// The start itself, without inputs. Of a checkpoint, only the time counts.
+        pub step: Step,
+        pub files: Vec<File>,
+    }
+}
+
+/// Of all that leaves the replica. Events don't count, because a replay builds more of them than a server.
+#[must_use]
+pub fn digest(effects: &Effects) -> u32 {
+    let Effects {
+        messages,
+        reads,
+        writes,
+        answers,
+        questions,
+        events: _,
+        discarded: _,
+    } = effects;
+    Fingerprint::of(&(messages, reads, writes, answers, questions)) as u32
+}
+
+/// See [`Step::sent`].
+#[must_use]
+pub fn sent(effects: &Effects) -> Vec<(NodeId, u32)> {
+    let messages = &effects.messages;
+    let is_merged = |at: usize| {
+        messages
+            .get(at + 1)
+            .is_some_and(|next| next.includes(&messages[at]))
+    };
+    let left = (0..messages.len())
+        .filter(|at| !is_merged(*at))
+        .map(|at| &messages[at]);
+    let all = left.chain(effects.reads.iter().map(|read| &read.envelope));
+    all.map(|envelope| (envelope.to, message_key(envelope)))
+        .collect()
+}
+
+impl Begin {
+    /// What [`encode`] would write before and after a checkpoint of `len` bytes, in the place of its own.
+    #[must_use]
+    pub fn around_checkpoint(&self, len: Option<u64>) -> [Vec<u8>; 2] {
+        let (mut before, mut rest, mut after) = (Vec::new(), Vec::new(), Vec::new());
+        encode(self, &mut before);
+        encode(&(&self.checkpoint, &self.step, &self.files), &mut rest);
+        before.truncate(before.len() - rest.len());
+        encode(&len, &mut before);
+        encode(&(&self.step, &self.files), &mut after);
+        [before, after]
+    }
+
+    /// `None` if this release does not know the level or a setting, or refuses its value.
+    #[must_use]
+    pub fn config(&self) -> Option<Config> {
+        self.all_settings().map(|(config, _)| config)
+    }
+
+    fn all_settings(&self) -> Option<(Config, CacheOverrides)> {
+        let mut overrides = CacheOverrides::default();
+        let mut config = Config {
+            level: Level::new(self.level.number())?,
+            ..Config::default()
+        };
+        for (path, value) in &self.settings {
+            if overrides.add(path, value) {
+                continue;
+            }
+            let (table, name) = path.split_once('.')?;
+            let (_, settings) = config
+                .tables()
+                .into_iter()
+                .find(|(known, _)| *known == table)?;
+            settings.set(name, value).ok()?;
+        }
+        config.validate().ok().map(|()| (config, overrides))
+    }
+
+    /// The replica as it was. `disk` has [`Begin::files`], and `scripts` those of [`Begin::step`].
+    ///
+    /// # Errors
+    /// It does not start, or its checkpoint can't be read.
+    pub fn replica(
+        &self,
+        disk: &dyn Disk,
+        scripts: &RecordedScripts,
+        out: &mut Effects,
+    ) -> Result<Replica, BeginError> {
+        let (config, overrides) = self.all_settings().ok_or(BeginError::Unreadable)?;
+        let config = Arc::new(config);
+        let member = Member {
+            cluster: self.cluster,
+            node: self.node,
+            incarnation: self.incarnation,
+            voters: self.voters.clone(),
+            mutants: Mutants::default(),
+            snapshots_in_files: true,
+        };
+        let mut replica = match &self.checkpoint {
+            Some(checkpoint) => Replica {
+                overrides: overrides.into(),
+                ..Replica::from_checkpoint(config, member, checkpoint)
+                    .ok_or(BeginError::Unreadable)?
+            },
+            None => {
+                let setup = Setup {
+                    scripts: scripts.engine(),
+                    overrides,
+                    ..Setup::new(config, member, self.seed)
+                };
+                Replica::start_from(setup, disk, self.step.at, out).map_err(BeginError::Start)?
+            }
+        };
+        replica.use_scripts(scripts);
+        Ok(replica)
+    }
+}
+
+impl Replica {
+    /// Does again what a recorded server did. `scripts` has those of the step. Returns whether the effects are the
+    /// recorded ones.
+    #[doc(hidden)]
+    pub fn repeat_step(
+        &mut self,
+        step: &Step,
+        scripts: &RecordedScripts,
+        out: &mut Effects,
+    ) -> bool {
+        if !step.scripts.is_empty() {
+            self.use_scripts(scripts);
+        }
+        self.take_step(step.at, step.inputs.clone(), out);
+        digest(out) == step.digest
+    }
+
+    pub fn use_scripts(&mut self, scripts: &RecordedScripts) {
+        self.scripts = scripts.engine();
+    }
+}
+
+impl Step {
+    /// Its inputs in a few words, like `a message from n2, and 3 more inputs`.
+    #[must_use]
+    pub fn inputs_in_words(&self) -> String {
+        let mut inputs = self
+            .inputs
+            .iter()
+            .filter(|input| !matches!(input, Input::Calendar(_)));
+        let first = match inputs.next() {
+            None => "its start".into(),
+            Some(Input::Message(envelope)) => format!("a message from {}", envelope.from),
+            Some(Input::Request(request)) => format!("a request of {}", request.client),
+            Some(Input::Deadline | Input::Calendar(_)) => "its timer".into(),
+            Some(
+                Input::Durable(_)
+                | Input::WriteFailed { .. }
+                | Input::ReadFailed(_)
+                | Input::SnapshotUnreadable { .. },
+            ) => "a report of its disk".into(),
+            Some(Input::Operator(_)) => "an operator's command".into(),
+            Some(Input::Model(_)) => "an answer of the model".into(),
+        };
+        match inputs.count() {
+            0 => first,
+            more => format!("{first}, and {more} more"),
+        }
+    }
+}

@@ -1,0 +1,195 @@
+//! The scenario of release 0.3.0, and what holds or takes one.
+
+use super::actions::{Action, TimedAction};
+use crate::{
+    ClientConfig, DiskConfig, Exercise, Expect, NetworkConfig, Recording, Rerun, RerunResult,
+    ScenarioError, ServiceConfig, StoryStage, StoryStep, Task, internal as open,
+};
+use flotilla_types::internal::{Convert, convert_all};
+use flotilla_types::{ConfigError, Instant, Mutants, NodeId, Settings, released};
+
+released! {
+    /// One run: its settings, its seed, and the actions with their times. The same scenario gives the same run on every
+    /// target. Its servers behave as those of release 0.3.0.
+    #[derive(Clone, Debug, PartialEq, Eq)]
+    pub struct Scenario from open::Scenario;
+
+    /// The same story with other settings or known bugs.
+    #[derive(Clone, Debug, PartialEq, Eq)]
+    #[non_exhaustive]
+    pub struct WhatIf from open::WhatIf;
+
+    /// The steps in which the page tells a scenario.
+    #[derive(Clone, Debug, PartialEq, Eq)]
+    #[non_exhaustive]
+    pub struct Story from open::Story;
+}
+
+impl Scenario {
+    /// A run without actions, with default settings.
+    #[must_use]
+    pub fn new(name: impl Into<String>, seed: u64, nodes: u32) -> Scenario {
+        Scenario::of(&open::Scenario::new(name, seed, nodes))
+    }
+
+    /// It leaves out what release 0.3.0 lacks.
+    ///
+    /// # Errors
+    /// What is wrong, where, and what is accepted.
+    pub fn parse(text: &str) -> Result<Scenario, ScenarioError> {
+        Ok(Scenario::of(&open::Scenario::parse(text)?))
+    }
+
+    /// Reading it back gives the same scenario.
+    #[must_use]
+    pub fn to_toml(&self) -> String {
+        self.to_open().to_toml()
+    }
+
+    /// # Errors
+    /// The first field that is wrong, with its path.
+    pub fn validate(&self) -> Result<(), ConfigError> {
+        self.to_open().validate()
+    }
+
+    /// In the order of the file.
+    #[must_use]
+    pub fn tables(&self) -> [(&'static str, &dyn Settings); 12] {
+        [
+            ("raft", &self.server.raft),
+            ("storage", &self.server.storage),
+            ("cache", &self.server.cache),
+            ("snapshot", &self.server.snapshot),
+            ("log_time", &self.server.log_time),
+            ("digest", &self.server.digest),
+            ("model", &self.server.model),
+            ("alerts", &self.server.alerts),
+            ("network", &self.network),
+            ("disk", &self.disk),
+            ("clients", &self.clients),
+            ("model_service", &self.service),
+        ]
+    }
+
+    /// Changes settings, each given by its path and its value as text. They are checked together.
+    ///
+    /// # Errors
+    /// The first setting that is unknown, can't be read, or is out of its range.
+    pub fn with_settings<'a>(
+        &self,
+        changes: impl IntoIterator<Item = (&'a str, &'a str)>,
+    ) -> Result<Scenario, ConfigError> {
+        Ok(Scenario::of(&self.to_open().with_settings(changes)?))
+    }
+
+    /// Adds an action after all others of the same time.
+    ///
+    /// # Errors
+    /// If the action is impossible, or the scenario has too many actions.
+    pub fn with_action(&self, at: Instant, action: Action) -> Result<Scenario, ConfigError> {
+        Ok(Scenario::of(
+            &self.to_open().with_action(at, action.into())?,
+        ))
+    }
+
+    pub(super) fn of(open: &open::Scenario) -> Scenario {
+        open.clone().convert().expect("only actions are left out")
+    }
+
+    pub(super) fn to_open(&self) -> open::Scenario {
+        self.clone().into()
+    }
+}
+
+/// The earliest time at which two runs can differ. `None` if their settings differ, so they have nothing in common.
+#[must_use]
+pub fn branch_point(one: &Scenario, other: &Scenario) -> Option<Instant> {
+    open::branch_point(&one.to_open(), &other.to_open())
+}
+
+/// The numbers, from 1, of the actions in `all` that are not among `given`. Both are in the order of time.
+#[must_use]
+pub fn own_actions(given: &[TimedAction], all: &[TimedAction]) -> Vec<u64> {
+    open::own_actions(&convert_all(given.to_vec()), &convert_all(all.to_vec()))
+}
+
+impl Story {
+    /// `None` if the file has no story.
+    ///
+    /// # Errors
+    /// What is wrong, where, and what is accepted.
+    pub fn parse(text: &str, scenario: &Scenario) -> Result<Option<Story>, ScenarioError> {
+        Ok(open::Story::parse(text, &scenario.to_open())?.and_then(Convert::convert))
+    }
+
+    /// What follows the scenario `run` in its file.
+    #[must_use]
+    pub fn to_toml(&self, run: &Scenario) -> String {
+        open::Story::from(self.clone()).to_toml(&run.to_open())
+    }
+}
+
+impl Exercise {
+    /// `None` if the file has no exercise.
+    ///
+    /// # Errors
+    /// What is wrong, where, and what is accepted.
+    pub fn parse(text: &str, scenario: &Scenario) -> Result<Option<Exercise>, ScenarioError> {
+        Exercise::read_from(text, &scenario.to_open())
+    }
+
+    /// # Errors
+    /// The first field that is wrong.
+    pub fn validate(&self, scenario: &Scenario) -> Result<(), ConfigError> {
+        self.validate_for(&scenario.to_open())
+    }
+}
+
+impl Task {
+    /// The known bug that a student is to find.
+    #[must_use]
+    pub fn hidden_bug(&self, scenario: &Scenario) -> Option<&'static str> {
+        self.bug_to_find(&scenario.to_open())
+    }
+
+    /// # Errors
+    /// A student may not do this, or not at this time.
+    pub fn check_action(&self, at: Instant, action: &Action) -> Result<(), ConfigError> {
+        self.check_allowed(at, &action.to_open())
+    }
+
+    /// The teacher's scenario with the actions of a student.
+    ///
+    /// # Errors
+    /// They are not allowed.
+    pub fn replay(
+        &self,
+        teachers: &Scenario,
+        handed_in: &[TimedAction],
+    ) -> Result<Scenario, ConfigError> {
+        let handed_in = convert_all(handed_in.to_vec());
+        Ok(Scenario::of(
+            &self.with_answer(&teachers.to_open(), &handed_in)?,
+        ))
+    }
+}
+
+impl Recording {
+    /// The settings of its servers, without actions.
+    #[must_use]
+    pub fn scenario(&self) -> Scenario {
+        Scenario::of(&self.to_scenario())
+    }
+}
+
+impl Rerun {
+    pub fn add_fault(&mut self, at: Instant, action: Action) {
+        self.add_action(at, action.into());
+    }
+
+    /// Simulates the commands and faults with these settings. `None` if that takes too many steps.
+    #[must_use]
+    pub fn run(&self, scenario: Scenario, leader: NodeId) -> Option<RerunResult> {
+        self.simulate(scenario.into(), leader)
+    }
+}

@@ -1,0 +1,40 @@
+//! What clients send and get on their connections.
+
+use super::actions::connection_name;
+use super::cache::reply_text;
+use super::{Explanation, end, quote, trace};
+use flotilla_cache::text;
+use flotilla_sim::{ClosedBy, ConnectionEvent, Traffic};
+
+pub(super) fn explain(event: &ConnectionEvent) -> Explanation {
+    let (client, connection) = (event.client, connection_name(event.connection));
+    let told = |start: &str, what: String| {
+        let (short, whole) = quote(what, 6);
+        (
+            end(format!("{client} {start} on {connection}: {short}")),
+            whole,
+        )
+    };
+    let closed = |why: String| (format!("{client} has lost {connection}."), Some(why));
+    let (caption, reason) = match &event.traffic {
+        Traffic::Opened { server, .. } => {
+            (format!("{client} opens {connection} to {server}."), None)
+        }
+        Traffic::Sent(words) => told("sends", Vec::from_iter(words.iter().map(text)).join(" ")),
+        Traffic::Reply(reply) => told("gets a reply", reply_text(reply)),
+        Traffic::Message(message) => told("gets a message", reply_text(message)),
+        Traffic::InputEnded => (
+            format!("{client} sends nothing more on {connection}."),
+            None,
+        ),
+        Traffic::Closed(ClosedBy::Server) => {
+            closed("The server has closed it after the last command.".into())
+        }
+        Traffic::Closed(ClosedBy::CutOff(why)) => {
+            closed(format!("The subscriber would miss messages: {why}."))
+        }
+        Traffic::Closed(ClosedBy::ServerDown) => closed("The server's process has ended.".into()),
+        _ => (format!("{client} has closed {connection}."), None),
+    };
+    trace("traffic", caption, reason)
+}
