@@ -6,6 +6,7 @@ use super::log_time::LogTimeConfig;
 use super::model_service::ModelConfig;
 use super::read_digest::DigestConfig;
 use flotilla_redis::ScriptEngine;
+use flotilla_types::internal::Release;
 use flotilla_types::{
     ClusterId, ConfigError, Duration, Incarnation, Level, Mutants, NodeId, Settings, settings,
 };
@@ -166,6 +167,8 @@ pub struct Setup {
     pub scripts: Option<Arc<dyn ScriptEngine>>,
     /// Either all servers of a cluster have some, or none.
     pub overrides: CacheOverrides,
+    /// Only simulations and replays name an earlier one.
+    pub release: Release,
 }
 
 impl Setup {
@@ -177,6 +180,7 @@ impl Setup {
             seed,
             scripts: None,
             overrides: CacheOverrides::default(),
+            release: Release::NEWEST,
         }
     }
 }

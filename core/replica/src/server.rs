@@ -36,6 +36,7 @@ use flotilla_raft::internal::Output;
 use flotilla_raft::{EventLevel, Membership, Message, Raft, ReadOutcome, Restored, Role};
 use flotilla_redis::ScriptEngine;
 use flotilla_storage::{self, Disk, DiskError, Quarantine, SnapshotMark, Wal};
+use flotilla_types::internal::Release;
 use flotilla_types::{
     Address, CalendarTime, Incarnation, Index, Instant, KnownBug, Level, NodeId, Position, Term,
     earlier,
@@ -61,6 +62,7 @@ pub struct Replica {
     pub(super) config: Arc<Config>,
     pub(super) overrides: Arc<CacheOverrides>,
     pub(super) member: Member,
+    pub(super) release: Release,
     pub(super) raft: Raft,
     pub(super) cache: Cache,
     pub(super) scripts: Option<Arc<dyn ScriptEngine>>,
@@ -132,6 +134,7 @@ impl Replica {
             seed,
             scripts,
             overrides,
+            release,
         } = setup;
         let (mut recovered, unloaded) = long_log::recover(&config, &member, disk)?;
         let restored = match &recovered.snapshot_before_repairs() {
@@ -235,6 +238,7 @@ impl Replica {
             output: Output::default(),
             config,
             overrides: overrides.into(),
+            release,
             member,
         };
         if replica.config.level > Level::ONE && replica.raft.log().last() == Position::ZERO {

@@ -13,6 +13,7 @@ use super::snapshot_queue::SnapshotJob;
 use flotilla_cache::Cache;
 use flotilla_raft::{IncomingSnapshot, Membership, Snapshot};
 use flotilla_storage::{Disk, Identity, RecoveryError, SnapshotFile};
+use flotilla_types::internal::FormerBehavior;
 use flotilla_types::{ClusterId, Index, Instant, KnownBug, Level, Position, Rope};
 use std::sync::Arc;
 
@@ -40,7 +41,9 @@ impl Replica {
             return;
         };
         // Followers commit without a leader whose log is slow, and only the log removes old snapshots.
-        if self.level() < Level::THREE || !self.log_queue.has_too_many_snapshots() {
+        let piles_up =
+            self.release.has(FormerBehavior::SnapshotsPileUp) && self.level() < Level::THREE;
+        if piles_up || !self.log_queue.has_too_many_snapshots() {
             self.take_snapshot(why, out);
         }
     }
@@ -360,13 +363,15 @@ mod tests {
     use crate::{AppliedDigest, Config};
     use flotilla_cache::Cache;
     use flotilla_raft::Membership;
+    use flotilla_types::internal::Release;
     use flotilla_types::{ClusterId, Duration, Index, Level, NodeId, Position, Rope, Term};
 
     /// Its followers have committed 40 entries that its own log has not stored. Before that, it had two snapshots.
-    fn leader_with_stalled_log(level: Level) -> TestBench {
+    fn leader_with_stalled_log(level: Level, release: Release) -> TestBench {
         let mut bench = TestBench::new(3, |config| {
             (config.level, config.snapshot.entries) = (level, 4);
         });
+        bench.replica.release = release;
         bench.wait(Duration::secs(1));
         bench.write(12);
         assert_eq!(bench.replica.wal().snapshots().count(), 2);
@@ -385,7 +390,7 @@ mod tests {
 
     #[test]
     fn snapshots_wait_for_a_stalled_log_and_go_on_after_it() {
-        let mut bench = leader_with_stalled_log(Level::THREE);
+        let mut bench = leader_with_stalled_log(Level::THREE, Release::NEWEST);
         assert_eq!(snapshots_taken(&bench), 2);
         for write in bench.stalled_log.take().expect("it is stalled") {
             bench.step(Input::Durable(write));
@@ -396,8 +401,11 @@ mod tests {
     }
 
     #[test]
-    fn at_level_2_snapshots_do_not_wait_for_the_log() {
-        assert_eq!(snapshots_taken(&leader_with_stalled_log(Level::TWO)), 10);
+    fn only_in_release_0_3_0_snapshots_pile_up_below_level_3() {
+        for (level, then) in [(Level::ONE, 10), (Level::TWO, 10), (Level::THREE, 2)] {
+            let taken = Release::ALL.map(|it| snapshots_taken(&leader_with_stalled_log(level, it)));
+            assert_eq!(taken, [then, 2], "{level}");
+        }
     }
 
     #[test]

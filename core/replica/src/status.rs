@@ -20,6 +20,7 @@ use flotilla_cache::NamedSettings;
 use flotilla_cache::ReadCount;
 use flotilla_cache::internal::LogCommand;
 use flotilla_raft::{Message, Role, Status};
+use flotilla_types::internal::FormerBehavior;
 use flotilla_types::{
     Address, CalendarTime, Duration, Index, Instant, Level, LogTime, NodeId, SmallMap, Term,
     encoded_as,
@@ -233,7 +234,8 @@ impl Replica {
             } => self.status.knew_time,
             // A change of members in this step may have made another majority necessary.
             _ if leads
-                && self.level() >= Level::THREE
+                && !(self.release.has(FormerBehavior::WritesDuringChange)
+                    && self.level() < Level::THREE)
                 && self.raft.membership_index() > self.raft.commit() =>
             {
                 self.status.knows_time && self.may_know_time(now)

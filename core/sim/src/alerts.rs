@@ -9,7 +9,7 @@ use super::step::{Place, SimEventKind};
 use super::world::World;
 use flotilla_replica::DiskUsage;
 use flotilla_replica::internal::{Alert, Monitor};
-use flotilla_types::internal::Convertible;
+use flotilla_types::internal::{Convertible, FormerBehavior};
 use flotilla_types::{Instant, Level, open};
 
 #[derive(Clone, Debug, Default)]
@@ -70,6 +70,7 @@ impl Alerts {
 
 impl World {
     pub(super) fn update_alerts(&mut self, now: Instant) {
+        let is_uncorrected = self.has(FormerBehavior::UncorrectedAlerts);
         for place in 0..self.nodes.len() {
             let node = &mut self.nodes[place];
             // A paused server raises no alerts. One that resumes handles its queued inputs first.
@@ -77,7 +78,7 @@ impl World {
             if silent || !node.alerts.is_due(now) {
                 continue;
             }
-            let events = check(node, now);
+            let events = check(node, now, is_uncorrected);
             let id = node.id;
             for kind in events {
                 self.record(Place::Node(id), kind);
@@ -86,7 +87,7 @@ impl World {
     }
 }
 
-fn check(node: &mut Node, now: Instant) -> Vec<SimEventKind> {
+fn check(node: &mut Node, now: Instant, is_uncorrected: bool) -> Vec<SimEventKind> {
     node.alerts.stale = false;
     let Status::Up(replica) = &node.status else {
         // The crash event says enough: a server that is down has no alerts.
@@ -102,8 +103,7 @@ fn check(node: &mut Node, now: Instant) -> Vec<SimEventKind> {
         used: disk.used(),
         capacity,
     });
-    // Alerts are part of a history, and those of released scenarios stay.
-    let alerts = match replica.level() >= Level::THREE {
+    let alerts = match !is_uncorrected || replica.level() >= Level::THREE {
         true => node
             .alerts
             .monitor

@@ -54,7 +54,7 @@ impl World {
         };
         let config = Arc::clone(self.node(id).setup.config.as_ref().unwrap_or(&self.config));
         let seed = self.current_scenario().seed;
-        let scripts = self.scripts();
+        let (scripts, release) = (self.scripts(), self.current_scenario().release);
         let node = self.node_mut(id);
         node.powered = true;
         node.runs += 1;
@@ -65,6 +65,7 @@ impl World {
         let disk = node.device.disk();
         let setup = Setup {
             scripts,
+            release,
             ..Setup::new(config, member, seed)
         };
         let started = Replica::start_from(setup, disk, now, &mut effects);

@@ -29,7 +29,7 @@ use flotilla_cache::Execution;
 use flotilla_replica::internal::Input;
 use flotilla_replica::{ClientId, DiskQueue, Replica, Write};
 use flotilla_storage::DiskOp;
-use flotilla_types::internal::Convertible;
+use flotilla_types::internal::{Convertible, FormerBehavior};
 use flotilla_types::{ClusterId, Fingerprint, Instant, NodeId, Rng, SmallMap};
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
@@ -180,8 +180,12 @@ impl World {
             cause,
             events,
         };
-        #[allow(deprecated)]
-        crate::released::add_to_fingerprint(&step, &mut self.fingerprint);
+        if self.has(FormerBehavior::FingerprintOfReleasedEvents) {
+            #[allow(deprecated)]
+            crate::released::add_to_fingerprint(&step, &mut self.fingerprint);
+        } else {
+            step.hash(&mut self.fingerprint);
+        }
         if self.hides_bugs {
             step.events.retain(|event| !event.names_a_bug());
         }
@@ -282,6 +286,10 @@ impl World {
                 Some(Cause::ClientDeadline(client))
             }
         }
+    }
+
+    pub(super) fn has(&self, behavior: FormerBehavior) -> bool {
+        self.scenario.release.has(behavior)
     }
 
     pub(super) fn schedule(&mut self, at: Instant, due: Due) {
@@ -534,9 +542,10 @@ impl World {
                     let is_idle = node.device.is_idle(lane);
                     self.record(Place::Node(id), SimEventKind::WriteDurable { write });
                     self.input(id, Input::Durable(write));
-                    // A write that follows from the input drives the lane itself. At level 1 it gets a second timer, which
-                    // ends a later sync early, because those scenarios must keep their events.
-                    if is_idle && self.scenario.server.level > flotilla_types::Level::ONE {
+                    // A write that follows from the input drives the lane itself.
+                    let gets_second_timer = self.has(FormerBehavior::SyncsEndEarly)
+                        && self.config.level == flotilla_types::Level::ONE;
+                    if is_idle && !gets_second_timer {
                         return;
                     }
                 }
@@ -612,7 +621,10 @@ impl World {
     /// The new scenario may differ only in future actions.
     pub(super) fn set_scenario(&mut self, scenario: Arc<Scenario>) {
         // Servers get their settings when the world is made. Branches that differ in them share no step.
-        if self.steps() == 0 && scenario.server != self.scenario.server {
+        if self.steps() == 0
+            && (&scenario.server, scenario.release)
+                != (&self.scenario.server, self.scenario.release)
+        {
             *self = World::of(scenario);
         } else {
             *self.scenario = scenario;

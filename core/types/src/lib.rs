@@ -10,6 +10,7 @@ mod ids;
 mod level;
 mod mutants;
 mod open;
+mod release;
 #[cfg_attr(not(test), deprecated = "working code uses the open types")]
 #[allow(deprecated)]
 mod released;
@@ -40,4 +41,5 @@ pub use time::{CalendarTime, Duration, DurationError, Instant, LogTime, earlier}
 #[doc(hidden)]
 pub mod internal {
     pub use crate::open::{Convert, Convertible, convert_all, field};
+    pub use crate::release::{FormerBehavior, Release};
 }

@@ -99,7 +99,7 @@ pub fn rescue(dir: &Path, file: Option<&PathBuf>, settings: &ServerSettings) -> 
     };
     let _ = writeln!(std::io::stderr(), "reading {}", dir.display());
     let mut effects = Effects::default();
-    let replica = start.replica_with(&Default::default(), None, &disk, &mut effects)?;
+    let replica = start.replica_with(start.setup(&Default::default()), &disk, &mut effects)?;
     let (commit, is_on_hold) = (replica.raft().commit(), replica.raft().is_vote_on_hold());
     let term = replica.raft().log().last().term;
     let (cache, last) = replica.into_whole_state()?;

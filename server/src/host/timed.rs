@@ -94,8 +94,11 @@ impl TimedReplica {
         (clock, recorder, mut flight_recorder): (Clock, Option<Recorder>, Option<FlightRecorder>),
     ) -> Result<TimedReplica, StartError> {
         let mut effects = Effects::default();
-        let scripts = flight_recorder.as_ref().map(FlightRecorder::scripts);
-        let replica = start.replica_with(overrides, scripts, disk, &mut effects)?;
+        let mut setup = start.setup(overrides);
+        if let Some(recorder) = &flight_recorder {
+            setup.scripts = Some(recorder.scripts());
+        }
+        let replica = start.replica_with(setup, disk, &mut effects)?;
         if let Some(recorder) = &mut flight_recorder {
             recorder.started(&effects);
         }

@@ -18,6 +18,7 @@ use flotilla_raft::EventLevel;
 use flotilla_replica::internal::{Effects, Input, Setup};
 use flotilla_replica::{CacheOverrides, Config, Member, Replica, StartError};
 use flotilla_storage::{Disk, DiskError, FileInfo};
+use flotilla_types::internal::Release;
 use flotilla_types::{ClusterId, Incarnation, Instant, Mutants, NodeId};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -73,20 +74,21 @@ impl Start {
         }
     }
 
-    /// Without `scripts`, it has Lua.
+    /// With Lua, and the behavior of this release.
+    pub(crate) fn setup(&self, overrides: &CacheOverrides) -> Setup {
+        Setup {
+            scripts: Some(Arc::new(flotilla_lua::Lua)),
+            overrides: overrides.clone(),
+            ..Setup::new(Arc::new(self.config.clone()), self.member(), self.seed)
+        }
+    }
+
     pub(crate) fn replica_with(
         &self,
-        overrides: &CacheOverrides,
-        scripts: Option<Arc<dyn flotilla_redis::ScriptEngine>>,
+        setup: Setup,
         disk: &dyn Disk,
         out: &mut Effects,
     ) -> Result<Replica, StartError> {
-        let (config, member) = (Arc::new(self.config.clone()), self.member());
-        let setup = Setup {
-            scripts: scripts.or(Some(Arc::new(flotilla_lua::Lua))),
-            overrides: overrides.clone(),
-            ..Setup::new(config, member, self.seed)
-        };
         let replica = Replica::start_from(setup, disk, self.at, out)?;
         Ok(replica.with_event_level(self.events))
     }
@@ -294,9 +296,11 @@ impl<'a> Recording<'a> {
         mut watch: impl FnMut(&mut Effects),
     ) -> Result<Replica, ReplayError> {
         let mut effects = Effects::default();
-        let replica = self
-            .start
-            .replica_with(&self.overrides, None, &self.start, &mut effects);
+        let setup = Setup {
+            release: Release::of_version(self.release),
+            ..self.start.setup(&self.overrides)
+        };
+        let replica = self.start.replica_with(setup, &self.start, &mut effects);
         let mut replica = replica.map_err(ReplayError::Start)?;
         watch(&mut effects);
         for (step, number) in decode_steps(self.frames).zip(1..) {

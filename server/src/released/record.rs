@@ -18,7 +18,7 @@ pub(crate) fn digest(effects: &open::Effects) -> u64 {
 impl Start {
     pub fn replica(&self, disk: &dyn Disk, out: &mut Effects) -> Result<Replica, StartError> {
         let mut open = open::Effects::default();
-        let replica = self.replica_with(&CacheOverrides::default(), None, disk, &mut open);
+        let replica = self.replica_with(self.setup(&CacheOverrides::default()), disk, &mut open);
         out.append(&mut effects_of(&open));
         replica
     }

@@ -115,11 +115,6 @@ impl Expiry {
             return None;
         }
         let tolerance = self.tolerance(world);
-        // At level 2, the step that changes the members does not wait for the clocks of the new majority.
-        let late_by = match replica.level() < Level::THREE && raft.membership_index() > before {
-            true => tolerance + drift(world),
-            false => tolerance,
-        };
         let may_be_early = !self.ahead.is_empty() && self.ahead.len() * 2 >= self.fewest_voters;
         let mut own = raft
             .log()
@@ -129,7 +124,7 @@ impl Expiry {
             let stamped = super::log_time::command(entry)?;
             let time = Instant((epoch + Duration(stamped.time.0)).0);
             let is_early = time > world.now() + tolerance && !may_be_early;
-            let is_late = time + late_by < world.now() && self.behind.is_empty();
+            let is_late = time + tolerance < world.now() && self.behind.is_empty();
             let is_request = matches!(stamped.command, LogCommand::Apply(_));
             // At level 1, log time has no calendar: the first one may have been wrong.
             let is_shifted = epoch.0 > 0 && !(self.ahead.is_empty() && self.behind.is_empty());

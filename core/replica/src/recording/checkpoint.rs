@@ -9,6 +9,7 @@ use crate::{Config, DiskQueue, Member, Replica, WriteId, format};
 use bytes::Bytes;
 use flotilla_cache::{Cache, SnapshotWriter};
 use flotilla_raft::internal::Output;
+use flotilla_types::internal::Release;
 use flotilla_types::{Level, Mutants};
 use std::iter;
 use std::sync::Arc;
@@ -37,7 +38,7 @@ macro_rules! checkpoint {
                 })
             }
 
-            pub(crate) fn from_checkpoint(config: Arc<Config>, member: Member, mut bytes: &[u8]) -> Option<Replica> {
+            pub(crate) fn from_checkpoint(config: Arc<Config>, member: Member, release: Release, mut bytes: &[u8]) -> Option<Replica> {
                 let stored: format::Replica = take(&mut bytes)?;
                 let mut added = format::LevelThree::default();
                 if let Some(rest) = bytes.strip_prefix(LEVEL_THREE) {
@@ -60,6 +61,7 @@ macro_rules! checkpoint {
                     output: Output::default(),
                     config: Arc::clone(&config),
                     member,
+                    release,
                 };
                 replica.status.content_digests = added.content_digests;
                 replica.status.follower_time = added.follower_time;

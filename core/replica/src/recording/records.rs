@@ -5,6 +5,7 @@ use crate::internal::{Effects, Input, Setup};
 use crate::{CacheOverrides, Config, Member, Replica};
 use bytes::Bytes;
 use flotilla_storage::Disk;
+use flotilla_types::internal::Release;
 use flotilla_types::{ClusterId, Fingerprint, Incarnation, Instant, Level, Mutants, NodeId, open};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -173,16 +174,18 @@ impl Begin {
             mutants: Mutants::default(),
             snapshots_in_files: true,
         };
+        let release = Release::of_version(&self.release);
         let mut replica = match &self.checkpoint {
             Some(checkpoint) => Replica {
                 overrides: overrides.into(),
-                ..Replica::from_checkpoint(config, member, checkpoint)
+                ..Replica::from_checkpoint(config, member, release, checkpoint)
                     .ok_or(BeginError::Unreadable)?
             },
             None => {
                 let setup = Setup {
                     scripts: scripts.engine(),
                     overrides,
+                    release,
                     ..Setup::new(config, member, self.seed)
                 };
                 Replica::start_from(setup, disk, self.step.at, out).map_err(BeginError::Start)?

@@ -7,6 +7,7 @@ use flotilla_replica::internal::recording::{Record, Timed};
 use flotilla_replica::recording::{
     Header, MAX_PAGE_BYTES, MAX_PAGE_SERVERS, RecordingError, decode, frame_at, header,
 };
+use flotilla_types::internal::Release;
 use flotilla_types::{Duration, Instant, List, NodeId, SmallMap};
 use std::sync::Arc;
 
@@ -183,6 +184,7 @@ impl Recording {
                 .config()
                 .ok_or_else(|| OpenError::Settings(begin.release.clone()))?;
             scenario.voters = Some((begin.voters.len() as u32).clamp(1, servers));
+            scenario.release = Release::of_version(&begin.release);
             like_real_machines(&mut scenario);
             self.scenario = Some(Arc::new(scenario));
         }

@@ -7,7 +7,8 @@ use crate::step::{Place, SimEventKind};
 use crate::world::{Due, World};
 use flotilla_redis::ScriptEngine;
 use flotilla_replica::DiskQueue;
-use flotilla_types::NodeId;
+use flotilla_types::internal::FormerBehavior;
+use flotilla_types::{Level, NodeId};
 use std::sync::Arc;
 
 impl World {
@@ -64,8 +65,7 @@ impl World {
     pub(crate) fn scripts(&self) -> Option<Arc<dyn ScriptEngine>> {
         match &self.playback {
             Some(playback) => playback.scripts.engine(),
-            // The scenarios of release 0.2.0 keep their replies.
-            None if self.current_scenario().server.level <= flotilla_types::Level::TWO => None,
+            None if self.has(FormerBehavior::NoScripts) && self.config.level < Level::THREE => None,
             None => Some(Arc::new(crate::connections::CallList)),
         }
     }

@@ -5,7 +5,7 @@ use crate::{
     ClientConfig, DiskConfig, Exercise, Expect, NetworkConfig, Recording, Rerun, RerunResult,
     ScenarioError, ServiceConfig, StoryStage, StoryStep, Task, internal as open,
 };
-use flotilla_types::internal::{Convert, convert_all};
+use flotilla_types::internal::{Convert, Release, convert_all};
 use flotilla_types::{ConfigError, Instant, Mutants, NodeId, Settings, released};
 
 released! {
@@ -13,6 +13,7 @@ released! {
     /// target. Its servers behave as those of release 0.3.0.
     #[derive(Clone, Debug, PartialEq, Eq)]
     pub struct Scenario from open::Scenario;
+    to_open { release: Release::V0_3 }
 
     /// The same story with other settings or known bugs.
     #[derive(Clone, Debug, PartialEq, Eq)]

@@ -8,6 +8,7 @@ use crate::client::ClientConfig;
 use crate::latency::Latency;
 use crate::network::NetworkConfig;
 use crate::service::ServiceConfig;
+use flotilla_types::internal::Release;
 use flotilla_types::{
     ConfigError, Duration, Instant, Mutants, NodeId, Settings, SmallMap, check_range, open,
     settings,
@@ -41,6 +42,9 @@ open! {
         pub expect: Expect,
         /// What was changed when it was read, in sentences; empty if nothing was. It is not written.
         pub notice: String,
+        [later]
+        /// Whose behavior its servers and its simulation have.
+        pub release: Release,
     }
 }
 
@@ -170,6 +174,7 @@ impl Scenario {
             actions: Vec::new(),
             expect: Expect::default(),
             notice: String::new(),
+            release: Release::NEWEST,
         }
     }
 

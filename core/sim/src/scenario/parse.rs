@@ -1,13 +1,14 @@
 //! Reads a scenario from text. Sizes are bounded before anything is built from them.
 
 use super::action::{Action, TimedAction};
-use super::described::{FieldError, Row};
+use super::described::{FieldError, Row, shorten};
 use super::model::{Expect, Scenario, bounds};
 use super::syntax::SyntaxError;
 use super::validate::check_totals;
 use super::value::{self, Table, Value};
 use super::{exercise, story};
 use flotilla_cache::PolicyKind;
+use flotilla_types::internal::Release;
 use flotilla_types::{ConfigError, Duration, Instant, Level, Mutants, Settings, SmallSet};
 use std::slice;
 
@@ -36,8 +37,9 @@ pub enum ScenarioError {
 }
 
 /// What a file has outside of the tables of settings.
-const OUTSIDE: [&str; 10] = [
-    "flotilla", "name", "about", "seed", "end", "nodes", "voters", "mutants", "actions", "expect",
+const OUTSIDE: [&str; 11] = [
+    "flotilla", "release", "name", "about", "seed", "end", "nodes", "voters", "mutants", "actions",
+    "expect",
 ];
 
 impl Scenario {
@@ -58,9 +60,10 @@ impl Scenario {
             .ok_or(ScenarioError::NoVersion)?;
         let level = u8::try_from(given).ok().and_then(Level::new);
         let level = level.ok_or(ScenarioError::Version { given })?;
+        let release = read_release(Row::table(&file)).map_err(wrong_in(""))?;
         let notices = replace_removed_policies(&mut file);
         let mut scenario = Scenario::read_outside(Row::table(&file)).map_err(wrong_in(""))?;
-        scenario.server.level = level;
+        (scenario.server.level, scenario.release) = (level, release);
         for (name, value) in &file {
             let Value::Table(table) = value else {
                 continue;
@@ -165,6 +168,19 @@ impl Scenario {
         })?;
         Ok(timed)
     }
+}
+
+/// A file without one is from before release 0.4.0.
+fn read_release(file: Row<'_>) -> Result<Release, FieldError> {
+    let given: String = file.field("release", Some(Release::V0_3.name().into()))?;
+    let known = Release::ALL
+        .into_iter()
+        .find(|release| release.name() == given);
+    known.ok_or_else(|| {
+        let (given, known) = (shorten(&given), Release::ALL.map(Release::name).join(" and "));
+        let message = format!("`release` is \"{given}\", but this build knows {known}: a later one needs a newer Flotilla");
+        FieldError::new("release", message)
+    })
 }
 
 fn read_settings(settings: &mut dyn Settings, table: &Table) -> Result<(), FieldError> {

@@ -967,3 +967,28 @@ fn an_added_action_follows_those_of_the_same_time() {
     let refused = scenario.with_action(at, Action::crash(NodeId(99)));
     assert_eq!(refused.expect_err("there is none").field, "node");
 }
+
+#[test]
+fn a_file_keeps_its_release_when_it_is_written_again() {
+    use flotilla_types::internal::Release;
+    let file = |line: &str| {
+        format!("flotilla = 2\n{line}name = \"x\"\nseed = 0\nend = \"1s\"\nnodes = 3\n")
+    };
+    for (line, release) in [
+        ("", Release::V0_3),
+        ("release = \"0.4.0\"\n", Release::V0_4),
+    ] {
+        let scenario = Scenario::parse(&file(line)).expect("it is right");
+        assert_eq!(
+            (scenario.release, scenario.to_toml()),
+            (release, file(line))
+        );
+    }
+    let error = Scenario::parse(&file("release = \"0.9.0\"\n"))
+        .expect_err("it is unknown")
+        .to_string();
+    assert!(
+        error.contains("line 2") && error.contains("knows 0.3.0 and 0.4.0"),
+        "{error}"
+    );
+}

@@ -3,6 +3,7 @@
 use super::action::TimedAction;
 use super::described::table;
 use super::model::Scenario;
+use flotilla_types::internal::Release;
 
 use super::value::Value;
 use core::fmt::Write;
@@ -16,7 +17,11 @@ impl Scenario {
         let end = Duration::micros(self.end.0);
         let name = quoted(&self.name);
         let level = self.server.level;
-        let _ = writeln!(text, "flotilla = {level}\nname = {name}");
+        let _ = writeln!(text, "flotilla = {level}");
+        if self.release > Release::V0_3 {
+            let _ = writeln!(text, "release = \"{}\"", self.release);
+        }
+        let _ = writeln!(text, "name = {name}");
         if !self.about.is_empty() {
             let _ = writeln!(text, "about = {}", quoted(&self.about));
         }

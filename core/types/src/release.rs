@@ -1,0 +1,88 @@
+//! The switch that keeps the histories of released scenarios, links and recordings.
+//!
+//! Their actions name moments and messages, so a mend that changes a history would break them. A run therefore names
+//! the release whose behavior it has. Running servers have the newest one.
+
+use core::fmt;
+
+/// Releases 0.1.0 and 0.2.0 behave as 0.3.0 does at their levels.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum Release {
+    V0_3,
+    #[default]
+    V0_4,
+}
+
+/// All that a later release does differently. Each is one branch in the code.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum FormerBehavior {
+    /// Below level 3, a server whose log is slow takes further snapshots, although only the log removes old ones.
+    SnapshotsPileUp,
+    /// Below level 3, a leader stamps a write with the time of the former majority, in the step that changes the members.
+    WritesDuringChange,
+    /// At level 1, a simulated disk gets a second timer, which ends a later sync early.
+    SyncsEndEarly,
+    /// If a simulated cluster begins below level 3, its servers run no scripts.
+    NoScripts,
+    /// The alerts of a simulated server are not corrected for its start or its removal, and below level 3 not for pauses.
+    UncorrectedAlerts,
+    /// A fingerprint has only the events of 0.3.0, in the form that they had there.
+    FingerprintOfReleasedEvents,
+}
+
+impl Release {
+    pub const ALL: [Release; 2] = [Release::V0_3, Release::V0_4];
+    pub const NEWEST: Release = Release::V0_4;
+
+    #[must_use]
+    #[inline]
+    pub fn has(self, behavior: FormerBehavior) -> bool {
+        let last = match behavior {
+            FormerBehavior::SnapshotsPileUp
+            | FormerBehavior::WritesDuringChange
+            | FormerBehavior::SyncsEndEarly
+            | FormerBehavior::NoScripts
+            | FormerBehavior::UncorrectedAlerts
+            | FormerBehavior::FingerprintOfReleasedEvents => Release::V0_3,
+        };
+        self <= last
+    }
+
+    /// As in a scenario.
+    #[must_use]
+    pub fn name(self) -> &'static str {
+        match self {
+            Release::V0_3 => "0.3.0",
+            Release::V0_4 => "0.4.0",
+        }
+    }
+
+    /// The behavior of the program that has this version. For a later one, the newest is the nearest.
+    #[must_use]
+    pub fn of_version(version: &str) -> Release {
+        let mut numbers = version.split('.').map(|number| number.parse::<u32>().ok());
+        match (numbers.next().flatten(), numbers.next().flatten()) {
+            (Some(0), Some(..=3)) => Release::V0_3,
+            _ => Release::NEWEST,
+        }
+    }
+}
+
+impl fmt::Display for Release {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.name())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Release;
+
+    #[test]
+    fn a_version_has_the_behavior_of_its_release() {
+        let of = ["0.1.0", "0.3.0", "0.3.7", "0.4.0", "0.30.0", "1.0.0"].map(Release::of_version);
+        let (old, new) = (Release::V0_3, Release::V0_4);
+        assert_eq!(of, [old, old, old, new, new, new]);
+        assert_eq!(Release::NEWEST.name(), env!("CARGO_PKG_VERSION"));
+    }
+}
