@@ -26,14 +26,8 @@ struct Caught {
     runs: u64,
     job: Job,
     problem: Problem,
+    /// A failure counts only if an event shows that the bug has acted.
     named: Option<Named>,
-}
-
-impl Caught {
-    /// A failure counts only if an event shows that the bug has acted, unless the bug has no events.
-    fn counts_for(&self, bug: KnownBug) -> bool {
-        self.named.is_some() || !bug.has_events()
-    }
 }
 
 /// The last event before the failure that names the known bug.
@@ -85,7 +79,7 @@ pub fn run(args: &MutantsArgs) -> Result<bool> {
         bar.set_message(bug.name());
         let caught = search(*bug, &jobs, args.jobs, &bar)?;
         bar.finish_and_clear();
-        let counts = caught.as_ref().is_some_and(|run| run.counts_for(*bug));
+        let counts = caught.as_ref().is_some_and(|run| run.named.is_some());
         missed += usize::from(!counts);
         if args.json {
             rows.push(as_json(*bug, caught.as_ref()));
@@ -146,7 +140,6 @@ fn print(bug: KnownBug, caught: Option<&Caught>, tried: usize) {
                     caption,
                     steps_before,
                 }) => println!("    {steps_before} steps before: {caption}"),
-                None if !bug.has_events() => {}
                 None => println!("{}", style("    no event names it").red()),
             }
         }

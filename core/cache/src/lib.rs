@@ -72,4 +72,5 @@ pub use text::text;
 pub mod internal {
     pub use crate::cluster_settings::{known_at, level_of_list};
     pub use crate::log_command::{LogCommand, Raise, StampedCommand};
+    pub use crate::state::Applier;
 }

@@ -110,7 +110,12 @@ impl Cache {
         notices: &mut Vec<Notice>,
         mutants: Mutants,
     ) -> (Applied, u64) {
-        self.apply_entry_with(index, &stamped.to_open(), interpreter, notices, mutants)
+        let mut applier = open::Applier {
+            mutants,
+            ..open::Applier::new(interpreter, notices)
+        };
+        let applied = self.apply_entry_with(index, &stamped.to_open(), &mut applier);
+        (applied, applier.work)
     }
 }
 

@@ -18,6 +18,7 @@ use super::subscriptions::Subscriptions;
 use bytes::Bytes;
 use core::cmp::Reverse;
 use core::hash::{Hash, Hasher};
+use flotilla_types::KnownBug;
 
 use flotilla_types::Level;
 use flotilla_types::{Duration, Fingerprint, Index, LogTime, Mutants};
@@ -58,6 +59,32 @@ pub struct Applied {
     /// Keys that no client deleted.
     pub removed: Vec<Removed>,
     pub sessions_expired: Vec<SessionId>,
+}
+
+/// What a server gives the cache for one entry, and what it gets besides [`Applied`].
+pub struct Applier<'a> {
+    /// Runs Redis commands.
+    pub interpreter: Option<Interpreter<'a>>,
+    /// The entry's notices are added.
+    pub notices: &'a mut Vec<Notice>,
+    pub mutants: Mutants,
+    /// The [work](MAX_WORK) of the entry's Redis commands.
+    pub work: u64,
+    /// One of `mutants` that has changed what the entry did.
+    pub bug: Option<KnownBug>,
+}
+
+impl<'a> Applier<'a> {
+    /// Without known bugs.
+    pub fn new(interpreter: Option<Interpreter<'a>>, notices: &'a mut Vec<Notice>) -> Applier<'a> {
+        Applier {
+            interpreter,
+            notices,
+            mutants: Mutants::default(),
+            work: 0,
+            bug: None,
+        }
+    }
 }
 
 /// How the state machine handled a command.
@@ -137,22 +164,16 @@ impl Cache {
     /// server refuses the same commands. It refuses Redis commands: see [`Cache::apply_with`].
     #[doc(hidden)]
     pub fn apply_entry(&mut self, index: Index, stamped: &StampedCommand) -> Applied {
-        let no_bugs = Mutants::default();
-        self.apply_entry_with(index, stamped, None, &mut Vec::new(), no_bugs)
-            .0
+        self.apply_entry_with(index, stamped, &mut Applier::new(None, &mut Vec::new()))
     }
 
-    /// Runs Redis commands with the interpreter, on a server that has these known bugs, and adds the entry's notices.
     #[doc(hidden)]
     pub fn apply_entry_with(
         &mut self,
         index: Index,
         stamped: &StampedCommand,
-        interpreter: Option<Interpreter<'_>>,
-        notices: &mut Vec<Notice>,
-        mutants: Mutants,
-    ) -> (Applied, u64) {
-        let mut work = 0;
+        applier: &mut Applier<'_>,
+    ) -> Applied {
         self.state.time = self.state.time.max(stamped.time);
         let mut out = Applied::none();
         self.expire(&mut out);
@@ -172,17 +193,10 @@ impl Cache {
             LogCommand::KeepAlive(session) => self.keep_alive(*session, now),
             LogCommand::CloseSession(session) => {
                 self.state.sessions.close(*session);
-                self.state.end_subscriptions(*session, notices);
+                self.state.end_subscriptions(*session, applier.notices);
                 Answer::SessionClosed
             }
-            LogCommand::Apply(apply) => self.apply_once(
-                index,
-                apply,
-                interpreter,
-                mutants,
-                (&mut work, notices),
-                &mut out,
-            ),
+            LogCommand::Apply(apply) => self.apply_once(index, apply, applier, &mut out),
             LogCommand::Advance | LogCommand::Compare => Answer::Advanced,
             LogCommand::Evict(chosen) => self.evict_chosen(chosen, &mut out),
             LogCommand::Configure(change) => self.configure(*change, &mut out),
@@ -196,11 +210,11 @@ impl Cache {
             LogCommand::Ahead(by) => self.set_ahead(*by),
         };
         // An item takes more than a unit of work to make, so garbage can't pile up.
-        self.state.store.garbage.free(work / 8);
+        self.state.store.garbage.free(applier.work / 8);
         for session in &out.sessions_expired {
-            self.state.end_subscriptions(*session, notices);
+            self.state.end_subscriptions(*session, applier.notices);
         }
-        (out, work)
+        out
     }
 
     /// Frees a part of the large collections that have left. It changes no result.
@@ -244,9 +258,7 @@ impl Cache {
         &mut self,
         index: Index,
         apply: &Apply,
-        interpreter: Option<Interpreter<'_>>,
-        mutants: Mutants,
-        (work, notices): (&mut u64, &mut Vec<Notice>),
+        applier: &mut Applier<'_>,
         out: &mut Applied,
     ) -> Answer {
         let Apply {
@@ -282,16 +294,17 @@ impl Cache {
                             index,
                             config: &self.config,
                             session,
-                            notices,
-                            interpreter,
-                            mutants,
+                            notices: applier.notices,
+                            interpreter: applier.interpreter,
+                            mutants: applier.mutants,
+                            bug: None,
                             work: 0,
                             work_limit: 0,
                             when_full: WhenFull::default(),
                             compiled: Compiled::default(),
                         };
                         let answer = self.state.answer(&mut applying, operation, out);
-                        *work = applying.work;
+                        (applier.work, applier.bug) = (applying.work, applying.bug);
                         answer
                     }
                 };

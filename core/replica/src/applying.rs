@@ -90,7 +90,7 @@ impl Replica {
         let stamped = self.with_mutants((now, index), stamped, out);
         let before =
             changes_settings(&stamped.command).then(|| self.cache.settings().in_force(level));
-        let (applied, work) = self.apply_to_cache(index, &stamped);
+        let (applied, work) = self.apply_to_cache(index, &stamped, out);
         self.digest.add_effects(&applied, level);
         if level >= Level::THREE {
             self.applied_work += work;

@@ -1,9 +1,10 @@
 //! Redis commands: the replica runs them against its cache, with the host's script engine.
 
 use super::format;
+use super::io::Effects;
 use super::server::Replica;
 use bytes::Bytes;
-use flotilla_cache::internal::StampedCommand;
+use flotilla_cache::internal::{Applier, StampedCommand};
 use flotilla_cache::{Applied, Found, Keyspace, Operation, Query, RedisCommand, RemovalReason};
 use flotilla_redis::keys_of;
 use flotilla_types::{Fingerprint, Index, Instant, Level, LogTime, encoded_as};
@@ -43,18 +44,20 @@ impl Replica {
         &mut self,
         index: Index,
         stamped: &StampedCommand,
+        out: &mut Effects,
     ) -> (Applied, u64) {
         let engine = self.scripts.as_deref();
         let interpreter = |keyspace: &mut Keyspace<'_>, command: &RedisCommand| {
             flotilla_redis::execute(keyspace, command, engine)
         };
-        let (applied, work) = self.cache.apply_entry_with(
-            index,
-            stamped,
-            Some(&interpreter),
-            &mut self.notices.all,
-            self.member.mutants,
-        );
+        let mut applier = Applier {
+            mutants: self.member.mutants,
+            ..Applier::new(Some(&interpreter), &mut self.notices.all)
+        };
+        let applied = self.cache.apply_entry_with(index, stamped, &mut applier);
+        out.events
+            .extend(applier.bug.map(|bug| super::mutants::of_cache(bug, index)));
+        let work = applier.work;
         for removed in &applied.removed {
             match removed.why {
                 RemovalReason::Expired => self.key_stats.expired += 1,

@@ -118,6 +118,12 @@ impl Digests {
         }
     }
 
+    /// The servers that have a digest, if they are a majority and none differs.
+    pub(super) fn agreeing(&self, voters: Voters<'_>) -> Option<Vec<NodeId>> {
+        let agree = !self.differ() && self.majority(voters).is_some();
+        agree.then(|| self.of.keys().copied().collect())
+    }
+
     fn differ(&self) -> bool {
         let first = self.of.values().next();
         self.of.values().any(|digest| Some(digest) != first)
@@ -170,9 +176,10 @@ impl Replica {
         }
         for (node, verdict) in verdicts {
             if verdict != Verdict::LeaderDiffers {
-                out.events.push(Event::ServerDiffers {
-                    server: node,
-                    index,
+                let server = node;
+                out.events.push(match subject {
+                    Subject::Results => Event::ServerDiffers { server, index },
+                    Subject::Contents => Event::ContentsDiffer { server, index },
                 });
             }
             let digests = self.status.digests_of(subject);

@@ -6,6 +6,7 @@
 //! once a second, as in `comparison.rs`, and neither a lost message nor a new leader costs a round.
 
 use super::applied_digest::AppliedDigest;
+use super::event::{ComparisonReason, Event};
 use super::format;
 use super::io::{Discarded, Effects};
 use super::server::Replica;
@@ -45,11 +46,13 @@ pub(super) struct ContentComparison {
     idle_since: Option<Instant>,
     /// For a leader: whether a member has restored a snapshot that the newest round did not read.
     is_wanted: bool,
+    /// The newest round whose agreement this server has reported. It decides only an event.
+    agreed: Index,
 }
 
 encoded_as! {
     ContentComparison => format::ContentComparison { round, own, is_restored, idle_since, is_wanted }
-        without { reading }
+        without { reading, agreed }
 }
 
 #[derive(Clone, Debug)]
@@ -133,6 +136,8 @@ impl Replica {
         let reading = self.contents.reading.as_ref();
         if reading.is_some_and(|it| self.cache.memory_written() > it.written_limit) {
             self.contents.end_reading(out);
+            let index = self.contents.round;
+            out.events.push(Event::ComparisonGivenUp { index });
         }
     }
 
@@ -163,15 +168,31 @@ impl Replica {
             let entries = reading.entries;
             contents.own = Some((contents.round, AppliedDigest { entries, effects }));
             contents.is_restored = false;
+            out.events.push(Event::ContentsRead {
+                index: contents.round,
+            });
             contents.end_reading(out);
+        }
+    }
+
+    /// The leader has collected digests for a second.
+    pub(super) fn report_agreement(&mut self, out: &mut Effects) {
+        let digests = &self.status.content_digests;
+        if digests.index > self.contents.agreed
+            && let Some(servers) = digests.agreeing(self.raft.membership().quorum())
+        {
+            let index = digests.index;
+            self.contents.agreed = index;
+            out.events.push(Event::ContentsAgree { index, servers });
         }
     }
 
     /// The leader begins a round only if entries were applied or a snapshot was restored since the last one, so an
     /// idle cluster writes nothing.
-    pub(super) fn compare_contents_if_due(&mut self, now: Instant) {
+    pub(super) fn compare_contents_if_due(&mut self, now: Instant, out: &mut Effects) {
         let contents = &self.contents;
-        let (least, readings) = if contents.is_wanted || contents.is_restored {
+        let follows_restore = contents.is_wanted || contents.is_restored;
+        let (least, readings) = if follows_restore {
             PAUSE_AFTER_RESTORE
         } else if self.applied.index > contents.round {
             PAUSE
@@ -182,7 +203,13 @@ impl Replica {
         let pause = least.max(Duration(readings * parts * PART_INTERVAL.0));
         let is_due = (contents.idle_since).is_some_and(|since| now.since(since) >= pause);
         if is_due && !contents.is_reading() && self.raft.membership().members().len() > 1 {
-            self.propose_own(now, LogCommand::Compare);
+            let why = match follows_restore {
+                true => ComparisonReason::SnapshotRestored,
+                false => ComparisonReason::EntriesApplied { pause },
+            };
+            if self.propose_own(now, LogCommand::Compare) {
+                out.events.push(Event::ComparisonBegan { why });
+            }
         }
     }
 }

@@ -200,6 +200,28 @@ open! {
         ParametersChanged {
             parameters: Parameters,
         },
+        /// The leader proposes an entry at which all servers compare their contents.
+        ComparisonBegan {
+            why: ComparisonReason,
+        },
+        /// The server has the digest of its contents at that entry.
+        ContentsRead {
+            index: Index,
+        },
+        /// Writes have replaced too much of the contents that the server was reading.
+        ComparisonGivenUp {
+            index: Index,
+        },
+        /// The leader has equal digests from these servers, which are a majority, and no other one.
+        ContentsAgree {
+            index: Index,
+            servers: Vec<NodeId>,
+        },
+        /// The leader tells a server that its contents are not those of a majority.
+        ContentsDiffer {
+            server: NodeId,
+            index: Index,
+        },
     }
 }
 
@@ -239,6 +261,18 @@ open! {
             covers: Position,
         },
         SnapshotNotSynced,
+        [later]
+        CommandsRunAgain {
+            index: Index,
+        },
+        /// A command of the transaction in this entry failed, and the writes before it stay.
+        TransactionKept {
+            index: Index,
+        },
+        /// A watched key had changed.
+        WatchIgnored {
+            index: Index,
+        },
     }
 }
 
@@ -275,4 +309,12 @@ pub enum SnapshotReason {
     ServerDiffers,
     /// Followers find a wrong checksum in the one before.
     Damaged,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
+pub enum ComparisonReason {
+    /// The last round ended this long ago.
+    EntriesApplied { pause: Duration },
+    /// A server's cache came from a snapshot, and no round has read it.
+    SnapshotRestored,
 }

@@ -104,7 +104,7 @@ pub use server::Replica;
 pub mod internal {
     pub use crate::alert::{Alert, AlertKey, AlertKind};
     pub use crate::config::Setup;
-    pub use crate::event::{BugEffect, Event};
+    pub use crate::event::{BugEffect, ComparisonReason, Event};
     pub use crate::inputs::Inputs;
     pub use crate::io::{Effects, Input};
     pub use crate::monitor::Monitor;

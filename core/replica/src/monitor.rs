@@ -36,6 +36,7 @@ pub struct Monitor {
     /// What the server has applied, up to what its disk calls committed. Applying these belongs to the start.
     replay: Range<Index>,
     raised: Vec<Alert>,
+    of_cluster: Vec<Alert>,
     has_skipped_update: bool,
     /// Empty unless this server leads.
     contacts: BTreeMap<NodeId, Contact>,
@@ -97,11 +98,26 @@ impl Monitor {
         if self.has_skipped_update {
             return;
         }
+        let others = self.cluster_alerts(replica, now, host).to_vec();
+        self.raised = match host.is_removed {
+            true => Vec::new(),
+            false => self.replica_alerts(replica, now, host.disk),
+        };
+        self.raised.extend(others);
+    }
+
+    /// The alerts that change slowly: of the other servers, of the host and of the cache. A removed server has only one.
+    pub fn cluster_alerts(
+        &mut self,
+        replica: &Replica,
+        now: Instant,
+        host: &HostFacts,
+    ) -> &[Alert] {
         if host.is_removed {
-            self.raised = vec![Alert::Removed];
-            return;
+            self.of_cluster = vec![Alert::Removed];
+            return &self.of_cluster;
         }
-        let mut alerts = self.replica_alerts(replica, now, host.disk);
+        let mut alerts = Vec::new();
         self.founding_alerts(replica, now, host, &mut alerts);
         match replica.differing_calendars(now) {
             Some(differing) => alerts.extend(differing),
@@ -116,7 +132,8 @@ impl Monitor {
         let failure = host.renewal_failure.clone();
         alerts.extend(failure.map(|why| Alert::RenewalFailed { why }));
         self.cache_alerts(replica, now, &mut alerts);
-        self.raised = alerts;
+        self.of_cluster = alerts;
+        &self.of_cluster
     }
 
     #[must_use]
@@ -146,7 +163,9 @@ impl Monitor {
     }
 
     fn of_kind(&self, kind: AlertKind) -> impl Iterator<Item = &Alert> {
-        self.raised.iter().filter(move |alert| alert.kind() == kind)
+        self.of_cluster
+            .iter()
+            .filter(move |alert| alert.kind() == kind)
     }
 
     fn follow_contacts(&mut self, replica: &Replica) {

@@ -70,6 +70,15 @@ pub(super) fn remove_syncs(out: &mut Effects) {
     }
 }
 
+/// The cache has two known bugs of its own.
+pub(super) fn of_cache(mutant: KnownBug, index: Index) -> Event {
+    let effect = match mutant {
+        KnownBug::WatchIsBlind => BugEffect::WatchIgnored { index },
+        _ => BugEffect::TransactionKept { index },
+    };
+    Event::KnownBug { mutant, effect }
+}
+
 fn has_redis_commands(operation: &Operation) -> bool {
     match operation {
         Operation::Batch(all) | Operation::Series(all) => all.iter().any(has_redis_commands),
@@ -118,11 +127,14 @@ impl Replica {
             let effect = BugEffect::AppliedAgain { index };
             out.events.push(Event::KnownBug { mutant, effect });
         }
+        let mutant = KnownBug::CommandRunsTwice;
         if let LogCommand::Apply(apply) = &stamped.command
-            && self.member.mutants.is_on(KnownBug::CommandRunsTwice)
+            && self.has_mutant(mutant)
             && has_redis_commands(&apply.operation)
+            && self.cache.forget_answer(apply.session, apply.sequence)
         {
-            self.cache.forget_answer(apply.session, apply.sequence);
+            let effect = BugEffect::CommandsRunAgain { index };
+            out.events.push(Event::KnownBug { mutant, effect });
         }
         stamped
     }

@@ -454,6 +454,7 @@ impl Replica {
             self.status.next_round = now;
         }
         if now >= self.status.next_round {
+            self.report_agreement(out);
             self.begin_round(now);
         }
         if !self.status.knows_time {
@@ -463,7 +464,7 @@ impl Replica {
             self.record_restarts(now);
             self.compare_calendars(now, out);
             if self.status.proposed <= self.applied.index {
-                self.compare_contents_if_due(now);
+                self.compare_contents_if_due(now, out);
             }
         }
         if self.status.proposed <= self.applied.index {
@@ -548,14 +549,14 @@ impl Replica {
         self.output.messages.push((member, question));
     }
 
-    /// If consensus refuses it, the next round finds the same reason again.
-    pub(super) fn propose_own(&mut self, now: Instant, command: LogCommand) {
+    /// Returns false if consensus refuses it. The next round then finds the same reason again.
+    pub(super) fn propose_own(&mut self, now: Instant, command: LogCommand) -> bool {
         let payload = self.stamped(now, command).encode();
-        if let Ok(position) = self
+        let proposed = self
             .raft
-            .propose_commands(now, &[payload], &mut self.output)
-        {
-            self.status.proposed = position.index;
-        }
+            .propose_commands(now, &[payload], &mut self.output);
+        proposed
+            .map(|position| self.status.proposed = position.index)
+            .is_ok()
     }
 }

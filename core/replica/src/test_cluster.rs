@@ -283,7 +283,7 @@ impl TestCluster {
         let replica = server.replica.as_mut().expect("it has inputs");
         if let Some(checkpoint) = replays.then(|| replica.checkpoint()).flatten() {
             let (config, member) = (replica.config.clone(), replica.member.clone());
-            let replay = Replica::from_checkpoint(config, member, &checkpoint);
+            let replay = Replica::from_checkpoint(config, member, Default::default(), &checkpoint);
             server.replay = Some(replay.expect("it was just written"));
         }
         let inputs = server.inputs.take(replica, now, calendar);

@@ -1,21 +1,28 @@
 //! The alerts that servers raise and clear.
 //!
 //! A server is checked after every step that concerns it, and after the first step at or beyond the
-//! time at which waiting alone changes its alerts. No extra steps are added for that, so a run
+//! time at which waiting alone changes its alerts. As a real one, it hears the reports of the others twice a second. No extra steps are added for that, so a run
 //! takes the same course whatever the thresholds are.
 
+use super::network::Address;
 use super::node::{Node, Status};
 use super::step::{Place, SimEventKind};
 use super::world::World;
-use flotilla_replica::DiskUsage;
 use flotilla_replica::internal::{Alert, Monitor};
+use flotilla_replica::{DiskUsage, HostFacts, PeerReport, Readiness, Replica};
 use flotilla_types::internal::{Convertible, FormerBehavior};
-use flotilla_types::{Instant, Level, open};
+use flotilla_types::{Instant, Level, NodeId, open};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Alerts {
     raised: Convertible<Vec<RaisedAlert>>,
     monitor: Monitor,
+    has_begun: bool,
+    readiness: Readiness,
+    /// What the last check of the replica found, and the last exchange of reports.
+    of_replica: Vec<Alert>,
+    of_cluster: Vec<Alert>,
+    next_reports: Instant,
     /// The server has changed since the last check.
     stale: bool,
     /// When waiting alone changes the alerts.
@@ -45,18 +52,42 @@ impl Alerts {
         self.stale || self.due.is_some_and(|due| due <= now)
     }
 
+    /// `now` is by the server's own clock.
+    fn hear(
+        &mut self,
+        replica: &Replica,
+        now: Instant,
+        reports: &[(NodeId, PeerReport)],
+        bootstraps_with: Option<u32>,
+    ) {
+        for (from, report) in reports {
+            if !report.has_other_founding(replica) {
+                self.readiness.on_report(report);
+            }
+            self.monitor.on_report(*from, report, now);
+        }
+        let mut host = HostFacts::default();
+        (host.bootstraps_with, host.is_removed) =
+            (bootstraps_with, self.readiness.is_removed(replica));
+        self.of_cluster = self.monitor.cluster_alerts(replica, now, &host).to_vec();
+    }
+
     /// Returns an event for each alert that is new or over.
-    fn update(&mut self, now: Instant, alerts: Vec<Alert>) -> Vec<SimEventKind> {
+    fn update(&mut self, now: Instant) -> Vec<SimEventKind> {
         let mut events = Vec::new();
+        let alerts = || self.of_replica.iter().chain(&self.of_cluster);
+        if self.raised.is_empty() && alerts().next().is_none() {
+            return events;
+        }
         self.raised.retain(|raised| {
-            let persists = alerts.iter().any(|new| new.key() == raised.alert.key());
+            let persists = alerts().any(|new| new.key() == raised.alert.key());
             if !persists {
                 let (alert, lasted) = (raised.alert.key(), now.since(raised.at));
                 events.push(SimEventKind::AlertCleared { alert, lasted });
             }
             persists
         });
-        for alert in alerts {
+        for alert in alerts().cloned() {
             let known = |raised: &RaisedAlert| raised.alert.key() == alert.key();
             if !self.raised.iter().any(known) {
                 let raised = alert.clone();
@@ -72,48 +103,91 @@ impl World {
     pub(super) fn update_alerts(&mut self, now: Instant) {
         let is_uncorrected = self.has(FormerBehavior::UncorrectedAlerts);
         for place in 0..self.nodes.len() {
-            let node = &mut self.nodes[place];
+            let node = &self.nodes[place];
+            let (is_due, hears_reports) =
+                (node.alerts.is_due(now), node.alerts.next_reports <= now);
             // A paused server raises no alerts. One that resumes handles its queued inputs first.
-            let silent = node.input_queue.is_paused() || node.input_queue.is_due(now);
-            if silent || !node.alerts.is_due(now) {
+            if !(is_due || hears_reports)
+                || node.input_queue.is_paused()
+                || node.input_queue.is_due(now)
+            {
                 continue;
             }
-            let events = check(node, now, is_uncorrected);
-            let id = node.id;
-            for kind in events {
+            let (id, bootstraps_with) = (node.id, self.bootstraps_with(node.id));
+            let reports = hears_reports.then(|| self.reports_to(id));
+            let node = &mut self.nodes[place];
+            let Status::Up(replica) = &node.status else {
+                // The crash event says enough: a server that is down has no alerts.
+                if is_due {
+                    node.alerts = Alerts::default();
+                }
+                node.alerts.next_reports = now + PeerReport::PAUSE;
+                continue;
+            };
+            // The server's own clock decides.
+            let (alerts, clock_now) = (&mut node.alerts, node.clock.at(now));
+            if !std::mem::replace(&mut alerts.has_begun, true) && !is_uncorrected {
+                alerts.monitor = Monitor::new(replica, clock_now);
+            }
+            if is_due {
+                alerts.stale = false;
+                alerts.due = replica
+                    .alert_deadline(clock_now)
+                    .map(|due| node.clock.when(due));
+                let (disk, capacity) = (node.device.disk(), node.device.disk().capacity().bytes());
+                let usage = capacity.map(|capacity| DiskUsage {
+                    used: disk.used(),
+                    capacity,
+                });
+                alerts.of_replica = match is_uncorrected && replica.level() < Level::THREE {
+                    true => replica.present_alerts(clock_now, usage),
+                    false => alerts.monitor.replica_alerts(replica, clock_now, usage),
+                };
+            }
+            if let Some(reports) = reports {
+                alerts.next_reports = now + PeerReport::PAUSE;
+                alerts.hear(replica, clock_now, &reports, bootstraps_with);
+            }
+            if !is_uncorrected && alerts.of_cluster.contains(&Alert::Removed) {
+                alerts.of_replica.clear();
+            }
+            for kind in alerts.update(now) {
                 self.record(Place::Node(id), kind);
             }
         }
     }
-}
 
-fn check(node: &mut Node, now: Instant, is_uncorrected: bool) -> Vec<SimEventKind> {
-    node.alerts.stale = false;
-    let Status::Up(replica) = &node.status else {
-        // The crash event says enough: a server that is down has no alerts.
-        node.alerts = Alerts::default();
-        return Vec::new();
-    };
-    // The server's own clock decides.
-    let clock_now = node.clock.at(now);
-    let due = replica.alert_deadline(clock_now);
-    node.alerts.due = due.map(|due| node.clock.when(due));
-    let disk = node.device.disk();
-    let usage = disk.capacity().bytes().map(|capacity| DiskUsage {
-        used: disk.used(),
-        capacity,
-    });
-    let alerts = match !is_uncorrected || replica.level() >= Level::THREE {
-        true => node
-            .alerts
-            .monitor
-            .replica_alerts(replica, clock_now, usage),
-        false => replica.present_alerts(clock_now, usage),
-    };
-    if alerts.is_empty() && node.alerts.raised.is_empty() {
-        return Vec::new();
+    /// See [`PeerReport::bootstraps_with`].
+    fn bootstraps_with(&self, id: NodeId) -> Option<u32> {
+        let scenario = self.current_scenario();
+        let listed = scenario.voters.unwrap_or(scenario.nodes);
+        (scenario.bootstrap && id.0 <= listed).then_some(listed)
     }
-    node.alerts.update(now, alerts)
+
+    /// Of the servers that can reach it. Reports decide only alerts, so they are no messages of the simulated network.
+    fn reports_to(&self, to: NodeId) -> Vec<(NodeId, PeerReport)> {
+        let reaches = |from: &&Node| {
+            from.id != to
+                && !from.input_queue.is_paused()
+                && from.last_start().map(|it| it.identity.cluster)
+                    == self.node(to).last_start().map(|it| it.identity.cluster)
+                && !self
+                    .network
+                    .is_cut(Address::Node(from.id), Address::Node(to))
+        };
+        let report = |from: &Node| {
+            let (replica, mut report) = (from.replica()?, PeerReport::default());
+            report.founding = replica.founding();
+            report.bootstraps_with = self.bootstraps_with(from.id);
+            report.has_removed_receiver = replica.removed_members().contains(&to);
+            Some((from.id, report))
+        };
+        self.nodes
+            .iter()
+            .filter(reaches)
+            .filter_map(report)
+            .collect()
+    }
 }
 
 #[cfg(test)]

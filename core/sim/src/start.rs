@@ -55,6 +55,7 @@ impl World {
         let config = Arc::clone(self.node(id).setup.config.as_ref().unwrap_or(&self.config));
         let seed = self.current_scenario().seed;
         let (scripts, release) = (self.scripts(), self.current_scenario().release);
+        let overrides = self.current_scenario().overrides.clone();
         let node = self.node_mut(id);
         node.powered = true;
         node.runs += 1;
@@ -66,6 +67,7 @@ impl World {
         let setup = Setup {
             scripts,
             release,
+            overrides,
             ..Setup::new(config, member, seed)
         };
         let started = Replica::start_from(setup, disk, now, &mut effects);

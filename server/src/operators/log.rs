@@ -72,7 +72,7 @@ pub fn event(event: &Event, cluster: ClusterId, replica: &Replica) {
             "the clocks of a majority are {by} behind log time, so keys may expire late: lifetimes run down, \
              but shorter downtime does not count. Check the clocks"
         ),
-        Event::ServerDiffers { server, index } => {
+        Event::ServerDiffers { server, index } | Event::ContentsDiffer { server, index } => {
             error!("{server} differs from other servers at entry {index}")
         }
         Event::Diverged { index } => error!(

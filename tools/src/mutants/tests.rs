@@ -14,7 +14,7 @@ const STORED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/seeds/known-
 /// The first of these runs that fails, and that counts for the bug.
 fn catching(bug: KnownBug, mut jobs: &[Job]) -> Result<Option<Job>> {
     while let Some(caught) = search(bug, jobs, None, &ProgressBar::hidden())? {
-        if caught.counts_for(bug) {
+        if caught.named.is_some() {
             return Ok(Some(caught.job));
         }
         let is_caught = |job: &Job| (job.mode, job.seed) == (caught.job.mode, caught.job.seed);

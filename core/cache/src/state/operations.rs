@@ -22,6 +22,8 @@ pub(super) struct Applying<'a> {
     pub(super) notices: &'a mut Vec<Notice>,
     pub(super) interpreter: Option<Interpreter<'a>>,
     pub(super) mutants: Mutants,
+    /// See [`Applier::bug`](super::Applier::bug).
+    pub(super) bug: Option<KnownBug>,
     /// Of its Redis commands so far.
     pub(super) work: u64,
     /// Where the work of the present command or transaction must end.
@@ -52,15 +54,16 @@ impl State {
             }),
             Operation::Redis(command) => self.interpret(applying, command, out),
             Operation::Subscriptions(change) => self.change_subscriptions(applying, change),
-            Operation::Unchanged { .. } if applying.mutants.is_on(KnownBug::WatchIsBlind) => {
-                Ok(Answer::AsExpected)
-            }
             Operation::Unchanged {
                 database,
                 key,
                 seen,
             } => match self.is_unchanged(*database, key, *seen) {
                 true => Ok(Answer::AsExpected),
+                false if applying.mutants.is_on(KnownBug::WatchIsBlind) => {
+                    applying.bug = Some(KnownBug::WatchIsBlind);
+                    Ok(Answer::AsExpected)
+                }
                 false => Err(Answer::NotSwapped { current: None }),
             },
             Operation::Read(query) => {
@@ -202,6 +205,9 @@ impl State {
                 Err(answer) => {
                     let undoes =
                         !(has_commands && applying.mutants.is_on(KnownBug::TransactionNotUndone));
+                    if !undoes && at > 0 {
+                        applying.bug = Some(KnownBug::TransactionNotUndone);
+                    }
                     match savepoint {
                         Some(savepoint) if undoes => self.undo_changes(savepoint),
                         Some(savepoint) => self.keep_changes(savepoint),

@@ -134,12 +134,13 @@ impl Applied {
         if let Payload::Command(bytes) = payload
             && let Ok(stamped) = StampedCommand::decode(bytes)
         {
-            let (applied, _) = cache.apply_entry_with(
+            let applied = cache.apply_entry_with(
                 index,
                 &stamped,
-                Some(&|keyspace, command| execute(keyspace, command, None)),
-                &mut Vec::new(),
-                Default::default(),
+                &mut flotilla_cache::internal::Applier::new(
+                    Some(&|keyspace, command| execute(keyspace, command, None)),
+                    &mut Vec::new(),
+                ),
             );
             if let LogCommand::Apply(apply) = stamped.command {
                 answers = match (apply.operation, applied.answer) {

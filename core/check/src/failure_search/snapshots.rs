@@ -119,9 +119,7 @@ impl Source {
             cache.apply_entry_with(
                 *index,
                 stamped,
-                Some(&interpreter),
-                &mut Vec::new(),
-                Default::default(),
+                &mut flotilla_cache::internal::Applier::new(Some(&interpreter), &mut Vec::new()),
             );
         }
         Ok(cache)

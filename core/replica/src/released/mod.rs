@@ -31,6 +31,7 @@ released! {
             name: Parameters::SETTING.into(),
             value: parameters.to_string(),
         },
+        open::Event::ContentsDiffer { server, index } => Event::ServerDiffers { server, index },
     }
 
     /// What a server did wrong because of a known bug, beside those of consensus ([`flotilla_raft::BugEffect`]).

@@ -212,3 +212,79 @@ fn an_alert_has_its_duration() {
     }
     assert!(ended > 5, "{ended} alerts ended");
 }
+
+/// What is raised at the end, like `n1 wall-clock-differs n2`.
+fn raised_after(seconds: u64, head: &str, actions: &str, tables: &str) -> Vec<String> {
+    let text =
+        format!("flotilla = 3\nname = 'x'\nend = '30s'\n{head}\nactions = [{actions}]\n{tables}");
+    let mut world = World::of(Arc::new(
+        Scenario::parse(&text).unwrap_or_else(|error| panic!("{error}")),
+    ));
+    run(&mut world, seconds * 1_000);
+    let of_node = |node: &Node| {
+        let keys = node.raised_alerts().iter().map(|raised| raised.alert.key());
+        let about = |key: AlertKey| key.follower.map_or(String::new(), |it| format!(" {it}"));
+        Vec::from_iter(keys.map(|key| format!("{} {}{}", node.id(), key.kind.name(), about(key))))
+    };
+    world.nodes().iter().flat_map(of_node).collect()
+}
+
+const NEW: &str = "release = '0.4.0'\nnodes = 3";
+
+#[test]
+fn the_leader_reports_a_wrong_calendar_until_it_is_right() {
+    let actions = "{ at = '1s', do = 'transfer_leadership', to = 1 },
+        { at = '2s', do = 'set_calendar', node = 2, ahead = '60s' }, { at = '6s', do = 'set_calendar', node = 2 }";
+    for head in [NEW, "nodes = 3"] {
+        assert_eq!(
+            raised_after(5, head, actions, ""),
+            ["n1 wall-clock-differs n2"]
+        );
+    }
+    assert_eq!(raised_after(9, NEW, actions, ""), [""; 0]);
+}
+
+#[test]
+fn a_server_that_was_down_during_its_removal_learns_of_it_from_the_others() {
+    let actions = "{ at = '1s', do = 'crash', node = 3 }, { at = '2s', do = 'change_membership', voters = [1, 2] },
+        { at = '8s', do = 'isolate', node = 3 }, { at = '8s', do = 'restart', node = 3 }, { at = '12s', do = 'heal' }";
+    assert_eq!(raised_after(11, NEW, actions, ""), ["n3 no-leader"]);
+    assert_eq!(raised_after(14, NEW, actions, ""), ["n3 removed"]);
+}
+
+#[test]
+fn a_list_for_the_bootstrap_that_lacks_a_member_is_reported_by_all() {
+    let actions = "{ at = '1s', do = 'change_membership', voters = [1, 2] }";
+    let head = "release = '0.4.0'\nnodes = 2\nvoters = 1";
+    assert_eq!(raised_after(4, head, actions, ""), [""; 0]);
+    let raised = raised_after(4, &format!("{head}\nbootstrap = true"), actions, "");
+    assert_eq!(raised, ["n1 bootstrap-unsafe n1", "n2 bootstrap-unsafe n1"]);
+}
+
+#[test]
+fn two_foundings_with_one_cluster_id_are_reported() {
+    let actions = "{ at = '1s', do = 'crash', node = 1 }, { at = '1s', do = 'crash', node = 2 },
+        { at = '1s', do = 'crash', node = 3 }, { at = '2s', do = 'init', node = 1 }, { at = '2s', do = 'init', node = 2 },
+        { at = '2s', do = 'restart', node = 1 }, { at = '2s', do = 'restart', node = 2 },
+        { at = '4s', do = 'cut', from = 1, to = 3 }, { at = '4s', do = 'cut', from = 2, to = 3 },
+        { at = '4s', do = 'restart', node = 3 }";
+    let raised = raised_after(7, NEW, actions, "");
+    assert!(
+        raised.contains(&"n1 other-founding n3".into()),
+        "{raised:?}"
+    );
+}
+
+#[test]
+fn a_full_cache_is_reported_if_it_refuses_writes_or_has_evicted_a_queue() {
+    let actions = "{ at = '1s', do = 'redis', client = 1, command = 'RPUSH jobs a' },
+        { at = '2s', do = 'write', client = 1, keys = 150, prefix = 'key' }";
+    for (policy, alert) in [
+        ("noeviction", "cache-nearly-full"),
+        ("lru", "queue-evicted"),
+    ] {
+        let cache = format!("[cache]\ncapacity_bytes = 1024\npolicy = '{policy}'");
+        let raised = raised_after(15, NEW, actions, &cache);
+        assert_eq!(raised, [1, 2, 3].map(|node| format!("n{node} {alert}")));
+    }
+}

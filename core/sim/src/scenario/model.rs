@@ -8,6 +8,7 @@ use crate::client::ClientConfig;
 use crate::latency::Latency;
 use crate::network::NetworkConfig;
 use crate::service::ServiceConfig;
+use flotilla_replica::CacheOverrides;
 use flotilla_types::internal::Release;
 use flotilla_types::{
     ConfigError, Duration, Instant, Mutants, NodeId, Settings, SmallMap, check_range, open,
@@ -45,6 +46,10 @@ open! {
         [later]
         /// Whose behavior its servers and its simulation have.
         pub release: Release,
+        /// Whether the first voters still have `--bootstrap`, with only themselves in their settings. It decides an alert.
+        pub bootstrap: bool,
+        /// The settings of `[cache]` that need level 3.
+        pub overrides: CacheOverrides,
     }
 }
 
@@ -175,6 +180,8 @@ impl Scenario {
             expect: Expect::default(),
             notice: String::new(),
             release: Release::NEWEST,
+            bootstrap: false,
+            overrides: CacheOverrides::default(),
         }
     }
 

@@ -7,7 +7,7 @@ use super::syntax::SyntaxError;
 use super::validate::check_totals;
 use super::value::{self, Table, Value};
 use super::{exercise, story};
-use flotilla_cache::PolicyKind;
+use flotilla_cache::{AddedConfig, PolicyKind};
 use flotilla_types::internal::Release;
 use flotilla_types::{ConfigError, Duration, Instant, Level, Mutants, Settings, SmallSet};
 use std::slice;
@@ -37,8 +37,18 @@ pub enum ScenarioError {
 }
 
 /// What a file has outside of the tables of settings.
-const OUTSIDE: [&str; 11] = [
-    "flotilla", "release", "name", "about", "seed", "end", "nodes", "voters", "mutants", "actions",
+const OUTSIDE: [&str; 12] = [
+    "flotilla",
+    "release",
+    "name",
+    "about",
+    "seed",
+    "end",
+    "nodes",
+    "voters",
+    "bootstrap",
+    "mutants",
+    "actions",
     "expect",
 ];
 
@@ -72,6 +82,8 @@ impl Scenario {
                 Expect::read_fields(Row::table(table)).map(|expect| scenario.expect = expect)
             } else if name == "rules" {
                 scenario.read_rules(Row::table(table))
+            } else if name == "cache" {
+                scenario.read_cache(table)
             } else {
                 let settings = scenario.table_mut(name);
                 settings.map_or(Ok(()), |settings| read_settings(settings, table))
@@ -112,6 +124,7 @@ impl Scenario {
             about: about.trim().into(),
             end: Instant::ZERO + end,
             voters: file.field("voters", Some(None))?,
+            bootstrap: file.field("bootstrap", Some(false))?,
             mutants: mutants.map_err(|error| FieldError::new("mutants", error.to_string()))?,
             ..Scenario::new(
                 name,
@@ -119,6 +132,29 @@ impl Scenario {
                 file.field("nodes", None)?,
             )
         })
+    }
+
+    fn read_cache(&mut self, table: &Table) -> Result<(), FieldError> {
+        let mut added = AddedConfig::default();
+        let names = Vec::from_iter(added.settings().into_iter().map(|setting| setting.name));
+        let part = |is_added: bool| {
+            let part = table
+                .iter()
+                .filter(|(name, _)| names.contains(&name.as_str()) == is_added);
+            part.map(|(name, value)| (name.clone(), value.clone()))
+                .collect()
+        };
+        read_settings(&mut self.server.cache, &part(false))?;
+        read_settings(&mut added, &part(true))?;
+        if let Err(error) = added.check_ranges() {
+            return Err(FieldError::new(&error.field, error.to_string()));
+        }
+        let changed = added
+            .settings()
+            .into_iter()
+            .filter(|it| it.given != it.default);
+        self.overrides.from_level_three = changed.map(|it| (it.name.into(), it.given)).collect();
+        Ok(())
     }
 
     fn read_actions(&mut self, text: &str, rows: Option<Value>) -> Result<(), ScenarioError> {

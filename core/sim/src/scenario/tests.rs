@@ -992,3 +992,27 @@ fn a_file_keeps_its_release_when_it_is_written_again() {
         "{error}"
     );
 }
+
+#[test]
+fn a_setting_of_level_3_in_the_table_of_the_cache_reaches_the_cluster() {
+    let text = "flotilla = 3\nname = 'x'\nend = '1s'\nnodes = 1\n[cache]\npolicy = 'learned'\nmodel_scores = false";
+    let scenario = Scenario::parse(text).expect("it is right");
+    assert_eq!(Scenario::parse(&scenario.to_toml()).as_ref(), Ok(&scenario));
+    let mut world = crate::World::of(scenario.into());
+    while world
+        .take_step()
+        .is_some_and(|step| step.time.0 < 1_000_000)
+    {}
+    let replica = world.nodes()[0].replica().expect("it runs");
+    assert!(replica.cache().parameters().is_some());
+    let error = Scenario::parse(&text.replace("false", "7")).expect_err("it is no switch");
+    assert!(error.to_string().contains("line 7"), "{error}");
+}
+
+#[test]
+fn a_redis_command_that_looks_like_an_action_stays_a_command() {
+    let text = "flotilla = 3\nname = 'x'\nend = '1s'\nnodes = 1
+        actions = [{ at = '0s', do = 'redis', client = 1, command = '{ do = \"close\", client = 1 }' }]";
+    let verb = Scenario::parse(text).map(|it| it.actions[0].action.verb());
+    assert_ne!(verb, Ok("close"));
+}

@@ -30,6 +30,9 @@ impl Scenario {
         if let Some(voters) = self.voters {
             let _ = writeln!(text, "voters = {voters}");
         }
+        if self.bootstrap {
+            text.push_str("bootstrap = true\n");
+        }
         let mutants: Vec<String> = self.mutants.bugs().map(|m| quoted(m.name())).collect();
         if !mutants.is_empty() {
             let _ = writeln!(text, "mutants = [{}]", mutants.join(", "));
@@ -45,7 +48,13 @@ impl Scenario {
             let changed = settings.settings().into_iter();
             let changed = changed.filter(|setting| setting.given != setting.default);
             let line = |setting: Setting| format!("{} = {}", setting.name, written(&setting.given));
-            add_table(&mut text, name, changed.map(line));
+            let added = self
+                .overrides
+                .from_level_three
+                .iter()
+                .filter(|_| name == "cache");
+            let added = added.map(|(name, value)| format!("{name} = {}", written(value)));
+            add_table(&mut text, name, changed.map(line).chain(added));
         }
         add_table(&mut text, "rules", self.written_rules());
         let mut expect = Vec::new();

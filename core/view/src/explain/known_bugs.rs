@@ -159,6 +159,17 @@ pub(super) fn replica(
         BugEffect::SessionsLeftOut { .. } => {
             format!("{node} leaves the client sessions out of its snapshot.")
         }
+        BugEffect::CommandsRunAgain { index } => {
+            format!("{node} runs the commands in entry {index}, but has already run them.")
+        }
+        BugEffect::TransactionKept { index } => {
+            format!("{node} keeps the writes of the failed transaction in entry {index}.")
+        }
+        BugEffect::WatchIgnored { index } => {
+            format!(
+                "{node} runs the transaction in entry {index}, although a watched key has changed."
+            )
+        }
         BugEffect::SnapshotNotSynced => {
             format!("{node} does not wait until its disk has stored the snapshot.")
         }

@@ -5,6 +5,7 @@ pub(crate) mod actions;
 pub(crate) mod alerts;
 pub(crate) mod cache;
 pub(crate) mod causes;
+mod comparison;
 mod connections;
 mod consensus;
 mod eviction;

@@ -1,6 +1,7 @@
 //! Events of one replica in words.
 
 use super::cache::command_text;
+use super::comparison;
 use super::operators;
 use super::{
     Explanation, consensus, count, detail, dissertation, end, ends, entry, eviction, known_bugs,
@@ -92,6 +93,11 @@ Event::ParametersChanged { parameters } => eviction::new_parameters(node, *param
         Event::CalendarsDisagree => operators::calendars_disagree(node),
         Event::LogTimeAhead { by } => operators::log_time_ahead(node, *by),
         Event::ServerDiffers { server, index } => operators::server_differs(node, *server, *index),
+        Event::ComparisonBegan { why } => comparison::began(node, *why),
+        Event::ContentsRead { index } => comparison::read(node, *index),
+        Event::ComparisonGivenUp { index } => comparison::given_up(node, *index),
+        Event::ContentsAgree { index, servers } => comparison::agree(node, *index, servers),
+        Event::ContentsDiffer { server, index } => comparison::differ(node, *server, *index),
         Event::Diverged { index } => operators::diverged(node, *index),
         Event::ShutDown => story(
             "shut-down",

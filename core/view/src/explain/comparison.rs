@@ -1,0 +1,65 @@
+//! How servers compare what their caches contain.
+
+use super::{Explanation, detail, list, span, story};
+use flotilla_replica::internal::ComparisonReason;
+use flotilla_types::{Index, NodeId};
+
+fn by_rule(explanation: Explanation) -> Explanation {
+    explanation.by(
+        "Servers compare digests of their contents at the same entry.",
+        "docs/operations.md",
+    )
+}
+
+pub(super) fn began(node: NodeId, why: ComparisonReason) -> Explanation {
+    let reason = match why {
+        ComparisonReason::EntriesApplied { pause } => {
+            format!(
+                "Entries were applied since the last comparison, and {} have passed.",
+                span(pause)
+            )
+        }
+        ComparisonReason::SnapshotRestored => {
+            "A server's cache came from a snapshot, and has not been compared since.".into()
+        }
+    };
+    let caption = format!("{node} proposes an entry at which all servers compare their contents.");
+    by_rule(detail("comparison-began", caption, Some(reason)))
+}
+
+pub(super) fn read(node: NodeId, index: Index) -> Explanation {
+    by_rule(detail(
+        "contents-read",
+        format!("{node} has the digest of its contents at entry {index}."),
+        Some("The leader gets it with the next status.".into()),
+    ))
+}
+
+pub(super) fn given_up(node: NodeId, index: Index) -> Explanation {
+    by_rule(detail(
+        "comparison-given-up",
+        format!("{node} stops reading its contents at entry {index}."),
+        Some("Writes have replaced so many values that keeping the old ones would need too much memory.".into()),
+    ))
+}
+
+pub(super) fn agree(node: NodeId, index: Index, servers: &[NodeId]) -> Explanation {
+    by_rule(detail(
+        "contents-agree",
+        format!("{node} finds that the servers had equal contents at entry {index}."),
+        Some(format!(
+            "{} have the same digest, and they are a majority.",
+            list(servers)
+        )),
+    ))
+}
+
+pub(super) fn differ(node: NodeId, server: NodeId, index: Index) -> Explanation {
+    by_rule(story(
+        "contents-differ",
+        format!("{node} finds that {server} had other contents at entry {index}."),
+        Some(format!(
+            "{server}'s digest of all keys and values is not that of a majority."
+        )),
+    ))
+}
