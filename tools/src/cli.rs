@@ -3,7 +3,7 @@
 use crate::history::Reading;
 use clap::{Args, Parser, Subcommand, ValueEnum};
 use flotilla_core::sim::{Endurance, RunMode, bounds};
-use flotilla_core::types::{Duration, KnownBug};
+use flotilla_core::types::{Duration, KnownBug, Level};
 use std::num::NonZeroUsize;
 use std::ops::Range;
 use std::path::PathBuf;
@@ -80,7 +80,10 @@ pub struct SweepArgs {
     /// Only this kind of faults; repeat for several
     #[arg(long, value_name = "MODE", value_parser = RunMode::named)]
     pub mode: Vec<RunMode>,
-    /// Also the runs in this file, which has a mode and a seed in each line; repeat for several
+    /// The highest level of all clusters. Without it, two of three seeds have the newest, and the others 2
+    #[arg(long, value_parser = crate::pool::read_level)]
+    pub level: Option<Level>,
+    /// Also the runs in this file, which has a mode, a seed and maybe a level in each line; repeat for several
     #[arg(long, value_name = "FILE")]
     pub also: Vec<PathBuf>,
     /// Fail if one of the counted situations came up in no run

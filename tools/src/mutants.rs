@@ -8,7 +8,7 @@ use console::style;
 use flotilla_core::check::internal::failure_search::Failure;
 use flotilla_core::sim::internal::Scenario;
 use flotilla_core::sim::{RunMode, World};
-use flotilla_core::types::{KnownBug, Mutants};
+use flotilla_core::types::{KnownBug, Level, Mutants};
 use flotilla_core::view::internal::explain;
 use indicatif::ProgressBar;
 use serde_json::{Value, json};
@@ -65,7 +65,7 @@ impl Named {
     }
 }
 
-/// Returns false if a known bug was missed, or if it has events and the failed run has none of them.
+/// Returns false if a known bug was missed, or if no event of the failed run names it.
 pub fn run(args: &MutantsArgs) -> Result<bool> {
     pool::capture_panics();
     let mutants = match args.names.as_slice() {
@@ -95,15 +95,17 @@ pub fn run(args: &MutantsArgs) -> Result<bool> {
     Ok(missed == 0)
 }
 
-/// The first seeds, each in the modes whose faults a correct cluster survives.
+/// The first seeds of the newest level, each in the modes whose faults a correct cluster survives.
 fn jobs(seeds: u64) -> Vec<Job> {
     let modes = RunMode::ALL
         .iter()
         .copied()
         .filter(|mode| mode.is_survivable());
     let modes = modes.filter(|mode| *mode != RunMode::Calm);
-    (0..seeds)
-        .flat_map(|seed| modes.clone().map(move |mode| Job { mode, seed }))
+    (0..)
+        .filter(|seed| RunMode::level_of(*seed) == Level::NEWEST)
+        .take(seeds as usize)
+        .flat_map(|seed| modes.clone().map(move |mode| Job::new(mode, seed, None)))
         .collect()
 }
 

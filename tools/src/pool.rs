@@ -2,14 +2,15 @@
 
 use crate::decisions::Decisions;
 use anyhow::{Context, Error, ensure};
-use flotilla_core::check::failure_search::{CheckedRun, Coverage, CoverageMark};
+use flotilla_core::check::failure_search::{CheckedRun, Coverage};
 use flotilla_core::check::internal::failure_search::{Failure, Verdict};
 use flotilla_core::sim::internal::Scenario;
 use flotilla_core::sim::{RunMode, bounds};
-use flotilla_core::types::{Instant, Mutants};
+use flotilla_core::types::{Instant, Level, Mutants};
 use indicatif::{ProgressBar, ProgressStyle};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
+use std::fmt;
 use std::num::NonZeroUsize;
 use std::panic::{self, AssertUnwindSafe};
 use std::str::FromStr;
@@ -21,9 +22,44 @@ use std::thread;
 pub struct Job {
     pub mode: RunMode,
     pub seed: u64,
+    /// The highest that its cluster reaches.
+    pub level: Level,
 }
 
-/// Reads a run as the sweep names it: `storm 17`.
+impl Job {
+    /// Without a level, it has that of its seed.
+    pub fn new(mode: RunMode, seed: u64, level: Option<Level>) -> Job {
+        let level = level.unwrap_or(RunMode::level_of(seed));
+        Job { mode, seed, level }
+    }
+
+    pub fn start(self, mutants: Mutants) -> CheckedRun {
+        CheckedRun::at_level(self.mode, self.seed, self.level, mutants)
+    }
+}
+
+/// `storm 17`, or `storm 17 3` if the level is not that of the seed.
+impl fmt::Display for Job {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} {}", self.mode.name(), self.seed)?;
+        match self.level == RunMode::level_of(self.seed) {
+            true => Ok(()),
+            false => write!(f, " {}", self.level),
+        }
+    }
+}
+
+pub fn read_level(text: &str) -> Result<Level, String> {
+    let level = text.trim().parse().ok().and_then(Level::new);
+    let wrong = || {
+        format!(
+            "the level of a run is 2 to {}, and not `{text}`",
+            Level::NEWEST
+        )
+    };
+    level.filter(|level| *level >= Level::TWO).ok_or_else(wrong)
+}
+
 impl FromStr for Job {
     type Err = Error;
 
@@ -32,12 +68,17 @@ impl FromStr for Job {
             || format!("`{text}` is not a run: write a mode and a seed, for example storm 17");
         let (mode, seed) = text.split_once(' ').with_context(wrong)?;
         let mode = RunMode::named(mode).map_err(Error::msg)?;
+        let (seed, level) = seed
+            .trim()
+            .split_once(' ')
+            .map_or((seed, None), |(seed, level)| (seed, Some(level)));
+        let level = level.map(read_level).transpose().map_err(Error::msg)?;
         let seed = seed.trim().parse().with_context(wrong)?;
         ensure!(
             seed < bounds::SEED,
             "seeds must be below 2^53, and {seed} is not"
         );
-        Ok(Job { mode, seed })
+        Ok(Job::new(mode, seed, level))
     }
 }
 
@@ -83,9 +124,21 @@ pub struct Tally {
     pub simulated: u64,
     pub coverage: Coverage,
     /// For each situation that came up: how many runs had it, and one of them.
-    pub had: BTreeMap<CoverageMark, (u64, Job)>,
+    pub had: BTreeMap<String, (u64, Job)>,
     pub decisions: Decisions,
     pub first: Option<(u64, Job, Problem, Box<Scenario>)>,
+}
+
+/// All that a search should come across, and how often it has.
+pub fn situations(coverage: &Coverage) -> impl Iterator<Item = (String, u64)> + '_ {
+    let marks = coverage
+        .iter()
+        .map(|(mark, count)| (mark.says().into(), count));
+    marks.chain(
+        coverage
+            .alerts()
+            .map(|(kind, count)| (format!("alerts {}", kind.name()), count)),
+    )
 }
 
 thread_local! {
@@ -143,14 +196,13 @@ pub fn run(
                     let Some(job) = job.filter(|_| place < stop.load(Ordering::Relaxed)) else {
                         return;
                     };
-                    let (outcome, scenario) =
-                        finish(CheckedRun::in_mode(job.mode, job.seed, mutants));
+                    let (outcome, scenario) = finish(job.start(mutants));
                     let mut tally = tally.lock().unwrap_or_else(PoisonError::into_inner);
                     tally.runs += 1;
                     tally.steps += outcome.steps;
                     tally.simulated += outcome.simulated.0;
                     tally.coverage.add(&outcome.coverage);
-                    for (mark, _) in outcome.coverage.iter().filter(|(_, count)| *count > 0) {
+                    for (mark, _) in situations(&outcome.coverage).filter(|(_, count)| *count > 0) {
                         tally.had.entry(mark).or_insert((0, *job)).0 += 1;
                     }
                     tally.decisions.add(outcome.decisions);

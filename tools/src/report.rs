@@ -1,7 +1,7 @@
 //! Prints the result of a sweep, as text or JSON.
 
 use crate::cli::SweepArgs;
-use crate::pool::Tally;
+use crate::pool::{Tally, situations};
 use crate::sweep::Found;
 use anstream::println;
 use console::style;
@@ -17,7 +17,7 @@ pub fn sweep(
     args: &SweepArgs,
     (tally, took): (&Tally, Duration),
     found: Option<&Found>,
-    missing: &[&str],
+    missing: &[String],
 ) {
     if args.json {
         println!("{}", as_json(args, (tally, took), found));
@@ -55,8 +55,8 @@ pub fn sweep(
 /// Prints how often each situation occurred; those that never did stand out.
 pub fn coverage(coverage: &Coverage) {
     println!("situations covered:");
-    for (mark, count) in coverage.iter() {
-        let line = format!("  {count:>10}  {}", mark.says());
+    for (mark, count) in situations(coverage) {
+        let line = format!("  {count:>10}  {mark}");
         match count {
             0 => println!("{}", style(line).yellow()),
             _ => println!("{line}"),
@@ -68,7 +68,7 @@ pub fn coverage(coverage: &Coverage) {
 fn rare(tally: &Tally) {
     for (mark, (runs, job)) in &tally.had {
         if runs * RARE <= tally.runs {
-            println!("rare: {} {}  # {}", job.mode.name(), job.seed, mark.says());
+            println!("rare: {job}  # {mark}");
         }
     }
 }
@@ -78,17 +78,15 @@ pub fn passed() {
 }
 
 pub fn counts(coverage: &Coverage) -> Map<String, Value> {
-    let marks = coverage.iter();
-    marks
-        .map(|(mark, count)| (mark.says().into(), count.into()))
+    situations(coverage)
+        .map(|(mark, count)| (mark, count.into()))
         .collect()
 }
 
 fn failure(found: &Found) {
-    let (mode, seed) = (found.job.mode.name(), found.job.seed);
     println!(
         "{}",
-        style(format!("{mode} {seed} fails: {}", found.problem.says())).red()
+        style(format!("{} fails: {}", found.job, found.problem.says())).red()
     );
     println!(
         "shrunk in {} runs: {} -> {}{}",
@@ -136,6 +134,7 @@ fn as_json(args: &SweepArgs, (tally, took): (&Tally, Duration), found: Option<&F
         "failure": found.map(|found| json!({
             "mode": found.job.mode.name(),
             "seed": found.job.seed,
+            "level": found.job.level.number(),
             "kind": found.problem.name(),
             "says": found.problem.says(),
             "before": size(found.before),

@@ -50,11 +50,8 @@ pub fn run(args: &SweepArgs) -> Result<bool> {
     };
     // A sweep that stopped at a failure has not made all its runs.
     let required = args.require_coverage && found.is_none();
-    let missing = tally
-        .coverage
-        .iter()
-        .filter(|(_, count)| required && *count == 0);
-    let missing: Vec<&str> = missing.map(|(mark, _)| mark.says()).collect();
+    let missing = pool::situations(&tally.coverage).filter(|(_, count)| required && *count == 0);
+    let missing: Vec<String> = missing.map(|(what, _)| what).collect();
     report::sweep(args, (&tally, took), found.as_ref(), &missing);
     Ok(found.is_none() && missing.is_empty() && !tally.decisions.are_too_few())
 }
@@ -65,10 +62,11 @@ fn jobs(args: &SweepArgs) -> Result<Vec<Job>> {
         [] => RunMode::ALL,
         some => some,
     };
-    let all = args
-        .seeds
-        .clone()
-        .flat_map(|seed| modes.iter().map(move |mode| Job { mode: *mode, seed }));
+    let all = args.seeds.clone().flat_map(|seed| {
+        modes
+            .iter()
+            .map(move |mode| Job::new(*mode, seed, args.level))
+    });
     let listed = args.also.iter().map(|path| listed_jobs(path));
     let listed = listed.collect::<Result<Vec<_>>>()?;
     let all = listed.into_iter().flatten().chain(all).zip(0..);
@@ -95,8 +93,7 @@ fn shrunk(args: &SweepArgs, tally: &Tally) -> Result<Found> {
     let before = Counts::count(&scenario);
     let mode = Some(job.mode);
     if !args.json {
-        let (mode, seed, says) = (job.mode.name(), job.seed, problem.says());
-        eprintln!("{mode} {seed} fails: {says}\nShrinking it ...");
+        eprintln!("{job} fails: {}\nShrinking it ...", problem.says());
     }
     let fails = |scenario: &Scenario| {
         let (outcome, _) = pool::finish(CheckedRun::of_scenario(scenario.clone(), mode));
@@ -122,7 +119,7 @@ fn shrunk(args: &SweepArgs, tally: &Tally) -> Result<Found> {
         .as_ref()
         .map(Problem::says)
         .unwrap_or_default();
-    small.about = format!("{} {}: {shows}", job.mode.name(), job.seed);
+    small.about = format!("{job}: {shows}");
     if let Some(Problem::Failure(failure)) = &outcome.problem
         && failure.step().is_some()
     {

@@ -2,13 +2,12 @@ use super::{SEEDS, jobs, search};
 use crate::pool::{self, Job};
 use anyhow::Result;
 use expect_test::expect_file;
-use flotilla_core::check::failure_search::CheckedRun;
-use flotilla_core::types::{KnownBug, Mutants};
+use flotilla_core::types::{KnownBug, Level, Mutants};
 use indicatif::ProgressBar;
 use std::fmt::Write;
 use std::{env, fs};
 
-/// In each line a known bug, and the mode and seed of a run that catches it.
+/// In each line a known bug, and the mode and seed of a run at the newest level that catches it.
 const STORED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/seeds/known-bugs.txt");
 
 /// The first of these runs that fails, and that counts for the bug.
@@ -37,16 +36,17 @@ fn every_known_bug_is_caught_by_its_stored_seed() -> Result<()> {
             .lines()
             .find_map(|line| line.strip_prefix(name)?.strip_prefix(' '));
         let job: Option<Job> = run.map(str::parse).transpose()?;
+        let job = job.filter(|job| job.level == Level::NEWEST);
         let mut caught = catching(bug, job.as_slice())?;
         if caught.is_none() && env::var_os("UPDATE_EXPECT").is_some() {
             caught = catching(bug, &jobs(SEEDS))?;
         }
-        let Some(Job { mode, seed }) = caught else {
+        let Some(job) = caught else {
             missed.push(name);
             continue;
         };
-        let line = format!("{name} {} {seed}", mode.name());
-        let (sound, _) = pool::finish(CheckedRun::in_mode(mode, seed, Mutants::default()));
+        let line = format!("{name} {job}");
+        let (sound, _) = pool::finish(job.start(Mutants::default()));
         assert!(
             sound.problem.is_none(),
             "{line} fails without the bug too: {:?}",

@@ -6,7 +6,7 @@ use flotilla_cache::{Apply, Operation};
 use flotilla_raft::Message;
 use flotilla_redis::{Family, Run};
 use flotilla_replica::StopError;
-use flotilla_replica::internal::Event;
+use flotilla_replica::internal::{AlertKind, Event};
 use flotilla_sim::internal::{Observer, SimEvent, SimEventKind, Step};
 use flotilla_sim::{
     Answered, Client, ClientEvent, LossReason, MessageId, OperationResult, Payload, Place,
@@ -134,13 +134,13 @@ const TYPES: [(Kind, Family, CoverageMark, CoverageMark); 5] = {
     ]
 };
 
-/// The count of each situation.
+/// The count of each situation, and then of each alert.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Coverage(Vec<u64>);
 
 impl Default for Coverage {
     fn default() -> Coverage {
-        Coverage(vec![0; CoverageMark::ALL.len()])
+        Coverage(vec![0; CoverageMark::ALL.len() + AlertKind::ALL.len()])
     }
 }
 
@@ -154,6 +154,20 @@ impl Coverage {
         CoverageMark::ALL
             .iter()
             .map(|mark| (*mark, self.count(*mark)))
+    }
+
+    /// How often each alert was raised that a simulated server can have.
+    #[doc(hidden)]
+    pub fn alerts(&self) -> impl Iterator<Item = (AlertKind, u64)> + '_ {
+        use AlertKind::{CertificateEnded, CertificateEndsSoon, RenewalFailed};
+        let counts = self.0[CoverageMark::ALL.len()..].iter().copied();
+        AlertKind::ALL
+            .iter()
+            .copied()
+            .zip(counts)
+            .filter(|(kind, _)| {
+                !matches!(kind, CertificateEndsSoon | CertificateEnded | RenewalFailed)
+            })
     }
 
     pub fn add(&mut self, other: &Coverage) {
@@ -186,6 +200,9 @@ impl Observer for Coverage {
                     }
                 }
                 SimEventKind::Client(event) => self.on_client(event),
+                SimEventKind::AlertRaised { alert } => {
+                    self.0[CoverageMark::ALL.len() + alert.kind() as usize] += 1
+                }
                 SimEventKind::Sent { message, .. } if asks_leader(world, *message) => {
                     self.count_one(CoverageMark::FollowerRead);
                 }

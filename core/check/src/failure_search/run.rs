@@ -23,7 +23,7 @@ use flotilla_replica::internal::Event;
 use flotilla_sim::internal::{Observer, Scenario, SimEventKind, Step};
 use flotilla_sim::{Endurance, FaultyRun, Place, RunMode, World};
 use flotilla_types::open;
-use flotilla_types::{Duration, Instant, Mutants, Rng};
+use flotilla_types::{Duration, Instant, Level, Mutants, Rng};
 use std::sync::Arc;
 
 /// Runs that become idle take far fewer steps than this.
@@ -79,7 +79,14 @@ impl CheckedRun {
     /// The run of a mode and a seed, with known bugs.
     #[must_use]
     pub fn in_mode(mode: RunMode, seed: u64, mutants: Mutants) -> CheckedRun {
-        CheckedRun::faulty(FaultyRun::in_mode(mode, seed, mutants), mode)
+        CheckedRun::at_level(mode, seed, RunMode::level_of(seed), mutants)
+    }
+
+    /// See [`FaultyRun::at_level`].
+    #[doc(hidden)]
+    #[must_use]
+    pub fn at_level(mode: RunMode, seed: u64, level: Level, mutants: Mutants) -> CheckedRun {
+        CheckedRun::faulty(FaultyRun::at_level(mode, seed, level, mutants), mode)
     }
 
     /// A run of days, in constant memory.

@@ -197,10 +197,17 @@ fn unfinished(world: &World, node: &Node) -> Vec<String> {
 fn is_justified(world: &World, alert: &Alert) -> bool {
     let is_down = |node: &Node| node.replica().is_none();
     match alert {
-        Alert::ClockJumped { .. } => true,
+        Alert::ClockJumped { .. }
+        | Alert::Removed
+        | Alert::BootstrapUnsafe { .. }
+        | Alert::QueueEvicted { .. }
+        | Alert::CacheNearlyFull(_) => true,
         Alert::QuorumAtRisk(_) => world.nodes().iter().any(is_down),
         Alert::FollowerSilent { follower, .. }
         | Alert::FollowerBehind { follower, .. }
+        | Alert::WallClockDiffers {
+            server: follower, ..
+        }
         | Alert::ClockBeyondBound { follower, .. } => is_down(world.node(*follower)),
         _ => false,
     }

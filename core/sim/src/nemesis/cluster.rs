@@ -17,7 +17,7 @@ pub(super) struct Drawn {
     pub(super) lacks_one: bool,
 }
 
-pub(super) fn draw(mode: RunMode, seed: u64, rng: &mut Rng) -> Drawn {
+pub(super) fn draw(mode: RunMode, seed: u64, level: Level, rng: &mut Rng) -> Drawn {
     let mut kinds = kinds(mode, rng);
     let has = |kind| kinds.contains(&kind);
     let changes_members = kinds.iter().any(|kind| kind.changes_members());
@@ -35,10 +35,11 @@ pub(super) fn draw(mode: RunMode, seed: u64, rng: &mut Rng) -> Drawn {
     let mut scenario = Scenario::new(format!("{} {seed}", mode.name()), seed, nodes);
     scenario.about = format!("{}. Drawn from the seed.", mode.description());
     scenario.voters = (voters < nodes).then_some(voters);
+    scenario.bootstrap = seed.is_multiple_of(2);
     scenario.end = super::FAULTS_BEGIN + super::FAULTS_LAST + super::IDLE_WITHIN;
     if mode.is_shipped() {
         (scenario.expect.leader, scenario.expect.equal) = (true, true);
-        shipped::settings(mode, &kinds, &mut scenario, rng);
+        shipped::settings(mode, level, &kinds, &mut scenario, rng);
         scenario.actions = shipped::applications(mode, &kinds, &scenario, rng);
         return Drawn {
             victims: victims(mode, &kinds, voters, rng),
@@ -70,7 +71,7 @@ pub(super) fn draw(mode: RunMode, seed: u64, rng: &mut Rng) -> Drawn {
     if mode != RunMode::Calm && rng.chance(500_000) {
         scenario.actions = set_clocks(nodes, rng).collect();
     }
-    hosts(mode, &mut scenario, rng);
+    hosts(mode, level, &mut scenario, rng);
     let workloads = workloads(&scenario, lease_reads, rng);
     scenario.actions.extend(workloads);
     let victims = victims(mode, &kinds, voters, rng);
@@ -91,12 +92,15 @@ pub(super) fn draw(mode: RunMode, seed: u64, rng: &mut Rng) -> Drawn {
 }
 
 /// The level, and the ways in which real servers differ from those that the page starts with.
-fn hosts(mode: RunMode, scenario: &mut Scenario, rng: &mut Rng) {
+fn hosts(mode: RunMode, level: Level, scenario: &mut Scenario, rng: &mut Rng) {
     if mode == RunMode::Upgrade {
-        let levels = [Level::ONE, Level::TWO, Level::TWO, Level::NEWEST];
+        let levels = match level > Level::TWO {
+            true => [Level::ONE, Level::TWO, Level::TWO, level],
+            false => [Level::ONE; 4],
+        };
         scenario.server.level = pick(rng, &levels).unwrap_or_default();
-    } else if rng.chance(700_000) || commands::are_sent(mode, scenario.seed) {
-        scenario.server.level = Level::TWO;
+    } else if rng.chance(700_000) || level > Level::TWO || commands::are_sent(mode, scenario.seed) {
+        scenario.server.level = level;
     }
     scenario.disk.snapshots_in_files = rng.chance(500_000);
     if rng.chance(400_000) {

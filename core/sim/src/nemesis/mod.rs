@@ -64,7 +64,7 @@ pub struct Nemesis {
     gap: u64,
     request_gap: u64,
     sends_commands: bool,
-    /// See [`RunMode::highest_level`].
+    /// The highest that the cluster reaches.
     level: Level,
     next_fault: Instant,
     next_request: Instant,
@@ -107,11 +107,18 @@ pub struct FaultyRun {
 }
 
 impl FaultyRun {
-    /// All servers have the known bugs `mutants`.
+    /// All servers have the known bugs `mutants`. Most seeds give a cluster of the newest level.
     #[must_use]
     pub fn in_mode(mode: RunMode, seed: u64, mutants: Mutants) -> FaultyRun {
+        FaultyRun::at_level(mode, seed, RunMode::level_of(seed), mutants)
+    }
+
+    /// `level` is the highest that the cluster reaches, and at least 2. At 2, some clusters begin at level 1.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn at_level(mode: RunMode, seed: u64, level: Level, mutants: Mutants) -> FaultyRun {
         let mut rng = Rng::new(Fingerprint::of(&("nemesis", mode.name(), seed)));
-        let mut drawn = cluster::draw(mode, seed, &mut rng);
+        let mut drawn = cluster::draw(mode, seed, level, &mut rng);
         drawn.scenario.mutants = mutants;
         let sends_commands = commands::are_sent(mode, seed);
         let ends = FAULTS_BEGIN + FAULTS_LAST;
@@ -126,7 +133,7 @@ impl FaultyRun {
                 rng.between(60_000, 600_000)
             },
             sends_commands,
-            level: mode.highest_level(),
+            level,
             next_fault: FAULTS_BEGIN,
             next_request: if mode.is_shipped() {
                 ends
@@ -171,7 +178,7 @@ impl FaultyRun {
             lease_reads: true,
             probes: false,
             sends_commands: false,
-            level: Level::TWO,
+            level: Level::NEWEST,
             probe: None,
             ends,
             lacks_one: false,

@@ -287,11 +287,13 @@ impl RunMode {
         matches!(self, RunMode::Shipped | RunMode::ShippedCalm)
     }
 
-    /// The highest level that its runs reach. A released mode keeps its runs, and so its level.
-    pub(super) fn highest_level(self) -> Level {
-        match self {
-            RunMode::Upgrade | RunMode::Shipped | RunMode::ShippedCalm => Level::NEWEST,
-            _ => Level::TWO,
+    /// The highest level of the runs with this seed. Two of three seeds have the newest.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn level_of(seed: u64) -> Level {
+        match seed % 3 {
+            2 => Level::TWO,
+            _ => Level::NEWEST,
         }
     }
 

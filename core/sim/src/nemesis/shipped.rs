@@ -4,11 +4,11 @@ use super::mode::{FaultKind, RunMode};
 use super::pick;
 use crate::connections::WAITERS;
 use crate::latency::Latency;
-use crate::scenario::{Action, Application, Operation, ReadPath, Scenario, TimedAction};
+use crate::scenario::{Action, Application, ReadPath, Scenario, TimedAction};
 use flotilla_cache::PolicyKind;
 use flotilla_client::ConnectionsConfig;
 use flotilla_replica::{CacheOverrides, ClientId, Config};
-use flotilla_types::{Duration, Instant, NodeId, Rng};
+use flotilla_types::{Duration, Instant, Level, NodeId, Rng};
 
 /// The last reads come after all faults are undone.
 const APPLICATIONS_LAST: Duration = Duration(super::FAULTS_LAST.0 + 1_200_000);
@@ -17,11 +17,20 @@ const WAKEUPS_LAST: Duration = Duration::secs(25);
 const APPLICATIONS_BEGIN: Instant = Instant(300_000);
 
 /// Each run changes few of the server's settings, if any.
-pub(super) fn settings(mode: RunMode, kinds: &[FaultKind], scenario: &mut Scenario, rng: &mut Rng) {
+pub(super) fn settings(
+    mode: RunMode,
+    level: Level,
+    kinds: &[FaultKind],
+    scenario: &mut Scenario,
+    rng: &mut Rng,
+) {
     scenario.server = Config::for_servers();
-    scenario.server.cache = CacheOverrides::for_servers()
-        .of_new_cluster(&scenario.server.cache)
-        .config;
+    scenario.server.level = level;
+    if level >= Level::THREE {
+        let overrides = CacheOverrides::for_servers();
+        scenario.server.cache = overrides.of_new_cluster(&scenario.server.cache).config;
+        scenario.overrides.from_level_three = overrides.from_level_three;
+    }
     scenario.clients.count = scenario.nodes;
     scenario.disk.snapshots_in_files = true;
     scenario.disk.sync_latency =
@@ -119,15 +128,6 @@ pub(super) fn applications(
         false => ConnectionsConfig::REQUEST_TIMEOUT,
     };
     let mut actions = Vec::new();
-    if learns {
-        // As on a server without `model.url`.
-        let (name, value) = ("model_scores".into(), "false".into());
-        let action = Operation::SetSetting { name, value }.asked_by(ClientId(1));
-        actions.push(TimedAction {
-            at: APPLICATIONS_BEGIN,
-            action,
-        });
-    }
     for application in Vec::from_iter(drawn) {
         let pause = Duration::millis(u64::from(scenario.nodes) * rng.between(20, 80));
         let loaded = NodeId(rng.between(1, scenario.nodes.into()) as u32);
