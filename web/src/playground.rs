@@ -16,6 +16,9 @@ use wasm_bindgen::prelude::{JsError, JsValue, wasm_bindgen};
 #[wasm_bindgen(typescript_custom_section)]
 const ACTION: &str = "export type Action = AnyAction | ({ client: ClientId } & Operation);";
 
+#[wasm_bindgen(typescript_custom_section)]
+const EVENT_KIND: &str = include_str!("event_kinds.d.ts");
+
 #[wasm_bindgen]
 pub struct Playground(pub(crate) Session);
 

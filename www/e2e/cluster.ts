@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { expect, type Locator, type Page } from '@playwright/test';
 import type Axe from 'axe-core';
-import { NEWEST_LEVEL } from '../src/share/newest-level';
+import { HEADER } from '../src/share/newest-level';
 import { Tab } from './tab';
 
 declare const flotilla: { stepForward: () => Promise<void> };
@@ -268,9 +268,6 @@ export async function playUntil(page: Page, seen: () => Promise<void>): Promise<
   // A frame that was asked for before the pause may still change the picture.
   await settled(page);
 }
-
-/** How a new scenario file begins. */
-export const HEADER = `flotilla = ${NEWEST_LEVEL}`;
 
 /** The same scenario as a file that names only this level, as those of earlier releases do. */
 export const atLevel = (level: number, file: string): string =>

@@ -34,7 +34,7 @@ test('all that the page offers has the newest level, and does there what it expe
   expect(() => new Playground(`flotilla = ${NEWEST_LEVEL + 1}`)).toThrow('use a newer Flotilla');
   for (const file of readdirSync(near('../src/exercises/files'))) {
     const exercise = readFileSync(near(`../src/exercises/files/${file}`), 'utf8');
-    expect(exercise).toBe(atNewestLevel(exercise));
+    expect(exercise).toContain(`flotilla = ${NEWEST_LEVEL}\n`);
   }
   for (const { id } of scenarios()) {
     const run = new Playground(atNewestLevel(text(`${id}.toml`)));

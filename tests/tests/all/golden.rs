@@ -57,6 +57,11 @@ fn every_scenario_runs_as_recorded_and_does_what_it_expects() {
         .filter(|kind| !examples.contains_key(kind.as_str()))
         .collect();
     assert!(missing.is_empty(), "no example of {missing:?}");
+    let union = String::from_iter(kinds().iter().map(|kind| format!("\n  | \"{kind}\"")));
+    let union = format!(
+        "/** What `EventView.kind` can be. `cargo xtask bless` writes this. */\nexport type EventKind ={union};\n"
+    );
+    expect_file![format!("{folder}/../web/src/event_kinds.d.ts")].assert_eq(&union);
     let lines = examples
         .iter()
         .map(|(kind, example)| format!("{kind}: {example}\n"));
@@ -174,6 +179,19 @@ fn rare() -> Vec<SimEvent> {
             name: "policy".into(),
             own: "lru".into(),
             used: "s3-fifo".into(),
+        }),
+        SimEventKind::Replica(Replica::ComparisonBegan {
+            why: replica::internal::ComparisonReason::SnapshotRestored,
+        }),
+        SimEventKind::Replica(Replica::ContentsRead { index: Index(13) }),
+        SimEventKind::Replica(Replica::ComparisonGivenUp { index: Index(13) }),
+        SimEventKind::Replica(Replica::ContentsAgree {
+            index: Index(13),
+            servers: vec![first, second],
+        }),
+        SimEventKind::Replica(Replica::ContentsDiffer {
+            server: second,
+            index: Index(13),
         }),
         SimEventKind::Replica(Replica::CalendarsDisagree),
         SimEventKind::Replica(Replica::Diverged { index: Index(13) }),

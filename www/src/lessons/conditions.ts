@@ -1,4 +1,5 @@
 /** Building blocks of lessons: which server is meant, what a goal waits for, and how it is met. */
+import type { EventKind } from '../core/core';
 import type { Action, EntryView, Facts, MessageKind, NodeView, Operation } from '../core/core';
 import type { Condition, DemoStep, FindElement, FindServer, Note, RunState } from './lesson';
 
@@ -92,7 +93,7 @@ export const not =
 
 /** An event of this kind has happened, at this server if one is given. */
 export const happened =
-  (kind: string, at?: FindServer): Condition =>
+  (kind: EventKind, at?: FindServer): Condition =>
   (context) => {
     const place = at && `n${at(context)?.id ?? 0}`;
     return context.since.some(

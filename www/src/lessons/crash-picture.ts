@@ -2,6 +2,7 @@
  * What the first lesson follows: the write that the crash interrupts, and the two majorities that keep the earlier
  * ones. The leader may crash at any moment, so both are read from the run.
  */
+import { hasKind } from '../core/event-kinds';
 import type { EventView, NodeView } from '../core/core';
 import { leader } from './conditions';
 import type { Majority, Note, RunState } from './lesson';
@@ -10,8 +11,8 @@ import type { Majority, Note, RunState } from './lesson';
 export function followedRequest({ past }: RunState): EventView | undefined {
   let request: EventView | undefined;
   for (const event of past) {
-    if (event.kind === 'leader' && request !== undefined) break;
-    if (event.kind === 'asks' && event.place === 'c1') request = event;
+    if (hasKind(event, 'leader') && request !== undefined) break;
+    if (hasKind(event, 'asks') && event.place === 'c1') request = event;
   }
   return request;
 }

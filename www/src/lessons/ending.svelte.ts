@@ -1,4 +1,5 @@
 /** The event that a lesson's step has ended on. The caption tells it for as long as that moment is shown. */
+import { hasKind } from '../core/event-kinds';
 import { untrack } from 'svelte';
 import type { EventView } from '../core/core';
 import type { ShownRun } from '../session/shown-run.svelte';
@@ -23,7 +24,7 @@ export class StepEnding {
 
   #end({ endsOn = [] }: Step): void {
     const { history, run, step } = this.shown;
-    this.#ended = { event: history.past.findLast(({ kind }) => endsOn.includes(kind)), run, step };
+    this.#ended = { event: history.past.findLast((event) => hasKind(event, ...endsOn)), run, step };
   }
 
   get event(): EventView | undefined {

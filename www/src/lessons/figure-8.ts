@@ -1,4 +1,5 @@
 /** Figure 8 of the Raft paper: a majority has stored an entry, and it is overwritten. */
+import { hasKind } from '../core/event-kinds';
 import type { NodeView } from '../core/core';
 import {
   downServer,
@@ -89,7 +90,7 @@ export const lesson: Lesson = {
           says: 'Have an entry removed that a majority had stored',
           // n5 is the only server with another entry at that index.
           when: (context) =>
-            context.since.some(({ kind, place }) => kind === 'truncated' && place !== 'n5'),
+            context.since.some((event) => hasKind(event, 'truncated') && event.place !== 'n5'),
           show: [onServer(leader, 'isolate'), restart, playUntil(newLeaderElected)],
           highlight: [serverElement(leader), serverElement(downServer)],
         },

@@ -2,6 +2,7 @@
  * The parts of a lesson: texts, what each step waits for, and how "Show me" does it. A lesson only
  * describes; `lesson-state.ts` keeps track of it, and `lessons.svelte.ts` shows it.
  */
+import type { EventKind } from '../core/core';
 import type {
   Action,
   ClientView,
@@ -127,7 +128,7 @@ export interface Step {
   /** What the text talks about. Unlike what a goal highlights, it stays marked when the step is done. */
   readonly marks?: readonly FindElement[];
   /** Kinds of events. When the step is done, the caption tells the last of them, whatever else has happened. */
-  readonly endsOn?: readonly string[];
+  readonly endsOn?: readonly EventKind[];
   /** A scenario to open for this step. */
   readonly open?: Opening;
 }

@@ -1,4 +1,5 @@
 /** Snapshots, and a follower that needs one because the log no longer has its next entry. */
+import { hasKind } from '../core/event-kinds';
 import type { NodeView } from '../core/core';
 import {
   act,
@@ -171,8 +172,8 @@ export const lesson: Lesson = {
           says: 'Crash a server that has received part of a snapshot',
           when: (context) => {
             const was = receiver(context.before);
-            const half = context.since.some((event) => event.kind === 'snapshot-received');
-            const whole = context.since.some((event) => event.kind === 'snapshot-installed');
+            const half = context.since.some((event) => hasKind(event, 'snapshot-received'));
+            const whole = context.since.some((event) => hasKind(event, 'snapshot-installed'));
             const down = downServer(context);
             return (
               down !== undefined && ((was !== undefined && was.id === down.id) || half) && !whole

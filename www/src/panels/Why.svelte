@@ -1,4 +1,5 @@
 <script lang="ts">
+import { hasKind } from '../core/event-kinds';
 import Undo from '@lucide/svelte/icons/undo-2';
 import { onMount } from 'svelte';
 import { getPage } from '../app/page.svelte';
@@ -24,7 +25,7 @@ onMount(() => focus.watch());
 /** The most important event of a cause; a vote rather than the new term before it. */
 const first = ({ events }: CauseView): EventView | undefined =>
   events.find((event) => event.weight === 'story') ??
-  events.find((event) => event.kind !== 'new-term') ??
+  events.find((event) => !hasKind(event, 'new-term')) ??
   events[0];
 const answer = $derived(focus.answer);
 /** The cause that was clicked, while its moment is shown: then the panel explains it. */

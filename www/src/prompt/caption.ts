@@ -1,3 +1,4 @@
+import { hasKind } from '../core/event-kinds';
 import type { EventView, PromptState } from '../core/core';
 
 /**
@@ -10,7 +11,7 @@ export function promptCaption(
 ): string | undefined {
   const saysMore = ({ client, changedAt, open }: PromptState): boolean => {
     if (event.weight === 'story') return changedAt > event.step;
-    const isOwn = event.kind === 'asks' && event.place === `c${client}`;
+    const isOwn = hasKind(event, 'asks') && event.place === `c${client}`;
     return changedAt >= event.step || (isOwn && open?.waitsFor === 'reply');
   };
   return prompts.filter(saysMore).sort((a, b) => b.changedAt - a.changedAt)[0]?.caption;

@@ -1,5 +1,8 @@
 export const NEWEST_LEVEL = 3;
 
-/** The files of `tests/scenarios` keep their levels, because tests hold those levels to their recorded runs. */
+/** How a new scenario file begins. */
+export const HEADER = `flotilla = ${NEWEST_LEVEL}\nrelease = "0.4.0"`;
+
+/** The files of `tests/scenarios` keep their levels and releases, because tests hold those to their recorded runs. */
 export const atNewestLevel = (file: string): string =>
-  file.replace(/^flotilla = \d+/m, `flotilla = ${NEWEST_LEVEL}`);
+  file.replace(/^flotilla = \d+(\r?\nrelease = .*)?/m, HEADER);

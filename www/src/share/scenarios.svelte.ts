@@ -7,7 +7,7 @@ import type { Lessons } from '../lessons/lessons.svelte';
 import type { Session } from '../session/session.svelte';
 import { copy, saveToml, stem } from './files';
 import { fromFragment, isInLesson, toFragment } from './link';
-import { atNewestLevel, NEWEST_LEVEL } from './newest-level';
+import { atNewestLevel, HEADER } from './newest-level';
 import { liveToken, openAnyFile, openLive } from './recordings';
 import { RunStorage, type SavedRun } from './saved-run';
 import { checkFileSize, tooLargeToSave } from './size';
@@ -106,12 +106,15 @@ export class Scenarios {
 
   /** Opens a cluster on which nothing happens by itself. Returns whether it could be opened. */
   async openNewCluster(servers: number): Promise<boolean> {
-    const file = `flotilla = ${NEWEST_LEVEL}
+    const file = `${HEADER}
 name = "${servers} servers"
 about = "A new cluster of ${servers} servers with two clients."
 seed = 1
 end = "60s"
 nodes = ${servers}
+
+[cache]
+model_scores = false
 
 [clients]
 count = 2

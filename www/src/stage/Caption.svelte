@@ -1,4 +1,5 @@
 <script lang="ts">
+import { hasKind } from '../core/event-kinds';
 import { getPage } from '../app/page.svelte';
 import type { EventView } from '../core/core';
 import { formatTime, lastCommitted, leadersText, shorten, withoutPadding } from '../drawing/words';
@@ -103,7 +104,7 @@ const offered = $derived.by(() => {
 });
 /** The events of every restart would hide that something was set aside. */
 const sentence = $derived.by(() => {
-  const isUsual = event?.kind === 'recovered' || event?.kind === 'restarted';
+  const isUsual = hasKind(event, 'recovered', 'restarted');
   const hidden = isUsual && offered?.steps.step === event?.step ? offered?.steps : undefined;
   const phase = recovery.phase ?? (hidden?.isKeyEvent ? hidden.phases[1] : undefined);
   const ofPrompt = event && promptCaption(shown.connections?.prompts ?? [], event);

@@ -1,5 +1,6 @@
 /** The story of the open scenario. The moment shown decides which step is the current one. */
 
+import { hasKind } from '../core/event-kinds';
 import { untrack } from 'svelte';
 import { prefersReducedMotion } from 'svelte/motion';
 import { SvelteMap } from 'svelte/reactivity';
@@ -49,7 +50,7 @@ export class Story implements StepList {
   readonly event: EventView | undefined = $derived.by(() => {
     const { event, step } = this.#present ?? {};
     // The number of a disk write would be taken for that of an entry.
-    const isOfDisk = event?.kind === 'write' || event?.kind === 'durable';
+    const isOfDisk = hasKind(event, 'write', 'durable');
     return isOfDisk ? { ...event, caption: `${step?.title}.` } : (event ?? undefined);
   });
   /** As the file names them: `n1`, `c1`, `entry 4`. */
