@@ -1,5 +1,7 @@
 //! The device in front of a disk: it has two lanes of writes, and each sync takes time.
 
+mod driving;
+
 use super::disk::{CrashReport, SimDisk, Survivors, Unsynced};
 use super::scenario::{DiskConfig, Keep};
 use super::stored::StoredState;

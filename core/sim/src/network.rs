@@ -1,6 +1,8 @@
 //! The simulated network. Each message in flight can be dropped, delayed, duplicated or delivered
 //! now.
 
+mod delivery;
+
 use super::latency::Latency;
 use flotilla_replica::{ClientId, Envelope, ModelRequest, ModelResponse, Request, Response};
 use flotilla_types::{

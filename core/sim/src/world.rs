@@ -14,21 +14,18 @@
 
 use super::client::{Client, ClientOutput};
 use super::connections::{ConnectionEvent, Served};
-use super::device::{Device, Progress};
+use super::device::Device;
 use super::distinct::DistinctCounter;
 use super::faults::SavedDisk;
 use super::hit_history::{HitCount, HitHistory};
-use super::input_queue::WaitingInput;
-use super::network::{Address, InFlight, MessageId, Network, Payload};
+use super::network::{Address, MessageId, Network, Payload};
 use super::node::{Node, Status};
 use super::recorded::Playback;
 use super::scenario::{Scenario, TimedAction};
 use super::service::{ModelService, ServiceMode};
-use super::step::{Cause, DuplicationReason, LossReason, Place, SimEvent, SimEventKind, Step};
+use super::step::{Cause, Place, SimEvent, SimEventKind, Step};
 use flotilla_cache::Execution;
-use flotilla_replica::internal::Input;
-use flotilla_replica::{ClientId, DiskQueue, Replica, Write};
-use flotilla_storage::DiskOp;
+use flotilla_replica::{ClientId, DiskQueue, Replica};
 use flotilla_types::internal::{Convertible, FormerBehavior};
 use flotilla_types::{ClusterId, Fingerprint, Instant, NodeId, Rng, SmallMap};
 use std::hash::{Hash, Hasher};
@@ -52,7 +49,7 @@ pub struct World {
     pub(super) served: SmallMap<ClientId, Arc<Served>>,
     /// What they did in the latest step.
     pub(super) connection_events: Vec<ConnectionEvent>,
-    service: ModelService,
+    pub(super) service: ModelService,
     hit_history: HitHistory,
     /// How many times an operator started a new cluster.
     pub(super) recreations: u64,
@@ -63,7 +60,7 @@ pub struct World {
     lease_reads: u64,
     /// Entries that repeat an applied request, with the number of the cluster.
     repeated_requests: DistinctCounter,
-    fingerprint: Fingerprint,
+    pub(super) fingerprint: Fingerprint,
     hides_bugs: bool,
     pub(super) events: Vec<SimEvent>,
     pub(super) playback: Option<Box<Playback>>,
@@ -343,227 +340,6 @@ impl World {
                 self.repeated_requests.insert(self.recreations, index.0);
             }
             _ => {}
-        }
-    }
-
-    pub(super) fn send(&mut self, from: Address, to: Address, payload: Payload) {
-        payload.hash(&mut self.fingerprint);
-        let kind = payload.kind();
-        let sent = self
-            .network
-            .send((from, to), payload, (self.now, self.steps));
-        let (message, at) = (sent.id, sent.arrives_at);
-        self.schedule(at, Due::Arrival(message));
-        self.record(from.into(), SimEventKind::Sent { message, kind, to });
-        if self.network.draw_duplicate(from, to) {
-            self.duplicate(message, DuplicationReason::Network);
-        }
-    }
-
-    /// Returns false if the message is not in flight.
-    pub(super) fn duplicate(&mut self, message: MessageId, why: DuplicationReason) -> bool {
-        let Some(copy) = self.network.duplicate(message, (self.now, self.steps)) else {
-            return false;
-        };
-        let (copy, at) = (copy.id, copy.arrives_at);
-        self.schedule(at, Due::Arrival(copy));
-        self.record(
-            Place::World,
-            SimEventKind::MessageDuplicated { message, copy, why },
-        );
-        true
-    }
-
-    /// A message that was dropped or delayed meanwhile is no longer there.
-    fn arrive(&mut self, id: MessageId) {
-        let Some(message) = self.network.remove(id) else {
-            return;
-        };
-        if let Some(why) = self.loss_reason(&message) {
-            return self.record_loss(&message, why);
-        }
-        match message.to {
-            Address::Node(node) if !self.node(node).input_queue.is_idle() => {
-                self.queue_input(node, WaitingInput::Message(message));
-            }
-            Address::Node(node) => {
-                self.deliver(*message);
-                self.handle_inputs(node);
-            }
-            Address::Client(_) | Address::Model => self.deliver(*message),
-        }
-    }
-
-    /// Why the message does not reach its receiver, if it doesn't.
-    fn loss_reason(&self, message: &InFlight) -> Option<LossReason> {
-        let receiver = match message.to {
-            Address::Node(node) => Some(self.node(node)),
-            Address::Client(_) | Address::Model => None,
-        };
-        // A client that goes through a server shares that server's links.
-        let of_connections = match &message.payload {
-            Payload::Request(request) => self.server_of_request(request.client, request.id),
-            Payload::Response(response) => self.server_of_request(response.client, response.id),
-            Payload::Peer(_) | Payload::Question(_) | Payload::Advice(_) => None,
-        };
-        let machine = |address| match address {
-            Address::Client(id) => of_connections
-                .or(self.clients[id.0 as usize - 1].server())
-                .map_or(address, Address::Node),
-            _ => address,
-        };
-        if self
-            .network
-            .is_cut(machine(message.from), machine(message.to))
-        {
-            Some(LossReason::Cut)
-        } else if message.will_be_lost {
-            Some(LossReason::Network)
-        } else if receiver.is_some_and(|node| node.replica().is_none()) {
-            Some(LossReason::ReceiverDown)
-        } else if receiver.is_some_and(|node| node.input_queue.is_full()) {
-            Some(LossReason::ReceiverFull)
-        } else {
-            None
-        }
-    }
-
-    pub(super) fn record_loss(&mut self, message: &InFlight, why: LossReason) {
-        let lost = SimEventKind::MessageLost {
-            message: message.id,
-            kind: message.payload.kind(),
-            from: message.from,
-            to: message.to,
-            why,
-        };
-        self.record(Place::World, lost);
-    }
-
-    pub(super) fn record_delivery(&mut self, message: &InFlight) {
-        let delivered = SimEventKind::Delivered {
-            message: message.id,
-            kind: message.payload.kind(),
-            from: message.from,
-            sent_step: message.sent_step,
-        };
-        self.record(message.to.into(), delivered);
-    }
-
-    /// A server handles it with [`World::handle_inputs`].
-    pub(super) fn deliver(&mut self, message: InFlight) {
-        self.record_delivery(&message);
-        match (message.from, message.to, message.payload) {
-            (_, Address::Node(node), Payload::Peer(envelope)) => {
-                self.node_mut(node).inputs.push(Input::Message(envelope));
-            }
-            (_, Address::Node(node), Payload::Request(request)) => {
-                self.node_mut(node).inputs.push(Input::Request(request));
-            }
-            (Address::Node(node), Address::Client(client), Payload::Response(response)) => {
-                if let Some(response) = self.pass_to_connections(node, response) {
-                    self.with_client(client, |client, now, out| {
-                        client.on_response(now, node, response, out);
-                    });
-                }
-            }
-            (_, Address::Node(node), Payload::Advice(response)) => {
-                self.node_mut(node).inputs.push(Input::Model(response));
-            }
-            (Address::Node(node), Address::Model, Payload::Question(request)) => {
-                if let Some(answer) = self.service.receive(node, &request) {
-                    let number = answer.number;
-                    self.schedule(self.now + answer.time, Due::Model { number });
-                }
-            }
-            (_, Address::Client(_) | Address::Model, _)
-            | (_, Address::Node(_), Payload::Response(_) | Payload::Question(_)) => {
-                unreachable!(
-                    "the model gets only questions, and clients get only answers from servers"
-                )
-            }
-        }
-    }
-
-    pub(super) fn reschedule(&mut self, id: MessageId, before: Instant, after: Instant) {
-        self.unschedule(id, before);
-        self.schedule(after, Due::Arrival(id));
-    }
-
-    pub(super) fn unschedule(&mut self, id: MessageId, at: Instant) {
-        let at_that_time = self.queue.range((at, 0)..=(at, u64::MAX));
-        let place = at_that_time
-            .into_iter()
-            .find(|(_, due)| **due == Due::Arrival(id));
-        if let Some(key) = place.map(|(key, _)| *key) {
-            self.queue.remove(&key);
-        }
-    }
-
-    pub(super) fn submit(&mut self, id: NodeId, write: Write) {
-        let lane = write.id.queue;
-        if self.issue(id, write) {
-            self.drive(id, lane);
-        }
-    }
-
-    /// Returns true if the lane was idle.
-    pub(super) fn issue(&mut self, id: NodeId, write: Write) -> bool {
-        let appended = write.ops.iter().map(|op| match op {
-            DiskOp::Append { bytes, .. } => bytes.len() as u64,
-            _ => 0,
-        });
-        let (name, bytes) = (write.id, appended.sum());
-        self.record(
-            Place::Node(id),
-            SimEventKind::WriteIssued { write: name, bytes },
-        );
-        self.node_mut(id).device.submit(write)
-    }
-
-    /// Runs a lane of a disk until it waits for the device.
-    pub(super) fn drive(&mut self, id: NodeId, lane: DiskQueue) {
-        loop {
-            let node = self.node_mut(id);
-            let run = node.runs;
-            match node.device.drive(lane) {
-                Progress::Idle => return,
-                Progress::Syncing(delay) => {
-                    let at = self.now + delay;
-                    return self.schedule(
-                        at,
-                        Due::Disk {
-                            node: id,
-                            run,
-                            lane,
-                        },
-                    );
-                }
-                Progress::Durable(write) => {
-                    let is_idle = node.device.is_idle(lane);
-                    self.record(Place::Node(id), SimEventKind::WriteDurable { write });
-                    self.input(id, Input::Durable(write));
-                    // A write that follows from the input drives the lane itself.
-                    let gets_second_timer = self.has(FormerBehavior::SyncsEndEarly)
-                        && self.config.level == flotilla_types::Level::ONE;
-                    if is_idle && !gets_second_timer {
-                        return;
-                    }
-                }
-                Progress::Failed(write, error) => {
-                    return self.input(id, Input::WriteFailed { write, error });
-                }
-            }
-        }
-    }
-
-    fn disk_synced(&mut self, id: NodeId, run: u64, lane: DiskQueue) {
-        let node = self.node_mut(id);
-        if node.runs != run || node.replica().is_none() {
-            return;
-        }
-        match node.device.synced(lane) {
-            Some((write, error)) => self.input(id, Input::WriteFailed { write, error }),
-            None => self.drive(id, lane),
         }
     }
 

@@ -1,0 +1,80 @@
+//! How the world gives writes to a server's disk, and tells the server what has become of them.
+
+use super::Progress;
+use crate::step::{Place, SimEventKind};
+use crate::world::{Due, World};
+use flotilla_replica::internal::Input;
+use flotilla_replica::{DiskQueue, Write};
+use flotilla_storage::DiskOp;
+use flotilla_types::internal::FormerBehavior;
+use flotilla_types::{Level, NodeId};
+
+impl World {
+    pub(crate) fn submit(&mut self, id: NodeId, write: Write) {
+        let lane = write.id.queue;
+        if self.issue(id, write) {
+            self.drive(id, lane);
+        }
+    }
+
+    /// Returns true if the lane was idle.
+    pub(crate) fn issue(&mut self, id: NodeId, write: Write) -> bool {
+        let appended = write.ops.iter().map(|op| match op {
+            DiskOp::Append { bytes, .. } => bytes.len() as u64,
+            _ => 0,
+        });
+        let (name, bytes) = (write.id, appended.sum());
+        self.record(
+            Place::Node(id),
+            SimEventKind::WriteIssued { write: name, bytes },
+        );
+        self.node_mut(id).device.submit(write)
+    }
+
+    /// Runs a lane of a disk until it waits for the device.
+    pub(crate) fn drive(&mut self, id: NodeId, lane: DiskQueue) {
+        loop {
+            let node = self.node_mut(id);
+            let run = node.runs;
+            match node.device.drive(lane) {
+                Progress::Idle => return,
+                Progress::Syncing(delay) => {
+                    let at = self.now() + delay;
+                    return self.schedule(
+                        at,
+                        Due::Disk {
+                            node: id,
+                            run,
+                            lane,
+                        },
+                    );
+                }
+                Progress::Durable(write) => {
+                    let is_idle = node.device.is_idle(lane);
+                    self.record(Place::Node(id), SimEventKind::WriteDurable { write });
+                    self.input(id, Input::Durable(write));
+                    // A write that follows from the input drives the lane itself.
+                    let gets_second_timer =
+                        self.has(FormerBehavior::SyncsEndEarly) && self.config.level == Level::ONE;
+                    if is_idle && !gets_second_timer {
+                        return;
+                    }
+                }
+                Progress::Failed(write, error) => {
+                    return self.input(id, Input::WriteFailed { write, error });
+                }
+            }
+        }
+    }
+
+    pub(crate) fn disk_synced(&mut self, id: NodeId, run: u64, lane: DiskQueue) {
+        let node = self.node_mut(id);
+        if node.runs != run || node.replica().is_none() {
+            return;
+        }
+        match node.device.synced(lane) {
+            Some((write, error)) => self.input(id, Input::WriteFailed { write, error }),
+            None => self.drive(id, lane),
+        }
+    }
+}

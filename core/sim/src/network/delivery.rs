@@ -1,0 +1,164 @@
+//! How the world sends messages, and what happens when they arrive.
+
+use super::{Address, InFlight, MessageId, Payload};
+use crate::input_queue::WaitingInput;
+use crate::step::{DuplicationReason, LossReason, Place, SimEventKind};
+use crate::world::{Due, World};
+use flotilla_replica::internal::Input;
+use flotilla_types::Instant;
+use std::hash::Hash;
+
+impl World {
+    pub(crate) fn send(&mut self, from: Address, to: Address, payload: Payload) {
+        payload.hash(&mut self.fingerprint);
+        let kind = payload.kind();
+        let sent = self
+            .network
+            .send((from, to), payload, (self.now(), self.steps()));
+        let (message, at) = (sent.id, sent.arrives_at);
+        self.schedule(at, Due::Arrival(message));
+        self.record(from.into(), SimEventKind::Sent { message, kind, to });
+        if self.network.draw_duplicate(from, to) {
+            self.duplicate(message, DuplicationReason::Network);
+        }
+    }
+
+    /// Returns false if the message is not in flight.
+    pub(crate) fn duplicate(&mut self, message: MessageId, why: DuplicationReason) -> bool {
+        let Some(copy) = self.network.duplicate(message, (self.now(), self.steps())) else {
+            return false;
+        };
+        let (copy, at) = (copy.id, copy.arrives_at);
+        self.schedule(at, Due::Arrival(copy));
+        self.record(
+            Place::World,
+            SimEventKind::MessageDuplicated { message, copy, why },
+        );
+        true
+    }
+
+    /// A message that was dropped or delayed meanwhile is no longer there.
+    pub(crate) fn arrive(&mut self, id: MessageId) {
+        let Some(message) = self.network.remove(id) else {
+            return;
+        };
+        if let Some(why) = self.loss_reason(&message) {
+            return self.record_loss(&message, why);
+        }
+        match message.to {
+            Address::Node(node) if !self.node(node).input_queue.is_idle() => {
+                self.queue_input(node, WaitingInput::Message(message));
+            }
+            Address::Node(node) => {
+                self.deliver(*message);
+                self.handle_inputs(node);
+            }
+            Address::Client(_) | Address::Model => self.deliver(*message),
+        }
+    }
+
+    /// Why the message does not reach its receiver, if it doesn't.
+    fn loss_reason(&self, message: &InFlight) -> Option<LossReason> {
+        let receiver = match message.to {
+            Address::Node(node) => Some(self.node(node)),
+            Address::Client(_) | Address::Model => None,
+        };
+        // A client that goes through a server shares that server's links.
+        let of_connections = match &message.payload {
+            Payload::Request(request) => self.server_of_request(request.client, request.id),
+            Payload::Response(response) => self.server_of_request(response.client, response.id),
+            Payload::Peer(_) | Payload::Question(_) | Payload::Advice(_) => None,
+        };
+        let machine = |address| match address {
+            Address::Client(id) => of_connections
+                .or(self.clients[id.0 as usize - 1].server())
+                .map_or(address, Address::Node),
+            _ => address,
+        };
+        if self
+            .network
+            .is_cut(machine(message.from), machine(message.to))
+        {
+            Some(LossReason::Cut)
+        } else if message.will_be_lost {
+            Some(LossReason::Network)
+        } else if receiver.is_some_and(|node| node.replica().is_none()) {
+            Some(LossReason::ReceiverDown)
+        } else if receiver.is_some_and(|node| node.input_queue.is_full()) {
+            Some(LossReason::ReceiverFull)
+        } else {
+            None
+        }
+    }
+
+    pub(crate) fn record_loss(&mut self, message: &InFlight, why: LossReason) {
+        let lost = SimEventKind::MessageLost {
+            message: message.id,
+            kind: message.payload.kind(),
+            from: message.from,
+            to: message.to,
+            why,
+        };
+        self.record(Place::World, lost);
+    }
+
+    pub(crate) fn record_delivery(&mut self, message: &InFlight) {
+        let delivered = SimEventKind::Delivered {
+            message: message.id,
+            kind: message.payload.kind(),
+            from: message.from,
+            sent_step: message.sent_step,
+        };
+        self.record(message.to.into(), delivered);
+    }
+
+    /// A server handles it with [`World::handle_inputs`].
+    pub(crate) fn deliver(&mut self, message: InFlight) {
+        self.record_delivery(&message);
+        match (message.from, message.to, message.payload) {
+            (_, Address::Node(node), Payload::Peer(envelope)) => {
+                self.node_mut(node).inputs.push(Input::Message(envelope));
+            }
+            (_, Address::Node(node), Payload::Request(request)) => {
+                self.node_mut(node).inputs.push(Input::Request(request));
+            }
+            (Address::Node(node), Address::Client(client), Payload::Response(response)) => {
+                if let Some(response) = self.pass_to_connections(node, response) {
+                    self.with_client(client, |client, now, out| {
+                        client.on_response(now, node, response, out);
+                    });
+                }
+            }
+            (_, Address::Node(node), Payload::Advice(response)) => {
+                self.node_mut(node).inputs.push(Input::Model(response));
+            }
+            (Address::Node(node), Address::Model, Payload::Question(request)) => {
+                if let Some(answer) = self.service.receive(node, &request) {
+                    let number = answer.number;
+                    self.schedule(self.now() + answer.time, Due::Model { number });
+                }
+            }
+            (_, Address::Client(_) | Address::Model, _)
+            | (_, Address::Node(_), Payload::Response(_) | Payload::Question(_)) => {
+                unreachable!(
+                    "the model gets only questions, and clients get only answers from servers"
+                )
+            }
+        }
+    }
+
+    pub(crate) fn reschedule(&mut self, id: MessageId, before: Instant, after: Instant) {
+        self.unschedule(id, before);
+        self.schedule(after, Due::Arrival(id));
+    }
+
+    pub(crate) fn unschedule(&mut self, id: MessageId, at: Instant) {
+        let at_that_time = self.queue.range((at, 0)..=(at, u64::MAX));
+        let place = at_that_time
+            .into_iter()
+            .find(|(_, due)| **due == Due::Arrival(id));
+        if let Some(key) = place.map(|(key, _)| *key) {
+            self.queue.remove(&key);
+        }
+    }
+}
