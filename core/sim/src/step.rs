@@ -338,6 +338,42 @@ open! {
     }
 }
 
+impl SimEventKind {
+    #[must_use]
+    pub fn is_fault(&self) -> bool {
+        match self {
+            SimEventKind::MessageLost { why, .. } => {
+                matches!(why, LossReason::Network | LossReason::ByHand)
+            }
+            SimEventKind::NetworkCut { cuts } => !cuts.is_empty(),
+            _ => matches!(
+                self,
+                SimEventKind::Crashed { .. }
+                    | SimEventKind::Killed { .. }
+                    | SimEventKind::StartFailed { .. }
+                    | SimEventKind::Stopped { .. }
+                    | SimEventKind::MessageDelayed { .. }
+                    | SimEventKind::MessageDuplicated { .. }
+                    | SimEventKind::ClockDrifts { .. }
+                    | SimEventKind::ClockSet { .. }
+                    | SimEventKind::BitFlipped { .. }
+                    | SimEventKind::FileTorn { .. }
+                    | SimEventKind::FileRemoved { .. }
+                    | SimEventKind::DiskWiped { .. }
+                    | SimEventKind::DiskResized { .. }
+                    | SimEventKind::DiskSlowed { .. }
+                    | SimEventKind::SyncsWillFail { .. }
+                    | SimEventKind::DiskRestored { .. }
+                    | SimEventKind::ForeignSnapshotAdded { .. }
+                    | SimEventKind::ClusterRecreated { .. }
+                    | SimEventKind::ModelServiceChanged { .. }
+                    | SimEventKind::Paused
+                    | SimEventKind::ServerSlowed { .. }
+            ),
+        }
+    }
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
 pub enum DuplicationReason {
     Network,

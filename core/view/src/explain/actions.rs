@@ -2,6 +2,7 @@
 
 use super::cache::{command_text, key_count};
 use super::{Explanation, count, detail, faults, list, quote, span, story, world};
+use crate::model::MarkerKind;
 use flotilla_cache::Configure;
 use flotilla_cache::internal::LogCommand;
 use flotilla_sim::internal::{Action, SimEventKind};
@@ -241,6 +242,64 @@ pub(crate) fn sentence(action: &Action) -> String {
             let (does, duration) = (work(*application), span(*duration));
             format!("{client} {does} for {duration}, on {connections}.")
         }
+    }
+}
+
+/// Where the timeline shows it, and with which mark.
+pub(crate) fn place_and_marker(action: &Action) -> (Place, Option<MarkerKind>) {
+    match *action {
+        Action::Crash { node, .. } | Action::Kill { node, .. } | Action::Pause { node, .. } => {
+            (Place::Node(node), Some(MarkerKind::Crash))
+        }
+        Action::Restart { node, .. } | Action::Resume { node, .. } => {
+            (Place::Node(node), Some(MarkerKind::Restart))
+        }
+        Action::Corrupt { node, .. }
+        | Action::Tear { node, .. }
+        | Action::RemoveFile { node, .. }
+        | Action::WipeDisk { node, .. }
+        | Action::AddForeignSnapshot { node, .. }
+        | Action::RestoreImage { node, .. } => (Place::Node(node), Some(MarkerKind::Disk)),
+        Action::ShutDown { node, .. }
+        | Action::SlowServer { node, .. }
+        | Action::TakeSnapshot { node, .. }
+        | Action::DriftClock { node, .. }
+        | Action::JumpClock { node, .. }
+        | Action::KeepImage { node, .. }
+        | Action::ResizeDisk { node, .. }
+        | Action::SlowDisk { node, .. }
+        | Action::FailSyncs { node, .. }
+        | Action::SetCalendar { node, .. }
+        | Action::EditSetting { node, .. }
+        | Action::MistypeCluster { node, .. }
+        | Action::CorrectCluster { node, .. }
+        | Action::Init { node, .. } => (Place::Node(node), None),
+        Action::Write { client, .. }
+        | Action::Read { client, .. }
+        | Action::PauseClient { client, .. }
+        | Action::Send { client, .. }
+        | Action::Close { client, .. }
+        | Action::RunApplication { client, .. }
+        | Action::Ask { client, .. } => (Place::Client(client), None),
+        Action::Isolate { .. }
+        | Action::Partition { .. }
+        | Action::Cut { .. }
+        | Action::Mend { .. }
+        | Action::Heal { .. } => (Place::World, Some(MarkerKind::Network)),
+        Action::RecreateCluster { .. } => (Place::World, Some(MarkerKind::Disk)),
+        Action::AlignTimers { .. }
+        | Action::SpreadTimers { .. }
+        | Action::Simulate { .. }
+        | Action::Drop { .. }
+        | Action::Delay { .. }
+        | Action::Deliver { .. }
+        | Action::Duplicate { .. }
+        | Action::StopWorkload { .. }
+        | Action::ConfigureCache { .. }
+        | Action::ModelService { .. }
+        | Action::TransferLeadership { .. }
+        | Action::ChangeMembership { .. }
+        | Action::Workload(_) => (Place::World, None),
     }
 }
 

@@ -2,9 +2,8 @@
 
 use super::Session;
 use crate::explain::actions;
-use crate::model::{ActionFacts, ActionView, MarkerKind};
-use flotilla_sim::Place;
-use flotilla_sim::internal::{Action, TimedAction};
+use crate::model::{ActionFacts, ActionView};
+use flotilla_sim::internal::TimedAction;
 use flotilla_types::{ConfigError, Instant};
 
 impl Session {
@@ -28,7 +27,7 @@ impl Session {
     pub fn action_facts(&self) -> Vec<ActionFacts> {
         let branch = self.timeline.branch();
         let facts = branch.actions().map(|(id, timed)| {
-            let (place, marker) = place_and_marker(&timed.action);
+            let (place, marker) = actions::place_and_marker(&timed.action);
             ActionFacts {
                 id,
                 place: place.to_string(),
@@ -70,63 +69,6 @@ impl Session {
         let name = format!("Moved: {}", actions::label(&action));
         branch.put_back(id, TimedAction { at: time, action })?;
         Ok(Some(self.change_to(&branch, at.min(time), &name)))
-    }
-}
-
-fn place_and_marker(action: &Action) -> (Place, Option<MarkerKind>) {
-    match *action {
-        Action::Crash { node, .. } | Action::Kill { node, .. } | Action::Pause { node, .. } => {
-            (Place::Node(node), Some(MarkerKind::Crash))
-        }
-        Action::Restart { node, .. } | Action::Resume { node, .. } => {
-            (Place::Node(node), Some(MarkerKind::Restart))
-        }
-        Action::Corrupt { node, .. }
-        | Action::Tear { node, .. }
-        | Action::RemoveFile { node, .. }
-        | Action::WipeDisk { node, .. }
-        | Action::AddForeignSnapshot { node, .. }
-        | Action::RestoreImage { node, .. } => (Place::Node(node), Some(MarkerKind::Disk)),
-        Action::ShutDown { node, .. }
-        | Action::SlowServer { node, .. }
-        | Action::TakeSnapshot { node, .. }
-        | Action::DriftClock { node, .. }
-        | Action::JumpClock { node, .. }
-        | Action::KeepImage { node, .. }
-        | Action::ResizeDisk { node, .. }
-        | Action::SlowDisk { node, .. }
-        | Action::FailSyncs { node, .. }
-        | Action::SetCalendar { node, .. }
-        | Action::EditSetting { node, .. }
-        | Action::MistypeCluster { node, .. }
-        | Action::CorrectCluster { node, .. }
-        | Action::Init { node, .. } => (Place::Node(node), None),
-        Action::Write { client, .. }
-        | Action::Read { client, .. }
-        | Action::PauseClient { client, .. }
-        | Action::Send { client, .. }
-        | Action::Close { client, .. }
-        | Action::RunApplication { client, .. }
-        | Action::Ask { client, .. } => (Place::Client(client), None),
-        Action::Isolate { .. }
-        | Action::Partition { .. }
-        | Action::Cut { .. }
-        | Action::Mend { .. }
-        | Action::Heal { .. } => (Place::World, Some(MarkerKind::Network)),
-        Action::RecreateCluster { .. } => (Place::World, Some(MarkerKind::Disk)),
-        Action::AlignTimers { .. }
-        | Action::SpreadTimers { .. }
-        | Action::Simulate { .. }
-        | Action::Drop { .. }
-        | Action::Delay { .. }
-        | Action::Deliver { .. }
-        | Action::Duplicate { .. }
-        | Action::StopWorkload { .. }
-        | Action::ConfigureCache { .. }
-        | Action::ModelService { .. }
-        | Action::TransferLeadership { .. }
-        | Action::ChangeMembership { .. }
-        | Action::Workload(_) => (Place::World, None),
     }
 }
 

@@ -4,7 +4,6 @@
 use super::CheckedRun;
 use super::commands::sends_command;
 use super::prompt::Exchanges;
-use super::search::is_fault;
 use super::transcript::Transcripts;
 use crate::causes::RunObserver;
 use crate::explain::{Explanation, actions, explain, weight};
@@ -159,7 +158,7 @@ impl EventLog {
         }
         self.exchanges.observe(step);
         self.transcripts.observe(world, step);
-        let is_marked = |event: &SimEvent| is_fault(&event.kind) && !is_about_message(&event.kind);
+        let is_marked = |event: &SimEvent| event.kind.is_fault() && !is_about_message(&event.kind);
         if let Some(place) = step.events.iter().position(is_marked) {
             self.faults.push(Recorded {
                 step: step.number,

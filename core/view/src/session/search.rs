@@ -11,8 +11,8 @@ use crate::explain::search as words;
 use crate::model::SearchResult;
 use crate::recovery;
 use flotilla_raft::internal::Event as RaftEvent;
+use flotilla_sim::Place;
 use flotilla_sim::internal::{Cause, Replay, SimEventKind, Step};
-use flotilla_sim::{LossReason, Place};
 use flotilla_types::{Duration, Instant, NodeId};
 use serde::Deserialize;
 
@@ -70,7 +70,7 @@ impl EventFilter {
                 let broken = checks.failed_in(step.number).next_back();
                 broken.map(|violation| words::broken(violation.check, &violation.seen))
             }
-            EventFilter::Fault => describe_first(step, |_, what| is_fault(what)),
+            EventFilter::Fault => describe_first(step, |_, what| what.is_fault()),
             EventFilter::KeyEvent => {
                 let kinds = [
                     EventFilter::Violation,
@@ -103,39 +103,6 @@ fn is_commit(event: &RaftEvent) -> bool {
         return false;
     };
     matches!(why, flotilla_raft::CommitReason::Quorum { .. })
-}
-
-pub(super) fn is_fault(what: &SimEventKind) -> bool {
-    match what {
-        SimEventKind::MessageLost { why, .. } => {
-            matches!(why, LossReason::Network | LossReason::ByHand)
-        }
-        SimEventKind::NetworkCut { cuts } => !cuts.is_empty(),
-        _ => matches!(
-            what,
-            SimEventKind::Crashed { .. }
-                | SimEventKind::Killed { .. }
-                | SimEventKind::StartFailed { .. }
-                | SimEventKind::Stopped { .. }
-                | SimEventKind::MessageDelayed { .. }
-                | SimEventKind::MessageDuplicated { .. }
-                | SimEventKind::ClockDrifts { .. }
-                | SimEventKind::ClockSet { .. }
-                | SimEventKind::BitFlipped { .. }
-                | SimEventKind::FileTorn { .. }
-                | SimEventKind::FileRemoved { .. }
-                | SimEventKind::DiskWiped { .. }
-                | SimEventKind::DiskResized { .. }
-                | SimEventKind::DiskSlowed { .. }
-                | SimEventKind::SyncsWillFail { .. }
-                | SimEventKind::DiskRestored { .. }
-                | SimEventKind::ForeignSnapshotAdded { .. }
-                | SimEventKind::ClusterRecreated { .. }
-                | SimEventKind::ModelServiceChanged { .. }
-                | SimEventKind::Paused
-                | SimEventKind::ServerSlowed { .. }
-        ),
-    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

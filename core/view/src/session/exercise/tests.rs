@@ -65,7 +65,7 @@ fn an_exercise_allows_a_line_at_the_prompt_by_the_action_that_it_was_in_an_earli
             node: None,
         };
         assert_eq!(
-            session.carry_out(send.into()).is_ok(),
+            session.carry_out(send).is_ok(),
             is_allowed,
             "{allow}: {line}"
         );

@@ -30,7 +30,7 @@ fn send(session: &mut Session, client: u32, line: &str) {
         connection: 1,
         node: None,
     };
-    session.carry_out(action.into()).expect("possible");
+    session.carry_out(action).expect("possible");
 }
 
 /// As the page does: it plays while a prompt expects more.
@@ -211,7 +211,7 @@ fn a_subscriber_gets_messages_until_it_closes() {
         connection: 1,
         only_sending: false,
     };
-    session.carry_out(close.into()).expect("possible");
+    session.carry_out(close).expect("possible");
     type_lines(&mut session, 2, &["PUBLISH b unheard"]);
     expect![[r#"
         Connected to n1.
