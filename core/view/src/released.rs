@@ -2,11 +2,12 @@
 
 pub(crate) mod inspection;
 
-use crate::journal::What;
+use crate::journal::{Record, What};
 use crate::model::{CacheEntryView, CommandView};
 use crate::session::{Session, Stops, redis_keys};
 use crate::{Explanation, internal as open};
-use flotilla_sim::{Action, Scenario, SimEvent, Step};
+use flotilla_sim::internal::SimEventKind;
+use flotilla_sim::{Action, ClientEvent, Operation, Scenario, SimEvent, Step};
 use flotilla_types::{ConfigError, Instant};
 
 #[must_use]
@@ -43,18 +44,38 @@ impl Session {
     /// The newest Redis commands on a key, at most `max`.
     #[must_use]
     pub fn commands_on(&self, key: &str, max: usize) -> Vec<CommandView> {
-        let records = self.journal().records.iter().rev();
-        let found = records.filter_map(|record| match &record.what {
-            What::Asked(_, request) if redis_keys(request).iter().any(|it| it == key) => {
-                Some(CommandView {
-                    step: record.step(),
-                    time: record.time.0,
-                    text: request.to_string(),
-                })
-            }
+        let view = |request: &Operation, step: u64, time: Instant| {
+            let (time, is_on_key) = (time.0, redis_keys(request).iter().any(|it| it == key));
+            is_on_key.then(|| CommandView {
+                step,
+                time,
+                text: request.to_string(),
+            })
+        };
+        let records = &self.journal().records;
+        // The journal keeps only the newest records, and may have a part of its oldest step.
+        let oldest = records.first().map_or(0, Record::step);
+        let newer = records
+            .iter()
+            .rev()
+            .take_while(|record| record.step() > oldest);
+        let newer = newer.filter_map(|record| match &record.what {
+            What::Asked(_, request) => view(request, record.step(), record.time),
             _ => None,
         });
-        found.take(max).collect()
+        let (mut found, mut older) = (Vec::from_iter(newer.take(max)), Vec::new());
+        if found.len() < max {
+            self.timeline().replay(0, oldest, &mut |_, step| {
+                older.extend(step.events.iter().filter_map(|event| match &event.kind {
+                    SimEventKind::Client(ClientEvent::Invoked(it)) => {
+                        view(it, step.number, step.time)
+                    }
+                    _ => None,
+                }));
+            });
+        }
+        found.extend(older.into_iter().rev().take(max - found.len()));
+        found
     }
 
     /// [`Session::cache_rows`] without databases and members.

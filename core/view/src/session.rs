@@ -268,6 +268,10 @@ impl Session {
         self.page.add_events(step);
     }
 
+    pub(crate) fn timeline(&self) -> &Timeline<RunObserver> {
+        &self.timeline
+    }
+
     pub(crate) fn journal(&self) -> &Journal {
         &self.log.journal
     }
