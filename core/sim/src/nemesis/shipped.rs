@@ -98,6 +98,10 @@ pub(super) fn applications(
     ];
     let path = pick(rng, &paths).unwrap_or_default();
     let suits = |application: &Application| match application {
+        // Their commands need level 3.
+        Application::Dialogues | Application::Groups if scenario.server.level < Level::THREE => {
+            false
+        }
         Application::Messages | Application::Load | Application::Commands => true,
         // Every run with the learned policy has it, and no other.
         Application::CacheAside => false,
