@@ -18,7 +18,10 @@ mod clients;
 mod cluster;
 mod host;
 mod operators;
-#[cfg_attr(not(test), deprecated = "working code uses the open types")]
+#[cfg_attr(
+    all(clippy, not(test)),
+    deprecated = "working code uses the open types"
+)]
 #[allow(deprecated)]
 mod released;
 mod security;

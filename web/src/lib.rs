@@ -14,6 +14,11 @@ pub mod failure_search;
 mod lists;
 mod memory;
 mod playground;
+#[cfg_attr(
+    all(clippy, not(test)),
+    deprecated = "working code uses the open types"
+)]
+#[allow(deprecated)]
 mod released;
 mod rules;
 mod scenarios;

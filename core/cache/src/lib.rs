@@ -26,7 +26,10 @@ mod notice;
 mod query;
 mod redis_command;
 mod refusal;
-#[cfg_attr(not(test), deprecated = "working code uses the open types")]
+#[cfg_attr(
+    all(clippy, not(test)),
+    deprecated = "working code uses the open types"
+)]
 #[allow(deprecated)]
 mod released;
 mod scripts;

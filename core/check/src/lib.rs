@@ -18,7 +18,10 @@ pub mod kv;
 mod leases;
 mod linear;
 mod members;
-#[cfg_attr(not(test), deprecated = "working code uses the open types")]
+#[cfg_attr(
+    all(clippy, not(test)),
+    deprecated = "working code uses the open types"
+)]
 #[allow(deprecated)]
 mod released;
 mod restarts;

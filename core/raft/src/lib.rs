@@ -67,7 +67,10 @@ pub mod quorum;
 mod raft;
 mod reads;
 mod rejoin;
-#[cfg_attr(not(test), deprecated = "working code uses the open types")]
+#[cfg_attr(
+    all(clippy, not(test)),
+    deprecated = "working code uses the open types"
+)]
 #[allow(deprecated)]
 mod released;
 mod role;

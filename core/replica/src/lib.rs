@@ -50,7 +50,10 @@ mod peer_report;
 mod read_digest;
 mod readiness;
 pub mod recording;
-#[cfg_attr(not(test), deprecated = "working code uses the open types")]
+#[cfg_attr(
+    all(clippy, not(test)),
+    deprecated = "working code uses the open types"
+)]
 #[allow(deprecated)]
 mod released;
 mod replicated_settings;

@@ -33,7 +33,10 @@ mod node;
 mod observed;
 mod operators;
 mod recorded;
-#[cfg_attr(not(test), deprecated = "working code uses the open types")]
+#[cfg_attr(
+    all(clippy, not(test)),
+    deprecated = "working code uses the open types"
+)]
 #[allow(deprecated)]
 mod released;
 mod scenario;

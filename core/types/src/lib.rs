@@ -11,7 +11,10 @@ mod level;
 mod mutants;
 mod open;
 mod release;
-#[cfg_attr(not(test), deprecated = "working code uses the open types")]
+#[cfg_attr(
+    all(clippy, not(test)),
+    deprecated = "working code uses the open types"
+)]
 #[allow(deprecated)]
 mod released;
 mod rng;

@@ -32,7 +32,10 @@ mod messages;
 mod metrics;
 mod model;
 mod recovery;
-#[cfg_attr(not(test), deprecated = "working code uses the open types")]
+#[cfg_attr(
+    all(clippy, not(test)),
+    deprecated = "working code uses the open types"
+)]
 #[allow(deprecated)]
 mod released;
 mod rules;

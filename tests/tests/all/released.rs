@@ -97,3 +97,53 @@ fn every_checkpoint_is_decoded_and_encoded_to_the_same_bytes() {
         assert!(checkpoints > 0, "{version} has no checkpoint");
     }
 }
+
+/// Clippy then finds every use of a released name.
+#[test]
+fn released_modules_are_deprecated_for_working_code() {
+    let root = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
+    let mut folders =
+        Vec::from(["core", "server/src", "tools/src", "web/src"].map(|it| root.join(it)));
+    let mut exceptions = Vec::new();
+    while let Some(path) = folders.pop() {
+        let name = path.file_stem().expect("it has a name");
+        if ["released", "examples", "target"]
+            .iter()
+            .any(|it| name == *it)
+        {
+            continue;
+        }
+        if path.is_dir() {
+            folders.extend(
+                fs::read_dir(&path)
+                    .expect("a folder")
+                    .map(|it| it.expect("a file").path()),
+            );
+            continue;
+        }
+        let text = fs::read_to_string(&path).unwrap_or_default();
+        let words = String::from_iter(text.split_whitespace());
+        let marked = format!("{DEPRECATED}#[allow(deprecated)]modreleased;");
+        assert_eq!(
+            words.contains("modreleased;"),
+            words.contains(&marked),
+            "{}",
+            path.display()
+        );
+        let rest = words
+            .replace(&marked, "")
+            .replace("#[allow(deprecated)]pubuse", "");
+        if rest
+            .replace("cfg_attr(test,allow(deprecated))", "")
+            .contains("(deprecated")
+        {
+            exceptions.push(name.to_string_lossy().into_owned());
+        }
+    }
+    exceptions.sort();
+    // The digests of `--record`, and the fingerprints of old runs, are those of the released events.
+    assert_eq!(exceptions, ["record", "world"]);
+}
+
+const DEPRECATED: &str =
+    r#"#[cfg_attr(all(clippy,not(test)),deprecated="workingcodeusestheopentypes")]"#;
