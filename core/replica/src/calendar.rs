@@ -6,25 +6,24 @@
 
 use super::alert::Alert;
 use super::event::Event;
-use super::format;
 use super::io::Effects;
 use super::server::Replica;
 use flotilla_cache::internal::LogCommand;
-use flotilla_types::{CalendarTime, Duration, Index, Instant, LogTime, NodeId, encoded_as};
+use flotilla_types::{CalendarTime, Duration, Index, Instant, LogTime, NodeId};
+use serde::{Deserialize, Serialize};
 use smallvec::SmallVec;
 
 /// Smaller differences between clocks are not reported, and not written to the log.
 const NOTABLE: Duration = Duration::secs(1);
 
 /// A calendar clock showed `time` at some moment between two readings of this server's monotonic clock.
-#[derive(Clone, Copy, Debug)]
+// Checkpoints store its fields by position.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub(super) struct Reading {
     pub(super) time: CalendarTime,
     pub(super) after: Instant,
     pub(super) before: Instant,
 }
-
-encoded_as!(Reading => format::Reading { time, after, before });
 
 impl Reading {
     /// What that clock shows now, at least and at most.

@@ -1,16 +1,17 @@
 //! Redis commands: the replica runs them against its cache, with the host's script engine.
 
-use super::format;
 use super::io::Effects;
 use super::server::Replica;
 use bytes::Bytes;
 use flotilla_cache::internal::{Applier, StampedCommand};
 use flotilla_cache::{Applied, Found, Keyspace, Operation, Query, RedisCommand, RemovalReason};
 use flotilla_redis::keys_of;
-use flotilla_types::{Fingerprint, Index, Instant, Level, LogTime, encoded_as};
+use flotilla_types::{Fingerprint, Index, Instant, Level, LogTime};
+use serde::{Deserialize, Serialize};
 
 /// What has happened to keys since this server started. It never changes what the server does.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+// Checkpoints store its fields by position.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct KeyStats {
     /// Of the Redis commands that this server has answered outside the log.
@@ -19,8 +20,6 @@ pub struct KeyStats {
     pub expired: u64,
     pub evicted: u64,
 }
-
-encoded_as!(KeyStats => format::KeyStats { hits, misses, expired, evicted });
 
 /// The keys that an operation names.
 pub(super) fn requested_keys(operation: &Operation) -> Vec<Bytes> {

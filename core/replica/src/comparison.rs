@@ -9,18 +9,18 @@
 use super::applied_digest::AppliedDigest;
 use super::error::StopError;
 use super::event::{Event, SnapshotReason};
-use super::format;
 use super::io::Effects;
 use super::server::Replica;
 use flotilla_raft::quorum::Voters;
-use flotilla_types::{Incarnation, Index, Instant, NodeId, SmallMap, encoded_as};
+use flotilla_types::{Incarnation, Index, Instant, NodeId, SmallMap};
 use serde::{Deserialize, Serialize};
 
 /// For how many rounds servers that differ wait for those that could decide.
 const UNDECIDED_ROUNDS: u32 = 10;
 
 /// What one server knows of the comparisons.
-#[derive(Clone, Debug, Default)]
+// Checkpoints store its fields by position.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Comparison {
     /// The index at which the leader wants this server's digest.
     wanted: Option<Index>,
@@ -34,12 +34,9 @@ pub(super) struct Comparison {
     pub(super) has_diverged: bool,
 }
 
-encoded_as! {
-    Comparison => format::Comparison { wanted, own, is_new, snapshot_wanted, has_diverged }
-}
-
 /// What the leader has collected.
-#[derive(Clone, Debug, Default)]
+// Checkpoints store its fields by position.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Digests {
     pub(super) index: Index,
     of: SmallMap<NodeId, AppliedDigest>,
@@ -48,8 +45,6 @@ pub(super) struct Digests {
     /// Those that were told in this round.
     told: Vec<NodeId>,
 }
-
-encoded_as!(Digests => format::Digests { index, of, undecided, told });
 
 /// What digests are about.
 #[derive(Clone, Copy, Debug)]

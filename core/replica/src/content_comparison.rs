@@ -7,12 +7,11 @@
 
 use super::applied_digest::AppliedDigest;
 use super::event::{ComparisonReason, Event};
-use super::format;
 use super::io::{Discarded, Effects};
 use super::server::Replica;
 use flotilla_cache::internal::LogCommand;
 use flotilla_cache::{Cache, FrozenContents};
-use flotilla_types::{Duration, Index, Instant, Level, encoded_as};
+use flotilla_types::{Duration, Index, Instant, Level};
 use serde::{Deserialize, Serialize};
 
 /// A server reads this much [work](FrozenContents::work) in each interval, which is 26 MB/s.
@@ -33,10 +32,12 @@ const PAUSE: (Duration, u64) = (Duration::secs(60), 10);
 /// The same if a server has restored a snapshot. Verdicts on the last round need two seconds.
 const PAUSE_AFTER_RESTORE: (Duration, u64) = (Duration::secs(3), 1);
 
-#[derive(Clone, Debug, Default)]
+// Checkpoints store its fields by position.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct ContentComparison {
     /// The newest applied entry that began a round.
     round: Index,
+    #[serde(skip)]
     reading: Option<Box<Reading>>,
     /// Of that round. Its `effects` are the digest of the contents.
     pub(super) own: Option<(Index, AppliedDigest)>,
@@ -47,12 +48,8 @@ pub(super) struct ContentComparison {
     /// For a leader: whether a member has restored a snapshot that the newest round did not read.
     is_wanted: bool,
     /// The newest round whose agreement this server has reported. It decides only an event.
+    #[serde(skip)]
     agreed: Index,
-}
-
-encoded_as! {
-    ContentComparison => format::ContentComparison { round, own, is_restored, idle_since, is_wanted }
-        without { reading, agreed }
 }
 
 #[derive(Clone, Debug)]

@@ -2,24 +2,23 @@
 //! checksum at the end and begin again, so the leader replaces the snapshot. It does the same if the file is gone.
 
 use super::event::SnapshotReason;
-use super::format;
 use super::io::{Effects, Envelope};
 use super::server::Replica;
 use flotilla_cache::internal::LogCommand;
 use flotilla_raft::{Message, ProgressState, Role, SnapshotOutcome};
-use flotilla_types::{Index, Instant, Position, encoded_as};
+use flotilla_types::{Index, Instant, Position};
+use serde::{Deserialize, Serialize};
 
 /// A follower also begins again after a restart, or if the first piece was lost.
 const MAX_REFUSALS: u32 = 3;
 
 /// How often a follower had nothing of a snapshot although all of it was sent.
-#[derive(Clone, Copy, Debug, Default)]
+// Checkpoints store its fields by position.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Refusals {
     covers: Position,
     count: u32,
 }
-
-encoded_as!(Refusals => format::Refusals { covers, count });
 
 impl Replica {
     /// A failure of an earlier snapshot needs nothing: the follower gets the newest one.

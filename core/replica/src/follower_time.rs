@@ -7,13 +7,14 @@
 //!
 //! No entry gets its time from here, so a follower's clocks can't let a key expire.
 
-use super::format;
 use super::log_clock::LogClock;
 use super::server::Replica;
 use super::status::ANSWER_LASTS;
-use flotilla_types::{CalendarTime, Duration, Instant, Level, LogTime, encoded_as};
+use flotilla_types::{CalendarTime, Duration, Instant, Level, LogTime};
+use serde::{Deserialize, Serialize};
 
-#[derive(Clone, Debug, Default)]
+// Checkpoints store its fields by position.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct FollowerTime {
     /// The reading that the leader is to return.
     asked: Option<Instant>,
@@ -22,8 +23,6 @@ pub(super) struct FollowerTime {
     /// From the newest measurement, or from before a pause.
     clock: Option<LogClock>,
 }
-
-encoded_as!(FollowerTime => format::FollowerTime { asked, measured, clock });
 
 impl FollowerTime {
     /// The server can't know how long ago it has read its clock.

@@ -6,16 +6,14 @@
 
 use super::error::StopError;
 use super::event::Event;
-use super::format;
 use super::io::{Effects, Envelope};
 use super::server::Replica;
 use super::term_history::TermHistory;
 use flotilla_cache::internal::known_at;
 use flotilla_cache::{Config, Founding, NamedSettings};
 use flotilla_raft::{CommittedConflict, Entry, Message, Payload, Persist};
-use flotilla_types::{
-    CalendarTime, ClusterId, Fingerprint, Index, Level, NodeId, Position, encoded_as,
-};
+use flotilla_types::{CalendarTime, ClusterId, Fingerprint, Index, Level, NodeId, Position};
+use serde::{Deserialize, Serialize};
 
 /// The highest 24 bits of an identity come from the cluster's id, so that a server without data knows
 /// which foundings it may join. All bits that are not named here are random.
@@ -27,8 +25,9 @@ const IS_FIRST: u64 = 2;
 /// Only in messages: it binds the sender.
 const BINDS: u64 = 1;
 
-/// What the log decides from level 2 on, beside the cache.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// What the log decides from level 2 on, beside the cache. The head of a snapshot has it too.
+// Checkpoints store its fields by position.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Founded {
     pub(super) entry: FoundingEntry,
     pub(super) settings: NamedSettings,
@@ -37,15 +36,12 @@ pub(super) struct Founded {
     pub(super) terms: TermHistory,
 }
 
-encoded_as!(Founded => format::Founded { entry, settings, servers, terms });
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+// Checkpoints store its fields by position.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct FoundingEntry {
     id: u64,
     pub(super) index: Index,
 }
-
-encoded_as!(FoundingEntry => format::FoundingEntry { id, index });
 
 impl FoundingEntry {
     pub(super) fn of(entry: &Entry) -> Option<FoundingEntry> {
@@ -91,7 +87,8 @@ impl Founded {
 }
 
 /// What a server knows about foundings, committed or not.
-#[derive(Clone, Copy, Debug)]
+// Checkpoints store its fields by position.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub(super) struct Foundings {
     /// The random part, should this server be the founder.
     drawn: u64,
@@ -99,8 +96,6 @@ pub(super) struct Foundings {
     /// What the leader of the present term last named.
     of_leader: Option<u64>,
 }
-
-encoded_as!(Foundings => format::Foundings { drawn, in_log, of_leader });
 
 impl Foundings {
     pub(super) fn new(seed: u64, in_log: Option<FoundingEntry>) -> Foundings {

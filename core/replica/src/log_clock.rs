@@ -9,19 +9,18 @@
 //! From level 2 on, the calendar decides (`calendar.rs`), and this estimate only keeps log time running when
 //! clocks are set back. It then runs as slowly as a correct clock may, so that it never gets ahead.
 
-use super::format;
-use flotilla_types::{Duration, Instant, LogTime, encoded_as};
+use flotilla_types::{Duration, Instant, LogTime};
+use serde::{Deserialize, Serialize};
 
 /// Log time and local time at the same moment.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+// Checkpoints store its fields by position.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct LogClock {
     time: LogTime,
     at: Instant,
     /// How much faster than true time the local clock is taken to run.
     drift_ppm: u64,
 }
-
-encoded_as!(LogClock => format::LogClock { time, at, drift_ppm });
 
 impl LogClock {
     pub(super) fn new(time: LogTime, at: Instant) -> LogClock {

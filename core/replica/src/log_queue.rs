@@ -4,12 +4,12 @@
 //! flush serves many entries (group commit).
 
 use super::event::Event;
-use super::format;
 use super::io::{DiskQueue, Effects, Write, WriteId};
 use super::server::Replica;
 use flotilla_raft::Standing;
 use flotilla_storage::{DiskOp, Record, Wal};
-use flotilla_types::{Duration, Index, Instant, Level, Position, encoded_as};
+use flotilla_types::{Duration, Index, Instant, Level, Position};
+use serde::{Deserialize, Serialize};
 
 /// From level 3 on, the commit index waits this long for a write that takes it along, and then gets one of its own.
 /// The rest of a second is for the sync.
@@ -18,7 +18,8 @@ const COMMIT_WAITS: Duration = Duration::millis(750);
 /// The two snapshots that are kept, and two that are to replace them.
 const MAX_SNAPSHOTS: usize = 4;
 
-#[derive(Clone, Debug)]
+// Checkpoints store its fields by position.
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct LogQueue {
     wal: Wal,
     /// Records that wait for the write in progress.
@@ -34,17 +35,13 @@ pub(super) struct LogQueue {
     /// The commit index in the newest write.
     commit_recorded: Index,
     /// Since when the commit index has been higher than that. Always `None` below level 3.
+    #[serde(skip)]
     pub(super) commit_waits_since: Option<Instant>,
     /// The consensus record that names the newest snapshot, until it is durable.
     snapshot_record: Option<(u64, Position)>,
     /// Whether the last write was empty. Its mark proves that everything before it was durable, so
     /// recovery cannot take later damage for an interrupted write.
     sealed: bool,
-}
-
-encoded_as! {
-    LogQueue => format::LogQueue { wal, queue, queued_bytes, other_ops, inflight, written,
-        commit_recorded, snapshot_record, sealed } without { commit_waits_since }
 }
 
 impl LogQueue {

@@ -7,7 +7,6 @@
 //! advances time.
 
 use super::event::{BugEffect, Event};
-use super::format;
 use super::io::Effects;
 use super::requests::RequestOrigin;
 use super::server::Replica;
@@ -15,9 +14,8 @@ use flotilla_cache::Query;
 use flotilla_cache::internal::LogCommand;
 use flotilla_cache::internal::StampedCommand;
 use flotilla_raft::Role;
-use flotilla_types::{
-    Duration, Index, Instant, KnownBug, Level, LogTime, Term, earlier, encoded_as, settings,
-};
+use flotilla_types::{Duration, Index, Instant, KnownBug, Level, LogTime, Term, earlier, settings};
+use serde::{Deserialize, Serialize};
 
 settings! {
     /// How log time advances.
@@ -33,7 +31,8 @@ settings! {
 }
 
 /// Entries that advance time, and reads that wait for them.
-#[derive(Clone, Debug, Default)]
+// Checkpoints store its fields by position.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct TimeAdvance {
     /// The newest entry that advances time, until it is applied.
     in_flight: Option<(Term, Index)>,
@@ -44,8 +43,6 @@ pub(super) struct TimeAdvance {
     /// Reads that wait until log time has passed a moment.
     waiting: Vec<(LogTime, RequestOrigin, Query)>,
 }
-
-encoded_as!(TimeAdvance => format::TimeAdvance { in_flight, not_before, again_at, waiting });
 
 impl TimeAdvance {
     pub(super) fn applied(&mut self, index: Index) {

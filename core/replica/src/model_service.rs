@@ -9,7 +9,6 @@
 //! and stops asking for a while after several such answers in a row (a circuit breaker).
 
 use super::event::Event;
-use super::format;
 use super::io::{Effects, ModelError, ModelRequest, ModelResponse, Scored};
 use super::server::Replica;
 use bytes::Bytes;
@@ -17,8 +16,8 @@ use flotilla_cache::eviction::{Feedback, Sample};
 use flotilla_cache::internal::LogCommand;
 use flotilla_cache::{Candidate, EntryId, PolicyKind, Victim, key_hash};
 use flotilla_raft::Role;
-use flotilla_types::{Duration, Index, Instant, List, SmallMap, Term, encoded_as, settings};
-use serde::Serialize;
+use flotilla_types::{Duration, Index, Instant, List, SmallMap, Term, settings};
+use serde::{Deserialize, Serialize};
 
 settings! {
     /// How the leader asks the model service which keys to evict.
@@ -80,7 +79,8 @@ pub enum AnswerFlaw {
 }
 
 /// What a leader knows of the model service.
-#[derive(Clone, Debug)]
+// Checkpoints store its fields by position.
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct ModelClient {
     /// Distinguishes this run's questions from those of other runs and servers.
     run: u64,
@@ -97,13 +97,9 @@ pub(super) struct ModelClient {
     samples: List<Sample>,
 }
 
-encoded_as! {
-    ModelClient => format::ModelClient { run, requests, question, eviction_in_flight, failures,
-        paused_until, feedback, samples }
-}
-
 /// A question that waits for its answer.
-#[derive(Clone, Debug)]
+// Checkpoints store its fields by position.
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Question {
     id: u64,
     at: Instant,
@@ -113,8 +109,6 @@ pub(super) struct Question {
     uses: u64,
     candidates: SmallMap<EntryId, Candidate>,
 }
-
-encoded_as!(Question => format::Question { id, at, until, uses, candidates });
 
 /// For those who watch the server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]

@@ -2,12 +2,13 @@
 //! does.
 
 use super::alerts_config::AlertsConfig;
-use super::format;
 use flotilla_raft::{ClockJump, Progress, Raft, Role};
-use flotilla_types::{Index, Instant, NodeId, Term, encoded_as};
+use flotilla_types::{Index, Instant, NodeId, Term};
+use serde::{Deserialize, Serialize};
 
 /// Updated at the end of every step.
-#[derive(Clone, Debug, Default)]
+// Checkpoints store its fields by position.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Observations {
     /// In this run, like the counts below.
     pub(super) elections_started: u64,
@@ -23,11 +24,6 @@ pub(super) struct Observations {
     pub(super) behind: Vec<(NodeId, Instant)>,
     /// The latest jump of this server's clock.
     pub(super) clock_jump: Option<(Instant, ClockJump)>,
-}
-
-encoded_as! {
-    Observations => format::Observations { elections_started, elections_won, leaders_seen,
-        last_leader, leaderless_since, stall, behind, clock_jump }
 }
 
 impl Observations {
@@ -97,14 +93,13 @@ impl Observations {
 }
 
 /// Since when the server has applied nothing although it had committed entries.
-#[derive(Clone, Debug, Default)]
+// Checkpoints store its fields by position.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Stall {
     applied: Index,
     commit: Index,
     pub(super) since: Option<Instant>,
 }
-
-encoded_as!(Stall => format::Stall { applied, commit, since });
 
 impl Stall {
     /// The server also stalls if only the commit index moves. With a snapshot from another cluster,

@@ -4,13 +4,13 @@
 //! may grow only in step with the snapshot's progress. A leader holds back requests, and a follower the writes to
 //! its log: then its acknowledgements wait, and the leader sends no more.
 
-use super::format;
 use super::io::{Busy, Effects};
 use super::requests::RequestOrigin;
 use super::server::Replica;
 use flotilla_cache::{Cache, Command};
 use flotilla_raft::Message;
-use flotilla_types::{Instant, Level, List, encoded_as};
+use flotilla_types::{Instant, Level, List};
+use serde::{Deserialize, Serialize};
 
 /// What an entry needs in a segment besides its payload, at most.
 pub(super) const RECORD_BYTES: u64 = 48;
@@ -33,7 +33,8 @@ const BYTES_PER_THRESHOLD: u64 = 64 << 20;
 const MAX_HELD: usize = 10_000;
 const MAX_HELD_BYTES: u64 = 48 << 20;
 
-#[derive(Clone, Debug, Default)]
+// Checkpoints store its fields by position.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Pacing {
     /// The expected size of the newest snapshot.
     snapshot_bytes: u64,
@@ -42,8 +43,6 @@ pub(super) struct Pacing {
     held: List<(RequestOrigin, Command)>,
     held_bytes: u64,
 }
-
-encoded_as!(Pacing => format::Pacing { snapshot_bytes, written_before, held, held_bytes });
 
 impl Pacing {
     pub(super) fn begin_snapshot(&mut self, cache: &Cache) {

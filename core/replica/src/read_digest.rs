@@ -5,9 +5,9 @@
 //! proposes. All servers apply the same digest, so their eviction agrees. From level 2 on,
 //! followers send it a sample of their own. Records may get lost: this costs hits, but never agreement.
 
-use super::format;
 use flotilla_cache::{EntryId, ReadCount};
-use flotilla_types::{Duration, Index, Instant, NumberMap, encoded_as, settings};
+use flotilla_types::{Duration, Index, Instant, NumberMap, settings};
+use serde::{Deserialize, Serialize};
 
 settings! {
     /// How the leader reports reads to all servers, so that they know which keys are in use.
@@ -24,7 +24,8 @@ settings! {
 }
 
 /// Reads that this server has recorded and not reported yet.
-#[derive(Clone, Debug, Default)]
+// Checkpoints store its fields by position.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct ReadDigest {
     reads: u64,
     recorded: u64,
@@ -33,8 +34,6 @@ pub(super) struct ReadDigest {
     /// When a follower last reported, and what it had applied.
     reported: (Instant, Index),
 }
-
-encoded_as!(ReadDigest => format::ReadDigest { reads, recorded, waiting, reported });
 
 impl ReadDigest {
     pub(super) fn record_read(&mut self, entry: EntryId, config: &DigestConfig) {

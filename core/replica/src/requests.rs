@@ -1,20 +1,19 @@
 //! Requests that wait for an answer.
 
-use super::format;
 use super::io::{ClientId, Outcome, Request, Response};
 use flotilla_cache::Query;
 use flotilla_cache::internal::StampedCommand;
 use flotilla_raft::ReadId;
-use flotilla_types::{Index, Map, NumberMap, Term, encoded_as};
+use flotilla_types::{Index, Map, NumberMap, Term};
+use serde::{Deserialize, Serialize};
 
 /// The client and the request to answer.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+// Checkpoints store its fields by position.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct RequestOrigin {
     client: ClientId,
     id: u64,
 }
-
-encoded_as!(RequestOrigin => format::RequestOrigin { client, id });
 
 impl RequestOrigin {
     pub(super) fn of(request: &Request) -> RequestOrigin {
@@ -38,14 +37,13 @@ impl RequestOrigin {
 }
 
 /// Commands that this server has proposed as the leader of `term`, by their index in the log.
-#[derive(Clone, Debug, Default)]
+// Checkpoints store its fields by position.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Proposals {
     term: Term,
     /// With the commands, so that it need not decode what it has encoded.
     waiting: NumberMap<(RequestOrigin, StampedCommand)>,
 }
-
-encoded_as!(Proposals => format::Proposals { term, waiting });
 
 impl Proposals {
     pub(super) fn insert(
@@ -96,14 +94,13 @@ impl Proposals {
 
 /// Linearizable reads. They first wait for an index from consensus, then until the cache has
 /// applied it.
-#[derive(Clone, Debug, Default)]
+// Checkpoints store its fields by position.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Reads {
     last: u64,
     confirming: NumberMap<(RequestOrigin, Query)>,
     ready: Map<(Index, ReadId), (RequestOrigin, Query)>,
 }
-
-encoded_as!(Reads => format::Reads { last, confirming, ready });
 
 impl Reads {
     pub(super) fn insert(&mut self, origin: RequestOrigin, query: Query) -> ReadId {

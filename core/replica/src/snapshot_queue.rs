@@ -7,21 +7,25 @@
 
 use super::codec::SnapshotEncoder;
 use super::error::StartError;
-use super::format;
 use super::io::{Discarded, DiskQueue, Effects, Write, WriteId};
 use super::snapshots::{Restoration, RestoredState, restore_failed};
 use bytes::Bytes;
 use flotilla_raft::{Membership, Snapshot};
 use flotilla_storage::{DiskOp, Identity, SnapshotFileWriter, SnapshotMark};
-use flotilla_types::{Position, Rope, encoded_as};
+use flotilla_types::{Position, Rope};
+use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
 /// Writes one file at a time. A newer snapshot replaces a waiting one.
-#[derive(Clone, Debug, Default)]
+// Checkpoints store its fields by position.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct SnapshotQueue {
+    #[serde(skip)]
     inflight: Option<(u64, Writing)>,
+    #[serde(skip)]
     waiting: Option<SnapshotJob>,
     /// A leader's snapshot whose next piece has not arrived.
+    #[serde(skip)]
     paused: Option<SnapshotJob>,
     written: u64,
     /// Set until the repairs of recovery are durable: they may rename a file that this queue would
@@ -31,11 +35,6 @@ pub(super) struct SnapshotQueue {
     pub(super) in_files: bool,
     /// See [`SnapshotConfig::sync_bytes`](super::SnapshotConfig::sync_bytes).
     pub(super) sync_bytes: u64,
-}
-
-encoded_as! {
-    SnapshotQueue => format::SnapshotQueue { written, held, in_files, sync_bytes } without {
-        inflight, waiting, paused }
 }
 
 /// What the write in progress contains.

@@ -11,7 +11,6 @@ use super::calendar::Reading;
 use super::comparison::{Digests, Subject, Verdict};
 use super::content_comparison::ContentReport;
 use super::follower_time::FollowerTime;
-use super::format;
 use super::io::{Consistency, Effects, Request, RequestBody};
 use super::requests::RequestOrigin;
 use super::server::Replica;
@@ -23,7 +22,6 @@ use flotilla_raft::{Message, Role, Status};
 use flotilla_types::internal::FormerBehavior;
 use flotilla_types::{
     Address, CalendarTime, Duration, Index, Instant, Level, LogTime, NodeId, SmallMap, Term,
-    encoded_as,
 };
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -108,7 +106,8 @@ struct Asked {
 }
 
 /// The latest answer of a member.
-#[derive(Clone, Debug)]
+// Checkpoints store its fields by position.
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Heard {
     at: Instant,
     highest_level: Level,
@@ -116,9 +115,8 @@ pub(super) struct Heard {
     settings: Arc<NamedSettings>,
 }
 
-encoded_as!(Heard => format::Heard { at, highest_level, reading, settings });
-
-#[derive(Clone, Debug, Default)]
+// Checkpoints store its fields by position.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Statuses {
     /// Made when they are first needed, and again at a new level.
     pub(super) own_settings: Option<Arc<NamedSettings>>,
@@ -128,6 +126,7 @@ pub(super) struct Statuses {
     knew_time: bool,
     /// When this is applied, the server compares its settings with the cluster's.
     report_settings_at: Option<Index>,
+    #[serde(skip)]
     pub(super) follower_time: FollowerTime,
     /// The term that this server leads. The rest is only for a leader.
     leads: Option<Term>,
@@ -143,14 +142,9 @@ pub(super) struct Statuses {
     /// Requests to raise the level, and when they fail.
     raising: Option<(Instant, Vec<Request>)>,
     pub(super) digests: Digests,
+    #[serde(skip)]
     pub(super) content_digests: Digests,
     pub(super) calendars_disagree: bool,
-}
-
-encoded_as! {
-    Statuses => format::Statuses { own_settings, knows_time, knew_time, report_settings_at, leads,
-        period, next_round, heard, has_news, proposed, held, raising, digests, calendars_disagree }
-        without { follower_time, content_digests }
 }
 
 impl Statuses {

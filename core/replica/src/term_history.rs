@@ -4,28 +4,26 @@
 //! That can happen only if a majority has lost entries. Such a majority may even use a term twice, so the
 //! history also has a digest after the first command of each term, which has a time of its own.
 
-use super::format;
 use flotilla_raft::{Entry, Payload};
-use flotilla_types::{Index, Position, Term, encoded_as};
+use flotilla_types::{Index, Position, Term};
+use serde::{Deserialize, Serialize};
 
 /// Enough for 256 terms. The head of a snapshot has them all.
 const MAX_MARKS: usize = 512;
 
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+// Checkpoints store its fields by position.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct TermHistory(Vec<Mark>);
 
-encoded_as!(TermHistory => format::TermHistory { 0 });
-
 /// The first entry or the first command of a term.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+// Checkpoints store its fields by position.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Mark {
     position: Position,
     is_command: bool,
     /// Of all entries up to this one.
     digest: u64,
 }
-
-encoded_as!(Mark => format::Mark { position, is_command, digest });
 
 impl TermHistory {
     /// Whether the entry, which comes next, needs [`TermHistory::add`].

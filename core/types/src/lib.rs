@@ -3,7 +3,6 @@
 
 mod collections;
 pub mod crc32c;
-mod encoded_as;
 mod error;
 mod fingerprint;
 mod ids;

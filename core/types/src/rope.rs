@@ -1,16 +1,17 @@
 //! Bytes that arrive in pieces.
 
-use crate::encoded_as;
 use crate::{NumberMap, crc32c};
 use bytes::{Bytes, BytesMut};
 use core::hash::{Hash, Hasher};
+use serde::{Deserialize, Serialize};
 
 /// Bytes in pieces, which are never copied to join them. Clones are cheap. Equality ignores where
 /// the pieces begin and end.
 ///
 /// If a host has the bytes in a file, the rope needs to know only their length and checksum: see
 /// [`Rope::forget`].
-#[derive(Clone, Debug, Default)]
+// Checkpoints store its fields by position.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Rope {
     /// By the offset at which each piece begins. None is empty. All are missing after
     /// [`Rope::forget`].
@@ -18,21 +19,6 @@ pub struct Rope {
     len: u64,
     checksum: u32,
 }
-
-/// In a checkpoint of a recording, by position. It never changes.
-mod format {
-    use super::{Bytes, NumberMap};
-    use serde::{Deserialize, Serialize};
-
-    #[derive(Serialize, Deserialize)]
-    pub(super) struct Rope {
-        pub(super) pieces: NumberMap<Bytes>,
-        pub(super) len: u64,
-        pub(super) checksum: u32,
-    }
-}
-
-encoded_as!(Rope => format::Rope { pieces, len, checksum });
 
 impl Rope {
     pub fn push(&mut self, piece: Bytes) {

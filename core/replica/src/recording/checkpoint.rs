@@ -1,8 +1,7 @@
 //! The whole state of a running replica: role, progress, timers, random generator, and all that waits.
 //!
-//! It is encoded through the types in each crate's `format.rs`, so private fields can change and recordings stay
-//! readable. A level that stores more does so behind a mark of its own, so the checkpoints of lower levels keep their
-//! bytes.
+//! It is encoded by position, in the layout of `format.rs`, so a stored struct must keep its fields and their order. A
+//! level that stores more does so behind a mark of its own, so the checkpoints of lower levels keep their bytes.
 
 use super::{encode, take};
 use crate::{Config, DiskQueue, Member, Replica, WriteId, format};
