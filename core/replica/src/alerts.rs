@@ -23,17 +23,17 @@ impl Replica {
         answered: &dyn Fn(&Progress) -> Instant,
     ) -> Vec<Alert> {
         let mut alerts = Vec::new();
-        if self.has_stopped() {
+        if self.shared.has_stopped() {
             return alerts;
         }
-        let config = &self.config.alerts;
+        let config = &self.shared.config.alerts;
         if let Some(since) = self.leaderless_since(now) {
             let (lasting, limit) = (now.since(since), config.leaderless);
             if lasting >= limit {
                 alerts.push(Alert::NoLeader { lasting, limit });
             }
         }
-        if let Role::Leader(leader) = self.raft.role() {
+        if let Role::Leader(leader) = self.shared.raft.role() {
             let silence = |progress: &Progress| now.since(answered(progress));
             self.quorum_alerts(leader, &silence, &mut alerts);
             for progress in &leader.progress {
@@ -44,7 +44,7 @@ impl Replica {
         if let Some(since) = self.observations.stall.since {
             let lasting = now.since(since);
             if lasting >= config.apply_stall {
-                let (applied, commit) = (self.applied.index, self.raft.commit());
+                let (applied, commit) = (self.shared.applied.index, self.shared.raft.commit());
                 alerts.push(Alert::ApplyStalled {
                     applied,
                     commit,
@@ -68,7 +68,7 @@ impl Replica {
     /// When [`Replica::alerts`] changes by itself, if nothing happens to the server until then.
     #[must_use]
     pub fn alert_deadline(&self, now: Instant) -> Option<Instant> {
-        let (config, observations) = (&self.config.alerts, &self.observations);
+        let (config, observations) = (&self.shared.config.alerts, &self.observations);
         let later = |at: Instant| (at > now).then_some(at);
         let soonest = |best: Option<Instant>, at: Instant| match (best, later(at)) {
             (Some(best), Some(at)) => Some(best.min(at)),
@@ -78,7 +78,7 @@ impl Replica {
         if let Some(gone) = self.leader_gone_at() {
             best = soonest(best, gone + config.leaderless);
         }
-        if let Role::Leader(leader) = self.raft.role() {
+        if let Role::Leader(leader) = self.shared.raft.role() {
             for progress in &leader.progress {
                 best = soonest(best, progress.heard_at + config.follower_silence);
             }
@@ -103,25 +103,25 @@ impl Replica {
     /// When this member has, or will have, no leader, if it hears nothing more. A follower whose
     /// vote is on hold starts no election when its leader falls silent.
     fn leader_gone_at(&self) -> Option<Instant> {
-        let raft = &self.raft;
+        let raft = &self.shared.raft;
         if raft.standing() == Standing::NonMember || matches!(raft.role(), Role::Leader(_)) {
             return None;
         }
-        let timeout = self.config.raft.election_timeout_max;
+        let timeout = self.shared.config.raft.election_timeout_max;
         let falls_silent = raft.heard_at().map(|heard| heard + timeout);
         self.observations.leaderless_since.or(falls_silent)
     }
 
     fn vote_alerts(&self, alerts: &mut Vec<Alert>) {
-        if self.raft.is_vote_on_hold() {
+        if self.shared.raft.is_vote_on_hold() {
             alerts.push(Alert::VoteOnHold {
-                incarnation: self.raft.incarnation(),
+                incarnation: self.shared.raft.incarnation(),
             });
         }
-        if self.raft.too_many_votes_on_hold() {
+        if self.shared.raft.too_many_votes_on_hold() {
             alerts.push(Alert::TooManyVotesOnHold {
-                on_hold: self.raft.votes_on_hold(),
-                needed: self.raft.membership().quorum().min_size() as u64,
+                on_hold: self.shared.raft.votes_on_hold(),
+                needed: self.shared.raft.membership().quorum().min_size() as u64,
             });
         }
     }
@@ -132,12 +132,15 @@ impl Replica {
         silence: &dyn Fn(&Progress) -> Duration,
         alerts: &mut Vec<Alert>,
     ) {
-        let limit = self.config.alerts.follower_silence;
-        let (membership, on_hold) = (self.raft.membership(), self.raft.votes_on_hold());
+        let limit = self.shared.config.alerts.follower_silence;
+        let (membership, on_hold) = (
+            self.shared.raft.membership(),
+            self.shared.raft.votes_on_hold(),
+        );
         let is_reachable = |node: NodeId| {
             let known = leader.progress.iter().find(|p| p.node == node);
             let known = known.filter(|_| !on_hold.contains(&node));
-            node == self.member.node || known.is_some_and(|p| silence(p) < limit)
+            node == self.shared.member.node || known.is_some_and(|p| silence(p) < limit)
         };
         match membership.quorum().failures_tolerated(is_reachable) {
             None => alerts.push(Alert::QuorumLost(count_voters(membership, is_reachable))),
@@ -156,7 +159,7 @@ impl Replica {
         silence: Duration,
         alerts: &mut Vec<Alert>,
     ) {
-        let (config, follower) = (&self.config.alerts, progress.node);
+        let (config, follower) = (&self.shared.config.alerts, progress.node);
         // A server that has left the cluster need not answer.
         if progress.removed_at.is_some() {
             return;
@@ -179,13 +182,13 @@ impl Replica {
             if lasting >= config.follower_lag_for {
                 alerts.push(Alert::FollowerBehind {
                     follower,
-                    entries: self.raft.log().last().index.since(progress.matched),
+                    entries: self.shared.raft.log().last().index.since(progress.matched),
                     limit: config.follower_lag,
                     lasting,
                 });
             }
         }
-        let bound_ppm = self.config.raft.clock_drift_ppm;
+        let bound_ppm = self.shared.config.raft.clock_drift_ppm;
         let beyond = progress.clock.rate().filter(|r| !r.is_within(bound_ppm));
         if let Some(rate) = beyond {
             alerts.push(Alert::ClockBeyondBound {

@@ -25,13 +25,17 @@ impl Replica {
     /// Applies as much as one step may. The rest follows at once, with the next step.
     pub(super) fn apply_committed(&mut self, now: Instant, out: &mut Effects) {
         let commit = self.applies_up_to(out);
-        let (mut room, notices) = (self.config.raft.apply_bytes, self.notices.all.len());
+        let (mut room, notices) = (self.shared.config.raft.apply_bytes, self.notices.all.len());
         let next = |replica: &Replica| {
-            let mut rest = replica.raft.log().range(replica.applied.index, commit);
+            let mut rest = replica
+                .shared
+                .raft
+                .log()
+                .range(replica.shared.applied.index, commit);
             rest.next().cloned()
         };
         while room > 0
-            && self.failed.is_none()
+            && self.shared.failed.is_none()
             && let Some(entry) = next(self)
         {
             let operations = self.apply(now, &entry, out) as u64;
@@ -39,7 +43,7 @@ impl Replica {
             let work = entry.payload.len().max(operations * SMALLEST_OPERATION);
             room = room.saturating_sub(work);
         }
-        self.has_more_to_apply = room == 0 && self.applied.index < commit;
+        self.shared.has_more_to_apply = room == 0 && self.shared.applied.index < commit;
         self.finish_notices(notices, out);
     }
 
@@ -47,9 +51,9 @@ impl Replica {
     pub(super) fn apply(&mut self, now: Instant, entry: &Entry, out: &mut Effects) -> usize {
         let Position { term, index } = entry.position;
         assert!(
-            index == self.applied.index.next() || self.member.mutants.any(),
+            index == self.shared.applied.index.next() || self.shared.member.mutants.any(),
             "entries are applied in order, and {index} does not follow {}",
-            self.applied.index
+            self.shared.applied.index
         );
         let (origin, proposed) = self.proposals.applied(term, index).unzip();
         let stamped = match &entry.payload {
@@ -57,21 +61,21 @@ impl Replica {
             Payload::Command(bytes) => {
                 let Ok(stamped) = proposed.map_or_else(|| StampedCommand::decode(bytes), Ok) else {
                     out.events.push(Event::UnknownCommand { index });
-                    self.failed = Some(StopError::UnknownCommand { index });
+                    self.shared.failed = Some(StopError::UnknownCommand { index });
                     return 0;
                 };
                 Some(stamped)
             }
         };
-        self.applied = entry.position;
+        self.shared.applied = entry.position;
         self.applied_bytes += entry.payload.len();
-        if self.founded.is_some() {
+        if self.shared.founded.is_some() {
             self.applied_bytes += RECORD_BYTES;
         }
         self.time_advance.applied(index);
         self.model_client.applied(index);
-        let level = self.cache.level();
-        self.digest.add_entry(entry, level);
+        let level = self.shared.cache.level();
+        self.shared.digest.add_entry(entry, level);
         let Some(stamped) = stamped else {
             return 1;
         };
@@ -79,7 +83,7 @@ impl Replica {
             LogCommand::Apply(apply) => apply.operation.count(),
             _ => 1,
         };
-        let leads = matches!(self.raft.role(), Role::Leader(_));
+        let leads = matches!(self.shared.raft.role(), Role::Leader(_));
         self.observe_stamp(&stamped, now);
         if let LogCommand::Apply(apply) = &stamped.command
             && leads
@@ -88,10 +92,10 @@ impl Replica {
             self.record_requested_keys(&requested_keys(&apply.operation));
         }
         let stamped = self.with_mutants((now, index), stamped, out);
-        let before =
-            changes_settings(&stamped.command).then(|| self.cache.settings().in_force(level));
+        let before = changes_settings(&stamped.command)
+            .then(|| self.shared.cache.settings().in_force(level));
         let (applied, work) = self.apply_to_cache(index, &stamped, out);
-        self.digest.add_effects(&applied, level);
+        self.shared.digest.add_effects(&applied, level);
         if level >= Level::THREE {
             self.applied_work += work;
         }
@@ -101,13 +105,13 @@ impl Replica {
         if stamped.command == LogCommand::Compare && level >= Level::THREE {
             self.freeze_contents(out);
         }
-        if self.cache.level() > level {
-            let level = self.cache.level();
+        if self.shared.cache.level() > level {
+            let level = self.shared.cache.level();
             self.status.own_settings = None;
             out.events.push(Event::LevelReached { level, index });
         }
         if let Some(before) = before {
-            let all = self.cache.settings().in_force(level).into_iter();
+            let all = self.shared.cache.settings().in_force(level).into_iter();
             let changed = all.filter(|setting| !before.contains(setting));
             out.events
                 .extend(changed.map(|(name, value)| Event::SettingChanged { name, value }));
@@ -115,7 +119,7 @@ impl Replica {
         self.forget_if_mutant(index, (&stamped.command, &applied), out);
         let taken = applied.execution;
         let work = operations.max((work / OPERATION_WORK) as usize) + applied.removed.len();
-        if self.event_level() == EventLevel::All {
+        if self.shared.event_level() == EventLevel::All {
             out.events.push(Event::Applied {
                 index,
                 command: stamped.command,
@@ -135,10 +139,10 @@ impl Replica {
 
     /// The part of a command that concerns servers.
     fn apply_beside_cache(&mut self, index: Index, command: &LogCommand, out: &mut Effects) {
-        match (command, &mut self.founded) {
+        match (command, &mut self.shared.founded) {
             (LogCommand::Found(founding), None) => {
-                self.founded = Some(Arc::new(Founded::new(index, founding)));
-                self.digest = AppliedDigest::of_founding(founding.id, &self.cache);
+                self.shared.founded = Some(Arc::new(Founded::new(index, founding)));
+                self.shared.digest = AppliedDigest::of_founding(founding.id, &self.shared.cache);
                 self.set_clock_rate();
             }
             (LogCommand::Restarted(restarted), Some(founded)) => {
@@ -150,11 +154,19 @@ impl Replica {
     }
 
     pub(super) fn note_applied(&mut self, entry: &Entry) {
-        if let Some(founded) = self.founded.as_mut().filter(|_| self.failed.is_none()) {
+        if let Some(founded) = self
+            .shared
+            .founded
+            .as_mut()
+            .filter(|_| self.shared.failed.is_none())
+        {
             if founded.terms.marks(entry) {
-                Arc::make_mut(founded).terms.add(entry, self.digest.entries);
+                Arc::make_mut(founded)
+                    .terms
+                    .add(entry, self.shared.digest.entries);
             }
-            self.comparison.note(entry.position.index, self.digest);
+            self.comparison
+                .note(entry.position.index, self.shared.digest);
         }
     }
 

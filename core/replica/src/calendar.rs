@@ -41,7 +41,7 @@ impl Replica {
     /// The host has read this server's calendar clock.
     pub(super) fn on_calendar(&mut self, now: Instant, time: CalendarTime) {
         // If the machine was suspended, its monotonic clock has stood still.
-        let bound = self.config.raft.clock_jump_bound;
+        let bound = self.shared.config.raft.clock_jump_bound;
         if self
             .own_calendar(now)
             .is_some_and(|expected| time.since(expected) > bound)
@@ -62,19 +62,19 @@ impl Replica {
     }
 
     fn range_of(&self, node: NodeId, now: Instant) -> Option<(CalendarTime, CalendarTime)> {
-        if node == self.member.node {
+        if node == self.shared.member.node {
             return self.own_calendar(now).map(|own| (own, own));
         }
         let reading = self.status.reading(node)?;
-        Some(reading.range(now, self.config.raft.clock_drift_ppm))
+        Some(reading.range(now, self.shared.config.raft.clock_drift_ppm))
     }
 
     /// `None` unless this server leads, and knows the clocks of a majority.
     pub(super) fn majority_calendar(&self, now: Instant) -> Option<CalendarTime> {
         let own = self
             .own_calendar(now)
-            .filter(|_| self.leads_in().is_some())?;
-        let quorum = self.raft.membership().quorum();
+            .filter(|_| self.shared.leads_in().is_some())?;
+        let quorum = self.shared.raft.membership().quorum();
         let voters = quorum.incoming.iter().chain(quorum.outgoing);
         let known: SmallVec<[_; 9]> = voters
             .filter_map(|node| Some((*node, self.range_of(*node, now)?)))
@@ -106,27 +106,28 @@ impl Replica {
                 is_ahead,
             })
         };
-        let members = self.raft.membership().members();
+        let members = self.shared.raft.membership().members();
         Some(members.into_iter().filter_map(alert).collect())
     }
 
     /// The log time that the calendars of a majority have reached.
     pub(super) fn calendar_log_time(&self, now: Instant) -> Option<LogTime> {
-        let epoch = self.cache.calendar()?.epoch;
+        let epoch = self.shared.cache.calendar()?.epoch;
         Some(LogTime(self.majority_calendar(now)?.since(epoch).0))
     }
 
     /// Reports wrong clocks. Writes to the log how far log time is ahead, because commands that name a
     /// calendar time must know that.
     pub(super) fn compare_calendars(&mut self, now: Instant, out: &mut Effects) {
-        let (Some(time), Some(known)) = (self.majority_calendar(now), self.cache.calendar()) else {
+        let (Some(time), Some(known)) = (self.majority_calendar(now), self.shared.cache.calendar())
+        else {
             return;
         };
         let agrees = |node| {
             let range = self.range_of(node, now);
             range.is_some_and(|(least, most)| least.since(time).max(time.since(most)) <= NOTABLE)
         };
-        let disagree = !self.raft.membership().quorum().is_quorum(agrees);
+        let disagree = !self.shared.raft.membership().quorum().is_quorum(agrees);
         if !std::mem::replace(&mut self.status.calendars_disagree, disagree) && disagree {
             out.events.push(Event::CalendarsDisagree);
         }

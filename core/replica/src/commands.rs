@@ -50,10 +50,13 @@ impl Replica {
             flotilla_redis::execute(keyspace, command, engine)
         };
         let mut applier = Applier {
-            mutants: self.member.mutants,
+            mutants: self.shared.member.mutants,
             ..Applier::new(Some(&interpreter), &mut self.notices.all)
         };
-        let applied = self.cache.apply_entry_with(index, stamped, &mut applier);
+        let applied = self
+            .shared
+            .cache
+            .apply_entry_with(index, stamped, &mut applier);
         out.events
             .extend(applier.bug.map(|bug| super::mutants::of_cache(bug, index)));
         let work = applier.work;
@@ -78,10 +81,10 @@ impl Replica {
         let engine = self.scripts.as_deref();
         // A recording tells the runs of a script apart by their seeds.
         let seed = match self.level() >= Level::THREE {
-            true => Fingerprint::of(&(now, self.applied.index, self.member.node)),
+            true => Fingerprint::of(&(now, self.shared.applied.index, self.shared.member.node)),
             false => now.0,
         };
-        let replied = self.cache.read_with_scripts(
+        let replied = self.shared.cache.read_with_scripts(
             commands,
             self.log_time(now),
             expired_by,
@@ -93,7 +96,7 @@ impl Replica {
         for entry in replied.used {
             self.record_use(entry);
         }
-        if self.leads_in().is_some() && self.learns() {
+        if self.shared.leads_in().is_some() && self.learns() {
             let answered = commands[..replied.replies.len()]
                 .iter()
                 .filter(|it| it.touches());
@@ -106,10 +109,11 @@ impl Replica {
     pub(super) fn expires_by(&self, query: &Query, until: LogTime) -> bool {
         match query {
             Query::Redis(commands) => {
-                let expires = |command| flotilla_redis::expires_by(&self.cache, command, until);
-                self.cache.any_expires_by(until) && commands.iter().any(expires)
+                let expires =
+                    |command| flotilla_redis::expires_by(&self.shared.cache, command, until);
+                self.shared.cache.any_expires_by(until) && commands.iter().any(expires)
             }
-            other => self.cache.expires_by(other, until),
+            other => self.shared.cache.expires_by(other, until),
         }
     }
 }

@@ -154,8 +154,8 @@ impl Digests {
 impl Replica {
     /// The leader tells the servers that differ, itself last.
     pub(super) fn judge_digests(&mut self, now: Instant, subject: Subject, out: &mut Effects) {
-        let (id, digests) = (self.member.node, &*self.status.digests_of(subject));
-        let mut verdicts = digests.verdicts(self.raft.membership().quorum());
+        let (id, digests) = (self.shared.member.node, &*self.status.digests_of(subject));
+        let mut verdicts = digests.verdicts(self.shared.raft.membership().quorum());
         let own = verdicts.extract_if(.., |(node, _)| *node == id).next();
         let index = digests.index;
         let is_repair = |(_, verdict): &(NodeId, Verdict)| *verdict == Verdict::OtherResults;
@@ -164,7 +164,7 @@ impl Replica {
             let right = others.filter(|node| verdicts.iter().all(|(odd, _)| odd != *node));
             let right: Vec<_> = right.map(|node| (*node, Verdict::LeaderDiffers)).collect();
             verdicts.extend(right);
-        } else if verdicts.iter().any(is_repair) && self.raft.log().base().index < index {
+        } else if verdicts.iter().any(is_repair) && self.shared.raft.log().base().index < index {
             // The same entries might lead it to the same results again.
             self.comparison.snapshot_wanted = Some(index);
             verdicts.retain(|verdict| !is_repair(verdict));
@@ -195,18 +195,18 @@ impl Replica {
         out: &mut Effects,
     ) {
         let own = [self.comparison.own, self.contents.own];
-        if !own.contains(&Some((index, digest))) || self.member.mutants.any() {
+        if !own.contains(&Some((index, digest))) || self.shared.member.mutants.any() {
             return;
         }
         match verdict {
-            Verdict::OtherEntries => self.stop(StopError::OtherEntries { index }, out),
-            Verdict::NoMajority => self.stop(StopError::NoMajorityAgrees { index }, out),
+            Verdict::OtherEntries => self.shared.stop(StopError::OtherEntries { index }, out),
+            Verdict::NoMajority => self.shared.stop(StopError::NoMajorityAgrees { index }, out),
             Verdict::LeaderDiffers => self.comparison.snapshot_wanted = Some(index),
             Verdict::OtherResults => {
                 out.events.push(Event::Diverged { index });
                 self.comparison.has_diverged = true;
-                let note = flotilla_storage::note_divergence(self.raft.incarnation());
-                self.log_queue.add_ops(note);
+                let note = flotilla_storage::note_divergence(self.shared.raft.incarnation());
+                self.shared.log_queue.add_ops(note);
             }
         }
     }
@@ -217,12 +217,15 @@ impl Replica {
             return;
         };
         if self
+            .shared
             .raft
             .snapshot()
             .is_some_and(|held| held.covers.index >= index)
         {
             self.comparison.snapshot_wanted = None;
-            self.raft.drop_covered_entries(now, &mut self.output);
+            self.shared
+                .raft
+                .drop_covered_entries(now, &mut self.shared.output);
         } else {
             self.take_snapshot(SnapshotReason::ServerDiffers, out);
         }
@@ -230,8 +233,10 @@ impl Replica {
 
     /// Once the note is durable, the host starts the server again, and recovery follows the note.
     pub(super) fn end_if_diverged(&mut self) {
-        if self.comparison.has_diverged && self.log_queue.pending() == 0 {
-            self.superseded = Some(Incarnation(self.raft.incarnation().0.saturating_add(1)));
+        if self.comparison.has_diverged && self.shared.log_queue.pending() == 0 {
+            self.shared.superseded = Some(Incarnation(
+                self.shared.raft.incarnation().0.saturating_add(1),
+            ));
         }
     }
 }

@@ -115,13 +115,14 @@ impl Reading {
 impl Replica {
     /// The entry that was just applied begins a round.
     pub(super) fn freeze_contents(&mut self, out: &mut Effects) {
-        let (cache, contents) = (&self.cache, &mut self.contents);
+        let (cache, contents) = (&self.shared.cache, &mut self.contents);
         contents.end_reading(out);
-        (contents.round, contents.own, contents.is_wanted) = (self.applied.index, None, false);
+        (contents.round, contents.own, contents.is_wanted) =
+            (self.shared.applied.index, None, false);
         let written_before = cache.memory_written();
         contents.reading = Some(Box::new(Reading {
             contents: FrozenContents::of(cache),
-            entries: self.digest.entries,
+            entries: self.shared.digest.entries,
             written_before,
             written_limit: written_before + MEMORY_ALLOWED + cache.memory() / WORK_PER_WRITTEN,
             read_at: None,
@@ -131,7 +132,7 @@ impl Replica {
     /// Follows each entry, because one step may apply any number of them.
     pub(super) fn bound_frozen_contents(&mut self, out: &mut Effects) {
         let reading = self.contents.reading.as_ref();
-        if reading.is_some_and(|it| self.cache.memory_written() > it.written_limit) {
+        if reading.is_some_and(|it| self.shared.cache.memory_written() > it.written_limit) {
             self.contents.end_reading(out);
             let index = self.contents.round;
             out.events.push(Event::ComparisonGivenUp { index });
@@ -141,8 +142,10 @@ impl Replica {
     /// When the next part is due.
     pub(super) fn read_contents_at(&self) -> Option<Instant> {
         let reading = self.contents.reading.as_ref()?;
-        let last = reading.read_at.filter(|_| reading.owed(&self.cache) == 0);
-        Some(last.map_or(self.called_at, |last| last + PART_INTERVAL))
+        let last = reading
+            .read_at
+            .filter(|_| reading.owed(&self.shared.cache) == 0);
+        Some(last.map_or(self.shared.called_at, |last| last + PART_INTERVAL))
     }
 
     pub(super) fn read_contents(&mut self, now: Instant, out: &mut Effects) {
@@ -157,7 +160,7 @@ impl Replica {
         let Some(reading) = &mut contents.reading else {
             return;
         };
-        let mut work = reading.owed(&self.cache).min(MAX_STEP_WORK);
+        let mut work = reading.owed(&self.shared.cache).min(MAX_STEP_WORK);
         if (reading.read_at).is_none_or(|last| !(last..last + PART_INTERVAL).contains(&now)) {
             (reading.read_at, work) = (Some(now), work.max(PART_WORK));
         }
@@ -176,7 +179,7 @@ impl Replica {
     pub(super) fn report_agreement(&mut self, out: &mut Effects) {
         let digests = &self.status.content_digests;
         if digests.index > self.contents.agreed
-            && let Some(servers) = digests.agreeing(self.raft.membership().quorum())
+            && let Some(servers) = digests.agreeing(self.shared.raft.membership().quorum())
         {
             let index = digests.index;
             self.contents.agreed = index;
@@ -191,15 +194,15 @@ impl Replica {
         let follows_restore = contents.is_wanted || contents.is_restored;
         let (least, readings) = if follows_restore {
             PAUSE_AFTER_RESTORE
-        } else if self.applied.index > contents.round {
+        } else if self.shared.applied.index > contents.round {
             PAUSE
         } else {
             return;
         };
-        let parts = FrozenContents::work_for(&self.cache) / PART_WORK;
+        let parts = FrozenContents::work_for(&self.shared.cache) / PART_WORK;
         let pause = least.max(Duration(readings * parts * PART_INTERVAL.0));
         let is_due = (contents.idle_since).is_some_and(|since| now.since(since) >= pause);
-        if is_due && !contents.is_reading() && self.raft.membership().members().len() > 1 {
+        if is_due && !contents.is_reading() && self.shared.raft.membership().members().len() > 1 {
             let why = match follows_restore {
                 true => ComparisonReason::SnapshotRestored,
                 false => ComparisonReason::EntriesApplied { pause },

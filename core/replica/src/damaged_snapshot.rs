@@ -23,7 +23,7 @@ pub(super) struct Refusals {
 impl Replica {
     /// A failure of an earlier snapshot needs nothing: the follower gets the newest one.
     pub(super) fn on_snapshot_unreadable(&mut self, last: Index) {
-        let newest = self.raft.snapshot().map(|held| held.covers);
+        let newest = self.shared.raft.snapshot().map(|held| held.covers);
         if let Some(covers) = newest.filter(|covers| covers.index == last) {
             let count = MAX_REFUSALS;
             self.snapshot_refusals = Refusals { covers, count };
@@ -33,7 +33,7 @@ impl Replica {
     /// Before consensus sees the message.
     pub(super) fn note_snapshot_refusal(&mut self, envelope: &Envelope) {
         let (Message::SnapshotResponse(response), Role::Leader(leader)) =
-            (&envelope.message, self.raft.role())
+            (&envelope.message, self.shared.raft.role())
         else {
             return;
         };
@@ -46,7 +46,7 @@ impl Replica {
             matches!(&one.state, ProgressState::Snapshot(it) if it.covers == covers && it.sent == it.total)
         });
         if was_sent
-            && self.member.snapshots_in_files
+            && self.shared.member.snapshots_in_files
             && response.outcome == (SnapshotOutcome::Received { bytes: 0 })
         {
             let known = self.snapshot_refusals;
@@ -66,7 +66,9 @@ impl Replica {
         }
         self.take_snapshot(SnapshotReason::Damaged, out);
         // The next snapshot must cover more.
-        if self.raft.log().last().index == self.snapshot_at && covers.index == self.snapshot_at {
+        if self.shared.raft.log().last().index == self.snapshot_at
+            && covers.index == self.snapshot_at
+        {
             self.propose_own(now, LogCommand::Advance);
         }
     }

@@ -47,7 +47,7 @@ impl Replica {
     /// The leader has returned the reading `asked`. Returns whether that tells the time.
     pub(super) fn measure_time(&mut self, now: Instant, asked: Instant, time: LogTime) -> bool {
         let own = &mut self.status.follower_time;
-        let is_quick = now.since(asked) <= self.config.raft.election_timeout_max;
+        let is_quick = now.since(asked) <= self.shared.config.raft.election_timeout_max;
         if own.asked.take_if(|own| *own == asked).is_none() || !is_quick {
             return false;
         }
@@ -58,7 +58,7 @@ impl Replica {
 
     fn set_follower_clock(&mut self, time: LogTime, at: Instant) {
         let mut clock = LogClock::new(time, at);
-        clock.slow_down(self.config.raft.clock_drift_ppm);
+        clock.slow_down(self.shared.config.raft.clock_drift_ppm);
         self.status.follower_time.clock = Some(clock);
     }
 
@@ -67,7 +67,7 @@ impl Replica {
         let (asked, answered) = self.status.follower_time.measured?;
         let age = now.since(asked);
         // Its clock may be slow, and the estimate takes it to be fast.
-        let drift = 2 * age.0 * self.config.raft.clock_drift_ppm / 1_000_000;
+        let drift = 2 * age.0 * self.shared.config.raft.clock_drift_ppm / 1_000_000;
         (age <= ANSWER_LASTS).then(|| answered.since(asked) + Duration(drift))
     }
 
@@ -78,7 +78,7 @@ impl Replica {
         let Some((before, calendar)) = calendars.filter(|_| self.measures_time()) else {
             return;
         };
-        let last = self.called_at;
+        let last = self.shared.called_at;
         let known = self.status.follower_time.estimate(last);
         self.set_follower_clock(known.max(self.log_clock.estimate(last)), last);
         let paused = now.since(last).min(calendar.since(before));

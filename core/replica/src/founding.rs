@@ -5,9 +5,9 @@
 //! Once the entry is committed, it binds the server, which then follows no leader of another founding.
 
 use super::error::StopError;
-use super::event::Event;
+
 use super::io::{Effects, Envelope};
-use super::server::Replica;
+use super::shared::Shared;
 use super::term_history::TermHistory;
 use flotilla_cache::internal::known_at;
 use flotilla_cache::{Config, Founding, NamedSettings};
@@ -111,18 +111,15 @@ fn part_of(cluster: ClusterId) -> u64 {
     Fingerprint::of(&cluster.0) & OF_CLUSTER
 }
 
-impl Replica {
-    /// The level that this server has reached. Level 2 counts once its entry is in the log, committed or not,
-    /// because it changes the messages. A higher one counts once its entry is applied.
-    #[must_use]
-    pub fn level(&self) -> Level {
+impl Shared {
+    /// See [`Replica::level`](crate::Replica::level).
+    pub(super) fn level(&self) -> Level {
         let founded = |_| self.cache.level().max(Level::TWO);
         self.foundings.in_log.map_or(Level::ONE, founded)
     }
 
-    /// The identity of the founding that binds this server. `None` at level 1.
-    #[must_use]
-    pub fn founding(&self) -> Option<ClusterId> {
+    /// The identity of the founding that binds this server.
+    pub(super) fn founding(&self) -> Option<ClusterId> {
         let entry = self.foundings.in_log?;
         (entry.index <= self.raft.commit()).then_some(ClusterId(entry.id))
     }
@@ -291,10 +288,5 @@ impl Replica {
             self.stop(StopError::SnapshotConflict { index, commit }, out);
         }
         difference.is_none()
-    }
-
-    pub(super) fn stop(&mut self, error: StopError, out: &mut Effects) {
-        out.events.push(Event::Stopped(error.clone()));
-        self.failed = Some(error);
     }
 }

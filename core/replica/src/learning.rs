@@ -23,10 +23,14 @@ impl Replica {
     /// For reads outside the log, on this server or on a follower.
     pub(super) fn learn_from_read(&mut self, read: ReadCount) {
         if let Some(shadows) = &mut self.shadows
-            && let Some(entry) = self.cache.entry(read.entry)
+            && let Some(entry) = self.shared.cache.entry(read.entry)
         {
             for _ in 0..read.times.min(MAX_READS) {
-                shadows.request(key_hash(entry.key()), entry.size(), self.cache.config());
+                shadows.request(
+                    key_hash(entry.key()),
+                    entry.size(),
+                    self.shared.cache.config(),
+                );
             }
         }
     }
@@ -38,7 +42,8 @@ impl Replica {
         applied: &Applied,
         out: &mut Effects,
     ) {
-        if let (LogCommand::SetParameters(_), Some(parameters)) = (command, self.cache.parameters())
+        if let (LogCommand::SetParameters(_), Some(parameters)) =
+            (command, self.shared.cache.parameters())
         {
             out.events.push(Event::ParametersChanged { parameters });
         }
@@ -46,7 +51,7 @@ impl Replica {
             self.shadows = None;
             return;
         };
-        let cache = &self.cache;
+        let cache = &self.shared.cache;
         let shadows = self
             .shadows
             .get_or_insert_with(|| Shadows::new(present, cache.len() as u64).into());
@@ -62,14 +67,16 @@ impl Replica {
 
     /// After FLUSHALL, the shadow caches begin anew too.
     fn parameters_to_choose(&self) -> Option<Parameters> {
-        self.cache
+        self.shared
+            .cache
             .parameters()
-            .filter(|_| self.leads_in().is_some() && !self.cache.is_empty())
+            .filter(|_| self.shared.leads_in().is_some() && !self.shared.cache.is_empty())
     }
 
     pub(super) fn propose_parameters(&mut self, now: Instant) {
         if let Some(chosen) = self.shadows().map(Shadows::chosen)
             && self
+                .shared
                 .cache
                 .parameters()
                 .is_some_and(|present| present != chosen)

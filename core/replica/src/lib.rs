@@ -61,6 +61,7 @@ mod requests;
 mod restore;
 mod server;
 mod serving;
+mod shared;
 mod shutdown;
 mod snapshot_queue;
 mod snapshots;

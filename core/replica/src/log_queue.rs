@@ -185,11 +185,11 @@ impl Replica {
     /// After a restart, a server defends only the entries that its disk calls committed. Without this, it would give
     /// up the last write before a silence to a majority that has lost it.
     pub(super) fn record_commit_if_idle(&mut self, now: Instant) {
-        let commit = self.raft.commit();
-        if commit <= self.log_queue.commit_recorded || self.level() < Level::THREE {
+        let commit = self.shared.raft.commit();
+        if commit <= self.shared.log_queue.commit_recorded || self.level() < Level::THREE {
             return;
         }
-        let queue = &mut self.log_queue;
+        let queue = &mut self.shared.log_queue;
         // The clock may have jumped back.
         queue.commit_waits_since = Some(queue.commit_waits_since.map_or(now, |it| it.min(now)));
         if queue.commit_due().is_some_and(|due| due <= now) {
@@ -201,16 +201,16 @@ impl Replica {
     /// The cluster has everything that a voter could contribute, so files that were set aside can
     /// go.
     pub(super) fn trim_quarantine(&mut self, now: Instant, out: &mut Effects) {
-        if self.raft.standing() != Standing::Voter {
+        if self.shared.raft.standing() != Standing::Voter {
             return;
         }
         let before = self.quarantine.bytes();
-        let ops = self.quarantine.trim(now, &self.config.storage);
+        let ops = self.quarantine.trim(now, &self.shared.config.storage);
         if !ops.is_empty() {
             let bytes = before - self.quarantine.bytes();
             let files = ops.iter().filter(|op| !op.is_barrier()).count() as u64;
             out.events.push(Event::QuarantineTrimmed { files, bytes });
-            self.log_queue.add_ops(ops);
+            self.shared.log_queue.add_ops(ops);
         }
     }
 }

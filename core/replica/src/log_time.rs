@@ -87,44 +87,45 @@ impl Replica {
     }
 
     fn rounded(&self, LogTime(exact): LogTime) -> LogTime {
-        LogTime(exact - exact % self.config.log_time.resolution.as_micros())
+        LogTime(exact - exact % self.shared.config.log_time.resolution.as_micros())
     }
 
     pub(super) fn exact_log_time(&self, now: Instant) -> LogTime {
-        let estimate = self.log_clock.estimate(now).max(self.cache.time());
+        let estimate = self.log_clock.estimate(now).max(self.shared.cache.time());
         estimate.max(self.calendar_log_time(now).unwrap_or_default())
     }
 
     pub(super) fn follows_calendar(&self) -> bool {
-        self.calendar.is_some() && self.founded.is_some()
+        self.calendar.is_some() && self.shared.founded.is_some()
     }
 
     /// The command is about to be applied.
     pub(super) fn observe_stamp(&mut self, stamped: &StampedCommand, now: Instant) {
         if let LogCommand::Found(_) = stamped.command {
             // It has no time. From here on, an estimate from level 1 could only be ahead of the calendar.
-            if self.calendar.is_some() && self.founded.is_none() {
-                self.log_clock.set(self.cache.time(), now);
+            if self.calendar.is_some() && self.shared.founded.is_none() {
+                self.log_clock.set(self.shared.cache.time(), now);
             }
             return;
         }
-        let knows_better = self.leads_in().is_some() || self.follows_calendar();
+        let knows_better = self.shared.leads_in().is_some() || self.follows_calendar();
         self.log_clock.observe(stamped.time, now, knows_better);
     }
 
     /// Must follow each change of what [`Replica::follows_calendar`] says.
     pub(super) fn set_clock_rate(&mut self) {
         if self.follows_calendar() {
-            self.log_clock.slow_down(self.config.raft.clock_drift_ppm);
+            self.log_clock
+                .slow_down(self.shared.config.raft.clock_drift_ppm);
         }
     }
 
     /// Adds the log time and the digest of reads, which only the leader knows.
     pub(super) fn stamped(&mut self, now: Instant, command: LogCommand) -> StampedCommand {
-        let mut digest = self.config.digest.clone();
+        let mut digest = self.shared.config.digest.clone();
         if let LogCommand::Apply(apply) = &command
             && self.level() >= Level::THREE
-            && self.cache.bytes_to_free(500_000) > 0
+            && self.shared.cache.bytes_to_free(500_000) > 0
         {
             // Or the policy would learn of fewer reads, the more writes share an entry.
             digest.keys_per_entry = digest
@@ -140,19 +141,22 @@ impl Replica {
 
     /// When the leader must advance time, if no client writes.
     pub(super) fn advance_at(&self, now: Instant) -> Option<Instant> {
-        let Role::Leader(_) = self.raft.role() else {
+        let Role::Leader(_) = self.shared.raft.role() else {
             return None;
         };
-        if self.time_advance.in_flight.is_some() || self.raft.handing_over_to().is_some() {
+        if self.time_advance.in_flight.is_some() || self.shared.raft.handing_over_to().is_some() {
             return None;
         }
         // For keys that have expired already, any entry is enough.
-        let due = earlier(self.cache.next_expiry(), self.cache.next_session_expiry());
-        let overdue = due.is_some_and(|due| due <= self.cache.time());
+        let due = earlier(
+            self.shared.cache.next_expiry(),
+            self.shared.cache.next_session_expiry(),
+        );
+        let overdue = due.is_some_and(|due| due <= self.shared.cache.time());
         if overdue || !self.time_advance.waiting.is_empty() {
             return Some(self.time_advance.again_at);
         }
-        let resolution = self.config.log_time.resolution.as_micros();
+        let resolution = self.shared.config.log_time.resolution.as_micros();
         let rounded = LogTime(due?.0.div_ceil(resolution) * resolution);
         let at = match self.follows_calendar() {
             true => now + rounded.since(self.exact_log_time(now)),
@@ -166,8 +170,12 @@ impl Replica {
             return;
         }
         let advance = [self.stamped(now, LogCommand::Advance).encode()];
-        self.time_advance.not_before = now + self.config.log_time.advance_interval;
-        match self.raft.propose_commands(now, &advance, &mut self.output) {
+        self.time_advance.not_before = now + self.shared.config.log_time.advance_interval;
+        match self
+            .shared
+            .raft
+            .propose_commands(now, &advance, &mut self.shared.output)
+        {
             Ok(at) => self.time_advance.in_flight = Some((at.term, at.index)),
             // A busy leader writes other entries, which also advance time.
             Err(_) => self.time_advance.again_at = self.time_advance.not_before,
@@ -183,12 +191,12 @@ impl Replica {
         out: &mut Effects,
     ) -> Option<(RequestOrigin, Query)> {
         let mut until = self.stamp_time(now);
-        if self.leads_in().is_none() && self.follows_calendar() {
+        if self.shared.leads_in().is_none() && self.follows_calendar() {
             // A follower's estimate is late.
-            let mut lag = self.config.raft.election_timeout_min;
+            let mut lag = self.shared.config.raft.election_timeout_min;
             if self.measures_time() {
                 let Some(measured) = self.time_lag(now) else {
-                    self.redirect(origin, out);
+                    self.shared.redirect(origin, out);
                     return None;
                 };
                 lag = lag.max(measured);
@@ -199,16 +207,16 @@ impl Replica {
             return Some((origin, query));
         }
         let mutant = KnownBug::ServesExpiredKeys;
-        if self.has_mutant(mutant) {
+        if self.shared.has_mutant(mutant) {
             let effect = BugEffect::ExpiredKeyServed;
             out.events.push(Event::KnownBug { mutant, effect });
             return Some((origin, query));
         }
-        if matches!(self.raft.role(), Role::Leader(_)) {
+        if matches!(self.shared.raft.role(), Role::Leader(_)) {
             self.time_advance.waiting.push((until, origin, query));
         } else {
             // Only the leader can advance time.
-            self.redirect(origin, out);
+            self.shared.redirect(origin, out);
         }
         None
     }
@@ -216,13 +224,13 @@ impl Replica {
     /// Returns the reads for which log time has advanced enough. A server that no longer leads
     /// redirects all waiting ones.
     pub(super) fn take_reads_due(&mut self, out: &mut Effects) -> Vec<(RequestOrigin, Query)> {
-        if !matches!(self.raft.role(), Role::Leader(_)) {
+        if !matches!(self.shared.raft.role(), Role::Leader(_)) {
             for origin in self.time_advance.take_waiting() {
-                self.redirect(origin, out);
+                self.shared.redirect(origin, out);
             }
             self.time_advance.in_flight = None;
         }
-        let time = self.cache.time();
+        let time = self.shared.cache.time();
         let due = self
             .time_advance
             .waiting

@@ -46,30 +46,30 @@ impl Replica {
         now: Instant,
         out: &mut Effects,
     ) -> Result<(), StartError> {
-        let level = std::mem::replace(&mut self.output.level, EventLevel::Rare);
-        while self.applied.index < last && self.failed.is_none() {
+        let level = std::mem::replace(&mut self.shared.output.level, EventLevel::Rare);
+        while self.shared.applied.index < last && self.shared.failed.is_none() {
             let entries = self
                 .read_next(disk, last)
                 .map_err(|error| StartError::Recovery(RecoveryError::Disk(error)))?;
             for stored in entries {
                 let position = stored.position;
                 let entry = codec::entry(stored).ok_or(StartError::UnknownEntry { position })?;
-                if self.failed.is_none() {
+                if self.shared.failed.is_none() {
                     self.apply(now, &entry, out);
                     self.note_applied(&entry);
                 }
             }
             self.notices.all.clear();
         }
-        self.output.level = level;
-        self.raft.unload_applied(last);
+        self.shared.output.level = level;
+        self.shared.raft.unload_applied(last);
         Ok(())
     }
 
     fn read_next(&self, disk: &dyn Disk, last: Index) -> Result<Vec<LogEntry>, DiskError> {
-        let range = self.wal().find(self.applied.index.next());
+        let range = self.wal().find(self.shared.applied.index.next());
         range
             .expect("recovery has read the entry")
-            .read(disk, last.since(self.applied.index))
+            .read(disk, last.since(self.shared.applied.index))
     }
 }

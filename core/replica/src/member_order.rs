@@ -55,7 +55,11 @@ impl Replica {
     /// Those whose removal is committed.
     #[must_use]
     pub fn removed_members(&self) -> &[NodeId] {
-        &self.raft.membership_at(self.raft.commit()).retired
+        &self
+            .shared
+            .raft
+            .membership_at(self.shared.raft.commit())
+            .retired
     }
 
     /// The change to pass to [`OperatorCommand::ChangeMembership`](crate::OperatorCommand::ChangeMembership), which
@@ -68,7 +72,7 @@ impl Replica {
         now: Instant,
         order: &MemberOrder,
     ) -> Result<MembershipChange, OrderRefusal> {
-        let Role::Leader(leader) = self.raft.role() else {
+        let Role::Leader(leader) = self.shared.raft.role() else {
             return Err(OrderRefusal::NotLeader);
         };
         if self.level() == Level::ONE {
@@ -76,8 +80,8 @@ impl Replica {
         }
         let voters = self.voters_after(order)?;
         let (on_hold, silence) = (
-            self.raft.votes_on_hold(),
-            self.config.alerts.follower_silence,
+            self.shared.raft.votes_on_hold(),
+            self.shared.config.alerts.follower_silence,
         );
         let answers = |node: NodeId| {
             let mut followers = leader.progress.iter();
@@ -86,7 +90,7 @@ impl Replica {
         // Raft lets new voters catch up first.
         let is_missing = |node: &NodeId| {
             *node != self.id()
-                && self.raft.membership().is_voter(*node)
+                && self.shared.raft.membership().is_voter(*node)
                 && (on_hold.contains(node) || order.unreachable.contains(node) || !answers(*node))
         };
         let quorum = Voters {
@@ -105,7 +109,7 @@ impl Replica {
     }
 
     fn voters_after(&self, order: &MemberOrder) -> Result<Vec<NodeId>, OrderRefusal> {
-        let membership = self.raft.membership();
+        let membership = self.shared.raft.membership();
         let wanted = membership.wanted.as_ref().map(|wanted| &wanted.voters);
         let mut voters = wanted.unwrap_or(&membership.voters).clone();
         for &node in &order.remove {

@@ -103,8 +103,12 @@ impl Replica {
     /// Counts some numbers on each call, which takes time in proportion to the length of the log.
     #[must_use]
     pub fn metrics(&self, now: Instant) -> Metrics {
-        let (raft, observations) = (&self.raft, &self.observations);
-        let (last, commit, applied) = (raft.log().last().index, raft.commit(), self.applied.index);
+        let (raft, observations) = (&self.shared.raft, &self.observations);
+        let (last, commit, applied) = (
+            raft.log().last().index,
+            raft.commit(),
+            self.shared.applied.index,
+        );
         let lease = raft.lease_until().filter(|until| *until > now);
         let (followers, uncommitted_bytes) = match raft.role() {
             Role::Leader(leader) => {
@@ -137,13 +141,13 @@ impl Replica {
                 bytes: incoming.data.len(),
                 total: incoming.total,
             }),
-            cache_keys: self.cache.len() as u64,
-            cache_bytes: self.cache.bytes(),
-            sessions: self.cache.sessions().count() as u64,
+            cache_keys: self.shared.cache.len() as u64,
+            cache_bytes: self.shared.cache.bytes(),
+            sessions: self.shared.cache.sessions().count() as u64,
             wal_bytes: self.wal().segments().map(|segment| segment.len).sum(),
             wal_segments: self.wal().segments().count() as u64,
-            log_writes: self.log_queue.pending(),
-            log_records: self.log_queue.waiting(),
+            log_writes: self.shared.log_queue.pending(),
+            log_records: self.shared.log_queue.waiting(),
             snapshot_writes: self.snapshot_queue.pending(),
             proposals: self.proposals.len(),
             reads: self.reads.len()

@@ -185,7 +185,7 @@ impl Replica {
 
     /// Gives up a late answer. Asks if the cache is nearly full.
     pub(super) fn ask_model_if_due(&mut self, now: Instant, out: &mut Effects) {
-        let leads = matches!(self.raft.role(), Role::Leader(_));
+        let leads = matches!(self.shared.raft.role(), Role::Leader(_));
         if !leads {
             return self.model_client.forget();
         }
@@ -204,7 +204,7 @@ impl Replica {
                 .model_client
                 .paused_until
                 .is_none_or(|until| until <= now)
-            && self.cache.uses() >= self.config.model.warm_up
+            && self.shared.cache.uses() >= self.shared.config.model.warm_up
             && self.bytes_to_free() > 0
         {
             self.ask_model(now, out);
@@ -213,12 +213,13 @@ impl Replica {
 
     /// Whether the model service needs to know which keys are used.
     pub(super) fn learns(&self) -> bool {
-        self.cache.policy() == PolicyKind::Learned && self.cache.parameters().is_none()
+        self.shared.cache.policy() == PolicyKind::Learned
+            && self.shared.cache.parameters().is_none()
     }
 
     /// Requests show the leader whether earlier candidates were used again.
     pub(super) fn record_requested_keys(&mut self, keys: &[Bytes]) {
-        let uses = self.cache.uses();
+        let uses = self.shared.cache.uses();
         for key in keys {
             let known = self
                 .model_client
@@ -228,15 +229,16 @@ impl Replica {
         }
         let overdue = self.model_client.feedback.end_overdue(uses);
         self.model_client.learn(overdue);
-        let live = self.cache.len() as u64;
-        let Some(entry) = self.cache.random_entry() else {
+        let live = self.shared.cache.len() as u64;
+        let Some(entry) = self.shared.cache.random_entry() else {
             return;
         };
         let known = self
+            .shared
             .cache
             .key_of(entry)
             .map(key_hash)
-            .zip(self.cache.features(entry));
+            .zip(self.shared.cache.features(entry));
         if let Some((hash, features)) = known {
             self.model_client
                 .feedback
@@ -246,11 +248,16 @@ impl Replica {
 
     /// How many bytes are missing from the reserve.
     fn bytes_to_free(&self) -> u64 {
-        self.cache.bytes_to_free(self.config.model.reserve_ppm)
+        self.shared
+            .cache
+            .bytes_to_free(self.shared.config.model.reserve_ppm)
     }
 
     fn ask_model(&mut self, now: Instant, out: &mut Effects) {
-        let candidates = self.cache.candidates(self.config.model.candidates as usize);
+        let candidates = self
+            .shared
+            .cache
+            .candidates(self.shared.config.model.candidates as usize);
         if candidates.is_empty() {
             return;
         }
@@ -275,8 +282,8 @@ impl Replica {
         self.model_client.question = Some(Question {
             id,
             at: now,
-            until: now + self.config.model.deadline,
-            uses: self.cache.uses(),
+            until: now + self.shared.config.model.deadline,
+            uses: self.shared.cache.uses(),
             candidates: named.collect(),
         });
     }
@@ -319,7 +326,7 @@ impl Replica {
             if bytes >= wanted {
                 break;
             }
-            if !self.cache.is_unused_since(*entry, question.uses) {
+            if !self.shared.cache.is_unused_since(*entry, question.uses) {
                 continue;
             }
             let Candidate { version, size, .. } = question.candidates[entry];
@@ -338,7 +345,11 @@ impl Replica {
         }
         let evict = [self.stamped(now, LogCommand::Evict(chosen)).encode()];
         // If the leader cannot propose now, the policy's own rule evicts.
-        if let Ok(at) = self.raft.propose_commands(now, &evict, &mut self.output) {
+        if let Ok(at) = self
+            .shared
+            .raft
+            .propose_commands(now, &evict, &mut self.shared.output)
+        {
             self.model_client.eviction_in_flight = Some((at.term, at.index));
         }
     }
@@ -354,7 +365,7 @@ impl Replica {
             .push(Event::ModelAnswerUnusable { request, flaw });
         let ModelConfig {
             failures, pause, ..
-        } = self.config.model;
+        } = self.shared.config.model;
         let tried_again = self.model_client.paused_until.is_some();
         self.model_client.failures += 1;
         if tried_again || self.model_client.failures >= failures {

@@ -68,8 +68,8 @@ impl Monitor {
     pub fn new(replica: &Replica, now: Instant) -> Monitor {
         Monitor {
             started: now,
-            replay: replica.applied.index..replica.raft.commit(),
-            evicted_queues: replica.cache.evicted_queues(),
+            replay: replica.shared.applied.index..replica.shared.raft.commit(),
+            evicted_queues: replica.shared.cache.evicted_queues(),
             ..Monitor::default()
         }
     }
@@ -92,9 +92,9 @@ impl Monitor {
     /// The host calls this after each [`PeerReport::PAUSE`].
     pub fn update(&mut self, replica: &Replica, now: Instant, host: &HostFacts) {
         // After a pause, all others seem silent until the replica has handled the inputs that wait.
-        let late = replica.raft.deadline().map(|due| now.since(due));
+        let late = replica.shared.raft.deadline().map(|due| now.since(due));
         self.has_skipped_update =
-            !self.has_skipped_update && late > Some(replica.config.raft.clock_jump_bound);
+            !self.has_skipped_update && late > Some(replica.shared.config.raft.clock_jump_bound);
         if self.has_skipped_update {
             return;
         }
@@ -122,7 +122,7 @@ impl Monitor {
         match replica.differing_calendars(now) {
             Some(differing) => alerts.extend(differing),
             // It is asking for the clocks again.
-            None if replica.leads_in().is_some() => {
+            None if replica.shared.leads_in().is_some() => {
                 alerts.extend(self.of_kind(AlertKind::WallClockDiffers).cloned());
             }
             None => {}
@@ -152,8 +152,8 @@ impl Monitor {
         now: Instant,
         disk: Option<DiskUsage>,
     ) -> Vec<Alert> {
-        if !self.replay.is_empty() && replica.applied.index > self.replay.start {
-            (self.started, self.replay.start) = (now, replica.applied.index);
+        if !self.replay.is_empty() && replica.shared.applied.index > self.replay.start {
+            (self.started, self.replay.start) = (now, replica.shared.applied.index);
         }
         self.follow_contacts(replica);
         let answered = |progress: &Progress| self.contacts[&progress.node].answered;
@@ -169,7 +169,7 @@ impl Monitor {
     }
 
     fn follow_contacts(&mut self, replica: &Replica) {
-        let Role::Leader(leader) = replica.raft.role() else {
+        let Role::Leader(leader) = replica.shared.raft.role() else {
             return self.contacts.clear();
         };
         for progress in &leader.progress {
@@ -192,7 +192,7 @@ impl Monitor {
     }
 
     fn is_caused_by_start(&self, alert: &Alert, replica: &Replica, now: Instant) -> bool {
-        let (running, config) = (now.since(self.started), &replica.config);
+        let (running, config) = (now.since(self.started), &replica.shared.config);
         match alert {
             Alert::NoLeader { limit, .. } => running < *limit,
             Alert::ApplyStalled { .. } => running < config.alerts.apply_stall,
@@ -223,7 +223,7 @@ impl Monitor {
                 alerts.push(Alert::OtherFounding { server });
             }
         }
-        let members = replica.raft.membership().members();
+        let members = replica.shared.raft.membership().members();
         for &server in &members {
             let listed = match self.reports.get(&server) {
                 _ if server == replica.id() => host.bootstraps_with,
@@ -236,7 +236,7 @@ impl Monitor {
     }
 
     fn cache_alerts(&mut self, replica: &Replica, now: Instant, alerts: &mut Vec<Alert>) {
-        let cache = &replica.cache;
+        let cache = &replica.shared.cache;
         let before = std::mem::replace(&mut self.evicted_queues, cache.evicted_queues());
         let recent = &mut self.recently_evicted;
         recent.take_if(|(at, _)| now.since(*at) >= Monitor::EVICTION_NOTICE);

@@ -87,23 +87,19 @@ fn has_redis_commands(operation: &Operation) -> bool {
 }
 
 impl Replica {
-    pub(super) fn has_mutant(&self, mutant: KnownBug) -> bool {
-        self.member.mutants.is_on(mutant)
-    }
-
     /// The last entry to apply: the commit index, or the end of the log with the known bug.
     pub(super) fn applies_up_to(&self, out: &mut Effects) -> Index {
-        let leads = matches!(self.raft.role(), Role::Leader(_));
+        let leads = matches!(self.shared.raft.role(), Role::Leader(_));
         let mutant = KnownBug::AnswersBeforeCommit;
-        if leads && self.has_mutant(mutant) {
-            let index = self.raft.log().last().index;
-            if index > self.applied.index.max(self.raft.commit()) {
+        if leads && self.shared.has_mutant(mutant) {
+            let index = self.shared.raft.log().last().index;
+            if index > self.shared.applied.index.max(self.shared.raft.commit()) {
                 let effect = BugEffect::AppliedUncommitted { index };
                 out.events.push(Event::KnownBug { mutant, effect });
             }
             return index;
         }
-        self.raft.commit()
+        self.shared.raft.commit()
     }
 
     /// Changes a command before it is applied.
@@ -114,24 +110,30 @@ impl Replica {
         out: &mut Effects,
     ) -> StampedCommand {
         let mutant = KnownBug::ExpiryOnLocalClock;
-        if self.has_mutant(mutant) && self.log_clock.estimate(now) > stamped.time {
+        if self.shared.has_mutant(mutant) && self.log_clock.estimate(now) > stamped.time {
             stamped.time = self.log_clock.estimate(now);
             let effect = BugEffect::AppliedAtOwnTime { index };
             out.events.push(Event::KnownBug { mutant, effect });
         }
         let mutant = KnownBug::DuplicateAppliedTwice;
         if let LogCommand::Apply(apply) = &stamped.command
-            && self.has_mutant(mutant)
-            && self.cache.forget_answer(apply.session, apply.sequence)
+            && self.shared.has_mutant(mutant)
+            && self
+                .shared
+                .cache
+                .forget_answer(apply.session, apply.sequence)
         {
             let effect = BugEffect::AppliedAgain { index };
             out.events.push(Event::KnownBug { mutant, effect });
         }
         let mutant = KnownBug::CommandRunsTwice;
         if let LogCommand::Apply(apply) = &stamped.command
-            && self.has_mutant(mutant)
+            && self.shared.has_mutant(mutant)
             && has_redis_commands(&apply.operation)
-            && self.cache.forget_answer(apply.session, apply.sequence)
+            && self
+                .shared
+                .cache
+                .forget_answer(apply.session, apply.sequence)
         {
             let effect = BugEffect::CommandsRunAgain { index };
             out.events.push(Event::KnownBug { mutant, effect });
@@ -141,9 +143,9 @@ impl Replica {
 
     /// The next read whose entry is applied. With the known bug, one entry may be missing.
     pub(super) fn next_answerable(&mut self, out: &mut Effects) -> Option<(RequestOrigin, Query)> {
-        let (applied, mutant) = (self.applied.index, KnownBug::ReadsBeforeApplied);
+        let (applied, mutant) = (self.shared.applied.index, KnownBug::ReadsBeforeApplied);
         let due = self.reads.next_answerable(applied);
-        if due.is_some() || !self.has_mutant(mutant) {
+        if due.is_some() || !self.shared.has_mutant(mutant) {
             return due;
         }
         let index = applied.next();
@@ -168,8 +170,11 @@ impl Replica {
         if let LogCommand::Apply(apply) = command
             && refused
             && applied.execution == Execution::Done
-            && self.has_mutant(mutant)
-            && self.cache.forget_answer(apply.session, apply.sequence)
+            && self.shared.has_mutant(mutant)
+            && self
+                .shared
+                .cache
+                .forget_answer(apply.session, apply.sequence)
         {
             let effect = BugEffect::AnswerForgotten { index };
             out.events.push(Event::KnownBug { mutant, effect });
@@ -178,10 +183,10 @@ impl Replica {
 
     /// The cache as the snapshot will contain it.
     pub(super) fn cache_for_snapshot(&self) -> Cow<'_, Cache> {
-        if !self.has_mutant(KnownBug::SnapshotWithoutSessions) {
-            return Cow::Borrowed(&self.cache);
+        if !self.shared.has_mutant(KnownBug::SnapshotWithoutSessions) {
+            return Cow::Borrowed(&self.shared.cache);
         }
-        let mut cache = self.cache.clone();
+        let mut cache = self.shared.cache.clone();
         cache.forget_sessions();
         Cow::Owned(cache)
     }
@@ -189,15 +194,19 @@ impl Replica {
     /// Uses this server's reads for eviction without writing them to the log.
     pub(super) fn touch_if_mutant(&mut self, query: &Query, out: &mut Effects) {
         let mutant = KnownBug::EvictionOnLocalState;
-        if !self.has_mutant(mutant) {
+        if !self.shared.has_mutant(mutant) {
             return;
         }
-        if query.keys().iter().any(|key| self.cache.get(key).is_some()) {
+        if query
+            .keys()
+            .iter()
+            .any(|key| self.shared.cache.get(key).is_some())
+        {
             let effect = BugEffect::ReadCountedAlone;
             out.events.push(Event::KnownBug { mutant, effect });
         }
         for key in query.keys() {
-            self.cache.touch_unlogged(key);
+            self.shared.cache.touch_unlogged(key);
         }
     }
 }

@@ -44,12 +44,14 @@ impl Replica {
         if !self.notices.finish(first) {
             return;
         }
-        let commit = self.raft.commit();
+        let commit = self.shared.raft.commit();
         let is_told = |node| {
             let mut sent = out.messages.iter().filter(|envelope| envelope.to == node);
             sent.any(|it| matches!(&it.message, Message::AppendRequest(append) if append.commit == commit))
         };
-        self.raft.send_commit(&is_told, &mut self.output);
+        self.shared
+            .raft
+            .send_commit(&is_told, &mut self.shared.output);
         self.send(out);
     }
 }

@@ -81,22 +81,22 @@ impl Replica {
             .snapshots()
             .map(|mark| mark.len)
             .max()
-            .filter(|_| self.founded.is_some());
-        self.config.snapshot.log_bytes + largest.unwrap_or(0) / 9 * 4
+            .filter(|_| self.shared.founded.is_some());
+        self.shared.config.snapshot.log_bytes + largest.unwrap_or(0) / 9 * 4
     }
 
     /// The same for their number.
     pub(super) fn entries_interval(&self) -> u64 {
         let times = match self.level() >= Level::THREE {
-            true => snapshot_bytes(&self.cache) / BYTES_PER_THRESHOLD,
+            true => snapshot_bytes(&self.shared.cache) / BYTES_PER_THRESHOLD,
             false => 1,
         };
-        self.config.snapshot.entries * times.max(1)
+        self.shared.config.snapshot.entries * times.max(1)
     }
 
     /// The same for their work.
     pub(super) fn work_interval(&self) -> u64 {
-        SNAPSHOT_WORK + WORK_PER_BYTE * snapshot_bytes(&self.cache)
+        SNAPSHOT_WORK + WORK_PER_BYTE * snapshot_bytes(&self.shared.cache)
     }
 
     /// How much the log may grow from the beginning of one snapshot to that of the next.
@@ -109,13 +109,14 @@ impl Replica {
     fn is_behind(&self) -> bool {
         let logged = || self.wal().bytes_after(self.snapshot_at);
         let Some(done) = self.snapshot_queue.own_progress() else {
-            let raft = &self.config.raft;
+            let raft = &self.shared.config.raft;
             let in_memory = raft.memory_bytes + raft.uncommitted_bytes;
-            return self.has_more_to_apply
-                && (self.raft.log().bytes() > in_memory || logged() > self.log_allowance());
+            return self.shared.has_more_to_apply
+                && (self.shared.raft.log().bytes() > in_memory || logged() > self.log_allowance());
         };
-        let (pacing, maxmemory) = (&self.pacing, self.cache.config().maxmemory);
+        let (pacing, maxmemory) = (&self.pacing, self.shared.cache.config().maxmemory);
         let written = self
+            .shared
             .cache
             .memory_written()
             .saturating_sub(pacing.written_before);
@@ -128,7 +129,7 @@ impl Replica {
     /// that must not fall behind either.
     fn holds_back_writes(&self) -> bool {
         self.level() > Level::ONE
-            && (self.log_queue.queued_bytes() > self.config.raft.uncommitted_bytes
+            && (self.shared.log_queue.queued_bytes() > self.shared.config.raft.uncommitted_bytes
                 || self.is_behind())
     }
 
@@ -137,11 +138,11 @@ impl Replica {
         let is_answer =
             |(_, _, message): &(_, _, Message)| matches!(message, Message::AppendResponse(_));
         self.level() > Level::ONE
-            && self.leads_in().is_none()
-            && self.shutdown.is_none()
+            && self.shared.leads_in().is_none()
+            && self.shared.shutdown.is_none()
             && self.is_behind()
-            && self.log_queue.has_only_entries()
-            && self.raft.waiting_messages().all(is_answer)
+            && self.shared.log_queue.has_only_entries()
+            && self.shared.raft.waiting_messages().all(is_answer)
     }
 
     /// Returns the command, unless it must wait.
@@ -152,12 +153,13 @@ impl Replica {
         out: &mut Effects,
     ) -> Option<Command> {
         let waits = self.pacing.waiting() > 0 || self.holds_back_writes();
-        if !waits || self.leads_in().is_none() || !matches!(command, Command::Apply(_)) {
+        if !waits || self.shared.leads_in().is_none() || !matches!(command, Command::Apply(_)) {
             return Some(command);
         }
         let (bytes, limit) = (self.pacing.held_bytes, MAX_HELD_BYTES);
         if bytes >= limit || self.pacing.held.len() >= MAX_HELD {
-            self.answer_busy(origin, Busy::Uncommitted { bytes, limit }, out);
+            self.shared
+                .answer_busy(origin, Busy::Uncommitted { bytes, limit }, out);
         } else {
             self.pacing.held_bytes += size(&command);
             self.pacing.held.push_back((origin, command));
@@ -167,15 +169,15 @@ impl Replica {
 
     /// Proposes the commands that may continue, oldest first.
     pub(super) fn release_writes(&mut self, now: Instant, out: &mut Effects) {
-        let mut room = self.config.raft.append_bytes;
+        let mut room = self.shared.config.raft.append_bytes;
         while room > 0 && self.may_release() {
             let Some((origin, command)) = self.pacing.held.pop_front() else {
                 break;
             };
             self.pacing.held_bytes -= size(&command);
             room = room.saturating_sub(size(&command));
-            match self.shutdown {
-                Some(_) => self.redirect(origin, out),
+            match self.shared.shutdown {
+                Some(_) => self.shared.redirect(origin, out),
                 None => self.propose(now, origin, command, out),
             }
         }
@@ -184,6 +186,8 @@ impl Replica {
     /// Whether commands wait that need not.
     pub(super) fn may_release(&self) -> bool {
         self.pacing.waiting() > 0
-            && (self.leads_in().is_none() || self.shutdown.is_some() || !self.holds_back_writes())
+            && (self.shared.leads_in().is_none()
+                || self.shared.shutdown.is_some()
+                || !self.holds_back_writes())
     }
 }

@@ -152,11 +152,11 @@ mod tests {
     #[test]
     fn a_leader_is_not_ready_while_it_applies_entries_of_earlier_terms() {
         let (mut bench, readiness) = (follower(), Readiness::default());
-        let earlier = bench.replica.applied;
+        let earlier = bench.replica.shared.applied;
         bench.only_these_respond(&[2, 3]);
         bench.wait(Duration::secs(1));
         assert_eq!(readiness.not_ready(&bench.replica, bench.now), None);
-        bench.replica.applied = earlier;
+        bench.replica.shared.applied = earlier;
         assert_eq!(
             readiness.not_ready(&bench.replica, bench.now),
             Some(NotReady::CatchesUp)

@@ -64,11 +64,11 @@ impl Founded {
 impl Replica {
     /// The leader writes to the log which servers have other settings than at their last start.
     pub(super) fn record_restarts(&mut self, now: Instant) {
-        let voters = self.raft.membership().all_voters();
-        let founded = self.founded.as_ref();
+        let voters = self.shared.raft.membership().all_voters();
+        let founded = self.shared.founded.as_ref();
         // A server that has not reached the cluster's level yet does not know which of its defaults count.
-        let has_overrides = self.overrides.apply_at(self.level());
-        let said = self.status.settings(self.member.node);
+        let has_overrides = self.shared.overrides.apply_at(self.level());
+        let said = self.status.settings(self.shared.member.node);
         let said = said.filter(|(_, settings)| are_overridden(settings) == has_overrides);
         let changes = founded.and_then(|it| it.changes(said, &voters));
         if let Some(restarted) = changes {
@@ -78,11 +78,16 @@ impl Replica {
 
     /// Once in each run, when the server has applied all that its leader had committed.
     pub(super) fn report_own_settings(&self, out: &mut Effects) {
-        let used = self.cache.settings().named();
+        let used = self.shared.cache.settings().named();
         // A backup may have brought the defaults of a new cluster.
-        let as_new = self.overrides.of_new_cluster(&self.config.cache).named();
+        let as_new = self
+            .shared
+            .overrides
+            .of_new_cluster(&self.shared.config.cache)
+            .named();
         for (own, used) in self.started_with().into_iter().zip(used) {
-            let is_expected = self.overrides.apply_at(self.level()) && as_new.contains(&used);
+            let is_expected =
+                self.shared.overrides.apply_at(self.level()) && as_new.contains(&used);
             if own != used && !is_expected {
                 let ((name, own), (_, used)) = (own, used);
                 out.events.push(Event::SettingDiffers { name, own, used });
@@ -92,8 +97,8 @@ impl Replica {
 
     /// This server's own settings, as they count in its cluster.
     pub(super) fn started_with(&self) -> NamedSettings {
-        let (overrides, own) = (&self.overrides, &self.config.cache);
-        let all = match &self.founded {
+        let (overrides, own) = (&self.shared.overrides, &self.shared.config.cache);
+        let all = match &self.shared.founded {
             _ if !overrides.apply_at(self.level()) => own.named(),
             Some(it) if are_overridden(&it.settings) => overrides.of_new_cluster(own).named(),
             _ => overrides.of_older_cluster(own).named(),

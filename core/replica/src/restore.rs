@@ -71,14 +71,15 @@ impl Replica {
     /// # Errors
     /// An entry has a command that this release does not know.
     pub fn into_whole_state(mut self) -> Result<(Cache, Index), StopError> {
-        let (log, mut effects) = (self.raft.log().clone(), Effects::default());
-        for entry in log.range(self.applied.index, log.last().index) {
-            if self.failed.is_none() {
-                self.apply(self.called_at, entry, &mut effects);
+        let (log, mut effects) = (self.shared.raft.log().clone(), Effects::default());
+        for entry in log.range(self.shared.applied.index, log.last().index) {
+            if self.shared.failed.is_none() {
+                self.apply(self.shared.called_at, entry, &mut effects);
                 effects.clear();
             }
         }
-        self.failed
-            .map_or(Ok((self.cache, self.applied.index)), Err)
+        self.shared
+            .failed
+            .map_or(Ok((self.shared.cache, self.shared.applied.index)), Err)
     }
 }

@@ -2,17 +2,18 @@
 //! output of consensus. The order is always disk, network, state machine, clients.
 
 use super::applied_digest::AppliedDigest;
-use super::cache_overrides::CacheOverrides;
+use super::shared::Shared;
+
 use super::codec;
 use super::commands::KeyStats;
 use super::comparison::Comparison;
-use super::config::Member;
+
 use super::config::{Config, Setup};
 use super::content_comparison::ContentComparison;
 use super::damaged_snapshot::Refusals;
 use super::error::{StartError, StopError};
 use super::event::{BugEffect, Event, OperatorRefusal, SnapshotReason};
-use super::founding::{Founded, FoundingEntry, Foundings};
+use super::founding::{FoundingEntry, Foundings};
 use super::io::{DiskQueue, Effects, EntryRead, Envelope, Input, OperatorCommand, WriteId};
 use super::log_clock::LogClock;
 use super::log_queue::LogQueue;
@@ -25,7 +26,7 @@ use super::observations::Observations;
 use super::pacing::Pacing;
 use super::read_digest::ReadDigest;
 use super::requests::{Proposals, Reads};
-use super::shutdown::Shutdown;
+
 use super::snapshot_queue::SnapshotQueue;
 use super::snapshots::{RestoredState, restore_file};
 use super::status::Statuses;
@@ -33,13 +34,13 @@ use flotilla_cache::Cache;
 use flotilla_cache::eviction::Shadows;
 use flotilla_cache::internal::StampedCommand;
 use flotilla_raft::internal::Output;
-use flotilla_raft::{EventLevel, Membership, Message, Raft, ReadOutcome, Restored, Role};
+use flotilla_raft::{EventLevel, Membership, Message, Raft, ReadOutcome, Restored};
 use flotilla_redis::ScriptEngine;
 use flotilla_storage::{self, Disk, DiskError, Quarantine, SnapshotMark, Wal};
-use flotilla_types::internal::Release;
+
 use flotilla_types::{
-    Address, CalendarTime, Incarnation, Index, Instant, KnownBug, Level, NodeId, Position, Term,
-    earlier,
+    Address, CalendarTime, ClusterId, Incarnation, Index, Instant, KnownBug, Level, NodeId,
+    Position, Term, earlier,
 };
 use std::sync::Arc;
 
@@ -59,36 +60,20 @@ use std::sync::Arc;
 /// Cloning is cheap: logs and caches share structure.
 #[derive(Clone, Debug)]
 pub struct Replica {
-    pub(super) config: Arc<Config>,
-    pub(super) overrides: Arc<CacheOverrides>,
-    pub(super) member: Member,
-    pub(super) release: Release,
-    pub(super) raft: Raft,
-    pub(super) cache: Cache,
+    pub(super) shared: Shared,
     pub(super) scripts: Option<Arc<dyn ScriptEngine>>,
     pub(super) key_stats: KeyStats,
     pub(super) notices: Notices,
-    /// The last entry in the cache. Invariant: `applied <= commit`.
-    pub(super) applied: Position,
-    /// Equal on servers that have applied the same entries, also through snapshots.
-    pub(super) digest: AppliedDigest,
-    /// `None` until it has applied the entry that begins level 2.
-    pub(super) founded: Option<Arc<Founded>>,
-    pub(super) foundings: Foundings,
     /// What the calendar clock showed, and when.
     pub(super) calendar: Option<(CalendarTime, Instant)>,
     pub(super) status: Statuses,
     pub(super) comparison: Comparison,
     pub(super) contents: ContentComparison,
-    pub(super) has_more_to_apply: bool,
     /// Payload bytes of the entries since the last snapshot.
     pub(super) applied_bytes: u64,
     /// Their work, from level 3 on.
     pub(super) applied_work: u64,
     pub(super) log_clock: LogClock,
-    /// The time of the last step.
-    pub(super) called_at: Instant,
-    pub(super) log_queue: LogQueue,
     pub(super) snapshot_queue: SnapshotQueue,
     pub(super) pacing: Pacing,
     /// The content of a leader's snapshot, until consensus installs it.
@@ -106,14 +91,7 @@ pub struct Replica {
     /// The last entry in this server's newest snapshot.
     pub(super) snapshot_at: Index,
     pub(super) snapshot_refusals: Refusals,
-    pub(super) failed: Option<StopError>,
-    /// The lowest incarnation that the cluster still accepts, if it is higher than this one.
-    pub(super) superseded: Option<Incarnation>,
-    /// Set once an operator shuts the server down.
-    pub(super) shutdown: Option<Shutdown>,
     pub(super) observations: Observations,
-    /// The output of consensus. Kept so that its buffers are reused.
-    pub(super) output: Output,
 }
 
 impl Replica {
@@ -200,22 +178,13 @@ impl Replica {
         });
         let mut replica = Replica {
             log_clock: LogClock::new(state.cache.time(), now),
-            called_at: now,
-            log_queue: LogQueue::new(recovered.wal, recovered.repairs, commit),
-            raft,
-            cache: state.cache,
             scripts,
             key_stats: KeyStats::default(),
             notices: Notices::default(),
-            applied,
-            digest: state.digest,
-            founded: state.founded,
-            foundings: Foundings::new(seed, founding),
             calendar: None,
             status: Statuses::default(),
             comparison: Comparison::default(),
             contents,
-            has_more_to_apply: false,
             applied_bytes: 0,
             applied_work: 0,
             snapshot_queue,
@@ -231,20 +200,36 @@ impl Replica {
             shadows: None,
             snapshot_at: applied.index,
             snapshot_refusals: Refusals::default(),
-            failed: None,
-            superseded: None,
-            shutdown: None,
             observations: Observations::default(),
-            output: Output::default(),
-            config,
-            overrides: overrides.into(),
-            release,
-            member,
+            shared: Shared {
+                config,
+                overrides: overrides.into(),
+                member,
+                release,
+                raft,
+                output: Output::default(),
+                log_queue: LogQueue::new(recovered.wal, recovered.repairs, commit),
+                cache: state.cache,
+                applied,
+                digest: state.digest,
+                has_more_to_apply: false,
+                founded: state.founded,
+                foundings: Foundings::new(seed, founding),
+                called_at: now,
+                failed: None,
+                superseded: None,
+                shutdown: None,
+            },
         };
-        if replica.config.level > Level::ONE && replica.raft.log().last() == Position::ZERO {
-            let Config { level, cache, .. } = &*replica.config;
-            let founding = replica.draw_founding(*level, CalendarTime::default(), cache);
+        if replica.shared.config.level > Level::ONE
+            && replica.shared.raft.log().last() == Position::ZERO
+        {
+            let Config { level, cache, .. } = &*replica.shared.config;
+            let founding = replica
+                .shared
+                .draw_founding(*level, CalendarTime::default(), cache);
             replica
+                .shared
                 .raft
                 .set_founding_command(StampedCommand::from(founding).encode());
         }
@@ -256,12 +241,8 @@ impl Replica {
     /// Builds only the events that the host wants.
     #[must_use]
     pub fn with_event_level(mut self, level: EventLevel) -> Replica {
-        self.output.level = level;
+        self.shared.output.level = level;
         self
-    }
-
-    pub(super) fn event_level(&self) -> EventLevel {
-        self.output.level
     }
 
     /// Handles inputs that wait at the same time. The requests among them share one message to each
@@ -274,38 +255,33 @@ impl Replica {
         out: &mut Effects,
     ) {
         let mut inputs = inputs.into_iter().peekable();
-        let calendar_before = self.own_calendar(self.called_at);
+        let calendar_before = self.own_calendar(self.shared.called_at);
         if let Some(Input::Calendar(time)) = inputs.next_if(|it| matches!(it, Input::Calendar(_))) {
             self.on_calendar(now, time);
         }
-        while !self.has_stopped()
+        while !self.shared.has_stopped()
             && let Some(first) = inputs.next()
         {
-            if self.raft.check_clock(now, &mut self.output) {
+            if self.shared.raft.check_clock(now, &mut self.shared.output) {
                 self.count_pause(now, calendar_before);
-                self.log_clock.jumped(self.called_at, now);
+                self.log_clock.jumped(self.shared.called_at, now);
                 self.status.forget_time();
             }
-            let leads = self.leads_in();
-            self.output.more_inputs = inputs.peek().is_some();
+            let leads = self.shared.leads_in();
+            self.shared.output.more_inputs = inputs.peek().is_some();
             self.on_input(now, first, out);
-            while self.leads_in() == leads
-                && !self.has_stopped()
-                && !self.output.is_urgent()
+            while self.shared.leads_in() == leads
+                && !self.shared.has_stopped()
+                && !self.shared.output.is_urgent()
                 && let Some(next) = inputs.next()
             {
                 self.on_input(now, next, out);
             }
-            if self.output.more_inputs {
-                self.raft.finish_inputs(now, &mut self.output);
+            if self.shared.output.more_inputs {
+                self.shared.raft.finish_inputs(now, &mut self.shared.output);
             }
             self.finish_step(now, out);
         }
-    }
-
-    /// The term that this server leads.
-    pub(super) fn leads_in(&self) -> Option<Term> {
-        matches!(self.raft.role(), Role::Leader(_)).then(|| self.raft.term())
     }
 
     fn on_input(&mut self, now: Instant, input: Input, out: &mut Effects) {
@@ -316,7 +292,10 @@ impl Replica {
             Input::Request(request) => self.on_request(now, request, out),
             Input::Durable(write) => self.on_durable(now, write, out),
             Input::WriteFailed { write: _, error } => self.fail(error, out),
-            Input::Deadline => self.raft.handle_deadline(now, &mut self.output),
+            Input::Deadline => self
+                .shared
+                .raft
+                .handle_deadline(now, &mut self.shared.output),
             Input::Operator(command) => self.on_operator(now, command, out),
             Input::Model(response) => self.on_model(now, response, out),
             Input::SnapshotUnreadable { covers, error: _ } => self.on_snapshot_unreadable(covers),
@@ -327,17 +306,17 @@ impl Replica {
 
     /// Carries out what the inputs of a step have changed.
     fn finish_step(&mut self, now: Instant, out: &mut Effects) {
-        if self.failed.is_some() {
+        if self.shared.failed.is_some() {
             return;
         }
-        if let Some(error) = self.output.conflict.take() {
+        if let Some(error) = self.shared.output.conflict.take() {
             out.events.push(Event::CommittedConflict {
                 error: error.clone(),
             });
-            self.failed = Some(StopError::Conflict(error));
+            self.shared.failed = Some(StopError::Conflict(error));
             return;
         }
-        if self.superseded.is_none() {
+        if self.shared.superseded.is_none() {
             self.release_writes(now, out);
             self.advance_if_due(now);
             self.ask_model_if_due(now, out);
@@ -347,16 +326,16 @@ impl Replica {
             self.process_status(now, out);
             self.assert_invariants();
         }
-        if self.has_mutant(KnownBug::SnapshotNamedBeforeData) {
+        if self.shared.has_mutant(KnownBug::SnapshotNamedBeforeData) {
             mutants::remove_syncs(out);
         }
-        self.cache.free_garbage();
-        self.called_at = now;
+        self.shared.cache.free_garbage();
+        self.shared.called_at = now;
     }
 
     /// Continues with what the entries that were just applied make possible.
     fn process_status(&mut self, now: Instant, out: &mut Effects) {
-        if self.failed.is_some() || self.comparison.has_diverged {
+        if self.shared.failed.is_some() || self.comparison.has_diverged {
             return self.end_if_diverged();
         }
         self.advance_status(now, out);
@@ -366,12 +345,13 @@ impl Replica {
             reads,
             events,
             ..
-        } = &self.output;
+        } = &self.shared.output;
         let is_done =
             messages.is_empty() && records.is_empty() && reads.is_empty() && events.is_empty();
-        if self.failed.is_some() {
+        if self.shared.failed.is_some() {
             // A leader that stops has told the others why.
-            self.output
+            self.shared
+                .output
                 .messages
                 .retain(|(_, message)| message.is_status());
             self.send(out);
@@ -380,39 +360,43 @@ impl Replica {
         }
     }
 
-    pub(super) fn has_stopped(&self) -> bool {
-        self.failed.is_some() || self.superseded.is_some() || self.has_shut_down()
-    }
-
     /// The time at which the host must send [`Input::Deadline`], or `None` if the server has
     /// stopped or waits for nothing.
     #[must_use]
     pub fn deadline(&self) -> Option<Instant> {
-        if self.has_stopped() {
+        if self.shared.has_stopped() {
             return None;
         }
-        let shutdown = self.shutdown.as_ref().and_then(|shutdown| shutdown.until);
-        let deadlines = earlier(self.raft.deadline(), shutdown);
+        let shutdown = self
+            .shared
+            .shutdown
+            .as_ref()
+            .and_then(|shutdown| shutdown.until);
+        let deadlines = earlier(self.shared.raft.deadline(), shutdown);
         let late = self.model_client.deadline();
-        let at_once = (self.has_more_to_apply || self.may_release()).then_some(self.called_at);
-        let others = earlier(self.advance_at(self.called_at), earlier(late, at_once));
-        let background = earlier(self.log_queue.commit_due(), self.read_contents_at());
+        let at_once =
+            (self.shared.has_more_to_apply || self.may_release()).then_some(self.shared.called_at);
+        let others = earlier(
+            self.advance_at(self.shared.called_at),
+            earlier(late, at_once),
+        );
+        let background = earlier(self.shared.log_queue.commit_due(), self.read_contents_at());
         earlier(deadlines, earlier(others, background))
     }
 
     /// For teaching only: see [`Raft::set_election_timer`].
     pub fn set_election_timer(&mut self, fires_at: Instant) {
-        self.raft.set_election_timer(fires_at);
+        self.shared.raft.set_election_timer(fires_at);
     }
 
     fn on_message(&mut self, now: Instant, envelope: Envelope, out: &mut Effects) {
-        if !self.is_of_cluster(envelope.cluster) || envelope.to != self.member.node {
+        if !self.shared.is_of_cluster(envelope.cluster) || envelope.to != self.shared.member.node {
             let Envelope { from, cluster, .. } = envelope;
             return out
                 .events
                 .push(Event::ForeignMessageRefused { from, cluster });
         }
-        if !self.admits(&envelope, out) {
+        if !self.shared.admits(&envelope, out) {
             return;
         }
         self.note_snapshot_refusal(&envelope);
@@ -423,9 +407,9 @@ impl Replica {
             message,
             ..
         } = envelope;
-        let obeys = !self.has_mutant(KnownBug::RecoveryClampsCommit);
-        if to_incarnation > self.raft.incarnation() && obeys {
-            self.superseded = Some(to_incarnation);
+        let obeys = !self.shared.has_mutant(KnownBug::RecoveryClampsCommit);
+        if to_incarnation > self.shared.raft.incarnation() && obeys {
+            self.shared.superseded = Some(to_incarnation);
             let by = to_incarnation;
             out.events.push(Event::Superseded { by });
             return;
@@ -434,8 +418,9 @@ impl Replica {
         match message.is_status() {
             true => self.on_status(now, from, message, out),
             false => self
+                .shared
                 .raft
-                .handle_message(now, from, message, &mut self.output),
+                .handle_message(now, from, message, &mut self.shared.output),
         }
     }
 
@@ -445,13 +430,19 @@ impl Replica {
                 self.take_snapshot(SnapshotReason::Requested, out);
                 None
             }
-            _ if self.shutdown.is_some() => Some(OperatorRefusal::ShuttingDown),
+            _ if self.shared.shutdown.is_some() => Some(OperatorRefusal::ShuttingDown),
             OperatorCommand::TransferLeadership { to } => {
-                let started = self.raft.begin_transfer(now, to, &mut self.output);
+                let started = self
+                    .shared
+                    .raft
+                    .begin_transfer(now, to, &mut self.shared.output);
                 started.err().map(OperatorRefusal::Transfer)
             }
             OperatorCommand::ChangeMembership(change) => {
-                let begun = self.raft.begin_change(now, change, &mut self.output);
+                let begun = self
+                    .shared
+                    .raft
+                    .begin_change(now, change, &mut self.shared.output);
                 begun.err().map(OperatorRefusal::Change)
             }
             OperatorCommand::ShutDown => {
@@ -468,15 +459,17 @@ impl Replica {
     fn on_durable(&mut self, now: Instant, write: WriteId, out: &mut Effects) {
         match write.queue {
             DiskQueue::Log => {
-                let Some((upto, named)) = self.log_queue.durable(write.number) else {
+                let Some((upto, named)) = self.shared.log_queue.durable(write.number) else {
                     return;
                 };
                 if let Some(covers) = named {
                     out.events.push(Event::SnapshotDurable { covers });
                 }
-                let max = self.config.snapshot.piece_bytes;
+                let max = self.shared.config.snapshot.piece_bytes;
                 self.snapshot_queue.release(max, out);
-                self.raft.handle_durable(now, upto, &mut self.output);
+                self.shared
+                    .raft
+                    .handle_durable(now, upto, &mut self.shared.output);
             }
             DiskQueue::Snapshot => self.snapshot_written(now, write.number, out),
         }
@@ -488,41 +481,41 @@ impl Replica {
         out.events.push(Event::DiskFailed {
             error: error.clone(),
         });
-        self.failed = Some(StopError::Disk(error));
+        self.shared.failed = Some(StopError::Disk(error));
     }
 
     /// Carries out the output of consensus.
     fn process_output(&mut self, now: Instant, out: &mut Effects) {
-        for event in self.output.events.drain(..) {
+        for event in self.shared.output.events.drain(..) {
             self.observations.record_event(now, &event);
             out.events.push(Event::Raft(event));
         }
-        self.note_founding();
+        self.shared.note_founding();
         self.persist();
         self.send(out);
-        let received = self.output.received.take();
-        if self.member.snapshots_in_files {
+        let received = self.shared.output.received.take();
+        if self.shared.member.snapshots_in_files {
             self.store_arrived(received.is_some(), out);
         } else if let Some(received) = received {
             self.store_received(received, out);
         }
-        if let Some(covers) = self.output.installed.take() {
+        if let Some(covers) = self.shared.output.installed.take() {
             self.install(covers, out);
         }
-        for (read, outcome) in std::mem::take(&mut self.output.reads) {
+        for (read, outcome) in std::mem::take(&mut self.shared.output.reads) {
             match outcome {
                 ReadOutcome::At(index) => self.reads.ready_at(read, index),
                 ReadOutcome::Failed => {
                     if let Some(origin) = self.reads.failed(read) {
-                        self.redirect(origin, out);
+                        self.shared.redirect(origin, out);
                     }
                 }
             }
         }
         self.abandon_proposals(out);
-        self.raft.unload_log(self.applied.index);
+        self.shared.raft.unload_log(self.shared.applied.index);
         self.apply_committed(now, out);
-        if self.failed.is_some() {
+        if self.shared.failed.is_some() {
             return;
         }
         self.serve_reads(now, out);
@@ -530,38 +523,52 @@ impl Replica {
         self.trim_quarantine(now, out);
         self.advance_shutdown(now, out);
         self.record_commit_if_idle(now);
-        let (issued, commit) = (self.raft.records_issued(), self.raft.commit());
+        let (issued, commit) = (self.shared.raft.records_issued(), self.shared.raft.commit());
         if !self.delays_log() {
-            self.log_queue.flush(issued, commit, out);
+            self.shared.log_queue.flush(issued, commit, out);
         }
-        self.observations
-            .observe(now, &self.raft, self.applied.index, &self.config.alerts);
+        self.observations.observe(
+            now,
+            &self.shared.raft,
+            self.shared.applied.index,
+            &self.shared.config.alerts,
+        );
     }
 
     fn persist(&mut self) {
-        let issued = self.raft.records_issued();
-        let count = self.output.records.len() as u64;
-        for (persist, number) in self.output.records.drain(..).zip(issued - count + 1..) {
+        let issued = self.shared.raft.records_issued();
+        let count = self.shared.output.records.len() as u64;
+        for (persist, number) in self
+            .shared
+            .output
+            .records
+            .drain(..)
+            .zip(issued - count + 1..)
+        {
             let record = codec::record(persist, |covers| take_mark(&mut self.unnamed, covers));
-            self.log_queue.push(record, number);
+            self.shared.log_queue.push(record, number);
         }
     }
 
     pub(super) fn send(&mut self, out: &mut Effects) {
-        let cluster = self.cluster_name();
-        for (to, message) in self.output.messages.drain(..) {
+        let cluster = self.shared.cluster_name();
+        for (to, message) in self.shared.output.messages.drain(..) {
             let envelope = Envelope {
                 cluster,
-                from: self.member.node,
-                from_incarnation: self.raft.incarnation(),
+                from: self.shared.member.node,
+                from_incarnation: self.shared.raft.incarnation(),
                 to,
-                to_incarnation: self.raft.min_incarnation_of(to),
+                to_incarnation: self.shared.raft.min_incarnation_of(to),
                 message,
             };
             if let Message::AppendRequest(append) = &envelope.message
                 && append.to_read > 0
             {
-                let entries = self.log_queue.wal().find(append.previous.index.next());
+                let entries = self
+                    .shared
+                    .log_queue
+                    .wal()
+                    .find(append.previous.index.next());
                 let entries = entries.expect("the disk has all that memory lacks of the log");
                 out.reads.push(EntryRead { envelope, entries });
             } else {
@@ -571,14 +578,14 @@ impl Replica {
     }
 
     fn assert_invariants(&self) {
-        if self.member.mutants.any() {
+        if self.shared.member.mutants.any() {
             return;
         }
-        let (applied, commit) = (self.applied.index, self.raft.commit());
+        let (applied, commit) = (self.shared.applied.index, self.shared.raft.commit());
         assert!(
             applied <= commit,
             "{}: applied {applied} <= commit {commit}",
-            self.member.node
+            self.shared.member.node
         );
     }
 }
@@ -598,33 +605,46 @@ fn take_mark(unnamed: &mut Vec<SnapshotMark>, covers: Position) -> SnapshotMark 
 impl Replica {
     #[must_use]
     pub fn id(&self) -> NodeId {
-        self.member.node
+        self.shared.member.node
+    }
+
+    /// The level that this server has reached. Level 2 counts once its entry is in the log, committed or not,
+    /// because it changes the messages. A higher one counts once its entry is applied.
+    #[must_use]
+    pub fn level(&self) -> Level {
+        self.shared.level()
+    }
+
+    /// The identity of the founding that binds this server. `None` at level 1.
+    #[must_use]
+    pub fn founding(&self) -> Option<ClusterId> {
+        self.shared.founding()
     }
 
     #[must_use]
     pub fn config(&self) -> &Config {
-        &self.config
+        &self.shared.config
     }
 
     #[must_use]
     pub fn raft(&self) -> &Raft {
-        &self.raft
+        &self.shared.raft
     }
 
     #[must_use]
     pub fn cache(&self) -> &Cache {
-        &self.cache
+        &self.shared.cache
     }
 
     /// For a simulation with several servers in one memory: see [`Cache::share_with`].
     pub fn share_with(&mut self, other: &Replica) {
-        self.cache.share_with(&other.cache);
+        self.shared.cache.share_with(&other.shared.cache);
     }
 
     /// Panics if an invariant is broken. It reads many entries, so it is for tests and checks.
     pub fn check_invariants(&self) {
-        self.raft.check_invariants();
-        let (id, last) = (self.raft.id(), self.raft.log().last().index);
+        self.shared.raft.check_invariants();
+        let (id, last) = (self.shared.raft.id(), self.shared.raft.log().last().index);
         let waits_for = self.proposals.newest().max(self.time_advance.in_flight());
         assert!(
             waits_for <= Some(last),
@@ -635,18 +655,18 @@ impl Replica {
     /// The last entry that the cache contains.
     #[must_use]
     pub fn applied(&self) -> Position {
-        self.applied
+        self.shared.applied
     }
 
     /// Equal on servers that have applied the same entries.
     #[must_use]
     pub fn applied_digest(&self) -> AppliedDigest {
-        self.digest
+        self.shared.digest
     }
 
     #[must_use]
     pub fn wal(&self) -> &Wal {
-        self.log_queue.wal()
+        self.shared.log_queue.wal()
     }
 
     /// The files that recovery set aside, in this run and before.
@@ -658,7 +678,7 @@ impl Replica {
     /// Writes that are not durable yet.
     #[must_use]
     pub fn writes_pending(&self) -> u64 {
-        self.log_queue.pending() + u64::from(self.snapshot_queue.is_busy())
+        self.shared.log_queue.pending() + u64::from(self.snapshot_queue.is_busy())
     }
 
     #[must_use]
@@ -669,19 +689,19 @@ impl Replica {
     /// Why the server has stopped by itself.
     #[must_use]
     pub fn failure(&self) -> Option<&StopError> {
-        self.failed.as_ref()
+        self.shared.failed.as_ref()
     }
 
     /// The lowest incarnation that the cluster still accepts, if this one is too old. The server
     /// has stopped. The host executes [`flotilla_storage::supersede`] and starts it again.
     #[must_use]
     pub fn superseded(&self) -> Option<Incarnation> {
-        self.superseded
+        self.shared.superseded
     }
 
     #[must_use]
     pub fn term(&self) -> Term {
-        self.raft.term()
+        self.shared.raft.term()
     }
 }
 

@@ -12,20 +12,20 @@ use flotilla_types::{Index, Instant, Level, LogTime};
 impl Replica {
     pub(super) fn on_request(&mut self, now: Instant, request: Request, out: &mut Effects) {
         let origin = RequestOrigin::of(&request);
-        if self.shutdown.is_some() {
-            return self.redirect(origin, out);
+        if self.shared.shutdown.is_some() {
+            return self.shared.redirect(origin, out);
         }
-        self.note_founding();
+        self.shared.note_founding();
         let Some(request) = self.hold_back(now, request, out) else {
             return;
         };
         if let Some(needed) = request.body.level_above(self.level()) {
             // A follower's log may not have reached the cluster's level yet.
-            return match self.leads_in() {
+            return match self.shared.leads_in() {
                 Some(_) => out
                     .answers
                     .push(origin.response(Outcome::Refused(Refusal::Level { needed }))),
-                None => self.redirect(origin, out),
+                None => self.shared.redirect(origin, out),
             };
         }
         match request.body {
@@ -36,7 +36,7 @@ impl Replica {
             }
             RequestBody::Read { query, consistency } => {
                 // Replicated limits may be outdated here until the read is confirmed.
-                let refusal = self.cache.config().query_refusal(&query);
+                let refusal = self.shared.cache.config().query_refusal(&query);
                 if let Some(refusal) = refusal.filter(|_| self.level() == Level::ONE) {
                     let refused = Outcome::Refused(refusal);
                     return out.answers.push(origin.response(refused));
@@ -50,7 +50,9 @@ impl Replica {
                     }
                 };
                 let read = self.reads.insert(origin, query);
-                self.raft.begin_read(now, read, via, &mut self.output);
+                self.shared
+                    .raft
+                    .begin_read(now, read, via, &mut self.shared.output);
             }
         }
     }
@@ -71,17 +73,20 @@ impl Replica {
         }
         let stamped = self.stamped(now, command.into());
         match self
+            .shared
             .raft
-            .propose_commands(now, &[stamped.encode()], &mut self.output)
+            .propose_commands(now, &[stamped.encode()], &mut self.shared.output)
         {
             Ok(at) => self.proposals.insert(at.term, at.index, origin, stamped),
-            Err(ProposeRefusal::NotLeader) => self.redirect(origin, out),
+            Err(ProposeRefusal::NotLeader) => self.shared.redirect(origin, out),
             Err(ProposeRefusal::HandingOver { to }) => {
-                self.answer_busy(origin, Busy::HandingOver { to }, out);
+                self.shared
+                    .answer_busy(origin, Busy::HandingOver { to }, out);
             }
             Err(ProposeRefusal::Busy { uncommitted, limit }) => {
                 let bytes = uncommitted;
-                self.answer_busy(origin, Busy::Uncommitted { bytes, limit }, out);
+                self.shared
+                    .answer_busy(origin, Busy::Uncommitted { bytes, limit }, out);
             }
         }
     }
@@ -98,30 +103,17 @@ impl Replica {
             return Err(OperatorRefusal::Configure(refusal));
         }
         let commands = [self.stamped(now, LogCommand::Configure(change)).encode()];
-        let proposed = self.raft.propose_commands(now, &commands, &mut self.output);
+        let proposed = self
+            .shared
+            .raft
+            .propose_commands(now, &commands, &mut self.shared.output);
         proposed.map(|_| ()).map_err(OperatorRefusal::Propose)
-    }
-
-    pub(super) fn answer_busy(&self, origin: RequestOrigin, why: Busy, out: &mut Effects) {
-        let client = origin.client();
-        out.events.push(Event::AnsweredBusy { client, why });
-        out.answers.push(origin.response(Outcome::Busy(why)));
-    }
-
-    /// Names the leader, or the server that is about to lead.
-    pub(super) fn redirect(&self, origin: RequestOrigin, out: &mut Effects) {
-        let raft = &self.raft;
-        let to = raft.handing_over_to().or_else(|| raft.recent_leader());
-        let leader = to.filter(|leader| *leader != self.member.node);
-        let client = origin.client();
-        out.events.push(Event::RequestRedirected { client, leader });
-        out.answers
-            .push(origin.response(Outcome::NotLeader { leader }));
     }
 
     /// A server that no longer leads cannot know whether its proposals will be committed.
     pub(super) fn abandon_proposals(&mut self, out: &mut Effects) {
-        let leads = matches!(self.raft.role(), Role::Leader(_)).then(|| self.raft.term());
+        let leads =
+            matches!(self.shared.raft.role(), Role::Leader(_)).then(|| self.shared.raft.term());
         let abandoned = self.proposals.abandon_unless(leads);
         if !abandoned.is_empty() {
             let requests = abandoned.len() as u64;
@@ -135,8 +127,8 @@ impl Replica {
     /// How outdated this server's state may be.
     fn staleness(&self, now: Instant) -> Staleness {
         Staleness {
-            entries: self.raft.commit().since(self.applied.index),
-            contact: self.raft.last_contact(now),
+            entries: self.shared.raft.commit().since(self.shared.applied.index),
+            contact: self.shared.raft.last_contact(now),
         }
     }
 
@@ -155,7 +147,7 @@ impl Replica {
     /// a follower does too, and reports them to the leader.
     fn record_read(&mut self, query: &Query, out: &mut Effects) {
         self.touch_if_mutant(query, out);
-        let leads = self.leads_in().is_some();
+        let leads = self.shared.leads_in().is_some();
         if !leads && self.level() == Level::ONE {
             return self.read_digest.clear();
         }
@@ -163,27 +155,28 @@ impl Replica {
             self.record_requested_keys(query.keys());
         }
         for key in query.keys() {
-            if let Some(entry) = self.cache.entry_of(key) {
+            if let Some(entry) = self.shared.cache.entry_of(key) {
                 self.record_use(entry);
             }
         }
     }
 
     pub(super) fn record_use(&mut self, entry: EntryId) {
-        self.read_digest.record_read(entry, &self.config.digest);
+        self.read_digest
+            .record_read(entry, &self.shared.config.digest);
         self.learn_from_read(ReadCount { entry, times: 1 });
     }
 
     /// How many servers have the entry on their disks. `None` unless this one leads.
     fn copies(&self, entry: Index) -> Option<u64> {
-        let Role::Leader(leader) = self.raft.role() else {
+        let Role::Leader(leader) = self.shared.raft.role() else {
             return None;
         };
         let stored = leader
             .progress
             .iter()
             .map(|follower| follower.matched)
-            .chain([self.raft.durable_last()]);
+            .chain([self.shared.raft.durable_last()]);
         Some(stored.filter(|last| *last >= entry).count() as u64)
     }
 
@@ -194,20 +187,20 @@ impl Replica {
         staleness: Option<Staleness>,
         out: &mut Effects,
     ) {
-        let index = self.applied.index;
+        let index = self.shared.applied.index;
         let time = self.log_time(now);
-        let is_stale = staleness.is_some() && self.founded.is_some();
-        let found = match (self.cache.config().query_refusal(&query), &query) {
+        let is_stale = staleness.is_some() && self.shared.founded.is_some();
+        let found = match (self.shared.cache.config().query_refusal(&query), &query) {
             (Some(refusal), _) => Err(refusal),
             (None, Query::Redis(commands)) => {
                 Ok(self.read_commands(now, commands, if is_stale { time } else { LogTime::ZERO }))
             }
             (None, Query::Copies(entry)) => match self.copies(*entry) {
                 Some(copies) => Ok(Found::Copies(copies)),
-                None => return self.redirect(origin, out),
+                None => return self.shared.redirect(origin, out),
             },
-            (None, _) if is_stale => self.cache.find_unexpired(&query, time),
-            (None, _) => self.cache.find(&query, time),
+            (None, _) if is_stale => self.shared.cache.find_unexpired(&query, time),
+            (None, _) => self.shared.cache.find(&query, time),
         };
         let found = match found {
             Ok(found) => found,
@@ -222,7 +215,7 @@ impl Replica {
         ) {
             self.record_read(&query, out);
         }
-        if self.event_level() == EventLevel::All {
+        if self.shared.event_level() == EventLevel::All {
             out.events.push(Event::ReadServed {
                 client: origin.client(),
                 index,

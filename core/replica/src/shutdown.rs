@@ -16,27 +16,37 @@ pub(super) struct Shutdown {
     ended: bool,
 }
 
+impl Shutdown {
+    pub(super) fn has_ended(&self) -> bool {
+        self.ended
+    }
+}
+
 impl Replica {
     /// Whether the shutdown is complete. The server does nothing from then on.
     #[must_use]
     pub fn has_shut_down(&self) -> bool {
-        self.shutdown
+        self.shared
+            .shutdown
             .as_ref()
-            .is_some_and(|shutdown| shutdown.ended)
+            .is_some_and(Shutdown::has_ended)
     }
 
     /// Whether a shutdown has begun.
     #[must_use]
     pub fn is_shutting_down(&self) -> bool {
-        self.shutdown.is_some()
+        self.shared.shutdown.is_some()
     }
 
     pub(super) fn begin_shutdown(&mut self, now: Instant, out: &mut Effects) {
         // A leader without another voter cannot hand over leadership.
-        let handed = self.raft.begin_transfer(now, None, &mut self.output);
-        let successor = handed.ok().or_else(|| self.raft.handing_over_to());
-        self.shutdown = Some(Shutdown {
-            until: Some(now + self.config.raft.transfer_timeout),
+        let handed = self
+            .shared
+            .raft
+            .begin_transfer(now, None, &mut self.shared.output);
+        let successor = handed.ok().or_else(|| self.shared.raft.handing_over_to());
+        self.shared.shutdown = Some(Shutdown {
+            until: Some(now + self.shared.config.raft.transfer_timeout),
             ended: false,
         });
         out.events.push(Event::ShutdownStarted { successor });
@@ -45,29 +55,30 @@ impl Replica {
     /// Completes the shutdown once another server leads or the time limit is over, and the data is
     /// durable.
     pub(super) fn advance_shutdown(&mut self, now: Instant, out: &mut Effects) {
-        let Some(shutdown) = &mut self.shutdown else {
+        let Some(shutdown) = &mut self.shared.shutdown else {
             return;
         };
         shutdown.until = shutdown.until.filter(|until| now < *until);
-        let leads = matches!(self.raft.role(), Role::Leader(_));
-        let hands_over = leads && self.raft.handing_over_to().is_some();
+        let leads = matches!(self.shared.raft.role(), Role::Leader(_));
+        let hands_over = leads && self.shared.raft.handing_over_to().is_some();
         let answers =
             leads && self.proposals.len() + self.reads.len() + self.time_advance.len() > 0;
         if shutdown.ended || (shutdown.until.is_some() && (hands_over || answers)) {
             return;
         }
-        let durable = self.log_queue.close(self.raft.commit()) && !self.snapshot_queue.is_busy();
+        let durable = self.shared.log_queue.close(self.shared.raft.commit())
+            && !self.snapshot_queue.is_busy();
         if !durable {
             return;
         }
         let waiting = self.time_advance.take_waiting();
         for origin in self.reads.take_waiting().into_iter().chain(waiting) {
-            self.redirect(origin, out);
+            self.shared.redirect(origin, out);
         }
         let unanswered = self.proposals.abandon_unless(None).into_iter();
         let unknown = unanswered.map(|origin| origin.response(super::io::Outcome::Unknown));
         out.answers.extend(unknown);
-        if let Some(shutdown) = &mut self.shutdown {
+        if let Some(shutdown) = &mut self.shared.shutdown {
             shutdown.ended = true;
         }
         out.events.push(Event::ShutDown);

@@ -20,12 +20,13 @@ use std::sync::Arc;
 impl Replica {
     /// A follower that catches up delays the leader's next snapshot, but not beyond the limits in bytes and work.
     pub(super) fn snapshot_if_due(&mut self, out: &mut Effects) {
-        let entries = self.applied.index.since(self.snapshot_at);
+        let entries = self.shared.applied.index.since(self.snapshot_at);
         let (threshold, limit) = (self.entries_interval(), self.snapshot_interval());
         let bytes = self.applied_bytes;
         let why = if bytes >= limit {
             SnapshotReason::LogBytes { bytes, limit }
         } else if self
+            .shared
             .founded
             .as_ref()
             .is_some_and(|it| it.entry.index > self.snapshot_at.max(Index(1)))
@@ -35,15 +36,20 @@ impl Replica {
             // These entries have reached the threshold, by their cost.
             let threshold = entries;
             SnapshotReason::Threshold { entries, threshold }
-        } else if entries >= threshold && !self.raft.is_follower_in_need(self.applied.index) {
+        } else if entries >= threshold
+            && !self
+                .shared
+                .raft
+                .is_follower_in_need(self.shared.applied.index)
+        {
             SnapshotReason::Threshold { entries, threshold }
         } else {
             return;
         };
         // Followers commit without a leader whose log is slow, and only the log removes old snapshots.
         let piles_up =
-            self.release.has(FormerBehavior::SnapshotsPileUp) && self.level() < Level::THREE;
-        if piles_up || !self.log_queue.has_too_many_snapshots() {
+            self.shared.release.has(FormerBehavior::SnapshotsPileUp) && self.level() < Level::THREE;
+        if piles_up || !self.shared.log_queue.has_too_many_snapshots() {
             self.take_snapshot(why, out);
         }
     }
@@ -52,12 +58,14 @@ impl Replica {
     /// calls: the leader repeats the read with each heartbeat.
     pub(super) fn on_read_failed(&mut self, now: Instant, failed: ReadError, out: &mut Effects) {
         let first = failed.first;
-        if first < self.raft.log().first() || self.snapshot_queue.is_busy() {
+        if first < self.shared.raft.log().first() || self.snapshot_queue.is_busy() {
             return;
         }
         out.events.push(Event::EntriesUnreadable(failed));
         if first <= self.snapshot_at {
-            self.raft.drop_covered_entries(now, &mut self.output);
+            self.shared
+                .raft
+                .drop_covered_entries(now, &mut self.shared.output);
         } else {
             self.take_snapshot(SnapshotReason::EntriesUnreadable, out);
         }
@@ -66,39 +74,39 @@ impl Replica {
     /// Begins to write a snapshot. Consensus drops old entries once it is durable.
     pub(super) fn take_snapshot(&mut self, why: SnapshotReason, out: &mut Effects) {
         // Only the known bug `AnswersBeforeCommit` applies entries before they are committed.
-        let early = self.applied.index > self.raft.commit();
-        if self.applied.index <= self.snapshot_at || self.snapshot_queue.is_busy() || early {
+        let early = self.shared.applied.index > self.shared.raft.commit();
+        if self.shared.applied.index <= self.snapshot_at || self.snapshot_queue.is_busy() || early {
             return;
         }
-        self.snapshot_at = self.applied.index;
+        self.snapshot_at = self.shared.applied.index;
         (self.applied_bytes, self.applied_work) = (0, 0);
-        self.pacing.begin_snapshot(&self.cache);
-        let covers = self.applied;
-        let membership = Arc::clone(self.raft.membership_at(covers.index));
+        self.pacing.begin_snapshot(&self.shared.cache);
+        let covers = self.shared.applied;
+        let membership = Arc::clone(self.shared.raft.membership_at(covers.index));
         let head = SnapshotHead {
-            cluster: self.member.cluster,
-            digest: self.digest,
+            cluster: self.shared.member.cluster,
+            digest: self.shared.digest,
             membership: Membership::clone(&membership),
-            founded: self.founded.clone(),
+            founded: self.shared.founded.clone(),
         };
-        let bytes = self.cache.bytes();
+        let bytes = self.shared.cache.bytes();
         out.events.push(Event::SnapshotTaken { covers, bytes, why });
         let mutant = KnownBug::SnapshotWithoutSessions;
-        if self.has_mutant(mutant) && self.cache.session_count() > 0 {
+        if self.shared.has_mutant(mutant) && self.shared.cache.session_count() > 0 {
             let effect = BugEffect::SessionsLeftOut { covers };
             out.events.push(Event::KnownBug { mutant, effect });
         }
         let encoder = SnapshotEncoder::new(&head, &self.cache_for_snapshot());
         let job = SnapshotJob::own(self.identity(), (covers, membership), encoder);
         self.snapshot_queue
-            .submit(job, self.config.snapshot.piece_bytes, out);
+            .submit(job, self.shared.config.snapshot.piece_bytes, out);
     }
 
     fn identity(&self) -> Identity {
         Identity {
-            cluster: self.member.cluster,
-            node: self.member.node,
-            incarnation: self.raft.incarnation(),
+            cluster: self.shared.member.cluster,
+            node: self.shared.member.node,
+            incarnation: self.shared.raft.incarnation(),
         }
     }
 
@@ -109,8 +117,13 @@ impl Replica {
         out: &mut Effects,
     ) {
         let flotilla_raft::ReceivedSnapshot { covers, data } = received;
-        let max = self.config.snapshot.piece_bytes;
-        let begun = Restoration::begin(&self.config, self.member.cluster, covers, &data);
+        let max = self.shared.config.snapshot.piece_bytes;
+        let begun = Restoration::begin(
+            &self.shared.config,
+            self.shared.member.cluster,
+            covers,
+            &data,
+        );
         let begun = begun.and_then(|mut restoration| {
             restoration.read(&data, max)?;
             Ok(restoration)
@@ -127,10 +140,10 @@ impl Replica {
     /// Stores what has arrived of a leader's snapshot, so that it is never whole in memory. For hosts
     /// with snapshots in files.
     pub(super) fn store_arrived(&mut self, is_complete: bool, out: &mut Effects) {
-        let max = self.config.snapshot.piece_bytes;
-        let commit = self.raft.commit();
-        let incoming = self.raft.incoming();
-        let stops = self.shutdown.is_some();
+        let max = self.shared.config.snapshot.piece_bytes;
+        let commit = self.shared.raft.commit();
+        let incoming = self.shared.raft.incoming();
+        let stops = self.shared.shutdown.is_some();
         let incoming = incoming.filter(|incoming| incoming.covers.index > commit && !stops);
         let wanted = incoming.map(|incoming| (incoming.covers, incoming.checksum));
         self.snapshot_queue.keep_arriving(wanted, out);
@@ -138,7 +151,7 @@ impl Replica {
         if !is_complete && !incoming.is_none_or(has_head) {
             return;
         }
-        let arrived = self.raft.take_incoming_bytes();
+        let arrived = self.shared.raft.take_incoming_bytes();
         let has_more = arrived.pieces().next().is_some();
         let Some((covers, checksum)) = wanted.filter(|_| has_more) else {
             return;
@@ -151,7 +164,12 @@ impl Replica {
             // It could not be read.
             return;
         }
-        match Restoration::begin(&self.config, self.member.cluster, covers, &arrived) {
+        match Restoration::begin(
+            &self.shared.config,
+            self.shared.member.cluster,
+            covers,
+            &arrived,
+        ) {
             Ok(restoration) => {
                 let arriving = (!is_complete).then_some(checksum);
                 let job = SnapshotJob::received(self.identity(), arrived, restoration, arriving);
@@ -170,9 +188,9 @@ impl Replica {
 
     /// An unfinished snapshot of this server is abandoned, because it covers less.
     fn submit_received(&mut self, job: SnapshotJob, out: &mut Effects) {
-        let max = self.config.snapshot.piece_bytes;
+        let max = self.shared.config.snapshot.piece_bytes;
         if let Some(covers) = self.snapshot_queue.submit(job, max, out) {
-            let held = self.raft.snapshot();
+            let held = self.shared.raft.snapshot();
             self.snapshot_at = held.map_or(Index::ZERO, |held| held.covers.index);
             out.events.push(Event::SnapshotAbandoned { covers });
         }
@@ -180,7 +198,7 @@ impl Replica {
 
     /// Continues with the next piece. Tells consensus once the whole file is durable.
     pub(super) fn snapshot_written(&mut self, now: Instant, number: u64, out: &mut Effects) {
-        let max = self.config.snapshot.piece_bytes;
+        let max = self.shared.config.snapshot.piece_bytes;
         let Some(mut saved) = self.snapshot_queue.durable(number, max, out) else {
             return;
         };
@@ -192,14 +210,18 @@ impl Replica {
         self.unnamed.push(saved.mark);
         match saved.restored {
             None => self
+                .shared
                 .raft
-                .handle_snapshot_taken(saved.snapshot, &mut self.output),
-            Some(state) if !self.admits_snapshot(state.founded.as_deref(), out) => {}
+                .handle_snapshot_taken(saved.snapshot, &mut self.shared.output),
+            Some(state) if !self.shared.admits_snapshot(state.founded.as_deref(), out) => {}
             Some(state) => {
-                self.note_founding();
-                self.raft
-                    .handle_snapshot_stored(now, saved.snapshot, &mut self.output);
-                self.received_state = self.output.installed.map(|_| state);
+                self.shared.note_founding();
+                self.shared.raft.handle_snapshot_stored(
+                    now,
+                    saved.snapshot,
+                    &mut self.shared.output,
+                );
+                self.received_state = self.shared.output.installed.map(|_| state);
             }
         }
     }
@@ -209,21 +231,21 @@ impl Replica {
         let state = self.received_state.take();
         let state = state.expect("what is installed was restored before it was stored");
         let mutant = KnownBug::InstallKeepsState;
-        if self.has_mutant(mutant) {
+        if self.shared.has_mutant(mutant) {
             let effect = BugEffect::OldStateKept { covers };
             out.events.push(Event::KnownBug { mutant, effect });
         } else {
-            let before = std::mem::replace(&mut self.cache, state.cache);
+            let before = std::mem::replace(&mut self.shared.cache, state.cache);
             out.discarded.push(Discarded::new(before));
         }
         self.contents.end_reading(out);
-        self.contents = ContentComparison::restored(&self.cache);
+        self.contents = ContentComparison::restored(&self.shared.cache);
         self.note_skipped();
-        self.digest = state.digest;
-        self.founded = state.founded;
-        self.note_founding();
+        self.shared.digest = state.digest;
+        self.shared.founded = state.founded;
+        self.shared.note_founding();
         self.set_clock_rate();
-        self.applied = covers;
+        self.shared.applied = covers;
         (self.applied_bytes, self.applied_work) = (0, 0);
         self.status.own_settings = None;
         self.snapshot_at = covers.index;
@@ -371,14 +393,17 @@ mod tests {
         let mut bench = TestBench::new(3, |config| {
             (config.level, config.snapshot.entries) = (level, 4);
         });
-        bench.replica.release = release;
+        bench.replica.shared.release = release;
         bench.wait(Duration::secs(1));
         bench.write(12);
         assert_eq!(bench.replica.wal().snapshots().count(), 2);
         bench.output.clear();
         bench.stalled_log = Some(Vec::new());
         bench.write(40);
-        assert_eq!(bench.replica.applied, bench.replica.raft().log().last());
+        assert_eq!(
+            bench.replica.shared.applied,
+            bench.replica.raft().log().last()
+        );
         bench
     }
 
@@ -397,7 +422,7 @@ mod tests {
         }
         assert_eq!(snapshots_taken(&bench), 3);
         let named = Vec::from_iter(bench.replica.wal().snapshots().map(|it| it.position));
-        assert_eq!((named.len(), named[1]), (2, bench.replica.applied));
+        assert_eq!((named.len(), named[1]), (2, bench.replica.shared.applied));
     }
 
     #[test]

@@ -228,27 +228,27 @@ impl Replica {
             } => self.status.knew_time,
             // A change of members in this step may have made another majority necessary.
             _ if leads
-                && !(self.release.has(FormerBehavior::WritesDuringChange)
+                && !(self.shared.release.has(FormerBehavior::WritesDuringChange)
                     && self.level() < Level::THREE)
-                && self.raft.membership_index() > self.raft.commit() =>
+                && self.shared.raft.membership_index() > self.shared.raft.commit() =>
             {
                 self.status.knows_time && self.may_know_time(now)
             }
             _ => self.status.knows_time,
         };
-        if knows_time || (self.calendar.is_none() && self.founded.is_some()) {
+        if knows_time || (self.calendar.is_none() && self.shared.founded.is_some()) {
             return self.hold_raise(now, request);
         }
         if leads && self.status.held.len() < MAX_HELD {
             self.status.held.push(request);
         } else {
-            self.redirect(RequestOrigin::of(&request), out);
+            self.shared.redirect(RequestOrigin::of(&request), out);
         }
         None
     }
 
     fn note_leadership(&mut self) {
-        let leads = self.leads_in();
+        let leads = self.shared.leads_in();
         if std::mem::replace(&mut self.status.leads, leads) != leads {
             self.status.forget_time();
             (self.status.digests, self.status.proposed) = Default::default();
@@ -265,7 +265,7 @@ impl Replica {
         out: &mut Effects,
     ) {
         self.note_leadership();
-        let is_current = from.incarnation >= self.raft.incarnation_of(from.node);
+        let is_current = from.incarnation >= self.shared.raft.incarnation_of(from.node);
         match message {
             Message::StatusRequest(status) if is_current && status.term >= self.term() => {
                 if let (Some(question), None) =
@@ -310,7 +310,8 @@ impl Replica {
                 self.learn_time(index);
             }
             self.comparison.want(index);
-            self.comparison.note(self.applied.index, self.digest);
+            self.comparison
+                .note(self.shared.applied.index, self.shared.digest);
         }
         let answer = Answer {
             asked: question.asked,
@@ -331,12 +332,15 @@ impl Replica {
 
     fn report(&mut self, now: Instant, (leader, term): (NodeId, Term), answer: Option<Answer>) {
         let digest = self.comparison.take_new();
-        let (applied, pause) = (self.applied.index, self.config.raft.heartbeat_interval);
+        let (applied, pause) = (
+            self.shared.applied.index,
+            self.shared.config.raft.heartbeat_interval,
+        );
         let reads = match self.level() {
             Level::ONE => Vec::new(),
             _ => self
                 .read_digest
-                .take_report((now, applied), pause, &self.config.digest),
+                .take_report((now, applied), pause, &self.shared.config.digest),
         };
         if digest.is_some() || answer.is_some() || !reads.is_empty() {
             let adds = answer.is_some() && self.level() >= Level::THREE;
@@ -349,7 +353,8 @@ impl Replica {
                 true => status(term, &(report, self.addition(now))),
                 false => status(term, &report),
             };
-            self.output
+            self.shared
+                .output
                 .messages
                 .push((leader, Message::StatusResponse(report)));
         }
@@ -359,24 +364,24 @@ impl Replica {
         let measures = self.measures_time();
         Addition {
             asked: measures.then(|| self.status.follower_time.ask(now)),
-            contents: self.contents.report(self.applied.index),
+            contents: self.contents.report(self.shared.applied.index),
         }
     }
 
     /// Ends a step in which everything else is done. It needs no deadline: heartbeats come more often.
     pub(super) fn advance_status(&mut self, now: Instant, out: &mut Effects) {
         self.note_leadership();
-        if self.status.leads.is_none() || self.shutdown.is_some() {
+        if self.status.leads.is_none() || self.shared.shutdown.is_some() {
             for request in self.status.take_waiting() {
-                self.redirect(RequestOrigin::of(&request), out);
+                self.shared.redirect(RequestOrigin::of(&request), out);
             }
         } else if self.level() > Level::ONE || self.status.raising.is_some() {
             self.lead_status(now, out);
         }
-        if let (None, Some(leader)) = (self.status.leads, self.raft.leader()) {
+        if let (None, Some(leader)) = (self.status.leads, self.shared.raft.leader()) {
             self.report(now, (leader, self.term()), None);
         }
-        let applied = self.applied.index;
+        let applied = self.shared.applied.index;
         if self
             .status
             .report_settings_at
@@ -393,9 +398,14 @@ impl Replica {
 impl Replica {
     fn on_report(&mut self, now: Instant, from: NodeId, report: Report) {
         for read in report.reads {
-            self.read_digest.add(read, &self.config.digest);
+            self.read_digest.add(read, &self.shared.config.digest);
             self.learn_from_read(read);
-            if let Some(key) = self.cache.key_of(read.entry).filter(|_| self.learns()) {
+            if let Some(key) = self
+                .shared
+                .cache
+                .key_of(read.entry)
+                .filter(|_| self.learns())
+            {
                 self.record_requested_keys(&[Bytes::copy_from_slice(key)]);
             }
         }
@@ -403,7 +413,7 @@ impl Replica {
             self.status.digests.add(from, digest);
         }
         // A slow answer says too little about the clock.
-        let longest = self.config.raft.election_timeout_max;
+        let longest = self.shared.config.raft.election_timeout_max;
         let is_fresh =
             |asked: Asked| asked.period == self.status.period && now.since(asked.at) <= longest;
         let Some(answer) = report.answer.filter(|answer| is_fresh(answer.asked)) else {
@@ -444,7 +454,7 @@ impl Replica {
         if !self.may_know_time(now) {
             self.status.knows_time = false;
         } else if !self.status.knows_time {
-            self.learn_time(self.raft.commit());
+            self.learn_time(self.shared.raft.commit());
             self.status.next_round = now;
         }
         if now >= self.status.next_round {
@@ -454,58 +464,70 @@ impl Replica {
         if !self.status.knows_time {
             return;
         }
-        if self.status.proposed <= self.applied.index && std::mem::take(&mut self.status.has_news) {
+        if self.status.proposed <= self.shared.applied.index
+            && std::mem::take(&mut self.status.has_news)
+        {
             self.record_restarts(now);
             self.compare_calendars(now, out);
-            if self.status.proposed <= self.applied.index {
+            if self.status.proposed <= self.shared.applied.index {
                 self.compare_contents_if_due(now, out);
             }
         }
-        if self.status.proposed <= self.applied.index {
+        if self.status.proposed <= self.shared.applied.index {
             self.propose_parameters(now);
         }
         for request in std::mem::take(&mut self.status.held) {
             self.on_request(now, request, out);
         }
         if let Some(digest) = self.comparison.take_new() {
-            self.status.digests.add(self.member.node, digest);
+            self.status.digests.add(self.shared.member.node, digest);
         }
         self.judge_digests(now, Subject::Results, out);
-        if self.failed.is_none() && !self.comparison.has_diverged {
+        if self.shared.failed.is_none() && !self.comparison.has_diverged {
             self.judge_digests(now, Subject::Contents, out);
         }
     }
 
     /// The state must have the founding and the latest time, and a majority must have answered.
     fn may_know_time(&self, now: Instant) -> bool {
-        let Role::Leader(leader) = self.raft.role() else {
+        let Role::Leader(leader) = self.shared.raft.role() else {
             return false;
         };
         let is_recent = |heard: &Heard| now.since(heard.at) <= ANSWER_LASTS;
-        let has_answered =
-            |node| node == self.member.node || self.status.heard.get(&node).is_some_and(is_recent);
-        self.founded.is_some()
-            && self.applied.index >= leader.first_of_term
-            && self.raft.membership().quorum().is_quorum(has_answered)
+        let has_answered = |node| {
+            node == self.shared.member.node || self.status.heard.get(&node).is_some_and(is_recent)
+        };
+        self.shared.founded.is_some()
+            && self.shared.applied.index >= leader.first_of_term
+            && self
+                .shared
+                .raft
+                .membership()
+                .quorum()
+                .is_quorum(has_answered)
     }
 
     fn begin_round(&mut self, now: Instant) {
-        self.status.next_round = now + self.config.raft.heartbeat_interval;
+        self.status.next_round = now + self.shared.config.raft.heartbeat_interval;
         if self.status.knows_time {
             self.status.next_round = now + INTERVAL;
             self.status.has_news = true;
             self.log_clock.set(self.exact_log_time(now), now);
-            let (commit, voters) = (self.raft.commit(), self.raft.membership().quorum());
+            let (commit, voters) = (
+                self.shared.raft.commit(),
+                self.shared.raft.membership().quorum(),
+            );
             self.status.digests.begin_round(commit, voters);
             self.status.content_digests =
-                Digests::beginning_with(self.member.node, self.contents.own);
+                Digests::beginning_with(self.shared.member.node, self.contents.own);
             // The majority's time replaces what this server has estimated alone.
             self.status.follower_time = FollowerTime::default();
             self.comparison.want(commit);
-            self.comparison.note(self.applied.index, self.digest);
+            self.comparison
+                .note(self.shared.applied.index, self.shared.digest);
         }
-        for member in self.raft.membership().members() {
-            if member != self.member.node {
+        for member in self.shared.raft.membership().members() {
+            if member != self.shared.member.node {
                 self.ask_status(now, member, None);
             }
         }
@@ -540,15 +562,16 @@ impl Replica {
 
     fn send_question(&mut self, member: NodeId, question: &Question) {
         let question = Message::StatusRequest(question.encode(self.term()));
-        self.output.messages.push((member, question));
+        self.shared.output.messages.push((member, question));
     }
 
     /// Returns false if consensus refuses it. The next round then finds the same reason again.
     pub(super) fn propose_own(&mut self, now: Instant, command: LogCommand) -> bool {
         let payload = self.stamped(now, command).encode();
         let proposed = self
+            .shared
             .raft
-            .propose_commands(now, &[payload], &mut self.output);
+            .propose_commands(now, &[payload], &mut self.shared.output);
         proposed
             .map(|position| self.status.proposed = position.index)
             .is_ok()

@@ -134,7 +134,7 @@ impl TestCluster {
     }
 
     pub(super) fn leader(&self) -> u32 {
-        let leads = |server: &Server| server.replica.as_ref()?.leads_in();
+        let leads = |server: &Server| server.replica.as_ref()?.shared.leads_in();
         let newest = self.servers.iter().max_by_key(|(_, server)| leads(server));
         *newest.expect("the cluster has servers").0
     }
@@ -282,7 +282,7 @@ impl TestCluster {
         let server = self.server(id);
         let replica = server.replica.as_mut().expect("it has inputs");
         if let Some(checkpoint) = replays.then(|| replica.checkpoint()).flatten() {
-            let (config, member) = (replica.config.clone(), replica.member.clone());
+            let (config, member) = (replica.shared.config.clone(), replica.shared.member.clone());
             let replay = Replica::from_checkpoint(config, member, Default::default(), &checkpoint);
             server.replay = Some(replay.expect("it was just written"));
         }

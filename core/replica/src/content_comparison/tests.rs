@@ -26,10 +26,10 @@ fn fill(cluster: &mut TestCluster, values: u32) {
 /// Changes the value of the key in one cache, and nothing else.
 fn spoil(cluster: &mut TestCluster, id: u32, wrong: &[u8; 5]) {
     let replica = cluster.server(id).replica.as_mut().unwrap();
-    let mut bytes = replica.cache.snapshot().to_vec();
+    let mut bytes = replica.shared.cache.snapshot().to_vec();
     let at = bytes.windows(5).position(|it| it == b"right").unwrap();
     bytes[at..at + 5].copy_from_slice(wrong);
-    replica.cache = Cache::restore(replica.config.cache.clone(), &bytes).unwrap();
+    replica.shared.cache = Cache::restore(replica.shared.config.cache.clone(), &bytes).unwrap();
 }
 
 /// The server starts from a snapshot, with a decoder that gets the value wrong.
@@ -61,7 +61,13 @@ fn assert_only_repaired(cluster: &mut TestCluster, id: u32) {
 }
 
 fn last_index(cluster: &TestCluster) -> Index {
-    cluster.replica(cluster.leader()).raft.log().last().index
+    cluster
+        .replica(cluster.leader())
+        .shared
+        .raft
+        .log()
+        .last()
+        .index
 }
 
 /// How much a server has read of the present round.

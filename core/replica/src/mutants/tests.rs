@@ -18,7 +18,7 @@ impl Server {
     fn new(bug: Option<KnownBug>) -> Server {
         let mut bench = TestBench::new(1, |config| config.level = Level::NEWEST);
         let names = Vec::from_iter(bug.map(|bug| bug.name().into()));
-        bench.replica.member.mutants = Mutants::named(&names).expect("it is known");
+        bench.replica.shared.member.mutants = Mutants::named(&names).expect("it is known");
         bench.step(Input::Calendar(CalendarTime(1)));
         bench.wait(Duration::secs(1));
         let Answer::SessionOpened(session) = ask(&mut bench, Command::OpenSession) else {

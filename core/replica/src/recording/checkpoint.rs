@@ -4,6 +4,7 @@
 //! level that stores more does so behind a mark of its own, so the checkpoints of lower levels keep their bytes.
 
 use super::{encode, take};
+use crate::shared::Shared;
 use crate::{Config, DiskQueue, Member, Replica, WriteId, format};
 use bytes::Bytes;
 use flotilla_cache::{Cache, SnapshotWriter};
@@ -20,19 +21,19 @@ const LEVEL_THREE: &[u8] = &[0, 0];
 const PIECE_BYTES: usize = 32 << 10;
 
 macro_rules! checkpoint {
-    ($($field:ident)+) => {
+    ($($shared:ident)+; $($field:ident)+) => {
         impl Replica {
             /// The bytes of [`Replica::checkpoint`], for a host that keeps no whole copy of them.
             #[must_use]
             pub fn checkpoint_pieces(&self) -> Option<impl Iterator<Item = Bytes> + use<>> {
                 self.has_checkpoint().then(|| {
                     let mut head = Vec::new();
-                    encode(&format::Replica { $($field: Clone::clone(&self.$field),)+ }, &mut head);
+                    encode(&format::Replica { $($shared: Clone::clone(&self.shared.$shared),)+ $($field: Clone::clone(&self.$field),)+ }, &mut head);
                     if self.level() >= Level::THREE {
                         head.extend_from_slice(LEVEL_THREE);
                         encode(&self.level_three(), &mut head);
                     }
-                    let mut writer = SnapshotWriter::new(&self.cache);
+                    let mut writer = SnapshotWriter::new(&self.shared.cache);
                     iter::once(Bytes::from(head)).chain(iter::from_fn(move || writer.next_piece(PIECE_BYTES)))
                 })
             }
@@ -46,25 +47,23 @@ macro_rules! checkpoint {
                 }
                 let mut replica = Replica {
                     $($field: stored.$field,)+
-                    cache: Cache::restore(config.cache.clone(), bytes).ok()?,
+
                     contents: added.contents,
                     applied_work: added.applied_work,
                     shadows: added.shadows,
-                    overrides: Arc::default(),
+
                     scripts: None,
                     notices: Default::default(),
                     received_state: None,
-                    failed: None,
+                    shared: Shared { $($shared: stored.$shared,)+ cache: Cache::restore(config.cache.clone(), bytes).ok()?, overrides: Arc::default(), failed: None,
                     superseded: None,
                     shutdown: None,
                     output: Output::default(),
                     config: Arc::clone(&config),
-                    member,
-                    release,
-                };
+                    member, release } };
                 replica.status.content_digests = added.content_digests;
                 replica.status.follower_time = added.follower_time;
-                replica.log_queue.commit_waits_since = added.commit_waits_since;
+                replica.shared.log_queue.commit_waits_since = added.commit_waits_since;
                 replica.configure(config, Mutants::default());
                 Some(replica)
             }
@@ -73,9 +72,8 @@ macro_rules! checkpoint {
 }
 
 checkpoint! {
-    raft key_stats applied digest founded foundings calendar status comparison has_more_to_apply applied_bytes
-    log_clock called_at log_queue snapshot_queue pacing quarantine unnamed proposals reads time_advance read_digest
-    model_client snapshot_at snapshot_refusals observations
+    raft applied digest founded foundings has_more_to_apply called_at log_queue;
+    key_stats calendar status comparison applied_bytes log_clock snapshot_queue pacing quarantine unnamed proposals reads time_advance read_digest model_client snapshot_at snapshot_refusals observations
 }
 
 impl Replica {
@@ -93,7 +91,7 @@ impl Replica {
             contents: self.contents.clone(),
             content_digests: self.status.content_digests.clone(),
             follower_time: self.status.follower_time.clone(),
-            commit_waits_since: self.log_queue.commit_waits_since,
+            commit_waits_since: self.shared.log_queue.commit_waits_since,
             applied_work: self.applied_work,
             shadows: self.shadows.clone(),
         }
@@ -105,22 +103,25 @@ impl Replica {
         self.snapshot_queue.has_no_snapshot()
             && self.received_state.is_none()
             && !self.contents.is_reading()
-            && self.shutdown.is_none()
-            && !self.has_stopped()
+            && self.shared.shutdown.is_none()
+            && !self.shared.has_stopped()
     }
 
     /// The write to the log that it waits for.
     #[must_use]
     pub fn log_write(&self) -> Option<WriteId> {
         let queue = DiskQueue::Log;
-        self.log_queue
+        self.shared
+            .log_queue
             .in_progress()
             .map(|number| WriteId { queue, number })
     }
 
     /// For a simulation that takes over a recorded server. The cache and the log's files keep their settings.
     pub fn configure(&mut self, config: Arc<Config>, mutants: Mutants) {
-        self.raft.configure(Arc::new(config.raft.clone()), mutants);
-        (self.config, self.member.mutants) = (config, mutants);
+        self.shared
+            .raft
+            .configure(Arc::new(config.raft.clone()), mutants);
+        (self.shared.config, self.shared.member.mutants) = (config, mutants);
     }
 }

@@ -176,11 +176,12 @@ impl Begin {
         };
         let release = Release::of_version(&self.release);
         let mut replica = match &self.checkpoint {
-            Some(checkpoint) => Replica {
-                overrides: overrides.into(),
-                ..Replica::from_checkpoint(config, member, release, checkpoint)
-                    .ok_or(BeginError::Unreadable)?
-            },
+            Some(checkpoint) => {
+                let mut replica = Replica::from_checkpoint(config, member, release, checkpoint)
+                    .ok_or(BeginError::Unreadable)?;
+                replica.shared.overrides = overrides.into();
+                replica
+            }
             None => {
                 let setup = Setup {
                     scripts: scripts.engine(),

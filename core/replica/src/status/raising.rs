@@ -25,7 +25,7 @@ fn wanted(request: &Request) -> Option<Level> {
 impl Replica {
     /// How long members have to answer.
     fn raise_timeout(&self) -> Duration {
-        Duration(2 * self.config.raft.election_timeout_max.0)
+        Duration(2 * self.shared.config.raft.election_timeout_max.0)
     }
 
     /// The highest level that a waiting request asks for.
@@ -65,8 +65,8 @@ impl Replica {
                 heard.highest_level >= level && heard.at + self.raise_timeout() >= until
             })
         };
-        let mut members = self.raft.membership().members();
-        members.retain(|node| *node != self.member.node && !can(node));
+        let mut members = self.shared.raft.membership().members();
+        members.retain(|node| *node != self.shared.member.node && !can(node));
         members
     }
 
@@ -81,7 +81,7 @@ impl Replica {
             return;
         };
         // That entry may raise the level already.
-        if self.status.proposed > self.applied.index {
+        if self.status.proposed > self.shared.applied.index {
             return;
         }
         match self.members_below(level, until).first() {
@@ -105,21 +105,28 @@ impl Replica {
 
     fn raise_level(&mut self, now: Instant, level: Level) {
         // Log time and the level are those of the newest entries only when they are applied.
-        if !matches!(self.raft.role(), Role::Leader(it) if self.applied.index >= it.first_of_term) {
+        if !matches!(self.shared.raft.role(), Role::Leader(it) if self.shared.applied.index >= it.first_of_term)
+        {
             return;
         }
-        let commands = match self.cache.calendar() {
+        let commands = match self.shared.cache.calendar() {
             Some(calendar) => {
-                let founding = self.draw_founding(level, calendar.epoch, self.cache.config());
+                let founding =
+                    self.shared
+                        .draw_founding(level, calendar.epoch, self.shared.cache.config());
                 vec![StampedCommand::from(founding).encode()]
             }
             None => self.leave_level_one(now, level),
         };
-        if let Ok(position) = self.raft.propose_commands(now, &commands, &mut self.output) {
+        if let Ok(position) =
+            self.shared
+                .raft
+                .propose_commands(now, &commands, &mut self.shared.output)
+        {
             self.status.proposed = position.index;
             if self.level() == Level::ONE {
                 self.status.held = self.status.take_waiting();
-                self.note_founding();
+                self.shared.note_founding();
             }
         }
     }
@@ -132,8 +139,10 @@ impl Replica {
             .unwrap_or_default()
             .0
             .saturating_sub(self.exact_log_time(now).0);
-        let founding = self.draw_founding(level, CalendarTime(epoch), self.cache.config());
-        let said = self.status.settings(self.member.node);
+        let founding =
+            self.shared
+                .draw_founding(level, CalendarTime(epoch), self.shared.cache.config());
+        let said = self.status.settings(self.shared.member.node);
         let said = said.filter(|(_, settings)| **settings != founding.settings);
         let servers: Vec<_> = said
             .map(|(node, settings)| (node, settings.clone()))

@@ -1,0 +1,89 @@
+//! What all parts of a server read: its settings, consensus, the log and the cache. It knows none of the parts.
+
+use super::applied_digest::AppliedDigest;
+use super::cache_overrides::CacheOverrides;
+use super::config::{Config, Member};
+use super::error::StopError;
+use super::event::Event;
+use super::founding::{Founded, Foundings};
+use super::io::{Busy, Effects, Outcome};
+use super::log_queue::LogQueue;
+use super::requests::RequestOrigin;
+use super::shutdown::Shutdown;
+use flotilla_cache::Cache;
+use flotilla_raft::internal::Output;
+use flotilla_raft::{EventLevel, Raft, Role};
+use flotilla_types::internal::Release;
+use flotilla_types::{Incarnation, Instant, KnownBug, Position, Term};
+use std::sync::Arc;
+
+#[derive(Clone, Debug)]
+pub(super) struct Shared {
+    pub(super) config: Arc<Config>,
+    pub(super) overrides: Arc<CacheOverrides>,
+    pub(super) member: Member,
+    pub(super) release: Release,
+    pub(super) raft: Raft,
+    /// The output of consensus. Kept so that its buffers are reused.
+    pub(super) output: Output,
+    pub(super) log_queue: LogQueue,
+    pub(super) cache: Cache,
+    /// The last entry in the cache. Invariant: `applied <= commit`.
+    pub(super) applied: Position,
+    /// Equal on servers that have applied the same entries, also through snapshots.
+    pub(super) digest: AppliedDigest,
+    pub(super) has_more_to_apply: bool,
+    /// `None` until it has applied the entry that begins level 2.
+    pub(super) founded: Option<Arc<Founded>>,
+    pub(super) foundings: Foundings,
+    /// The time of the last step.
+    pub(super) called_at: Instant,
+    pub(super) failed: Option<StopError>,
+    /// The lowest incarnation that the cluster still accepts, if it is higher than this one.
+    pub(super) superseded: Option<Incarnation>,
+    /// Set once an operator shuts the server down.
+    pub(super) shutdown: Option<Shutdown>,
+}
+
+impl Shared {
+    /// The term that this server leads.
+    pub(super) fn leads_in(&self) -> Option<Term> {
+        matches!(self.raft.role(), Role::Leader(_)).then(|| self.raft.term())
+    }
+
+    pub(super) fn has_stopped(&self) -> bool {
+        self.failed.is_some()
+            || self.superseded.is_some()
+            || self.shutdown.as_ref().is_some_and(Shutdown::has_ended)
+    }
+
+    pub(super) fn event_level(&self) -> EventLevel {
+        self.output.level
+    }
+
+    pub(super) fn has_mutant(&self, mutant: KnownBug) -> bool {
+        self.member.mutants.is_on(mutant)
+    }
+
+    pub(super) fn stop(&mut self, error: StopError, out: &mut Effects) {
+        out.events.push(Event::Stopped(error.clone()));
+        self.failed = Some(error);
+    }
+
+    pub(super) fn answer_busy(&self, origin: RequestOrigin, why: Busy, out: &mut Effects) {
+        let client = origin.client();
+        out.events.push(Event::AnsweredBusy { client, why });
+        out.answers.push(origin.response(Outcome::Busy(why)));
+    }
+
+    /// Names the leader, or the server that is about to lead.
+    pub(super) fn redirect(&self, origin: RequestOrigin, out: &mut Effects) {
+        let raft = &self.raft;
+        let to = raft.handing_over_to().or_else(|| raft.recent_leader());
+        let leader = to.filter(|leader| *leader != self.member.node);
+        let client = origin.client();
+        out.events.push(Event::RequestRedirected { client, leader });
+        out.answers
+            .push(origin.response(Outcome::NotLeader { leader }));
+    }
+}
