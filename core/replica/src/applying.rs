@@ -6,12 +6,12 @@ use super::error::StopError;
 use super::event::Event;
 use super::founding::Founded;
 use super::io::{Effects, Outcome};
-use super::pacing::RECORD_BYTES;
+
 use super::server::Replica;
 use flotilla_cache::internal::LogCommand;
 use flotilla_cache::internal::StampedCommand;
 use flotilla_cache::{Operation, Removed, SessionId};
-use flotilla_raft::{Entry, EventLevel, Payload, Role};
+use flotilla_raft::{Entry, EventLevel, Payload};
 use flotilla_types::{Index, Instant, Level, Position};
 use std::sync::Arc;
 
@@ -68,12 +68,9 @@ impl Replica {
             }
         };
         self.shared.applied = entry.position;
-        self.applied_bytes += entry.payload.len();
-        if self.shared.founded.is_some() {
-            self.applied_bytes += RECORD_BYTES;
-        }
-        self.time_advance.applied(index);
-        self.model_client.applied(index);
+        self.snapshots.count_entry(&self.shared, entry);
+        self.time.applied(index);
+        self.eviction.applied(index);
         let level = self.shared.cache.level();
         self.shared.digest.add_entry(entry, level);
         let Some(stamped) = stamped else {
@@ -83,13 +80,10 @@ impl Replica {
             LogCommand::Apply(apply) => apply.operation.count(),
             _ => 1,
         };
-        let leads = matches!(self.shared.raft.role(), Role::Leader(_));
-        self.observe_stamp(&stamped, now);
-        if let LogCommand::Apply(apply) = &stamped.command
-            && leads
-            && self.learns()
-        {
-            self.record_requested_keys(&requested_keys(&apply.operation));
+        self.time.observe_stamp(&self.shared, &stamped, now);
+        if let LogCommand::Apply(apply) = &stamped.command {
+            self.eviction
+                .record_requested_keys(&self.shared, || requested_keys(&apply.operation));
         }
         let stamped = self.with_mutants((now, index), stamped, out);
         let before = changes_settings(&stamped.command)
@@ -97,17 +91,18 @@ impl Replica {
         let (applied, work) = self.apply_to_cache(index, &stamped, out);
         self.shared.digest.add_effects(&applied, level);
         if level >= Level::THREE {
-            self.applied_work += work;
+            self.snapshots.count_work(work);
         }
         self.apply_beside_cache(index, &stamped.command, out);
-        self.learn_from_entry(&stamped.command, &applied, out);
-        self.bound_frozen_contents(out);
+        self.eviction
+            .learn_from_entry(&self.shared, &stamped.command, &applied, out);
+        self.comparison.bound_frozen_contents(&self.shared, out);
         if stamped.command == LogCommand::Compare && level >= Level::THREE {
-            self.freeze_contents(out);
+            self.comparison.freeze_contents(&self.shared, out);
         }
         if self.shared.cache.level() > level {
             let level = self.shared.cache.level();
-            self.status.own_settings = None;
+            self.status.forget_own_settings();
             out.events.push(Event::LevelReached { level, index });
         }
         if let Some(before) = before {
@@ -143,7 +138,7 @@ impl Replica {
             (LogCommand::Found(founding), None) => {
                 self.shared.founded = Some(Arc::new(Founded::new(index, founding)));
                 self.shared.digest = AppliedDigest::of_founding(founding.id, &self.shared.cache);
-                self.set_clock_rate();
+                self.time.set_clock_rate(&self.shared);
             }
             (LogCommand::Restarted(restarted), Some(founded)) => {
                 Arc::make_mut(founded).apply(restarted)
@@ -165,8 +160,7 @@ impl Replica {
                     .terms
                     .add(entry, self.shared.digest.entries);
             }
-            self.comparison
-                .note(entry.position.index, self.shared.digest);
+            self.comparison.note_applied(&self.shared);
         }
     }
 

@@ -6,7 +6,7 @@
 //!
 //! All of this comes before the first entry. `founding.rs` continues from there.
 
-use super::alert::Alert;
+use super::monitoring::Alert;
 use super::peer_report::PeerReport;
 use flotilla_storage::{is_snapshot_file, segment_sequence};
 use flotilla_types::{Index, NodeId};

@@ -4,22 +4,9 @@ use super::io::Effects;
 use super::server::Replica;
 use bytes::Bytes;
 use flotilla_cache::internal::{Applier, StampedCommand};
-use flotilla_cache::{Applied, Found, Keyspace, Operation, Query, RedisCommand, RemovalReason};
+use flotilla_cache::{Applied, Found, Keyspace, Operation, RedisCommand};
 use flotilla_redis::keys_of;
 use flotilla_types::{Fingerprint, Index, Instant, Level, LogTime};
-use serde::{Deserialize, Serialize};
-
-/// What has happened to keys since this server started. It never changes what the server does.
-// Checkpoints store its fields by position.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct KeyStats {
-    /// Of the Redis commands that this server has answered outside the log.
-    pub hits: u64,
-    pub misses: u64,
-    pub expired: u64,
-    pub evicted: u64,
-}
 
 /// The keys that an operation names.
 pub(super) fn requested_keys(operation: &Operation) -> Vec<Bytes> {
@@ -33,11 +20,6 @@ pub(super) fn requested_keys(operation: &Operation) -> Vec<Bytes> {
 }
 
 impl Replica {
-    #[must_use]
-    pub fn key_stats(&self) -> KeyStats {
-        self.key_stats
-    }
-
     /// Also returns the work of the entry's Redis commands.
     pub(super) fn apply_to_cache(
         &mut self,
@@ -60,14 +42,7 @@ impl Replica {
         out.events
             .extend(applier.bug.map(|bug| super::mutants::of_cache(bug, index)));
         let work = applier.work;
-        for removed in &applied.removed {
-            match removed.why {
-                RemovalReason::Expired => self.key_stats.expired += 1,
-                RemovalReason::Evicted(_) | RemovalReason::EvictedByModel => {
-                    self.key_stats.evicted += 1
-                }
-            }
-        }
+        self.monitoring.count_removals(&applied.removed);
         (applied, work)
     }
 
@@ -91,29 +66,17 @@ impl Replica {
             seed,
             |keyspace, command| flotilla_redis::read_with_scripts(keyspace, command, engine),
         );
-        self.key_stats.hits += replied.used.len() as u64;
-        self.key_stats.misses += replied.misses;
+        self.monitoring
+            .count_reads(replied.used.len() as u64, replied.misses);
         for entry in replied.used {
-            self.record_use(entry);
+            self.eviction.record_use(&self.shared, entry);
         }
-        if self.shared.leads_in().is_some() && self.learns() {
+        self.eviction.record_requested_keys(&self.shared, || {
             let answered = commands[..replied.replies.len()]
                 .iter()
                 .filter(|it| it.touches());
-            self.record_requested_keys(&Vec::from_iter(answered.flat_map(keys_of).cloned()));
-        }
+            Vec::from_iter(answered.flat_map(keys_of).cloned())
+        });
         Found::Replies(replied.replies)
-    }
-
-    /// Whether a key that the read may find now will have expired at `until`.
-    pub(super) fn expires_by(&self, query: &Query, until: LogTime) -> bool {
-        match query {
-            Query::Redis(commands) => {
-                let expires =
-                    |command| flotilla_redis::expires_by(&self.shared.cache, command, until);
-                self.shared.cache.any_expires_by(until) && commands.iter().any(expires)
-            }
-            other => self.shared.cache.expires_by(other, until),
-        }
     }
 }

@@ -1,10 +1,10 @@
 //! The settings of one server, layer by layer.
 
-use super::alerts_config::AlertsConfig;
 use super::cache_overrides::CacheOverrides;
-use super::log_time::LogTimeConfig;
-use super::model_service::ModelConfig;
-use super::read_digest::DigestConfig;
+use super::eviction::DigestConfig;
+use super::eviction::ModelConfig;
+use super::monitoring::AlertsConfig;
+use super::time::LogTimeConfig;
 use flotilla_redis::ScriptEngine;
 use flotilla_types::internal::Release;
 use flotilla_types::{

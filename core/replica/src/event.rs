@@ -1,8 +1,8 @@
 //! Everything that a replica reports.
 
 use super::error::StopError;
+use super::eviction::AnswerFlaw;
 use super::io::{Busy, ClientId, ReadError, Staleness};
-use super::model_service::AnswerFlaw;
 use flotilla_cache::eviction::Parameters;
 use flotilla_cache::internal::LogCommand;
 use flotilla_cache::{Execution, Refusal, Removed, SessionId};

@@ -6,6 +6,7 @@ use super::event::{BugEffect, Event};
 use super::io::{DiskQueue, Effects};
 use super::requests::RequestOrigin;
 use super::server::Replica;
+use super::shared::Shared;
 use super::snapshots::{RestoredSnapshot, restore};
 use flotilla_cache::internal::LogCommand;
 use flotilla_cache::internal::StampedCommand;
@@ -79,6 +80,16 @@ pub(super) fn of_cache(mutant: KnownBug, index: Index) -> Event {
     Event::KnownBug { mutant, effect }
 }
 
+/// The cache as the snapshot will contain it.
+pub(super) fn cache_for_snapshot(shared: &Shared) -> Cow<'_, Cache> {
+    if !shared.has_mutant(KnownBug::SnapshotWithoutSessions) {
+        return Cow::Borrowed(&shared.cache);
+    }
+    let mut cache = shared.cache.clone();
+    cache.forget_sessions();
+    Cow::Owned(cache)
+}
+
 fn has_redis_commands(operation: &Operation) -> bool {
     match operation {
         Operation::Batch(all) | Operation::Series(all) => all.iter().any(has_redis_commands),
@@ -110,8 +121,8 @@ impl Replica {
         out: &mut Effects,
     ) -> StampedCommand {
         let mutant = KnownBug::ExpiryOnLocalClock;
-        if self.shared.has_mutant(mutant) && self.log_clock.estimate(now) > stamped.time {
-            stamped.time = self.log_clock.estimate(now);
+        if self.shared.has_mutant(mutant) && self.time.own_estimate(now) > stamped.time {
+            stamped.time = self.time.own_estimate(now);
             let effect = BugEffect::AppliedAtOwnTime { index };
             out.events.push(Event::KnownBug { mutant, effect });
         }
@@ -179,16 +190,6 @@ impl Replica {
             let effect = BugEffect::AnswerForgotten { index };
             out.events.push(Event::KnownBug { mutant, effect });
         }
-    }
-
-    /// The cache as the snapshot will contain it.
-    pub(super) fn cache_for_snapshot(&self) -> Cow<'_, Cache> {
-        if !self.shared.has_mutant(KnownBug::SnapshotWithoutSessions) {
-            return Cow::Borrowed(&self.shared.cache);
-        }
-        let mut cache = self.shared.cache.clone();
-        cache.forget_sessions();
-        Cow::Owned(cache)
     }
 
     /// Uses this server's reads for eviction without writing them to the log.

@@ -11,6 +11,7 @@
 
 mod checkpoint;
 mod codec;
+mod format;
 mod notes;
 pub(crate) mod records;
 mod scripts;

@@ -1,47 +1,31 @@
 //! One step of a server: it hands the input to the layer that it concerns, then carries out the
 //! output of consensus. The order is always disk, network, state machine, clients.
 
-use super::applied_digest::AppliedDigest;
-use super::shared::Shared;
+mod accessors;
+mod start;
 
 use super::codec;
-use super::commands::KeyStats;
 use super::comparison::Comparison;
-
-use super::config::{Config, Setup};
-use super::content_comparison::ContentComparison;
-use super::damaged_snapshot::Refusals;
-use super::error::{StartError, StopError};
-use super::event::{BugEffect, Event, OperatorRefusal, SnapshotReason};
-use super::founding::{FoundingEntry, Foundings};
-use super::io::{DiskQueue, Effects, EntryRead, Envelope, Input, OperatorCommand, WriteId};
-use super::log_clock::LogClock;
-use super::log_queue::LogQueue;
-use super::log_time::TimeAdvance;
-use super::long_log;
-use super::model_service::ModelClient;
+use super::error::StopError;
+use super::event::{Event, OperatorRefusal, SnapshotReason};
+use super::eviction::Eviction;
+use super::io::{
+    DiskQueue, Effects, EntryRead, Envelope, Input, ModelResponse, OperatorCommand, WriteId,
+};
+use super::monitoring::Monitoring;
 use super::mutants;
 use super::notices::Notices;
-use super::observations::Observations;
-use super::pacing::Pacing;
-use super::read_digest::ReadDigest;
 use super::requests::{Proposals, Reads};
-
-use super::snapshot_queue::SnapshotQueue;
-use super::snapshots::{RestoredState, restore_file};
+use super::shared::Shared;
+use super::snapshots::Snapshots;
 use super::status::Statuses;
-use flotilla_cache::Cache;
-use flotilla_cache::eviction::Shadows;
-use flotilla_cache::internal::StampedCommand;
+use super::time::Time;
+use flotilla_cache::internal::LogCommand;
 use flotilla_raft::internal::Output;
-use flotilla_raft::{EventLevel, Membership, Message, Raft, ReadOutcome, Restored};
+use flotilla_raft::{Message, ReadOutcome};
 use flotilla_redis::ScriptEngine;
-use flotilla_storage::{self, Disk, DiskError, Quarantine, SnapshotMark, Wal};
-
-use flotilla_types::{
-    Address, CalendarTime, ClusterId, Incarnation, Index, Instant, KnownBug, Level, NodeId,
-    Position, Term, earlier,
-};
+use flotilla_storage::{DiskError, Quarantine};
+use flotilla_types::{Address, CalendarTime, Instant, KnownBug, Position, earlier};
 use std::sync::Arc;
 
 /// One server of the cluster, without a host.
@@ -61,190 +45,21 @@ use std::sync::Arc;
 #[derive(Clone, Debug)]
 pub struct Replica {
     pub(super) shared: Shared,
-    pub(super) scripts: Option<Arc<dyn ScriptEngine>>,
-    pub(super) key_stats: KeyStats,
-    pub(super) notices: Notices,
-    /// What the calendar clock showed, and when.
-    pub(super) calendar: Option<(CalendarTime, Instant)>,
-    pub(super) status: Statuses,
+    pub(super) time: Time,
+    pub(super) snapshots: Snapshots,
     pub(super) comparison: Comparison,
-    pub(super) contents: ContentComparison,
-    /// Payload bytes of the entries since the last snapshot.
-    pub(super) applied_bytes: u64,
-    /// Their work, from level 3 on.
-    pub(super) applied_work: u64,
-    pub(super) log_clock: LogClock,
-    pub(super) snapshot_queue: SnapshotQueue,
-    pub(super) pacing: Pacing,
-    /// The content of a leader's snapshot, until consensus installs it.
-    pub(super) received_state: Option<Box<RestoredState>>,
-    /// Files that recovery set aside, in this run and before.
-    pub(super) quarantine: Quarantine,
-    /// Durable snapshot files that the log does not name yet, oldest first.
-    pub(super) unnamed: Vec<SnapshotMark>,
+    pub(super) eviction: Eviction,
+    pub(super) monitoring: Monitoring,
+    pub(super) status: Statuses,
     pub(super) proposals: Proposals,
     pub(super) reads: Reads,
-    pub(super) time_advance: TimeAdvance,
-    pub(super) read_digest: ReadDigest,
-    pub(super) model_client: ModelClient,
-    pub(super) shadows: Option<Box<Shadows>>,
-    /// The last entry in this server's newest snapshot.
-    pub(super) snapshot_at: Index,
-    pub(super) snapshot_refusals: Refusals,
-    pub(super) observations: Observations,
+    pub(super) notices: Notices,
+    pub(super) scripts: Option<Arc<dyn ScriptEngine>>,
+    /// Files that recovery set aside, in this run and before.
+    pub(super) quarantine: Quarantine,
 }
 
 impl Replica {
-    /// Starts a server from its disk, which may be empty.
-    ///
-    /// # Errors
-    /// The server must not start with this disk. Nothing was changed.
-    #[doc(hidden)]
-    pub fn start_from(
-        setup: Setup,
-        disk: &dyn Disk,
-        now: Instant,
-        out: &mut Effects,
-    ) -> Result<Replica, StartError> {
-        let Setup {
-            config,
-            member,
-            seed,
-            scripts,
-            overrides,
-            release,
-        } = setup;
-        let (mut recovered, unloaded) = long_log::recover(&config, &member, disk)?;
-        let restored = match &recovered.snapshot_before_repairs() {
-            Some(file) => Some(restore_file(&config, &member, (disk, file))?),
-            None => None,
-        };
-        let empty = || RestoredState {
-            cache: Cache::with_secret(config.cache.clone(), config.hash_secret),
-            digest: AppliedDigest::default(),
-            founded: None,
-        };
-        let (snapshot, mut state) = match restored {
-            Some(restored) => (Some(restored.snapshot), restored.state),
-            None => (None, empty()),
-        };
-        let contents = ContentComparison::restored(&state.cache);
-        let mut applied = snapshot
-            .as_ref()
-            .map_or(Position::ZERO, |snapshot| snapshot.covers);
-        let mut incarnation = recovered.identity.incarnation;
-        let mutant = KnownBug::RecoveryClampsCommit;
-        if member.mutants.is_on(mutant) {
-            if incarnation > Incarnation::FIRST {
-                let effect = BugEffect::LostDataIgnored;
-                out.events.push(Event::KnownBug { mutant, effect });
-            }
-            incarnation = Incarnation::FIRST;
-        }
-        if let Some(trusted) = mutants::trusted_snapshot(&config, &member, disk, out) {
-            (state, applied) = (trusted.state, trusted.snapshot.covers);
-            incarnation = Incarnation::FIRST;
-            mutants::keep_snapshots_in_place(&mut recovered.repairs);
-        } else {
-            let steps = recovered.report.steps.iter().cloned();
-            out.events.extend(steps.map(Event::Recovery));
-        }
-        let entries = recovered.entries.into_iter().map(|stored| {
-            let position = stored.position;
-            codec::entry(stored).ok_or(StartError::UnknownEntry { position })
-        });
-        let restored = Restored {
-            bootstrap: Membership::of_voters(&member.voters),
-            incarnation,
-            unsynced: !recovered.repairs.is_empty(),
-            term: recovered.hard_state.term,
-            vote: recovered.hard_state.vote,
-            commit: recovered.commit,
-            snapshot,
-            entries: entries.collect::<Result<_, _>>()?,
-        };
-        let founding = restored.entries.iter().find_map(FoundingEntry::of);
-        let setup = (Arc::new(config.raft.clone()), seed);
-        let raft = Raft::new(member.node, setup, restored, now).with_mutants(member.mutants);
-        let commit = raft.commit();
-        let aside = flotilla_storage::list_quarantine(disk, &recovered.repairs);
-        let quarantine = Quarantine::found(aside, now);
-        let mut snapshot_queue =
-            SnapshotQueue::new(!recovered.repairs.is_empty(), member.snapshots_in_files);
-        snapshot_queue.sync_bytes = config.snapshot.sync_bytes;
-        out.events.push(Event::Started {
-            last: raft.log().last(),
-            commit,
-        });
-        let mut replica = Replica {
-            log_clock: LogClock::new(state.cache.time(), now),
-            scripts,
-            key_stats: KeyStats::default(),
-            notices: Notices::default(),
-            calendar: None,
-            status: Statuses::default(),
-            comparison: Comparison::default(),
-            contents,
-            applied_bytes: 0,
-            applied_work: 0,
-            snapshot_queue,
-            received_state: None,
-            pacing: Pacing::default(),
-            quarantine,
-            unnamed: Vec::new(),
-            proposals: Proposals::default(),
-            reads: Reads::default(),
-            time_advance: TimeAdvance::default(),
-            read_digest: ReadDigest::default(),
-            model_client: ModelClient::new(seed),
-            shadows: None,
-            snapshot_at: applied.index,
-            snapshot_refusals: Refusals::default(),
-            observations: Observations::default(),
-            shared: Shared {
-                config,
-                overrides: overrides.into(),
-                member,
-                release,
-                raft,
-                output: Output::default(),
-                log_queue: LogQueue::new(recovered.wal, recovered.repairs, commit),
-                cache: state.cache,
-                applied,
-                digest: state.digest,
-                has_more_to_apply: false,
-                founded: state.founded,
-                foundings: Foundings::new(seed, founding),
-                called_at: now,
-                failed: None,
-                superseded: None,
-                shutdown: None,
-            },
-        };
-        if replica.shared.config.level > Level::ONE
-            && replica.shared.raft.log().last() == Position::ZERO
-        {
-            let Config { level, cache, .. } = &*replica.shared.config;
-            let founding = replica
-                .shared
-                .draw_founding(*level, CalendarTime::default(), cache);
-            replica
-                .shared
-                .raft
-                .set_founding_command(StampedCommand::from(founding).encode());
-        }
-        replica.apply_from_disk((disk, unloaded), now, out)?;
-        replica.process_output(now, out);
-        Ok(replica)
-    }
-
-    /// Builds only the events that the host wants.
-    #[must_use]
-    pub fn with_event_level(mut self, level: EventLevel) -> Replica {
-        self.shared.output.level = level;
-        self
-    }
-
     /// Handles inputs that wait at the same time. The requests among them share one message to each
     /// follower and one write to the log.
     #[doc(hidden)]
@@ -263,9 +78,8 @@ impl Replica {
             && let Some(first) = inputs.next()
         {
             if self.shared.raft.check_clock(now, &mut self.shared.output) {
-                self.count_pause(now, calendar_before);
-                self.log_clock.jumped(self.shared.called_at, now);
-                self.status.forget_time();
+                self.time.on_clock_jump(&self.shared, now, calendar_before);
+                self.forget_time();
             }
             let leads = self.shared.leads_in();
             self.shared.output.more_inputs = inputs.peek().is_some();
@@ -285,21 +99,20 @@ impl Replica {
     }
 
     fn on_input(&mut self, now: Instant, input: Input, out: &mut Effects) {
+        let shared = &mut self.shared;
         match input {
-            // It only waits for its note to be durable.
-            Input::Message(_) | Input::Request(_) if self.comparison.has_diverged => {}
+            Input::Message(_) | Input::Request(_) if self.comparison.has_diverged() => {}
             Input::Message(envelope) => self.on_message(now, envelope, out),
             Input::Request(request) => self.on_request(now, request, out),
             Input::Durable(write) => self.on_durable(now, write, out),
             Input::WriteFailed { write: _, error } => self.fail(error, out),
-            Input::Deadline => self
-                .shared
-                .raft
-                .handle_deadline(now, &mut self.shared.output),
+            Input::Deadline => shared.raft.handle_deadline(now, &mut shared.output),
             Input::Operator(command) => self.on_operator(now, command, out),
             Input::Model(response) => self.on_model(now, response, out),
-            Input::SnapshotUnreadable { covers, error: _ } => self.on_snapshot_unreadable(covers),
-            Input::ReadFailed(failed) => self.on_read_failed(now, failed, out),
+            Input::SnapshotUnreadable { covers, error: _ } => {
+                self.snapshots.on_unreadable(shared, covers)
+            }
+            Input::ReadFailed(failed) => self.snapshots.on_read_failed(shared, now, failed, out),
             Input::Calendar(time) => self.on_calendar(now, time),
         }
     }
@@ -318,11 +131,13 @@ impl Replica {
         }
         if self.shared.superseded.is_none() {
             self.release_writes(now, out);
-            self.advance_if_due(now);
-            self.ask_model_if_due(now, out);
-            self.replace_refused_snapshot(now, out);
+            self.advance_time_if_due(now);
+            self.eviction.ask_model_if_due(&self.shared, now, out);
+            if self.snapshots.replace_refused(&self.shared, out) {
+                self.propose_own(now, LogCommand::Advance);
+            }
             self.process_output(now, out);
-            self.read_contents(now, out);
+            self.comparison.read_contents(&self.shared, now, out);
             self.process_status(now, out);
             self.assert_invariants();
         }
@@ -333,10 +148,18 @@ impl Replica {
         self.shared.called_at = now;
     }
 
+    fn advance_time_if_due(&mut self, now: Instant) {
+        let due = self.time.advance_at(&self.shared, now);
+        if due.is_some_and(|at| at <= now) {
+            let at = self.propose_entry(now, LogCommand::Advance).ok();
+            self.time.advance_proposed(&self.shared, now, at);
+        }
+    }
+
     /// Continues with what the entries that were just applied make possible.
     fn process_status(&mut self, now: Instant, out: &mut Effects) {
-        if self.shared.failed.is_some() || self.comparison.has_diverged {
-            return self.end_if_diverged();
+        if self.shared.failed.is_some() || self.comparison.has_diverged() {
+            return self.comparison.end_if_diverged(&mut self.shared);
         }
         self.advance_status(now, out);
         let Output {
@@ -355,7 +178,7 @@ impl Replica {
                 .messages
                 .retain(|(_, message)| message.is_status());
             self.send(out);
-        } else if !is_done || self.comparison.has_diverged {
+        } else if !is_done || self.comparison.has_diverged() {
             self.process_output(now, out);
         }
     }
@@ -364,29 +187,24 @@ impl Replica {
     /// stopped or waits for nothing.
     #[must_use]
     pub fn deadline(&self) -> Option<Instant> {
-        if self.shared.has_stopped() {
+        let shared = &self.shared;
+        if shared.has_stopped() {
             return None;
         }
-        let shutdown = self
-            .shared
-            .shutdown
-            .as_ref()
-            .and_then(|shutdown| shutdown.until);
-        let deadlines = earlier(self.shared.raft.deadline(), shutdown);
-        let late = self.model_client.deadline();
-        let at_once =
-            (self.shared.has_more_to_apply || self.may_release()).then_some(self.shared.called_at);
+        let shutdown = shared.shutdown.as_ref().and_then(|shutdown| shutdown.until);
+        let deadlines = earlier(shared.raft.deadline(), shutdown);
+        let late = self.eviction.deadline();
+        let at_once = (shared.has_more_to_apply || self.snapshots.may_release(shared))
+            .then_some(shared.called_at);
         let others = earlier(
-            self.advance_at(self.shared.called_at),
+            self.time.advance_at(shared, shared.called_at),
             earlier(late, at_once),
         );
-        let background = earlier(self.shared.log_queue.commit_due(), self.read_contents_at());
+        let background = earlier(
+            shared.log_queue.commit_due(),
+            self.comparison.read_contents_at(shared),
+        );
         earlier(deadlines, earlier(others, background))
-    }
-
-    /// For teaching only: see [`Raft::set_election_timer`].
-    pub fn set_election_timer(&mut self, fires_at: Instant) {
-        self.shared.raft.set_election_timer(fires_at);
     }
 
     fn on_message(&mut self, now: Instant, envelope: Envelope, out: &mut Effects) {
@@ -399,7 +217,7 @@ impl Replica {
         if !self.shared.admits(&envelope, out) {
             return;
         }
-        self.note_snapshot_refusal(&envelope);
+        self.snapshots.note_refusal(&self.shared, &envelope);
         let Envelope {
             from: node,
             from_incarnation: incarnation,
@@ -415,34 +233,45 @@ impl Replica {
             return;
         }
         let from = Address { node, incarnation };
+        let Shared { raft, output, .. } = &mut self.shared;
+
         match message.is_status() {
             true => self.on_status(now, from, message, out),
-            false => self
-                .shared
-                .raft
-                .handle_message(now, from, message, &mut self.shared.output),
+            false => raft.handle_message(now, from, message, output),
+        }
+    }
+
+    fn on_calendar(&mut self, now: Instant, time: CalendarTime) {
+        if self.time.was_suspended(&self.shared, now, time) {
+            self.forget_time();
+        }
+        self.time.set_calendar(&self.shared, now, time);
+    }
+
+    fn on_model(&mut self, now: Instant, response: ModelResponse, out: &mut Effects) {
+        let victims = self.eviction.on_model(&self.shared, now, response, out);
+        // If the leader cannot propose now, the policy's own rule evicts.
+        if !victims.is_empty()
+            && let Ok(at) = self.propose_entry(now, LogCommand::Evict(victims))
+        {
+            self.eviction.proposed(at);
         }
     }
 
     fn on_operator(&mut self, now: Instant, command: OperatorCommand, out: &mut Effects) {
+        let shared = &mut self.shared;
         let refused = match command {
             OperatorCommand::TakeSnapshot => {
-                self.take_snapshot(SnapshotReason::Requested, out);
+                self.snapshots.take(shared, SnapshotReason::Requested, out);
                 None
             }
-            _ if self.shared.shutdown.is_some() => Some(OperatorRefusal::ShuttingDown),
+            _ if shared.shutdown.is_some() => Some(OperatorRefusal::ShuttingDown),
             OperatorCommand::TransferLeadership { to } => {
-                let started = self
-                    .shared
-                    .raft
-                    .begin_transfer(now, to, &mut self.shared.output);
+                let started = shared.raft.begin_transfer(now, to, &mut shared.output);
                 started.err().map(OperatorRefusal::Transfer)
             }
             OperatorCommand::ChangeMembership(change) => {
-                let begun = self
-                    .shared
-                    .raft
-                    .begin_change(now, change, &mut self.shared.output);
+                let begun = shared.raft.begin_change(now, change, &mut shared.output);
                 begun.err().map(OperatorRefusal::Change)
             }
             OperatorCommand::ShutDown => {
@@ -457,21 +286,19 @@ impl Replica {
     }
 
     fn on_durable(&mut self, now: Instant, write: WriteId, out: &mut Effects) {
+        let shared = &mut self.shared;
         match write.queue {
             DiskQueue::Log => {
-                let Some((upto, named)) = self.shared.log_queue.durable(write.number) else {
+                let Some((upto, named)) = shared.log_queue.durable(write.number) else {
                     return;
                 };
                 if let Some(covers) = named {
                     out.events.push(Event::SnapshotDurable { covers });
                 }
-                let max = self.shared.config.snapshot.piece_bytes;
-                self.snapshot_queue.release(max, out);
-                self.shared
-                    .raft
-                    .handle_durable(now, upto, &mut self.shared.output);
+                self.snapshots.on_log_durable(shared, out);
+                shared.raft.handle_durable(now, upto, &mut shared.output);
             }
-            DiskQueue::Snapshot => self.snapshot_written(now, write.number, out),
+            DiskQueue::Snapshot => self.snapshots.on_written(shared, now, write.number, out),
         }
     }
 
@@ -487,18 +314,13 @@ impl Replica {
     /// Carries out the output of consensus.
     fn process_output(&mut self, now: Instant, out: &mut Effects) {
         for event in self.shared.output.events.drain(..) {
-            self.observations.record_event(now, &event);
+            self.monitoring.record_event(now, &event);
             out.events.push(Event::Raft(event));
         }
         self.shared.note_founding();
         self.persist();
         self.send(out);
-        let received = self.shared.output.received.take();
-        if self.shared.member.snapshots_in_files {
-            self.store_arrived(received.is_some(), out);
-        } else if let Some(received) = received {
-            self.store_received(received, out);
-        }
+        self.snapshots.receive(&mut self.shared, out);
         if let Some(covers) = self.shared.output.installed.take() {
             self.install(covers, out);
         }
@@ -519,56 +341,52 @@ impl Replica {
             return;
         }
         self.serve_reads(now, out);
-        self.snapshot_if_due(out);
+        self.snapshots.take_if_due(&self.shared, out);
         self.trim_quarantine(now, out);
         self.advance_shutdown(now, out);
         self.record_commit_if_idle(now);
         let (issued, commit) = (self.shared.raft.records_issued(), self.shared.raft.commit());
-        if !self.delays_log() {
+        if !self.snapshots.delays_log(&self.shared) {
             self.shared.log_queue.flush(issued, commit, out);
         }
-        self.observations.observe(
-            now,
-            &self.shared.raft,
-            self.shared.applied.index,
-            &self.shared.config.alerts,
-        );
+        self.monitoring.observe(&self.shared, now);
+    }
+
+    /// Consensus has installed a leader's snapshot.
+    fn install(&mut self, covers: Position, out: &mut Effects) {
+        self.snapshots.install(&mut self.shared, covers, out);
+        self.comparison.on_install(&self.shared, out);
+        self.time.set_clock_rate(&self.shared);
+        self.status.forget_own_settings();
+        self.note_skipped();
     }
 
     fn persist(&mut self) {
-        let issued = self.shared.raft.records_issued();
-        let count = self.shared.output.records.len() as u64;
-        for (persist, number) in self
-            .shared
-            .output
-            .records
-            .drain(..)
-            .zip(issued - count + 1..)
-        {
-            let record = codec::record(persist, |covers| take_mark(&mut self.unnamed, covers));
-            self.shared.log_queue.push(record, number);
+        let shared = &mut self.shared;
+        let issued = shared.raft.records_issued();
+        let count = shared.output.records.len() as u64;
+        for (persist, number) in shared.output.records.drain(..).zip(issued - count + 1..) {
+            let record = codec::record(persist, |covers| self.snapshots.take_mark(covers));
+            shared.log_queue.push(record, number);
         }
     }
 
     pub(super) fn send(&mut self, out: &mut Effects) {
-        let cluster = self.shared.cluster_name();
-        for (to, message) in self.shared.output.messages.drain(..) {
+        let shared = &mut self.shared;
+        let cluster = shared.cluster_name();
+        for (to, message) in shared.output.messages.drain(..) {
             let envelope = Envelope {
                 cluster,
-                from: self.shared.member.node,
-                from_incarnation: self.shared.raft.incarnation(),
+                from: shared.member.node,
+                from_incarnation: shared.raft.incarnation(),
                 to,
-                to_incarnation: self.shared.raft.min_incarnation_of(to),
+                to_incarnation: shared.raft.min_incarnation_of(to),
                 message,
             };
             if let Message::AppendRequest(append) = &envelope.message
                 && append.to_read > 0
             {
-                let entries = self
-                    .shared
-                    .log_queue
-                    .wal()
-                    .find(append.previous.index.next());
+                let entries = shared.log_queue.wal().find(append.previous.index.next());
                 let entries = entries.expect("the disk has all that memory lacks of the log");
                 out.reads.push(EntryRead { envelope, entries });
             } else {
@@ -587,121 +405,6 @@ impl Replica {
             "{}: applied {applied} <= commit {commit}",
             self.shared.member.node
         );
-    }
-}
-
-/// Returns the file of the snapshot that consensus uses now. Files that it skipped stay unnamed,
-/// and recovery sets them aside.
-fn take_mark(unnamed: &mut Vec<SnapshotMark>, covers: Position) -> SnapshotMark {
-    while !unnamed.is_empty() {
-        let mark = unnamed.remove(0);
-        if mark.position == covers {
-            return mark;
-        }
-    }
-    panic!("consensus names the snapshot that covers {covers} only once its file is durable");
-}
-
-impl Replica {
-    #[must_use]
-    pub fn id(&self) -> NodeId {
-        self.shared.member.node
-    }
-
-    /// The level that this server has reached. Level 2 counts once its entry is in the log, committed or not,
-    /// because it changes the messages. A higher one counts once its entry is applied.
-    #[must_use]
-    pub fn level(&self) -> Level {
-        self.shared.level()
-    }
-
-    /// The identity of the founding that binds this server. `None` at level 1.
-    #[must_use]
-    pub fn founding(&self) -> Option<ClusterId> {
-        self.shared.founding()
-    }
-
-    #[must_use]
-    pub fn config(&self) -> &Config {
-        &self.shared.config
-    }
-
-    #[must_use]
-    pub fn raft(&self) -> &Raft {
-        &self.shared.raft
-    }
-
-    #[must_use]
-    pub fn cache(&self) -> &Cache {
-        &self.shared.cache
-    }
-
-    /// For a simulation with several servers in one memory: see [`Cache::share_with`].
-    pub fn share_with(&mut self, other: &Replica) {
-        self.shared.cache.share_with(&other.shared.cache);
-    }
-
-    /// Panics if an invariant is broken. It reads many entries, so it is for tests and checks.
-    pub fn check_invariants(&self) {
-        self.shared.raft.check_invariants();
-        let (id, last) = (self.shared.raft.id(), self.shared.raft.log().last().index);
-        let waits_for = self.proposals.newest().max(self.time_advance.in_flight());
-        assert!(
-            waits_for <= Some(last),
-            "{id} waits for entry {waits_for:?}, and its log ends at {last}"
-        );
-    }
-
-    /// The last entry that the cache contains.
-    #[must_use]
-    pub fn applied(&self) -> Position {
-        self.shared.applied
-    }
-
-    /// Equal on servers that have applied the same entries.
-    #[must_use]
-    pub fn applied_digest(&self) -> AppliedDigest {
-        self.shared.digest
-    }
-
-    #[must_use]
-    pub fn wal(&self) -> &Wal {
-        self.shared.log_queue.wal()
-    }
-
-    /// The files that recovery set aside, in this run and before.
-    #[must_use]
-    pub fn quarantine(&self) -> &Quarantine {
-        &self.quarantine
-    }
-
-    /// Writes that are not durable yet.
-    #[must_use]
-    pub fn writes_pending(&self) -> u64 {
-        self.shared.log_queue.pending() + u64::from(self.snapshot_queue.is_busy())
-    }
-
-    #[must_use]
-    pub fn is_writing_snapshot(&self) -> bool {
-        self.snapshot_queue.is_busy()
-    }
-
-    /// Why the server has stopped by itself.
-    #[must_use]
-    pub fn failure(&self) -> Option<&StopError> {
-        self.shared.failed.as_ref()
-    }
-
-    /// The lowest incarnation that the cluster still accepts, if this one is too old. The server
-    /// has stopped. The host executes [`flotilla_storage::supersede`] and starts it again.
-    #[must_use]
-    pub fn superseded(&self) -> Option<Incarnation> {
-        self.shared.superseded
-    }
-
-    #[must_use]
-    pub fn term(&self) -> Term {
-        self.shared.raft.term()
     }
 }
 

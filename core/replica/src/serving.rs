@@ -4,10 +4,10 @@ use super::event::{Event, OperatorRefusal};
 use super::io::{Busy, Consistency, Effects, Outcome, Request, RequestBody, Staleness};
 use super::requests::RequestOrigin;
 use super::server::Replica;
-use flotilla_cache::internal::LogCommand;
-use flotilla_cache::{Command, Configure, EntryId, Found, Query, ReadCount, Refusal};
+use flotilla_cache::internal::{LogCommand, StampedCommand};
+use flotilla_cache::{Command, Configure, Found, Query, Refusal};
 use flotilla_raft::{EventLevel, ProposeRefusal, ReadVia, Role};
-use flotilla_types::{Index, Instant, Level, LogTime};
+use flotilla_types::{Index, Instant, Level, LogTime, Position};
 
 impl Replica {
     pub(super) fn on_request(&mut self, now: Instant, request: Request, out: &mut Effects) {
@@ -30,7 +30,7 @@ impl Replica {
         }
         match request.body {
             RequestBody::Command(command) => {
-                if let Some(command) = self.pace(origin, command, out) {
+                if let Some(command) = self.snapshots.pace(&self.shared, origin, command, out) {
                     self.propose(now, origin, command, out);
                 }
             }
@@ -91,6 +91,39 @@ impl Replica {
         }
     }
 
+    /// Proposes the commands that had to wait and may continue, oldest first.
+    pub(super) fn release_writes(&mut self, now: Instant, out: &mut Effects) {
+        let mut room = self.shared.config.raft.append_bytes;
+        while let Some((origin, command)) = self.snapshots.release(&self.shared, &mut room) {
+            match self.shared.shutdown {
+                Some(_) => self.shared.redirect(origin, out),
+                None => self.propose(now, origin, command, out),
+            }
+        }
+    }
+
+    /// Adds the log time and the digest of reads, which only the leader knows.
+    pub(super) fn stamped(&mut self, now: Instant, command: LogCommand) -> StampedCommand {
+        StampedCommand {
+            time: self.time.stamp_time(&self.shared, now),
+            reads: self.eviction.take_reads_for(&self.shared, &command),
+            command,
+        }
+    }
+
+    /// For an entry that no client waits for.
+    pub(super) fn propose_entry(
+        &mut self,
+        now: Instant,
+        command: LogCommand,
+    ) -> Result<Position, ProposeRefusal> {
+        let commands = [self.stamped(now, command).encode()];
+        let shared = &mut self.shared;
+        shared
+            .raft
+            .propose_commands(now, &commands, &mut shared.output)
+    }
+
     /// Proposes a new configuration of the cache. It takes effect once the entry is applied.
     pub(super) fn configure_cache(
         &mut self,
@@ -102,11 +135,7 @@ impl Replica {
         if let Some(refusal) = too_new.or(flotilla_cache::Config::configure_refusal(&change)) {
             return Err(OperatorRefusal::Configure(refusal));
         }
-        let commands = [self.stamped(now, LogCommand::Configure(change)).encode()];
-        let proposed = self
-            .shared
-            .raft
-            .propose_commands(now, &commands, &mut self.shared.output);
+        let proposed = self.propose_entry(now, LogCommand::Configure(change));
         proposed.map(|_| ()).map_err(OperatorRefusal::Propose)
     }
 
@@ -133,38 +162,14 @@ impl Replica {
     }
 
     pub(super) fn serve_reads(&mut self, now: Instant, out: &mut Effects) {
-        for read in self.take_reads_due(out) {
+        for read in self.time.take_reads_due(&self.shared, out) {
             self.answer_read(now, read, None, out);
         }
         while let Some(read) = self.next_answerable(out) {
-            if let Some(read) = self.delay_if_expired(now, read, out) {
+            if let Some(read) = self.time.delay_if_expired(&self.shared, now, read, out) {
                 self.answer_read(now, read, None, out);
             }
         }
-    }
-
-    /// The leader records its reads, so that its next entry can report them to all servers. From level 2 on,
-    /// a follower does too, and reports them to the leader.
-    fn record_read(&mut self, query: &Query, out: &mut Effects) {
-        self.touch_if_mutant(query, out);
-        let leads = self.shared.leads_in().is_some();
-        if !leads && self.level() == Level::ONE {
-            return self.read_digest.clear();
-        }
-        if leads && self.learns() {
-            self.record_requested_keys(query.keys());
-        }
-        for key in query.keys() {
-            if let Some(entry) = self.shared.cache.entry_of(key) {
-                self.record_use(entry);
-            }
-        }
-    }
-
-    pub(super) fn record_use(&mut self, entry: EntryId) {
-        self.read_digest
-            .record_read(entry, &self.shared.config.digest);
-        self.learn_from_read(ReadCount { entry, times: 1 });
     }
 
     /// How many servers have the entry on their disks. `None` unless this one leads.
@@ -213,7 +218,8 @@ impl Replica {
             query,
             Query::Redis(_) | Query::Watch { .. } | Query::Copies(_)
         ) {
-            self.record_read(&query, out);
+            self.touch_if_mutant(&query, out);
+            self.eviction.record_read(&self.shared, &query);
         }
         if self.shared.event_level() == EventLevel::All {
             out.events.push(Event::ReadServed {

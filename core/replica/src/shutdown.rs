@@ -62,16 +62,16 @@ impl Replica {
         let leads = matches!(self.shared.raft.role(), Role::Leader(_));
         let hands_over = leads && self.shared.raft.handing_over_to().is_some();
         let answers =
-            leads && self.proposals.len() + self.reads.len() + self.time_advance.len() > 0;
+            leads && self.proposals.len() + self.reads.len() + self.time.waiting_reads() > 0;
         if shutdown.ended || (shutdown.until.is_some() && (hands_over || answers)) {
             return;
         }
-        let durable = self.shared.log_queue.close(self.shared.raft.commit())
-            && !self.snapshot_queue.is_busy();
+        let durable =
+            self.shared.log_queue.close(self.shared.raft.commit()) && !self.snapshots.is_writing();
         if !durable {
             return;
         }
-        let waiting = self.time_advance.take_waiting();
+        let waiting = self.time.take_waiting();
         for origin in self.reads.take_waiting().into_iter().chain(waiting) {
             self.shared.redirect(origin, out);
         }

@@ -3,9 +3,16 @@
 //! It is encoded by position, in the layout of `format.rs`, so a stored struct must keep its fields and their order. A
 //! level that stores more does so behind a mark of its own, so the checkpoints of lower levels keep their bytes.
 
-use super::{encode, take};
+use super::{encode, format, take};
+use crate::comparison::{self, Comparison};
+use crate::eviction::Eviction;
+use crate::monitoring::Monitoring;
+use crate::notices::Notices;
 use crate::shared::Shared;
-use crate::{Config, DiskQueue, Member, Replica, WriteId, format};
+use crate::snapshots::Snapshots;
+use crate::status::{Heard, Statuses};
+use crate::time::Time;
+use crate::{Config, DiskQueue, Member, Replica, WriteId, snapshots, time};
 use bytes::Bytes;
 use flotilla_cache::{Cache, SnapshotWriter};
 use flotilla_raft::internal::Output;
@@ -20,63 +27,23 @@ const LEVEL_THREE: &[u8] = &[0, 0];
 /// A piece stays in the processor's cache until it is copied.
 const PIECE_BYTES: usize = 32 << 10;
 
-macro_rules! checkpoint {
-    ($($shared:ident)+; $($field:ident)+) => {
-        impl Replica {
-            /// The bytes of [`Replica::checkpoint`], for a host that keeps no whole copy of them.
-            #[must_use]
-            pub fn checkpoint_pieces(&self) -> Option<impl Iterator<Item = Bytes> + use<>> {
-                self.has_checkpoint().then(|| {
-                    let mut head = Vec::new();
-                    encode(&format::Replica { $($shared: Clone::clone(&self.shared.$shared),)+ $($field: Clone::clone(&self.$field),)+ }, &mut head);
-                    if self.level() >= Level::THREE {
-                        head.extend_from_slice(LEVEL_THREE);
-                        encode(&self.level_three(), &mut head);
-                    }
-                    let mut writer = SnapshotWriter::new(&self.shared.cache);
-                    iter::once(Bytes::from(head)).chain(iter::from_fn(move || writer.next_piece(PIECE_BYTES)))
-                })
-            }
-
-            pub(crate) fn from_checkpoint(config: Arc<Config>, member: Member, release: Release, mut bytes: &[u8]) -> Option<Replica> {
-                let stored: format::Replica = take(&mut bytes)?;
-                let mut added = format::LevelThree::default();
-                if let Some(rest) = bytes.strip_prefix(LEVEL_THREE) {
-                    bytes = rest;
-                    added = take(&mut bytes)?;
-                }
-                let mut replica = Replica {
-                    $($field: stored.$field,)+
-
-                    contents: added.contents,
-                    applied_work: added.applied_work,
-                    shadows: added.shadows,
-
-                    scripts: None,
-                    notices: Default::default(),
-                    received_state: None,
-                    shared: Shared { $($shared: stored.$shared,)+ cache: Cache::restore(config.cache.clone(), bytes).ok()?, overrides: Arc::default(), failed: None,
-                    superseded: None,
-                    shutdown: None,
-                    output: Output::default(),
-                    config: Arc::clone(&config),
-                    member, release } };
-                replica.status.content_digests = added.content_digests;
-                replica.status.follower_time = added.follower_time;
-                replica.shared.log_queue.commit_waits_since = added.commit_waits_since;
-                replica.configure(config, Mutants::default());
-                Some(replica)
-            }
-        }
-    };
-}
-
-checkpoint! {
-    raft applied digest founded foundings has_more_to_apply called_at log_queue;
-    key_stats calendar status comparison applied_bytes log_clock snapshot_queue pacing quarantine unnamed proposals reads time_advance read_digest model_client snapshot_at snapshot_refusals observations
-}
-
 impl Replica {
+    /// The bytes of [`Replica::checkpoint`], for a host that keeps no whole copy of them.
+    #[must_use]
+    pub fn checkpoint_pieces(&self) -> Option<impl Iterator<Item = Bytes> + use<>> {
+        self.has_checkpoint().then(|| {
+            let ((stored, added), mut head) = (self.stored(), Vec::new());
+            encode(&stored, &mut head);
+            if self.level() >= Level::THREE {
+                head.extend_from_slice(LEVEL_THREE);
+                encode(&added, &mut head);
+            }
+            let mut writer = SnapshotWriter::new(&self.shared.cache);
+            let pieces = iter::from_fn(move || writer.next_piece(PIECE_BYTES));
+            iter::once(Bytes::from(head)).chain(pieces)
+        })
+    }
+
     /// `None` unless [`Replica::has_checkpoint`]. It takes as long as a snapshot, so encode a clone in another thread.
     #[must_use]
     pub fn checkpoint(&self) -> Option<Vec<u8>> {
@@ -86,23 +53,11 @@ impl Replica {
         Some(all)
     }
 
-    fn level_three(&self) -> format::LevelThree {
-        format::LevelThree {
-            contents: self.contents.clone(),
-            content_digests: self.status.content_digests.clone(),
-            follower_time: self.status.follower_time.clone(),
-            commit_waits_since: self.shared.log_queue.commit_waits_since,
-            applied_work: self.applied_work,
-            shadows: self.shadows.clone(),
-        }
-    }
-
     /// False while it writes or installs a snapshot, while it reads its contents for a comparison, and once it stops.
     #[must_use]
     pub fn has_checkpoint(&self) -> bool {
-        self.snapshot_queue.has_no_snapshot()
-            && self.received_state.is_none()
-            && !self.contents.is_reading()
+        self.snapshots.is_idle()
+            && !self.comparison.is_reading_contents()
             && self.shared.shutdown.is_none()
             && !self.shared.has_stopped()
     }
@@ -123,5 +78,174 @@ impl Replica {
             .raft
             .configure(Arc::new(config.raft.clone()), mutants);
         (self.shared.config, self.shared.member.mutants) = (config, mutants);
+    }
+
+    fn stored(&self) -> (format::Replica, format::LevelThree) {
+        let (shared, status) = (&self.shared, self.status.clone());
+        let (time, snapshots, comparison) = (
+            self.time.stored(),
+            self.snapshots.stored(),
+            self.comparison.stored(),
+        );
+        let (read_digest, model_client, shadows) = self.eviction.stored();
+        let (observations, key_stats) = self.monitoring.stored();
+        let heard = status.heard.into_iter().map(|(node, heard)| {
+            let heard = format::Heard {
+                at: heard.at,
+                highest_level: heard.highest_level,
+                reading: time.readings.get(&node).copied(),
+                settings: heard.settings,
+            };
+            (node, heard)
+        });
+        let status = format::Statuses {
+            own_settings: status.own_settings,
+            knows_time: time.is_known,
+            knew_time: time.was_known,
+            report_settings_at: status.report_settings_at,
+            leads: status.leads,
+            period: status.period,
+            next_round: status.next_round,
+            heard: heard.collect(),
+            has_news: status.has_news,
+            proposed: status.proposed,
+            held: status.held,
+            raising: status.raising,
+            digests: comparison.result_digests,
+            calendars_disagree: time.calendars_disagree,
+        };
+        let stored = format::Replica {
+            raft: shared.raft.clone(),
+            key_stats,
+            applied: shared.applied,
+            digest: shared.digest,
+            founded: shared.founded.clone(),
+            foundings: shared.foundings,
+            calendar: time.calendar,
+            status,
+            comparison: comparison.results,
+            has_more_to_apply: shared.has_more_to_apply,
+            applied_bytes: snapshots.applied_bytes,
+            log_clock: time.log_clock,
+            called_at: shared.called_at,
+            log_queue: shared.log_queue.clone(),
+            snapshot_queue: snapshots.queue,
+            pacing: snapshots.pacing,
+            quarantine: self.quarantine.clone(),
+            unnamed: snapshots.unnamed,
+            proposals: self.proposals.clone(),
+            reads: self.reads.clone(),
+            time_advance: time.advance,
+            read_digest,
+            model_client,
+            snapshot_at: snapshots.taken_at,
+            snapshot_refusals: snapshots.refusals,
+            observations,
+        };
+        let added = format::LevelThree {
+            contents: comparison.contents,
+            content_digests: comparison.content_digests,
+            follower_time: time.follower,
+            commit_waits_since: shared.log_queue.commit_waits_since,
+            applied_work: snapshots.applied_work,
+            shadows,
+        };
+        (stored, added)
+    }
+
+    pub(crate) fn from_checkpoint(
+        config: Arc<Config>,
+        member: Member,
+        release: Release,
+        mut bytes: &[u8],
+    ) -> Option<Replica> {
+        let mut stored: format::Replica = take(&mut bytes)?;
+        let mut added = format::LevelThree::default();
+        if let Some(rest) = bytes.strip_prefix(LEVEL_THREE) {
+            bytes = rest;
+            added = take(&mut bytes)?;
+        }
+        stored.log_queue.commit_waits_since = added.commit_waits_since;
+        let status = stored.status;
+        let readings = status
+            .heard
+            .iter()
+            .filter_map(|(node, heard)| Some((*node, heard.reading?)));
+        let time = time::Stored {
+            log_clock: stored.log_clock,
+            calendar: stored.calendar,
+            readings: readings.collect(),
+            calendars_disagree: status.calendars_disagree,
+            is_known: status.knows_time,
+            was_known: status.knew_time,
+            follower: added.follower_time,
+            advance: stored.time_advance,
+        };
+        let heard = status.heard.into_iter().map(|(node, heard)| {
+            let heard = Heard {
+                at: heard.at,
+                highest_level: heard.highest_level,
+                settings: heard.settings,
+            };
+            (node, heard)
+        });
+        let mut replica = Replica {
+            shared: Shared {
+                config: Arc::clone(&config),
+                overrides: Arc::default(),
+                member,
+                release,
+                raft: stored.raft,
+                output: Output::default(),
+                log_queue: stored.log_queue,
+                cache: Cache::restore(config.cache.clone(), bytes).ok()?,
+                applied: stored.applied,
+                digest: stored.digest,
+                has_more_to_apply: stored.has_more_to_apply,
+                founded: stored.founded,
+                foundings: stored.foundings,
+                called_at: stored.called_at,
+                failed: None,
+                superseded: None,
+                shutdown: None,
+            },
+            time: Time::restored(time, status.leads.is_some()),
+            snapshots: Snapshots::restored(snapshots::Stored {
+                taken_at: stored.snapshot_at,
+                applied_bytes: stored.applied_bytes,
+                applied_work: added.applied_work,
+                queue: stored.snapshot_queue,
+                unnamed: stored.unnamed,
+                pacing: stored.pacing,
+                refusals: stored.snapshot_refusals,
+            }),
+            comparison: Comparison::restored(comparison::Stored {
+                results: stored.comparison,
+                contents: added.contents,
+                result_digests: status.digests,
+                content_digests: added.content_digests,
+            }),
+            eviction: Eviction::restored((stored.read_digest, stored.model_client, added.shadows)),
+            monitoring: Monitoring::restored((stored.observations, stored.key_stats)),
+            status: Statuses {
+                own_settings: status.own_settings,
+                report_settings_at: status.report_settings_at,
+                leads: status.leads,
+                period: status.period,
+                next_round: status.next_round,
+                heard: heard.collect(),
+                has_news: status.has_news,
+                proposed: status.proposed,
+                held: status.held,
+                raising: status.raising,
+            },
+            proposals: stored.proposals,
+            reads: stored.reads,
+            notices: Notices::default(),
+            scripts: None,
+            quarantine: stored.quarantine,
+        };
+        replica.configure(config, Mutants::default());
+        Some(replica)
     }
 }

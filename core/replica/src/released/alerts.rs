@@ -1,6 +1,6 @@
 //! The alerts of release 0.2.0, and the list of release 0.3.0 that includes them.
 
-use crate::alert::NEARLY_FULL_PERCENT;
+use crate::monitoring::NEARLY_FULL_PERCENT;
 use crate::{
     Bootstrap, CacheBound, DiskUsage, HostFacts, PeerReport, QuorumCount, Replica, Severity,
     internal as open,

@@ -99,7 +99,7 @@ impl Replica {
                 .push(RequestOrigin::of(&request).response(refused));
         }
         if self.level() == Level::ONE {
-            self.status.forget_time();
+            self.forget_time();
         }
     }
 
@@ -134,11 +134,14 @@ impl Replica {
     /// The entries for it. Keys keep the lifetimes that they have left, and what each server was started with changes
     /// nothing.
     fn leave_level_one(&mut self, now: Instant, level: Level) -> Vec<Bytes> {
-        let calendar = self.majority_calendar(now).or(self.own_calendar(now));
+        let calendar = self
+            .time
+            .majority_calendar(&self.shared, now)
+            .or(self.own_calendar(now));
         let epoch = calendar
             .unwrap_or_default()
             .0
-            .saturating_sub(self.exact_log_time(now).0);
+            .saturating_sub(self.time.exact_log_time(&self.shared, now).0);
         let founding =
             self.shared
                 .draw_founding(level, CalendarTime(epoch), self.shared.cache.config());

@@ -1,0 +1,98 @@
+//! The digests that a leader has collected for one index, and its verdicts on them.
+
+use crate::applied_digest::AppliedDigest;
+use flotilla_raft::quorum::Voters;
+use flotilla_types::{Index, NodeId, SmallMap};
+use serde::{Deserialize, Serialize};
+
+/// For how many rounds servers that differ wait for those that could decide.
+const UNDECIDED_ROUNDS: u32 = 10;
+
+/// What the leader has collected.
+// Checkpoints store its fields by position.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Digests {
+    pub(super) index: Index,
+    pub(super) of: SmallMap<NodeId, AppliedDigest>,
+    /// Rounds in a row in which servers differed, and no majority agreed.
+    undecided: u32,
+    /// Those that were told in this round.
+    pub(super) told: Vec<NodeId>,
+}
+
+/// What the leader tells a server about its digest.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum Verdict {
+    OtherEntries,
+    OtherResults,
+    NoMajority,
+    /// It agrees with the majority, and the leader does not. The next leader needs a snapshot.
+    LeaderDiffers,
+}
+
+impl Digests {
+    /// Begins with the leader's own digest: a repair copies the leader's data, so without it there is no verdict.
+    /// These digests wait for missing ones without a limit.
+    pub(super) fn beginning_with(leader: NodeId, own: Option<(Index, AppliedDigest)>) -> Digests {
+        let mut digests = Digests::default();
+        if let Some((index, digest)) = own {
+            digests.index = index;
+            digests.of.insert(leader, digest);
+        }
+        digests
+    }
+
+    pub(super) fn begin_round(&mut self, index: Index, voters: Voters<'_>) {
+        if self.majority(voters).is_some() {
+            self.undecided = 0;
+        } else if self.differ() {
+            self.undecided += 1;
+        }
+        self.index = index;
+        self.of.clear();
+        self.told.clear();
+    }
+
+    pub(super) fn add(&mut self, node: NodeId, (index, digest): (Index, AppliedDigest)) {
+        if index == self.index {
+            self.of.insert(node, digest);
+        }
+    }
+
+    /// The servers that have a digest, if they are a majority and none differs.
+    pub(super) fn agreeing(&self, voters: Voters<'_>) -> Option<Vec<NodeId>> {
+        let agree = !self.differ() && self.majority(voters).is_some();
+        agree.then(|| self.of.keys().copied().collect())
+    }
+
+    fn differ(&self) -> bool {
+        let first = self.of.values().next();
+        self.of.values().any(|digest| Some(digest) != first)
+    }
+
+    fn majority(&self, voters: Voters<'_>) -> Option<AppliedDigest> {
+        let mut all = self.of.values().copied();
+        all.find(|digest| voters.is_quorum(|node| self.of.get(&node) == Some(digest)))
+    }
+
+    /// The servers that differ and were not told yet.
+    pub(super) fn verdicts(&self, voters: Voters<'_>) -> Vec<(NodeId, Verdict)> {
+        if !self.differ() {
+            return Vec::new();
+        }
+        let majority = self.majority(voters);
+        let may_win =
+            |digest| voters.is_quorum(|node| self.of.get(&node).is_none_or(|it| it == digest));
+        let is_open = self.undecided < UNDECIDED_ROUNDS && self.of.values().any(may_win);
+        let verdict = |digest: &AppliedDigest| match majority {
+            Some(right) if right == *digest => None,
+            Some(right) if right.entries == digest.entries => Some(Verdict::OtherResults),
+            Some(_) => Some(Verdict::OtherEntries),
+            None => (!is_open).then_some(Verdict::NoMajority),
+        };
+        let untold = self.of.iter().filter(|(node, _)| !self.told.contains(node));
+        untold
+            .filter_map(|(node, digest)| Some((*node, verdict(digest)?)))
+            .collect()
+    }
+}

@@ -1,0 +1,237 @@
+//! From level 2 on, servers compare the digests of what they have applied up to the same index.
+//!
+//! The leader names the index, collects the digests, and tells each server that differs. Only a server
+//! with the right entries and other results than a majority can be repaired: it sets its data aside and
+//! takes that majority's snapshot. In all other cases a person must decide, so the server stops.
+//!
+//! It doesn't know how digests and verdicts travel (`status/`), and neither proposes an entry nor takes a snapshot
+//! itself. Start with [`Comparison::judge`]. `digests.rs` finds the verdicts. `contents.rs` adds digests of what the
+//! caches contain, which are judged in the same way.
+
+mod contents;
+mod digests;
+
+pub(crate) use contents::{ContentReport, Contents};
+pub(crate) use digests::{Digests, Verdict};
+
+use crate::applied_digest::AppliedDigest;
+use crate::error::StopError;
+use crate::event::Event;
+use crate::io::Effects;
+use crate::shared::Shared;
+use flotilla_cache::Cache;
+use flotilla_types::{Incarnation, Index, Instant, NodeId};
+use serde::{Deserialize, Serialize};
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Comparison {
+    results: Results,
+    contents: Contents,
+    /// Only for a leader, like the next.
+    result_digests: Digests,
+    content_digests: Digests,
+}
+
+/// [`Comparison`] for a checkpoint, which has these fields in several places.
+pub(crate) struct Stored {
+    pub(crate) results: Results,
+    pub(crate) contents: Contents,
+    pub(crate) result_digests: Digests,
+    pub(crate) content_digests: Digests,
+}
+
+/// What one server knows of the comparisons of results.
+// Checkpoints store its fields by position.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Results {
+    /// The index at which the leader wants this server's digest.
+    wanted: Option<Index>,
+    /// The newest such digest.
+    own: Option<(Index, AppliedDigest)>,
+    /// Whether the leader has not heard of it yet.
+    is_new: bool,
+    /// Another server needs a snapshot that covers this, and must not get the entries instead.
+    snapshot_wanted: Option<Index>,
+    /// The note is on its way to the disk.
+    has_diverged: bool,
+}
+
+/// What digests are about.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Subject {
+    Results,
+    Contents,
+}
+
+/// A verdict, with the digest that it is about.
+pub(crate) type Judgement = (Index, AppliedDigest, Verdict);
+
+impl Comparison {
+    /// The cache is empty, or came from a snapshot.
+    pub(crate) fn new(cache: &Cache) -> Comparison {
+        Comparison {
+            contents: Contents::restored(cache),
+            ..Comparison::default()
+        }
+    }
+
+    /// The leader wants this server's digest at `index`.
+    pub(crate) fn want(&mut self, shared: &Shared, index: Index) {
+        self.results.wanted = Some(index);
+        self.note_applied(shared);
+    }
+
+    /// Follows each entry.
+    pub(crate) fn note_applied(&mut self, shared: &Shared) {
+        let (index, results) = (shared.applied.index, &mut self.results);
+        if results.wanted.take_if(|wanted| *wanted <= index) == Some(index) {
+            (results.own, results.is_new) = (Some((index, shared.digest)), true);
+        }
+    }
+
+    /// This server's digest, if the leader has not heard of it yet.
+    pub(crate) fn take_new(&mut self) -> Option<(Index, AppliedDigest)> {
+        let results = &mut self.results;
+        results.own.filter(|_| std::mem::take(&mut results.is_new))
+    }
+
+    /// The leader begins to collect digests at its commit index.
+    pub(crate) fn begin_round(&mut self, shared: &Shared) {
+        let (commit, voters) = (shared.raft.commit(), shared.raft.membership().quorum());
+        self.result_digests.begin_round(commit, voters);
+        self.content_digests = Digests::beginning_with(shared.member.node, self.contents.own);
+        self.want(shared, commit);
+    }
+
+    /// The index at which the leader collects digests.
+    pub(crate) fn round_index(&self) -> Index {
+        self.result_digests.index
+    }
+
+    pub(crate) fn hear_results(&mut self, from: NodeId, digest: (Index, AppliedDigest)) {
+        self.result_digests.add(from, digest);
+    }
+
+    /// This server has begun or ceased to lead.
+    pub(crate) fn forget_collected(&mut self) {
+        (self.result_digests, self.content_digests) = Default::default();
+    }
+
+    fn digests_of(&mut self, subject: Subject) -> &mut Digests {
+        match subject {
+            Subject::Results => &mut self.result_digests,
+            Subject::Contents => &mut self.content_digests,
+        }
+    }
+
+    /// Returns what the leader must tell other servers. It follows a verdict on itself at once.
+    pub(crate) fn judge(
+        &mut self,
+        shared: &mut Shared,
+        subject: Subject,
+        out: &mut Effects,
+    ) -> Vec<(NodeId, Judgement)> {
+        let (id, digests) = (shared.member.node, &*self.digests_of(subject));
+        let mut verdicts = digests.verdicts(shared.raft.membership().quorum());
+        let own = verdicts.extract_if(.., |(node, _)| *node == id).next();
+        let index = digests.index;
+        let is_repair = |(_, verdict): &(NodeId, Verdict)| *verdict == Verdict::OtherResults;
+        if own.is_some() {
+            let others = digests.of.keys().filter(|node| **node != id);
+            let right = others.filter(|node| verdicts.iter().all(|(odd, _)| odd != *node));
+            let right: Vec<_> = right.map(|node| (*node, Verdict::LeaderDiffers)).collect();
+            verdicts.extend(right);
+        } else if verdicts.iter().any(is_repair) && shared.raft.log().base().index < index {
+            // The same entries might lead it to the same results again.
+            self.results.snapshot_wanted = Some(index);
+            verdicts.retain(|verdict| !is_repair(verdict));
+        }
+        let mut to_tell = Vec::new();
+        for (node, verdict) in verdicts {
+            if verdict != Verdict::LeaderDiffers {
+                let server = node;
+                out.events.push(match subject {
+                    Subject::Results => Event::ServerDiffers { server, index },
+                    Subject::Contents => Event::ContentsDiffer { server, index },
+                });
+            }
+            let digests = self.digests_of(subject);
+            digests.told.push(node);
+            let digest = digests.of[&node];
+            to_tell.push((node, (index, digest, verdict)));
+        }
+        if let Some((_, verdict)) = own {
+            let digest = self.digests_of(subject).of[&id];
+            self.on_verdict(shared, (index, digest, verdict), out);
+        }
+        to_tell
+    }
+
+    /// Ignores a verdict on anything but the newest digests of this run.
+    pub(crate) fn on_verdict(
+        &mut self,
+        shared: &mut Shared,
+        (index, digest, verdict): Judgement,
+        out: &mut Effects,
+    ) {
+        let own = [self.results.own, self.contents.own];
+        if !own.contains(&Some((index, digest))) || shared.member.mutants.any() {
+            return;
+        }
+        match verdict {
+            Verdict::OtherEntries => shared.stop(StopError::OtherEntries { index }, out),
+            Verdict::NoMajority => shared.stop(StopError::NoMajorityAgrees { index }, out),
+            Verdict::LeaderDiffers => self.results.snapshot_wanted = Some(index),
+            Verdict::OtherResults => {
+                out.events.push(Event::Diverged { index });
+                self.results.has_diverged = true;
+                let note = flotilla_storage::note_divergence(shared.raft.incarnation());
+                shared.log_queue.add_ops(note);
+            }
+        }
+    }
+
+    /// Returns whether a server that differs needs a new snapshot. Once there is one, drops the entries that it covers.
+    pub(crate) fn prepare_repair(&mut self, shared: &mut Shared, now: Instant) -> bool {
+        let Some(index) = self.results.snapshot_wanted else {
+            return false;
+        };
+        let newest = shared.raft.snapshot();
+        let is_covered = newest.is_some_and(|held| held.covers.index >= index);
+        if is_covered {
+            self.results.snapshot_wanted = None;
+            shared.raft.drop_covered_entries(now, &mut shared.output);
+        }
+        !is_covered
+    }
+
+    /// Once the note is durable, the host starts the server again, and recovery follows the note.
+    pub(crate) fn end_if_diverged(&self, shared: &mut Shared) {
+        if self.results.has_diverged && shared.log_queue.pending() == 0 {
+            shared.superseded = Some(Incarnation(shared.raft.incarnation().0.saturating_add(1)));
+        }
+    }
+
+    /// If so, the server only waits for its note to be durable.
+    pub(crate) fn has_diverged(&self) -> bool {
+        self.results.has_diverged
+    }
+
+    pub(crate) fn stored(&self) -> Stored {
+        Stored {
+            results: self.results.clone(),
+            contents: self.contents.clone(),
+            result_digests: self.result_digests.clone(),
+            content_digests: self.content_digests.clone(),
+        }
+    }
+
+    pub(crate) fn restored(stored: Stored) -> Comparison {
+        Comparison {
+            results: stored.results,
+            contents: stored.contents,
+            result_digests: stored.result_digests,
+            content_digests: stored.content_digests,
+        }
+    }
+}

@@ -1,0 +1,423 @@
+//! The leader asks a model service which keys to evict, before it needs the room.
+//!
+//! With the learned policy and a nearly full cache, the leader sends some candidates with their
+//! features. It proposes to evict those with the highest scores, so all servers evict the same keys
+//! through the log. Nothing waits for an answer: a write that needs room earlier evicts by the
+//! policy's own rule.
+//!
+//! The leader does not trust the service. It ignores an answer that is late, incomplete or wrong,
+//! and stops asking for a while after several such answers in a row (a circuit breaker).
+
+use super::Eviction;
+use crate::event::Event;
+use crate::io::{Effects, ModelError, ModelRequest, ModelResponse, Scored};
+use crate::shared::Shared;
+use bytes::Bytes;
+use flotilla_cache::eviction::{Feedback, Sample};
+use flotilla_cache::{Candidate, EntryId, PolicyKind, Victim, key_hash};
+use flotilla_raft::Role;
+use flotilla_types::{Duration, Index, Instant, List, Position, SmallMap, Term, settings};
+use serde::{Deserialize, Serialize};
+
+settings! {
+    /// How the leader asks the model service which keys to evict.
+    pub struct ModelConfig {
+        /// How many keys the leader asks about at once.
+        candidates: u32 = 64, in 1..=4_096, "keys";
+        /// How often clients must have used the cache before the leader asks the model. Before
+        /// that, the model has learned too little, and the policy's own rule is better.
+        warm_up: u64 = 4_000, in 0..=1_000_000_000, "uses";
+        /// The share of the capacity that the leader tries to keep free, so that writes find room
+        /// without the policy's own rule.
+        reserve_ppm: u32 = 20_000, in 0..=500_000, "ppm";
+        /// How long the leader waits for an answer.
+        deadline: Duration = Duration::millis(50),
+            in Duration::millis(1)..=Duration::secs(60);
+        /// The leader stops asking for a while after this many unusable answers in a row.
+        failures: u32 = 3, in 1..=1_000, "answers";
+        /// How long the leader stops asking. Then it asks once, and continues if the answer is
+        /// usable.
+        pause: Duration = Duration::secs(2),
+            in Duration::millis(1)..=Duration::secs(3_600);
+    }
+}
+
+/// Older samples are dropped.
+const SAMPLES_KEPT: usize = 4_096;
+const SAMPLES_PER_REQUEST: usize = 512;
+
+/// Why the leader ignores an answer of the model service.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
+pub enum AnswerFlaw {
+    /// It did not arrive in time.
+    Late {
+        waited: Duration,
+    },
+
+    Unreachable,
+    /// It has no score for some candidates.
+    Missing {
+        scored: u64,
+        asked: u64,
+    },
+    /// A score is NaN.
+    NotANumber {
+        entry: EntryId,
+    },
+    /// A score is not between 0 and 1.
+    OutOfRange {
+        entry: EntryId,
+    },
+    /// It scores a candidate twice.
+    Repeated {
+        entry: EntryId,
+    },
+    /// It scores a key that was not in the question.
+    Unknown {
+        entry: EntryId,
+    },
+}
+
+/// What a leader knows of the model service.
+// Checkpoints store its fields by position.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct ModelClient {
+    /// Distinguishes this run's questions from those of other runs and servers.
+    run: u64,
+    requests: u64,
+    question: Option<Question>,
+    /// Proposed evictions that are not applied yet.
+    eviction_in_flight: Option<(Term, Index)>,
+    /// Unusable answers in a row.
+    failures: u32,
+    /// While the circuit breaker is open.
+    paused_until: Option<Instant>,
+    feedback: Feedback,
+    /// Training data for the next question.
+    samples: List<Sample>,
+}
+
+/// A question that waits for its answer.
+// Checkpoints store its fields by position.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Question {
+    id: u64,
+    at: Instant,
+    until: Instant,
+    /// The number of cache uses when it was sent. The score of a key that was used later is
+    /// outdated.
+    uses: u64,
+    candidates: SmallMap<EntryId, Candidate>,
+}
+
+/// For those who watch the server.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+pub struct ModelState {
+    /// Questions in this run.
+    pub requests: u64,
+    /// Whether the leader waits for an answer.
+    pub waiting: bool,
+    /// Unusable answers in a row.
+    pub failures: u32,
+    /// While the circuit breaker is open.
+    pub paused_until: Option<Instant>,
+}
+
+impl ModelClient {
+    pub(super) fn new(run: u64) -> ModelClient {
+        ModelClient {
+            run,
+            requests: 0,
+            question: None,
+            eviction_in_flight: None,
+            failures: 0,
+            paused_until: None,
+            feedback: Feedback::default(),
+            samples: List::new(),
+        }
+    }
+
+    fn state(&self) -> ModelState {
+        ModelState {
+            requests: self.requests,
+            waiting: self.question.is_some(),
+            failures: self.failures,
+            paused_until: self.paused_until,
+        }
+    }
+
+    /// Another server leads, and this one no longer sees all requests.
+    fn forget(&mut self) {
+        *self = ModelClient {
+            requests: self.requests,
+            failures: self.failures,
+            paused_until: self.paused_until,
+            ..ModelClient::new(self.run)
+        };
+    }
+
+    fn learn(&mut self, samples: Vec<Sample>) {
+        self.samples.extend(samples);
+        while self.samples.len() > SAMPLES_KEPT {
+            self.samples.pop_front();
+        }
+    }
+}
+
+impl Eviction {
+    /// See [`Replica::model_state`](crate::Replica::model_state).
+    pub(crate) fn model_state(&self) -> ModelState {
+        self.model_client.state()
+    }
+
+    /// When the answer is late.
+    pub(crate) fn deadline(&self) -> Option<Instant> {
+        let question = self.model_client.question.as_ref();
+        question.map(|question| question.until)
+    }
+
+    /// The leader has proposed what [`Eviction::on_model`] returned.
+    pub(crate) fn proposed(&mut self, at: Position) {
+        self.model_client.eviction_in_flight = Some((at.term, at.index));
+    }
+
+    pub(crate) fn applied(&mut self, index: Index) {
+        let in_flight = &mut self.model_client.eviction_in_flight;
+        in_flight.take_if(|(_, proposed)| *proposed <= index);
+    }
+
+    /// Gives up a late answer. Asks if the cache is nearly full.
+    pub(crate) fn ask_model_if_due(&mut self, shared: &Shared, now: Instant, out: &mut Effects) {
+        let leads = matches!(shared.raft.role(), Role::Leader(_));
+        if !leads {
+            return self.model_client.forget();
+        }
+        if let Some(question) = self
+            .model_client
+            .question
+            .take_if(|question| question.until <= now)
+        {
+            let waited = now.since(question.at);
+            self.on_unusable_answer(shared, now, question.id, AnswerFlaw::Late { waited }, out);
+        }
+        if learns(shared)
+            && self.model_client.question.is_none()
+            && self.model_client.eviction_in_flight.is_none()
+            && self
+                .model_client
+                .paused_until
+                .is_none_or(|until| until <= now)
+            && shared.cache.uses() >= shared.config.model.warm_up
+            && bytes_to_free(shared) > 0
+        {
+            self.ask_model(shared, now, out);
+        }
+    }
+
+    /// Requests show the leader whether earlier candidates were used again. `keys` is called only if it needs them.
+    pub(crate) fn record_requested_keys<Keys: AsRef<[Bytes]>>(
+        &mut self,
+        shared: &Shared,
+        keys: impl FnOnce() -> Keys,
+    ) {
+        if shared.leads_in().is_none() || !learns(shared) {
+            return;
+        }
+        let uses = shared.cache.uses();
+        for key in keys().as_ref() {
+            let known = self
+                .model_client
+                .feedback
+                .end_requested(key_hash(key), uses);
+            self.model_client.learn(known);
+        }
+        let overdue = self.model_client.feedback.end_overdue(uses);
+        self.model_client.learn(overdue);
+        let live = shared.cache.len() as u64;
+        let Some(entry) = shared.cache.random_entry() else {
+            return;
+        };
+        let known = shared
+            .cache
+            .key_of(entry)
+            .map(key_hash)
+            .zip(shared.cache.features(entry));
+        if let Some((hash, features)) = known {
+            self.model_client
+                .feedback
+                .observe(hash, features, uses, live);
+        }
+    }
+
+    fn ask_model(&mut self, shared: &Shared, now: Instant, out: &mut Effects) {
+        let candidates = shared
+            .cache
+            .candidates(shared.config.model.candidates as usize);
+        if candidates.is_empty() {
+            return;
+        }
+        self.model_client.requests += 1;
+        let id = self.model_client.requests;
+        out.events.push(Event::ModelAsked {
+            request: id,
+            candidates: candidates.len() as u64,
+            bytes: bytes_to_free(shared),
+        });
+        let oldest = std::iter::from_fn(|| self.model_client.samples.pop_front());
+        let samples = oldest.take(SAMPLES_PER_REQUEST).collect();
+        out.questions.push(ModelRequest {
+            run: self.model_client.run,
+            id,
+            samples,
+            candidates: candidates.clone(),
+        });
+        let named = candidates
+            .into_iter()
+            .map(|candidate| (candidate.entry, candidate));
+        self.model_client.question = Some(Question {
+            id,
+            at: now,
+            until: now + shared.config.model.deadline,
+            uses: shared.cache.uses(),
+            candidates: named.collect(),
+        });
+    }
+
+    /// Returns the keys that the leader should evict.
+    pub(crate) fn on_model(
+        &mut self,
+        shared: &Shared,
+        now: Instant,
+        response: ModelResponse,
+        out: &mut Effects,
+    ) -> Vec<Victim> {
+        let ModelResponse { run, id, scores } = response;
+        let ours = run == self.model_client.run;
+        // The late answer was reported before.
+        let Some(question) = self
+            .model_client
+            .question
+            .take_if(|question| ours && question.id == id)
+        else {
+            return Vec::new();
+        };
+        let ranked = match &scores {
+            Ok(scores) => rank_candidates(&question.candidates, scores),
+            Err(ModelError::Unreachable) => Err(AnswerFlaw::Unreachable),
+        };
+        match ranked {
+            Ok(worst_first) => self.choose_worst(shared, now, &question, &worst_first, out),
+            Err(flaw) => {
+                self.on_unusable_answer(shared, now, id, flaw, out);
+                Vec::new()
+            }
+        }
+    }
+
+    fn choose_worst(
+        &mut self,
+        shared: &Shared,
+        now: Instant,
+        question: &Question,
+        worst_first: &[EntryId],
+        out: &mut Effects,
+    ) -> Vec<Victim> {
+        if self.model_client.paused_until.take().is_some() {
+            out.events.push(Event::ModelUsableAgain);
+        }
+        self.model_client.failures = 0;
+        let (wanted, mut bytes) = (bytes_to_free(shared), 0);
+        let mut chosen = Vec::new();
+        for entry in worst_first.iter().take(max_evictions(worst_first.len())) {
+            if bytes >= wanted {
+                break;
+            }
+            if !shared.cache.is_unused_since(*entry, question.uses) {
+                continue;
+            }
+            let Candidate { version, size, .. } = question.candidates[entry];
+            bytes += size;
+            let entry = *entry;
+            chosen.push(Victim { entry, version });
+        }
+        out.events.push(Event::ModelAnswered {
+            request: question.id,
+            after: now.since(question.at),
+            chosen: chosen.len() as u64,
+            bytes,
+        });
+        chosen
+    }
+
+    fn on_unusable_answer(
+        &mut self,
+        shared: &Shared,
+        now: Instant,
+        request: u64,
+        flaw: AnswerFlaw,
+        out: &mut Effects,
+    ) {
+        out.events
+            .push(Event::ModelAnswerUnusable { request, flaw });
+        let ModelConfig {
+            failures, pause, ..
+        } = shared.config.model;
+        let tried_again = self.model_client.paused_until.is_some();
+        self.model_client.failures += 1;
+        if tried_again || self.model_client.failures >= failures {
+            self.model_client.paused_until = Some(now + pause);
+            let failures = self.model_client.failures;
+            out.events.push(Event::ModelPaused { failures, pause });
+        }
+    }
+}
+
+/// Whether the model service needs to know which keys are used.
+fn learns(shared: &Shared) -> bool {
+    shared.cache.policy() == PolicyKind::Learned && shared.cache.parameters().is_none()
+}
+
+/// How many bytes are missing from the reserve.
+fn bytes_to_free(shared: &Shared) -> u64 {
+    shared.cache.bytes_to_free(shared.config.model.reserve_ppm)
+}
+
+/// Only the best eighth of a sample are good keys to evict. The policy's own rule evicts the rest.
+fn max_evictions(candidates: usize) -> usize {
+    candidates.div_ceil(8)
+}
+
+/// Returns the candidates, worst first, if the whole answer is valid.
+fn rank_candidates(
+    candidates: &SmallMap<EntryId, Candidate>,
+    scores: &[Scored],
+) -> Result<Vec<EntryId>, AnswerFlaw> {
+    let mut ranked: SmallMap<EntryId, u64> = SmallMap::new();
+    for Scored { entry, score } in scores {
+        let entry = *entry;
+        if !candidates.contains_key(&entry) {
+            return Err(AnswerFlaw::Unknown { entry });
+        }
+        if score.0.is_nan() {
+            return Err(AnswerFlaw::NotANumber { entry });
+        }
+        if !(0.0..=1.0).contains(&score.0) {
+            return Err(AnswerFlaw::OutOfRange { entry });
+        }
+        // From here on it is an integer. It decides only what this leader proposes.
+        let millionths = (score.0 * 1_000_000.0) as u64;
+        if ranked.insert(entry, millionths).is_some() {
+            return Err(AnswerFlaw::Repeated { entry });
+        }
+    }
+    if ranked.len() < candidates.len() {
+        let (scored, asked) = (ranked.len() as u64, candidates.len() as u64);
+        return Err(AnswerFlaw::Missing { scored, asked });
+    }
+    let mut order: Vec<(EntryId, u64)> = ranked.into_iter().collect();
+    order.sort_by_key(|(entry, score)| (core::cmp::Reverse(*score), *entry));
+    Ok(order.into_iter().map(|(entry, _)| entry).collect())
+}
+
+#[cfg(test)]
+mod tests;

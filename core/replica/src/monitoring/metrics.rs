@@ -1,0 +1,202 @@
+//! The state of one server in numbers.
+
+use super::Monitoring;
+use crate::shared::Shared;
+use flotilla_raft::{ClockRate, Progress, ProgressState, Role, Standing};
+use flotilla_types::{Duration, Index, Instant, NodeId, Term};
+use serde::Serialize;
+
+/// A server at one moment of its own clock. Counts start again with each run. `metric.rs` explains
+/// each number.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Metrics {
+    pub term: Term,
+    pub role: RoleKind,
+    /// According to its own log.
+    pub standing: Standing,
+    /// According to what it has heard recently.
+    pub leader: Option<NodeId>,
+    pub leaderless_for: Option<Duration>,
+    pub elections_started: u64,
+    pub elections_won: u64,
+    /// One per term and leader, including this server.
+    pub leaders_seen: u64,
+    /// `None` if it has no lease.
+    pub lease_left: Option<Duration>,
+
+    /// The last entry of its log.
+    pub last: Index,
+    /// The last durable entry.
+    pub durable: Index,
+    pub commit: Index,
+    pub applied: Index,
+    /// Committed entries that are not applied.
+    pub apply_lag: u64,
+    /// Without those that a snapshot has replaced.
+    pub log_entries: u64,
+    /// Their payload.
+    pub log_bytes: u64,
+    /// Only while it leads.
+    pub uncommitted_bytes: Option<u64>,
+    /// Only while it leads.
+    pub followers: Vec<FollowerMetrics>,
+    /// A snapshot that it receives.
+    pub receiving: Option<Sent>,
+
+    pub cache_keys: u64,
+    /// All keys and values.
+    pub cache_bytes: u64,
+    pub sessions: u64,
+
+    pub wal_bytes: u64,
+    pub wal_segments: u64,
+    /// Writes that are not durable. All waiting records count as one.
+    pub log_writes: u64,
+    /// Records that wait for the write in progress.
+    pub log_records: u64,
+    /// Files that are not durable.
+    pub snapshot_writes: u64,
+    /// Commands that wait to be committed and applied.
+    pub proposals: u64,
+    /// Reads that wait to be confirmed and answered.
+    pub reads: u64,
+}
+
+/// [`Role`] without its data.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "typescript", derive(tsify::Tsify))]
+#[serde(rename_all = "camelCase")]
+pub enum RoleKind {
+    Follower,
+    PreCandidate,
+    Candidate,
+    Leader,
+}
+
+/// A follower according to its leader.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct FollowerMetrics {
+    pub node: NodeId,
+    /// The last entry that it has stored. `None` until the leader has heard from it.
+    pub matched: Option<Index>,
+    /// Entries of the leader's log after `matched`.
+    pub lag: Option<u64>,
+    /// Time since the leader last heard from it, or since the leader began to lead.
+    pub silence: Duration,
+    pub inflight_appends: u64,
+    /// The payload of appends in flight, or of a snapshot.
+    pub inflight_bytes: u64,
+    /// Relative to the leader's clock. `None` until it is measured.
+    pub clock_rate: Option<ClockRate>,
+    /// A snapshot that the leader sends to it.
+    pub sending: Option<Sent>,
+}
+
+/// The progress of a snapshot transfer, in bytes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Sent {
+    /// What the receiver has confirmed.
+    pub bytes: u64,
+    pub total: u64,
+}
+
+/// The numbers of [`Metrics`] that other parts count.
+#[derive(Clone, Copy)]
+pub(crate) struct Waiting {
+    pub(crate) snapshot_writes: u64,
+    pub(crate) proposals: u64,
+    pub(crate) reads: u64,
+}
+
+impl Monitoring {
+    /// See [`Replica::metrics`](crate::Replica::metrics).
+    pub(crate) fn metrics(&self, shared: &Shared, now: Instant, waiting: Waiting) -> Metrics {
+        let (raft, observations) = (&shared.raft, &self.observations);
+        let (last, commit, applied) =
+            (raft.log().last().index, raft.commit(), shared.applied.index);
+        let lease = raft.lease_until().filter(|until| *until > now);
+        let (followers, uncommitted_bytes) = match raft.role() {
+            Role::Leader(leader) => {
+                let all = leader.progress.iter();
+                let followers = all.map(|progress| follower(progress, last, now)).collect();
+                (followers, Some(leader.uncommitted_bytes))
+            }
+            Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(_) => (Vec::new(), None),
+        };
+        Metrics {
+            term: raft.term(),
+            role: RoleKind::of(raft.role()),
+            standing: raft.standing(),
+            leader: raft.recent_leader(),
+            leaderless_for: self
+                .leaderless_since(shared, now)
+                .map(|since| now.since(since)),
+            elections_started: observations.elections_started,
+            elections_won: observations.elections_won,
+            leaders_seen: observations.leaders_seen,
+            lease_left: lease.map(|until| until.since(now)),
+            last,
+            durable: raft.durable_last(),
+            commit,
+            applied,
+            apply_lag: commit.since(applied),
+            log_entries: raft.log().len(),
+            log_bytes: raft.log().bytes(),
+            uncommitted_bytes,
+            followers,
+            receiving: raft.incoming().map(|incoming| Sent {
+                bytes: incoming.data.len(),
+                total: incoming.total,
+            }),
+            cache_keys: shared.cache.len() as u64,
+            cache_bytes: shared.cache.bytes(),
+            sessions: shared.cache.sessions().count() as u64,
+            wal_bytes: shared
+                .log_queue
+                .wal()
+                .segments()
+                .map(|segment| segment.len)
+                .sum(),
+            wal_segments: shared.log_queue.wal().segments().count() as u64,
+            log_writes: shared.log_queue.pending(),
+            log_records: shared.log_queue.waiting(),
+            snapshot_writes: waiting.snapshot_writes,
+            proposals: waiting.proposals,
+            reads: waiting.reads,
+        }
+    }
+}
+
+impl RoleKind {
+    #[must_use]
+    pub fn of(role: &Role) -> RoleKind {
+        match role {
+            Role::Follower(_) => RoleKind::Follower,
+            Role::PreCandidate(_) => RoleKind::PreCandidate,
+            Role::Candidate(_) => RoleKind::Candidate,
+            Role::Leader(_) => RoleKind::Leader,
+        }
+    }
+}
+
+fn follower(progress: &Progress, last: Index, now: Instant) -> FollowerMetrics {
+    let matched = progress.has_answered().then_some(progress.matched);
+    let (inflight_bytes, sending) = match &progress.state {
+        ProgressState::Probe { .. } => (0, None),
+        ProgressState::Replicate { inflight } => (inflight.bytes(), None),
+        ProgressState::Snapshot(transfer) => {
+            let (bytes, total) = (transfer.acknowledged, transfer.total);
+            (transfer.in_flight(), Some(Sent { bytes, total }))
+        }
+    };
+    FollowerMetrics {
+        node: progress.node,
+        matched,
+        lag: matched.map(|matched| last.since(matched)),
+        silence: now.since(progress.heard_at),
+        inflight_appends: progress.inflight() as u64,
+        inflight_bytes,
+        clock_rate: progress.clock.rate(),
+        sending,
+    }
+}

@@ -1,0 +1,97 @@
+//! What a server reports about itself: metrics and alerts. Nothing here changes what the server does.
+//!
+//! It doesn't know how a host shows them. Start with `observations.rs`, which has what is kept from step to step.
+//! `metrics.rs` and `alerts.rs` derive the present numbers and alerts, and `metric.rs` and `alert.rs` explain each.
+//! A host has a [`Monitor`], which adds what only the host knows.
+
+mod alert;
+mod alerts;
+mod cache_bound;
+mod config;
+pub mod metric;
+mod metrics;
+mod monitor;
+mod observations;
+
+pub(crate) use alert::NEARLY_FULL_PERCENT;
+pub use alert::{Alert, AlertKey, AlertKind, DiskUsage, QuorumCount, Severity};
+pub use cache_bound::CacheBound;
+pub use config::AlertsConfig;
+pub(crate) use metrics::Waiting;
+pub use metrics::{FollowerMetrics, Metrics, RoleKind, Sent};
+pub use monitor::{HostFacts, Monitor};
+pub(crate) use observations::Observations;
+
+use crate::shared::Shared;
+use flotilla_cache::{RemovalReason, Removed};
+use flotilla_raft::internal::Event;
+use flotilla_types::Instant;
+use serde::{Deserialize, Serialize};
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Monitoring {
+    observations: Observations,
+    key_stats: KeyStats,
+}
+
+/// [`Monitoring`] for a checkpoint, which has these fields in two places.
+pub(crate) type Stored = (Observations, KeyStats);
+
+/// What has happened to keys since this server started. It never changes what the server does.
+// Checkpoints store its fields by position.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct KeyStats {
+    /// Of the Redis commands that this server has answered outside the log.
+    pub hits: u64,
+    pub misses: u64,
+    pub expired: u64,
+    pub evicted: u64,
+}
+
+impl Monitoring {
+    pub(crate) fn record_event(&mut self, now: Instant, event: &Event) {
+        self.observations.record_event(now, event);
+    }
+
+    /// At the end of a step.
+    pub(crate) fn observe(&mut self, shared: &Shared, now: Instant) {
+        self.observations.observe(
+            now,
+            &shared.raft,
+            shared.applied.index,
+            &shared.config.alerts,
+        );
+    }
+
+    pub(crate) fn count_reads(&mut self, hits: u64, misses: u64) {
+        self.key_stats.hits += hits;
+        self.key_stats.misses += misses;
+    }
+
+    pub(crate) fn count_removals(&mut self, all: &[Removed]) {
+        for removed in all {
+            match removed.why {
+                RemovalReason::Expired => self.key_stats.expired += 1,
+                RemovalReason::Evicted(_) | RemovalReason::EvictedByModel => {
+                    self.key_stats.evicted += 1
+                }
+            }
+        }
+    }
+
+    pub(crate) fn key_stats(&self) -> KeyStats {
+        self.key_stats
+    }
+
+    pub(crate) fn stored(&self) -> Stored {
+        (self.observations.clone(), self.key_stats)
+    }
+
+    pub(crate) fn restored((observations, key_stats): Stored) -> Monitoring {
+        Monitoring {
+            observations,
+            key_stats,
+        }
+    }
+}

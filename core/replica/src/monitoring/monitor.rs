@@ -1,0 +1,270 @@
+//! Decides which alerts a server has. [`Replica::present_alerts`] sees only the present state of one replica. This adds what
+//! came before, what the other servers report, and what only the host knows. It never changes what a replica does.
+
+use super::alert::{
+    Alert, AlertKind, CERTIFICATE_DAYS, DiskUsage, EVICTION_MINUTES, NEARLY_FULL_PERCENT,
+};
+use super::cache_bound::CacheBound;
+use crate::bootstrap::Bootstrap;
+use crate::peer_report::PeerReport;
+use crate::server::Replica;
+use flotilla_cache::PolicyKind;
+use flotilla_raft::{ClockJump, Progress, Role};
+use flotilla_types::{CalendarTime, Duration, Index, Instant, Level, NodeId};
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+/// What only the host knows.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct HostFacts {
+    pub calendar: CalendarTime,
+    pub disk: Option<DiskUsage>,
+    pub certificate_end: Option<CalendarTime>,
+    pub renewal_failure: Option<String>,
+    /// See [`PeerReport::bootstraps_with`].
+    pub bootstraps_with: Option<u32>,
+    /// See [`Readiness::is_removed`](crate::Readiness::is_removed).
+    pub is_removed: bool,
+}
+
+/// A host has one for each run of its server.
+#[derive(Clone, Debug, Default)]
+pub struct Monitor {
+    /// When the start was complete, or last made progress.
+    started: Instant,
+    /// What the server has applied, up to what its disk calls committed. Applying these belongs to the start.
+    replay: Range<Index>,
+    raised: Vec<Alert>,
+    of_cluster: Vec<Alert>,
+    has_skipped_update: bool,
+    /// Empty unless this server leads.
+    contacts: BTreeMap<NodeId, Contact>,
+    connected: BTreeMap<NodeId, Instant>,
+    /// They stay when a server goes down, because that is when its settings matter.
+    reports: BTreeMap<NodeId, (Instant, PeerReport)>,
+    /// The cache's count at the last update.
+    evicted_queues: u64,
+    /// When the count last grew, and by how much since the alert began.
+    recently_evicted: Option<(Instant, u64)>,
+}
+
+/// After a jump of its clock, Raft treats all followers as if they had just answered.
+#[derive(Clone, Copy, Debug)]
+struct Contact {
+    round: u64,
+    /// [`Progress::heard_at`].
+    assumed: Instant,
+    /// The time of the last answer, moved by the jumps since then.
+    answered: Instant,
+}
+
+impl Monitor {
+    pub const CERTIFICATE_NOTICE: Duration = Duration::secs(CERTIFICATE_DAYS * 86_400);
+    /// How long the alert lasts after the last eviction of a queue.
+    pub const EVICTION_NOTICE: Duration = Duration::secs(EVICTION_MINUTES * 60);
+    /// `now` is after [`Replica::start`], which can take minutes.
+    #[must_use]
+    pub fn new(replica: &Replica, now: Instant) -> Monitor {
+        Monitor {
+            started: now,
+            replay: replica.shared.applied.index..replica.shared.raft.commit(),
+            evicted_queues: replica.shared.cache.evicted_queues(),
+            ..Monitor::default()
+        }
+    }
+
+    /// The host has a new connection to this server, which may have restarted.
+    pub fn on_connected(&mut self, node: NodeId, now: Instant) {
+        self.connected.insert(node, now);
+    }
+
+    pub fn on_report(&mut self, from: NodeId, report: &PeerReport, now: Instant) {
+        self.reports.insert(from, (now, *report));
+    }
+
+    /// As of the last update.
+    #[must_use]
+    pub fn alerts(&self) -> &[Alert] {
+        &self.raised
+    }
+
+    /// The host calls this after each [`PeerReport::PAUSE`].
+    pub fn update(&mut self, replica: &Replica, now: Instant, host: &HostFacts) {
+        // After a pause, all others seem silent until the replica has handled the inputs that wait.
+        let late = replica.shared.raft.deadline().map(|due| now.since(due));
+        self.has_skipped_update =
+            !self.has_skipped_update && late > Some(replica.shared.config.raft.clock_jump_bound);
+        if self.has_skipped_update {
+            return;
+        }
+        let others = self.cluster_alerts(replica, now, host).to_vec();
+        self.raised = match host.is_removed {
+            true => Vec::new(),
+            false => self.replica_alerts(replica, now, host.disk),
+        };
+        self.raised.extend(others);
+    }
+
+    /// The alerts that change slowly: of the other servers, of the host and of the cache. A removed server has only one.
+    pub fn cluster_alerts(
+        &mut self,
+        replica: &Replica,
+        now: Instant,
+        host: &HostFacts,
+    ) -> &[Alert] {
+        if host.is_removed {
+            self.of_cluster = vec![Alert::Removed];
+            return &self.of_cluster;
+        }
+        let mut alerts = Vec::new();
+        self.founding_alerts(replica, now, host, &mut alerts);
+        let alert = |(server, by, is_ahead)| Alert::WallClockDiffers {
+            server,
+            by,
+            is_ahead,
+        };
+        match replica.time.differing_calendars(&replica.shared, now) {
+            Some(differing) => alerts.extend(differing.into_iter().map(alert)),
+            // It is asking for the clocks again.
+            None if replica.shared.leads_in().is_some() => {
+                alerts.extend(self.of_kind(AlertKind::WallClockDiffers).cloned());
+            }
+            None => {}
+        }
+        let end = host.certificate_end;
+        alerts.extend(end.and_then(|end| Monitor::certificate_alert(end, host.calendar)));
+        let failure = host.renewal_failure.clone();
+        alerts.extend(failure.map(|why| Alert::RenewalFailed { why }));
+        self.cache_alerts(replica, now, &mut alerts);
+        self.of_cluster = alerts;
+        &self.of_cluster
+    }
+
+    #[must_use]
+    pub fn certificate_alert(end: CalendarTime, now: CalendarTime) -> Option<Alert> {
+        if now > end {
+            return Some(Alert::CertificateEnded { end });
+        }
+        (end.since(now) <= Monitor::CERTIFICATE_NOTICE)
+            .then_some(Alert::CertificateEndsSoon { end })
+    }
+
+    /// [`Replica::present_alerts`], corrected for starts and pauses.
+    pub fn replica_alerts(
+        &mut self,
+        replica: &Replica,
+        now: Instant,
+        disk: Option<DiskUsage>,
+    ) -> Vec<Alert> {
+        if !self.replay.is_empty() && replica.shared.applied.index > self.replay.start {
+            (self.started, self.replay.start) = (now, replica.shared.applied.index);
+        }
+        self.follow_contacts(replica);
+        let answered = |progress: &Progress| self.contacts[&progress.node].answered;
+        let mut alerts = replica
+            .monitoring
+            .alerts(&replica.shared, now, disk, &answered);
+        alerts.retain(|alert| !self.is_caused_by_start(alert, replica, now));
+        alerts
+    }
+
+    fn of_kind(&self, kind: AlertKind) -> impl Iterator<Item = &Alert> {
+        self.of_cluster
+            .iter()
+            .filter(move |alert| alert.kind() == kind)
+    }
+
+    fn follow_contacts(&mut self, replica: &Replica) {
+        let Role::Leader(leader) = replica.shared.raft.role() else {
+            return self.contacts.clear();
+        };
+        for progress in &leader.progress {
+            let fresh = Contact {
+                round: progress.round,
+                assumed: progress.heard_at,
+                answered: progress.heard_at,
+            };
+            let known = self.contacts.entry(progress.node).or_insert(fresh);
+            let jump = replica.monitoring.observations.clock_jump;
+            let answered = match jump.filter(|(at, _)| *at == fresh.assumed) {
+                _ if known.round != fresh.round => fresh.answered,
+                _ if known.assumed == fresh.assumed => known.answered,
+                Some((_, ClockJump::Forward { late })) => known.answered + late,
+                Some((_, ClockJump::Back { by })) => Instant(known.answered.0.saturating_sub(by.0)),
+                None => fresh.answered,
+            };
+            *known = Contact { answered, ..fresh };
+        }
+    }
+
+    fn is_caused_by_start(&self, alert: &Alert, replica: &Replica, now: Instant) -> bool {
+        let (running, config) = (now.since(self.started), &replica.shared.config);
+        match alert {
+            Alert::NoLeader { limit, .. } => running < *limit,
+            Alert::ApplyStalled { .. } => running < config.alerts.apply_stall,
+            Alert::ClockJumped {
+                jump: ClockJump::Forward { late },
+                ago,
+            } => running < *ago + *late,
+            // A follower's clock restarts with it. That spoils the measurement of one window, which is shown during
+            // the next one. Each lasts a little longer than the setting.
+            Alert::ClockBeyondBound { follower, .. } => {
+                self.connected.get(follower).is_some_and(|at| {
+                    self.contacts[follower].answered.since(*at).0 < 3 * config.raft.clock_window.0
+                })
+            }
+            _ => false,
+        }
+    }
+
+    fn founding_alerts(
+        &self,
+        replica: &Replica,
+        now: Instant,
+        host: &HostFacts,
+        alerts: &mut Vec<Alert>,
+    ) {
+        for (&server, (at, report)) in &self.reports {
+            if now.since(*at) < PeerReport::LIFE && report.has_other_founding(replica) {
+                alerts.push(Alert::OtherFounding { server });
+            }
+        }
+        let members = replica.shared.raft.membership().members();
+        for &server in &members {
+            let listed = match self.reports.get(&server) {
+                _ if server == replica.id() => host.bootstraps_with,
+                report => report.and_then(|(_, report)| report.bootstraps_with),
+            };
+            alerts.extend(
+                listed.and_then(|listed| Bootstrap::unsafe_list_alert(server, listed, &members)),
+            );
+        }
+    }
+
+    fn cache_alerts(&mut self, replica: &Replica, now: Instant, alerts: &mut Vec<Alert>) {
+        let cache = &replica.shared.cache;
+        let before = std::mem::replace(&mut self.evicted_queues, cache.evicted_queues());
+        let recent = &mut self.recently_evicted;
+        recent.take_if(|(at, _)| now.since(*at) >= Monitor::EVICTION_NOTICE);
+        if self.evicted_queues > before {
+            let earlier = recent.map_or(0, |(_, keys)| keys);
+            *recent = Some((now, earlier + self.evicted_queues - before));
+        }
+        alerts.extend(recent.map(|(_, keys)| Alert::QueueEvicted { keys }));
+
+        // The alert ends 5 points lower, so that a cache near this share does not raise it again and again.
+        let threshold = match self.of_kind(AlertKind::CacheNearlyFull).next() {
+            Some(_) => NEARLY_FULL_PERCENT - 5,
+            None => NEARLY_FULL_PERCENT,
+        };
+        let refuses = cache.level() > Level::ONE && cache.policy() == PolicyKind::NoEviction;
+        let bound = CacheBound::of(cache);
+        if refuses && bound.percent() >= threshold {
+            alerts.push(Alert::CacheNearlyFull(bound));
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,86 @@
+//! The layout of a running replica in a checkpoint of a recording. It is encoded by position, and never changes.
+
+use crate::comparison::{Contents, Digests, Results};
+use crate::eviction::{ModelClient, ReadDigest};
+use crate::founding::{Founded, Foundings};
+use crate::log_queue::LogQueue;
+use crate::monitoring::Observations;
+use crate::requests::{Proposals, Reads};
+use crate::snapshots::{Pacing, Refusals, SnapshotQueue};
+use crate::time::{FollowerTime, LogClock, Reading, TimeAdvance};
+use crate::{AppliedDigest, KeyStats, Request};
+use flotilla_cache::NamedSettings;
+use flotilla_cache::eviction::Shadows;
+use flotilla_raft::Raft;
+use flotilla_storage::{Quarantine, SnapshotMark};
+use flotilla_types::{CalendarTime, Index, Instant, Level, NodeId, Position, SmallMap, Term};
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+
+/// The snapshot of its cache follows it.
+#[derive(Serialize, Deserialize)]
+pub(super) struct Replica {
+    pub(super) raft: Raft,
+    pub(super) key_stats: KeyStats,
+    pub(super) applied: Position,
+    pub(super) digest: AppliedDigest,
+    pub(super) founded: Option<Arc<Founded>>,
+    pub(super) foundings: Foundings,
+    pub(super) calendar: Option<(CalendarTime, Instant)>,
+    pub(super) status: Statuses,
+    pub(super) comparison: Results,
+    pub(super) has_more_to_apply: bool,
+    pub(super) applied_bytes: u64,
+    pub(super) log_clock: LogClock,
+    pub(super) called_at: Instant,
+    pub(super) log_queue: LogQueue,
+    pub(super) snapshot_queue: SnapshotQueue,
+    pub(super) pacing: Pacing,
+    pub(super) quarantine: Quarantine,
+    pub(super) unnamed: Vec<SnapshotMark>,
+    pub(super) proposals: Proposals,
+    pub(super) reads: Reads,
+    pub(super) time_advance: TimeAdvance,
+    pub(super) read_digest: ReadDigest,
+    pub(super) model_client: ModelClient,
+    pub(super) snapshot_at: Index,
+    pub(super) snapshot_refusals: Refusals,
+    pub(super) observations: Observations,
+}
+
+/// From level 3 on, it stands between [`Replica`] and the snapshot.
+#[derive(Default, Serialize, Deserialize)]
+pub(super) struct LevelThree {
+    pub(super) contents: Contents,
+    pub(super) content_digests: Digests,
+    pub(super) follower_time: FollowerTime,
+    pub(super) commit_waits_since: Option<Instant>,
+    pub(super) applied_work: u64,
+    pub(super) shadows: Option<Box<Shadows>>,
+}
+
+#[derive(Serialize, Deserialize)]
+pub(super) struct Statuses {
+    pub(super) own_settings: Option<Arc<NamedSettings>>,
+    pub(super) knows_time: bool,
+    pub(super) knew_time: bool,
+    pub(super) report_settings_at: Option<Index>,
+    pub(super) leads: Option<Term>,
+    pub(super) period: u64,
+    pub(super) next_round: Instant,
+    pub(super) heard: SmallMap<NodeId, Heard>,
+    pub(super) has_news: bool,
+    pub(super) proposed: Index,
+    pub(super) held: Vec<Request>,
+    pub(super) raising: Option<(Instant, Vec<Request>)>,
+    pub(super) digests: Digests,
+    pub(super) calendars_disagree: bool,
+}
+
+#[derive(Serialize, Deserialize)]
+pub(super) struct Heard {
+    pub(super) at: Instant,
+    pub(super) highest_level: Level,
+    pub(super) reading: Option<Reading>,
+    pub(super) settings: Arc<NamedSettings>,
+}

@@ -1,0 +1,196 @@
+//! What a host may ask a server between its steps.
+
+use super::Replica;
+use crate::applied_digest::AppliedDigest;
+use crate::config::Config;
+use crate::error::StopError;
+use crate::eviction::ModelState;
+use crate::monitoring::{Alert, DiskUsage, KeyStats, Metrics, Waiting};
+use crate::snapshots;
+use flotilla_cache::Cache;
+use flotilla_cache::eviction::Shadows;
+use flotilla_raft::{Progress, Raft};
+use flotilla_storage::{Quarantine, Wal};
+use flotilla_types::{
+    CalendarTime, ClusterId, Incarnation, Instant, Level, LogTime, NodeId, Position, Term,
+};
+
+impl Replica {
+    #[must_use]
+    pub fn id(&self) -> NodeId {
+        self.shared.member.node
+    }
+
+    /// The level that this server has reached. Level 2 counts once its entry is in the log, committed or not,
+    /// because it changes the messages. A higher one counts once its entry is applied.
+    #[must_use]
+    pub fn level(&self) -> Level {
+        self.shared.level()
+    }
+
+    /// The identity of the founding that binds this server. `None` at level 1.
+    #[must_use]
+    pub fn founding(&self) -> Option<ClusterId> {
+        self.shared.founding()
+    }
+
+    #[must_use]
+    pub fn config(&self) -> &Config {
+        &self.shared.config
+    }
+
+    #[must_use]
+    pub fn raft(&self) -> &Raft {
+        &self.shared.raft
+    }
+
+    #[must_use]
+    pub fn cache(&self) -> &Cache {
+        &self.shared.cache
+    }
+
+    /// For a simulation with several servers in one memory: see [`Cache::share_with`].
+    pub fn share_with(&mut self, other: &Replica) {
+        self.shared.cache.share_with(&other.shared.cache);
+    }
+
+    /// Panics if an invariant is broken. It reads many entries, so it is for tests and checks.
+    pub fn check_invariants(&self) {
+        self.shared.raft.check_invariants();
+        let (id, last) = (self.shared.raft.id(), self.shared.raft.log().last().index);
+        let waits_for = self.proposals.newest().max(self.time.advance_in_flight());
+        assert!(
+            waits_for <= Some(last),
+            "{id} waits for entry {waits_for:?}, and its log ends at {last}"
+        );
+    }
+
+    /// The last entry that the cache contains.
+    #[must_use]
+    pub fn applied(&self) -> Position {
+        self.shared.applied
+    }
+
+    /// Equal on servers that have applied the same entries.
+    #[must_use]
+    pub fn applied_digest(&self) -> AppliedDigest {
+        self.shared.digest
+    }
+
+    #[must_use]
+    pub fn wal(&self) -> &Wal {
+        self.shared.log_queue.wal()
+    }
+
+    /// The files that recovery set aside, in this run and before.
+    #[must_use]
+    pub fn quarantine(&self) -> &Quarantine {
+        &self.quarantine
+    }
+
+    /// Writes that are not durable yet.
+    #[must_use]
+    pub fn writes_pending(&self) -> u64 {
+        self.shared.log_queue.pending() + u64::from(self.snapshots.is_writing())
+    }
+
+    #[must_use]
+    pub fn is_writing_snapshot(&self) -> bool {
+        self.snapshots.is_writing()
+    }
+
+    /// Why the server has stopped by itself.
+    #[must_use]
+    pub fn failure(&self) -> Option<&StopError> {
+        self.shared.failed.as_ref()
+    }
+
+    /// The lowest incarnation that the cluster still accepts, if this one is too old. The server
+    /// has stopped. The host executes [`flotilla_storage::supersede`] and starts it again.
+    #[must_use]
+    pub fn superseded(&self) -> Option<Incarnation> {
+        self.shared.superseded
+    }
+
+    #[must_use]
+    pub fn term(&self) -> Term {
+        self.shared.raft.term()
+    }
+
+    /// The log time by which this server answers reads now. A leader that has heard from a majority adds the same to
+    /// its entries.
+    #[must_use]
+    pub fn log_time(&self, now: Instant) -> LogTime {
+        self.time.log_time(&self.shared, now)
+    }
+
+    /// What this server's calendar clock shows, if its host passes it in.
+    #[must_use]
+    pub fn own_calendar(&self, now: Instant) -> Option<CalendarTime> {
+        self.time.own_calendar(now)
+    }
+
+    /// Whether what has arrived of a leader's snapshot waits to be stored. The host then holds back
+    /// further pieces.
+    #[must_use]
+    pub fn stores_snapshot(&self) -> bool {
+        self.snapshots.stores_snapshot()
+    }
+
+    /// How much the log may grow from the beginning of one snapshot to that of the next.
+    #[must_use]
+    pub fn log_allowance(&self) -> u64 {
+        snapshots::log_allowance(&self.shared)
+    }
+
+    /// `None` unless this server leads, and the policy [has parameters](Cache::parameters).
+    #[must_use]
+    pub fn shadows(&self) -> Option<&Shadows> {
+        self.eviction.shadows()
+    }
+
+    #[must_use]
+    pub fn model_state(&self) -> ModelState {
+        self.eviction.model_state()
+    }
+
+    /// All alerts at `now` by this server's clock. Empty after it has stopped. Only the host knows
+    /// how full the disk is. [`Monitor`](crate::internal::Monitor) has further alerts, and fewer false ones.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn present_alerts(&self, now: Instant, disk: Option<DiskUsage>) -> Vec<Alert> {
+        let heard_at = |progress: &Progress| progress.heard_at;
+        self.monitoring.alerts(&self.shared, now, disk, &heard_at)
+    }
+
+    /// When [`Replica::alerts`] changes by itself, if nothing happens to the server until then.
+    #[must_use]
+    pub fn alert_deadline(&self, now: Instant) -> Option<Instant> {
+        self.monitoring.alert_deadline(&self.shared, now)
+    }
+
+    /// Counts some numbers on each call, which takes time in proportion to the length of the log.
+    #[must_use]
+    pub fn metrics(&self, now: Instant) -> Metrics {
+        let reads = self.reads.len()
+            + self.time.waiting_reads()
+            + self.status.waiting()
+            + self.snapshots.held_writes();
+        let waiting = Waiting {
+            snapshot_writes: self.snapshots.pending(),
+            proposals: self.proposals.len(),
+            reads,
+        };
+        self.monitoring.metrics(&self.shared, now, waiting)
+    }
+
+    #[must_use]
+    pub fn key_stats(&self) -> KeyStats {
+        self.monitoring.key_stats()
+    }
+
+    /// For teaching only: see [`Raft::set_election_timer`].
+    pub fn set_election_timer(&mut self, fires_at: Instant) {
+        self.shared.raft.set_election_timer(fires_at);
+    }
+}

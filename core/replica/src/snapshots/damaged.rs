@@ -1,0 +1,71 @@
+//! A leader with snapshots in files sends what its disk returns. If that is damaged, followers find a wrong
+//! checksum at the end and begin again, so the leader replaces the snapshot. It does the same if the file is gone.
+
+use super::Snapshots;
+use crate::event::SnapshotReason;
+use crate::io::{Effects, Envelope};
+use crate::shared::Shared;
+use flotilla_raft::{Message, ProgressState, Role, SnapshotOutcome};
+use flotilla_types::{Index, Position};
+use serde::{Deserialize, Serialize};
+
+/// A follower also begins again after a restart, or if the first piece was lost.
+const MAX_REFUSALS: u32 = 3;
+
+/// How often a follower had nothing of a snapshot although all of it was sent.
+// Checkpoints store its fields by position.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Refusals {
+    covers: Position,
+    count: u32,
+}
+
+impl Snapshots {
+    /// A failure of an earlier snapshot needs nothing: the follower gets the newest one.
+    pub(crate) fn on_unreadable(&mut self, shared: &Shared, last: Index) {
+        let newest = shared.raft.snapshot().map(|held| held.covers);
+        if let Some(covers) = newest.filter(|covers| covers.index == last) {
+            let count = MAX_REFUSALS;
+            self.refusals = Refusals { covers, count };
+        }
+    }
+
+    /// Before consensus sees the message.
+    pub(crate) fn note_refusal(&mut self, shared: &Shared, envelope: &Envelope) {
+        let (Message::SnapshotResponse(response), Role::Leader(leader)) =
+            (&envelope.message, shared.raft.role())
+        else {
+            return;
+        };
+        let covers = response.covers;
+        let mut followers = leader
+            .progress
+            .iter()
+            .filter(|one| one.node == envelope.from);
+        let was_sent = followers.any(|one| {
+            matches!(&one.state, ProgressState::Snapshot(it) if it.covers == covers && it.sent == it.total)
+        });
+        if was_sent
+            && shared.member.snapshots_in_files
+            && response.outcome == (SnapshotOutcome::Received { bytes: 0 })
+        {
+            let known = self.refusals;
+            let count = if known.covers == covers {
+                known.count + 1
+            } else {
+                1
+            };
+            self.refusals = Refusals { covers, count };
+        }
+    }
+
+    /// Returns whether the log needs a further entry first, because the next snapshot must cover more.
+    pub(crate) fn replace_refused(&mut self, shared: &Shared, out: &mut Effects) -> bool {
+        let Refusals { covers, count } = self.refusals;
+        if count < MAX_REFUSALS || covers.index != self.taken_at {
+            return false;
+        }
+        self.take(shared, SnapshotReason::Damaged, out);
+        shared.raft.log().last().index == self.taken_at && covers.index == self.taken_at
+    }
+}

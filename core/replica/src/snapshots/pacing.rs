@@ -1,0 +1,192 @@
+//! From level 2 on, writers are slowed when snapshots fall behind, so that disk and memory stay within bounds.
+//!
+//! While a server writes a snapshot, its log can't shrink, and values that the snapshot has can't be freed. So both
+//! may grow only in step with the snapshot's progress. A leader holds back requests, and a follower the writes to
+//! its log: then its acknowledgements wait, and the leader sends no more.
+
+use super::Snapshots;
+use crate::io::{Busy, Effects};
+use crate::requests::RequestOrigin;
+use crate::shared::Shared;
+use flotilla_cache::{Cache, Command};
+use flotilla_raft::Message;
+use flotilla_types::{Level, List};
+use serde::{Deserialize, Serialize};
+
+/// What an entry needs in a segment besides its payload, at most.
+pub(super) const RECORD_BYTES: u64 = 48;
+
+/// About what a key needs in a snapshot besides its bytes.
+const ROW_BYTES: u64 = 20;
+
+/// What may be written during a snapshot besides a share of `maxmemory`.
+const MEMORY_ALLOWED: u64 = 32 << 20;
+
+/// A start repeats the [work](flotilla_cache::MAX_WORK) since the last snapshot, so this much causes the next one.
+const SNAPSHOT_WORK: u64 = 300_000_000;
+/// For each byte of the cache. So snapshots take a small share of the time, however large they are.
+const WORK_PER_BYTE: u64 = 4;
+
+/// From level 3 on, `snapshot.entries` counts for each so many bytes of the cache.
+const BYTES_PER_THRESHOLD: u64 = 64 << 20;
+
+/// Beyond these, requests are refused, and their clients ask again.
+const MAX_HELD: usize = 10_000;
+const MAX_HELD_BYTES: u64 = 48 << 20;
+
+// Checkpoints store its fields by position.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Pacing {
+    /// The expected size of the newest snapshot.
+    snapshot_bytes: u64,
+    /// [`Cache::memory_written`] when it began.
+    written_before: u64,
+    held: List<(RequestOrigin, Command)>,
+    held_bytes: u64,
+}
+
+impl Pacing {
+    pub(super) fn begin_snapshot(&mut self, cache: &Cache) {
+        self.snapshot_bytes = snapshot_bytes(cache);
+        self.written_before = cache.memory_written();
+    }
+
+    /// An eighth of `whole` is allowed at once, and the rest as `done` approaches the snapshot's size.
+    fn allowed(&self, whole: u64, done: u64) -> u64 {
+        let total = u128::from(self.snapshot_bytes.max(1));
+        let rest = u128::from(whole - whole / 8) * u128::from(done).min(total) / total;
+        whole / 8 + rest as u64
+    }
+}
+
+fn snapshot_bytes(cache: &Cache) -> u64 {
+    cache.bytes() + ROW_BYTES * cache.len() as u64
+}
+
+fn size(command: &Command) -> u64 {
+    match command {
+        Command::Apply(apply) => apply.operation.size(),
+        _ => 0,
+    }
+}
+
+/// After how many bytes of entries the next snapshot begins. Large ones are rarer, or the disk would write little else.
+pub(super) fn snapshot_interval(shared: &Shared) -> u64 {
+    let largest = shared
+        .log_queue
+        .wal()
+        .snapshots()
+        .map(|mark| mark.len)
+        .max()
+        .filter(|_| shared.founded.is_some());
+    shared.config.snapshot.log_bytes + largest.unwrap_or(0) / 9 * 4
+}
+
+/// The same for their number.
+pub(super) fn entries_interval(shared: &Shared) -> u64 {
+    let times = match shared.level() >= Level::THREE {
+        true => snapshot_bytes(&shared.cache) / BYTES_PER_THRESHOLD,
+        false => 1,
+    };
+    shared.config.snapshot.entries * times.max(1)
+}
+
+/// The same for their work.
+pub(super) fn work_interval(shared: &Shared) -> u64 {
+    SNAPSHOT_WORK + WORK_PER_BYTE * snapshot_bytes(&shared.cache)
+}
+
+/// See [`Replica::log_allowance`](crate::Replica::log_allowance).
+pub(crate) fn log_allowance(shared: &Shared) -> u64 {
+    snapshot_interval(shared) / 8 * 9
+}
+
+impl Snapshots {
+    pub(crate) fn held_writes(&self) -> u64 {
+        self.pacing.held.len() as u64
+    }
+
+    /// Only while this server has work that needs no other one, so it never stays true.
+    fn is_behind(&self, shared: &Shared) -> bool {
+        let logged = || shared.log_queue.wal().bytes_after(self.taken_at);
+        let Some(done) = self.queue.own_progress() else {
+            let raft = &shared.config.raft;
+            let in_memory = raft.memory_bytes + raft.uncommitted_bytes;
+            return shared.has_more_to_apply
+                && (shared.raft.log().bytes() > in_memory || logged() > log_allowance(shared));
+        };
+        let (pacing, maxmemory) = (&self.pacing, shared.cache.config().maxmemory);
+        let written = shared
+            .cache
+            .memory_written()
+            .saturating_sub(pacing.written_before);
+        logged() > pacing.allowed(log_allowance(shared), done)
+            || self.applied_work > pacing.allowed(work_interval(shared), done)
+            || (maxmemory > 0 && written > pacing.allowed(MEMORY_ALLOWED + maxmemory / 4, done))
+    }
+
+    /// Whether a leader proposes nothing for its clients now. Its followers can commit without its own disk, so
+    /// that must not fall behind either.
+    fn holds_back_writes(&self, shared: &Shared) -> bool {
+        shared.level() > Level::ONE
+            && (shared.log_queue.queued_bytes() > shared.config.raft.uncommitted_bytes
+                || self.is_behind(shared))
+    }
+
+    /// Whether a follower begins no write to its log now.
+    pub(crate) fn delays_log(&self, shared: &Shared) -> bool {
+        let is_answer =
+            |(_, _, message): &(_, _, Message)| matches!(message, Message::AppendResponse(_));
+        shared.level() > Level::ONE
+            && shared.leads_in().is_none()
+            && shared.shutdown.is_none()
+            && self.is_behind(shared)
+            && shared.log_queue.has_only_entries()
+            && shared.raft.waiting_messages().all(is_answer)
+    }
+
+    /// Returns the command, unless it must wait.
+    pub(crate) fn pace(
+        &mut self,
+        shared: &Shared,
+        origin: RequestOrigin,
+        command: Command,
+        out: &mut Effects,
+    ) -> Option<Command> {
+        let waits = self.held_writes() > 0 || self.holds_back_writes(shared);
+        if !waits || shared.leads_in().is_none() || !matches!(command, Command::Apply(_)) {
+            return Some(command);
+        }
+        let (bytes, limit) = (self.pacing.held_bytes, MAX_HELD_BYTES);
+        if bytes >= limit || self.pacing.held.len() >= MAX_HELD {
+            shared.answer_busy(origin, Busy::Uncommitted { bytes, limit }, out);
+        } else {
+            self.pacing.held_bytes += size(&command);
+            self.pacing.held.push_back((origin, command));
+        }
+        None
+    }
+
+    /// The oldest command that waits, if it may continue. `room` is how many bytes the step may still release.
+    pub(crate) fn release(
+        &mut self,
+        shared: &Shared,
+        room: &mut u64,
+    ) -> Option<(RequestOrigin, Command)> {
+        if *room == 0 || !self.may_release(shared) {
+            return None;
+        }
+        let (origin, command) = self.pacing.held.pop_front()?;
+        self.pacing.held_bytes -= size(&command);
+        *room = room.saturating_sub(size(&command));
+        Some((origin, command))
+    }
+
+    /// Whether commands wait that need not.
+    pub(crate) fn may_release(&self, shared: &Shared) -> bool {
+        self.held_writes() > 0
+            && (shared.leads_in().is_none()
+                || shared.shutdown.is_some()
+                || !self.holds_back_writes(shared))
+    }
+}

@@ -1,0 +1,134 @@
+//! Reads the state in a snapshot: from a file at the start, or as it arrives from a leader.
+
+use crate::applied_digest::AppliedDigest;
+use crate::codec::{self, CacheDecoder};
+use crate::config::{Config, Member};
+use crate::error::StartError;
+use crate::event::Event;
+use crate::founding::Founded;
+use flotilla_cache::Cache;
+use flotilla_raft::{Membership, Snapshot};
+use flotilla_storage::{Disk, RecoveryError, SnapshotFile};
+use flotilla_types::{ClusterId, Position, Rope};
+use std::sync::Arc;
+
+pub(super) fn restore_failed(covers: Position, error: &StartError) -> Event {
+    let error = error.to_string();
+    Event::RestoreFailed { covers, error }
+}
+
+pub(crate) struct RestoredSnapshot {
+    pub(crate) snapshot: Snapshot,
+    pub(crate) state: RestoredState,
+}
+
+/// A snapshot that is read piece by piece.
+#[derive(Clone, Debug)]
+pub(super) struct Restoration {
+    pub(super) covers: Position,
+    pub(super) membership: Arc<Membership>,
+    digest: AppliedDigest,
+    founded: Option<Arc<Founded>>,
+    pub(super) cache: CacheDecoder,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct RestoredState {
+    pub(crate) cache: Cache,
+    pub(crate) digest: AppliedDigest,
+    pub(crate) founded: Option<Arc<Founded>>,
+}
+
+impl Restoration {
+    pub(super) fn begin(
+        config: &Config,
+        cluster: ClusterId,
+        covers: Position,
+        data: &Rope,
+    ) -> Result<Restoration, StartError> {
+        let (head, start) = codec::snapshot_head(data)
+            .ok_or_else(|| unusable(covers, "it is cut short, or of another version"))?;
+        if head.cluster != cluster {
+            let found = head.cluster;
+            let error = format!("it belongs to cluster {found}, and this is {cluster}");
+            return Err(unusable(covers, error));
+        }
+        Ok(Restoration {
+            covers,
+            membership: Arc::new(head.membership),
+            digest: head.digest,
+            founded: head.founded,
+            cache: CacheDecoder::new(config, start),
+        })
+    }
+
+    /// Reads at most `max` more bytes.
+    pub(super) fn read(&mut self, data: &Rope, max: u64) -> Result<(), StartError> {
+        let read = self.cache.read(data, max);
+        read.map_err(|error| unusable(self.covers, error))
+    }
+
+    /// Reads what is left.
+    pub(super) fn finish(self, data: &Rope) -> Result<RestoredState, StartError> {
+        let (covers, digest) = (self.covers, self.digest);
+        let cache = self.cache.finish(data);
+        let cache = cache.map_err(|error| unusable(covers, error))?;
+        Ok(RestoredState {
+            cache,
+            digest,
+            founded: self.founded,
+        })
+    }
+
+    /// Reads what is left. Returns the snapshot, too.
+    fn finish_with(self, data: Rope) -> Result<RestoredSnapshot, StartError> {
+        let (covers, membership) = (self.covers, Arc::clone(&self.membership));
+        let state = self.finish(&data)?;
+        let snapshot = Snapshot::new(covers, membership, data);
+        Ok(RestoredSnapshot { snapshot, state })
+    }
+}
+
+fn unusable(covers: Position, error: impl ToString) -> StartError {
+    let error = error.to_string();
+    StartError::Restore { covers, error }
+}
+
+/// How much of a snapshot a start reads at once.
+const PIECE: u64 = 1 << 20;
+
+/// Reads a snapshot from its file, piece by piece.
+pub(crate) fn restore_file(
+    config: &Config,
+    member: &Member,
+    (disk, file): (&dyn Disk, &SnapshotFile),
+) -> Result<RestoredSnapshot, StartError> {
+    let piece = |offset| {
+        let piece = file.read(disk, offset, PIECE);
+        piece.map_err(|error| StartError::Recovery(RecoveryError::Disk(error)))
+    };
+    let (covers, mut data) = (file.mark.position, Rope::from(piece(0)?));
+    let mut restoration = Restoration::begin(config, member.cluster, covers, &data)?;
+    while data.len() < file.mark.len {
+        restoration.read(&data, PIECE)?;
+        if member.snapshots_in_files {
+            data.forget();
+        }
+        data.push(piece(data.len())?);
+    }
+    let mut restored = restoration.finish_with(data)?;
+    if member.snapshots_in_files {
+        restored.snapshot.data.forget();
+    }
+    Ok(restored)
+}
+
+/// Reads a whole snapshot.
+pub(crate) fn restore(
+    config: &Config,
+    cluster: ClusterId,
+    covers: Position,
+    data: &Rope,
+) -> Result<RestoredSnapshot, StartError> {
+    Restoration::begin(config, cluster, covers, data)?.finish_with(data.clone())
+}

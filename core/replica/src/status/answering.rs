@@ -1,0 +1,75 @@
+//! What a member does with the leader's questions, and what it reports without one.
+
+use super::encoding::{Addition, Answer, Question, Report, encode};
+use crate::io::Effects;
+use crate::server::Replica;
+use crate::time::Source;
+use flotilla_raft::Message;
+use flotilla_types::{Instant, Level, NodeId, Term};
+
+impl Replica {
+    pub(super) fn on_question(
+        &mut self,
+        now: Instant,
+        (leader, term): (NodeId, Term),
+        question: &Question,
+        out: &mut Effects,
+    ) {
+        if let Some(verdict) = question.verdict {
+            return self.comparison.on_verdict(&mut self.shared, verdict, out);
+        }
+        if let Some((asked, (time, index))) = question.echo.zip(question.state) {
+            if self.time.measure_time(&self.shared, now, asked, time) {
+                self.learn_time(Source::Leader, index);
+            }
+            return;
+        }
+        if let Some((time, index)) = question.state {
+            self.time.set(time, now);
+            if !self.time.measures_time(&self.shared) {
+                self.learn_time(Source::Leader, index);
+            }
+            self.comparison.want(&self.shared, index);
+        }
+        let answer = Answer {
+            asked: question.asked,
+            highest_level: Level::NEWEST.min(question.level.unwrap_or(Level::TWO)),
+            calendar: self.own_calendar(now),
+            settings: self.own_settings().clone(),
+        };
+        self.report(now, (leader, term), Some(answer));
+    }
+
+    pub(super) fn report(
+        &mut self,
+        now: Instant,
+        (leader, term): (NodeId, Term),
+        answer: Option<Answer>,
+    ) {
+        let digest = self.comparison.take_new();
+        let reads = self.eviction.take_report(&self.shared, now);
+        if digest.is_some() || answer.is_some() || !reads.is_empty() {
+            let adds = answer.is_some() && self.level() >= Level::THREE;
+            let report = Report {
+                digest,
+                answer,
+                reads,
+            };
+            let report = match adds {
+                true => encode(term, &(report, self.addition(now))),
+                false => encode(term, &report),
+            };
+            self.shared
+                .output
+                .messages
+                .push((leader, Message::StatusResponse(report)));
+        }
+    }
+
+    fn addition(&mut self, now: Instant) -> Addition {
+        Addition {
+            asked: self.time.ask(&self.shared, now),
+            contents: self.comparison.report_contents(&self.shared),
+        }
+    }
+}

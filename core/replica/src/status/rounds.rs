@@ -1,0 +1,180 @@
+//! The leader's rounds: it asks, hands the answers to the parts, and proposes what they conclude.
+
+use super::encoding::{Addition, Asked, Question, Report};
+use super::{ANSWER_LASTS, Heard, INTERVAL};
+use crate::comparison::{Judgement, Subject};
+use crate::event::Event;
+use crate::io::Effects;
+use crate::server::Replica;
+use crate::time::{Reading, Source};
+use flotilla_cache::internal::LogCommand;
+use flotilla_raft::{Message, Role};
+use flotilla_types::{Instant, Level, NodeId};
+use std::sync::Arc;
+
+impl Replica {
+    pub(super) fn on_report(&mut self, now: Instant, from: NodeId, report: Report) {
+        self.eviction.hear(&self.shared, report.reads);
+        if let Some(digest) = report.digest {
+            self.comparison.hear_results(from, digest);
+        }
+        // A slow answer says too little about the clock.
+        let longest = self.shared.config.raft.election_timeout_max;
+        let is_fresh =
+            |asked: Asked| asked.period == self.status.period && now.since(asked.at) <= longest;
+        let Some(answer) = report.answer.filter(|answer| is_fresh(answer.asked)) else {
+            return;
+        };
+        let (after, before) = (answer.asked.at, now);
+        let reading = answer.calendar.map(|time| Reading {
+            time,
+            after,
+            before,
+        });
+        self.time.hear(from, reading);
+        let heard = Heard {
+            at: now,
+            highest_level: answer.highest_level,
+
+            settings: Arc::new(answer.settings),
+        };
+        self.status.heard.insert(from, heard);
+        self.status.has_news = true;
+    }
+
+    pub(super) fn on_addition(&mut self, now: Instant, from: NodeId, addition: &Addition) {
+        self.comparison.hear_contents(from, addition.contents);
+        if addition.asked.is_some() && self.time.is_known() {
+            let echo = Question {
+                echo: addition.asked,
+                ..self.question(now)
+            };
+            self.send_question(from, &echo);
+        }
+    }
+
+    pub(super) fn lead_status(&mut self, now: Instant, out: &mut Effects) {
+        self.own_settings();
+        self.advance_raise(now, out);
+        if !self.may_know_time(now) {
+            self.time.lose_majority();
+        } else if !self.time.is_known() {
+            self.learn_time(Source::Majority, self.shared.raft.commit());
+            self.status.next_round = now;
+        }
+        if now >= self.status.next_round {
+            self.comparison.report_agreement(&self.shared, out);
+            self.begin_round(now);
+        }
+        if !self.time.is_known() {
+            return;
+        }
+        if self.status.proposed <= self.shared.applied.index
+            && std::mem::take(&mut self.status.has_news)
+        {
+            self.record_restarts(now);
+            if let Some(ahead) = self.time.compare_calendars(&self.shared, now, out) {
+                self.propose_own(now, ahead);
+            }
+            if self.status.proposed <= self.shared.applied.index
+                && let Some(why) = self.comparison.reason_to_compare(&self.shared, now)
+                && self.propose_own(now, LogCommand::Compare)
+            {
+                out.events.push(Event::ComparisonBegan { why });
+            }
+        }
+        if self.status.proposed <= self.shared.applied.index
+            && let Some(chosen) = self.eviction.new_parameters(&self.shared)
+        {
+            self.propose_own(now, LogCommand::SetParameters(chosen));
+        }
+        for request in std::mem::take(&mut self.status.held) {
+            self.on_request(now, request, out);
+        }
+        if let Some(digest) = self.comparison.take_new() {
+            self.comparison
+                .hear_results(self.shared.member.node, digest);
+        }
+        self.judge_digests(now, Subject::Results, out);
+        if self.shared.failed.is_none() && !self.comparison.has_diverged() {
+            self.judge_digests(now, Subject::Contents, out);
+        }
+    }
+
+    fn judge_digests(&mut self, now: Instant, subject: Subject, out: &mut Effects) {
+        for (member, verdict) in self.comparison.judge(&mut self.shared, subject, out) {
+            self.ask_status(now, member, Some(verdict));
+        }
+    }
+
+    /// The state must have the founding and the latest time, and a majority must have answered.
+    pub(super) fn may_know_time(&self, now: Instant) -> bool {
+        let Role::Leader(leader) = self.shared.raft.role() else {
+            return false;
+        };
+        let is_recent = |heard: &Heard| now.since(heard.at) <= ANSWER_LASTS;
+        let has_answered = |node| {
+            node == self.shared.member.node || self.status.heard.get(&node).is_some_and(is_recent)
+        };
+        self.shared.founded.is_some()
+            && self.shared.applied.index >= leader.first_of_term
+            && self
+                .shared
+                .raft
+                .membership()
+                .quorum()
+                .is_quorum(has_answered)
+    }
+
+    fn begin_round(&mut self, now: Instant) {
+        self.status.next_round = now + self.shared.config.raft.heartbeat_interval;
+        if self.time.is_known() {
+            self.status.next_round = now + INTERVAL;
+            self.status.has_news = true;
+            self.time.adopt_majority(&self.shared, now);
+            self.comparison.begin_round(&self.shared);
+        }
+        for member in self.shared.raft.membership().members() {
+            if member != self.shared.member.node {
+                self.ask_status(now, member, None);
+            }
+        }
+    }
+
+    pub(super) fn ask_status(&mut self, now: Instant, member: NodeId, verdict: Option<Judgement>) {
+        let question = Question {
+            verdict,
+            ..self.question(now)
+        };
+        self.send_question(member, &question);
+    }
+
+    fn question(&self, now: Instant) -> Question {
+        let state = (
+            self.time.exact_log_time(&self.shared, now),
+            self.comparison.round_index(),
+        );
+        Question {
+            asked: Asked {
+                period: self.status.period,
+                at: now,
+            },
+            state: self.time.is_known().then_some(state),
+            verdict: None,
+            level: self.highest_wanted().filter(|level| *level > Level::TWO),
+            echo: None,
+        }
+    }
+
+    fn send_question(&mut self, member: NodeId, question: &Question) {
+        let question = Message::StatusRequest(question.encode(self.term()));
+        self.shared.output.messages.push((member, question));
+    }
+
+    /// Returns false if consensus refuses it. The next round then finds the same reason again.
+    pub(crate) fn propose_own(&mut self, now: Instant, command: LogCommand) -> bool {
+        self.propose_entry(now, command)
+            .map(|position| self.status.proposed = position.index)
+            .is_ok()
+    }
+}

@@ -1,0 +1,161 @@
+//! From level 2 on, log time follows the latest calendar time that the clocks of a majority have reached.
+//!
+//! A follower reads its clock at some moment between the leader's question and the answer, so the leader
+//! knows a range for each clock. If its own clock lies within the range of the majority, it is the most
+//! precise one. Otherwise the earliest time of that range counts.
+
+use super::Time;
+use crate::event::Event;
+use crate::io::Effects;
+use crate::shared::Shared;
+use flotilla_cache::internal::LogCommand;
+use flotilla_types::{CalendarTime, Duration, Index, Instant, LogTime, NodeId};
+use serde::{Deserialize, Serialize};
+use smallvec::SmallVec;
+
+/// Smaller differences between clocks are not reported, and not written to the log.
+const NOTABLE: Duration = Duration::secs(1);
+
+/// A calendar clock showed `time` at some moment between two readings of this server's monotonic clock.
+// Checkpoints store its fields by position.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub(crate) struct Reading {
+    pub(crate) time: CalendarTime,
+    pub(crate) after: Instant,
+    pub(crate) before: Instant,
+}
+
+impl Reading {
+    /// What that clock shows now, at least and at most.
+    fn range(self, now: Instant, drift_ppm: u64) -> (CalendarTime, CalendarTime) {
+        let scaled = |since: Instant, ppm: u64| {
+            let micros = u128::from(now.since(since).0) * 1_000_000 / u128::from(ppm);
+            self.time + Duration(micros as u64)
+        };
+        let least = scaled(self.before, 1_000_000 + drift_ppm);
+        (least, scaled(self.after, 1_000_000 - drift_ppm))
+    }
+}
+
+impl Time {
+    /// Whether the machine was suspended before its calendar clock showed `time`: its monotonic clock has stood still.
+    pub(crate) fn was_suspended(&self, shared: &Shared, now: Instant, time: CalendarTime) -> bool {
+        let bound = shared.config.raft.clock_jump_bound;
+        self.own_calendar(now)
+            .is_some_and(|expected| time.since(expected) > bound)
+    }
+
+    /// The host has read this server's calendar clock.
+    pub(crate) fn set_calendar(&mut self, shared: &Shared, now: Instant, time: CalendarTime) {
+        self.calendar = Some((time, now));
+        self.set_clock_rate(shared);
+    }
+
+    pub(crate) fn has_calendar(&self) -> bool {
+        self.calendar.is_some()
+    }
+
+    /// A member has answered the leader. `reading` is `None` if it has no calendar clock.
+    pub(crate) fn hear(&mut self, from: NodeId, reading: Option<Reading>) {
+        match reading {
+            Some(reading) => self.readings.insert(from, reading),
+            None => self.readings.remove(&from),
+        };
+    }
+
+    /// See [`Replica::own_calendar`](crate::Replica::own_calendar).
+    pub(crate) fn own_calendar(&self, now: Instant) -> Option<CalendarTime> {
+        let (time, at) = self.calendar?;
+        Some(CalendarTime(
+            (time + now.since(at)).0.saturating_sub(at.since(now).0),
+        ))
+    }
+
+    fn range_of(
+        &self,
+        shared: &Shared,
+        node: NodeId,
+        now: Instant,
+    ) -> Option<(CalendarTime, CalendarTime)> {
+        if node == shared.member.node {
+            return self.own_calendar(now).map(|own| (own, own));
+        }
+        let reading = self.readings.get(&node)?;
+        Some(reading.range(now, shared.config.raft.clock_drift_ppm))
+    }
+
+    /// `None` unless this server leads, and knows the clocks of a majority.
+    pub(crate) fn majority_calendar(&self, shared: &Shared, now: Instant) -> Option<CalendarTime> {
+        let own = self
+            .own_calendar(now)
+            .filter(|_| shared.leads_in().is_some())?;
+        let quorum = shared.raft.membership().quorum();
+        let voters = quorum.incoming.iter().chain(quorum.outgoing);
+        let known: SmallVec<[_; 9]> = voters
+            .filter_map(|node| Some((*node, self.range_of(shared, *node, now)?)))
+            .collect();
+        let known = |node| Some(known.iter().find(|(other, _)| *other == node)?.1);
+        if !quorum.is_quorum(|node| known(node).is_some()) {
+            return None;
+        }
+        // What a majority has reached is found as for the commit index.
+        let range = |node| known(node).unwrap_or_default();
+        let least = CalendarTime(quorum.committed(|node| Index(range(node).0.0)).0);
+        let most = CalendarTime(quorum.committed(|node| Index(range(node).1.0)).0);
+        Some(if (least..=most).contains(&own) {
+            own
+        } else {
+            least
+        })
+    }
+
+    /// The members whose clocks are far from [`Time::majority_calendar`], if that is known: how far, and whether ahead.
+    pub(crate) fn differing_calendars(
+        &self,
+        shared: &Shared,
+        now: Instant,
+    ) -> Option<Vec<(NodeId, Duration, bool)>> {
+        let time = self.majority_calendar(shared, now)?;
+        let differing = |server| {
+            let (least, most) = self.range_of(shared, server, now)?;
+            let (by, is_ahead) = (least.since(time).max(time.since(most)), least > time);
+            (by > NOTABLE).then_some((server, by, is_ahead))
+        };
+        let members = shared.raft.membership().members();
+        Some(members.into_iter().filter_map(differing).collect())
+    }
+
+    /// The log time that the calendars of a majority have reached.
+    pub(super) fn calendar_log_time(&self, shared: &Shared, now: Instant) -> Option<LogTime> {
+        let epoch = shared.cache.calendar()?.epoch;
+        Some(LogTime(self.majority_calendar(shared, now)?.since(epoch).0))
+    }
+
+    /// Reports wrong clocks. Returns an entry that says how far log time is ahead, because commands that name a
+    /// calendar time must know that.
+    pub(crate) fn compare_calendars(
+        &mut self,
+        shared: &Shared,
+        now: Instant,
+        out: &mut Effects,
+    ) -> Option<LogCommand> {
+        let (time, known) = self
+            .majority_calendar(shared, now)
+            .zip(shared.cache.calendar())?;
+        let agrees = |node| {
+            let range = self.range_of(shared, node, now);
+            range.is_some_and(|(least, most)| least.since(time).max(time.since(most)) <= NOTABLE)
+        };
+        let disagree = !shared.raft.membership().quorum().is_quorum(agrees);
+        if !std::mem::replace(&mut self.calendars_disagree, disagree) && disagree {
+            out.events.push(Event::CalendarsDisagree);
+        }
+        let ahead = (known.epoch + Duration(self.log_time(shared, now).0)).since(time);
+        let ahead = if ahead > NOTABLE {
+            ahead
+        } else {
+            Duration::ZERO
+        };
+        (ahead.0.abs_diff(known.ahead.0) > NOTABLE.0).then_some(LogCommand::Ahead(ahead))
+    }
+}

@@ -1,0 +1,104 @@
+//! From level 3 on, a follower knows how late its estimate of log time can be.
+//!
+//! The time in a leader's question says nothing about how long the question was on its way, or waited while the
+//! follower was paused. So the follower adds a reading of its own clock to its answer, and the leader returns that at
+//! once with the log time. This time lies within the round trip. Without a recent and quick measurement, the follower
+//! answers only stale reads.
+//!
+//! No entry gets its time from here, so a follower's clocks can't let a key expire.
+
+use super::Time;
+use super::log_clock::LogClock;
+use crate::shared::Shared;
+use crate::status::ANSWER_LASTS;
+use flotilla_types::{CalendarTime, Duration, Instant, Level, LogTime};
+use serde::{Deserialize, Serialize};
+
+// Checkpoints store its fields by position.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct FollowerTime {
+    /// The reading that the leader is to return.
+    asked: Option<Instant>,
+    /// When the newest round trip began and ended.
+    measured: Option<(Instant, Instant)>,
+    /// From the newest measurement, or from before a pause.
+    clock: Option<LogClock>,
+}
+
+impl FollowerTime {
+    /// The server can't know how long ago it has read its clock.
+    pub(super) fn forget_measurement(&mut self) {
+        (self.asked, self.measured) = (None, None);
+    }
+
+    pub(super) fn estimate(&self, now: Instant) -> LogTime {
+        self.clock.map_or(LogTime::ZERO, |it| it.estimate(now))
+    }
+}
+
+impl Time {
+    pub(crate) fn measures_time(&self, shared: &Shared) -> bool {
+        self.follows_calendar(shared) && shared.level() >= Level::THREE
+    }
+
+    /// The reading that the leader is to return, if this server measures.
+    pub(crate) fn ask(&mut self, shared: &Shared, now: Instant) -> Option<Instant> {
+        let measures = self.measures_time(shared);
+        measures.then(|| *self.follower.asked.insert(now))
+    }
+
+    /// The leader has returned the reading `asked`. Returns whether that tells the time.
+    pub(crate) fn measure_time(
+        &mut self,
+        shared: &Shared,
+        now: Instant,
+        asked: Instant,
+        time: LogTime,
+    ) -> bool {
+        let own = &mut self.follower;
+        let is_quick = now.since(asked) <= shared.config.raft.election_timeout_max;
+        if own.asked.take_if(|own| *own == asked).is_none() || !is_quick {
+            return false;
+        }
+        own.measured = Some((asked, now));
+        self.set_follower_clock(shared, time, now);
+        true
+    }
+
+    fn set_follower_clock(&mut self, shared: &Shared, time: LogTime, at: Instant) {
+        let mut clock = LogClock::new(time, at);
+        clock.slow_down(shared.config.raft.clock_drift_ppm);
+        self.follower.clock = Some(clock);
+    }
+
+    /// How much later the leader's log time can be than this follower's. `None` if it does not know.
+    pub(super) fn time_lag(&self, shared: &Shared, now: Instant) -> Option<Duration> {
+        let (asked, answered) = self.follower.measured?;
+        let age = now.since(asked);
+        // Its clock may be slow, and the estimate takes it to be fast.
+        let drift = 2 * age.0 * shared.config.raft.clock_drift_ppm / 1_000_000;
+        (age <= ANSWER_LASTS).then(|| answered.since(asked) + Duration(drift))
+    }
+
+    /// The monotonic clock has jumped since the last step, when the calendar showed `before`. As far as the calendar
+    /// has moved too, that was a pause, and stale reads must count it even if no leader answers.
+    pub(super) fn count_pause(
+        &mut self,
+        shared: &Shared,
+        now: Instant,
+        before: Option<CalendarTime>,
+    ) {
+        let calendars = before.zip(self.own_calendar(now));
+        let Some((before, calendar)) = calendars.filter(|_| self.measures_time(shared)) else {
+            return;
+        };
+        let last = shared.called_at;
+        let known = self.follower.estimate(last);
+        self.set_follower_clock(shared, known.max(self.log_clock.estimate(last)), last);
+        let paused = now.since(last).min(calendar.since(before));
+        self.set_follower_clock(shared, self.follower.estimate(last + paused), now);
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,219 @@
+//! Log time: what the leader adds to each entry, and by what a server answers reads.
+//!
+//! It doesn't know how readings of other clocks travel (`status/`), and proposes no entry itself. Start with
+//! [`Time::log_time`]. It takes the latest of three sources: `log_clock.rs` at every level, `calendar.rs` from level 2
+//! on, and `follower.rs` from level 3 on. `advance.rs` lets keys expire while no client writes.
+
+mod advance;
+mod calendar;
+mod follower;
+mod log_clock;
+
+pub(crate) use advance::TimeAdvance;
+pub(crate) use calendar::Reading;
+pub(crate) use follower::FollowerTime;
+pub(crate) use log_clock::LogClock;
+
+use crate::shared::Shared;
+use flotilla_cache::internal::{LogCommand, StampedCommand};
+use flotilla_types::{CalendarTime, Duration, Instant, LogTime, NodeId, SmallMap, settings};
+
+settings! {
+    /// How log time advances.
+    pub struct LogTimeConfig {
+        /// The precision of log time. Keys and sessions expire late by at most this much.
+        resolution: Duration = Duration::millis(1),
+            in Duration::micros(1)..=Duration::secs(86_400);
+        /// The shortest pause between two entries that only advance time. A read of an expired key
+        /// does not wait for this pause.
+        advance_interval: Duration = Duration::millis(100),
+            in Duration::millis(1)..=Duration::secs(3_600);
+    }
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct Time {
+    log_clock: LogClock,
+    /// What the calendar clock showed, and when.
+    calendar: Option<(CalendarTime, Instant)>,
+    /// For a leader: of the calendar clocks of other members.
+    readings: SmallMap<NodeId, Reading>,
+    calendars_disagree: bool,
+    /// Who has told this server the time since its last start, election or pause.
+    told_by: Option<Source>,
+    /// Whether it has known the time since its start.
+    was_known: bool,
+    follower: FollowerTime,
+    advance: TimeAdvance,
+}
+
+/// From whom a server knows the time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Source {
+    Leader,
+    /// This server leads.
+    Majority,
+}
+
+/// [`Time`] for a checkpoint, which has these fields in several places.
+pub(crate) struct Stored {
+    pub(crate) log_clock: LogClock,
+    pub(crate) calendar: Option<(CalendarTime, Instant)>,
+    pub(crate) readings: SmallMap<NodeId, Reading>,
+    pub(crate) calendars_disagree: bool,
+    pub(crate) is_known: bool,
+    pub(crate) was_known: bool,
+    pub(crate) follower: FollowerTime,
+    pub(crate) advance: TimeAdvance,
+}
+
+impl Time {
+    pub(crate) fn new(time: LogTime, now: Instant) -> Time {
+        Time {
+            log_clock: LogClock::new(time, now),
+            calendar: None,
+            readings: SmallMap::new(),
+            calendars_disagree: false,
+            told_by: None,
+            was_known: false,
+            follower: FollowerTime::default(),
+            advance: TimeAdvance::default(),
+        }
+    }
+
+    /// See [`Replica::log_time`](crate::Replica::log_time).
+    pub(crate) fn log_time(&self, shared: &Shared, now: Instant) -> LogTime {
+        let stamp = self.stamp_time(shared, now);
+        match self.told_by == Some(Source::Majority) {
+            true => stamp,
+            false => stamp.max(rounded(shared, self.follower.estimate(now))),
+        }
+    }
+
+    /// The log time that this server would add to an entry now.
+    pub(crate) fn stamp_time(&self, shared: &Shared, now: Instant) -> LogTime {
+        rounded(shared, self.exact_log_time(shared, now))
+    }
+
+    pub(crate) fn exact_log_time(&self, shared: &Shared, now: Instant) -> LogTime {
+        let estimate = self.log_clock.estimate(now).max(shared.cache.time());
+        estimate.max(self.calendar_log_time(shared, now).unwrap_or_default())
+    }
+
+    fn follows_calendar(&self, shared: &Shared) -> bool {
+        self.calendar.is_some() && shared.founded.is_some()
+    }
+
+    /// The command is about to be applied.
+    pub(crate) fn observe_stamp(
+        &mut self,
+        shared: &Shared,
+        stamped: &StampedCommand,
+        now: Instant,
+    ) {
+        if let LogCommand::Found(_) = stamped.command {
+            // It has no time. From here on, an estimate from level 1 could only be ahead of the calendar.
+            if self.calendar.is_some() && shared.founded.is_none() {
+                self.log_clock.set(shared.cache.time(), now);
+            }
+            return;
+        }
+        let knows_better = shared.leads_in().is_some() || self.follows_calendar(shared);
+        self.log_clock.observe(stamped.time, now, knows_better);
+    }
+
+    /// Must follow each change of what [`Time::follows_calendar`] says.
+    pub(crate) fn set_clock_rate(&mut self, shared: &Shared) {
+        if self.follows_calendar(shared) {
+            self.log_clock.slow_down(shared.config.raft.clock_drift_ppm);
+        }
+    }
+
+    /// By this server's monotonic clock alone.
+    pub(crate) fn own_estimate(&self, now: Instant) -> LogTime {
+        self.log_clock.estimate(now)
+    }
+
+    /// The leader's question names this time.
+    pub(crate) fn set(&mut self, time: LogTime, now: Instant) {
+        self.log_clock.set(time, now);
+    }
+
+    /// The majority's time replaces what this leader has estimated alone.
+    pub(crate) fn adopt_majority(&mut self, shared: &Shared, now: Instant) {
+        self.log_clock.set(self.exact_log_time(shared, now), now);
+        self.follower = FollowerTime::default();
+    }
+
+    /// The monotonic clock has jumped since the last step, when the calendar showed `before`.
+    pub(crate) fn on_clock_jump(
+        &mut self,
+        shared: &Shared,
+        now: Instant,
+        before: Option<CalendarTime>,
+    ) {
+        self.count_pause(shared, now, before);
+        self.log_clock.jumped(shared.called_at, now);
+    }
+
+    /// Since the server's last start, election or pause.
+    pub(crate) fn is_known(&self) -> bool {
+        self.told_by.is_some()
+    }
+
+    /// Since the server's start.
+    pub(crate) fn was_known(&self) -> bool {
+        self.was_known
+    }
+
+    pub(crate) fn learn(&mut self, source: Source) {
+        (self.told_by, self.was_known) = (Some(source), true);
+    }
+
+    /// The answers of a majority are missing. The readings stay.
+    pub(crate) fn lose_majority(&mut self) {
+        self.told_by = None;
+    }
+
+    /// Times that were measured so far say nothing about the present.
+    pub(crate) fn forget(&mut self) {
+        self.readings.clear();
+        self.told_by = None;
+        self.follower.forget_measurement();
+    }
+
+    pub(crate) fn stored(&self) -> Stored {
+        Stored {
+            log_clock: self.log_clock,
+            calendar: self.calendar,
+            readings: self.readings.clone(),
+            calendars_disagree: self.calendars_disagree,
+            is_known: self.is_known(),
+            was_known: self.was_known,
+            follower: self.follower.clone(),
+            advance: self.advance.clone(),
+        }
+    }
+
+    pub(crate) fn restored(stored: Stored, leads: bool) -> Time {
+        let source = if leads {
+            Source::Majority
+        } else {
+            Source::Leader
+        };
+        Time {
+            log_clock: stored.log_clock,
+            calendar: stored.calendar,
+            readings: stored.readings,
+            calendars_disagree: stored.calendars_disagree,
+            told_by: stored.is_known.then_some(source),
+            was_known: stored.was_known,
+            follower: stored.follower,
+            advance: stored.advance,
+        }
+    }
+}
+
+fn rounded(shared: &Shared, LogTime(exact): LogTime) -> LogTime {
+    LogTime(exact - exact % shared.config.log_time.resolution.as_micros())
+}
