@@ -100,6 +100,8 @@ pub fn text(alert: &Alert) -> String {
             size(bound.bytes),
             bound.setting
         ),
+        #[allow(unreachable_patterns, reason = "an alert needs no line here")]
+        other => other.kind().cause(),
     }
 }
 

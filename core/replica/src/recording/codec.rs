@@ -91,3 +91,32 @@ impl<'de> Deserialize<'de> for Input {
         })
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use crate::io::{Input, ReadError};
+    use crate::recording::{decode, encode};
+    use flotilla_storage::DiskError;
+    use flotilla_types::Index;
+
+    #[test]
+    fn an_unreadable_snapshot_has_the_bytes_of_a_failed_read() {
+        let covers = Index(7);
+        let error = DiskError::NotFound {
+            file: "snapshot-00000007-1.snap".into(),
+        };
+        let stored = crate::Input::ReadFailed(ReadError {
+            first: covers,
+            error: error.clone(),
+        });
+        let input = Input::SnapshotUnreadable { covers, error };
+        let (mut bytes, mut released) = (Vec::new(), Vec::new());
+        encode(&input, &mut bytes);
+        encode(&stored, &mut released);
+        assert_eq!(bytes, released);
+        assert_eq!(
+            (decode(&bytes), stored.into()),
+            (Some(input.clone()), input)
+        );
+    }
+}

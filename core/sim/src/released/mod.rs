@@ -3,6 +3,8 @@
 pub(crate) mod actions;
 pub(crate) mod modes;
 pub(crate) mod scenario;
+#[cfg(test)]
+mod tests;
 pub(crate) mod timeline;
 
 use crate::{

@@ -63,3 +63,37 @@ pub(super) fn differ(node: NodeId, server: NodeId, index: Index) -> Explanation 
         )),
     ))
 }
+
+#[cfg(test)]
+mod tests {
+    use crate::Session;
+    use flotilla_types::Instant;
+
+    #[test]
+    fn a_round_is_told_once_from_its_entry_to_its_verdict() {
+        let text = "flotilla = 3\nname = 'x'\nend = '70s'\nnodes = 3
+            actions = [{ at = '1s', do = 'put', client = 1, key = 'a', value = '1' }]";
+        let mut session = Session::parse(text).expect("a scenario");
+        session.run_until(Instant(70_000_000), u64::MAX);
+        let events = session.frame().events;
+        let of_round = events
+            .iter()
+            .filter(|it| it.kind.starts_with("comparison-") || it.kind.starts_with("contents-"));
+        let kinds = Vec::from_iter(of_round.map(|it| it.kind.as_str()));
+        assert_eq!(
+            kinds,
+            [
+                "comparison-began",
+                "contents-read",
+                "contents-read",
+                "contents-read",
+                "contents-agree"
+            ]
+        );
+        let entries = session.details(1).remove(0).log;
+        let compares = entries
+            .iter()
+            .filter(|it| it.text == "compare the contents of all servers");
+        assert_eq!(compares.count(), 1);
+    }
+}

@@ -1,0 +1,41 @@
+use crate::{Action, ConnectionAction, Scenario, SimEventKind, Timeline, World, internal as open};
+use flotilla_types::Instant;
+
+/// It has an action of a connection, and raises a later alert.
+const FILE: &str = "flotilla = 3\nname = 'x'\nend = '4s'\nnodes = 3\nactions = [
+    { at = '1s', do = 'send', client = 1, lines = ['SET a 1'] },
+    { at = '1s', do = 'set_calendar', node = 2, ahead = '60s' }]";
+
+#[test]
+fn an_action_of_a_connection_is_a_request_for_released_callers() {
+    let (released, open) = (Scenario::parse(FILE), open::Scenario::parse(FILE));
+    let released = released.expect("a scenario");
+    let action = &released.actions[0].action;
+    assert!(matches!(action, Action::Ask { .. }));
+    let send = ConnectionAction::of(action).expect("it sends");
+    assert_eq!((action.verb(), &Action::from(send)), ("send", action));
+    assert_eq!(Ok(released.into()), open);
+}
+
+#[test]
+fn released_callers_get_the_same_run_without_later_events() {
+    let end = Instant(4_000_000);
+    let mut open = World::of(open::Scenario::parse(FILE).expect("a scenario").into());
+    let mut timeline = Timeline::new(Scenario::parse(FILE).expect("a scenario"), ());
+    let (mut later, mut traffic) = (0, 0);
+    timeline.run_until(end, u64::MAX, &mut |world, step| {
+        let whole = open.take_step().expect("it has the same steps");
+        assert!(world.connection_events().iter().eq(whole.traffic()));
+        assert!(
+            !step
+                .events
+                .iter()
+                .any(|it| matches!(it.kind, SimEventKind::AlertRaised { .. }))
+        );
+        later += whole.events.len() - step.events.len();
+        traffic += whole.traffic().count();
+    });
+    // The connection is opened, and has a command and its reply. The leader raises the alert.
+    assert_eq!((traffic, later), (3, 4));
+    assert_eq!(timeline.world().fingerprint(), open.fingerprint());
+}
