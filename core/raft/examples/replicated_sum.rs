@@ -1,7 +1,6 @@
 //! Raft alone, with a state machine of one's own: three servers replicate a sum.
 //!
 //!     cargo run -p flotilla-raft --example replicated_sum
-
 // For this repository's own lint, which keeps its other code away from the released names.
 #![allow(deprecated)]
 

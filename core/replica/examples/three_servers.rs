@@ -1,7 +1,6 @@
 //! Three servers in one process: a message is a function call, and time is a number.
 //!
 //!     cargo run -p flotilla-replica --example three_servers
-
 // For this repository's own lint, which keeps its other code away from the released names.
 #![allow(deprecated)]
 

@@ -6,9 +6,11 @@ use expect_test::expect_file;
 use flate2::read::DeflateDecoder;
 use flotilla_core::cache::eviction::Parameters;
 use flotilla_core::raft::{self, CommittedConflict, Membership};
-use flotilla_core::replica::{self, StartError, StopError};
+use flotilla_core::replica::{self, ClientId, StartError, StopError};
 use flotilla_core::sim::internal::{Scenario, SimEvent, SimEventKind};
-use flotilla_core::sim::{Address, Expect, LossReason, MessageId, MessageKind, Place, World};
+use flotilla_core::sim::{
+    Address, ConnectionEvent, Expect, LossReason, MessageId, MessageKind, Place, Traffic, World,
+};
 use flotilla_core::storage::DiskError;
 use flotilla_core::types::{ClusterId, Index, Instant, Level, NodeId, Position, Term};
 use flotilla_core::view::internal::explain;
@@ -197,6 +199,7 @@ fn rare() -> Vec<SimEvent> {
         SimEventKind::Replica(Replica::Diverged { index: Index(13) }),
         SimEventKind::CalendarSet { offset: 5_000_000 },
         SimEventKind::Initialized,
+        SimEventKind::Connection(ConnectionEvent::new(ClientId(1), 1, Traffic::InputEnded)),
         SimEventKind::RecordingBegins,
         SimEventKind::NotRecorded,
         SimEventKind::RecordingEnds,

@@ -34,35 +34,59 @@ fn the_learned_policy_changes_its_parameters_in_runs_with_and_without_faults() {
 }
 
 #[test]
-fn only_the_mode_upgrade_rises_to_level_3_and_runs_its_commands() {
+fn every_mode_begins_at_the_newest_level_or_rises_to_it_for_most_seeds() {
+    for &mode in RunMode::ALL {
+        let level = |seed| {
+            FaultyRun::in_mode(mode, seed, Mutants::default())
+                .world()
+                .current_scenario()
+                .server
+                .level
+        };
+        let levels = Vec::from_iter((0..90).map(level));
+        let newest = levels
+            .iter()
+            .filter(|level| **level == Level::NEWEST)
+            .count();
+        assert!(
+            newest == 60 || mode == RunMode::Upgrade,
+            "{mode:?}: {newest}"
+        );
+        // Connections need level 2.
+        assert!(
+            levels.contains(&Level::TWO) && (levels.contains(&Level::ONE) || mode.is_shipped()),
+            "{mode:?}"
+        );
+    }
+}
+
+#[test]
+fn the_mode_upgrade_rises_to_level_3_and_runs_its_commands() {
     let mut seen = BTreeSet::new();
-    for (mode, seeds) in [(RunMode::Upgrade, 0..20), (RunMode::Storm, 14..16)] {
-        for seed in seeds {
-            let mut run = FaultyRun::in_mode(mode, seed, Mutants::default());
-            let began = run.world().current_scenario().server.level;
-            while let Some(step) = run.take_step().filter(|step| step.time < run.ends()) {
-                for event in &step.events {
-                    let what = match &event.kind {
-                        SimEventKind::Replica(Event::LevelReached { level, .. })
-                            if *level > Level::TWO =>
-                        {
-                            format!("from {began} to {level}")
+    let mode = RunMode::Upgrade;
+    for seed in 0..20 {
+        let mut run = FaultyRun::in_mode(mode, seed, Mutants::default());
+        let began = run.world().current_scenario().server.level;
+        while let Some(step) = run.take_step().filter(|step| step.time < run.ends()) {
+            for event in &step.events {
+                let what = match &event.kind {
+                    SimEventKind::Replica(Event::LevelReached { level, .. })
+                        if *level > Level::TWO =>
+                    {
+                        format!("from {began} to {level}")
+                    }
+                    SimEventKind::Client(ClientEvent::Answered(answered))
+                        if answered.operation.to_string().starts_with("SWAPDB") =>
+                    {
+                        match format!("{:?}", answered.result) {
+                            reply if reply.contains("needed: Level(3)") => "SWAPDB refused".into(),
+                            reply if reply.contains("+OK") => "SWAPDB done".into(),
+                            _ => continue,
                         }
-                        SimEventKind::Client(ClientEvent::Answered(answered))
-                            if answered.operation.to_string().starts_with("SWAPDB") =>
-                        {
-                            match format!("{:?}", answered.result) {
-                                reply if reply.contains("needed: Level(3)") => {
-                                    "SWAPDB refused".into()
-                                }
-                                reply if reply.contains("+OK") => "SWAPDB done".into(),
-                                _ => continue,
-                            }
-                        }
-                        _ => continue,
-                    };
-                    seen.insert(format!("{}: {what}", mode.name()));
-                }
+                    }
+                    _ => continue,
+                };
+                seen.insert(format!("{}: {what}", mode.name()));
             }
         }
     }

@@ -263,12 +263,12 @@ fn a_list_for_the_bootstrap_that_lacks_a_member_is_reported_by_all() {
 
 #[test]
 fn two_foundings_with_one_cluster_id_are_reported() {
-    let actions = "{ at = '1s', do = 'crash', node = 1 }, { at = '1s', do = 'crash', node = 2 },
-        { at = '1s', do = 'crash', node = 3 }, { at = '2s', do = 'init', node = 1 }, { at = '2s', do = 'init', node = 2 },
-        { at = '2s', do = 'restart', node = 1 }, { at = '2s', do = 'restart', node = 2 },
-        { at = '4s', do = 'cut', from = 1, to = 3 }, { at = '4s', do = 'cut', from = 2, to = 3 },
-        { at = '4s', do = 'restart', node = 3 }";
-    let raised = raised_after(7, NEW, actions, "");
+    let actions = "{ at = '3s', do = 'crash', node = 1 }, { at = '3s', do = 'crash', node = 2 },
+        { at = '3s', do = 'crash', node = 3 }, { at = '4s', do = 'init', node = 1 }, { at = '4s', do = 'init', node = 2 },
+        { at = '4s', do = 'restart', node = 1 }, { at = '4s', do = 'restart', node = 2 },
+        { at = '6s', do = 'cut', from = 1, to = 3 }, { at = '6s', do = 'cut', from = 2, to = 3 },
+        { at = '6s', do = 'restart', node = 3 }";
+    let raised = raised_after(9, NEW, actions, "");
     assert!(
         raised.contains(&"n1 other-founding n3".into()),
         "{raised:?}"

@@ -98,8 +98,10 @@ pub(super) fn applications(
     ];
     let path = pick(rng, &paths).unwrap_or_default();
     let suits = |application: &Application| match application {
-        // Their commands need level 3.
-        Application::Dialogues | Application::Groups if scenario.server.level < Level::THREE => {
+        // Their commands, or what scripts do in a full cache, need level 3.
+        Application::Dialogues | Application::Groups | Application::Load
+            if scenario.server.level < Level::THREE =>
+        {
             false
         }
         Application::Messages | Application::Load | Application::Commands => true,

@@ -459,7 +459,7 @@ fn impossible_actions_are_refused_at_their_place() {
                   | actions = [ { at = "2s", do = "heal", node = 1 } ]
                   |                                       ^
             { at = "2s", do = "explode" }
-                action 1: line 6, column 32: `do` can't be `explode`. Did you mean `expect`?
+                action 1: line 6, column 32: `do` can't be `explode`. Did you mean `close`?
                   | actions = [ { at = "2s", do = "explode" } ]
                   |                                ^
             { at = "2s" }
