@@ -43,6 +43,7 @@ open! {
             runs: u64,
             example: Box<Counterexample>,
         },
+        [later]
     }
 }
 

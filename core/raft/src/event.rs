@@ -242,6 +242,7 @@ open! {
         },
         /// A reader's rule decided otherwise than Raft.
         RuleDiffers(RuleDecision),
+        [later]
     }
 }
 

@@ -97,6 +97,7 @@ open! {
             first: Index,
         },
         EarlierAnswerTaken,
+        [later]
     }
 }
 

@@ -49,6 +49,7 @@ open! {
         },
         /// A recording has it, and not what led to it.
         Recorded(Place),
+        [later]
     }
 }
 
@@ -433,5 +434,6 @@ open! {
         NotPaused { node: NodeId },
         #[error("No election timer is running.")]
         NoTimers,
+        [later]
     }
 }

@@ -72,6 +72,7 @@ open! {
         /// All checks passed, and the cluster became idle.
         Passed,
         Failed(Failure),
+        [later]
     }
 }
 

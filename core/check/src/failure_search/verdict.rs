@@ -33,6 +33,7 @@ open! {
             at: Instant,
             seen: String,
         },
+        [later]
     }
 }
 

@@ -29,6 +29,7 @@ open! {
             /// What is missing, in a sentence.
             seen: String,
         },
+        [later]
     }
 }
 

@@ -96,6 +96,7 @@ open! {
         LateSnapshot,
         /// A follower takes a snapshot just before it has the whole one of the leader.
         SnapshotDuringTransfer,
+        [later]
     }
 }
 
