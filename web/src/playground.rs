@@ -253,7 +253,7 @@ impl Playground {
         #[wasm_bindgen(unchecked_param_type = "Action")] action: JsValue,
     ) -> Result<Option<String>, JsError> {
         let action: Action = serde_wasm_bindgen::from_value(action)?;
-        Ok(self.0.act(action)?)
+        Ok(self.0.carry_out(action)?)
     }
 
     #[wasm_bindgen(js_name = removeAction)]

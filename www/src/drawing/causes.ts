@@ -1,7 +1,6 @@
 /** The chain of an answer to "Why?", made short enough to read. */
-import type { EventKind } from '../core/core';
+import type { CauseView, EventKind, EventView, WhyView } from '../core/core';
 import { hasKind } from '../core/event-kinds';
-import type { CauseView, EventView, WhyView } from '../core/core';
 
 /** A cause, and the same ones before it. */
 export interface CauseRow {
@@ -64,7 +63,8 @@ export const isFault = ({ kind }: EventView): boolean => FAULTS.has(kind);
 export function recentCauses({ causes }: WhyView): readonly CauseView[] {
   const heartbeat = causes.findIndex(
     ({ events, leadsTo }) =>
-      events.some((event) => hasKind(event, 'leader')) && leadsTo.some(({ kind }) => kind === 'timer'),
+      events.some((event) => hasKind(event, 'leader')) &&
+      leadsTo.some(({ kind }) => kind === 'timer'),
   );
   return heartbeat < 0 ? causes : causes.slice(0, heartbeat);
 }

@@ -1,6 +1,13 @@
 /** Building blocks of lessons: which server is meant, what a goal waits for, and how it is met. */
-import type { EventKind } from '../core/core';
-import type { Action, EntryView, Facts, MessageKind, NodeView, Operation } from '../core/core';
+import type {
+  Action,
+  EntryView,
+  EventKind,
+  Facts,
+  MessageKind,
+  NodeView,
+  Operation,
+} from '../core/core';
 import type { Condition, DemoStep, FindElement, FindServer, Note, RunState } from './lesson';
 
 // Servers.

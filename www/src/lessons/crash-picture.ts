@@ -2,8 +2,9 @@
  * What the first lesson follows: the write that the crash interrupts, and the two majorities that keep the earlier
  * ones. The leader may crash at any moment, so both are read from the run.
  */
-import { hasKind } from '../core/event-kinds';
+
 import type { EventView, NodeView } from '../core/core';
+import { hasKind } from '../core/event-kinds';
 import { leader } from './conditions';
 import type { Majority, Note, RunState } from './lesson';
 

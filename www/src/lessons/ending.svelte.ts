@@ -1,7 +1,8 @@
 /** The event that a lesson's step has ended on. The caption tells it for as long as that moment is shown. */
-import { hasKind } from '../core/event-kinds';
+
 import { untrack } from 'svelte';
 import type { EventView } from '../core/core';
+import { hasKind } from '../core/event-kinds';
 import type { ShownRun } from '../session/shown-run.svelte';
 import type { Step } from './lesson';
 import type { Lessons } from './lessons.svelte';

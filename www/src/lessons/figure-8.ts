@@ -1,6 +1,7 @@
 /** Figure 8 of the Raft paper: a majority has stored an entry, and it is overwritten. */
-import { hasKind } from '../core/event-kinds';
+
 import type { NodeView } from '../core/core';
+import { hasKind } from '../core/event-kinds';
 import {
   downServer,
   entryElement,

@@ -2,11 +2,11 @@
  * The parts of a lesson: texts, what each step waits for, and how "Show me" does it. A lesson only
  * describes; `lesson-state.ts` keeps track of it, and `lessons.svelte.ts` shows it.
  */
-import type { EventKind } from '../core/core';
 import type {
   Action,
   ClientView,
   CutView,
+  EventKind,
   EventView,
   MessageView,
   NodeDetail,

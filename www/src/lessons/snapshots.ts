@@ -1,6 +1,7 @@
 /** Snapshots, and a follower that needs one because the log no longer has its next entry. */
-import { hasKind } from '../core/event-kinds';
+
 import type { NodeView } from '../core/core';
+import { hasKind } from '../core/event-kinds';
 import {
   act,
   all,

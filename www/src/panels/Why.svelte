@@ -1,10 +1,10 @@
 <script lang="ts">
-import { hasKind } from '../core/event-kinds';
 import Undo from '@lucide/svelte/icons/undo-2';
 import { onMount } from 'svelte';
 import { getPage } from '../app/page.svelte';
 import { takeBackName } from '../commands/commands';
 import type { CauseView, EventView, MarkerKind } from '../core/core';
+import { hasKind } from '../core/event-kinds';
 import { formatTime, ruleText } from '../drawing/words';
 import { ACTION_WAITS } from '../session/actions.svelte';
 import { firstEventOf } from '../session/focus.svelte';

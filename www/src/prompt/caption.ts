@@ -1,5 +1,5 @@
-import { hasKind } from '../core/event-kinds';
 import type { EventView, PromptState } from '../core/core';
+import { hasKind } from '../core/event-kinds';
 
 /**
  * What a prompt has sent or got, if that says more than the event: it is newer, or the event is only a request that the

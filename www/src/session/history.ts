@@ -1,6 +1,5 @@
 /** The events and markers that the page has received. A frame contains only new ones. */
-import type { EventKind } from '../core/core';
-import type { EventView, Frame, Marker } from '../core/core';
+import type { EventKind, EventView, Frame, Marker } from '../core/core';
 
 /** The page keeps no more events; the core has them all. */
 const MAX_EVENTS = 3_000;
@@ -53,7 +52,12 @@ export function updateMarkers(known: readonly Marker[], frame: Frame): readonly 
 const RANK = { story: 2, detail: 1, trace: 0 } as const;
 
 /** Shown while time runs, besides key events. */
-const ALSO_SHOWN: ReadonlySet<string> = new Set<EventKind>(['asks', 'committed', 'answered', 'connection']);
+const ALSO_SHOWN: ReadonlySet<string> = new Set<EventKind>([
+  'asks',
+  'committed',
+  'answered',
+  'connection',
+]);
 
 /** They follow from another event of the same step, which says more. */
 const CONSEQUENCES: readonly string[] = ['alert', 'recovered', 'restarted'] satisfies EventKind[];

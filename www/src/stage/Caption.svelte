@@ -1,7 +1,7 @@
 <script lang="ts">
-import { hasKind } from '../core/event-kinds';
 import { getPage } from '../app/page.svelte';
 import type { EventView } from '../core/core';
+import { hasKind } from '../core/event-kinds';
 import { formatTime, lastCommitted, leadersText, shorten, withoutPadding } from '../drawing/words';
 import { promptCaption } from '../prompt/caption';
 import { isOutdated } from '../session/history';

@@ -1,12 +1,12 @@
 /** The story of the open scenario. The moment shown decides which step is the current one. */
 
-import { hasKind } from '../core/event-kinds';
 import { untrack } from 'svelte';
 import { prefersReducedMotion } from 'svelte/motion';
 import { SvelteMap } from 'svelte/reactivity';
 import type { Panel } from '../app/panel-state.svelte';
 import type { StepList } from '../app/steps';
 import type { EventView, StoryStepView, StoryView } from '../core/core';
+import { hasKind } from '../core/event-kinds';
 import { STARTED_AT } from '../session/playback.svelte';
 import { REPLACED } from '../session/replaced';
 import type { Session } from '../session/session.svelte';
@@ -50,7 +50,7 @@ export class Story implements StepList {
   readonly event: EventView | undefined = $derived.by(() => {
     const { event, step } = this.#present ?? {};
     // The number of a disk write would be taken for that of an entry.
-    const isOfDisk = hasKind(event, 'write', 'durable');
+    const isOfDisk = event && hasKind(event, 'write', 'durable');
     return isOfDisk ? { ...event, caption: `${step?.title}.` } : (event ?? undefined);
   });
   /** As the file names them: `n1`, `c1`, `entry 4`. */
