@@ -172,9 +172,9 @@ pub(crate) fn explain(node: NodeId, alert: &Alert) -> (String, String) {
             "The cluster was founded twice, so there are two sets of data. A person must choose one.".into(),
         ),
         Alert::BootstrapUnsafe { server, unlisted } => (
-            format!("With an empty disk, {server} could found a second cluster."),
+            format!("{node} warns that {server} could found a second cluster."),
             format!(
-                "{server} founds a cluster if all servers in its settings are empty, and these lack {}.",
+                "With an empty disk, {server} founds a cluster if all servers in its settings are empty. These lack {}.",
                 list(unlisted)
             ),
         ),
@@ -187,7 +187,7 @@ pub(crate) fn explain(node: NodeId, alert: &Alert) -> (String, String) {
             "Keys expire by the time that a majority has reached, so one wrong clock changes nothing.".into(),
         ),
         Alert::QueueEvicted { keys } => (
-            format!("The full cache has evicted {}.", count(*keys, "list or stream", "lists or streams")),
+            format!("{node}'s full cache has evicted {}.", count(*keys, "list or stream", "lists or streams")),
             "Without an expiry, such a key may have held jobs. Queues need the policy noeviction.".into(),
         ),
         Alert::CacheNearlyFull(bound) => (
