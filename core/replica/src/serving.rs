@@ -7,6 +7,7 @@ use super::server::Replica;
 use flotilla_cache::internal::{LogCommand, StampedCommand};
 use flotilla_cache::{Command, Configure, Found, Query, Refusal};
 use flotilla_raft::{EventLevel, ProposeRefusal, ReadVia, Role};
+use flotilla_types::internal::FormerBehavior;
 use flotilla_types::{Index, Instant, Level, LogTime, Position};
 
 impl Replica {
@@ -20,12 +21,25 @@ impl Replica {
             return;
         };
         if let Some(needed) = request.body.level_above(self.level()) {
-            // A follower's log may not have reached the cluster's level yet.
-            return match self.shared.leads_in() {
-                Some(_) => out
+            // A follower's log may not have reached the cluster's level yet. But a stale read can't go to the leader.
+            let is_stale = matches!(
+                request.body,
+                RequestBody::Read {
+                    consistency: Consistency::Stale,
+                    ..
+                }
+            );
+            let decides = is_stale
+                && self.level() > Level::ONE
+                && !self
+                    .shared
+                    .release
+                    .has(FormerBehavior::TooNewStaleReadsWait);
+            return match decides || self.shared.leads_in().is_some() {
+                true => out
                     .answers
                     .push(origin.response(Outcome::Refused(Refusal::Level { needed }))),
-                None => self.shared.redirect(origin, out),
+                false => self.shared.redirect(origin, out),
             };
         }
         match request.body {

@@ -20,6 +20,8 @@ pub enum FormerBehavior {
     SnapshotsPileUp,
     /// Below level 3, a leader stamps a write with the time of the former majority, in the step that changes the members.
     WritesDuringChange,
+    /// At level 2, a follower redirects a stale read that needs level 3, so its client repeats it until it gives up.
+    TooNewStaleReadsWait,
     /// At level 1, a simulated disk gets a second timer, which ends a later sync early.
     SyncsEndEarly,
     /// If a simulated cluster begins below level 3, its servers run no scripts.
@@ -40,6 +42,7 @@ impl Release {
         let last = match behavior {
             FormerBehavior::SnapshotsPileUp
             | FormerBehavior::WritesDuringChange
+            | FormerBehavior::TooNewStaleReadsWait
             | FormerBehavior::SyncsEndEarly
             | FormerBehavior::NoScripts
             | FormerBehavior::UncorrectedAlerts
