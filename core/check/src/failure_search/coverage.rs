@@ -156,17 +156,21 @@ impl Coverage {
             .map(|mark| (*mark, self.count(*mark)))
     }
 
-    /// How often each alert was raised that a simulated server can have.
+    /// How often each alert was raised that a correct simulated server can have. It has no certificates, and applying an
+    /// entry takes it no time.
     #[doc(hidden)]
     pub fn alerts(&self) -> impl Iterator<Item = (AlertKind, u64)> + '_ {
-        use AlertKind::{CertificateEnded, CertificateEndsSoon, RenewalFailed};
+        use AlertKind::{ApplyStalled, CertificateEnded, CertificateEndsSoon, RenewalFailed};
         let counts = self.0[CoverageMark::ALL.len()..].iter().copied();
         AlertKind::ALL
             .iter()
             .copied()
             .zip(counts)
             .filter(|(kind, _)| {
-                !matches!(kind, CertificateEndsSoon | CertificateEnded | RenewalFailed)
+                !matches!(
+                    kind,
+                    ApplyStalled | CertificateEndsSoon | CertificateEnded | RenewalFailed
+                )
             })
     }
 

@@ -31,7 +31,7 @@ const MAX_STEPS: u64 = 400_000;
 /// The mean interval between tests for an idle cluster.
 pub(super) const IDLE_TEST_INTERVAL: Duration = Duration::millis(500);
 
-/// Runs one seed or scenario to a [`Verdict`].
+/// Runs one seed or scenario to a [`Verdict`](super::Verdict).
 #[derive(Clone, Debug)]
 pub struct CheckedRun {
     run: Run,

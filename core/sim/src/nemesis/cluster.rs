@@ -64,6 +64,10 @@ pub(super) fn draw(mode: RunMode, seed: u64, level: Level, rng: &mut Rng) -> Dra
         let deadline = rng.between(100, 200) << rng.below(5);
         scenario.clients.deadline = Duration::millis(deadline);
     }
+    if seed.is_multiple_of(2) {
+        // These small runs would never reach the usual threshold.
+        scenario.server.alerts.disk_percent = 5;
+    }
     // Leases are not safe if a clock jumps unnoticed. A server that is paused may miss any jump.
     let misses_jumps = has(FaultKind::Pause) || has(FaultKind::SlowServer);
     let jumps = has(FaultKind::Jump) || has(FaultKind::JumpDuringRead);

@@ -72,7 +72,8 @@ pub(super) fn settings(
     if mode == RunMode::Shipped && rng.chance(400_000) {
         cache.session_timeout = Duration::millis(rng.between(600, 2_000));
     }
-    if rng.chance(400_000) {
+    // Below level 3, a full cache may stop a script between two writes.
+    if rng.chance(400_000) && level >= Level::THREE {
         cache.maxmemory = rng.between(60_000, 120_000);
     }
     if rng.chance(850_000) {
