@@ -13,7 +13,7 @@
 //! - `diagram/` draws the run as a sequence diagram.
 //! - `failure_search.rs` searches random runs for failed checks, `rules.rs` tests a reader's own rule.
 //! - `saved.rs` makes a test of a run, `export.rs` and `record.rs` write its events.
-//! - `released.rs` has what only callers of earlier releases use.
+//! - `released.rs` has what only programs need that were written for a release.
 
 pub mod record;
 
