@@ -54,8 +54,34 @@ fn step_of(step: open::Step) -> Step {
 
 /// As release 0.3.0 did, where the events of connections were a list of their own.
 pub(crate) fn add_to_fingerprint(step: &open::Step, fingerprint: &mut Fingerprint) {
+    if is_common(step) {
+        return step.hash(fingerprint);
+    }
     step_of(step.clone()).hash(fingerprint);
     step.traffic().for_each(|event| event.hash(fingerprint));
+}
+
+/// Most steps have only these released cases, whose hash is the same in both types. To convert them too would slow a
+/// run down by a tenth.
+fn is_common(step: &open::Step) -> bool {
+    use flotilla_cache::internal::LogCommand::Apply;
+    use flotilla_raft::internal::Event::{CommitAdvanced, EntriesAppended, ReadsConfirmed};
+    use flotilla_replica::internal::Event::{Applied, Raft, ReadServed};
+    use open::Cause::{Arrival, ClientDeadline, Deadline, Disk};
+    use open::SimEventKind::{Client, Delivered, Replica, Sent, WriteDurable, WriteIssued};
+    let is_common_event = |event: &open::SimEvent| match &event.kind {
+        Client(_) | Sent { .. } | Delivered { .. } => true,
+        WriteIssued { .. } | WriteDurable { .. } | Replica(ReadServed { .. }) => true,
+        Replica(Raft(EntriesAppended { .. } | CommitAdvanced { .. } | ReadsConfirmed { .. })) => {
+            true
+        }
+        Replica(Applied { command, .. }) => matches!(command, Apply(_)),
+        _ => false,
+    };
+    matches!(
+        step.cause,
+        Arrival(_) | Deadline(_) | ClientDeadline(_) | Disk(..)
+    ) && step.events.iter().all(is_common_event)
 }
 
 impl World {
