@@ -26,7 +26,7 @@ fn a_run_with_many_faults_has_the_same_history_as_in_native_code() {
 fn random_runs_pass_in_every_mode() {
     for &mode in RunMode::ALL {
         for seed in 0..4 {
-            let verdict = CheckedRun::in_mode(mode, seed, Mutants::default()).finish();
+            let verdict = CheckedRun::in_mode(mode, seed, Mutants::default()).run_to_end();
             assert_eq!(verdict, Verdict::Passed, "{} {seed}", mode.name());
         }
     }
