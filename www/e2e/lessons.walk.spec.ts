@@ -217,7 +217,7 @@ function walkThrough(lesson: Lesson, habit?: (typeof HABITS)[string], types = fa
     }
     run.still();
     if (step.endsOn && !habit) {
-      const told = run.state.past.findLast(({ kind }) => step.endsOn?.includes(kind));
+      const told = run.state.past.findLast(({ kind }) => step.endsOn?.some((it) => it === kind));
       expect(told?.step, `${step.title}: its last caption is of this step`).toBeGreaterThan(begin);
     }
   }
