@@ -67,6 +67,7 @@ pub mod quorum;
 mod raft;
 mod reads;
 mod rejoin;
+mod release;
 #[cfg_attr(
     all(clippy, not(test)),
     deprecated = "working code uses the open types"
@@ -115,4 +116,5 @@ pub mod internal {
     pub use crate::event::Event;
     pub use crate::mutants::BugEffect;
     pub use crate::output::Output;
+    pub use crate::release::ReleaseFour;
 }

@@ -15,6 +15,7 @@ use crate::{
     SnapshotOutcome, SnapshotResponse, Standing, StickinessReason, Timer,
 };
 use bytes::Bytes;
+use flotilla_types::internal::Release;
 use flotilla_types::{
     Address, Duration, Fingerprint, Incarnation, Index, Instant, KnownBug, Level, Mutants, NodeId,
     Position, Rng, Term, earlier,
@@ -86,6 +87,9 @@ pub struct Raft {
     /// See [`Raft::set_level`].
     pub(super) level: Level,
     pub(super) vote_times: VoteTimes,
+    /// See [`Raft::set_release`].
+    #[serde(skip)]
+    pub(super) release: Release,
 }
 
 impl Raft {
@@ -149,6 +153,7 @@ impl Raft {
             foreign_from: None,
             level: Level::ONE,
             vote_times: VoteTimes::default(),
+            release: Release::NEWEST,
             config,
         };
         raft.reset_election_timer(now);

@@ -30,6 +30,8 @@ pub enum FormerBehavior {
     UncorrectedAlerts,
     /// A fingerprint has only the events of 0.3.0, in the form that they had there.
     FingerprintOfReleasedEvents,
+    /// A server that stood still begins the waiting writes of connections that have ended.
+    LateWritesApply,
 }
 
 impl Release {
@@ -44,6 +46,7 @@ impl Release {
             | FormerBehavior::WritesDuringChange
             | FormerBehavior::TooNewStaleReadsWait
             | FormerBehavior::SyncsEndEarly
+            | FormerBehavior::LateWritesApply
             | FormerBehavior::NoScripts
             | FormerBehavior::UncorrectedAlerts
             | FormerBehavior::FingerprintOfReleasedEvents => Release::V0_3,

@@ -1,7 +1,7 @@
 //! The whole state of a running replica: role, progress, timers, random generator, and all that waits.
 //!
 //! It is encoded by position, in the layout of `format.rs`, so a stored struct must keep its fields and their order. A
-//! level that stores more does so behind a mark of its own, so the checkpoints of lower levels keep their bytes.
+//! level or a release that stores more does so behind a mark of its own, so earlier checkpoints keep their bytes.
 
 use super::{encode, format, take};
 use crate::comparison::{self, Comparison};
@@ -24,6 +24,9 @@ use std::sync::Arc;
 /// Precedes [`format::LevelThree`]. A snapshot begins with its format, and none has this one.
 const LEVEL_THREE: &[u8] = &[0, 0];
 
+/// Precedes [`format::ReleaseFour`]. No snapshot has this format either.
+const RELEASE_FOUR: &[u8] = &[0, 4];
+
 /// A piece stays in the processor's cache until it is copied.
 const PIECE_BYTES: usize = 32 << 10;
 
@@ -37,6 +40,10 @@ impl Replica {
             if self.level() >= Level::THREE {
                 head.extend_from_slice(LEVEL_THREE);
                 encode(&added, &mut head);
+            }
+            if self.shared.release >= Release::V0_4 {
+                head.extend_from_slice(RELEASE_FOUR);
+                encode(&self.release_four(), &mut head);
             }
             let mut writer = SnapshotWriter::new(&self.shared.cache);
             let pieces = iter::from_fn(move || writer.next_piece(PIECE_BYTES));
@@ -78,6 +85,12 @@ impl Replica {
             .raft
             .configure(Arc::new(config.raft.clone()), mutants);
         (self.shared.config, self.shared.member.mutants) = (config, mutants);
+    }
+
+    fn release_four(&self) -> format::ReleaseFour {
+        format::ReleaseFour {
+            raft: self.shared.raft.release_four(),
+        }
     }
 
     fn stored(&self) -> (format::Replica, format::LevelThree) {
@@ -164,6 +177,12 @@ impl Replica {
         if let Some(rest) = bytes.strip_prefix(LEVEL_THREE) {
             bytes = rest;
             added = take(&mut bytes)?;
+        }
+        stored.raft.set_release(release);
+        if let Some(rest) = bytes.strip_prefix(RELEASE_FOUR) {
+            bytes = rest;
+            let format::ReleaseFour { raft } = take(&mut bytes)?;
+            stored.raft.restore_release_four(raft);
         }
         stored.log_queue.commit_waits_since = added.commit_waits_since;
         let status = stored.status;

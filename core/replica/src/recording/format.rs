@@ -59,6 +59,12 @@ pub(super) struct LevelThree {
     pub(super) shadows: Option<Box<Shadows>>,
 }
 
+/// From release 0.4.0 on, at every level, it stands last before the snapshot.
+#[derive(Default, Serialize, Deserialize)]
+pub(super) struct ReleaseFour {
+    pub(super) raft: flotilla_raft::internal::ReleaseFour,
+}
+
 #[derive(Serialize, Deserialize)]
 pub(super) struct Statuses {
     pub(super) own_settings: Option<Arc<NamedSettings>>,

@@ -97,7 +97,8 @@ impl Replica {
         };
         let founding = restored.entries.iter().find_map(FoundingEntry::of);
         let setup = (Arc::new(config.raft.clone()), seed);
-        let raft = Raft::new(member.node, setup, restored, now).with_mutants(member.mutants);
+        let mut raft = Raft::new(member.node, setup, restored, now).with_mutants(member.mutants);
+        raft.set_release(release);
         let commit = raft.commit();
         let aside = flotilla_storage::list_quarantine(disk, &recovered.repairs);
         let quarantine = Quarantine::found(aside, now);
