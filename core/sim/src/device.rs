@@ -20,6 +20,7 @@ pub struct Device {
     config: DiskConfig,
     /// How many times as long as configured a sync takes.
     slowness: u32,
+    hangs: bool,
     /// The random stream of sync latencies.
     latencies: Rng,
     /// The random stream of crashes. It is separate, so crashes don't shift the latencies.
@@ -34,6 +35,8 @@ struct LaneQueue {
     writes: Vec<Write>,
     /// How many operations of the first write are done.
     done: usize,
+    /// Its sync would be done if the disk did not hang.
+    is_overdue: bool,
 }
 
 /// The state of a lane after [`Device::drive`].
@@ -58,6 +61,7 @@ impl Device {
             changes: 0,
             config,
             slowness: 1,
+            hangs: false,
             latencies,
             crashes,
             log,
@@ -99,6 +103,12 @@ impl Device {
     /// A sync takes `factor` times as long as configured.
     pub fn slow_down(&mut self, factor: u32) {
         self.slowness = factor;
+    }
+
+    /// Whether no sync returns.
+    #[must_use]
+    pub fn hangs(&self) -> bool {
+        self.hangs
     }
 
     /// Returns true if the lane was idle, so that the caller must drive it.

@@ -52,7 +52,7 @@ impl World {
         if node.replica().is_none() {
             return self.refuse(ActionRefusal::IsDown { node: id });
         }
-        if node.input_queue.is_paused() {
+        if node.input_queue.is_paused() && !node.input_queue.is_paused_by_throttle() {
             return self.refuse(ActionRefusal::IsPaused { node: id });
         }
         node.input_queue.pause();

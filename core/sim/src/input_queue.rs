@@ -22,12 +22,18 @@ const MAX_WAITING: usize = 4_096;
 /// Cloning is cheap.
 #[derive(Clone, Debug)]
 pub struct InputQueue {
-    paused: bool,
+    pause: Option<Pause>,
     slowness: u32,
     gather: Duration,
     waiting: List<QueuedInput>,
     /// When the server has handled the first waiting input. Meaningless while none waits.
     ready_at: Instant,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Pause {
+    ByAction,
+    ByThrottle,
 }
 
 #[derive(Clone, Debug)]
@@ -48,7 +54,7 @@ pub(super) enum WaitingInput {
 impl Default for InputQueue {
     fn default() -> InputQueue {
         InputQueue {
-            paused: false,
+            pause: None,
             slowness: 1,
             gather: Duration::ZERO,
             waiting: List::new(),
@@ -72,7 +78,13 @@ impl InputQueue {
 
     #[must_use]
     pub fn is_paused(&self) -> bool {
-        self.paused
+        self.pause.is_some()
+    }
+
+    /// Whether it is paused, and resumes by itself.
+    #[must_use]
+    pub fn is_paused_by_throttle(&self) -> bool {
+        self.pause == Some(Pause::ByThrottle)
     }
 
     /// The factor by which the server is slowed down; 1 is normal.
@@ -88,7 +100,7 @@ impl InputQueue {
 
     /// Whether a new input is handled at once.
     pub(super) fn is_idle(&self) -> bool {
-        !self.paused && self.slowness == 1 && self.waiting.is_empty() && !self.gathers()
+        !self.is_paused() && self.slowness == 1 && self.waiting.is_empty() && !self.gathers()
     }
 
     pub(super) fn is_full(&self) -> bool {
@@ -97,7 +109,7 @@ impl InputQueue {
 
     /// When the server has handled the first waiting input. `None` if it is paused or none waits.
     pub(super) fn ready_at(&self) -> Option<Instant> {
-        (!self.paused && !self.waiting.is_empty()).then_some(self.ready_at)
+        (!self.is_paused() && !self.waiting.is_empty()).then_some(self.ready_at)
     }
 
     /// Whether the server handles a waiting input in the next steps.
@@ -106,11 +118,15 @@ impl InputQueue {
     }
 
     pub(super) fn pause(&mut self) {
-        self.paused = true;
+        self.pause = Some(Pause::ByAction);
+    }
+
+    pub(super) fn pause_by_throttle(&mut self) {
+        self.pause = Some(Pause::ByThrottle);
     }
 
     pub(super) fn resume(&mut self, now: Instant) {
-        self.paused = false;
+        self.pause = None;
         self.start_work(now);
     }
 
@@ -136,7 +152,7 @@ impl InputQueue {
 
     /// The server stopped: ends the pause and returns what waited. The machine stays slow.
     pub(super) fn stop(&mut self) -> List<QueuedInput> {
-        self.paused = false;
+        self.pause = None;
         std::mem::take(&mut self.waiting)
     }
 

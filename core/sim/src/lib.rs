@@ -44,6 +44,7 @@ mod service;
 mod start;
 mod step;
 mod stored;
+mod throttle;
 mod timeline;
 mod timers;
 mod world;
@@ -99,5 +100,6 @@ pub mod internal {
     pub use crate::nemesis::FaultKind;
     pub use crate::scenario::{Action, Scenario, Story, TimedAction, WhatIf, own_actions};
     pub use crate::step::{ActionRefusal, Cause, SimEvent, SimEventKind, Step};
+    pub use crate::throttle::Throttle;
     pub use crate::timeline::{Observer, Replay, Timeline};
 }

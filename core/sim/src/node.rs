@@ -8,6 +8,7 @@ use super::input_queue::InputQueue;
 use super::operators::Setup;
 use super::scenario::Keep;
 use super::start::LastStart;
+use super::throttle::Throttle;
 use flotilla_raft::CommittedConflict;
 use flotilla_replica::internal::Inputs;
 use flotilla_replica::{Replica, StartError, StopError};
@@ -27,6 +28,7 @@ pub struct Node {
     pub(super) device: Device,
     pub(super) clock: Clock,
     pub(super) input_queue: InputQueue,
+    pub(super) throttle: Option<Throttle>,
     /// What it has received for its next step.
     pub(super) inputs: Inputs,
     pub(super) setup: Setup,
@@ -100,6 +102,7 @@ impl Node {
             device,
             clock: Clock::default(),
             input_queue: InputQueue::gathering(gather),
+            throttle: None,
             inputs: Inputs::default(),
             setup: Setup::default(),
             runs: 0,
@@ -231,6 +234,13 @@ impl Node {
     #[must_use]
     pub fn input_queue(&self) -> &InputQueue {
         &self.input_queue
+    }
+
+    /// Set while it is paused regularly. [`InputQueue::is_paused`] says whether it is paused now.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn throttle(&self) -> Option<Throttle> {
+        self.throttle
     }
 
     /// How far its calendar clock is ahead of simulated time, in microseconds; negative if behind.

@@ -50,6 +50,8 @@ open! {
         /// A recording has it, and not what led to it.
         Recorded(Place),
         [later]
+        /// It is time for a throttled server to pause or to resume.
+        Throttle(NodeId),
     }
 }
 
@@ -336,6 +338,17 @@ open! {
         [later]
         /// On a connection of a Redis client.
         Connection(ConnectionEvent),
+        DiskHangs,
+        DiskResumed {
+            /// How many syncs waited.
+            syncs: u64,
+        },
+        /// Each of its pauses has the events `Paused` and `Resumed`.
+        Throttled {
+            runs: Duration,
+            stands: Duration,
+        },
+        ThrottlingStopped,
     }
 }
 
@@ -369,6 +382,8 @@ impl SimEventKind {
                     | SimEventKind::ClusterRecreated { .. }
                     | SimEventKind::ModelServiceChanged { .. }
                     | SimEventKind::Paused
+                    | SimEventKind::DiskHangs
+                    | SimEventKind::Throttled { .. }
                     | SimEventKind::ServerSlowed { .. }
             ),
         }
@@ -435,5 +450,11 @@ open! {
         #[error("No election timer is running.")]
         NoTimers,
         [later]
+        #[error("{node}'s disk already hangs.")]
+        DiskHangs { node: NodeId },
+        #[error("{node}'s disk does not hang.")]
+        DiskDoesNotHang { node: NodeId },
+        #[error("{node} is not throttled.")]
+        NotThrottled { node: NodeId },
     }
 }

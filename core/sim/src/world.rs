@@ -78,6 +78,7 @@ pub(super) enum Due {
     Model {
         number: u64,
     },
+    Throttle(NodeId),
 }
 
 /// Few steps have more events.
@@ -273,6 +274,10 @@ impl World {
                     self.send_model_answer(number);
                     Cause::Model
                 }
+                Due::Throttle(node) => {
+                    self.turn_throttle(node);
+                    Cause::Throttle(node)
+                }
             }),
             Next::Node(node) => Some(self.wake(node)),
             Next::Record => self.repeat_record(),
@@ -292,6 +297,12 @@ impl World {
     pub(super) fn schedule(&mut self, at: Instant, due: Due) {
         self.scheduled += 1;
         self.queue.insert((at, self.scheduled), due);
+    }
+
+    /// Returns its key in the queue.
+    pub(super) fn schedule_with_key(&mut self, at: Instant, due: Due) -> (Instant, u64) {
+        self.schedule(at, due);
+        (at, self.scheduled)
     }
 
     pub(super) fn record(&mut self, place: Place, kind: SimEventKind) {

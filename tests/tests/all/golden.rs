@@ -12,7 +12,7 @@ use flotilla_core::sim::{
     Address, ConnectionEvent, Expect, LossReason, MessageId, MessageKind, Place, Traffic, World,
 };
 use flotilla_core::storage::DiskError;
-use flotilla_core::types::{ClusterId, Index, Instant, Level, NodeId, Position, Term};
+use flotilla_core::types::{ClusterId, Duration, Index, Instant, Level, NodeId, Position, Term};
 use flotilla_core::view::internal::explain;
 use flotilla_core::view::{CAPTION_WORDS, Explanation, Session};
 use flotilla_tests::{FILES, Run};
@@ -225,6 +225,13 @@ fn rare() -> Vec<SimEvent> {
         SimEventKind::ClockDrifts { ppm: -500_000 },
         SimEventKind::Killed { unsynced: 120 },
         SimEventKind::ServerSlowed { factor: 20 },
+        SimEventKind::Throttled {
+            runs: Duration::millis(75),
+            stands: Duration::millis(250),
+        },
+        SimEventKind::ThrottlingStopped,
+        SimEventKind::DiskHangs,
+        SimEventKind::DiskResumed { syncs: 1 },
         SimEventKind::StartFailed {
             error: StartError::UnknownEntry { position: covers },
         },

@@ -1,7 +1,7 @@
 //! How the world gives writes to a server's disk, and tells the server what has become of them.
 
 use super::Progress;
-use crate::step::{Place, SimEventKind};
+use crate::step::{ActionRefusal, Place, SimEventKind};
 use crate::world::{Due, World};
 use flotilla_replica::internal::Input;
 use flotilla_replica::{DiskQueue, Write};
@@ -72,9 +72,34 @@ impl World {
         if node.runs != run || node.replica().is_none() {
             return;
         }
+        if node.device.hangs {
+            node.device.lane(lane).is_overdue = true;
+            return;
+        }
         match node.device.synced(lane) {
             Some((write, error)) => self.input(id, Input::WriteFailed { write, error }),
             None => self.drive(id, lane),
         }
+    }
+
+    pub(crate) fn hang_disk(&mut self, id: NodeId) {
+        if std::mem::replace(&mut self.node_mut(id).device.hangs, true) {
+            return self.refuse(ActionRefusal::DiskHangs { node: id });
+        }
+        self.record(Place::Node(id), SimEventKind::DiskHangs);
+    }
+
+    pub(crate) fn resume_disk(&mut self, node: NodeId) {
+        if !std::mem::take(&mut self.node_mut(node).device.hangs) {
+            return self.refuse(ActionRefusal::DiskDoesNotHang { node });
+        }
+        let (run, mut syncs) = (self.node(node).runs, 0);
+        for lane in [DiskQueue::Log, DiskQueue::Snapshot] {
+            if std::mem::take(&mut self.node_mut(node).device.lane(lane).is_overdue) {
+                self.schedule(self.now(), Due::Disk { node, run, lane });
+                syncs += 1;
+            }
+        }
+        self.record(Place::Node(node), SimEventKind::DiskResumed { syncs });
     }
 }

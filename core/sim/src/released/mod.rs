@@ -32,6 +32,7 @@ released! {
     pub enum Cause from open::Cause;
     to_released {
         open::Cause::Action(action) => Cause::Action(action.convert().unwrap_or(Box::new(Action::Simulate {}))),
+        open::Cause::Throttle(_) => Cause::Action(Box::new(Action::Simulate {})),
     }
 
     #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]

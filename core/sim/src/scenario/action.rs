@@ -264,6 +264,20 @@ described! {
             /// It alternately works and is silent for this long, counted from the start of the run.
             burst: Option<TimeSpan> = None,
         },
+        /// A server's disk hangs: no fsync returns, and none fails. It still hangs after a restart.
+        HangDisk { node: NodeId },
+        /// Resumes a disk that hangs. The fsyncs that waited return.
+        ResumeDisk { node: NodeId },
+        /// Pauses a server's process again and again, as a limit on its CPU time does. That goes on after a restart.
+        Throttle {
+            node: NodeId,
+            /// How long it runs before each pause; at least 1 ms.
+            runs: TimeSpan,
+            /// How long each pause lasts; at least 1 ms.
+            stands: TimeSpan,
+        },
+        /// Lets a throttled server run without pauses again.
+        StopThrottling { node: NodeId },
     }
 }
 

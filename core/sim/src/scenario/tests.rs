@@ -665,6 +665,12 @@ fn fault() -> impl Strategy<Value = Action> {
         (node(), 1u32..=10_000).prop_map(|(node, factor)| Action::SlowServer { node, factor }),
         node().prop_map(|node| Action::Pause { node }),
         node().prop_map(|node| Action::Resume { node }),
+        node().prop_map(|node| Action::HangDisk { node }),
+        node().prop_map(|node| Action::ResumeDisk { node }),
+        (node(), 1u64..=3_600_000, 1u64..=3_600_000).prop_map(|(node, runs, stands)| {
+            Action::Throttle { node, runs: Duration::millis(runs), stands: Duration::millis(stands) }
+        }),
+        node().prop_map(|node| Action::StopThrottling { node }),
         Just(Action::AlignTimers {}),
         Just(Action::SpreadTimers {}),
         (1u64..1 << 53).prop_map(|id| Action::Deliver { message: MessageId(id) }),

@@ -48,8 +48,17 @@ impl Action {
             | Action::MistypeCluster { node }
             | Action::CorrectCluster { node }
             | Action::Init { node }
+            | Action::HangDisk { node }
+            | Action::ResumeDisk { node }
+            | Action::StopThrottling { node }
             | Action::Pause { node }
             | Action::Resume { node } => server("node", *node),
+            Action::Throttle { node, runs, stands } => {
+                server("node", *node)?;
+                let (min, max) = (Duration::millis(1), Duration::secs(3_600));
+                check_range("runs", *runs, min, max)?;
+                check_range("stands", *stands, min, max)
+            }
             Action::SlowServer { node, factor } => {
                 server("node", *node)?;
                 check_range("factor", *factor, 1, bounds::SLOWNESS)

@@ -6,6 +6,7 @@ mod faults;
 mod links;
 mod pauses;
 mod requests;
+mod stalls;
 
 use super::World;
 use crate::internal::{Action, Cause, Scenario, SimEventKind, Step, TimedAction, Timeline};
@@ -124,7 +125,7 @@ fn any_action(rng: &mut Rng, world: &World) -> Action {
 
 /// An action that pauses, slows or reorders.
 fn any_pace(rng: &mut Rng, node: NodeId, message: MessageId) -> Action {
-    match rng.below(8) {
+    match rng.below(12) {
         0 | 1 => Action::Pause { node },
         2 | 3 => Action::Resume { node },
         4 => Action::SlowServer {
@@ -133,6 +134,14 @@ fn any_pace(rng: &mut Rng, node: NodeId, message: MessageId) -> Action {
         },
         5 => Action::AlignTimers {},
         6 => Action::SpreadTimers {},
+        7 => Action::HangDisk { node },
+        8 => Action::ResumeDisk { node },
+        9 => Action::Throttle {
+            node,
+            runs: Duration::millis(rng.between(1, 200)),
+            stands: Duration::millis(rng.between(1, 200)),
+        },
+        10 => Action::StopThrottling { node },
         _ => Action::Deliver { message },
     }
 }

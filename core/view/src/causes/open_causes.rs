@@ -198,7 +198,7 @@ impl OpenCauses {
     /// What started the step, according to what was known before it.
     fn trigger(&mut self, world: &World, step: &Step) {
         match &step.cause {
-            Cause::Action(_) | Cause::Recorded(_) => {}
+            Cause::Action(_) | Cause::Recorded(_) | Cause::Throttle(_) => {}
             Cause::Boot(node) => {
                 if let Some(step) = self.server(*node).superseded.take() {
                     self.link(step, None, Reason::Superseded { node: *node });

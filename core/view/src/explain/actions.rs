@@ -19,6 +19,10 @@ pub(crate) fn label(action: &Action) -> String {
         Action::Pause { node } => format!("{node} paused"),
         Action::Resume { node } => format!("{node} resumed"),
         Action::SlowServer { node, .. } => format!("{node}'s speed changed"),
+        Action::Throttle { node, .. } => format!("{node} throttled"),
+        Action::StopThrottling { node } => format!("{node} no longer throttled"),
+        Action::HangDisk { node } => format!("{node}'s disk hung"),
+        Action::ResumeDisk { node } => format!("{node}'s disk resumed"),
         Action::AlignTimers {} => "election timers aligned".into(),
         Action::SpreadTimers {} => "election timers spread".into(),
         Action::Simulate {} => "simulation begins".into(),
@@ -93,6 +97,13 @@ pub(crate) fn sentence(action: &Action) -> String {
         Action::SlowServer { node, factor } => {
             caption(*node, &SimEventKind::ServerSlowed { factor: *factor })
         }
+        Action::Throttle { node, runs, stands } => {
+            let (runs, stands) = (*runs, *stands);
+            caption(*node, &SimEventKind::Throttled { runs, stands })
+        }
+        Action::StopThrottling { node } => caption(*node, &SimEventKind::ThrottlingStopped),
+        Action::HangDisk { node } => caption(*node, &SimEventKind::DiskHangs),
+        Action::ResumeDisk { node } => caption(*node, &SimEventKind::DiskResumed { syncs: 0 }),
         Action::Simulate {} => "A simulation takes over from the recording.".into(),
         Action::AlignTimers {} => "The election timers run out together.".into(),
         Action::SpreadTimers {} => "The election timers run out one after the other.".into(),
@@ -259,9 +270,13 @@ pub(crate) fn place_and_marker(action: &Action) -> (Place, Option<MarkerKind>) {
         | Action::RemoveFile { node, .. }
         | Action::WipeDisk { node, .. }
         | Action::AddForeignSnapshot { node, .. }
+        | Action::HangDisk { node }
+        | Action::ResumeDisk { node }
         | Action::RestoreImage { node, .. } => (Place::Node(node), Some(MarkerKind::Disk)),
         Action::ShutDown { node, .. }
         | Action::SlowServer { node, .. }
+        | Action::Throttle { node, .. }
+        | Action::StopThrottling { node }
         | Action::TakeSnapshot { node, .. }
         | Action::DriftClock { node, .. }
         | Action::JumpClock { node, .. }

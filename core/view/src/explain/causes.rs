@@ -217,6 +217,9 @@ pub(crate) fn origin(cause: &Cause, by_hand: bool) -> String {
         Cause::ClientDeadline(client) => format!("{client}'s timer runs out."),
         Cause::Disk(node, _) => format!("{node}'s disk finishes an fsync."),
         Cause::QueuedInput { node, .. } => format!("{node} handles a message that has waited."),
+        Cause::Throttle(node) => {
+            format!("{node} is throttled, so it pauses and resumes regularly.")
+        }
         Cause::Model => "The model has its answer ready.".into(),
         Cause::Recorded(flotilla_sim::Place::Client(client)) => {
             format!("A program sends this to n{}.", client.0)

@@ -193,6 +193,16 @@ pub(super) fn explain(place: Place, what: &SimEventKind) -> Explanation {
             format!("{place}'s disk now takes {factor} times as long to store data."),
             None,
         ),
+        SimEventKind::DiskHangs => story(
+            "disk",
+            format!("{place}'s disk hangs."),
+            Some("No fsync returns, and none fails, until the disk is resumed.".into()),
+        ),
+        SimEventKind::DiskResumed { syncs } => story(
+            "disk",
+            format!("{place}'s disk stores data again."),
+            (*syncs > 0).then(|| format!("It finishes {} now.", count(*syncs, "fsync", "fsyncs"))),
+        ),
         SimEventKind::SyncsWillFail { count } => faults::syncs_will_fail(place, *count),
         SimEventKind::DiskSaved {
             image,
@@ -255,6 +265,20 @@ pub(super) fn explain(place: Place, what: &SimEventKind) -> Explanation {
                 count(*waiting, "waiting message", "waiting messages")
             ),
             Some("Only then does it look at its timers.".into()),
+        ),
+        SimEventKind::Throttled { runs, stands } => story(
+            "server-slowed",
+            format!(
+                "{place} is throttled: it runs for {}, then pauses for {}.",
+                span(*runs),
+                span(*stands)
+            ),
+            Some("This repeats, as when a container has used up its CPU time.".into()),
+        ),
+        SimEventKind::ThrottlingStopped => story(
+            "server-slowed",
+            format!("{place} runs without pauses again."),
+            None,
         ),
         SimEventKind::ServerSlowed { factor: 1 } => story(
             "server-slowed",

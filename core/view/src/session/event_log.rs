@@ -289,6 +289,14 @@ pub(crate) fn marker(step: &Step, event: &SimEvent) -> Option<Marker> {
             (MarkerKind::Alert, format!("{place}: {title}"))
         }
         SimEventKind::Crashed { .. } => (MarkerKind::Crash, format!("{place} crashed")),
+        // They would fill the timeline.
+        SimEventKind::Paused | SimEventKind::Resumed { .. }
+            if matches!(step.cause, Cause::Throttle(_)) =>
+        {
+            return None;
+        }
+        SimEventKind::DiskHangs => (MarkerKind::Disk, format!("{place}'s disk hung")),
+        SimEventKind::DiskResumed { .. } => (MarkerKind::Disk, format!("{place}'s disk resumed")),
         SimEventKind::Paused => (MarkerKind::Crash, format!("{place} paused")),
         SimEventKind::Resumed { .. } => (MarkerKind::Restart, format!("{place} resumed")),
         SimEventKind::Killed { .. } => (MarkerKind::Crash, format!("{place} killed")),

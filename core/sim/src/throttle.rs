@@ -1,0 +1,75 @@
+//! A process that is paused again and again, as by a limit on its CPU time.
+//!
+//! Each pause is an ordinary one (see `input_queue.rs`). The throttle belongs to the machine, so it outlasts a restart.
+
+use super::step::{ActionRefusal, Place, SimEventKind};
+use super::world::{Due, World};
+use flotilla_types::{Duration, Instant, NodeId};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Throttle {
+    pub runs: Duration,
+    pub stands: Duration,
+    /// Whether the time for which it stands has begun.
+    is_standing: bool,
+    /// Its next change in the world's queue.
+    due: (Instant, u64),
+}
+
+impl World {
+    /// The server runs first. A throttle that it had is replaced.
+    pub(super) fn throttle(&mut self, id: NodeId, runs: Duration, stands: Duration) {
+        self.record(Place::Node(id), SimEventKind::Throttled { runs, stands });
+        self.remove_throttle(id);
+        let due = self.schedule_with_key(self.now() + runs, Due::Throttle(id));
+        self.node_mut(id).throttle = Some(Throttle {
+            runs,
+            stands,
+            is_standing: false,
+            due,
+        });
+    }
+
+    pub(super) fn stop_throttling(&mut self, id: NodeId) {
+        if self.node(id).throttle.is_none() {
+            return self.refuse(ActionRefusal::NotThrottled { node: id });
+        }
+        self.record(Place::Node(id), SimEventKind::ThrottlingStopped);
+        self.remove_throttle(id);
+    }
+
+    /// Begins or ends a pause. A server that was paused by hand stays paused.
+    pub(super) fn turn_throttle(&mut self, id: NodeId) {
+        let Some(mut throttle) = self.node(id).throttle else {
+            return;
+        };
+        throttle.is_standing = !throttle.is_standing;
+        let lasts = match throttle.is_standing {
+            true => throttle.stands,
+            false => throttle.runs,
+        };
+        throttle.due = self.schedule_with_key(self.now() + lasts, Due::Throttle(id));
+        let node = self.node_mut(id);
+        node.throttle = Some(throttle);
+        if !throttle.is_standing {
+            self.end_throttled_pause(id);
+        } else if node.replica().is_some() && !node.input_queue.is_paused() {
+            node.input_queue.pause_by_throttle();
+            self.record(Place::Node(id), SimEventKind::Paused);
+        }
+    }
+
+    fn remove_throttle(&mut self, id: NodeId) {
+        if let Some(throttle) = self.node_mut(id).throttle.take() {
+            self.queue.remove(&throttle.due);
+            self.end_throttled_pause(id);
+        }
+    }
+
+    fn end_throttled_pause(&mut self, id: NodeId) {
+        if self.node(id).input_queue.is_paused_by_throttle() {
+            self.resume(id);
+        }
+    }
+}
