@@ -15,6 +15,24 @@ impl Cache {
         self.state.sessions = Sessions::default();
     }
 
+    /// Changes the last byte of a string, as failing memory might. Returns false if the key has none.
+    #[doc(hidden)]
+    pub fn flip_bit(&mut self, key: &[u8]) -> bool {
+        let Some((id, entry)) = self.state.store.find(0, key) else {
+            return false;
+        };
+        let mut value = entry.value().to_vec();
+        let Some(last) = value.last_mut().filter(|_| entry.collection().is_none()) else {
+            return false;
+        };
+        *last ^= 1;
+        let content = (&value[..], entry.version, entry.expires);
+        self.state
+            .store
+            .update(id, |entry| entry.overwrite(content));
+        true
+    }
+
     /// Counts a read on this server only, so that replicas evict different keys.
     pub fn touch_unlogged(&mut self, key: &[u8]) {
         if let Some(entry) = self.entry_of(key) {

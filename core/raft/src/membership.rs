@@ -178,7 +178,8 @@ impl Membership {
     }
 
     /// The learners that must catch up before the next stage.
-    pub(super) fn learners_to_promote(&self) -> impl Iterator<Item = NodeId> + '_ {
+    #[doc(hidden)]
+    pub fn learners_to_promote(&self) -> impl Iterator<Item = NodeId> + '_ {
         let wanted = self
             .wanted
             .as_ref()

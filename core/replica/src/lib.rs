@@ -57,6 +57,7 @@ mod released;
 mod replicated_settings;
 mod requests;
 mod restore;
+mod sending;
 mod server;
 mod serving;
 mod shared;
@@ -107,6 +108,7 @@ pub mod internal {
     pub use crate::io::{Effects, Input};
     pub use crate::monitoring::Monitor;
     pub use crate::monitoring::{Alert, AlertKey, AlertKind};
+    pub use crate::sending::{MAX_UNSENT, encoded_size, has_room_behind};
 
     pub mod recording {
         pub use crate::recording::records::{Begin, Record, Step, Timed, digest, sent};

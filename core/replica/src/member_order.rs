@@ -5,8 +5,10 @@
 use super::server::Replica;
 use flotilla_raft::quorum::Voters;
 use flotilla_raft::{MembershipChange, Role};
+use flotilla_types::internal::FormerBehavior;
 use flotilla_types::words::list;
 use flotilla_types::{Instant, Level, NodeId};
+use serde::Serialize;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
@@ -21,7 +23,7 @@ pub struct MemberOrder {
     pub too_old: Vec<NodeId>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, thiserror::Error)]
 #[non_exhaustive]
 pub enum OrderRefusal {
     #[error("this server no longer leads: try again")]
@@ -49,6 +51,12 @@ pub enum OrderRefusal {
         voters: Vec<NodeId>,
         missing: Vec<NodeId>,
     },
+    #[error(
+        "an earlier order still waits for {} to catch up. Wait for it, or cancel it by removing {}",
+        list(.waiting),
+        list(.waiting)
+    )]
+    Unfinished { waiting: Vec<NodeId> },
 }
 
 impl Replica {
@@ -60,6 +68,29 @@ impl Replica {
             .raft
             .membership_at(self.shared.raft.commit())
             .retired
+    }
+
+    /// `highest_level` is what a server's release can use, if this one has a recent report from it.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn member_order(
+        &self,
+        add: &[NodeId],
+        remove: &[NodeId],
+        highest_level: impl Fn(NodeId) -> Option<u8>,
+    ) -> MemberOrder {
+        let is_connected = |node: &NodeId| highest_level(*node).is_some();
+        let is_too_old =
+            |node: &NodeId| highest_level(*node).is_some_and(|it| it < self.level().number());
+        let mut unreachable = self.shared.raft.membership().members();
+        unreachable.retain(|node| !is_connected(node));
+        MemberOrder {
+            add: add.to_vec(),
+            remove: remove.to_vec(),
+            connected: add.iter().copied().filter(is_connected).collect(),
+            unreachable,
+            too_old: add.iter().copied().filter(is_too_old).collect(),
+        }
     }
 
     /// The change to pass to [`OperatorCommand::ChangeMembership`](crate::OperatorCommand::ChangeMembership), which
@@ -111,6 +142,17 @@ impl Replica {
     fn voters_after(&self, order: &MemberOrder) -> Result<Vec<NodeId>, OrderRefusal> {
         let membership = self.shared.raft.membership();
         let wanted = membership.wanted.as_ref().map(|wanted| &wanted.voters);
+        let waiting = Vec::from_iter(membership.learners_to_promote());
+        if !waiting.is_empty() && !self.shared.release.has(FormerBehavior::OrdersMerge) {
+            // To remove those that an order still waits for cancels all of it, also what it would remove.
+            let cancels = order.add.is_empty()
+                && waiting.iter().all(|node| order.remove.contains(node))
+                && order.remove.iter().all(|node| waiting.contains(node));
+            return match cancels {
+                true => Ok(membership.voters.clone()),
+                false => Err(OrderRefusal::Unfinished { waiting }),
+            };
+        }
         let mut voters = wanted.unwrap_or(&membership.voters).clone();
         for &node in &order.remove {
             let Some(place) = voters.iter().position(|voter| *voter == node) else {

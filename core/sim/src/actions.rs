@@ -1,7 +1,7 @@
 //! Carries out the actions of scenarios and of people.
 
 use super::client::Client;
-use super::network::MessageId;
+use super::network::{LinkLimits, MessageId, Route};
 use super::node::{Node, Status};
 use super::scenario::{Action, Keep, Operation, Workload};
 use super::step::{ActionRefusal, DuplicationReason, LossReason, Place, SimEventKind};
@@ -11,6 +11,7 @@ use flotilla_raft::MembershipChange;
 use flotilla_replica::internal::Input;
 use flotilla_replica::{ClientId, OperatorCommand};
 use flotilla_types::{Duration, Fingerprint, NodeId};
+use std::sync::Arc;
 
 pub(super) fn act(world: &mut World, action: &Action) {
     match action {
@@ -97,6 +98,40 @@ pub(super) fn act(world: &mut World, action: &Action) {
             }
         }
         Action::Mend { from, to } => world.mend(*from, *to),
+        Action::SetLink {
+            from,
+            to,
+            latency,
+            bandwidth,
+            loss_ppm,
+            one_way,
+        } => {
+            let (latency, bandwidth, loss_ppm) = (latency.clone(), *bandwidth, *loss_ppm);
+            let limits = LinkLimits {
+                latency,
+                bandwidth,
+                loss_ppm,
+            };
+            world.set_limits(Route::Link(*from, *to), limits, *one_way);
+        }
+        Action::SetConnection {
+            from,
+            to,
+            latency,
+            bandwidth,
+            loss_ppm,
+            one_way,
+        } => {
+            let (latency, bandwidth, loss_ppm) = (latency.clone(), *bandwidth, *loss_ppm);
+            let limits = LinkLimits {
+                latency,
+                bandwidth,
+                loss_ppm,
+            };
+            world.set_connection((from, to), limits, *one_way);
+        }
+        Action::OrderMembers { add, remove } => world.order_members(add, remove),
+        Action::AlterState { node, key } => world.alter_state(*node, key),
         Action::Kill { node } => world.kill(*node),
         Action::Corrupt {
             node,
@@ -193,6 +228,38 @@ impl World {
             return self.refuse(ActionRefusal::NotCut { from, to });
         }
         self.record(Place::World, SimEventKind::NetworkMended { from, to });
+    }
+
+    fn set_connection(
+        &mut self,
+        (from, to): (&String, &String),
+        limits: LinkLimits,
+        is_one_way: bool,
+    ) {
+        let sites = &self.current_scenario().sites;
+        match [from, to]
+            .into_iter()
+            .find(|site| !sites.contains_key(*site))
+        {
+            Some(site) => self.refuse(ActionRefusal::NoSuchSite { site: site.clone() }),
+            None => self.set_limits(
+                Route::Connection(from.clone(), to.clone()),
+                limits,
+                is_one_way,
+            ),
+        }
+    }
+
+    fn alter_state(&mut self, node: NodeId, key: &str) {
+        let Status::Up(replica) = &mut self.node_mut(node).status else {
+            return self.refuse(ActionRefusal::IsDown { node });
+        };
+        let is_altered = Arc::make_mut(replica).flip_bit(key.as_bytes());
+        let key = key.into();
+        match is_altered {
+            true => self.record(Place::Node(node), SimEventKind::StateAltered { key }),
+            false => self.refuse(ActionRefusal::NoSuchString { node, key }),
+        }
     }
 
     fn drop_by_hand(&mut self, id: MessageId) {

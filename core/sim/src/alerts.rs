@@ -165,7 +165,7 @@ impl World {
     }
 
     /// Of the servers that can reach it. Reports decide only alerts, so they are no messages of the simulated network.
-    fn reports_to(&self, to: NodeId) -> Vec<(NodeId, PeerReport)> {
+    pub(super) fn reports_to(&self, to: NodeId) -> Vec<(NodeId, PeerReport)> {
         let reaches = |from: &&Node| {
             from.id != to
                 && !from.input_queue.is_paused()

@@ -32,6 +32,7 @@ mod network;
 mod node;
 mod observed;
 mod operators;
+mod orders;
 mod recorded;
 #[cfg_attr(
     all(clippy, not(test)),
@@ -98,6 +99,7 @@ pub mod internal {
     pub use crate::alerts::RaisedAlert;
     pub use crate::branch::{Branch, branch_point};
     pub use crate::nemesis::FaultKind;
+    pub use crate::network::{Bandwidth, LinkLimits, Route, Sites};
     pub use crate::scenario::{Action, Scenario, Story, TimedAction, WhatIf, own_actions};
     pub use crate::step::{ActionRefusal, Cause, SimEvent, SimEventKind, Step};
     pub use crate::throttle::Throttle;

@@ -1,15 +1,28 @@
 //! The simulated network. Each message in flight can be dropped, delayed, duplicated or delivered
 //! now.
+//!
+//! A message takes its link's delay. If the link's bandwidth is limited (`limits.rs`), it first waits for those before it,
+//! and for the time of its own bytes (`queues.rs`).
 
+mod bandwidth;
 mod delivery;
+mod limits;
+mod queues;
+
+pub use bandwidth::Bandwidth;
+pub use limits::{LinkLimits, Route, Sites};
 
 use super::latency::Latency;
+use flotilla_replica::internal::{encoded_size, has_room_behind};
 use flotilla_replica::{ClientId, Envelope, ModelRequest, ModelResponse, Request, Response};
 use flotilla_types::{
     ConfigError, Duration, Fingerprint, Instant, NodeId, NumberMap, Rng, Settings, SmallMap,
     SmallSet, settings,
 };
+use limits::Limits;
+use queues::{Queues, Traffic, Unsent};
 use serde::{Deserialize, Serialize};
+use std::sync::Arc;
 
 settings! {
     /// How the network behaves.
@@ -42,11 +55,23 @@ impl NetworkConfig {
         self.check_ranges()
     }
 
-    fn latency_between(&self, from: Address, to: Address) -> &Latency {
-        match (from, to) {
+    /// The delay of a message, and whether it is lost.
+    fn draw(
+        &self,
+        (from, to): (Address, Address),
+        limits: Option<&LinkLimits>,
+        rng: &mut Rng,
+    ) -> (Duration, bool) {
+        let usual = match (from, to) {
             (Address::Node(_), Address::Node(_)) => &self.latency,
             _ => &self.client_latency,
-        }
+        };
+        let latency = limits.and_then(|limits| limits.latency.as_ref());
+        let loss_ppm = limits.and_then(|limits| limits.loss_ppm);
+        (
+            latency.unwrap_or(usual).draw(rng),
+            rng.chance(loss_ppm.unwrap_or(self.loss_ppm)),
+        )
     }
 }
 
@@ -91,6 +116,27 @@ pub enum Payload {
     Advice(ModelResponse),
 }
 
+impl Payload {
+    /// The bytes that it takes on a link.
+    #[must_use]
+    pub fn size(&self) -> u64 {
+        match self {
+            Payload::Peer(envelope) => encoded_size(envelope),
+            Payload::Request(request) => encoded_size(request),
+            Payload::Response(response) => encoded_size(response),
+            Payload::Question(question) => encoded_size(question),
+            Payload::Advice(advice) => encoded_size(advice),
+        }
+    }
+
+    fn traffic(&self) -> Traffic {
+        match self {
+            Payload::Peer(_) => Traffic::Messages,
+            _ => Traffic::Requests,
+        }
+    }
+}
+
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct InFlight {
     pub id: MessageId,
@@ -116,7 +162,12 @@ pub struct Network {
     in_flight: NumberMap<Box<InFlight>>,
     sent: u64,
     cuts: SmallSet<(NodeId, NodeId)>,
+    limits: Arc<Limits>,
+    queues: Queues,
 }
+
+/// The two servers whose link a message uses; `None` for a client or the model that has a machine of its own.
+type Servers = Option<(NodeId, NodeId)>;
 
 /// One direction between two addresses. It has its own random streams, so one link never changes
 /// what another one draws.
@@ -130,6 +181,21 @@ struct Link {
     newest_arrival: Instant,
 }
 
+impl Link {
+    /// When a message arrives that overtakes no earlier one.
+    fn keep_order(&mut self, arrival: Instant) -> Instant {
+        self.newest_arrival = self.newest_arrival.max(arrival);
+        self.newest_arrival
+    }
+}
+
+fn servers(from: Address, to: Address) -> Servers {
+    match (from, to) {
+        (Address::Node(from), Address::Node(to)) if from != to => Some((from, to)),
+        _ => None,
+    }
+}
+
 impl Network {
     #[must_use]
     pub fn new(config: NetworkConfig, seed: u64) -> Network {
@@ -141,7 +207,78 @@ impl Network {
             in_flight,
             sent: 0,
             cuts: SmallSet::new(),
+            limits: Arc::default(),
+            queues: Queues::default(),
         }
+    }
+
+    pub(super) fn with_sites(self, sites: Sites) -> Network {
+        let limits = Arc::new(Limits::new(sites));
+        Network { limits, ..self }
+    }
+
+    /// Those of the link itself, and else those of the connection between its sites.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn limits(&self, from: NodeId, to: NodeId) -> LinkLimits {
+        self.limits.of(from, to).0
+    }
+
+    /// Messages that have not left use the new bandwidth. Returns each with its old and its new time of arrival.
+    fn set_limits(
+        &mut self,
+        routes: Vec<Route>,
+        limits: &LinkLimits,
+        now: Instant,
+    ) -> Vec<(MessageId, Instant, Instant)> {
+        for route in routes {
+            Arc::make_mut(&mut self.limits).set(route, limits.clone());
+        }
+        let unsent = self.queues.take(now);
+        let unsent = Vec::from_iter(
+            unsent
+                .into_iter()
+                .filter_map(|it| Some((it, self.in_flight.remove(it.id.0)?))),
+        );
+        for (_, message) in &unsent {
+            if let Some(link) = self.links.get_mut(&(message.from, message.to)) {
+                link.newest_arrival = now;
+            }
+        }
+        for message in self.in_flight.values() {
+            if let Some(link) = self.links.get_mut(&(message.from, message.to)) {
+                link.newest_arrival = link.newest_arrival.max(message.arrives_at);
+            }
+        }
+        let mut moved = Vec::new();
+        for (unsent, mut message) in unsent {
+            let (limits, route) = self.limits.of(unsent.link.0, unsent.link.1);
+            let left = limits.bandwidth.map_or(now, |bandwidth| {
+                self.queues.push((route, bandwidth), unsent, now).1
+            });
+            let before = message.arrives_at;
+            message.arrives_at = left + unsent.delay;
+            if let Some(link) = self.links.get_mut(&(message.from, message.to)) {
+                message.arrives_at = link.keep_order(message.arrives_at);
+            }
+            moved.push((unsent.id, before, message.arrives_at));
+            self.in_flight.get_or_insert_with(unsent.id.0, || message);
+        }
+        moved
+    }
+
+    /// The bytes that wait at the sender, if no further message may wait behind them.
+    fn full_queue(&mut self, servers: Servers, payload: &Payload, now: Instant) -> Option<u64> {
+        Some(self.unsent(servers, payload.traffic(), now))
+            .filter(|unsent| !has_room_behind(*unsent))
+    }
+
+    fn unsent(&mut self, servers: Servers, traffic: Traffic, now: Instant) -> u64 {
+        let Some((from, to)) = servers.filter(|_| !self.limits.is_empty()) else {
+            return 0;
+        };
+        let (_, route) = self.limits.of(from, to);
+        self.queues.unsent(&(route, traffic), (from, to), now)
     }
 
     /// The caller removes it with [`Network::remove`] when it arrives.
@@ -151,6 +288,18 @@ impl Network {
         payload: Payload,
         (now, step): (Instant, u64),
     ) -> &InFlight {
+        self.send_between((from, to), servers(from, to), payload, (now, step))
+            .0
+    }
+
+    /// Also returns how long it waits for those before it.
+    fn send_between(
+        &mut self,
+        (from, to): (Address, Address),
+        servers: Servers,
+        payload: Payload,
+        (now, step): (Instant, u64),
+    ) -> (&InFlight, Duration) {
         self.sent += 1;
         let id = MessageId(self.sent);
         let seed = self.seed;
@@ -161,12 +310,27 @@ impl Network {
             newest_arrival: Instant::ZERO,
         };
         let link = self.links.get_or_insert_with((from, to), new_link);
-        let delay = self.config.latency_between(from, to).draw(&mut link.rng);
-        let will_be_lost = link.rng.chance(self.config.loss_ppm);
-        let mut arrives_at = now + delay;
+        let limited = servers.filter(|_| !self.limits.is_empty());
+        let limited = limited.map(|(from, to)| (self.limits.of(from, to), (from, to)));
+        let limits = limited.as_ref().map(|((limits, _), _)| limits);
+        let (delay, will_be_lost) = self.config.draw((from, to), limits, &mut link.rng);
+        let (mut begins, mut left) = (now, now);
+        if let Some(((limits, route), link)) = limited
+            && let Some(bandwidth) = limits.bandwidth
+        {
+            let (traffic, bytes) = (payload.traffic(), payload.size());
+            let unsent = Unsent {
+                id,
+                link,
+                traffic,
+                bytes,
+                delay,
+            };
+            (begins, left) = self.queues.push((route, bandwidth), unsent, now);
+        }
+        let mut arrives_at = left + delay;
         if !link.reordering.chance(self.config.reordering_ppm) {
-            arrives_at = arrives_at.max(link.newest_arrival);
-            link.newest_arrival = arrives_at;
+            arrives_at = link.keep_order(arrives_at);
         }
         let message = Box::new(InFlight {
             id,
@@ -179,7 +343,40 @@ impl Network {
             will_be_lost,
             copy_of: None,
         });
-        self.in_flight.get_or_insert_with(id.0, || message)
+        (
+            self.in_flight.get_or_insert_with(id.0, || message),
+            begins.since(now),
+        )
+    }
+
+    /// Sends a message over another connection: it waits for none, and delays none behind it.
+    fn send_apart(
+        &mut self,
+        (from, to): (Address, Address),
+        payload: Payload,
+        (now, step): (Instant, u64),
+    ) -> Option<&mut InFlight> {
+        let limits = servers(from, to).map(|(from, to)| self.limits(from, to));
+        let link = self.links.get_mut(&(from, to))?;
+        let (delay, will_be_lost) = self
+            .config
+            .draw((from, to), limits.as_ref(), &mut link.copies);
+        self.sent += 1;
+        let message = InFlight {
+            id: MessageId(self.sent),
+            from,
+            to,
+            payload,
+            sent_at: now,
+            sent_step: step,
+            arrives_at: now + delay,
+            will_be_lost,
+            copy_of: None,
+        };
+        Some(
+            self.in_flight
+                .get_or_insert_with(self.sent, || Box::new(message)),
+        )
     }
 
     /// Sends a message whose arrival is known, and whether it will be lost then.
@@ -212,22 +409,9 @@ impl Network {
         (now, step): (Instant, u64),
     ) -> Option<&InFlight> {
         let original = self.get(original)?.clone();
-        let (from, to) = (original.from, original.to);
-        let link = self.links.get_mut(&(from, to))?;
-        let delay = self.config.latency_between(from, to).draw(&mut link.copies);
-        let will_be_lost = link.copies.chance(self.config.loss_ppm);
-        self.sent += 1;
-        let id = MessageId(self.sent);
-        let copy = InFlight {
-            id,
-            sent_at: now,
-            sent_step: step,
-            arrives_at: now + delay,
-            will_be_lost,
-            copy_of: Some(original.id),
-            ..original
-        };
-        Some(self.in_flight.get_or_insert_with(id.0, || Box::new(copy)))
+        let copy = self.send_apart((original.from, original.to), original.payload, (now, step))?;
+        copy.copy_of = Some(original.id);
+        Some(copy)
     }
 
     /// Removes a message from the network.

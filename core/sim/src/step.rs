@@ -4,12 +4,12 @@ use super::client::ClientEvent;
 use super::connections::ConnectionEvent;
 use super::disk::LostData;
 use super::message_kind::MessageKind;
-use super::network::{Address, MessageId};
+use super::network::{Address, LinkLimits, MessageId, Route};
 use super::scenario::Action;
 use super::service::ServiceMode;
 use flotilla_replica::internal::Event as ReplicaEvent;
 use flotilla_replica::internal::{Alert, AlertKey};
-use flotilla_replica::{ClientId, DiskQueue, StartError, StopError, WriteId};
+use flotilla_replica::{ClientId, DiskQueue, OrderRefusal, StartError, StopError, WriteId};
 use flotilla_types::open;
 use flotilla_types::{ClusterId, Duration, Instant, NodeId, Position};
 use serde::Serialize;
@@ -336,6 +336,38 @@ open! {
         /// It takes over from a recording.
         SimulationBegins,
         [later]
+        LinkChanged {
+            route: Route,
+            limits: Box<LinkLimits>,
+            is_one_way: bool,
+        },
+        /// The message was just sent, and its link still carries earlier ones.
+        MessageQueued {
+            message: MessageId,
+            bytes: u64,
+            /// Until its first byte leaves.
+            wait: Duration,
+        },
+        /// The sender drops a message, because too many bytes wait for its link.
+        SendQueueFull {
+            kind: MessageKind,
+            to: Address,
+            unsent: u64,
+        },
+        /// The leader passes an operator's order on to consensus, which may still refuse it.
+        OrderAccepted {
+            add: Vec<NodeId>,
+            remove: Vec<NodeId>,
+            /// Those that it leads to.
+            voters: Vec<NodeId>,
+        },
+        OrderRefused {
+            why: OrderRefusal,
+        },
+        /// A bit of this key's value has flipped in the server's memory.
+        StateAltered {
+            key: String,
+        },
         /// On a connection of a Redis client.
         Connection(ConnectionEvent),
         DiskHangs,
@@ -360,6 +392,8 @@ impl SimEventKind {
                 matches!(why, LossReason::Network | LossReason::ByHand)
             }
             SimEventKind::NetworkCut { cuts } => !cuts.is_empty(),
+            SimEventKind::LinkChanged { limits, .. } => **limits != LinkLimits::default(),
+            SimEventKind::StateAltered { .. } => true,
             _ => matches!(
                 self,
                 SimEventKind::Crashed { .. }
@@ -456,5 +490,9 @@ open! {
         DiskDoesNotHang { node: NodeId },
         #[error("{node} is not throttled.")]
         NotThrottled { node: NodeId },
+        #[error("There is no site {site}. Name it in [sites] first.")]
+        NoSuchSite { site: String },
+        #[error("{node} has no string under the key {key}.")]
+        NoSuchString { node: NodeId, key: String },
     }
 }

@@ -123,7 +123,8 @@ impl World {
             network: Network::new(
                 scenario.network.clone(),
                 Fingerprint::of(&(seed, "network")),
-            ),
+            )
+            .with_sites(scenario.sites.clone()),
             clients: clients.collect(),
             served: SmallMap::new(),
             connection_events: Vec::new(),

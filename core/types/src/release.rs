@@ -18,6 +18,8 @@ pub enum Release {
 pub enum FormerBehavior {
     /// Below level 3, a server whose log is slow takes further snapshots, although only the log removes old ones.
     SnapshotsPileUp,
+    /// An order to add or remove members changes an unfinished one, and keeps the rest of it.
+    OrdersMerge,
     /// Below level 3, a leader stamps a write with the time of the former majority, in the step that changes the members.
     WritesDuringChange,
     /// At level 2, a follower redirects a stale read that needs level 3, so its client repeats it until it gives up.
@@ -43,6 +45,7 @@ impl Release {
     pub fn has(self, behavior: FormerBehavior) -> bool {
         let last = match behavior {
             FormerBehavior::SnapshotsPileUp
+            | FormerBehavior::OrdersMerge
             | FormerBehavior::WritesDuringChange
             | FormerBehavior::TooNewStaleReadsWait
             | FormerBehavior::SyncsEndEarly

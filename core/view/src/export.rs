@@ -110,6 +110,7 @@ fn message_of(what: &SimEventKind) -> Option<MessageId> {
         | SimEventKind::Delivered { message, .. }
         | SimEventKind::MessageLost { message, .. }
         | SimEventKind::MessageDelayed { message, .. }
+        | SimEventKind::MessageQueued { message, .. }
         | SimEventKind::MessageDeliveredNow { message, .. } => Some(*message),
         SimEventKind::InputQueued { message, .. } => *message,
         SimEventKind::MessageDuplicated { copy, .. } => Some(*copy),

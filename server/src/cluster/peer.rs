@@ -20,6 +20,7 @@ use crate::clients::registry::lock;
 use crate::host::{Event, Inbox};
 use crate::security::tls::{self, Caller};
 use bytes::{Buf, BytesMut};
+use flotilla_replica::internal::has_room_behind;
 use flotilla_replica::{Envelope, Request, Response};
 use flotilla_types::{ClusterId, NodeId};
 pub(crate) use outgoing::connect;
@@ -62,8 +63,6 @@ const ECHO_INTERVAL: Duration = Duration::from_millis(250);
 /// How many intervals of silence a server accepts that has connected, and one that has accepted.
 const SILENCE_CONNECTED: u32 = 4;
 const SILENCE_ACCEPTED: u32 = 40;
-/// Messages to a server that does not read them are dropped beyond this.
-const MAX_UNSENT: usize = 32 << 20;
 const CONGESTED_BYTES: usize = 1 << 20;
 const READ_BYTES: usize = 64 << 10;
 
@@ -160,7 +159,7 @@ impl Link {
     }
 
     pub(crate) fn has_room(&self) -> bool {
-        self.unsent.load(Ordering::Relaxed) + self.buffer.len() < MAX_UNSENT
+        has_room_behind((self.unsent.load(Ordering::Relaxed) + self.buffer.len()) as u64)
     }
 
     /// Whether a heartbeat would wait behind a large entry.

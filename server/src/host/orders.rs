@@ -5,8 +5,8 @@ use crate::cluster::note::{Note, Order};
 use crate::operators::advice::NO_MAJORITY;
 use flotilla_raft::MembershipChange;
 use flotilla_redis::{Error, Value};
+use flotilla_replica::OperatorCommand;
 use flotilla_replica::internal::Input;
-use flotilla_replica::{MemberOrder, OperatorCommand};
 use flotilla_types::{Duration, Instant, Level, NodeId};
 use std::collections::BTreeMap;
 
@@ -124,20 +124,16 @@ impl Host {
     }
 
     fn change(&self, add: &[u32], remove: &[u32]) -> Result<MembershipChange, String> {
-        let (now, mut order) = (self.core.now(), MemberOrder::default());
-        order.add = add.iter().copied().map(NodeId).collect();
-        order.remove = remove.iter().copied().map(NodeId).collect();
-        let is_connected = |node: &NodeId| self.operations.report_of(*node, now).is_some();
-        order.connected = order.add.iter().copied().filter(is_connected).collect();
-        order.unreachable = self.core.replica().raft().membership().members();
-        order.unreachable.retain(|node| !is_connected(node));
-        let is_too_old = |node: &NodeId| {
-            self.operations.report_of(*node, now).is_some_and(|report| {
-                let highest = report.highest_level.unwrap_or(Level::TWO.number());
-                highest < self.core.replica().level().number()
-            })
+        let now = self.core.now();
+        let nodes = |numbers: &[u32]| Vec::from_iter(numbers.iter().copied().map(NodeId));
+        let highest_level = |node| {
+            let report = self.operations.report_of(node, now)?;
+            Some(report.highest_level.unwrap_or(Level::TWO.number()))
         };
-        order.too_old = order.add.iter().copied().filter(is_too_old).collect();
+        let order = self
+            .core
+            .replica()
+            .member_order(&nodes(add), &nodes(remove), highest_level);
         let planned = self.core.replica().plan_change(now, &order);
         let failures = self.operations.network.failures();
         let mut of_added = add.iter().filter_map(|node| failures.get(node));

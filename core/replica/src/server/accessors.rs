@@ -189,6 +189,12 @@ impl Replica {
         self.monitoring.key_stats()
     }
 
+    /// For simulations only: see [`Cache::flip_bit`].
+    #[doc(hidden)]
+    pub fn flip_bit(&mut self, key: &[u8]) -> bool {
+        self.shared.cache.flip_bit(key)
+    }
+
     /// For teaching only: see [`Raft::set_election_timer`].
     pub fn set_election_timer(&mut self, fires_at: Instant) {
         self.shared.raft.set_election_timer(fires_at);

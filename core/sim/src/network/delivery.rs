@@ -1,26 +1,78 @@
 //! How the world sends messages, and what happens when they arrive.
 
-use super::{Address, InFlight, MessageId, Payload};
+use super::{Address, InFlight, LinkLimits, MessageId, Payload, Route, servers};
 use crate::input_queue::WaitingInput;
 use crate::step::{DuplicationReason, LossReason, Place, SimEventKind};
 use crate::world::{Due, World};
 use flotilla_replica::internal::Input;
-use flotilla_types::Instant;
+use flotilla_types::{Duration, Instant};
 use std::hash::Hash;
 
 impl World {
     pub(crate) fn send(&mut self, from: Address, to: Address, payload: Payload) {
         payload.hash(&mut self.fingerprint);
-        let kind = payload.kind();
-        let sent = self
+        let (kind, now, step) = (payload.kind(), self.now(), self.steps());
+        let servers = match self.network.limits.is_empty() {
+            true => None,
+            false => servers(self.machine(from, &payload), self.machine(to, &payload)),
+        };
+        if let Some(unsent) = self.network.full_queue(servers, &payload, now) {
+            return self.record(
+                from.into(),
+                SimEventKind::SendQueueFull { kind, to, unsent },
+            );
+        }
+        let (sent, wait) = self
             .network
-            .send((from, to), payload, (self.now(), self.steps()));
+            .send_between((from, to), servers, payload, (now, step));
         let (message, at) = (sent.id, sent.arrives_at);
+        let bytes = (wait > Duration::ZERO).then(|| sent.payload.size());
         self.schedule(at, Due::Arrival(message));
         self.record(from.into(), SimEventKind::Sent { message, kind, to });
+        if let Some(bytes) = bytes {
+            self.record(
+                from.into(),
+                SimEventKind::MessageQueued {
+                    message,
+                    bytes,
+                    wait,
+                },
+            );
+        }
         if self.network.draw_duplicate(from, to) {
             self.duplicate(message, DuplicationReason::Network);
         }
+    }
+
+    pub(crate) fn set_limits(&mut self, route: Route, limits: LinkLimits, is_one_way: bool) {
+        let mut routes = vec![route.clone()];
+        routes.extend((!is_one_way).then(|| route.reversed()));
+        for (id, before, after) in self.network.set_limits(routes, &limits, self.now()) {
+            self.reschedule(id, before, after);
+        }
+        let limits = Box::new(limits);
+        self.record(
+            Place::World,
+            SimEventKind::LinkChanged {
+                route,
+                limits,
+                is_one_way,
+            },
+        );
+    }
+
+    /// A client that goes through a server shares that server's links.
+    fn machine(&self, address: Address, payload: &Payload) -> Address {
+        let Address::Client(id) = address else {
+            return address;
+        };
+        let of_connections = match payload {
+            Payload::Request(request) => self.server_of_request(request.client, request.id),
+            Payload::Response(response) => self.server_of_request(response.client, response.id),
+            Payload::Peer(_) | Payload::Question(_) | Payload::Advice(_) => None,
+        };
+        let server = of_connections.or(self.clients[id.0 as usize - 1].server());
+        server.map_or(address, Address::Node)
     }
 
     /// Returns false if the message is not in flight.
@@ -63,18 +115,7 @@ impl World {
             Address::Node(node) => Some(self.node(node)),
             Address::Client(_) | Address::Model => None,
         };
-        // A client that goes through a server shares that server's links.
-        let of_connections = match &message.payload {
-            Payload::Request(request) => self.server_of_request(request.client, request.id),
-            Payload::Response(response) => self.server_of_request(response.client, response.id),
-            Payload::Peer(_) | Payload::Question(_) | Payload::Advice(_) => None,
-        };
-        let machine = |address| match address {
-            Address::Client(id) => of_connections
-                .or(self.clients[id.0 as usize - 1].server())
-                .map_or(address, Address::Node),
-            _ => address,
-        };
+        let machine = |address| self.machine(address, &message.payload);
         if self
             .network
             .is_cut(machine(message.from), machine(message.to))

@@ -13,7 +13,7 @@ released! {
     /// target. Its servers behave as those of release 0.3.0.
     #[derive(Clone, Debug, PartialEq, Eq)]
     pub struct Scenario from open::Scenario;
-    to_open { release: Release::V0_3, bootstrap: false, overrides: Default::default() }
+    to_open { release: Release::V0_3, bootstrap: false, overrides: Default::default(), sites: Default::default() }
 
     /// The same story with other settings or known bugs.
     #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,6 +1,5 @@
 //! The actions of a scenario.
 
-use super::TimeSpan;
 use super::application::Application;
 use super::described::{
     self, Field, FieldError, FieldKind, FieldValue, Row, Unread, Verb, Written, described, table,
@@ -8,7 +7,8 @@ use super::described::{
 use super::operation::Operation;
 use super::value::{Table, Value};
 use super::workload::Workload;
-use crate::network::MessageId;
+use super::{Delays, TimeSpan};
+use crate::network::{Bandwidth, MessageId};
 use crate::service::ServiceMode;
 use flotilla_cache::PolicyKind;
 use flotilla_client::ConnectionsConfig;
@@ -228,6 +228,42 @@ described! {
         /// In the recording of a real cluster, lets the simulation take over, as any action does. It does nothing else.
         Simulate {},
         [later]
+        /// Gives the link between two servers its own delay, bandwidth and loss. What is left out is as between their
+        /// sites, or else as `[network]` says.
+        SetLink {
+            from: NodeId,
+            to: NodeId,
+            /// Such as "45ms" or "40ms to 50ms".
+            latency: Option<Delays> = None,
+            /// Such as "8 Mbit/s".
+            bandwidth: Option<Bandwidth> = None,
+            /// How many messages in a million are lost.
+            loss_ppm: Option<u32> = None,
+            /// Whether the way back stays as it is.
+            one_way: bool = false,
+        },
+        /// Gives the connection between two sites its own delay, bandwidth and loss. Their links share the bandwidth. What is
+        /// left out is as `[network]` says.
+        SetConnection {
+            /// A name in `[sites]`.
+            from: String,
+            to: String,
+            /// Such as "45ms" or "40ms to 50ms".
+            latency: Option<Delays> = None,
+            /// Such as "8 Mbit/s".
+            bandwidth: Option<Bandwidth> = None,
+            /// How many messages in a million are lost.
+            loss_ppm: Option<u32> = None,
+            /// Whether the way back stays as it is.
+            one_way: bool = false,
+        },
+        /// An operator tells the leader to add and remove members, as `flotilla member` does. Needs level 2.
+        OrderMembers {
+            add: Vec<NodeId> = Vec::new(),
+            remove: Vec<NodeId> = Vec::new(),
+        },
+        /// Flips a bit of a string in one server's memory, so that its cache differs from the others.
+        AlterState { node: NodeId, key: String },
         /// A client sends Redis commands over a connection, all at once. It connects first if needed. Needs level 2.
         Send {
             client: ClientId,

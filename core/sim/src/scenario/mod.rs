@@ -12,6 +12,7 @@ mod action;
 mod application;
 pub(crate) mod described;
 mod exercise;
+mod links;
 mod model;
 mod operation;
 mod parse;
@@ -28,6 +29,7 @@ mod write;
 
 /// [`flotilla_types::Duration`] under a name that TypeScript knows as a text, "50ms".
 pub(crate) type TimeSpan = flotilla_types::Duration;
+type Delays = crate::latency::Latency;
 
 #[cfg(feature = "typescript")]
 mod typescript {
@@ -35,6 +37,11 @@ mod typescript {
     #[expect(dead_code, reason = "only its TypeScript counts")]
     #[tsify::declare]
     pub type TimeSpan = String;
+
+    /// A delay or a range of them: "45ms", "2ms to 8ms".
+    #[expect(dead_code, reason = "only its TypeScript counts")]
+    #[tsify::declare]
+    pub type Delays = String;
 }
 
 pub use action::{Action, Keep, ReadPath, TimedAction};

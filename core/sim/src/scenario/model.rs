@@ -6,7 +6,7 @@ use super::validate::check_text;
 use crate::capacity::Capacity;
 use crate::client::ClientConfig;
 use crate::latency::Latency;
-use crate::network::NetworkConfig;
+use crate::network::{NetworkConfig, Sites};
 use crate::service::ServiceConfig;
 use flotilla_replica::CacheOverrides;
 use flotilla_types::internal::Release;
@@ -50,6 +50,8 @@ open! {
         pub bootstrap: bool,
         /// The settings of `[cache]` that need level 3.
         pub overrides: CacheOverrides,
+        /// The links from one site to another share a connection.
+        pub sites: Sites,
     }
 }
 
@@ -182,6 +184,7 @@ impl Scenario {
             release: Release::NEWEST,
             bootstrap: false,
             overrides: CacheOverrides::default(),
+            sites: Sites::new(),
         }
     }
 
@@ -204,6 +207,7 @@ impl Scenario {
             check_range("voters", voters, 1, self.nodes)?;
         }
         self.server.validate()?;
+        self.check_sites()?;
         self.network.validate().map_err(|e| e.within("network"))?;
         self.disk.check_ranges().map_err(|e| e.within("disk"))?;
         self.clients.validate().map_err(|e| e.within("clients"))?;

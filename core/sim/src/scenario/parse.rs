@@ -82,6 +82,8 @@ impl Scenario {
                 Expect::read_fields(Row::table(table)).map(|expect| scenario.expect = expect)
             } else if name == "rules" {
                 scenario.read_rules(Row::table(table))
+            } else if name == "sites" {
+                scenario.read_sites(Row::table(table))
             } else if name == "cache" {
                 scenario.read_cache(table)
             } else {
@@ -98,7 +100,7 @@ impl Scenario {
 
     fn read_outside(file: Row<'_>) -> Result<Scenario, FieldError> {
         let tables = Scenario::new("", 0, 1).tables().map(|(name, _)| name);
-        let known = OUTSIDE.into_iter().chain(tables).chain(["rules"]);
+        let known = OUTSIDE.into_iter().chain(tables).chain(["rules", "sites"]);
         file.check_names(known.chain(exercise::TABLES).chain(story::TABLES))?;
         let is_table = |name: &&str| {
             file.fields
@@ -107,7 +109,7 @@ impl Scenario {
         };
         if let Some(name) = tables
             .iter()
-            .chain(&["expect", "rules"])
+            .chain(&["expect", "rules", "sites"])
             .find(|name| !is_table(name))
         {
             return Err(FieldError::new(

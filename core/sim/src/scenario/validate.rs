@@ -2,6 +2,7 @@
 //! the limits.
 
 use super::action::{Action, Keep, TimedAction};
+use super::links::check_limits;
 use super::model::{Scenario, bounds};
 use crate::clock::Clock;
 use crate::network::MessageId;
@@ -30,6 +31,14 @@ impl Action {
             if client.0 == 0 || client.0 > clients {
                 let accepted = format!("a client, 1 to {clients}");
                 return Err(ConfigError::new("client", client.0, accepted));
+            }
+            Ok(())
+        };
+        let link = |from: NodeId, to: NodeId| {
+            server("from", from)?;
+            server("to", to)?;
+            if from == to {
+                return Err(ConfigError::new("to", to.0, "another server than `from`"));
             }
             Ok(())
         };
@@ -153,15 +162,42 @@ impl Action {
                 config.set(name, value).and_then(|()| config.validate())
             }
             Action::Partition { groups } => check_groups(groups, server),
-            Action::Cut { from, to } | Action::Mend { from, to } => {
-                server("from", *from)?;
-                server("to", *to)?;
-                let differ = if from == to {
-                    Err("another server than `from`")
-                } else {
-                    Ok(())
-                };
-                differ.map_err(|accepted| ConfigError::new("to", to.0, accepted))
+            Action::Cut { from, to } | Action::Mend { from, to } => link(*from, *to),
+            Action::SetLink {
+                from,
+                to,
+                latency,
+                bandwidth,
+                loss_ppm,
+                one_way: _,
+            } => {
+                link(*from, *to)?;
+                check_limits(latency.as_ref(), *bandwidth, *loss_ppm)
+            }
+            Action::SetConnection {
+                from,
+                to,
+                latency,
+                bandwidth,
+                loss_ppm,
+                one_way: _,
+            } => {
+                check_text("from", from, 1, bounds::NAME)?;
+                check_text("to", to, 1, bounds::NAME)?;
+                if from == to {
+                    return Err(ConfigError::new("to", to, "another site than `from`"));
+                }
+                check_limits(latency.as_ref(), *bandwidth, *loss_ppm)
+            }
+            Action::OrderMembers { add, remove } => {
+                let field = "the number of servers in add and remove";
+                check_range(field, add.len() + remove.len(), 1, nodes as usize)?;
+                add.iter().try_for_each(|node| server("add", *node))?;
+                remove.iter().try_for_each(|node| server("remove", *node))
+            }
+            Action::AlterState { node, key } => {
+                server("node", *node)?;
+                check_text("key", key, 1, bounds::NAME)
             }
             Action::Heal {}
             | Action::ModelService { mode: _ }

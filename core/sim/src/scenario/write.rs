@@ -56,6 +56,7 @@ impl Scenario {
             let added = added.map(|(name, value)| format!("{name} = {}", written(value)));
             add_table(&mut text, name, changed.map(line).chain(added));
         }
+        add_table(&mut text, "sites", self.written_sites());
         add_table(&mut text, "rules", self.written_rules());
         let mut expect = Vec::new();
         self.expect.write_fields(&mut expect);

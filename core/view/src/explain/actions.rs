@@ -1,11 +1,13 @@
 //! What an action does, in words, before it is done. Whether it is possible turns out at its time.
 
 use super::cache::{command_text, key_count};
-use super::{Explanation, count, detail, faults, list, quote, span, story, world};
+use super::{
+    Explanation, count, detail, faults, links, list, operators, quote, span, story, world,
+};
 use crate::model::MarkerKind;
 use flotilla_cache::Configure;
 use flotilla_cache::internal::LogCommand;
-use flotilla_sim::internal::{Action, SimEventKind};
+use flotilla_sim::internal::{Action, LinkLimits, Route, SimEventKind};
 use flotilla_sim::{Application, Place};
 use flotilla_types::{Duration, NodeId};
 
@@ -31,6 +33,12 @@ pub(crate) fn label(action: &Action) -> String {
         }
         Action::Mend { from, to } => format!("link from {from} to {to} healed"),
         Action::Heal {} => "network healed".into(),
+        Action::SetLink { .. } => "link changed".into(),
+        Action::SetConnection { .. } => "connection between sites changed".into(),
+        Action::OrderMembers { add, remove } => {
+            format!("order to {}", operators::order(add, remove))
+        }
+        Action::AlterState { node, .. } => format!("{node}'s memory changed"),
         Action::Drop { message } => format!("message {message} dropped"),
         Action::Delay { message, .. } => format!("message {message} delayed"),
         Action::Deliver { message } => format!("message {message} delivered"),
@@ -115,6 +123,52 @@ pub(crate) fn sentence(action: &Action) -> String {
         Action::Cut { from, to } => format!("The link from {from} to {to} is cut."),
         Action::Mend { from, to } => format!("The link from {from} to {to} is healed."),
         Action::Heal {} => "The network is healed.".into(),
+        Action::SetLink {
+            from,
+            to,
+            latency,
+            bandwidth,
+            loss_ppm,
+            one_way,
+        } => {
+            let (latency, bandwidth, loss_ppm) = (latency.clone(), *bandwidth, *loss_ppm);
+            links::changed(
+                &Route::Link(*from, *to),
+                &LinkLimits {
+                    latency,
+                    bandwidth,
+                    loss_ppm,
+                },
+                *one_way,
+            )
+            .text()
+        }
+        Action::SetConnection {
+            from,
+            to,
+            latency,
+            bandwidth,
+            loss_ppm,
+            one_way,
+        } => {
+            let (latency, bandwidth, loss_ppm) = (latency.clone(), *bandwidth, *loss_ppm);
+            let route = Route::Connection(from.clone(), to.clone());
+            links::changed(
+                &route,
+                &LinkLimits {
+                    latency,
+                    bandwidth,
+                    loss_ppm,
+                },
+                *one_way,
+            )
+            .text()
+        }
+        Action::OrderMembers { add, remove } => format!(
+            "An operator tells the leader to {}.",
+            operators::order(add, remove)
+        ),
+        Action::AlterState { node, key } => format!("A bit of {key} flips in {node}'s memory."),
         Action::Drop { message } => format!("Message {message} is dropped."),
         Action::Delay { message, by } => format!("Message {message} is delayed by {}.", span(*by)),
         Action::Deliver { message } => format!("Message {message} arrives at once."),
@@ -288,6 +342,7 @@ pub(crate) fn place_and_marker(action: &Action) -> (Place, Option<MarkerKind>) {
         | Action::EditSetting { node, .. }
         | Action::MistypeCluster { node, .. }
         | Action::CorrectCluster { node, .. }
+        | Action::AlterState { node, .. }
         | Action::Init { node, .. } => (Place::Node(node), None),
         Action::Write { client, .. }
         | Action::Read { client, .. }
@@ -300,6 +355,8 @@ pub(crate) fn place_and_marker(action: &Action) -> (Place, Option<MarkerKind>) {
         | Action::Partition { .. }
         | Action::Cut { .. }
         | Action::Mend { .. }
+        | Action::SetLink { .. }
+        | Action::SetConnection { .. }
         | Action::Heal { .. } => (Place::World, Some(MarkerKind::Network)),
         Action::RecreateCluster { .. } => (Place::World, Some(MarkerKind::Disk)),
         Action::AlignTimers { .. }
@@ -314,6 +371,7 @@ pub(crate) fn place_and_marker(action: &Action) -> (Place, Option<MarkerKind>) {
         | Action::ModelService { .. }
         | Action::TransferLeadership { .. }
         | Action::ChangeMembership { .. }
+        | Action::OrderMembers { .. }
         | Action::Workload(_) => (Place::World, None),
     }
 }

@@ -12,6 +12,7 @@ mod eviction;
 pub(crate) mod faults;
 mod known_bugs;
 mod leases;
+mod links;
 pub(crate) mod membership;
 mod operators;
 pub(crate) mod prompt;
@@ -67,6 +68,7 @@ pub(crate) fn weight(event: &SimEvent) -> Weight {
         | SimEventKind::WriteIssued { .. }
         | SimEventKind::WriteDurable { .. }
         | SimEventKind::InputQueued { .. }
+        | SimEventKind::MessageQueued { .. }
         | SimEventKind::Connection(_)
         | SimEventKind::Replica(
             ReplicaEvent::ReadServed { .. }

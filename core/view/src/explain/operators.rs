@@ -1,7 +1,7 @@
 //! What operators do to one machine, and what servers do about it from level 2 on, in words.
 
-use super::{Explanation, detail, sentence, story};
-use flotilla_replica::StopError;
+use super::{Explanation, detail, list, sentence, story};
+use flotilla_replica::{OrderRefusal, StopError};
 use flotilla_sim::Place;
 use flotilla_types::{ClusterId, Duration, Index, Level, NodeId};
 
@@ -49,6 +49,45 @@ pub(super) fn initialized(place: Place) -> Explanation {
         "initialized",
         format!("An operator tells {place} that it never ran."),
         Some(reason.into()),
+    )
+}
+
+/// `add n4 and remove n3`.
+pub(super) fn order(add: &[NodeId], remove: &[NodeId]) -> String {
+    let parts = [("add", add), ("remove", remove)].into_iter();
+    let parts = parts.filter(|(_, nodes)| !nodes.is_empty());
+    Vec::from_iter(parts.map(|(verb, nodes)| format!("{verb} {}", list(nodes)))).join(", and ")
+}
+
+pub(super) fn order_accepted(
+    place: Place,
+    (add, remove): (&[NodeId], &[NodeId]),
+    voters: &[NodeId],
+) -> Explanation {
+    let reason = format!(
+        "It is to {}. The voters will be {}.",
+        order(add, remove),
+        list(voters)
+    );
+    story(
+        "order",
+        format!("{place} gets an operator's order to change the members."),
+        Some(reason),
+    )
+}
+
+pub(super) fn order_refused(place: Place, why: &OrderRefusal) -> Explanation {
+    let caption = format!("{place} refuses an operator's order to change the members.");
+    story("order-refused", caption, Some(sentence(why)))
+}
+
+pub(super) fn state_altered(place: Place, key: &str) -> Explanation {
+    let reason =
+        format!("Its value of {key} now differs from the others'. No entry of the log says so.");
+    story(
+        "state-altered",
+        format!("A bit flips in {place}'s memory."),
+        Some(reason),
     )
 }
 

@@ -1,6 +1,7 @@
 //! What happens around the servers, in words: messages, clients, the network, clocks.
 
 use super::cache::{answer_text, key_count};
+use super::links;
 use super::operators;
 use super::recording;
 use super::{
@@ -237,6 +238,26 @@ pub(super) fn explain(place: Place, what: &SimEventKind) -> Explanation {
             is_mistyped,
         } => operators::cluster_edited(place, *cluster, *is_mistyped),
         SimEventKind::Initialized => operators::initialized(place),
+        SimEventKind::LinkChanged {
+            route,
+            limits,
+            is_one_way,
+        } => links::changed(route, limits, *is_one_way),
+        SimEventKind::MessageQueued {
+            message,
+            bytes,
+            wait,
+        } => links::queued(*message, *bytes, *wait),
+        SimEventKind::SendQueueFull { kind, to, unsent } => {
+            links::queue_full(place, *kind, *to, *unsent)
+        }
+        SimEventKind::OrderAccepted {
+            add,
+            remove,
+            voters,
+        } => operators::order_accepted(place, (add, remove), voters),
+        SimEventKind::OrderRefused { why } => operators::order_refused(place, why),
+        SimEventKind::StateAltered { key } => operators::state_altered(place, key),
         SimEventKind::RecordingBegins => recording::begins(place),
         SimEventKind::NotRecorded => recording::missing(place),
         SimEventKind::RecordingEnds => recording::ends(),

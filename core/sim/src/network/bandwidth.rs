@@ -1,0 +1,87 @@
+//! How fast a link is.
+
+use core::fmt;
+use flotilla_types::Duration;
+use serde::Serialize;
+
+/// In bits per second. In files it has a unit: "8 Mbit/s".
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[cfg_attr(feature = "typescript", derive(tsify::Tsify))]
+pub struct Bandwidth(#[cfg_attr(feature = "typescript", tsify(type = "string"))] pub u64);
+
+const UNITS: [(&str, u64); 4] = [
+    ("Gbit/s", 1_000_000_000),
+    ("Mbit/s", 1_000_000),
+    ("kbit/s", 1_000),
+    ("bit/s", 1),
+];
+
+impl Bandwidth {
+    pub const MIN: Bandwidth = Bandwidth(1_000);
+    pub const MAX: Bandwidth = Bandwidth(1_000_000_000_000);
+
+    /// `None` unless it is a number with a unit, and a whole number of bits per second.
+    pub(crate) fn parse(text: &str) -> Option<Bandwidth> {
+        let text = text.trim();
+        let (number, unit) = UNITS
+            .iter()
+            .find_map(|(name, unit)| Some((text.strip_suffix(name)?.trim_end(), *unit)))?;
+        let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
+        let digits: u64 = format!("{whole}{fraction}").parse().ok()?;
+        let scale = 10_u64.checked_pow(u32::try_from(fraction.len()).ok()?)?;
+        let scaled = digits.checked_mul(unit)?;
+        scaled
+            .is_multiple_of(scale)
+            .then_some(Bandwidth(scaled / scale))
+    }
+
+    /// Rounded up.
+    #[must_use]
+    pub fn time_for(self, bytes: u64) -> Duration {
+        Duration::micros((bytes * 8_000_000).div_ceil(self.0))
+    }
+
+    /// Rounded down.
+    #[must_use]
+    pub fn bytes_in(self, time: Duration) -> u64 {
+        let bytes = u128::from(self.0) * u128::from(time.as_micros()) / 8_000_000;
+        u64::try_from(bytes).unwrap_or(u64::MAX)
+    }
+}
+
+impl fmt::Display for Bandwidth {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let whole = UNITS
+            .iter()
+            .find(|(_, unit)| self.0 >= *unit && self.0.is_multiple_of(*unit));
+        let (name, unit) = whole.unwrap_or(&UNITS[3]);
+        write!(f, "{} {name}", self.0 / unit)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Bandwidth;
+
+    #[test]
+    fn a_bandwidth_needs_its_unit() {
+        let read = |text| Bandwidth::parse(text).map(|it| it.to_string());
+        for (text, same) in [
+            ("8 Mbit/s", "8 Mbit/s"),
+            (" 1.5Gbit/s", "1500 Mbit/s"),
+            ("2000 bit/s", "2 kbit/s"),
+        ] {
+            assert_eq!(read(text).as_deref(), Some(same));
+        }
+        for text in [
+            "8",
+            "8 MB/s",
+            "Mbit/s",
+            "-1 kbit/s",
+            "0.5 bit/s",
+            "99999999999999 Gbit/s",
+        ] {
+            assert_eq!(read(text), None, "{text}");
+        }
+    }
+}

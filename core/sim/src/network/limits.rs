@@ -1,0 +1,88 @@
+//! The delay, bandwidth and loss of single links, and of the connections between sites.
+
+use super::Bandwidth;
+use crate::latency::Latency;
+use flotilla_types::{NodeId, SmallMap};
+use serde::Serialize;
+
+/// The servers of each site, by its name. A server need not stand in one.
+pub type Sites = SmallMap<String, Vec<NodeId>>;
+
+/// One direction between two servers, or between two sites.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+pub enum Route {
+    Link(NodeId, NodeId),
+    Connection(String, String),
+}
+
+impl Route {
+    #[must_use]
+    pub fn reversed(&self) -> Route {
+        match self.clone() {
+            Route::Link(from, to) => Route::Link(to, from),
+            Route::Connection(from, to) => Route::Connection(to, from),
+        }
+    }
+}
+
+/// What a link leaves open, the connection between its sites decides, and then `[network]`, which has no limit to the
+/// bandwidth.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize)]
+pub struct LinkLimits {
+    pub latency: Option<Latency>,
+    pub bandwidth: Option<Bandwidth>,
+    pub loss_ppm: Option<u32>,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Limits {
+    sites: Sites,
+    routes: SmallMap<Route, LinkLimits>,
+}
+
+impl Limits {
+    pub(super) fn new(sites: Sites) -> Limits {
+        let routes = SmallMap::new();
+        Limits { sites, routes }
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.routes.is_empty()
+    }
+
+    pub(super) fn set(&mut self, route: Route, limits: LinkLimits) {
+        match limits == LinkLimits::default() {
+            true => self.routes.remove(&route),
+            false => self.routes.insert(route, limits),
+        };
+    }
+
+    fn connection(&self, from: NodeId, to: NodeId) -> Option<Route> {
+        let site = |node| {
+            let mut sites = self.sites.iter();
+            sites.find_map(|(name, nodes)| nodes.contains(&node).then(|| name.clone()))
+        };
+        Some(Route::Connection(site(from)?, site(to)?))
+    }
+
+    /// Also returns the route whose bandwidth the link uses.
+    pub(super) fn of(&self, from: NodeId, to: NodeId) -> (LinkLimits, Route) {
+        let (link, connection) = (Route::Link(from, to), self.connection(from, to));
+        let given = |route| self.routes.get(route).cloned().unwrap_or_default();
+        let (own, shared) = (
+            given(&link),
+            connection.as_ref().map(given).unwrap_or_default(),
+        );
+        let limits = LinkLimits {
+            latency: own.latency.or(shared.latency),
+            bandwidth: own.bandwidth.or(shared.bandwidth),
+            loss_ppm: own.loss_ppm.or(shared.loss_ppm),
+        };
+        (
+            limits,
+            connection
+                .filter(|_| own.bandwidth.is_none())
+                .unwrap_or(link),
+        )
+    }
+}

@@ -1,0 +1,97 @@
+//! Messages that wait for a link whose bandwidth is limited. They leave in order, one after the other.
+
+use super::{Bandwidth, MessageId, Route};
+use flotilla_types::{Duration, Instant, NodeId, SmallMap};
+use std::collections::VecDeque;
+
+/// What a connection between two servers carries. Each has a queue of its own, as in a real server.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Traffic {
+    /// Of consensus.
+    Messages,
+    /// Those that a server passes on for its clients, and their answers.
+    Requests,
+}
+
+/// A message whose last byte has not left its sender.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Unsent {
+    pub(super) id: MessageId,
+    pub(super) link: (NodeId, NodeId),
+    pub(super) traffic: Traffic,
+    pub(super) bytes: u64,
+    /// From when it has left until it arrives.
+    pub(super) delay: Duration,
+}
+
+#[derive(Clone, Debug)]
+struct Queue {
+    bandwidth: Bandwidth,
+    /// Each with the time at which it has left.
+    waiting: VecDeque<(Unsent, Instant)>,
+    /// Of each link that uses it.
+    bytes: SmallMap<(NodeId, NodeId), u64>,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Queues(SmallMap<(Route, Traffic), Queue>);
+
+impl Queue {
+    fn advance(&mut self, now: Instant) {
+        while let Some((left, _)) = self.waiting.pop_front_if(|(_, at)| *at <= now) {
+            *self.bytes.get_or_insert_with(left.link, || 0) -= left.bytes;
+        }
+    }
+}
+
+impl Queues {
+    /// The bytes of one link's messages that have not left completely.
+    pub(super) fn unsent(
+        &mut self,
+        queue: &(Route, Traffic),
+        link: (NodeId, NodeId),
+        now: Instant,
+    ) -> u64 {
+        let Some(queue) = self.0.get_mut(queue) else {
+            return 0;
+        };
+        queue.advance(now);
+        queue.bytes.get(&link).copied().unwrap_or(0)
+    }
+
+    /// Returns when its first byte leaves, and when its last one has.
+    pub(super) fn push(
+        &mut self,
+        (route, bandwidth): (Route, Bandwidth),
+        message: Unsent,
+        now: Instant,
+    ) -> (Instant, Instant) {
+        let queue = self
+            .0
+            .get_or_insert_with((route, message.traffic), || Queue {
+                bandwidth,
+                waiting: VecDeque::new(),
+                bytes: SmallMap::new(),
+            });
+        queue.advance(now);
+        let begins = queue.waiting.back().map_or(now, |(_, left)| *left);
+        let left = begins + bandwidth.time_for(message.bytes);
+        queue.waiting.push_back((message, left));
+        *queue.bytes.get_or_insert_with(message.link, || 0) += message.bytes;
+        (begins, left)
+    }
+
+    /// Removes all messages, oldest first, each with the bytes that have not left.
+    pub(super) fn take(&mut self, now: Instant) -> Vec<Unsent> {
+        let mut all = Vec::new();
+        for queue in std::mem::take(&mut self.0).values() {
+            let waiting = queue.waiting.iter().filter(|(_, left)| *left > now);
+            all.extend(waiting.map(|(message, left)| Unsent {
+                bytes: message.bytes.min(queue.bandwidth.bytes_in(left.since(now))),
+                ..*message
+            }));
+        }
+        all.sort_by_key(|message| message.id);
+        all
+    }
+}

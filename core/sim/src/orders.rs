@@ -1,0 +1,43 @@
+//! Operators' orders to add and remove members. The leader decides about them as a real one does.
+
+use super::step::{ActionRefusal, Place, SimEventKind};
+use super::world::World;
+use flotilla_replica::OperatorCommand;
+use flotilla_replica::internal::Input;
+use flotilla_types::{Level, NodeId};
+
+impl World {
+    pub(super) fn order_members(&mut self, add: &[NodeId], remove: &[NodeId]) {
+        let leader = self.leader().map(|leader| self.node(leader));
+        let leader = leader.filter(|leader| !leader.input_queue.is_paused());
+        let Some((node, replica)) = leader.and_then(|node| Some((node, node.replica()?))) else {
+            return self.refuse(ActionRefusal::NoLeader);
+        };
+        let (id, reports) = (node.id, self.reports_to(node.id));
+        let highest_level = |node| {
+            reports
+                .iter()
+                .any(|(from, _)| *from == node)
+                .then_some(Level::NEWEST.number())
+        };
+        let order = replica.member_order(add, remove, highest_level);
+        match replica.plan_change(node.clock.at(self.now()), &order) {
+            Ok(change) => {
+                let (add, remove, voters) = (order.add, order.remove, change.voters.clone());
+                self.record(
+                    Place::Node(id),
+                    SimEventKind::OrderAccepted {
+                        add,
+                        remove,
+                        voters,
+                    },
+                );
+                // The plan holds for this moment, so it waits behind no other input.
+                let command = OperatorCommand::ChangeMembership(change);
+                self.node_mut(id).inputs.push(Input::Operator(command));
+                self.handle_inputs(id);
+            }
+            Err(why) => self.record(Place::Node(id), SimEventKind::OrderRefused { why }),
+        }
+    }
+}

@@ -1,0 +1,100 @@
+//! The table `[sites]`, and the fields of the actions that change links.
+
+use super::described::{FieldError, FieldKind, FieldValue, Row, Unread, shorten};
+use super::model::{Scenario, bounds};
+use super::validate::check_text;
+use super::value::Value;
+use crate::latency::Latency;
+use crate::network::Bandwidth;
+use flotilla_types::{ConfigError, Duration, NodeId, SettingValue, check_range};
+
+impl Scenario {
+    pub(super) fn read_sites(&mut self, table: Row<'_>) -> Result<(), FieldError> {
+        for name in table.fields.keys() {
+            self.sites.insert(name.clone(), table.field(name, None)?);
+        }
+        Ok(())
+    }
+
+    pub(super) fn written_sites(&self) -> impl Iterator<Item = String> {
+        self.sites.iter().filter_map(|(name, nodes)| {
+            Some(format!(
+                "{} = {}",
+                Value::from(name.as_str()),
+                nodes.write()?
+            ))
+        })
+    }
+
+    pub(super) fn check_sites(&self) -> Result<(), ConfigError> {
+        let mut placed: Vec<NodeId> = Vec::new();
+        for (name, nodes) in self.sites.iter() {
+            check_text("the name of a site", name, 1, bounds::NAME)?;
+            let field = format!("sites.{}", shorten(name));
+            if nodes.is_empty() {
+                return Err(ConfigError::new(
+                    &field,
+                    "empty",
+                    "a list of servers, such as [1, 2]",
+                ));
+            }
+            for node in nodes {
+                if !(1..=self.nodes).contains(&node.0) || placed.contains(node) {
+                    let accepted =
+                        format!("a server, 1 to {}, that is in no other site", self.nodes);
+                    return Err(ConfigError::new(&field, node.0, accepted));
+                }
+                placed.push(*node);
+            }
+        }
+        Ok(())
+    }
+}
+
+pub(super) fn check_limits(
+    latency: Option<&Latency>,
+    bandwidth: Option<Bandwidth>,
+    loss_ppm: Option<u32>,
+) -> Result<(), ConfigError> {
+    latency.map_or(Ok(()), |it| {
+        it.check("latency", Duration::ZERO..=Latency::MAX)
+    })?;
+    bandwidth.map_or(Ok(()), |it| {
+        check_range("bandwidth", it, Bandwidth::MIN, Bandwidth::MAX)
+    })?;
+    check_range("loss_ppm", loss_ppm.unwrap_or(0), 0, 1_000_000)
+}
+
+fn unread(field: &str, value: &Value, accepted: &str) -> Unread {
+    Unread::Inside(format!(
+        "`{field}` is {}, but must be {accepted}",
+        shorten(&value.to_string())
+    ))
+}
+
+impl FieldValue for Latency {
+    const KIND: FieldKind = FieldKind::Text;
+
+    fn read(value: &Value) -> Result<Latency, Unread> {
+        let read = <Latency as SettingValue>::read(value.as_str().unwrap_or_default());
+        read.map_err(|accepted| unread("latency", value, &accepted))
+    }
+
+    fn write(&self) -> Option<Value> {
+        Some(Value::String(self.to_string()))
+    }
+}
+
+impl FieldValue for Bandwidth {
+    const KIND: FieldKind = FieldKind::Text;
+
+    fn read(value: &Value) -> Result<Bandwidth, Unread> {
+        let accepted = "a number with kbit/s, Mbit/s or Gbit/s, such as \"8 Mbit/s\"";
+        let read = value.as_str().and_then(Bandwidth::parse);
+        read.ok_or_else(|| unread("bandwidth", value, accepted))
+    }
+
+    fn write(&self) -> Option<Value> {
+        Some(Value::String(self.to_string()))
+    }
+}

@@ -1,0 +1,72 @@
+//! Links with a limited bandwidth, in words.
+
+use super::world::{a_message, name};
+use super::{Explanation, detail, list, quote, sentence, size, span, story, trace};
+use flotilla_replica::internal::MAX_UNSENT;
+use flotilla_sim::internal::{LinkLimits, Route};
+use flotilla_sim::{Address, MessageId, MessageKind, Place};
+use flotilla_types::Duration;
+
+/// `link between n1 and n2`.
+pub(super) fn route_name(route: &Route, is_one_way: bool) -> String {
+    let (kind, from, to) = match route {
+        Route::Link(from, to) => ("link", from.to_string(), to.to_string()),
+        Route::Connection(from, to) => (
+            "connection",
+            quote(from.clone(), 2).0,
+            quote(to.clone(), 2).0,
+        ),
+    };
+    match is_one_way {
+        true => format!("{kind} from {from} to {to}"),
+        false => format!("{kind} between {from} and {to}"),
+    }
+}
+
+pub(super) fn changed(route: &Route, limits: &LinkLimits, is_one_way: bool) -> Explanation {
+    let name = route_name(route, is_one_way);
+    let parts = [
+        (limits.latency.as_ref()).map(|latency| format!("a delay of {latency}")),
+        (limits.bandwidth).map(|bandwidth| format!("a bandwidth of {bandwidth}")),
+        (limits.loss_ppm).map(|ppm| format!("a loss of {ppm} messages in a million")),
+    ];
+    if parts.iter().all(Option::is_none) {
+        return story(
+            "link-changed",
+            format!("The {name} is as usual again."),
+            None,
+        );
+    }
+    let waits = match (limits.bandwidth, route) {
+        (None, _) => "",
+        (Some(_), Route::Link(..)) => " What doesn't fit waits, in order.",
+        (Some(_), Route::Connection(..)) => {
+            " All links between these sites share it. What doesn't fit waits, in order."
+        }
+    };
+    let reason = format!("It has {}.{waits}", list(parts.into_iter().flatten()));
+    story("link-changed", format!("The {name} changes."), Some(reason))
+}
+
+pub(super) fn queued(message: MessageId, bytes: u64, wait: Duration) -> Explanation {
+    let caption = format!("Message {message} waits {} for its link.", span(wait));
+    let reason = format!(
+        "Earlier messages use the whole bandwidth. It has {}.",
+        size(bytes)
+    );
+    trace("link-busy", caption, Some(reason))
+}
+
+pub(super) fn queue_full(place: Place, kind: MessageKind, to: Address, unsent: u64) -> Explanation {
+    let (from, to) = (name(place), name(to.into()));
+    let reason = format!(
+        "{} wait for that link already, and the limit is {}.",
+        size(unsent),
+        size(MAX_UNSENT)
+    );
+    detail(
+        "link-full",
+        sentence(format!("{from} drops {} to {to}", a_message(kind))),
+        Some(reason),
+    )
+}
