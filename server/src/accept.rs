@@ -1,5 +1,7 @@
 //! Accepts connections, of clients and of other servers alike, and keeps open files in reserve.
 
+use socket2::SockRef;
+use std::io::{self, ErrorKind};
 use std::net::SocketAddr;
 use std::time::Duration;
 use tokio::net::{TcpListener, TcpStream};
@@ -7,6 +9,9 @@ use tokio::time::sleep;
 use tracing::warn;
 
 const PAUSE: Duration = Duration::from_millis(50);
+
+/// More connections than wait at a port.
+const MAX_BACKLOG: usize = 4_096;
 
 /// Open files for the log, snapshots, threads and the model service.
 const OWN_FILES: u64 = 48;
@@ -29,6 +34,20 @@ pub async fn next(listener: &TcpListener, who: &str) -> (TcpStream, SocketAddr) 
             }
         }
     }
+}
+
+/// The connections that wait now. It asks the system, because the runtime may not have heard of them yet.
+pub fn backlog(listener: &TcpListener) -> impl Iterator<Item = (TcpStream, SocketAddr)> {
+    let accept = move |_| {
+        let (socket, address) = SockRef::from(listener).accept()?;
+        socket.set_nonblocking(true)?;
+        let address = address.as_socket().ok_or(ErrorKind::InvalidData)?;
+        io::Result::Ok((TcpStream::from_std(socket.into())?, address))
+    };
+    let attempts = (0..MAX_BACKLOG).map(accept);
+    attempts
+        .take_while(|it| !matches!(it, Err(error) if error.kind() == ErrorKind::WouldBlock))
+        .flatten()
 }
 
 /// Raises the limit of open files as far as `wanted` clients need, and returns how many fit.

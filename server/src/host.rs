@@ -12,6 +12,7 @@ mod orders;
 pub(crate) mod ports;
 pub(crate) mod serve;
 mod sockets;
+mod standstill;
 pub(crate) mod timed;
 
 use crate::clients::announce::SentinelReport;
@@ -23,6 +24,7 @@ use crate::host::disk::DiskThreads;
 use crate::host::model::ModelThread;
 pub use inbox::{Asker, Event, Events, FromSocket, Inbox, Inquiry, ToSocket, inbox};
 use operations::Operations;
+use standstill::Standstills;
 
 use crate::operators::log;
 
@@ -65,6 +67,7 @@ const LAST_REPLIES: time::Duration = time::Duration::from_millis(10);
 pub struct Threads {
     pub model: ModelThread,
     pub repeater: Repeater,
+    pub standstills: Standstills,
 }
 
 pub struct Host {
@@ -201,6 +204,7 @@ impl Host {
     fn on_event(&mut self, event: Event) {
         match event {
             Event::Socket(id, news) => self.on_socket(id, news),
+            Event::BacklogAccepted => self.connections.on_backlog_accepted(),
             Event::Reply(command, reply) => self.connections.reply(command, &reply),
             Event::Monitored(id, line) => self.connections.push(id, line),
             Event::Killed(id) => self.connections.kill(id),
@@ -283,8 +287,10 @@ impl Host {
     /// Lets the replica handle its inputs, and carries out the effects until there are none.
     fn carry_out(&mut self) {
         loop {
+            let now = self.core.now();
+            self.note_standstill(now);
             self.connections
-                .advance(self.core.now(), calendar(), self.core.replica());
+                .advance(now, calendar(), self.core.replica());
             let requests = self.connections.take_requests();
             let has_asked = !requests.is_empty();
             for (to, request) in requests {

@@ -15,6 +15,7 @@ mod host;
 mod modes;
 mod question;
 mod sentinel;
+mod standstill;
 #[cfg(test)]
 mod tests;
 mod transaction;
@@ -38,6 +39,7 @@ use flotilla_redis::{Error, Value};
 use flotilla_replica::{ClientId, Consistency, Outcome, Replica, Request, Response};
 use flotilla_types::{CalendarTime, Duration, Index, Instant, Level, NodeId, Rng};
 use sentinel::Sentinel;
+use standstill::Unread;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// How many requests may be in flight. Questions that come meanwhile form the next ones.
@@ -120,6 +122,7 @@ struct Shared {
     timers: BTreeSet<(Instant, ConnectionId)>,
     /// Those whose blocking command may still take something, although their input has ended.
     last_tries: BTreeSet<ConnectionId>,
+    unread: Unread,
     rng: Rng,
     now: Instant,
     calendar: CalendarTime,
@@ -170,6 +173,7 @@ impl<H: ConnectionHost> Connections<H> {
                 sentinel: Sentinel::new(config.server, config.master_name.clone()),
                 timers: BTreeSet::new(),
                 last_tries: BTreeSet::new(),
+                unread: Unread::default(),
                 rng,
                 now: Instant::ZERO,
                 calendar: CalendarTime(0),
@@ -193,6 +197,7 @@ impl<H: ConnectionHost> Connections<H> {
     /// `id` was not used before.
     pub fn open(&mut self, id: ConnectionId, host: H) {
         self.all.insert(id, Connection::new(id, host).into());
+        self.hold_if_from_backlog(id);
     }
 
     /// Each command has at least one word. The host bounds how many of them are without a reply.
@@ -333,7 +338,8 @@ impl<H: ConnectionHost> Connections<H> {
                 self.shared.calls.send(now);
                 if !self.shared.calls.has_answers() {
                     debug_assert!(
-                        !(self.are_idle() && self.shared.waits.has_only_claims()),
+                        !(self.are_idle() && self.shared.waits.has_only_claims())
+                            || self.shared.unread.holds_waits(),
                         "a claim has outlasted its attempt"
                     );
                     return;
@@ -349,7 +355,7 @@ impl<H: ConnectionHost> Connections<H> {
         let anyone_waits = !shared.waits.is_empty() || !shared.subscribers.is_empty();
         let all = [
             shared.calls.deadline(),
-            shared.waits.deadline(),
+            (shared.waits.deadline()).filter(|_| !shared.unread.holds_waits()),
             shared.sentinel.deadline(),
             shared.timers.first().map(|(at, _)| *at),
             anyone_waits.then_some(self.next_review),
@@ -359,7 +365,12 @@ impl<H: ConnectionHost> Connections<H> {
 
     /// Requests to send to these servers.
     pub fn take_requests(&mut self) -> Vec<(NodeId, Request)> {
-        self.shared.calls.take_requests()
+        let mut requests = self.shared.calls.take_requests();
+        // An answer that waited during a standstill may have caused a retry, before the deadline was noticed.
+        if std::mem::take(&mut self.shared.unread.may_have_expired_requests) {
+            requests.retain(|(_, request)| self.client().awaits(request.id));
+        }
+        requests
     }
 
     pub fn take_output(&mut self) -> Vec<ConnectionOutput> {
@@ -464,9 +475,10 @@ impl<H: ConnectionHost> Connections<H> {
 
     fn advance_waiting(&mut self, replica: &Replica) {
         let shared = &mut self.shared;
-        shared
-            .waits
-            .advance(shared.now, replica.cache(), replica.applied().index);
+        if !shared.unread.holds_waits() {
+            let applied = replica.applied().index;
+            shared.waits.advance(shared.now, replica.cache(), applied);
+        }
         for (id, answers, index) in self.shared.waits.take_ended() {
             self.change(id, |one, shared| one.on_unblocked(answers, index, shared));
         }

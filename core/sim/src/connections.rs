@@ -23,7 +23,7 @@ use crate::world::World;
 use bytes::Bytes;
 use flotilla_client::ConnectionState;
 use flotilla_replica::{ClientId, Response};
-use flotilla_types::{Fingerprint, Instant, NodeId, Rng, SmallMap};
+use flotilla_types::{Duration, Fingerprint, Instant, NodeId, Rng, SmallMap};
 use serde::Serialize;
 use std::sync::Arc;
 
@@ -64,6 +64,11 @@ pub enum Traffic {
     /// The client has closed its sending side.
     InputEnded,
     Closed(ClosedBy),
+    /// The server has stood still for this time, and then found the end of the input. The next write gets an error, and
+    /// so do all later commands.
+    LateWriteRefused {
+        stood: Duration,
+    },
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
@@ -111,9 +116,10 @@ impl World {
             "connections",
             client,
         )));
+        let release = self.current_scenario().release;
         let served = self
             .served
-            .get_or_insert_with(client, || Served::new(client, rng).into());
+            .get_or_insert_with(client, || Served::new(client, rng, release).into());
         let events = &mut self.connection_events;
         if let Err(node) = Arc::make_mut(served).act(now, action, &self.nodes, events) {
             self.refuse(ActionRefusal::IsDown { node });

@@ -48,6 +48,7 @@ impl World {
     /// Inputs wait until the server resumes or ends. Its clock runs on, so its timers become
     /// overdue.
     pub(super) fn pause(&mut self, id: NodeId) {
+        let now = self.now();
         let node = self.node_mut(id);
         if node.replica().is_none() {
             return self.refuse(ActionRefusal::IsDown { node: id });
@@ -55,7 +56,7 @@ impl World {
         if node.input_queue.is_paused() && !node.input_queue.is_paused_by_throttle() {
             return self.refuse(ActionRefusal::IsPaused { node: id });
         }
-        node.input_queue.pause();
+        node.input_queue.pause(now);
         self.record(Place::Node(id), SimEventKind::Paused);
     }
 

@@ -23,6 +23,9 @@ const MAX_WAITING: usize = 4_096;
 #[derive(Clone, Debug)]
 pub struct InputQueue {
     pause: Option<Pause>,
+    paused_at: Instant,
+    /// When the latest pause ended, and how long it lasted.
+    past_pause: Option<(Instant, Duration)>,
     slowness: u32,
     gather: Duration,
     waiting: List<QueuedInput>,
@@ -55,6 +58,8 @@ impl Default for InputQueue {
     fn default() -> InputQueue {
         InputQueue {
             pause: None,
+            paused_at: Instant::ZERO,
+            past_pause: None,
             slowness: 1,
             gather: Duration::ZERO,
             waiting: List::new(),
@@ -117,16 +122,21 @@ impl InputQueue {
         self.ready_at().is_some_and(|at| at <= now)
     }
 
-    pub(super) fn pause(&mut self) {
-        self.pause = Some(Pause::ByAction);
+    pub(super) fn pause(&mut self, now: Instant) {
+        (self.pause, self.paused_at) = (Some(Pause::ByAction), now);
     }
 
-    pub(super) fn pause_by_throttle(&mut self) {
-        self.pause = Some(Pause::ByThrottle);
+    pub(super) fn pause_by_throttle(&mut self, now: Instant) {
+        (self.pause, self.paused_at) = (Some(Pause::ByThrottle), now);
+    }
+
+    pub(super) fn past_pause(&self) -> Option<(Instant, Duration)> {
+        self.past_pause
     }
 
     pub(super) fn resume(&mut self, now: Instant) {
         self.pause = None;
+        self.past_pause = Some((now, now.since(self.paused_at)));
         self.start_work(now);
     }
 

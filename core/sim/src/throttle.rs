@@ -49,13 +49,14 @@ impl World {
             true => throttle.stands,
             false => throttle.runs,
         };
-        throttle.due = self.schedule_with_key(self.now() + lasts, Due::Throttle(id));
+        let now = self.now();
+        throttle.due = self.schedule_with_key(now + lasts, Due::Throttle(id));
         let node = self.node_mut(id);
         node.throttle = Some(throttle);
         if !throttle.is_standing {
             self.end_throttled_pause(id);
         } else if node.replica().is_some() && !node.input_queue.is_paused() {
-            node.input_queue.pause_by_throttle();
+            node.input_queue.pause_by_throttle(now);
             self.record(Place::Node(id), SimEventKind::Paused);
         }
     }

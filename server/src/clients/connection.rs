@@ -1,6 +1,9 @@
 //! The socket of a Redis client: it passes commands on to the loop, writes what comes back, and bounds the memory of both.
 
 mod output;
+mod read_ahead;
+
+pub use read_ahead::Input;
 
 use super::budget::Share;
 use super::registry::{Client, Registry, lock};
@@ -12,6 +15,7 @@ use bytes::{Buf, Bytes, BytesMut};
 use flotilla_client::{Closing, ConnectionId, ConnectionOutput, ConnectionState, Sent};
 use flotilla_redis::{Error, Value, Version};
 use output::Output;
+use read_ahead::ReadAhead;
 use std::collections::VecDeque;
 use std::future::ready;
 use std::io;
@@ -57,6 +61,7 @@ enum Timer {
     Stranger,
     Unread,
     Idle,
+    ReadAhead,
 }
 
 /// Most connections have no timer. The box keeps their tasks small, so that many fit into the processor's cache.
@@ -107,6 +112,7 @@ pub struct Connection {
     has_input_ended: bool,
     /// The rest of the input is no command.
     is_input_invalid: bool,
+    read_ahead: Option<ReadAhead>,
     closing: Option<Closing>,
     /// The budget has chosen it to be closed.
     is_too_large: bool,
@@ -144,6 +150,7 @@ impl Connection {
             idle_timeout: lock(&registry.timeouts).idle(),
             has_input_ended: false,
             is_input_invalid: false,
+            read_ahead: None,
             closing: None,
             is_too_large: false,
         };
@@ -162,10 +169,11 @@ impl Connection {
     pub async fn serve(
         mut self,
         mut socket: (Reader, Writer),
+        input: &Input,
         is_buffered: bool,
     ) -> io::Result<()> {
         let address = self.client.address;
-        let Some(why) = self.exchange(&mut socket, is_buffered).await? else {
+        let Some(why) = self.exchange(&mut socket, input, is_buffered).await? else {
             return timeout(LAST_WORDS, socket.1.shutdown()).await?;
         };
         warn!("closed the connection of the client at {address}: {why}");
@@ -184,6 +192,7 @@ impl Connection {
     async fn exchange(
         &mut self,
         (from, to): &mut (Reader, Writer),
+        input: &Input,
         is_buffered: bool,
     ) -> io::Result<Option<String>> {
         let (mut must_flush, mut known_at) = (false, Instant::now());
@@ -201,6 +210,9 @@ impl Connection {
                     "before AUTH, at most {STRANGER_BYTES} bytes are accepted"
                 )));
             }
+            if self.read_ahead.is_some() && !self.can_read_ahead() {
+                self.end_read_ahead();
+            }
             let takes_no_more = self.has_input_ended || self.is_input_invalid;
             let is_done = self.closing == Some(Closing::Finished)
                 || (takes_no_more && !has_more && self.unanswered.is_empty());
@@ -209,7 +221,9 @@ impl Connection {
             }
             // A client that leaves while it waits must be noticed.
             let reads = !self.has_input_ended
-                && ((self.has_room() && !self.is_input_invalid) || self.state.is_blocked);
+                && ((self.has_room() && !self.is_input_invalid)
+                    || self.state.is_blocked
+                    || self.read_ahead.is_some());
             if reads {
                 self.fit_input();
             }
@@ -220,6 +234,7 @@ impl Connection {
                 is_stranger.then(|| (known_at + STRANGER_TIME, Timer::Stranger)),
                 is_unread.then(|| (Instant::now() + UNREAD_TIMEOUT, Timer::Unread)),
                 self.idle_until().map(|at| (at, Timer::Idle)),
+                self.read_ahead.map(|it| (it.until, Timer::ReadAhead)),
             ];
             let first = timers.into_iter().flatten().min_by_key(|(at, _)| *at);
             tokio::select! {
@@ -229,6 +244,7 @@ impl Connection {
                     // After a long step of this server, input may wait that came in time.
                     Timer::Idle if first.is_some_and(|(at, _)| at.elapsed() > LATE_TIMER) => self.now = Instant::now(),
                     Timer::Idle => return Ok(None),
+                    Timer::ReadAhead => self.look_ahead(input)?,
                     Timer::Unread => {
                         return Ok(Some(format!("it has read no replies for {UNREAD_TIMEOUT:?}, and {} bytes wait", self.reply_bytes)));
                     }
@@ -257,8 +273,37 @@ impl Connection {
                     }
                     self.now = Instant::now();
                     self.registry.counts.input_bytes.add(read as u64);
+                    if let Some(read_ahead) = &mut self.read_ahead {
+                        read_ahead.must_look = true;
+                    }
                 }
+                // Only after the read, which takes what TLS holds.
+                () = ready(()), if self.read_ahead.is_some_and(|it| it.must_look) => self.look_ahead(input)?,
             }
+        }
+    }
+
+    fn can_read_ahead(&self) -> bool {
+        let most = match self.is_stranger {
+            true => STRANGER_BYTES,
+            false => MAX_COMMAND_BYTES,
+        };
+        !self.has_input_ended && self.input.len() + self.parser.memory() <= most
+    }
+
+    fn look_ahead(&mut self, input: &Input) -> io::Result<()> {
+        let has_rest = !self.input.is_empty() || self.parser.is_within_command();
+        if let Some(read_ahead) = &mut self.read_ahead
+            && read_ahead.is_done(input, has_rest)?
+        {
+            self.end_read_ahead();
+        }
+        Ok(())
+    }
+
+    fn end_read_ahead(&mut self) {
+        for _ in 0..self.read_ahead.take().map_or(0, |it| it.requests) {
+            self.tell(FromSocket::Read);
         }
     }
 
@@ -348,6 +393,7 @@ impl Connection {
                 output,
                 is_stranger,
             } => self.on_output(output, is_stranger),
+            ToSocket::ReadAhead => self.read_ahead = Some(ReadAhead::after(self.read_ahead)),
             ToSocket::TooLarge => self.is_too_large = true,
             ToSocket::IdleTimeout(timeout) => self.idle_timeout = timeout,
         }

@@ -1,11 +1,13 @@
 //! Accepts Redis clients, as many as `maxclients` allows.
 
-use super::connection::{Connection, LAST_WORDS, STRANGER_TIME, say_why};
+use super::connection::{Connection, Input, LAST_WORDS, STRANGER_TIME, say_why};
 use super::registry::{Registry, lock};
 use crate::accept;
+use crate::host::Event;
 use crate::security::tls::{self, Caller, Tls};
 use flotilla_client::ConnectionId;
 use std::io::{self, Read as _, Write as _};
+use std::net::SocketAddr;
 use std::sync::Arc;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::Semaphore;
@@ -14,19 +16,19 @@ use tracing::debug;
 
 pub async fn accept(listener: TcpListener, tls: Option<Arc<Tls>>, registry: Arc<Registry>) {
     let places = Arc::new(Semaphore::new(registry.maxclients as usize));
-    for id in 1.. {
-        let (socket, mut address) = accept::next(&listener, "a client").await;
+    let mut last_id = 0;
+    let mut open = |(socket, mut address): (TcpStream, SocketAddr)| {
+        last_id += 1;
         let Ok(place) = Arc::clone(&places).try_acquire_owned() else {
             registry.counts.rejected_connections.add(1);
-            refuse(socket);
-            continue;
+            return refuse(socket);
         };
         if let Err(error) = lock(&registry.timeouts).keep_alive(&socket) {
             debug!("can't set `tcp-keepalive` for the client at {address}: {error}");
         }
         // A socket for both families shows an IPv4 address in the form of IPv6.
         address.set_ip(address.ip().to_canonical());
-        let connection = Connection::new(ConnectionId(id), address, &registry);
+        let connection = Connection::new(ConnectionId(last_id), address, &registry);
         let tls = tls.clone();
         tokio::spawn(async move {
             if let Err(error) = serve(connection, socket, tls.as_deref()).await {
@@ -34,16 +36,30 @@ pub async fn accept(listener: TcpListener, tls: Option<Arc<Tls>>, registry: Arc<
             }
             drop(place);
         });
+    };
+    loop {
+        tokio::select! {
+            biased;
+            Ok(request) = registry.backlogs.acquire() => {
+                request.forget();
+                accept::backlog(&listener).for_each(&mut open);
+                registry.inbox.send(Event::BacklogAccepted);
+            }
+            accepted = accept::next(&listener, "a client") => open(accepted),
+        }
     }
 }
 
 async fn serve(connection: Connection, socket: TcpStream, tls: Option<&Tls>) -> io::Result<()> {
+    // Requests and replies are small and urgent.
+    socket.set_nodelay(true)?;
     if tls.is_some() && !timeout(STRANGER_TIME, tls::is_offered(&socket)).await?? {
-        let socket = tls::accept(socket, None, Caller::Client).await?;
+        let socket = tls::plain(socket);
         return timeout(LAST_WORDS, say_why(socket, b"", "this server needs TLS")).await?;
     }
-    let socket = timeout(STRANGER_TIME, tls::accept(socket, tls, Caller::Client)).await??;
-    connection.serve(socket, tls.is_some()).await
+    let (input, halves) = Input::split(socket);
+    let halves = timeout(STRANGER_TIME, tls::accept(halves, tls, Caller::Client)).await??;
+    connection.serve(halves, &input, tls.is_some()).await
 }
 
 /// At once, because the connection takes a file from the reserve. The client may have left.

@@ -16,6 +16,7 @@ use std::net::SocketAddr;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::{Duration, Instant};
+use tokio::sync::Semaphore;
 use tokio::sync::mpsc::UnboundedSender;
 
 #[derive(Debug)]
@@ -28,6 +29,8 @@ pub struct Registry {
     pub passwords: Passwords,
     pub counts: Counts,
     pub inbox: Inbox,
+    /// Each permit asks the listener to accept all that wait, and to send [`Event::BacklogAccepted`].
+    pub backlogs: Semaphore,
     clients: Mutex<BTreeMap<ConnectionId, Arc<Client>>>,
     monitors: Mutex<BTreeMap<ConnectionId, Arc<Client>>>,
     has_monitors: AtomicBool,
@@ -154,6 +157,7 @@ impl Registry {
                 ..Counts::default()
             },
             inbox,
+            backlogs: Semaphore::new(0),
             clients: Mutex::default(),
             monitors: Mutex::default(),
             has_monitors: false.into(),

@@ -50,6 +50,10 @@ pub struct Parser {
 }
 
 impl Parser {
+    pub(crate) fn is_within_command(&self) -> bool {
+        self.missing > 0
+    }
+
     /// Removes the next command from `input`. Returns `None` if it is not complete. A command has
     /// at least one word.
     pub fn next(&mut self, input: &mut BytesMut) -> Result<Option<Vec<Bytes>>, ProtocolError> {

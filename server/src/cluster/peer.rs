@@ -370,9 +370,11 @@ async fn receive(
     inbox: &Inbox,
 ) -> io::Result<()> {
     let own = network.hello(network.node, Traffic::Messages);
+    // Most frames are small and urgent.
+    socket.set_nodelay(true)?;
     let (socket, mut writer) = timeout(
         HELLO_TIMEOUT,
-        tls::accept(socket, network.tls.as_deref(), Caller::Server),
+        tls::accept(tls::plain(socket), network.tls.as_deref(), Caller::Server),
     )
     .await??;
     let mut reader = Reader::new(socket);

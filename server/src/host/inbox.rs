@@ -46,7 +46,10 @@ impl Inbox {
     /// Returns false if the server has stopped.
     pub fn send(&self, event: Event) -> bool {
         let queue = match event {
-            Event::Socket(..) | Event::Inquiry(..) | Event::Request { .. } => &self.requests,
+            Event::Socket(..)
+            | Event::BacklogAccepted
+            | Event::Inquiry(..)
+            | Event::Request { .. } => &self.requests,
             _ => &self.urgent,
         };
         queue.send(event).is_ok()
@@ -86,6 +89,8 @@ impl Events {
 #[derive(Debug)]
 pub enum Event {
     Socket(ConnectionId, FromSocket),
+    /// The connections that came during a standstill are open.
+    BacklogAccepted,
     /// A Redis client asks about this server.
     Inquiry(Inquiry, Asker),
     /// To an [`Inquiry`].
@@ -145,6 +150,8 @@ pub enum FromSocket {
     /// The rest of the input is no command.
     Invalid(Error),
     InputEnded,
+    /// The answer to [`ToSocket::ReadAhead`].
+    Read,
     Closed,
 }
 
@@ -158,6 +165,8 @@ pub enum ToSocket {
     },
     /// The clients exceed their budget, and this one needs most.
     TooLarge,
+    /// The process has stood still. The loop must know whether the input ends behind the commands that waited.
+    ReadAhead,
     /// The setting `timeout` has changed.
     IdleTimeout(Option<std::time::Duration>),
 }

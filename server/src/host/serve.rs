@@ -3,6 +3,7 @@
 use super::folder;
 use super::operations::Operations;
 use super::ports::Port;
+use super::standstill::Standstills;
 use crate::accept;
 use crate::cli::check;
 use crate::cli::settings::ServerSettings;
@@ -280,6 +281,7 @@ async fn run(
     let threads = Threads {
         model: ModelThread::start(settings.model_url.clone(), inbox.clone())?,
         repeater: Repeater::start(Arc::clone(&network), interval)?,
+        standstills: Standstills::start(clock)?,
     };
     let monitor = Monitor::new(replica.replica(), clock.now());
     let mut operations =

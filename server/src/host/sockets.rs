@@ -2,7 +2,9 @@
 
 use super::Host;
 use super::inbox::{FromSocket, ToSocket};
+use crate::operators::words::span;
 use flotilla_client::{Closing, ConnectionId};
+use flotilla_types::Instant;
 use std::collections::BTreeMap;
 use tracing::warn;
 
@@ -22,12 +24,27 @@ impl Host {
             FromSocket::Commands(commands) => self.connections.receive(id, commands),
             FromSocket::Invalid(error) => self.connections.receive_invalid(id, error),
             FromSocket::InputEnded => self.connections.end_input(id),
+            FromSocket::Read => self.connections.on_socket_read(id),
             FromSocket::Closed => self.connections.remove(id),
         }
     }
 
+    pub(super) fn note_standstill(&mut self, now: Instant) {
+        let stood = self.threads.standstills.take(now);
+        if self.connections.on_standstill(stood) {
+            warn!("this process stood still for {}", span(stood));
+            self.clients.backlogs.add_permits(1);
+        }
+        for id in self.connections.take_sockets_to_read() {
+            if let Some(session) = self.connections.host_mut(id) {
+                // Its client may have left.
+                let _ = session.client.socket.send(ToSocket::ReadAhead);
+            }
+        }
+    }
+
     pub(super) fn pass_output(&mut self) {
-        let mut cut_off = BTreeMap::new();
+        let (mut cut_off, mut late_writes) = (BTreeMap::new(), 0);
         let all = self.connections.take_output();
         if let Some(notes) = self.core.client_notes() {
             for output in &all {
@@ -44,6 +61,7 @@ impl Host {
             if let Some(Closing::CutOff(why)) = output.closing {
                 *cut_off.entry(why).or_insert(0) += 1;
             }
+            late_writes += usize::from(output.late_write.is_some());
             session.publish(output.state);
             let is_stranger = session.is_stranger();
             // Its client may have left.
@@ -51,6 +69,11 @@ impl Host {
                 output,
                 is_stranger,
             });
+        }
+        if late_writes > 0 {
+            warn!(
+                "refused the writes of clients ({late_writes}) that may have given up while this process stood still"
+            );
         }
         for (why, count) in cut_off {
             warn!("closed the connections of clients ({count}): {why}");

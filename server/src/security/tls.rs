@@ -9,7 +9,7 @@ use std::error::Error;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
-use tokio::io::{AsyncRead, AsyncWrite, split};
+use tokio::io::{AsyncRead, AsyncWrite, join, split};
 use tokio::net::{TcpStream, lookup_host};
 use tokio_rustls::rustls::crypto::{CryptoProvider, ring};
 use tokio_rustls::rustls::pki_types::ServerName;
@@ -116,7 +116,8 @@ pub fn of_client(dir: &Path) -> Result<Arc<ClientConfig>, Failure> {
         .into())
 }
 
-fn plain(socket: TcpStream) -> (Reader, Writer) {
+/// Without TLS.
+pub fn plain(socket: TcpStream) -> (Reader, Writer) {
     let (reader, writer) = socket.into_split();
     (Box::new(reader), Box::new(writer))
 }
@@ -134,20 +135,18 @@ pub async fn is_offered(socket: &TcpStream) -> io::Result<bool> {
 }
 
 pub async fn accept(
-    socket: TcpStream,
+    (reader, writer): (Reader, Writer),
     tls: Option<&Tls>,
     caller: Caller,
 ) -> io::Result<(Reader, Writer)> {
-    // Requests and frames are small and urgent.
-    socket.set_nodelay(true)?;
     let config = match (tls, caller) {
-        (None, _) => return Ok(plain(socket)),
+        (None, _) => return Ok((reader, writer)),
         (Some(tls), Caller::Client) => Arc::clone(&tls.credentials().for_clients),
         (Some(tls), Caller::Server) => Arc::clone(&tls.credentials().for_servers),
     };
     Ok(halves(
         TlsAcceptor::from(config)
-            .accept(socket)
+            .accept(join(reader, writer))
             .await
             .map_err(explained)?,
     ))

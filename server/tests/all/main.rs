@@ -45,5 +45,6 @@ mod scripts;
 mod security;
 mod settings;
 mod sockets;
+mod stalls;
 mod tools;
 mod waiting;

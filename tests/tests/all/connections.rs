@@ -1,6 +1,7 @@
 //! What clients see on their connections to three simulated servers with the settings of real ones. n1 leads.
 
 mod sentinel;
+mod standstill;
 
 use flotilla_core::cache::PolicyKind;
 use flotilla_core::replica::Config;
@@ -37,6 +38,10 @@ fn run(actions: &[String]) -> Run {
 }
 
 fn run_with(actions: &[String], change: impl Fn(&mut Config)) -> Run {
+    run_changed(actions, |scenario| change(&mut scenario.server))
+}
+
+fn run_changed(actions: &[String], change: impl Fn(&mut Scenario)) -> Run {
     let text = format!(
         "flotilla = 3\nname = 'n'\nend = '9s'\nnodes = 3\nclients.count = 3
         network = {{ latency = '1ms', client_latency = '1ms' }}\ndisk.sync_latency = '2ms'
@@ -45,7 +50,7 @@ fn run_with(actions: &[String], change: impl Fn(&mut Config)) -> Run {
     );
     let mut scenario = Scenario::parse(&text).unwrap_or_else(|error| panic!("{error}"));
     scenario.server = Config::for_servers();
-    change(&mut scenario.server);
+    change(&mut scenario);
     let (end, mut world) = (scenario.end, World::of(Arc::new(scenario)));
     let (mut traffic, mut operations, mut snapshots) = (Vec::new(), 0, 0);
     while let Some(step) = world.take_step().filter(|step| step.time < end) {

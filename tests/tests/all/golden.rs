@@ -200,6 +200,13 @@ fn rare() -> Vec<SimEvent> {
         SimEventKind::CalendarSet { offset: 5_000_000 },
         SimEventKind::Initialized,
         SimEventKind::Connection(ConnectionEvent::new(ClientId(1), 1, Traffic::InputEnded)),
+        SimEventKind::Connection(ConnectionEvent::new(
+            ClientId(1),
+            1,
+            Traffic::LateWriteRefused {
+                stood: Duration::secs(20),
+            },
+        )),
         SimEventKind::RecordingBegins,
         SimEventKind::NotRecorded,
         SimEventKind::RecordingEnds,

@@ -7,6 +7,7 @@ use super::exec::check_queued;
 use super::host::{Caller, Closing, CommandNumber, ConnectionHost, Handled};
 use super::modes::{Replies, is_mode};
 use super::question::{CommandQuestion, Copies, Purpose};
+use super::standstill::is_order;
 use super::transaction::Transaction;
 use super::waiting::{is_unblock, reply_to_subscriber, unblock};
 use bytes::Bytes;
@@ -33,7 +34,12 @@ impl<H: ConnectionHost> Connection<H> {
         command.no_touch = self.no_touch && shared.applied_level >= Level::THREE;
         let number = self.open(Some((row, Arc::clone(&command.words))), shared.now);
         self.slot(number).is_silent = self.replies.skips();
-        let begun = self.run(number, row, command, shared);
+        let begun = match self.run(number, row, command, shared) {
+            Ok(Begun::Ask(question)) if question.writes => {
+                self.check_in_time(shared).map(|()| Begun::Ask(question))
+            }
+            other => other,
+        };
         // HELLO and RESET reply in the version that they choose.
         self.slot(number).version = self.version;
         match begun {
@@ -111,6 +117,9 @@ impl<H: ConnectionHost> Connection<H> {
             Client if is_unblock(args) => return unblock(&args[1..], shared).map(Begun::Reply),
             Client if is_mode(args) => return self.set_mode(number, args).map(Begun::Reply),
             Auth | Client | Config | Flotilla | Hello | Info | Monitor | Slowlog => {
+                if command == Flotilla && is_order(args) {
+                    self.check_in_time(shared)?;
+                }
                 self.needs_cluster &= !matches!(command, Flotilla | Monitor);
                 return self.run_in_host(number, command, args);
             }

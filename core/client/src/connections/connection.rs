@@ -7,11 +7,12 @@ use super::host::{
 };
 use super::modes::Replies;
 use super::question::{CommandQuestion, Words};
+use super::standstill::{Lateness, too_late};
 use super::transaction::Transaction;
 use crate::Subscribed;
 use bytes::Bytes;
 use flotilla_redis::{Command, Error, Value, Version, find};
-use flotilla_types::{Index, Instant};
+use flotilla_types::{Duration, Index, Instant};
 use std::collections::VecDeque;
 
 #[derive(Clone, Debug)]
@@ -56,6 +57,9 @@ pub(super) struct Connection<H> {
     /// It was open when this server became cut off, or the cluster has failed to answer it.
     pub leaves_at_cut_off: bool,
     pub has_input_ended: bool,
+    pub lateness: Lateness,
+    /// See [`ConnectionOutput::late_write`].
+    pub late_write: Option<Duration>,
     /// No further command begins.
     pub closing: Option<Closing>,
     /// The host was told of `closing`.
@@ -121,6 +125,8 @@ impl<H: ConnectionHost> Connection<H> {
             needs_cluster: false,
             leaves_at_cut_off: false,
             has_input_ended: false,
+            lateness: Lateness::None,
+            late_write: None,
             closing: None,
             is_closed: false,
             told: ConnectionState::default(),
@@ -133,7 +139,8 @@ impl<H: ConnectionHost> Connection<H> {
         if self.is_closed {
             return None;
         }
-        if matches!(self.closing, None | Some(Closing::Finished)) {
+        if matches!(self.closing, None | Some(Closing::Finished)) && !self.is_unread() {
+            self.refuse_late_questions(shared);
             self.begin_commands(shared);
             while self.translate(shared) {
                 self.begin_commands(shared);
@@ -151,11 +158,13 @@ impl<H: ConnectionHost> Connection<H> {
         }
         let state = self.state();
         let is_new = std::mem::replace(&mut self.told, state) != state;
-        (is_new || self.is_closed || !self.sent.is_empty()).then(|| ConnectionOutput {
+        let has_news = is_new || self.is_closed || self.late_write.is_some();
+        (has_news || !self.sent.is_empty()).then(|| ConnectionOutput {
             connection: self.id,
             sent: std::mem::take(&mut self.sent),
             state,
             closing,
+            late_write: self.late_write.take(),
         })
     }
 
@@ -189,6 +198,9 @@ impl<H: ConnectionHost> Connection<H> {
                 return;
             }
             match (self.received.pop_front(), row) {
+                (Some(Ok(words)), _) if self.lateness == Lateness::Refusing => {
+                    self.refuse(&words, too_late(), shared.now);
+                }
                 (Some(Ok(words)), Ok(row)) => self.begin(row, words, shared),
                 (Some(Ok(words)), Err(error)) => self.refuse(&words, error, shared.now),
                 (Some(Err(error)), _) => {
@@ -211,7 +223,7 @@ impl<H: ConnectionHost> Connection<H> {
         }
     }
 
-    /// The table has no command with these words.
+    /// The command does not begin.
     fn refuse(&mut self, words: &[Bytes], mut error: Error, now: Instant) {
         if words
             .first()

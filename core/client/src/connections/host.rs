@@ -132,6 +132,9 @@ pub struct ConnectionOutput {
     pub state: ConnectionState,
     /// Nothing more follows. The host closes the connection, and [removes](super::Connections::remove) it.
     pub closing: Option<Closing>,
+    /// It has just refused a write, because its input had ended when the process had stood still for this time.
+    #[doc(hidden)]
+    pub late_write: Option<Duration>,
 }
 
 /// Encoded bytes. A long reply is in pieces, which it shares with the cache.

@@ -5,6 +5,7 @@ use super::commands::Begun;
 use super::connection::{Connection, Pause};
 use super::host::{Closing, ConnectionHost, Sent};
 use super::question::plain;
+use super::standstill::Lateness;
 use super::{Shared, Waiter};
 use crate::{Answers, Delivery, Subscribed, Subscribing};
 use bytes::Bytes;
@@ -44,6 +45,9 @@ impl<H: ConnectionHost> Connection<H> {
         shared: &mut Shared,
     ) -> Result<Begun, Error> {
         check_count(blocking.keys.len(), shared)?;
+        if blocking.pops {
+            self.check_in_time(shared)?;
+        }
         (self.pause, self.needs_cluster) = (Pause::Blocked(number), true);
         let (connection, command) = ((self.id.0, self.written), (command, blocking));
         shared.waits.begin(shared.now, connection, command, self.id);
@@ -55,7 +59,10 @@ impl<H: ConnectionHost> Connection<H> {
 
     pub(super) fn end_input(&mut self, shared: &mut Shared) {
         self.has_input_ended = true;
-        if shared.waits.try_once(self.id.0) {
+        if self.is_unread() {
+            self.lateness = Lateness::Ended;
+            self.end_wait(shared);
+        } else if shared.waits.try_once(self.id.0) {
             shared.last_tries.insert(self.id);
         } else {
             self.end_wait(shared);
@@ -70,6 +77,7 @@ impl<H: ConnectionHost> Connection<H> {
 
     pub(super) fn end_wait(&mut self, shared: &mut Shared) {
         shared.last_tries.remove(&self.id);
+        shared.unread.forget(self.id);
         if let Some(wait) = shared.waits.leave(self.id.0) {
             let is_attempt = |waiter: &_| matches!(waiter, Waiter::Wait(it) if it.is_of(wait));
             shared.calls.withdraw(is_attempt);

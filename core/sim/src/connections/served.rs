@@ -14,6 +14,7 @@ use flotilla_client::{
 };
 use flotilla_redis::split_line;
 use flotilla_replica::{ClientId, Consistency, Response};
+use flotilla_types::internal::{FormerBehavior, Release};
 use flotilla_types::{Duration, Instant, NodeId, Rng, SmallMap};
 
 /// [`Connections`] numbers its requests from here on, and a client that asks by itself from 1.
@@ -25,6 +26,7 @@ const PORT: u16 = 6379;
 pub(crate) struct Served {
     client: ClientId,
     rng: Rng,
+    release: Release,
     /// The server that it waits for if that is down. Otherwise it takes the next one.
     wanted: Option<NodeId>,
     /// The server that it has had last.
@@ -57,6 +59,19 @@ struct Serving {
     followed: Option<u64>,
     /// By the server's clock.
     deadline: Option<Instant>,
+    /// The latest one that `connections` know of.
+    past_pause: Option<(Instant, Duration)>,
+}
+
+impl Serving {
+    /// How long the server has stood still, if that is news.
+    fn standstill(&self, node: &Node, release: Release) -> Option<Duration> {
+        let queue = node.input_queue();
+        let is_news = queue.past_pause() != self.past_pause
+            && !queue.is_paused()
+            && !release.has(FormerBehavior::LateWritesApply);
+        Some(queue.past_pause().filter(|_| is_news)?.1)
+    }
 }
 
 /// The client's end of a connection.
@@ -88,10 +103,11 @@ fn node_of(nodes: &[Node], server: NodeId) -> &Node {
 }
 
 impl Served {
-    pub(super) fn new(client: ClientId, rng: Rng) -> Served {
+    pub(super) fn new(client: ClientId, rng: Rng, release: Release) -> Served {
         Served {
             client,
             rng,
+            release,
             wanted: None,
             latest: None,
             reads: Consistency::Quorum,
@@ -200,6 +216,7 @@ impl Served {
             let node = node_of(nodes, serving.server);
             serving.followed != Some(node.changes())
                 || !serving.inputs.is_empty() && !node.input_queue().is_paused()
+                || serving.standstill(node, self.release).is_some()
         };
         self.serving.as_ref().is_some_and(has_news)
             || !nodes.iter().map(run_of).eq(self.runs.iter().copied())
@@ -296,6 +313,7 @@ impl Served {
             inputs: Vec::new(),
             followed: None,
             deadline: None,
+            past_pause: node.input_queue().past_pause(),
         });
         Ok(())
     }
@@ -377,7 +395,9 @@ impl Served {
         let Some(serving) = &mut self.serving else {
             return;
         };
-        let (node, connections) = (node_of(nodes, serving.server), &mut serving.connections);
+        let node = node_of(nodes, serving.server);
+        let stood = serving.standstill(node, self.release);
+        let connections = &mut serving.connections;
         let Some(replica) = node.replica() else {
             return;
         };
@@ -387,6 +407,10 @@ impl Served {
         }
         if node.input_queue().is_paused() {
             return;
+        }
+        serving.past_pause = node.input_queue().past_pause();
+        if stood.is_some_and(|stood| connections.on_standstill(stood)) {
+            connections.on_backlog_accepted();
         }
         for input in serving.inputs.drain(..) {
             match input {
@@ -399,6 +423,9 @@ impl Served {
                     connections.on_response(own_time, from, response);
                 }
             }
+        }
+        for id in connections.take_sockets_to_read() {
+            connections.on_socket_read(id);
         }
         if replica.is_shutting_down() {
             connections.shut_down();
@@ -431,6 +458,10 @@ impl Served {
             return;
         };
         socket.state = output.state;
+        let refused = output
+            .late_write
+            .map(|stood| Traffic::LateWriteRefused { stood });
+        events.extend(refused.map(|it| ConnectionEvent::new(self.client, number, it)));
         for sent in output.sent {
             let whole = match &sent {
                 Sent::Reply(_) => Traffic::Reply,

@@ -2,7 +2,7 @@
 
 use super::actions::connection_name;
 use super::cache::reply_text;
-use super::{Explanation, end, quote, trace};
+use super::{Explanation, end, quote, span, trace};
 use flotilla_cache::text;
 use flotilla_sim::{ClosedBy, ConnectionEvent, Traffic};
 
@@ -26,6 +26,14 @@ pub(super) fn explain(event: &ConnectionEvent) -> Explanation {
         Traffic::InputEnded => (
             format!("{client} sends nothing more on {connection}."),
             None,
+        ),
+        Traffic::LateWriteRefused { stood } => (
+            format!("{client}'s server refuses a late write on {connection}."),
+            Some(format!(
+                "The server stood still for {}, and {client} sends nothing more. It may have given up and written \
+                 something newer elsewhere. All later commands get an error too.",
+                span(*stood)
+            )),
         ),
         Traffic::Closed(ClosedBy::Server) => {
             closed("The server has closed it after the last command.".into())

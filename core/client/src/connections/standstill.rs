@@ -1,0 +1,170 @@
+//! What connections do after their server's process has stood still.
+//!
+//! Meanwhile a client may have given up a write, repeated it at another server, and written something newer. The first
+//! copy still waits in a socket here, and would undo that. Behind it stands the end of the input. So the host reads
+//! each socket before its commands begin, and a connection whose input has ended begins no further write.
+//!
+//! A client that has only closed its sending side looks the same. It gets an error, which says that nothing was done.
+
+use super::connection::Connection;
+use super::host::{ConnectionHost, ConnectionId};
+use super::{Connections, Shared};
+use bytes::Bytes;
+use flotilla_cache::Answer;
+use flotilla_redis::{Error, Value};
+use flotilla_types::Duration;
+use std::collections::BTreeSet;
+
+/// Few clients give up sooner.
+const LONG_STANDSTILL: Duration = Duration::secs(1);
+
+/// What the host still has to read. It answers each request once, also if the process stands still again before that.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Unread {
+    /// How long the process has stood still the last time.
+    stood: Duration,
+    /// How many reports of [`Connections::on_backlog_accepted`] are missing.
+    backlogs: u32,
+    /// The host has not taken them yet.
+    requests: Vec<ConnectionId>,
+    /// Unread connections with a blocking command. While there is one, no wait takes an element.
+    blocked: BTreeSet<ConnectionId>,
+    /// Until the host takes the next requests for the cluster.
+    pub may_have_expired_requests: bool,
+}
+
+impl Unread {
+    pub fn holds_waits(&self) -> bool {
+        !self.blocked.is_empty()
+    }
+
+    pub fn forget(&mut self, id: ConnectionId) {
+        self.blocked.remove(&id);
+    }
+}
+
+/// What the latest standstill means for one connection.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Lateness {
+    None,
+    /// Nothing begins until the host has answered so many requests to read.
+    Unread(u32),
+    /// Its input had ended. Its commands run up to the first write.
+    Ended,
+    /// That write was refused, and so is each later command.
+    Refusing,
+}
+
+/// CLUSTERDOWN says that the command had no effect, and never will.
+pub(super) fn too_late() -> Error {
+    let why = "this server stood still, and the client may have given up meanwhile";
+    Error(format!("CLUSTERDOWN {why}: the command had no effect"))
+}
+
+/// For the arguments of FLOTILLA. A late order could undo a newer one, as a write could.
+pub(super) fn is_order(args: &[Bytes]) -> bool {
+    let is = |verb: &[u8]| args.first().is_some_and(|it| it.eq_ignore_ascii_case(verb));
+    is(b"CHANGE") || is(b"TRANSFER")
+}
+
+/// A host that calls none of these begins all commands, however long they have waited.
+impl<H: ConnectionHost> Connections<H> {
+    /// No thread of the process has run for this time. The host says so before the next [`Connections::advance`].
+    ///
+    /// Returns whether that was long. Then the host accepts the connections that wait at its port, and reads
+    /// [these sockets](Connections::take_sockets_to_read).
+    #[doc(hidden)]
+    pub fn on_standstill(&mut self, stood: Duration) -> bool {
+        if stood < LONG_STANDSTILL {
+            return false;
+        }
+        let unread = &mut self.shared.unread;
+        (unread.stood, unread.may_have_expired_requests) = (stood, true);
+        unread.backlogs += 1;
+        for id in Vec::from_iter(self.all.keys().copied()) {
+            self.change(id, Connection::hold);
+        }
+        true
+    }
+
+    /// The host has opened all connections that came during the standstill.
+    #[doc(hidden)]
+    pub fn on_backlog_accepted(&mut self) {
+        self.shared.unread.backlogs = self.shared.unread.backlogs.saturating_sub(1);
+    }
+
+    /// The host reads each until it is empty or has [ended](Connections::end_input), and then calls
+    /// [`Connections::on_socket_read`].
+    #[doc(hidden)]
+    pub fn take_sockets_to_read(&mut self) -> Vec<ConnectionId> {
+        std::mem::take(&mut self.shared.unread.requests)
+    }
+
+    #[doc(hidden)]
+    pub fn on_socket_read(&mut self, id: ConnectionId) {
+        self.change(id, |one, shared| match one.lateness {
+            Lateness::Unread(1) => {
+                one.lateness = Lateness::None;
+                shared.unread.forget(id);
+            }
+            Lateness::Unread(reads) => one.lateness = Lateness::Unread(reads - 1),
+            Lateness::None | Lateness::Ended | Lateness::Refusing => {}
+        });
+    }
+
+    pub(super) fn hold_if_from_backlog(&mut self, id: ConnectionId) {
+        if self.shared.unread.backlogs > 0 {
+            self.change(id, Connection::hold);
+        }
+    }
+}
+
+impl<H: ConnectionHost> Connection<H> {
+    fn hold(&mut self, shared: &mut Shared) {
+        self.lateness = match self.lateness {
+            Lateness::None => Lateness::Unread(1),
+            Lateness::Unread(reads) => Lateness::Unread(reads + 1),
+            Lateness::Ended | Lateness::Refusing => return,
+        };
+        if self.has_input_ended {
+            return self.end_input(shared);
+        }
+        shared.unread.requests.push(self.id);
+        if self.state().is_blocked {
+            shared.unread.blocked.insert(self.id);
+        }
+    }
+
+    pub(super) fn is_unread(&self) -> bool {
+        matches!(self.lateness, Lateness::Unread(_))
+    }
+
+    /// Before a command writes.
+    pub(super) fn check_in_time(&mut self, shared: &Shared) -> Result<(), Error> {
+        if self.lateness == Lateness::Ended {
+            self.lateness = Lateness::Refusing;
+            self.late_write = Some(shared.unread.stood);
+        }
+        match self.lateness {
+            Lateness::Refusing => Err(too_late()),
+            Lateness::None | Lateness::Unread(_) | Lateness::Ended => Ok(()),
+        }
+    }
+
+    /// Refuses the questions that the cluster has not got, from the first write on.
+    pub(super) fn refuse_late_questions(&mut self, shared: &mut Shared) {
+        if !matches!(self.lateness, Lateness::Ended | Lateness::Refusing) {
+            return;
+        }
+        let mut unasked = self.questions.iter().skip(self.asked);
+        if let Some(reads) = unasked.position(|question| question.writes)
+            && let Err(error) = self.check_in_time(shared)
+        {
+            let error = Value::from(error);
+            for question in self.questions.split_off(self.asked + reads) {
+                let reply = error.encoded(self.slot(question.number).version);
+                self.answered(question, Answer::Reply(reply), shared);
+            }
+        }
+    }
+}

@@ -1,0 +1,80 @@
+//! After a standstill, a socket is read beyond the commands that it may pass on, to see whether its input ends there.
+
+use crate::clients::registry::lock;
+use crate::security::tls::{Reader, Writer};
+use socket2::SockRef;
+use std::io::{self, ErrorKind};
+use std::mem::MaybeUninit;
+use std::pin::Pin;
+use std::sync::{Arc, Mutex};
+use std::task::{Context, Poll};
+use std::time::{Duration, Instant};
+use tokio::io::{AsyncRead, ReadBuf};
+use tokio::net::TcpStream;
+use tokio::net::tcp::OwnedReadHalf;
+
+/// The rest of a long input, and its end, may wait on the client's machine until this one has room.
+const WAIT_FOR_REST: Duration = Duration::from_millis(500);
+
+/// The receiving half of a socket, below TLS.
+#[derive(Clone)]
+pub struct Input(Arc<Mutex<OwnedReadHalf>>);
+
+impl Input {
+    pub fn split(socket: TcpStream) -> (Input, (Reader, Writer)) {
+        let (reader, writer) = socket.into_split();
+        let input = Input(Arc::new(Mutex::new(reader)));
+        (input.clone(), (Box::new(input), Box::new(writer)))
+    }
+
+    /// Whether it has no bytes, and has not ended. It asks the system, because the runtime may not have heard of them yet.
+    fn is_empty(&self) -> io::Result<bool> {
+        let half = lock(&self.0);
+        let socket: &TcpStream = half.as_ref();
+        match SockRef::from(socket).peek(&mut [MaybeUninit::uninit()]) {
+            Err(error) if error.kind() == ErrorKind::WouldBlock => Ok(true),
+            peeked => peeked.map(|_| false),
+        }
+    }
+}
+
+impl AsyncRead for Input {
+    fn poll_read(
+        self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        buffer: &mut ReadBuf<'_>,
+    ) -> Poll<io::Result<()>> {
+        Pin::new(&mut *lock(&self.0)).poll_read(context, buffer)
+    }
+}
+
+#[derive(Clone, Copy)]
+pub struct ReadAhead {
+    /// Of the loop. Each gets an answer.
+    pub requests: u32,
+    /// Then an empty socket is enough, also in the middle of a command.
+    pub until: Instant,
+    /// Something has changed since [`ReadAhead::is_done`].
+    pub must_look: bool,
+}
+
+impl ReadAhead {
+    pub fn after(earlier: Option<ReadAhead>) -> ReadAhead {
+        ReadAhead {
+            requests: earlier.map_or(0, |it| it.requests) + 1,
+            until: Instant::now() + WAIT_FOR_REST,
+            must_look: true,
+        }
+    }
+
+    /// `has_rest`: some of what was read is not passed on.
+    pub fn is_done(&mut self, input: &Input, has_rest: bool) -> io::Result<bool> {
+        let now = Instant::now();
+        let is_over = self.until <= now;
+        if is_over {
+            self.until = now + WAIT_FOR_REST;
+        }
+        self.must_look = false;
+        Ok((is_over || !has_rest) && input.is_empty()?)
+    }
+}

@@ -1,0 +1,71 @@
+//! Processes and disks that stand still without failing.
+
+use crate::common::{ask, three};
+use anyhow::{Result, ensure};
+use flotilla_soak::client::Reply;
+use flotilla_soak::cluster::{PATIENCE, wait_for};
+use std::io::{Read, Write};
+use std::net::{Shutdown, TcpStream};
+use std::thread::{self, JoinHandle};
+use std::time::Duration;
+
+fn connect(port: u16) -> Result<TcpStream> {
+    let socket = TcpStream::connect(("127.0.0.1", port))?;
+    socket.set_read_timeout(Some(PATIENCE))?;
+    Ok(socket)
+}
+
+/// Ends the input. The thread returns the first word of each reply.
+fn send_last(mut socket: TcpStream, input: &str) -> Result<JoinHandle<Result<Vec<String>>>> {
+    socket.write_all(input.as_bytes())?;
+    socket.shutdown(Shutdown::Write)?;
+    Ok(thread::spawn(move || {
+        let mut replies = String::new();
+        socket.read_to_string(&mut replies)?;
+        let first_word = |line: &str| line.split(' ').take(1).collect();
+        Ok(replies.lines().map(first_word).collect())
+    }))
+}
+
+fn replies(thread: JoinHandle<Result<Vec<String>>>) -> Result<Vec<String>> {
+    thread.join().expect("it does not panic")
+}
+
+#[test]
+fn a_server_that_wakes_applies_no_write_that_its_client_has_given_up() -> Result<()> {
+    let (mut cluster, _place) = three(&["request_timeout=30s"])?;
+    let paused = cluster.wait_for_leader()?;
+    let (port, other) = (cluster.port(paused), paused % 3 + 1);
+    let (mut open, mut patient) = (connect(port)?, cluster.client(paused)?);
+    open.write_all(b"PING\r\n")?;
+    open.read_exact(&mut [0; 7])?;
+    patient.ask(&["PING"])?;
+    let mut worker = cluster.client(paused)?;
+    worker.send(&["BLPOP", "jobs", "0"])?;
+    wait_for("the pop to wait", || {
+        (cluster.info(paused, "blocked_clients")? == "1").then_some(())
+    })?;
+
+    cluster.signal(paused, "STOP")?;
+    wait_for("the pause", || {
+        cluster.info(paused, "raft_role").is_none().then_some(())
+    })?;
+    open.write_all(b"SET order paid\r\n")?;
+    drop((open, worker));
+    let short = send_last(connect(port)?, "PING\r\nSET order paid\r\nPING\r\n")?;
+    // More commands than a connection passes on at once.
+    let long = send_last(connect(port)?, &"SET order paid\r\n".repeat(2_000))?;
+    patient.send(&["INCR", "patient"])?;
+    assert_eq!(ask(&cluster, other, "SET order shipped")?, "OK");
+    assert_eq!(ask(&cluster, other, "RPUSH jobs a")?, "1");
+    // With the second for which INFO has waited.
+    thread::sleep(Duration::from_millis(200));
+    cluster.signal(paused, "CONT")?;
+
+    assert_eq!(replies(short)?, ["+PONG", "-CLUSTERDOWN", "-CLUSTERDOWN"]);
+    ensure!(replies(long)? == ["-CLUSTERDOWN"; 2_000]);
+    assert_eq!(patient.receive()?, Reply::Integer(1));
+    let later = send_last(connect(port)?, "SET later 1\r\nGET order\r\nLLEN jobs\r\n")?;
+    assert_eq!(replies(later)?, ["+OK", "$7", "shipped", ":1"]);
+    cluster.wait_for_log(paused, "refused the writes of clients")
+}
