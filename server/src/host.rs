@@ -181,6 +181,9 @@ impl Host {
 
     fn end(&mut self) -> Option<End> {
         let replica = self.core.replica();
+        if let Some(why) = self.operations.lost_folder() {
+            return Some(End::Failed(why));
+        }
         if let Some(by) = replica.superseded() {
             return Some(End::Superseded(by));
         }

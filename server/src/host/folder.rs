@@ -1,5 +1,9 @@
 //! A server's folder, beyond the files of the core.
 
+mod watch;
+
+pub use watch::FolderWatch;
+
 use super::serve::ServeError;
 use crate::cli::settings::ServerSettings;
 use flotilla_replica::{Bootstrap, DiskUsage, Founders};

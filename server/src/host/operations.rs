@@ -1,5 +1,6 @@
 //! The loop's work for operators: reports between servers, alerts, readiness and backups.
 
+use super::folder::FolderWatch;
 use super::orders::Orders;
 use super::timed::calendar;
 use super::{Asker, Host, Inbox, Inquiry, folder};
@@ -21,6 +22,7 @@ use flotilla_replica::internal::{Event, Monitor};
 use flotilla_replica::{Founders, HostFacts, NotReady, PeerReport, Readiness, Replica, StopError};
 use flotilla_types::{Index, Instant, Level, NodeId};
 use std::collections::BTreeMap;
+use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
 use tracing::{info, warn};
@@ -29,6 +31,7 @@ pub struct Operations {
     pub(super) network: Arc<Network>,
     inbox: Inbox,
     dir: PathBuf,
+    folder: FolderWatch,
     founders: u32,
     /// See [`End::OtherFounders`](super::End::OtherFounders).
     pub other_founders: Option<u32>,
@@ -55,10 +58,10 @@ impl Operations {
         founders: u32,
         monitor: Monitor,
         renewal: Renewal,
-    ) -> Operations {
+    ) -> io::Result<Operations> {
         let mut facts = HostFacts::default();
         facts.bootstraps_with = settings.bootstrap.then_some(settings.servers.len() as u32);
-        Operations {
+        Ok(Operations {
             network,
             inbox,
             facts,
@@ -67,6 +70,7 @@ impl Operations {
             clients_use_tls: settings.tls_clients,
             founded_at: folder::prepared_at(&settings.dir),
             dir: settings.dir.clone(),
+            folder: FolderWatch::start(&settings.dir)?,
             founders,
             other_founders: None,
             reports: BTreeMap::new(),
@@ -75,20 +79,26 @@ impl Operations {
             limits: LimitsLog::default(),
             backups: Vec::new(),
             orders: Orders::default(),
-        }
+        })
     }
 
     /// Updates the alerts, and logs what has changed.
     pub fn observe(&mut self, replica: &Replica, now: Instant) {
         let (facts, before) = (&mut self.facts, self.monitor.alerts().to_vec());
         facts.calendar = calendar();
-        facts.disk = folder::usage(&self.dir);
+        facts.disk = self.folder.seen().usage;
         facts.certificate_end = self.network.tls.as_ref().map(|tls| tls.credentials().end);
         facts.renewal_failure = self.renewal.failure();
         facts.is_removed = self.readiness.is_removed(replica);
         self.monitor.update(replica, now, facts);
         alerts::log_changes(&before, self.monitor.alerts());
         self.limits.follow(replica);
+    }
+
+    /// Why the server must stop, if its folder is gone.
+    pub fn lost_folder(&self) -> Option<String> {
+        let is_gone = self.folder.seen().is_gone;
+        is_gone.then(|| advice::lost_folder(&self.dir))
     }
 
     pub fn note_event(&mut self, event: &Event) {

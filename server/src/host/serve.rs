@@ -285,7 +285,7 @@ async fn run(
     };
     let monitor = Monitor::new(replica.replica(), clock.now());
     let mut operations =
-        Operations::new(settings, network, inbox.clone(), founders, monitor, renewal);
+        Operations::new(settings, network, inbox.clone(), founders, monitor, renewal)?;
     operations.observe(replica.replica(), clock.now());
     tokio::spawn(async move {
         // An error means that no request to stop can come any more.

@@ -36,6 +36,14 @@ pub fn too_many_votes_on_hold(on_hold: &[NodeId], last: Index) -> String {
     )
 }
 
+pub fn lost_folder(dir: &Path) -> String {
+    format!(
+        "its data directory {} was deleted, moved or replaced, so its next start would lack what it stores. If the \
+         directory was moved, move it back. Then start the server: with an empty one, it catches up from the others",
+        dir.display()
+    )
+}
+
 fn founding(report: &Report) -> String {
     let or_unknown = |text: Option<String>| text.unwrap_or("unknown".into());
     let age = |since: u64| span(calendar().since(CalendarTime(since.saturating_mul(1_000_000))));

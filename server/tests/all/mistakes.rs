@@ -116,3 +116,20 @@ fn a_server_keeps_committed_writes_that_the_others_have_lost() -> Result<()> {
 
     wait_for_its_keys(&cluster)
 }
+
+#[test]
+fn a_server_stops_if_its_folder_is_deleted_or_replaced() -> Result<()> {
+    let (mut cluster, place) = three(&[])?;
+    let [deleted, replaced] = [1, 2].map(|node| cluster.folder(node));
+    fs::rename(&replaced, place.path().join("moved"))?;
+    fs::create_dir(&replaced).and(fs::write(replaced.join("LOCK"), ""))?;
+    wait_for("the deletion", || fs::remove_dir_all(&deleted).ok())?;
+    for node in [1, 2] {
+        cluster.wait_for_log(node, "was deleted, moved or replaced")?;
+        ensure!(!cluster.process(node)?.wait()?.success());
+    }
+    fs::remove_dir_all(&replaced)?;
+    fs::rename(place.path().join("moved"), &replaced)?;
+    cluster.start(1).and(cluster.start(2))?;
+    cluster.wait_until_whole()
+}

@@ -1,0 +1,73 @@
+//! Looks at the folder of a running server. It has a thread of its own, because a disk may hang.
+//!
+//! Open files outlive their names. So a server whose folder is deleted could go on to acknowledge writes, all of which
+//! its next start would lack.
+
+use super::usage;
+use crate::clients::registry::lock;
+use flotilla_replica::DiskUsage;
+use same_file::Handle;
+use std::io::{self, ErrorKind};
+use std::path::Path;
+use std::sync::{Arc, Mutex};
+use std::thread;
+use std::time::Duration;
+
+const PAUSE: Duration = Duration::from_millis(250);
+
+/// The one file that a server never replaces.
+const LOCK: &str = "LOCK";
+
+/// Its thread ends with it.
+pub struct FolderWatch(Arc<Mutex<Seen>>);
+
+#[derive(Clone, Copy)]
+pub struct Seen {
+    pub usage: Option<DiskUsage>,
+    /// Its path no longer leads to the folder that this server has opened.
+    pub is_gone: bool,
+}
+
+impl FolderWatch {
+    pub fn start(dir: &Path) -> io::Result<FolderWatch> {
+        let (dir, own) = (dir.to_owned(), lock_file(dir)?);
+        let seen = Arc::new(Mutex::new(Seen {
+            usage: usage(&dir),
+            is_gone: own.is_none(),
+        }));
+        let shared = Arc::downgrade(&seen);
+        let watch = move || {
+            while let Some(seen) = shared.upgrade().filter(|seen| !lock(seen).is_gone) {
+                // An error says nothing about the folder: this process may have too many open files.
+                let is_gone = lock_file(&dir).is_ok_and(|found| found != own);
+                let usage = usage(&dir);
+                *lock(&seen) = Seen { usage, is_gone };
+                thread::sleep(PAUSE);
+            }
+        };
+        thread::Builder::new().name("folder".into()).spawn(watch)?;
+        Ok(FolderWatch(seen))
+    }
+
+    pub fn seen(&self) -> Seen {
+        *lock(&self.0)
+    }
+}
+
+/// `None` if it does not exist.
+fn lock_file(dir: &Path) -> io::Result<Option<Handle>> {
+    use ErrorKind::{NotADirectory, NotFound, StaleNetworkFileHandle};
+    match Handle::from_path(dir.join(LOCK)) {
+        Err(error)
+            if matches!(
+                error.kind(),
+                NotFound | NotADirectory | StaleNetworkFileHandle
+            ) =>
+        {
+            Ok(None)
+        }
+        // Windows may keep the name of a deleted file while it is open, and refuses to open it again.
+        Err(error) if cfg!(windows) && error.kind() == ErrorKind::PermissionDenied => Ok(None),
+        opened => opened.map(Some),
+    }
+}
