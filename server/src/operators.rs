@@ -3,6 +3,7 @@
 pub(crate) mod advice;
 pub(crate) mod alerts;
 pub(crate) mod backup;
+pub(crate) mod catch_up;
 pub(crate) mod http;
 pub(crate) mod info;
 pub(crate) mod limits;

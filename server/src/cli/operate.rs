@@ -112,6 +112,9 @@ pub fn change(target: &Target, add: &[u32], remove: &[u32]) -> Result<()> {
             moved_at = Instant::now();
             let lag = |node: &u32| match (leader.unreachable.get(node), leader.lags.get(node)) {
                 (Some(why), _) => why.clone(),
+                (None, _) if leader.catching_up.contains_key(node) => {
+                    leader.catching_up[node].text(NodeId(*node))
+                }
                 (None, Some(lag)) => format!("n{node} lacks {lag} entries"),
                 (None, None) => format!("n{node} has not answered"),
             };

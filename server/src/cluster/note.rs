@@ -3,6 +3,7 @@
 
 use super::peer::{Frame, Link};
 use crate::clients::announce::SentinelReport;
+use crate::operators::catch_up::CatchUp;
 use crate::operators::limits::Limits;
 use flotilla_replica::PeerReport;
 use flotilla_types::{ClusterId, Index};
@@ -62,6 +63,8 @@ pub struct Report {
     pub is_changing: bool,
     /// Of a leader: how many entries each follower lacks.
     pub lags: BTreeMap<u32, u64>,
+    /// Of a leader: the followers that are far behind. Releases before 0.4.0 don't say it.
+    pub catching_up: BTreeMap<u32, CatchUp>,
     pub removed: Vec<u32>,
     /// Why it has no connection to these servers.
     pub unreachable: BTreeMap<u32, String>,

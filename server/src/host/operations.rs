@@ -10,6 +10,7 @@ use crate::cluster::network::Network;
 use crate::cluster::note::{Note, Report};
 use crate::cluster::peer::Traffic;
 use crate::operators::backup::Backup;
+use crate::operators::catch_up::CatchUps;
 use crate::operators::http::{Observed, Probe};
 use crate::operators::limits::{Limits, LimitsLog};
 use crate::operators::recorder::parts::Folder;
@@ -42,6 +43,7 @@ pub struct Operations {
     monitor: Monitor,
     renewal: Renewal,
     limits: LimitsLog,
+    catch_ups: CatchUps,
     clients_use_tls: bool,
     /// See [`Report::founded_at`].
     founded_at: Option<u64>,
@@ -77,6 +79,7 @@ impl Operations {
             readiness: Readiness::default(),
             next_report: Instant::ZERO,
             limits: LimitsLog::default(),
+            catch_ups: CatchUps::default(),
             backups: Vec::new(),
             orders: Orders::default(),
         })
@@ -93,6 +96,7 @@ impl Operations {
         self.monitor.update(replica, now, facts);
         alerts::log_changes(&before, self.monitor.alerts());
         self.limits.follow(replica);
+        self.catch_ups.follow(now, &replica.metrics(now));
     }
 
     /// Why the server must stop, if its folder is gone.
@@ -311,6 +315,7 @@ impl Host {
                 .iter()
                 .filter_map(|follower| Some((follower.node.0, follower.lag?)))
                 .collect(),
+            catching_up: operations.catch_ups.current.clone(),
             removed: numbers(replica.removed_members()),
             unreachable: operations
                 .network

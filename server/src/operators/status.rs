@@ -55,6 +55,11 @@ impl Status {
         lines
     }
 
+    fn catch_ups(&self) -> Vec<String> {
+        let all = self.leader().into_iter().flat_map(|it| &it.catching_up);
+        Vec::from_iter(all.map(|(node, it)| it.text(NodeId(*node)) + "."))
+    }
+
     fn problems(&self) -> Vec<String> {
         let is_shown = |node: &u32| self.servers.iter().any(|it| it.node == *node);
         let all = self.grouped(|server| {
@@ -162,7 +167,7 @@ impl fmt::Display for Status {
                 .map(|(column, cell)| format!("{cell:0$}  ", width(column)));
             writeln!(f, "{}", cells.collect::<String>().trim_end())?;
         }
-        for lines in [self.facts(), self.problems()] {
+        for lines in [self.catch_ups(), self.facts(), self.problems()] {
             if !lines.is_empty() {
                 writeln!(f, "\n{}", lines.join("\n"))?;
             }

@@ -1,0 +1,96 @@
+//! How far the followers that are behind have come, as their leader sees it.
+
+use super::words::size;
+use flotilla_replica::{FollowerMetrics, Metrics};
+use flotilla_types::{Duration, Index, Instant, NodeId};
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, VecDeque};
+use tracing::info;
+
+/// A follower is catching up if it gets a snapshot, or lacks an entry that was committed so long ago.
+const BEHIND: Duration = Duration::secs(2);
+const LOG_PAUSE: Duration = Duration::secs(5);
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct CatchUp {
+    /// That the follower lacks. `None` until it has said what it has.
+    pub entries: Option<u64>,
+    pub snapshot: Option<SnapshotBytes>,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct SnapshotBytes {
+    pub arrived: u64,
+    pub total: u64,
+}
+
+impl CatchUp {
+    pub fn text(self, node: NodeId) -> String {
+        let snapshot = self.snapshot.map(|bytes| {
+            let (arrived, total) = (size(bytes.arrived), size(bytes.total));
+            format!("has {arrived} of a snapshot of {total}")
+        });
+        let entries = self.entries.map(|count| match count {
+            1 => "lacks 1 entry".into(),
+            _ => format!("lacks {count} entries"),
+        });
+        let both = Vec::from_iter(snapshot.into_iter().chain(entries));
+        format!("{node} is catching up: it {}", both.join(", and "))
+    }
+}
+
+#[derive(Default)]
+pub struct CatchUps {
+    /// The commit index at recent moments, oldest first. Only the first can be older than [`BEHIND`].
+    commits: VecDeque<(Instant, Index)>,
+    /// By follower.
+    pub current: BTreeMap<u32, CatchUp>,
+    logged: BTreeMap<NodeId, Logged>,
+}
+
+struct Logged {
+    at: Instant,
+    /// The follower's last entry, and its part of the snapshot.
+    had: (Option<Index>, Option<SnapshotBytes>),
+}
+
+impl CatchUps {
+    /// Updates `current`, and logs the progress.
+    pub fn follow(&mut self, now: Instant, metrics: &Metrics) {
+        let is_old = |(at, _): &&(Instant, Index)| now.since(*at) >= BEHIND;
+        self.commits.push_back((now, metrics.commit));
+        while self.commits.get(1).filter(is_old).is_some() {
+            self.commits.pop_front();
+        }
+        let due = self.commits.front().filter(is_old).map(|(_, index)| *index);
+        self.current.clear();
+        let is_follower = |node: &NodeId| metrics.followers.iter().any(|it| it.node == *node);
+        self.logged.retain(|node, _| is_follower(node));
+        // A silent one has an alert.
+        for follower in metrics.followers.iter().filter(|it| it.silence < BEHIND) {
+            let is_behind = follower.matched.is_some_and(|it| Some(it) < due);
+            if is_behind || follower.sending.is_some() {
+                self.note(now, follower);
+            } else if follower.matched.is_some() && self.logged.remove(&follower.node).is_some() {
+                info!("{} is no longer behind", follower.node);
+            }
+        }
+    }
+
+    fn note(&mut self, now: Instant, follower: &FollowerMetrics) {
+        let (node, entries) = (follower.node, follower.lag);
+        let snapshot = follower.sending.map(|sent| SnapshotBytes {
+            arrived: sent.bytes,
+            total: sent.total,
+        });
+        let (catch_up, had) = (CatchUp { entries, snapshot }, (follower.matched, snapshot));
+        self.current.insert(node.0, catch_up);
+        let is_due = |logged: &Logged| logged.had != had && now.since(logged.at) >= LOG_PAUSE;
+        if self.logged.get(&node).is_none_or(is_due) {
+            info!("{}", catch_up.text(node));
+            self.logged.insert(node, Logged { at: now, had });
+        }
+    }
+}
