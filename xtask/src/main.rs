@@ -72,6 +72,12 @@ Usage: cargo xtask COMMAND
                     With `unrecorded`, servers that record are compared with servers that don't
     --only TEXT     Of those loads, only the rows that contain TEXT
   bench scale     Measure a million keys and ten million, beside Redis. It needs 16 GB of memory
+  bench catch-up  Measure how an empty server catches up behind a slow link, under writes
+    --megabytes N   The size of the data (without it: 100)
+    --mbits LIST    The bandwidths in Mbit/s (without it: 8,50)
+    --round-trips LIST
+                    In milliseconds (without it: 0,100)
+    --writes N      Values of 10 kB in a second (without it: 10)
   bench types     Measure large hashes, lists, sets, sorted sets and streams, beside Redis
     --members N     Only with N members (without it: 100,000 and a million)
   bench trace FILE
@@ -136,6 +142,11 @@ fn run() -> Result<()> {
             Some(what) if what == "server" => {
                 require(&[&C_COMPILER, &REDIS, &ETCD, &NODE, &system::PYTHON])?;
                 install::redis_clients(&in_project()?)?;
+                build_server()?;
+                return delegate("flotilla-bench", "release", Some(what), args);
+            }
+            Some(what) if what == "catch-up" => {
+                require(&[&C_COMPILER])?;
                 build_server()?;
                 return delegate("flotilla-bench", "release", Some(what), args);
             }

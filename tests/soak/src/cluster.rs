@@ -191,6 +191,12 @@ impl Cluster {
         Ok(())
     }
 
+    /// Kills a server, and deletes its folder.
+    pub fn wipe(&mut self, node: usize) -> Result<()> {
+        self.kill(node)?;
+        Ok(fs::remove_dir_all(self.folder(node))?)
+    }
+
     /// Sends a signal by its name.
     pub fn signal(&mut self, node: usize, signal: &str) -> Result<()> {
         send_signal(self.process(node)?, signal)

@@ -3,6 +3,7 @@
 //! `cluster.rs` starts, kills and pauses servers; `load.rs` has the clients; `judge.rs` hands what
 //! they saw to the linearizability checker of the core; `faults.rs` has the faults. `bulk.rs` fills the
 //! cache, and `usage.rs` measures memory, disk and open files. `jobs.rs` runs a job queue, also on the Redis of `sentinel.rs`.
+//! `relay.rs` puts a server behind a slow link.
 
 pub mod bulk;
 pub mod client;
@@ -13,5 +14,6 @@ pub mod judge;
 pub mod load;
 pub mod lock;
 mod ports;
+pub mod relay;
 pub mod sentinel;
 pub mod usage;

@@ -4,6 +4,7 @@
 //! All run at the same time, but only one has work. The clients are on the same machine and connect
 //! to the leader, which is the shortest way for every server.
 
+pub mod catch_up;
 mod etcd;
 mod pairs;
 mod process;

@@ -9,8 +9,8 @@ use flotilla_soak::cluster::{Cluster, PATIENCE, built_server};
 use std::path::Path;
 use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::thread;
 use std::time::{Duration, Instant};
-use std::{fs, thread};
 
 const SIZES: [u32; 2] = [1_000_000, 10_000_000];
 /// Each overwrites random keys, one at a time.
@@ -73,8 +73,7 @@ fn flotilla(place: &Path, keys: u32) -> Result<()> {
 
     cluster.stop(other)?;
     row("a start", timed(|| start(&mut cluster, other, keys))?);
-    cluster.kill(other)?;
-    fs::remove_dir_all(cluster.folder(other))?;
+    cluster.wipe(other)?;
     row(
         "replacing a server under load",
         under_load(port, keys, || start(&mut cluster, other, keys))?,
@@ -121,7 +120,7 @@ fn start(cluster: &mut Cluster, node: usize, keys: u32) -> Result<()> {
     cluster.wait_until_whole()
 }
 
-fn until(mut is_met: impl FnMut() -> bool) -> Result<()> {
+pub(super) fn until(mut is_met: impl FnMut() -> bool) -> Result<()> {
     let begin = Instant::now();
     while !is_met() {
         ensure!(
