@@ -151,13 +151,20 @@ impl Host {
                 }
                 () = &mut timer => 0,
             };
-            self.on_time(replica_due);
-            self.on_report_time();
+            let is_due = replica_due.is_some_and(|due| due <= self.core.now());
             // Lets the sockets deliver more, so that one write to the disk serves many requests.
             // After a wait that brought one event, the sockets were just polled.
-            if !was_idle || count != 1 {
+            if !was_idle || count != 1 || is_due {
                 yield_now().await;
             }
+            self.threads.repeater.turn();
+            if is_due {
+                // A heartbeat that came during the last step must count before the election timer does.
+                events.urgent().for_each(|event| self.on_event(event));
+                self.inputs.push(Input::Deadline);
+            }
+            self.sample_rate();
+            self.on_report_time();
         }
     }
 
@@ -168,15 +175,12 @@ impl Host {
         due.map_or(latest, |due| due.min(latest))
     }
 
-    fn on_time(&mut self, replica_due: Option<Instant>) {
+    fn sample_rate(&mut self) {
         let now = self.core.now();
         self.core
             .stats
             .command_rate
             .sample(now, || self.clients.counts.commands_processed());
-        if replica_due.is_some_and(|due| due <= now) {
-            self.inputs.push(Input::Deadline);
-        }
     }
 
     fn end(&mut self) -> Option<End> {
@@ -302,7 +306,6 @@ impl Host {
             if !self.inputs.is_empty(self.core.replica()) {
                 self.core.step(&mut self.inputs);
                 self.follow_replica();
-                self.note_turn();
             } else if self.core.effects == Effects::default() {
                 match has_asked {
                     true => continue,
@@ -360,7 +363,6 @@ impl Host {
             .for_each(log::client_event);
         let askers = self.askers.values_mut().map(|(_, link)| link);
         self.peers.values_mut().chain(askers).for_each(Link::flush);
-        self.note_turn();
         self.core.flush_recording();
         self.core.continue_recording(&self.disk);
     }
@@ -369,11 +371,8 @@ impl Host {
         let notices = self.core.take_notices();
         self.connections
             .follow(self.core.now(), self.core.replica(), &notices);
-    }
-
-    fn note_turn(&self) {
         let raft = self.core.replica().raft();
-        self.threads.repeater.turn((raft.term(), raft.leader()));
+        self.threads.repeater.follow((raft.term(), raft.leader()));
     }
 
     fn send(&mut self, envelope: Envelope) {

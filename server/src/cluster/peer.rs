@@ -59,6 +59,8 @@ pub const MAX_FRAME: usize = 80 << 20;
 
 const REFUSAL_LOG_PAUSE: Duration = Duration::from_secs(10);
 const HELLO_TIMEOUT: Duration = Duration::from_secs(5);
+/// A lookup and a handshake take several round trips.
+pub(super) const DIAL_TIMEOUT: Duration = Duration::from_secs(2);
 const ECHO_INTERVAL: Duration = Duration::from_millis(250);
 /// How many intervals of silence a server accepts that has connected, and one that has accepted.
 const SILENCE_CONNECTED: u32 = 4;

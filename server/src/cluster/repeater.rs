@@ -12,16 +12,19 @@ use flotilla_raft::{AppendOutcome, Message};
 use flotilla_replica::Envelope;
 use flotilla_types::{NodeId, Term};
 use std::collections::BTreeMap;
-use std::collections::btree_map::Entry;
 use std::io;
 use std::sync::{Arc, Mutex, MutexGuard, Weak};
 use std::thread;
 use std::time::{Duration, Instant};
 use tokio::io::AsyncWriteExt as _;
+use tokio::sync::mpsc;
 use tokio::time::{sleep, timeout};
 
 /// A loop that is busy for longer may never continue, so the others should elect a leader.
 const LONGEST_STEP: Duration = Duration::from_secs(10);
+
+/// After its last use. The other server would close a silent connection soon after.
+const KEEP_CONNECTION: Duration = Duration::from_secs(5);
 
 /// Its thread ends with it.
 pub struct Repeater(Arc<Mutex<Latest>>);
@@ -47,23 +50,22 @@ impl Repeater {
             leader: Default::default(),
             messages: BTreeMap::new(),
         }));
-        let sender = Sender {
-            network,
-            interval,
-            sockets: BTreeMap::new(),
-        };
         let shared = Arc::downgrade(&latest);
         let runtime = crate::runtime()?;
         thread::Builder::new()
             .name("repeater".into())
-            .spawn(move || runtime.block_on(sender.run(&shared)))?;
+            .spawn(move || runtime.block_on(run(network, interval, shared)))?;
         Ok(Repeater(latest))
     }
 
-    /// The loop has run. This is its term and its leader now.
-    pub fn turn(&self, leader: (Term, Option<NodeId>)) {
+    /// The loop has let the sockets send. Between the steps of one turn, it does not.
+    pub fn turn(&self) {
+        lock(&self.0).turn = Instant::now();
+    }
+
+    /// After each step, with the server's term and its leader.
+    pub fn follow(&self, leader: (Term, Option<NodeId>)) {
         let mut latest = lock(&self.0);
-        latest.turn = Instant::now();
         if std::mem::replace(&mut latest.leader, leader) != leader {
             latest.messages.clear();
         }
@@ -91,65 +93,64 @@ impl Repeater {
     }
 }
 
-/// It has connections of its own, because the loop's thread serves the others.
-struct Sender {
-    network: Arc<Network>,
-    interval: Duration,
-    sockets: BTreeMap<NodeId, Writer>,
+impl Latest {
+    /// What to send now, and when to look again.
+    fn take_due(&mut self, interval: Duration) -> (Vec<Envelope>, Duration) {
+        let (busy, late) = (self.turn.elapsed(), interval * 3 / 2);
+        let is_late = (late..LONGEST_STEP).contains(&busy);
+        let due = self.messages.values_mut().filter_map(|(envelope, is_due)| {
+            (std::mem::take(is_due) || is_late).then(|| envelope.clone())
+        });
+        let until_late = late.checked_sub(busy).unwrap_or(interval);
+        (due.collect(), until_late.min(interval))
+    }
 }
 
-impl Sender {
-    async fn run(mut self, latest: &Weak<Mutex<Latest>>) {
-        let mut used = Instant::now();
-        while let Some(late) = latest
-            .upgrade()
-            .map(|latest| self.late_messages(&mut lock(&latest)))
-        {
-            for envelope in late {
-                let to = envelope.to;
-                if !matches!(
-                    timeout(4 * self.interval, self.send(envelope)).await,
-                    Ok(Ok(()))
-                ) {
-                    self.sockets.remove(&to);
-                }
-                used = Instant::now();
-            }
-            // Before the other server closes a silent connection.
-            if used.elapsed() > LONGEST_STEP / 2 {
-                self.sockets.clear();
-            }
-            sleep(self.interval).await;
+async fn run(network: Arc<Network>, interval: Duration, latest: Weak<Mutex<Latest>>) {
+    let mut senders = BTreeMap::new();
+    while let Some((due, pause)) = (latest.upgrade()).map(|it| lock(&it).take_due(interval)) {
+        for envelope in due {
+            // Each server has a task, so that a slow one delays no other.
+            let sender = senders.entry(envelope.to).or_insert_with(|| {
+                let (sender, messages) = mpsc::channel(1);
+                tokio::spawn(send_all(Arc::clone(&network), messages));
+                sender
+            });
+            // It may still be busy with an earlier copy.
+            let _ = sender.try_send(envelope);
         }
+        sleep(pause).await;
     }
+}
 
-    fn late_messages(&self, latest: &mut Latest) -> Vec<Envelope> {
-        let is_late = (self.interval * 3 / 2..LONGEST_STEP).contains(&latest.turn.elapsed());
-        latest
-            .messages
-            .values_mut()
-            .filter_map(|(envelope, is_due)| {
-                (std::mem::take(is_due) || is_late).then(|| envelope.clone())
-            })
-            .collect()
-    }
-
-    async fn send(&mut self, envelope: Envelope) -> io::Result<()> {
-        let (to, mut bytes) = (envelope.to, Vec::new());
-        let socket = match self.sockets.entry(to) {
-            Entry::Occupied(known) => known.into_mut(),
-            Entry::Vacant(place) => {
-                bytes = peer::greeting(
-                    self.network.hello(to, Traffic::Messages),
-                    *peer::READABLE.end(),
-                );
-                place.insert(self.network.dial(to).await?.1)
+/// To one server, over a connection of its own, because the loop's thread serves the others.
+async fn send_all(network: Arc<Network>, mut messages: mpsc::Receiver<Envelope>) {
+    let mut socket = None;
+    loop {
+        socket = match timeout(KEEP_CONNECTION, messages.recv()).await {
+            Ok(Some(envelope)) => {
+                let sent = timeout(peer::DIAL_TIMEOUT, send(&network, socket, envelope)).await;
+                sent.ok().and_then(Result::ok)
             }
+            Ok(None) => return,
+            Err(_) => None,
         };
-        peer::encode(&Frame::Message(envelope), &mut bytes);
-        socket.write_all(&bytes).await?;
-        socket.flush().await
     }
+}
+
+async fn send(network: &Network, socket: Option<Writer>, envelope: Envelope) -> io::Result<Writer> {
+    let (mut socket, mut bytes) = match socket {
+        Some(socket) => (socket, Vec::new()),
+        None => {
+            let hello = network.hello(envelope.to, Traffic::Messages);
+            let greeting = peer::greeting(hello, *peer::READABLE.end());
+            (network.dial(envelope.to).await?.1, greeting)
+        }
+    };
+    peer::encode(&Frame::Message(envelope), &mut bytes);
+    socket.write_all(&bytes).await?;
+    socket.flush().await?;
+    Ok(socket)
 }
 
 #[cfg(test)]
@@ -208,7 +209,7 @@ mod tests {
             true,
         );
         assert_eq!(lock(&repeater.0).messages[&NodeId(1)].0, answer);
-        repeater.turn((Term(2), None));
+        repeater.follow((Term(2), None));
         assert!(lock(&repeater.0).messages.is_empty());
         Ok(())
     }

@@ -62,6 +62,11 @@ impl Events {
         self.urgent.is_empty() && self.requests.is_empty()
     }
 
+    /// Those that are there, except the requests of clients.
+    pub fn urgent(&mut self) -> impl Iterator<Item = Event> {
+        std::iter::from_fn(|| self.urgent.try_recv().ok())
+    }
+
     /// Waits for an event, and returns it with all others that are there, up to a limit.
     pub async fn next(&mut self) -> Vec<Event> {
         let first = tokio::select! {
@@ -70,7 +75,7 @@ impl Events {
             event = self.requests.recv() => event,
         };
         let mut all: Vec<Event> = first.into_iter().collect();
-        all.extend(std::iter::from_fn(|| self.urgent.try_recv().ok()));
+        all.extend(self.urgent());
         let (mut requests, mut commands) = (0, 0);
         while requests < MAX_REQUESTS
             && commands < MAX_COMMANDS

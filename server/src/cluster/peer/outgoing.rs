@@ -1,8 +1,8 @@
 //! Keeps a connection to another server, and says why there is none.
 
 use super::{
-    ECHO_INTERVAL, FIRST_RELEASED, Frame, Hello, Link, READABLE, Reader, SILENCE_CONNECTED,
-    TOO_OLD, Traffic, greeting, is_refusal, start_writer,
+    DIAL_TIMEOUT, ECHO_INTERVAL, FIRST_RELEASED, Frame, Hello, Link, READABLE, Reader,
+    SILENCE_CONNECTED, TOO_OLD, Traffic, greeting, is_refusal, start_writer,
 };
 use crate::cluster::network::{Network, NoConnection};
 use crate::host::{Event, Inbox};
@@ -100,8 +100,7 @@ pub(crate) async fn connect(hello: Hello, network: Arc<Network>, inbox: Inbox) {
 async fn open(hello: Hello, network: &Network, version: u8) -> Result<(Link, Reader), Failure> {
     let patience = ECHO_INTERVAL * SILENCE_CONNECTED;
     let silent = |_| Failure::Unreachable("it does not answer".into());
-    // A lookup and a handshake take several round trips.
-    let dialed = timeout(2 * patience, network.dial(hello.to)).await;
+    let dialed = timeout(DIAL_TIMEOUT, network.dial(hello.to)).await;
     let (socket, writer) = dialed
         .map_err(silent)?
         .map_err(|error| match error.kind() {
