@@ -30,7 +30,7 @@ use crate::operators::log;
 
 use crate::host::timed::{Clock, TimedReplica, calendar};
 use flotilla_client::Connections;
-use flotilla_raft::Message;
+use flotilla_raft::{AppendOutcome, Message};
 use flotilla_replica::internal::{Effects, Input, Inputs};
 use flotilla_replica::{DiskQueue, Envelope, OperatorCommand, Outcome, Request, Response};
 
@@ -380,7 +380,24 @@ impl Host {
             return;
         };
         if link.knows_level_two() {
-            self.threads.repeater.note(&envelope, link.is_congested());
+            let replica = self.core.replica();
+            match &envelope.message {
+                Message::AppendRequest(request) if request.entries.is_empty() => {
+                    let is_delayed =
+                        link.is_congested() || replica.raft().is_heartbeat_delayed(envelope.to);
+                    if let Some(heartbeat) = replica.repeatable_heartbeat(envelope.to) {
+                        self.threads.repeater.note(heartbeat, is_delayed);
+                    }
+                }
+                Message::AppendResponse(response)
+                    if !matches!(response.outcome, AppendOutcome::Rejected(_)) =>
+                {
+                    self.threads
+                        .repeater
+                        .note(envelope.clone(), link.is_congested());
+                }
+                _ => {}
+            }
         } else if envelope.message.level() > Level::ONE {
             return;
         }

@@ -1,6 +1,7 @@
 //! Checks that a server stays within its limits in memory and on disk.
 
 use flotilla_cache::Cache;
+use flotilla_raft::Role;
 use flotilla_replica::Replica;
 use flotilla_replica::internal::Event;
 use flotilla_sim::{SimDisk, World};
@@ -69,14 +70,22 @@ fn state(cache: &Cache) -> [Measure; 2] {
     [keys, sessions]
 }
 
-/// The log in memory, right after old entries were dropped.
+/// The log in memory, right after old entries were dropped. For a follower that lacks them, a leader may keep those since
+/// its previous snapshot.
 fn log(replica: &Replica) -> Option<Measure> {
     let covers = replica.raft().snapshot()?.covers.index;
     let first = replica.raft().log().first();
+    let is_needed = match replica.raft().role() {
+        Role::Leader(leader) => leader.progress.iter().any(|one| one.matched < first),
+        _ => false,
+    };
+    let older = replica.wal().snapshots().map(|mark| mark.position.index);
+    let previous = older.filter(|index| *index < covers).max();
+    let kept = covers.since(previous.unwrap_or_default());
     Some(Measure {
         amount: (covers.0 + 1).saturating_sub(first.0),
         what: "log entries that its snapshot covers",
-        max: replica.config().raft.trailing_entries,
+        max: (replica.config().raft.trailing_entries).max(if is_needed { kept } else { 0 }),
     })
 }
 

@@ -113,6 +113,7 @@ impl Raft {
         match &mut self.role {
             Role::Leader(leader) => {
                 leader.lease.reset();
+                self.flow.links.forget_times(now);
                 leader.heartbeat_at = now;
                 leader.snapshot_paced_until = now;
                 if let Some(hand_over) = &mut leader.hand_over {

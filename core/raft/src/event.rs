@@ -243,6 +243,28 @@ open! {
         /// A reader's rule decided otherwise than Raft.
         RuleDiffers(RuleDecision),
         [later]
+        /// Messages wait on the link to a follower, so the leader keeps fewer bytes in flight.
+        WindowShrunk {
+            follower: NodeId,
+            bytes: u64,
+            /// Of the latest heartbeat that was timed.
+            round_trip: Duration,
+            /// While nothing waits.
+            shortest: Duration,
+        },
+        /// The follower has answered a heartbeat that followed `sent` bytes of a snapshot, and has only `received`.
+        SnapshotPiecesLost {
+            follower: NodeId,
+            sent: u64,
+            received: u64,
+        },
+        /// The leader has taken a newer snapshot, and goes on sending the one that covers `covers`.
+        SnapshotSendContinues {
+            follower: NodeId,
+            covers: Position,
+            received: u64,
+            bytes: u64,
+        },
     }
 }
 

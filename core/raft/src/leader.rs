@@ -2,6 +2,7 @@
 //! 5.3 and 5.4.2).
 
 use crate::clock::Reading;
+use crate::flow_control::{Link, Links};
 use crate::internal::{BugEffect, Event, Output};
 use crate::lease::Lease;
 use crate::quorum::majority;
@@ -65,6 +66,7 @@ impl Raft {
             withheld: Index::ZERO,
         });
         self.incoming = None;
+        (self.flow.links, self.flow.previous_snapshot) = (Links::default(), None);
         self.append_own(first, out);
         if let Role::Leader(leader) = &mut self.role {
             leader.lease.begin_round(now);
@@ -113,82 +115,90 @@ impl Raft {
 
     /// Sends each follower the entries that it lacks, as far as its window allows.
     pub(super) fn replicate(&mut self, now: Instant, out: &mut Output) {
-        let Role::Leader(leader) = &mut self.role else {
+        let Role::Leader(leader) = &self.role else {
             return;
         };
         if out.more_inputs {
             return;
         }
-        let mut progress = std::mem::take(&mut leader.progress);
         let mut paced_until = leader.snapshot_paced_until;
-        for follower in &mut progress {
-            self.replicate_to(now, follower, &mut paced_until, out);
-        }
+        self.for_each_follower(|raft, follower, link| {
+            if follower.next <= raft.log.base().index {
+                raft.switch_to_snapshot(follower, link, out);
+            }
+            match follower.state {
+                ProgressState::Snapshot(_) => {
+                    raft.send_snapshot_pieces(now, (follower, link), &mut paced_until, out)
+                }
+                _ => raft.send_entries(follower, link, out),
+            }
+        });
         if let Role::Leader(leader) = &mut self.role {
             leader.snapshot_paced_until = paced_until;
         }
-        self.put_progress_back(progress);
     }
 
-    fn put_progress_back(&mut self, progress: Vec<Progress>) {
-        if let Role::Leader(leader) = &mut self.role {
-            leader.progress = progress;
-        }
-    }
-
-    fn replicate_to(
-        &self,
-        now: Instant,
-        follower: &mut Progress,
-        paced_until: &mut Instant,
-        out: &mut Output,
-    ) {
+    fn send_entries(&self, follower: &mut Progress, link: &mut Link, out: &mut Output) {
         let last = self.log.last().index;
-        if follower.next <= self.log.base().index {
-            self.switch_to_snapshot(follower, out);
-        }
         let in_memory = follower.next > self.log.disk_only();
         if let ProgressState::Replicate { inflight } = &follower.state
-            && !in_memory
+            && !(in_memory || self.flow.reads_ahead)
             && inflight.is_empty()
         {
             // How many entries a message has is known only once the host has read them. So the next
             // one waits for the answer.
             follower.probe_from(follower.next);
         }
-        match &mut follower.state {
-            ProgressState::Probe { waiting } => {
-                if !*waiting {
-                    *waiting = true;
-                    follower.read_round = (!in_memory).then(|| self.round());
-                    let append = self.append_from(follower.next, self.config.append_entries);
-                    out.messages
-                        .push((follower.node, Message::AppendRequest(append)));
-                }
+        if follower.state == (ProgressState::Probe { waiting: false }) {
+            follower.state = ProgressState::Probe { waiting: true };
+            follower.read_round = (!in_memory).then(|| self.round());
+            let probe = self.probe_from(follower.next, self.append_limits(link).message_bytes);
+            return out
+                .messages
+                .push((follower.node, Message::AppendRequest(probe)));
+        }
+        if follower.next > last || !in_memory || self.is_reading(follower, link) {
+            return;
+        }
+        let ProgressState::Replicate { inflight } = &mut follower.state else {
+            return;
+        };
+        let limits = self.append_limits(link);
+        while follower.next <= last {
+            if inflight.len() as u64 >= limits.messages || inflight.bytes() >= limits.bytes {
+                return link.window.note_unsent(inflight.bytes());
             }
-            ProgressState::Replicate { inflight } => {
-                while in_memory
-                    && follower.next <= last
-                    && (inflight.len() as u64) < self.config.inflight_appends
-                    && inflight.bytes() < self.config.inflight_bytes
-                {
-                    let append = self.append_from(follower.next, self.config.append_entries);
-                    let sent = append.previous.index.plus(append.entries.len() as u64);
-                    let bytes = append.entries.iter().map(|entry| entry.payload.len()).sum();
-                    follower.next = sent.next();
-                    inflight.sent(sent, bytes);
-                    out.messages
-                        .push((follower.node, Message::AppendRequest(append)));
-                }
-            }
-            ProgressState::Snapshot(_) => {
-                self.send_snapshot_pieces(now, follower, paced_until, out)
-            }
+            let append = self.append_from(
+                follower.next,
+                self.config.append_entries,
+                limits.message_bytes,
+            );
+            let sent = append.previous.index.plus(append.entries.len() as u64);
+            let bytes = append.entries.iter().map(|entry| entry.payload.len()).sum();
+            follower.next = sent.next();
+            inflight.sent(sent, bytes);
+            link.note_append(sent, bytes);
+            out.messages
+                .push((follower.node, Message::AppendRequest(append)));
         }
     }
 
-    /// At most `count` entries from `next` on.
-    fn append_from(&self, next: Index, count: u64) -> AppendRequest {
+    /// The follower may reject it, so it has no entries that may be large.
+    fn probe_from(&self, next: Index, bytes: u64) -> AppendRequest {
+        let may_be_large = match self.log.get(next) {
+            Some(entry) => entry.payload.len() > bytes && !self.has_fixed_windows(),
+            None => self.flow.reads_ahead,
+        };
+        let count = if may_be_large {
+            0
+        } else {
+            self.config.append_entries
+        };
+        self.append_from(next, count, bytes)
+    }
+
+    /// At most `count` entries from `next` on, and of those in memory at most `bytes`. A single entry always fits.
+    pub(super) fn append_from(&self, next: Index, count: u64, bytes: u64) -> AppendRequest {
         let before = next.prev().unwrap_or(Index::ZERO);
         let term = self
             .log
@@ -199,7 +209,7 @@ impl Raft {
             term: self.term,
             previous: Position::new(term, before),
             entries: match on_disk {
-                0 => self.log.slice(next, count, self.config.append_bytes),
+                0 => self.log.slice(next, count, bytes),
                 _ => Vec::new(),
             },
             to_read: on_disk.min(count),
@@ -222,7 +232,9 @@ impl Raft {
         };
         leader.heartbeat_at = now + interval;
         leader.lease.begin_round(now);
-        self.send_heartbeats(now, out);
+        self.for_each_follower(|raft, follower, link| raft.time_heartbeat(now, follower, link));
+        self.send_heartbeats(now, &[], out);
+        self.drop_unused_snapshot();
         self.remind_successor(out);
         self.stop_sending_to_removed(now);
     }
@@ -259,27 +271,47 @@ impl Raft {
 
     /// A heartbeat is an append without entries. It names the last entry that was sent, so the
     /// follower's answer shows whether an earlier message was lost.
-    pub(super) fn send_heartbeats(&mut self, now: Instant, out: &mut Output) {
-        let Role::Leader(leader) = &mut self.role else {
+    pub(super) fn send_heartbeats(&mut self, now: Instant, except: &[NodeId], out: &mut Output) {
+        let Role::Leader(leader) = &self.role else {
             return;
         };
         let paced_until = leader.snapshot_paced_until;
-        let mut progress = std::mem::take(&mut leader.progress);
-        for follower in &mut progress {
-            match &follower.state {
-                ProgressState::Snapshot(_) => {
-                    self.resend_snapshot_piece(now, follower, paced_until, out)
-                }
-                ProgressState::Probe { .. } | ProgressState::Replicate { .. } => {
-                    if follower.next > self.log.base().index {
-                        let heartbeat = self.append_from(follower.next, 0);
-                        out.messages
-                            .push((follower.node, Message::AppendRequest(heartbeat)));
-                    }
-                }
+        self.for_each_follower(|raft, follower, link| match follower.state {
+            _ if except.contains(&follower.node) => {}
+            ProgressState::Snapshot(_) => {
+                raft.send_snapshot_heartbeat(now, follower, paced_until, out)
+            }
+            _ => raft.send_heartbeat(follower, Some(link), out),
+        });
+    }
+
+    fn send_heartbeat(&self, follower: &Progress, link: Option<&Link>, out: &mut Output) {
+        let next = match link.is_some_and(|link| self.is_reading(follower, link)) {
+            true => follower.matched.next(),
+            false => follower.next,
+        };
+        if next > self.log.base().index {
+            let heartbeat = self.append_from(next, 0, 0);
+            out.messages
+                .push((follower.node, Message::AppendRequest(heartbeat)));
+        }
+    }
+
+    /// The followers whose links are full, if the others are a majority. Rounds for reads can follow each other faster
+    /// than such a link carries them.
+    pub(super) fn followers_to_spare(&self) -> Vec<NodeId> {
+        let Role::Leader(leader) = &self.role else {
+            return Vec::new();
+        };
+        let followers = leader.progress.iter().map(|follower| follower.node);
+        let mut late = Vec::from_iter(followers.filter(|node| self.is_late(*node)));
+        if !late.is_empty() {
+            let (on_hold, quorum) = (self.votes_on_hold(), self.membership().quorum());
+            if !quorum.is_quorum(|node| !late.contains(&node) && !on_hold.contains(&node)) {
+                late.clear();
             }
         }
-        self.put_progress_back(progress);
+        late
     }
 
     /// Tells followers the commit index before the next heartbeat, except those that `is_told` names. Does nothing
@@ -291,11 +323,9 @@ impl Raft {
         };
         for follower in &leader.progress {
             let keeps_up = matches!(follower.state, ProgressState::Replicate { .. })
-                && follower.next > self.log.base().index;
+                && !self.is_late(follower.node);
             if keeps_up && !is_told(follower.node) {
-                let heartbeat = self.append_from(follower.next, 0);
-                out.messages
-                    .push((follower.node, Message::AppendRequest(heartbeat)));
+                self.send_heartbeat(follower, self.flow.links.get(follower.node), out);
             }
         }
     }
@@ -312,6 +342,7 @@ impl Raft {
         let Some(follower) = self.record_contact(now, from, response.round) else {
             return;
         };
+        let before = follower.matched;
         match &response.outcome {
             AppendOutcome::Accepted { matched } if *matched > last => return,
             AppendOutcome::Accepted { matched } => {
@@ -330,10 +361,11 @@ impl Raft {
                 }
             }
         }
+        self.measure_link(now, (from, response.round), before, out);
         self.confirm_reads(now, out);
     }
 
-    fn progress_mut(&mut self, node: NodeId) -> Option<&mut Progress> {
+    pub(super) fn progress_mut(&mut self, node: NodeId) -> Option<&mut Progress> {
         match &mut self.role {
             Role::Leader(leader) => leader
                 .progress

@@ -35,8 +35,8 @@
 //! 2. `election.rs`: `vote_refusal` is the whole vote rule.
 //! 3. `follower.rs` and `leader.rs`: how the log is copied, and when an entry is committed.
 //!
-//! Then read what interests you: `snapshot.rs`, `reads.rs` and `lease.rs`, `membership.rs` and
-//! `membership_change.rs`, `transfer.rs`. `rejoin.rs` goes beyond the papers: it lets a server that
+//! Then read what interests you: `snapshot.rs` and `snapshot_sending.rs`, `flow_control.rs`, `reads.rs` and `lease.rs`,
+//! `membership.rs` and `membership_change.rs`, `transfer.rs`. `rejoin.rs` goes beyond the papers: it lets a server that
 //! lost data return without breaking any rule. [`quorum`], `log.rs`, `progress.rs` and
 //! `durability.rs` are small, pure parts with their own tests.
 //!
@@ -52,6 +52,7 @@ mod durability;
 mod election;
 mod entry;
 mod event;
+mod flow_control;
 mod follower;
 mod founding;
 mod leader;
@@ -78,10 +79,12 @@ mod role;
 mod rules;
 mod slow_disk;
 mod snapshot;
+mod snapshot_sending;
 mod stickiness;
 #[cfg(test)]
 mod tests;
 mod transfer;
+mod window;
 
 pub use clock::{ClockRate, ClockReadings};
 pub use config::Config;
@@ -114,6 +117,7 @@ pub use transfer::HandOver;
 #[doc(hidden)]
 pub mod internal {
     pub use crate::event::Event;
+    pub use crate::flow_control::Stretch;
     pub use crate::mutants::BugEffect;
     pub use crate::output::Output;
     pub use crate::release::ReleaseFour;

@@ -264,15 +264,18 @@ impl Raft {
         let behind = self.log.last().index.since(progress.matched);
         let streams = matches!(progress.state, ProgressState::Replicate { .. });
         let silence = now.since(progress.heard_at);
+        // Under writes, many entries are always on their way to a distant server.
+        let link = self.flow.links.get(progress.node);
+        let keeps_up = link.and_then(|link| link.window.keeps_up()) == Some(true);
         streams
-            && behind <= self.config.promotion_lag
+            && (behind <= self.config.promotion_lag || keeps_up)
             && silence <= self.config.election_timeout_max
     }
 
     /// The change that removed this leader is committed. It tells all servers, asks the voter with
     /// the most complete log to take over, and steps down.
     fn step_down_after_removal(&mut self, now: Instant, out: &mut Output) {
-        self.send_heartbeats(now, out);
+        self.send_heartbeats(now, &[], out);
         let (term, last) = (self.term, self.log.last().index);
         let (mut voters, on_hold) = (self.membership().voters.clone(), self.votes_on_hold());
         voters.retain(|voter| !on_hold.contains(voter));

@@ -98,6 +98,11 @@ open! {
         },
         EarlierAnswerTaken,
         [later]
+        /// These bytes of a snapshot were sent and not acknowledged. They may still arrive.
+        PiecesRepeated {
+            follower: NodeId,
+            bytes: u64,
+        },
     }
 }
 

@@ -94,7 +94,7 @@ pub struct SnapshotTransfer {
     pub sent: u64,
     pub total: u64,
     /// The follower says that it has fewer bytes than it acknowledged. Either the answer is old, or
-    /// the follower lost data. The leader believes it if no better answer follows in time.
+    /// the follower lost data. The leader believes it if it answers a heartbeat that followed those bytes.
     pub claimed: Option<u64>,
     /// When a piece was last sent or acknowledged. `None` if one is due.
     pub moved_at: Option<Instant>,
@@ -132,7 +132,7 @@ impl SnapshotTransfer {
         }
     }
 
-    /// No piece has moved for too long, so the leader continues from what the follower has.
+    /// Pieces were lost, so the leader continues from what the follower has.
     pub(super) fn rewind(&mut self) {
         self.acknowledged = self.claimed.take().unwrap_or(self.acknowledged);
         self.sent = self.acknowledged;

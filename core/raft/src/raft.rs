@@ -6,6 +6,7 @@
 
 use super::slow_disk::VoteTimes;
 use crate::durability::{After, Durability};
+use crate::flow_control::FlowControl;
 use crate::internal::{BugEffect, Event, Output};
 use crate::membership_change::Memberships;
 use crate::reads::ForwardedReads;
@@ -87,6 +88,8 @@ pub struct Raft {
     /// See [`Raft::set_level`].
     pub(super) level: Level,
     pub(super) vote_times: VoteTimes,
+    #[serde(skip)]
+    pub(super) flow: FlowControl,
     /// See [`Raft::set_release`].
     #[serde(skip)]
     pub(super) release: Release,
@@ -153,6 +156,7 @@ impl Raft {
             foreign_from: None,
             level: Level::ONE,
             vote_times: VoteTimes::default(),
+            flow: FlowControl::default(),
             release: Release::NEWEST,
             config,
         };

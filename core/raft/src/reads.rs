@@ -221,7 +221,7 @@ impl Raft {
             index: commit,
             readers: std::mem::take(&mut reads.queued),
         });
-        self.send_heartbeats(now, out);
+        self.send_heartbeats(now, &self.followers_to_spare(), out);
         self.confirm_reads(now, out);
     }
 

@@ -232,6 +232,7 @@ impl Raft {
         let Role::Leader(leader) = &mut self.role else {
             return;
         };
+        self.flow.links.forget(node);
         if let Some(known) = leader.progress.iter_mut().find(|p| p.node == node) {
             let removed_at = known.removed_at;
             *known = Progress {

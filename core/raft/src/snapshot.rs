@@ -1,18 +1,14 @@
-//! How a leader sends its snapshot to a follower that needs dropped entries, and how servers drop
-//! entries that a snapshot covers (Raft paper, section 7).
-//!
-//! A snapshot travels in pieces. The follower answers how many bytes it has without a gap, and the
-//! leader continues from there. So a lost piece costs only that piece.
+//! How a follower receives a snapshot, and how servers drop entries that a snapshot covers (Raft paper, section 7).
+//! `snapshot_sending.rs` has the leader's side.
 
 use crate::durability::After;
 use crate::internal::{BugEffect, Event, Output};
 use crate::membership_change::Memberships;
 use crate::{
-    CommitReason, Entry, Fit, InstalledLog, Leader, Membership, Message, Persist, Progress,
-    ProgressState, Raft, ReceivedSnapshot, Role, SnapshotOutcome, SnapshotRequest,
-    SnapshotResponse, SnapshotTransfer,
+    CommitReason, Entry, Fit, InstalledLog, Membership, Message, Persist, Raft, ReceivedSnapshot,
+    SnapshotOutcome, SnapshotRequest, SnapshotResponse,
 };
-use flotilla_types::{Duration, Index, Instant, KnownBug, NodeId, Position, Rope};
+use flotilla_types::{Index, Instant, KnownBug, NodeId, Position, Rope};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -56,184 +52,6 @@ impl IncomingSnapshot {
     }
 }
 
-/// The leader's side.
-impl Raft {
-    /// The leader has dropped the entries that the follower needs.
-    pub(super) fn switch_to_snapshot(&self, follower: &mut Progress, out: &mut Output) {
-        if matches!(follower.state, ProgressState::Snapshot(_)) {
-            return;
-        }
-        let snapshot = self
-            .snapshot
-            .as_ref()
-            .expect("a log with a base has a snapshot");
-        out.events.push(Event::SnapshotSendStarted {
-            follower: follower.node,
-            needs: follower.next,
-            first: self.log.first(),
-            covers: snapshot.covers,
-            bytes: snapshot.data.len(),
-        });
-        let total = snapshot.data.len();
-        follower.state = ProgressState::Snapshot(SnapshotTransfer::new(snapshot.covers, total));
-    }
-
-    /// Whether a follower that answers would need a snapshot again if this server dropped all old entries
-    /// that a new one covers. A leader that took snapshots faster than it can send them would never
-    /// finish.
-    #[must_use]
-    pub fn is_follower_in_need(&self, covered: Index) -> bool {
-        let Role::Leader(leader) = &self.role else {
-            return false;
-        };
-        let answering = leader.progress.iter().filter(|one| !self.is_silent(one));
-        let slowest = answering.map(|one| one.matched).min();
-        slowest.is_some_and(|matched| {
-            matched < self.log.base().index || matched < self.first_trailing(covered)
-        })
-    }
-
-    /// Whether the follower may be down. It gets no pieces then, which would take the bandwidth from
-    /// others.
-    fn is_silent(&self, follower: &Progress) -> bool {
-        self.latest.since(follower.heard_at) >= self.config.election_timeout_min
-    }
-
-    /// Sends pieces as far as the follower's window and the leader's bandwidth allow.
-    pub(super) fn send_snapshot_pieces(
-        &self,
-        now: Instant,
-        follower: &mut Progress,
-        paced_until: &mut Instant,
-        out: &mut Output,
-    ) {
-        let is_silent = self.is_silent(follower);
-        let ProgressState::Snapshot(transfer) = &mut follower.state else {
-            return;
-        };
-        let snapshot = self.sendable_snapshot();
-        if transfer.covers != snapshot.covers {
-            // The leader has taken a newer snapshot meanwhile.
-            *transfer = SnapshotTransfer::new(snapshot.covers, snapshot.data.len());
-        }
-        while !is_silent && self.may_send_piece(transfer) && *paced_until <= now {
-            let piece = self.snapshot_piece(transfer, self.config.snapshot_chunk_bytes);
-            let left = transfer.total - transfer.sent;
-            let bytes = left.min(self.config.snapshot_chunk_bytes);
-            transfer.sent += bytes;
-            transfer.moved_at = Some(now);
-            let micros = bytes * 1_000_000 / self.config.snapshot_bytes_per_second;
-            *paced_until = now + Duration::micros(micros);
-            out.messages.push((follower.node, piece));
-        }
-    }
-
-    fn sendable_snapshot(&self) -> &Snapshot {
-        let held = self.snapshot.as_ref();
-        held.expect("a log with a base has a snapshot")
-    }
-
-    /// Whether the window has room, or the last piece must be repeated to ask the follower how much
-    /// it has.
-    fn may_send_piece(&self, transfer: &SnapshotTransfer) -> bool {
-        let window = self.config.snapshot_inflight * self.config.snapshot_chunk_bytes;
-        let more = transfer.sent < transfer.total && transfer.in_flight() < window;
-        more || transfer.moved_at.is_none()
-    }
-
-    pub(super) fn snapshot_piece_due(&self, leader: &Leader) -> Option<Instant> {
-        let waits = leader
-            .progress
-            .iter()
-            .any(|progress| match &progress.state {
-                ProgressState::Snapshot(transfer) => {
-                    !self.is_silent(progress) && self.may_send_piece(transfer)
-                }
-                ProgressState::Probe { .. } | ProgressState::Replicate { .. } => false,
-            });
-        waits.then_some(leader.snapshot_paced_until)
-    }
-
-    /// With each heartbeat: if no piece moved since the last one, continues from what the follower
-    /// has. If it gets no piece yet, an empty one keeps it from starting an election, and asks whether
-    /// it is there.
-    pub(super) fn resend_snapshot_piece(
-        &self,
-        now: Instant,
-        follower: &mut Progress,
-        paced_until: Instant,
-        out: &mut Output,
-    ) {
-        let timeout = self.config.heartbeat_interval;
-        let is_silent = self.is_silent(follower);
-        let ProgressState::Snapshot(transfer) = &mut follower.state else {
-            return;
-        };
-        if transfer
-            .moved_at
-            .is_some_and(|moved| now.since(moved) >= timeout)
-        {
-            transfer.rewind();
-        }
-        if transfer.moved_at.is_none() && (now < paced_until || is_silent) {
-            let empty = self.snapshot_piece(transfer, 0);
-            out.messages.push((follower.node, empty));
-        }
-    }
-
-    /// The next `bytes` of a snapshot, or fewer at its end.
-    fn snapshot_piece(&self, transfer: &SnapshotTransfer, bytes: u64) -> Message {
-        let snapshot = self.sendable_snapshot();
-        // For an empty piece, `transfer` may still be that of an older and larger snapshot.
-        let left = snapshot.data.len().saturating_sub(transfer.sent);
-        let in_file = !snapshot.data.has_bytes();
-        Message::SnapshotRequest(SnapshotRequest {
-            term: self.term,
-            round: self.round(),
-            covers: snapshot.covers,
-            offset: transfer.sent,
-            total: snapshot.data.len(),
-            checksum: snapshot.data.checksum(),
-            data: snapshot.data.slice(transfer.sent, bytes),
-            to_read: if in_file { bytes.min(left) } else { 0 },
-        })
-    }
-
-    pub(super) fn on_snapshot_response(
-        &mut self,
-        now: Instant,
-        from: NodeId,
-        response: &SnapshotResponse,
-        out: &mut Output,
-    ) {
-        let (last, round) = (self.log.last().index, self.round());
-        let Some(follower) = self.record_contact(now, from, response.round) else {
-            return;
-        };
-        if let ProgressState::Snapshot(transfer) = &mut follower.state {
-            match response.outcome {
-                SnapshotOutcome::Received { bytes } if response.covers == transfer.covers => {
-                    transfer.received(bytes, now);
-                }
-                SnapshotOutcome::Installed { matched } if matched <= last => {
-                    follower.acknowledge(matched, round);
-                    follower.probe_from(follower.matched.next());
-                    let next = follower.next;
-                    out.events.push(Event::SnapshotSendFinished {
-                        follower: from,
-                        next,
-                    });
-                }
-                // The answer is about an earlier snapshot.
-                SnapshotOutcome::Received { .. } | SnapshotOutcome::Installed { .. } => {}
-            }
-        }
-        self.advance_commit(now, out);
-        self.confirm_reads(now, out);
-    }
-}
-
-/// The follower's side.
 impl Raft {
     pub(super) fn on_snapshot(
         &mut self,
@@ -248,10 +66,10 @@ impl Raft {
         let (covers, round) = (request.covers, request.round);
         let outcome = if covers.index <= self.commit {
             // The leader's log has everything that is committed here (Leader Completeness).
-            out.events.push(Event::SnapshotIgnored {
-                covers,
-                commit: self.commit,
-            });
+            let is_heartbeat = request.data.is_empty() && !self.restarts_snapshots();
+            let commit = self.commit;
+            out.events
+                .extend((!is_heartbeat).then_some(Event::SnapshotIgnored { covers, commit }));
             SnapshotOutcome::Installed {
                 matched: self.commit,
             }
@@ -390,7 +208,7 @@ impl Raft {
     }
 
     /// The entry before those that stay in the log although a snapshot covers them.
-    fn first_trailing(&self, covered: Index) -> Index {
+    pub(super) fn first_trailing(&self, covered: Index) -> Index {
         let first = Index(covered.0.saturating_sub(self.config.trailing_entries));
         // The disk keeps the entries since the snapshot before the newest.
         let newest = self
@@ -416,7 +234,8 @@ impl Raft {
             covers.index <= self.commit,
             "only committed entries are in a snapshot"
         );
-        let cut = self.first_trailing(covers.index);
+        let needed = self.keep_for_followers(out).unwrap_or(covers.index);
+        let cut = self.first_trailing(covers.index).min(needed);
         self.snapshot = Some(snapshot);
         out.records.push(Persist::Snapshot(covers));
         self.durability.log_issued(self.log.last().index);

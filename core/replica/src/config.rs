@@ -68,10 +68,12 @@ impl Config {
         config.raft.clock_jump_bound = Duration::millis(50);
         config.raft.append_bytes = 512 << 10;
         config.raft.append_entries = 1_024;
-        config.raft.inflight_bytes = 2 << 20;
+        // Enough for 200 Mbit/s with round trips of 300 ms.
+        config.raft.inflight_bytes = 8 << 20;
         // A follower that writes could do nothing with more. So requests gather, and leave together.
         config.raft.inflight_appends = 1;
         config.raft.snapshot_chunk_bytes = 256 << 10;
+        config.raft.snapshot_inflight = 32;
         config.raft.snapshot_bytes_per_second = 256 << 20;
         config.raft.trailing_entries = 1_000_000;
         config.raft.memory_bytes = 8 << 20;

@@ -1,5 +1,12 @@
-//! What every host knows about its connections to other servers: how large a message is, and how much may wait.
+//! How messages leave a server, and what every host knows about its connections to other servers: how large a message is,
+//! how much may wait, and which heartbeat may overtake.
 
+use crate::io::{Effects, EntryRead, Envelope};
+use crate::server::Replica;
+use crate::shared::Shared;
+use flotilla_raft::Message;
+use flotilla_raft::internal::Stretch;
+use flotilla_types::NodeId;
 use postcard::ser_flavors::Size;
 use serde::Serialize;
 
@@ -19,4 +26,61 @@ pub fn encoded_size(message: &impl Serialize) -> u64 {
 #[must_use]
 pub fn has_room_behind(unsent: u64) -> bool {
     unsent < MAX_UNSENT
+}
+
+const ON_DISK: &str = "the disk has all that memory lacks of the log";
+
+fn envelope(shared: &Shared, to: NodeId, message: Message) -> Envelope {
+    Envelope {
+        cluster: shared.cluster_name(),
+        from: shared.member.node,
+        from_incarnation: shared.raft.incarnation(),
+        to,
+        to_incarnation: shared.raft.min_incarnation_of(to),
+        message,
+    }
+}
+
+impl Replica {
+    pub(super) fn send(&mut self, out: &mut Effects) {
+        let shared = &mut self.shared;
+        let mut messages = std::mem::take(&mut shared.output.messages);
+        for (to, message) in messages.drain(..) {
+            let envelope = envelope(shared, to, message);
+            if let Message::AppendRequest(append) = &envelope.message
+                && append.to_read > 0
+            {
+                let entries = shared.log_queue.wal().find(append.previous.index.next());
+                let entries = entries.expect(ON_DISK);
+                out.reads.push(EntryRead { envelope, entries });
+            } else {
+                out.messages.push(envelope);
+            }
+        }
+        // Keeps the buffer.
+        shared.output.messages = messages;
+    }
+
+    pub(super) fn read_ahead(&mut self) {
+        let wal = self.shared.log_queue.wal();
+        let stretch = |index| {
+            let (first, last, bytes) = wal.stretch(index).expect(ON_DISK);
+            Stretch { first, last, bytes }
+        };
+        self.shared
+            .raft
+            .read_ahead(&stretch, &mut self.shared.output);
+    }
+
+    /// See [`Raft::repeatable_heartbeat`](flotilla_raft::Raft::repeatable_heartbeat).
+    #[doc(hidden)]
+    #[must_use]
+    pub fn repeatable_heartbeat(&self, to: NodeId) -> Option<Envelope> {
+        let heartbeat = self.shared.raft.repeatable_heartbeat(to)?;
+        Some(envelope(
+            &self.shared,
+            to,
+            Message::AppendRequest(heartbeat),
+        ))
+    }
 }

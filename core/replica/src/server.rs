@@ -9,9 +9,7 @@ use super::comparison::Comparison;
 use super::error::StopError;
 use super::event::{Event, OperatorRefusal, SnapshotReason};
 use super::eviction::Eviction;
-use super::io::{
-    DiskQueue, Effects, EntryRead, Envelope, Input, ModelResponse, OperatorCommand, WriteId,
-};
+use super::io::{DiskQueue, Effects, Envelope, Input, ModelResponse, OperatorCommand, WriteId};
 use super::monitoring::Monitoring;
 use super::mutants;
 use super::notices::Notices;
@@ -21,8 +19,8 @@ use super::snapshots::Snapshots;
 use super::status::Statuses;
 use super::time::Time;
 use flotilla_cache::internal::LogCommand;
+use flotilla_raft::ReadOutcome;
 use flotilla_raft::internal::Output;
-use flotilla_raft::{Message, ReadOutcome};
 use flotilla_redis::ScriptEngine;
 use flotilla_storage::{DiskError, Quarantine};
 use flotilla_types::{Address, CalendarTime, Instant, KnownBug, Position, earlier};
@@ -162,6 +160,7 @@ impl Replica {
             return self.comparison.end_if_diverged(&mut self.shared);
         }
         self.advance_status(now, out);
+        self.read_ahead();
         let Output {
             messages,
             records,
@@ -368,30 +367,6 @@ impl Replica {
         for (persist, number) in shared.output.records.drain(..).zip(issued - count + 1..) {
             let record = codec::record(persist, |covers| self.snapshots.take_mark(covers));
             shared.log_queue.push(record, number);
-        }
-    }
-
-    pub(super) fn send(&mut self, out: &mut Effects) {
-        let shared = &mut self.shared;
-        let cluster = shared.cluster_name();
-        for (to, message) in shared.output.messages.drain(..) {
-            let envelope = Envelope {
-                cluster,
-                from: shared.member.node,
-                from_incarnation: shared.raft.incarnation(),
-                to,
-                to_incarnation: shared.raft.min_incarnation_of(to),
-                message,
-            };
-            if let Message::AppendRequest(append) = &envelope.message
-                && append.to_read > 0
-            {
-                let entries = shared.log_queue.wal().find(append.previous.index.next());
-                let entries = entries.expect("the disk has all that memory lacks of the log");
-                out.reads.push(EntryRead { envelope, entries });
-            } else {
-                out.messages.push(envelope);
-            }
         }
     }
 

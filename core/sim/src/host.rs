@@ -165,6 +165,9 @@ impl World {
             let Some(envelope) = self.with_piece(id, envelope) else {
                 continue;
             };
+            if matches!(&envelope.message, Message::AppendRequest(it) if it.entries.is_empty()) {
+                self.repeat_heartbeat(id, envelope.to);
+            }
             let to = Address::Node(envelope.to);
             self.send(Address::Node(id), to, Payload::Peer(envelope));
         }

@@ -348,6 +348,10 @@ open! {
             /// Until its first byte leaves.
             wait: Duration,
         },
+        /// The message was just sent, over a second connection.
+        HeartbeatOvertakes {
+            message: MessageId,
+        },
         /// The sender drops a message, because too many bytes wait for its link.
         SendQueueFull {
             kind: MessageKind,

@@ -295,6 +295,18 @@ impl Wal {
         None
     }
 
+    /// The first and the last of the entries that [`Wal::find`] reads together with this one, and about their bytes.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn stretch(&self, index: Index) -> Option<(Index, Index, u64)> {
+        let range = self.find(index)?;
+        let mut places = self.segments.iter().rev().filter_map(|segment| {
+            let after = segment.places.partition_point(|(first, _)| *first <= index);
+            segment.places[..after].last()
+        });
+        Some((places.next()?.0, range.last, range.end - range.offset))
+    }
+
     /// About how many bytes were written after the entry at `index`.
     #[must_use]
     pub fn bytes_after(&self, index: Index) -> u64 {

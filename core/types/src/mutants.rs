@@ -194,6 +194,9 @@ known_bugs! {
     WatchIsBlind: Cache, "watch-is-blind",
         "A server executes a transaction although a key that its client watches has changed.",
         "Redis documentation, Transactions: optimistic locking using check-and-set";
+    SnapshotRestarts: Storage, "snapshot-restarts",
+        "A leader sends the pieces of a snapshot again whenever none was acknowledged for a heartbeat interval, and so fills a slow link with copies.",
+        "Flotilla 0.3.0; Jacobson, Congestion Avoidance and Control, 1988";
 }
 
 // Each has one bit of `Mutants::switched_on`.

@@ -18,6 +18,13 @@ pub enum Release {
 pub enum FormerBehavior {
     /// Below level 3, a server whose log is slow takes further snapshots, although only the log removes old ones.
     SnapshotsPileUp,
+    /// A leader sends as much as its settings allow, however slow the link is, and entries from its disk one message at a
+    /// time. A learner has caught up only if it lacks few entries. A newer snapshot replaces the one in flight.
+    FixedWindows,
+    /// A leader repeats the pieces of a snapshot after a heartbeat interval without progress.
+    SnapshotRestarts,
+    /// A large write that doesn't fit beside the uncommitted ones is refused as busy, and doesn't wait.
+    LargeWritesRefused,
     /// An order to add or remove members changes an unfinished one, and keeps the rest of it.
     OrdersMerge,
     /// Below level 3, a leader stamps a write with the time of the former majority, in the step that changes the members.
@@ -45,6 +52,9 @@ impl Release {
     pub fn has(self, behavior: FormerBehavior) -> bool {
         let last = match behavior {
             FormerBehavior::SnapshotsPileUp
+            | FormerBehavior::FixedWindows
+            | FormerBehavior::SnapshotRestarts
+            | FormerBehavior::LargeWritesRefused
             | FormerBehavior::OrdersMerge
             | FormerBehavior::WritesDuringChange
             | FormerBehavior::TooNewStaleReadsWait

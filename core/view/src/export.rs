@@ -111,6 +111,7 @@ fn message_of(what: &SimEventKind) -> Option<MessageId> {
         | SimEventKind::MessageLost { message, .. }
         | SimEventKind::MessageDelayed { message, .. }
         | SimEventKind::MessageQueued { message, .. }
+        | SimEventKind::HeartbeatOvertakes { message }
         | SimEventKind::MessageDeliveredNow { message, .. } => Some(*message),
         SimEventKind::InputQueued { message, .. } => *message,
         SimEventKind::MessageDuplicated { copy, .. } => Some(*copy),

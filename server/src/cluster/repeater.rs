@@ -8,7 +8,6 @@
 use super::network::Network;
 use super::peer::{self, Frame, Traffic};
 use crate::security::tls::Writer;
-use flotilla_raft::{AppendOutcome, Message};
 use flotilla_replica::Envelope;
 use flotilla_types::{NodeId, Term};
 use std::collections::BTreeMap;
@@ -71,25 +70,13 @@ impl Repeater {
         }
     }
 
-    /// The server sends this message.
-    pub fn note(&self, envelope: &Envelope, is_delayed: bool) {
-        let shows_life = match &envelope.message {
-            Message::AppendRequest(request) => request.entries.is_empty(),
-            Message::AppendResponse(response) => {
-                !matches!(response.outcome, AppendOutcome::Rejected(_))
-            }
-            _ => false,
-        };
-        if !shows_life {
-            return;
-        }
+    /// The message shows that this server runs, and may overtake others. `is_due` sends it even if the loop is not busy.
+    pub fn note(&self, envelope: Envelope, is_due: bool) {
         let messages = &mut lock(&self.0).messages;
-        if !is_delayed {
-            messages.insert(envelope.to, (envelope.clone(), false));
-        } else if let Some((_, is_due)) = messages.get_mut(&envelope.to) {
-            // The earlier one is sent again. This one names the entry that it would overtake, and would be rejected.
-            *is_due = true;
-        }
+        let was_due = messages
+            .get(&envelope.to)
+            .is_some_and(|(_, is_due)| *is_due);
+        messages.insert(envelope.to, (envelope, is_due || was_due));
     }
 }
 
@@ -185,7 +172,7 @@ mod tests {
                 outcome,
             }),
         };
-        repeater.note(&answer, false);
+        repeater.note(answer.clone(), false);
         let (mut socket, mut bytes) = (other.accept()?.0, [0; 100]);
         socket.read_exact(&mut bytes)?;
         let mut input = BytesMut::from(&bytes[peer::MAGIC.len()..]);
@@ -199,16 +186,6 @@ mod tests {
                 Ok(Some(Frame::Message(answer.clone())))
             );
         }
-        // What waits behind a large entry never replaces it.
-        let cluster = ClusterId(2);
-        repeater.note(
-            &Envelope {
-                cluster,
-                ..answer.clone()
-            },
-            true,
-        );
-        assert_eq!(lock(&repeater.0).messages[&NodeId(1)].0, answer);
         repeater.follow((Term(2), None));
         assert!(lock(&repeater.0).messages.is_empty());
         Ok(())

@@ -97,9 +97,19 @@ fn the_host_reads_the_bytes_of_a_snapshot_that_is_only_in_a_file() {
             .data
             .forget();
     });
+    // The first heartbeats may overtake pieces that the host still reads, so their answers show no loss.
+    let began = cluster.now;
     while pieces(&cluster).is_empty() {
+        assert!(
+            cluster.now < began + Duration::secs(1),
+            "no piece is repeated"
+        );
         cluster.wake(N1);
+        for server in [N2, N3, N1] {
+            cluster.deliver_to(server);
+        }
     }
+    assert_eq!(cluster.now, began + paper_config().election_timeout_min);
     let sent = cluster.messages.iter().filter_map(|(.., message)| {
         let Message::SnapshotRequest(piece) = message else {
             return None;
@@ -172,7 +182,12 @@ fn an_empty_piece_replaces_the_heartbeat_while_bandwidth_is_short() {
     while cluster.now < next_at {
         cluster.wake(N1);
         let piece = if cluster.now < next_at { 0 } else { 1_024 };
-        assert_eq!(pieces(&cluster), [(1_024, piece)], "at {}", cluster.now);
+        assert_eq!(
+            pieces(&cluster).last(),
+            Some(&(1_024, piece)),
+            "at {}",
+            cluster.now
+        );
         cluster.deliver();
         let now = cluster.now;
         assert_eq!(cluster.server(N3).silence(now), Some(Duration::ZERO));
@@ -181,15 +196,37 @@ fn an_empty_piece_replaces_the_heartbeat_while_bandwidth_is_short() {
 }
 
 #[test]
-fn a_piece_that_leaves_with_the_heartbeat_needs_no_empty_one() {
-    // One piece takes as long as a heartbeat.
-    let interval = paper_config().heartbeat_interval;
-    let mut cluster = sending(3_000, 1_024 * 1_000_000 / interval.as_micros());
-    let sent_at = cluster.now;
-    cluster.messages.clear();
+fn pieces_are_repeated_only_when_the_answer_to_a_later_heartbeat_lacks_them() {
+    let mut cluster = sending(3_000, UNBOUNDED);
+    cluster.isolated = vec![N2];
+    cluster.messages.truncate(1);
     cluster.wake(N1);
-    assert_eq!(cluster.now, sent_at + interval);
-    assert_eq!(pieces(&cluster), [(0, 1_024)], "the lost one again");
+    cluster.wake(N1);
+    assert_eq!(pieces(&cluster), [(0, 1_024), (3_000, 0), (3_000, 0)]);
+    cluster.deliver_to(N3);
+    cluster.deliver_to(N1);
+    assert_eq!(pieces(&cluster), [(1_024, 1_024), (2_048, 952)]);
+    let (follower, sent, received) = (N3, 3_000, 1_024);
+    assert!(cluster.events(N1).contains(&Event::SnapshotPiecesLost {
+        follower,
+        sent,
+        received
+    }));
+}
+
+/// The disk keeps two snapshots.
+#[test]
+fn a_leader_goes_on_sending_its_snapshot_until_it_has_taken_two_newer_ones() {
+    let mut cluster = sending(5_000, UNBOUNDED);
+    for (index, in_flight) in [(7, 6), (8, 8)] {
+        cluster.propose(N1, "y");
+        cluster.deliver_to(N2);
+        cluster.deliver_to(N1);
+        take_snapshot(&mut cluster, at(1, index), 5_000);
+        cluster.wake(N1);
+        assert_eq!(transfer(&mut cluster).covers, at(1, in_flight));
+        assert_eq!(cluster.server(N1).log().base(), at(1, in_flight));
+    }
 }
 
 #[test]
@@ -201,6 +238,7 @@ fn answers_about_an_older_snapshot_do_not_count_for_a_newer_one() {
     cluster.deliver_to(N2);
     cluster.deliver_to(N1);
     take_snapshot(&mut cluster, at(1, 7), 5_000);
+    cluster.server(N1).drop_snapshot_before(Index(7));
     cluster.propose(N1, "z");
     assert_eq!(transfer(&mut cluster).covers, at(1, 7));
     cluster.messages.clear();

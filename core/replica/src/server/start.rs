@@ -99,6 +99,7 @@ impl Replica {
         let setup = (Arc::new(config.raft.clone()), seed);
         let mut raft = Raft::new(member.node, setup, restored, now).with_mutants(member.mutants);
         raft.set_release(release);
+        raft.expect_read_ahead();
         let commit = raft.commit();
         let aside = flotilla_storage::list_quarantine(disk, &recovered.repairs);
         let quarantine = Quarantine::found(aside, now);

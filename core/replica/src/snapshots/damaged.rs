@@ -21,8 +21,9 @@ pub(crate) struct Refusals {
 }
 
 impl Snapshots {
-    /// A failure of an earlier snapshot needs nothing: the follower gets the newest one.
-    pub(crate) fn on_unreadable(&mut self, shared: &Shared, last: Index) {
+    /// After a failure of an earlier snapshot, the follower gets the newest one.
+    pub(crate) fn on_unreadable(&mut self, shared: &mut Shared, last: Index) {
+        shared.raft.drop_snapshot_before(last.next());
         let newest = shared.raft.snapshot().map(|held| held.covers);
         if let Some(covers) = newest.filter(|covers| covers.index == last) {
             let count = MAX_REFUSALS;
@@ -42,8 +43,11 @@ impl Snapshots {
             .progress
             .iter()
             .filter(|one| one.node == envelope.from);
+        let due = shared
+            .raft
+            .snapshot_bytes_due(envelope.from, response.round);
         let was_sent = followers.any(|one| {
-            matches!(&one.state, ProgressState::Snapshot(it) if it.covers == covers && it.sent == it.total)
+            matches!(&one.state, ProgressState::Snapshot(it) if it.covers == covers && due.unwrap_or(it.sent) == it.total)
         });
         if was_sent
             && shared.member.snapshots_in_files

@@ -9,7 +9,8 @@ use crate::io::{Busy, Effects};
 use crate::requests::RequestOrigin;
 use crate::shared::Shared;
 use flotilla_cache::{Cache, Command};
-use flotilla_raft::Message;
+use flotilla_raft::{Message, Role};
+use flotilla_types::internal::FormerBehavior;
 use flotilla_types::{Level, List};
 use serde::{Deserialize, Serialize};
 
@@ -133,6 +134,19 @@ impl Snapshots {
                 || self.is_behind(shared))
     }
 
+    /// Whether consensus would refuse this large command as too much. Its client would send it again and again, and each time
+    /// the leader would encode it. Small ones would always take its place.
+    fn must_wait_for_room(shared: &Shared, command: &Command) -> bool {
+        let (config, bytes) = (&shared.config.raft, size(command));
+        let Role::Leader(leader) = shared.raft.role() else {
+            return false;
+        };
+        bytes > config.append_bytes
+            && leader.uncommitted_bytes > 0
+            && leader.uncommitted_bytes + bytes > config.uncommitted_bytes
+            && !shared.release.has(FormerBehavior::LargeWritesRefused)
+    }
+
     /// Whether a follower begins no write to its log now.
     pub(crate) fn delays_log(&self, shared: &Shared) -> bool {
         let is_answer =
@@ -153,7 +167,9 @@ impl Snapshots {
         command: Command,
         out: &mut Effects,
     ) -> Option<Command> {
-        let waits = self.held_writes() > 0 || self.holds_back_writes(shared);
+        let waits = self.held_writes() > 0
+            || self.holds_back_writes(shared)
+            || Self::must_wait_for_room(shared, &command);
         if !waits || shared.leads_in().is_none() || !matches!(command, Command::Apply(_)) {
             return Some(command);
         }
@@ -184,9 +200,10 @@ impl Snapshots {
 
     /// Whether commands wait that need not.
     pub(crate) fn may_release(&self, shared: &Shared) -> bool {
-        self.held_writes() > 0
-            && (shared.leads_in().is_none()
+        self.pacing.held.front().is_some_and(|(_, oldest)| {
+            shared.leads_in().is_none()
                 || shared.shutdown.is_some()
-                || !self.holds_back_writes(shared))
+                || !(self.holds_back_writes(shared) || Self::must_wait_for_room(shared, oldest))
+        })
     }
 }

@@ -1,11 +1,12 @@
 //! How the world sends messages, and what happens when they arrive.
 
+use super::queues::Traffic;
 use super::{Address, InFlight, LinkLimits, MessageId, Payload, Route, servers};
 use crate::input_queue::WaitingInput;
 use crate::step::{DuplicationReason, LossReason, Place, SimEventKind};
 use crate::world::{Due, World};
 use flotilla_replica::internal::Input;
-use flotilla_types::{Duration, Instant};
+use flotilla_types::{Duration, Instant, NodeId};
 use std::hash::Hash;
 
 impl World {
@@ -41,6 +42,37 @@ impl World {
         }
         if self.network.draw_duplicate(from, to) {
             self.duplicate(message, DuplicationReason::Network);
+        }
+    }
+
+    /// If the next heartbeat will wait behind entries, another one overtakes them, as on a real server's second connection.
+    pub(crate) fn repeat_heartbeat(&mut self, from: NodeId, to: NodeId) {
+        let (now, step) = (self.now(), self.steps());
+        if self
+            .network
+            .unsent(Some((from, to)), Traffic::Messages, now)
+            == 0
+        {
+            return;
+        }
+        let replica = self.node(from).replica();
+        let replica = replica.filter(|replica| replica.raft().is_heartbeat_delayed(to));
+        let Some(heartbeat) = replica.and_then(|replica| replica.repeatable_heartbeat(to)) else {
+            return;
+        };
+        let (payload, to) = (Payload::Peer(heartbeat), Address::Node(to));
+        let kind = payload.kind();
+        if let Some(sent) = self
+            .network
+            .send_apart((Address::Node(from), to), payload, (now, step))
+        {
+            let (message, at) = (sent.id, sent.arrives_at);
+            self.schedule(at, Due::Arrival(message));
+            self.record(Place::Node(from), SimEventKind::Sent { message, kind, to });
+            self.record(
+                Place::Node(from),
+                SimEventKind::HeartbeatOvertakes { message },
+            );
         }
     }
 

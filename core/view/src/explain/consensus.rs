@@ -1,5 +1,6 @@
 //! Events of consensus in words.
 
+use super::links;
 use super::{
     Explanation, count, detail, dissertation, ends, entries, entry, known_bugs, leases, list,
     membership, ms, number, paper, rejoin, span, story, trace,
@@ -228,6 +229,9 @@ pub(super) fn explain(node: NodeId, event: &Event) -> Explanation {
             )),
         )
         .by("Log compaction", &paper("7")),
+        Event::WindowShrunk { follower, bytes, round_trip, shortest } => links::window_shrunk((node, *follower), *bytes, (*round_trip, *shortest)),
+        Event::SnapshotPiecesLost { follower, sent, received } => links::pieces_lost((node, *follower), *sent, *received),
+        Event::SnapshotSendContinues { follower, covers, received, bytes } => links::snapshot_continues((node, *follower), *covers, (*received, *bytes)),
         Event::SnapshotSendFinished { follower, next } => detail(
             "snapshot-done",
             format!("{node} sends {follower} entries again, starting with entry {next}."),

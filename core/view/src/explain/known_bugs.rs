@@ -1,7 +1,7 @@
 //! What known bugs do, in words. Only runs with a known bug have these events.
 
 use super::consensus::refusal;
-use super::{Explanation, count, detail, entries, story};
+use super::{Explanation, count, detail, entries, size, story};
 use flotilla_raft::internal::BugEffect;
 use flotilla_raft::{AppendRefusal, VoteRefusal};
 use flotilla_types::{KnownBug, NodeId};
@@ -103,6 +103,12 @@ pub(super) fn consensus(node: NodeId, mutant: KnownBug, effect: &BugEffect) -> E
         BugEffect::OverwrittenStillExpected { first } => {
             format!("{node} overwrites entry {first}, and will take the old write for the new one.")
         }
+        BugEffect::PiecesRepeated { follower, bytes } => {
+            format!(
+                "{node} sends {follower} {} again, although they may still arrive.",
+                size(*bytes)
+            )
+        }
         BugEffect::EarlierAnswerTaken => {
             format!("{node} takes an answer from before its restart for a new one.")
         }
@@ -118,6 +124,7 @@ pub(super) fn consensus(node: NodeId, mutant: KnownBug, effect: &BugEffect) -> E
         BugEffect::AcknowledgedUnstored { .. }
             | BugEffect::CommittedUnstored { .. }
             | BugEffect::OlderLeaderFollowed { .. }
+            | BugEffect::PiecesRepeated { .. }
     );
     explain(mutant, caption, often)
 }

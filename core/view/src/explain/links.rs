@@ -1,11 +1,11 @@
-//! Links with a limited bandwidth, in words.
+//! Links with a limited bandwidth, and what leaders do about them, in words.
 
 use super::world::{a_message, name};
 use super::{Explanation, detail, list, quote, sentence, size, span, story, trace};
 use flotilla_replica::internal::MAX_UNSENT;
 use flotilla_sim::internal::{LinkLimits, Route};
 use flotilla_sim::{Address, MessageId, MessageKind, Place};
-use flotilla_types::Duration;
+use flotilla_types::{Duration, NodeId, Position};
 
 /// `link between n1 and n2`.
 pub(super) fn route_name(route: &Route, is_one_way: bool) -> String {
@@ -69,4 +69,55 @@ pub(super) fn queue_full(place: Place, kind: MessageKind, to: Address, unsent: u
         sentence(format!("{from} drops {} to {to}", a_message(kind))),
         Some(reason),
     )
+}
+
+const SOURCE: &str = "docs/raft.md, flow control";
+
+pub(super) fn overtakes(place: Place, message: MessageId) -> Explanation {
+    let caption = format!("{place} sends heartbeat {message} over a second connection.");
+    let reason =
+        "On the first one it would wait behind entries, and the follower would start an election.";
+    trace("heartbeat-overtakes", caption, Some(reason.into())).by("Flow control", SOURCE)
+}
+
+pub(super) fn window_shrunk(
+    (node, follower): (NodeId, NodeId),
+    bytes: u64,
+    (round_trip, shortest): (Duration, Duration),
+) -> Explanation {
+    let caption = format!("{node} sends {follower} less at once: messages wait on the way.");
+    let reason = format!(
+        "A heartbeat's answer took {} instead of {}. At most {} may be in flight now.",
+        span(round_trip),
+        span(shortest),
+        size(bytes)
+    );
+    detail("window-shrunk", caption, Some(reason)).by("Flow control", SOURCE)
+}
+
+pub(super) fn pieces_lost(
+    (node, follower): (NodeId, NodeId),
+    sent: u64,
+    received: u64,
+) -> Explanation {
+    let caption = format!("{node} sends {follower} the missing part of the snapshot again.");
+    let reason = format!(
+        "{follower} answered a heartbeat that followed {sent} bytes, and has only {received} of them."
+    );
+    detail("snapshot-resent", caption, Some(reason)).by("Flow control", SOURCE)
+}
+
+pub(super) fn snapshot_continues(
+    (node, follower): (NodeId, NodeId),
+    covers: Position,
+    (received, bytes): (u64, u64),
+) -> Explanation {
+    let caption = format!("{node} goes on sending {follower} its previous snapshot.");
+    let reason = format!(
+        "{follower} has {} of {} already. {node} keeps the entries after entry {} for it.",
+        size(received),
+        size(bytes),
+        covers.index
+    );
+    detail("snapshot-continues", caption, Some(reason)).by("Flow control", SOURCE)
 }

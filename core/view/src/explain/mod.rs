@@ -69,6 +69,7 @@ pub(crate) fn weight(event: &SimEvent) -> Weight {
         | SimEventKind::WriteDurable { .. }
         | SimEventKind::InputQueued { .. }
         | SimEventKind::MessageQueued { .. }
+        | SimEventKind::HeartbeatOvertakes { .. }
         | SimEventKind::Connection(_)
         | SimEventKind::Replica(
             ReplicaEvent::ReadServed { .. }

@@ -248,6 +248,7 @@ pub(super) fn explain(place: Place, what: &SimEventKind) -> Explanation {
             bytes,
             wait,
         } => links::queued(*message, *bytes, *wait),
+        SimEventKind::HeartbeatOvertakes { message } => links::overtakes(place, *message),
         SimEventKind::SendQueueFull { kind, to, unsent } => {
             links::queue_full(place, *kind, *to, *unsent)
         }

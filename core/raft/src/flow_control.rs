@@ -1,0 +1,295 @@
+//! How much a leader sends to each follower, and what it does about links that are slow.
+//!
+//! The settings are upper limits. Below them, each follower has a [`Window`]. No timer makes the leader repeat anything,
+//! because a slow link looks like a lossy one to a timer. A link keeps its order, so the answer to a later heartbeat
+//! shows what was lost.
+
+use crate::internal::{Event, Output};
+use crate::window::{TimedHeartbeat, Window};
+use crate::{AppendRequest, Message, Progress, ProgressState, Raft, Role, Snapshot};
+use flotilla_types::internal::FormerBehavior;
+use flotilla_types::{Duration, Index, Instant, Level, NodeId, Position};
+use serde::{Deserialize, Serialize};
+
+/// The entries that a host reads at once are fewer than a real server's message could carry, by this factor.
+const READS_PER_APPEND: u64 = 8;
+
+/// What a leader knows beyond [`Progress`].
+// Checkpoints store its fields by position.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct FlowControl {
+    pub(crate) links: Links,
+    /// The one before the newest, while a follower still receives it.
+    pub(crate) previous_snapshot: Option<Snapshot>,
+    /// Whether the host calls [`Raft::read_ahead`].
+    pub(crate) reads_ahead: bool,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct Links(Vec<Link>);
+
+// Checkpoints store its fields by position.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct Link {
+    node: NodeId,
+    pub(crate) window: Window,
+    /// The last entry that was sent although it is larger than a message should be.
+    large: Index,
+    /// The last entry that the host was told to read, and when such a read last began or was acknowledged.
+    read: (Index, Instant),
+}
+
+/// What may be in flight to one follower.
+#[derive(Clone, Copy)]
+pub(crate) struct Limits {
+    pub(crate) messages: u64,
+    pub(crate) bytes: u64,
+    pub(crate) message_bytes: u64,
+}
+
+/// Entries that a host reads from its disk in one piece.
+#[derive(Clone, Copy, Debug)]
+pub struct Stretch {
+    pub first: Index,
+    pub last: Index,
+    pub bytes: u64,
+}
+
+impl Links {
+    pub(crate) fn get(&self, node: NodeId) -> Option<&Link> {
+        self.0.iter().find(|link| link.node == node)
+    }
+
+    pub(crate) fn of(&mut self, node: NodeId, raft: &Raft) -> &mut Link {
+        let place = self.0.iter().position(|link| link.node == node);
+        let place = place.unwrap_or_else(|| {
+            self.0.push(Link {
+                node,
+                window: Window::new(raft.allowed_wait()),
+                large: Index::ZERO,
+                read: (Index::ZERO, Instant::ZERO),
+            });
+            self.0.len() - 1
+        });
+        &mut self.0[place]
+    }
+
+    pub(crate) fn forget(&mut self, node: NodeId) {
+        self.0.retain(|link| link.node != node);
+    }
+
+    pub(crate) fn forget_times(&mut self, now: Instant) {
+        for link in &mut self.0 {
+            link.window.forget_heartbeat();
+            link.read.1 = now;
+        }
+    }
+}
+
+impl Link {
+    pub(crate) fn note_append(&mut self, last: Index, bytes: u64) {
+        if bytes > self.window.message_bytes() {
+            self.large = last;
+        }
+    }
+}
+
+impl Raft {
+    pub(crate) fn has_fixed_windows(&self) -> bool {
+        self.release.has(FormerBehavior::FixedWindows)
+    }
+
+    fn allowed_wait(&self) -> Duration {
+        Duration(self.config.election_timeout_min.0 / 4)
+    }
+
+    pub(crate) fn append_limits(&self, link: &Link) -> Limits {
+        let (config, window) = (&self.config, &link.window);
+        let limits = Limits {
+            messages: config.inflight_appends * window.messages(),
+            bytes: config.inflight_bytes,
+            message_bytes: config.append_bytes,
+        };
+        // At level 1, the answer to a heartbeat waits for the follower's disk, which looks like a slow link.
+        match self.level {
+            Level::ONE => limits,
+            _ => self.within_window(limits, window),
+        }
+    }
+
+    pub(crate) fn snapshot_limits(&self, link: Option<&Link>) -> Limits {
+        let (messages, message_bytes) = (
+            self.config.snapshot_inflight,
+            self.config.snapshot_chunk_bytes,
+        );
+        let bytes = messages * message_bytes;
+        let limits = Limits {
+            messages,
+            bytes,
+            message_bytes,
+        };
+        link.map_or(limits, |link| self.within_window(limits, &link.window))
+    }
+
+    fn within_window(&self, limits: Limits, window: &Window) -> Limits {
+        if self.has_fixed_windows() {
+            return limits;
+        }
+        Limits {
+            bytes: limits.bytes.min(window.bytes()),
+            message_bytes: limits.message_bytes.min(window.message_bytes()),
+            ..limits
+        }
+    }
+
+    /// A heartbeat of a new round is about to leave.
+    pub(crate) fn time_heartbeat(&self, now: Instant, follower: &Progress, link: &mut Link) {
+        if !self.has_fixed_windows() {
+            link.window.time(TimedHeartbeat {
+                round: self.round(),
+                sent_at: now,
+                is_alone: follower.inflight() == 0,
+                last: self.log.last().index,
+                snapshot_bytes: self.bytes_on_link(now, follower),
+            });
+        }
+    }
+
+    /// Follows the handling of each answer. `before` is what the follower had stored until then.
+    pub(crate) fn measure_link(
+        &mut self,
+        now: Instant,
+        (node, round): (NodeId, u64),
+        before: Index,
+        out: &mut Output,
+    ) {
+        let matched = self.stored_by(node);
+        let Some(link) = self.flow.links.0.iter_mut().find(|link| link.node == node) else {
+            return;
+        };
+        if matched > before {
+            link.read.1 = now;
+        }
+        if link.window.on_answer(now, round, matched) {
+            out.report(|| Event::WindowShrunk {
+                follower: node,
+                bytes: link.window.bytes(),
+                round_trip: link.window.latest(),
+                shortest: link.window.shortest(),
+            });
+        }
+    }
+
+    /// Whether messages to the follower wait on its link. It then gets none that it can do without.
+    pub(crate) fn is_late(&self, node: NodeId) -> bool {
+        let link = self.flow.links.get(node);
+        link.is_some_and(|link| link.window.is_late(self.latest))
+    }
+
+    /// Whether the host may still be reading entries for the follower. Messages that need no read would overtake them.
+    pub(crate) fn is_reading(&self, follower: &Progress, link: &Link) -> bool {
+        let (last, moved_at) = link.read;
+        matches!(follower.state, ProgressState::Replicate { .. })
+            && (follower.matched < last && last < follower.next)
+            && follower.matched >= self.log.base().index
+            && self.latest.since(moved_at) < self.config.election_timeout_min
+    }
+
+    /// The host will call [`Raft::read_ahead`] after each input. Otherwise entries from the disk leave one message at a time.
+    #[doc(hidden)]
+    pub fn expect_read_ahead(&mut self) {
+        self.flow.reads_ahead = !self.has_fixed_windows();
+    }
+
+    /// Sends entries that are only on the disk, as far as each window allows. `stretch` says where an entry is.
+    #[doc(hidden)]
+    pub fn read_ahead(&mut self, stretch: &dyn Fn(Index) -> Stretch, out: &mut Output) {
+        let on_disk = self.log.first()..=self.log.disk_only();
+        if !self.flow.reads_ahead || on_disk.is_empty() {
+            return;
+        }
+        self.for_each_follower(|raft, follower, link| {
+            let ProgressState::Replicate { inflight } = &mut follower.state else {
+                return;
+            };
+            let limits = raft.append_limits(link);
+            while on_disk.contains(&follower.next) {
+                if inflight.len() as u64 >= limits.messages * READS_PER_APPEND
+                    || inflight.bytes() >= limits.bytes
+                {
+                    return link.window.note_unsent(inflight.bytes());
+                }
+                let Stretch { first, last, bytes } = stretch(follower.next);
+                let entry_bytes = bytes.div_ceil(last.since(first) + 1).max(1);
+                let fitting =
+                    (limits.message_bytes / entry_bytes).clamp(1, raft.config.append_entries);
+                let append =
+                    raft.append_from(follower.next, fitting.min(last.since(follower.next) + 1), 0);
+                let (sent, bytes) = (
+                    append.previous.index.plus(append.to_read),
+                    append.to_read * entry_bytes,
+                );
+                follower.next = sent.next();
+                inflight.sent(sent, bytes);
+                link.note_append(sent, bytes);
+                link.read = (sent, raft.latest);
+                out.messages
+                    .push((follower.node, Message::AppendRequest(append)));
+            }
+        });
+    }
+
+    /// Whether a heartbeat would wait too long behind entries. A host should then also send
+    /// [`Raft::repeatable_heartbeat`] over another connection.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_heartbeat_delayed(&self, node: NodeId) -> bool {
+        let (Some(follower), Some(link)) = (self.streaming(node), self.flow.links.get(node)) else {
+            return false;
+        };
+        follower.inflight() > 0 && (follower.matched < link.large || self.is_late(node))
+    }
+
+    /// A heartbeat that may overtake all others, because it names only an entry and a round that the follower has
+    /// acknowledged. It keeps the follower from starting an election, and extends no lease.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn repeatable_heartbeat(&self, node: NodeId) -> Option<AppendRequest> {
+        let follower = self.streaming(node)?;
+        Some(AppendRequest {
+            term: self.term,
+            previous: Position::new(self.log.term_at(follower.matched)?, follower.matched),
+            entries: Vec::new(),
+            to_read: 0,
+            commit: self.commit,
+            round: follower.round,
+        })
+    }
+
+    fn streaming(&self, node: NodeId) -> Option<&Progress> {
+        let Role::Leader(leader) = &self.role else {
+            return None;
+        };
+        let follower = leader.progress.iter().find(|one| one.node == node);
+        follower.filter(|one| matches!(one.state, ProgressState::Replicate { .. }))
+    }
+
+    /// Does nothing unless this server leads. Meanwhile the server has no followers and no links.
+    pub(crate) fn for_each_follower(
+        &mut self,
+        mut work: impl FnMut(&Raft, &mut Progress, &mut Link),
+    ) {
+        let Role::Leader(leader) = &mut self.role else {
+            return;
+        };
+        let mut progress = std::mem::take(&mut leader.progress);
+        let mut links = std::mem::take(&mut self.flow.links);
+        for follower in &mut progress {
+            work(self, follower, links.of(follower.node, self));
+        }
+        self.flow.links = links;
+        if let Role::Leader(leader) = &mut self.role {
+            leader.progress = progress;
+        }
+    }
+}

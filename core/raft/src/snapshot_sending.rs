@@ -1,0 +1,332 @@
+//! How a leader sends its snapshot to a follower that needs dropped entries (Raft paper, section 7).
+//!
+//! A snapshot travels in pieces, and each heartbeat is an empty piece. The follower answers how many bytes it has without a
+//! gap. If that is less than was sent before the heartbeat, the leader continues from there.
+
+use crate::flow_control::Link;
+use crate::internal::{BugEffect, Event, Output};
+use crate::{
+    Leader, Message, Progress, ProgressState, Raft, Role, Snapshot, SnapshotOutcome,
+    SnapshotRequest, SnapshotResponse, SnapshotTransfer,
+};
+use flotilla_types::internal::FormerBehavior;
+use flotilla_types::{Duration, Index, Instant, KnownBug, NodeId, Position};
+
+impl Raft {
+    /// The leader has dropped the entries that the follower needs.
+    pub(super) fn switch_to_snapshot(
+        &self,
+        follower: &mut Progress,
+        link: &mut Link,
+        out: &mut Output,
+    ) {
+        if matches!(follower.state, ProgressState::Snapshot(_)) {
+            return;
+        }
+        let snapshot = self.newest_snapshot();
+        out.events.push(Event::SnapshotSendStarted {
+            follower: follower.node,
+            needs: follower.next,
+            first: self.log.first(),
+            covers: snapshot.covers,
+            bytes: snapshot.data.len(),
+        });
+        follower.state = ProgressState::Snapshot(self.begin_snapshot(link));
+    }
+
+    fn begin_snapshot(&self, link: &mut Link) -> SnapshotTransfer {
+        link.window.forget_heartbeat();
+        let snapshot = self.newest_snapshot();
+        SnapshotTransfer::new(snapshot.covers, snapshot.data.len())
+    }
+
+    fn newest_snapshot(&self) -> &Snapshot {
+        let held = self.snapshot.as_ref();
+        held.expect("a log with a base has a snapshot")
+    }
+
+    /// The one that covers `covers` if the leader still has it, and else the newest.
+    fn sendable_snapshot(&self, covers: Position) -> &Snapshot {
+        let previous = self.flow.previous_snapshot.as_ref();
+        let previous =
+            previous.filter(|it| it.covers == covers && covers.index >= self.log.base().index);
+        previous.unwrap_or_else(|| self.newest_snapshot())
+    }
+
+    /// Whether a follower that answers would need a snapshot again if this server dropped all old entries
+    /// that a new one covers. A leader that took snapshots faster than it can send them would never
+    /// finish.
+    #[must_use]
+    pub fn is_follower_in_need(&self, covered: Index) -> bool {
+        let slowest = self.answering().map(|one| one.matched).min();
+        slowest.is_some_and(|matched| {
+            matched < self.log.base().index || matched < self.first_trailing(covered)
+        })
+    }
+
+    /// On a slow link, answers are far apart.
+    fn answering(&self) -> impl Iterator<Item = &Progress> {
+        self.followers().iter().filter(|follower| {
+            let link = self.flow.links.get(follower.node);
+            let round_trip = link.map_or(Duration::ZERO, |link| link.window.latest());
+            self.latest.since(follower.heard_at) < self.config.election_timeout_min + round_trip
+        })
+    }
+
+    fn followers(&self) -> &[Progress] {
+        match &self.role {
+            Role::Leader(leader) => &leader.progress,
+            Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(_) => &[],
+        }
+    }
+
+    /// A newer snapshot is about to replace the newest one. The disk keeps that one, and the entries after it, until the next.
+    /// So followers that catch up may go on using them. Returns up to which entry none needs the log.
+    pub(super) fn keep_for_followers(&mut self, out: &mut Output) -> Option<Index> {
+        if self.has_fixed_windows() {
+            return None;
+        }
+        let held = self
+            .snapshot
+            .as_ref()
+            .map_or(Position::ZERO, |it| it.covers);
+        let mut is_in_flight = false;
+        for follower in self.followers() {
+            if let ProgressState::Snapshot(transfer) = &follower.state
+                && transfer.covers == held
+                && transfer.sent > 0
+            {
+                is_in_flight = true;
+                out.events.push(Event::SnapshotSendContinues {
+                    follower: follower.node,
+                    covers: held,
+                    received: transfer.acknowledged,
+                    bytes: transfer.total,
+                });
+            }
+        }
+        self.flow.previous_snapshot = self.snapshot.clone().filter(|_| is_in_flight);
+        let lags = |node| {
+            self.flow
+                .links
+                .get(node)
+                .and_then(|link| link.window.keeps_up())
+                == Some(false)
+        };
+        // One that is further behind needs the new snapshot in any case.
+        let streaming = self
+            .answering()
+            .filter(|one| lags(one.node) && one.next > held.index);
+        let needed = streaming.map(|one| one.matched.max(held.index));
+        needed.chain(is_in_flight.then_some(held.index)).min()
+    }
+
+    pub(super) fn drop_unused_snapshot(&mut self) {
+        let Some(covers) = self.flow.previous_snapshot.as_ref().map(|it| it.covers) else {
+            return;
+        };
+        let receives = |one: &Progress| matches!(&one.state, ProgressState::Snapshot(it) if it.covers == covers);
+        if !self.followers().iter().any(receives) {
+            self.flow.previous_snapshot = None;
+        }
+    }
+
+    /// Stops sending the snapshot before the newest, if it ends before `index`. Its followers get the newest one.
+    #[doc(hidden)]
+    pub fn drop_snapshot_before(&mut self, index: Index) {
+        self.flow
+            .previous_snapshot
+            .take_if(|it| it.covers.index < index);
+    }
+
+    /// Whether the follower may be down. It gets no pieces then, which would take the bandwidth from
+    /// others.
+    fn is_silent(&self, follower: &Progress) -> bool {
+        self.latest.since(follower.heard_at) >= self.config.election_timeout_min
+    }
+
+    /// Sends pieces as far as the follower's window and the leader's bandwidth allow.
+    pub(super) fn send_snapshot_pieces(
+        &self,
+        now: Instant,
+        (follower, link): (&mut Progress, &mut Link),
+        paced_until: &mut Instant,
+        out: &mut Output,
+    ) {
+        let is_silent = self.is_silent(follower);
+        let ProgressState::Snapshot(transfer) = &mut follower.state else {
+            return;
+        };
+        let is_at_start = transfer.sent == 0 && transfer.covers != self.newest_snapshot().covers;
+        if is_at_start || transfer.covers != self.sendable_snapshot(transfer.covers).covers {
+            *transfer = self.begin_snapshot(link);
+        }
+        let limits = self.snapshot_limits(Some(link));
+        while !is_silent && may_send_piece(transfer, limits.bytes) && *paced_until <= now {
+            let piece = self.snapshot_piece(transfer, limits.message_bytes);
+            let bytes = limits.message_bytes.min(transfer.total - transfer.sent);
+            transfer.sent += bytes;
+            transfer.moved_at = Some(now);
+            let micros = bytes * 1_000_000 / self.config.snapshot_bytes_per_second;
+            *paced_until = now + Duration::micros(micros);
+            out.messages.push((follower.node, piece));
+        }
+        if transfer.sent < transfer.total {
+            link.window.note_unsent(transfer.in_flight());
+        }
+    }
+
+    pub(super) fn snapshot_piece_due(&self, leader: &Leader) -> Option<Instant> {
+        let waits = leader.progress.iter().any(|follower| {
+            let ProgressState::Snapshot(transfer) = &follower.state else {
+                return false;
+            };
+            let link = self.flow.links.get(follower.node);
+            let window = self.snapshot_limits(link).bytes;
+            !self.is_silent(follower) && may_send_piece(transfer, window)
+        });
+        // A follower that answers again after a silence makes a piece due now, and not in the past.
+        let not_before = match self.has_fixed_windows() {
+            true => Instant::ZERO,
+            false => self.latest,
+        };
+        waits.then_some(leader.snapshot_paced_until.max(not_before))
+    }
+
+    /// How many bytes of its snapshot a heartbeat would follow on the link. Those from a file may still be at the host, so
+    /// they count only once nothing has moved for a while.
+    pub(super) fn bytes_on_link(&self, now: Instant, follower: &Progress) -> u64 {
+        let ProgressState::Snapshot(transfer) = &follower.state else {
+            return 0;
+        };
+        let is_recent = |moved_at| now.since(moved_at) < self.config.election_timeout_min;
+        let in_file = !self.sendable_snapshot(transfer.covers).data.has_bytes();
+        match in_file && transfer.moved_at.is_some_and(is_recent) {
+            true => 0,
+            false => transfer.sent,
+        }
+    }
+
+    pub(super) fn restarts_snapshots(&self) -> bool {
+        self.release.has(FormerBehavior::SnapshotRestarts)
+            || self.has_mutant(KnownBug::SnapshotRestarts)
+    }
+
+    /// An empty piece keeps the follower from starting an election, and asks how much it has.
+    pub(super) fn send_snapshot_heartbeat(
+        &self,
+        now: Instant,
+        follower: &mut Progress,
+        paced_until: Instant,
+        out: &mut Output,
+    ) {
+        let is_silent = self.is_silent(follower);
+        let ProgressState::Snapshot(transfer) = &mut follower.state else {
+            return;
+        };
+        if self.restarts_snapshots() {
+            let has_stood = |moved_at| now.since(moved_at) >= self.config.heartbeat_interval;
+            if transfer.moved_at.is_some_and(has_stood) {
+                let (follower, bytes) = (follower.node, transfer.in_flight());
+                if self.has_mutant(KnownBug::SnapshotRestarts) && bytes > 0 {
+                    out.report_bug(
+                        KnownBug::SnapshotRestarts,
+                        BugEffect::PiecesRepeated { follower, bytes },
+                    );
+                }
+                transfer.rewind();
+            }
+            if transfer.moved_at.is_some() || (now >= paced_until && !is_silent) {
+                return;
+            }
+        }
+        out.messages
+            .push((follower.node, self.snapshot_piece(transfer, 0)));
+    }
+
+    /// The next `bytes` of a snapshot, or fewer at its end.
+    fn snapshot_piece(&self, transfer: &SnapshotTransfer, bytes: u64) -> Message {
+        let snapshot = self.sendable_snapshot(transfer.covers);
+        // For an empty piece, `transfer` may still be that of an older and larger snapshot.
+        let left = snapshot.data.len().saturating_sub(transfer.sent);
+        let in_file = !snapshot.data.has_bytes();
+        Message::SnapshotRequest(SnapshotRequest {
+            term: self.term,
+            round: self.round(),
+            covers: snapshot.covers,
+            offset: transfer.sent,
+            total: snapshot.data.len(),
+            checksum: snapshot.data.checksum(),
+            data: snapshot.data.slice(transfer.sent, bytes),
+            to_read: if in_file { bytes.min(left) } else { 0 },
+        })
+    }
+
+    /// How many bytes of the snapshot must have arrived before the message that the follower answers with this round.
+    /// `None` if the leader doesn't tell answers apart.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn snapshot_bytes_due(&self, node: NodeId, round: u64) -> Option<u64> {
+        let timed = self
+            .flow
+            .links
+            .get(node)
+            .and_then(|link| link.window.answered_by(round));
+        (!self.restarts_snapshots()).then(|| timed.map_or(0, |timed| timed.snapshot_bytes))
+    }
+
+    pub(super) fn on_snapshot_response(
+        &mut self,
+        now: Instant,
+        from: NodeId,
+        response: &SnapshotResponse,
+        out: &mut Output,
+    ) {
+        let (last, base, round) = (self.log.last().index, self.log.base().index, self.round());
+        let due = self.snapshot_bytes_due(from, response.round);
+        let Some(follower) = self.record_contact(now, from, response.round) else {
+            return;
+        };
+        let before = follower.matched;
+        if let ProgressState::Snapshot(transfer) = &mut follower.state {
+            let is_current = response.covers == transfer.covers;
+            match response.outcome {
+                SnapshotOutcome::Received { bytes } if is_current => {
+                    transfer.received(bytes, now);
+                    if let Some(sent) = due.filter(|sent| bytes < *sent) {
+                        transfer.rewind();
+                        let (follower, received) = (from, bytes);
+                        out.events.push(Event::SnapshotPiecesLost {
+                            follower,
+                            sent,
+                            received,
+                        });
+                    }
+                }
+                // Each heartbeat that followed the earlier snapshot gets this answer.
+                SnapshotOutcome::Installed { matched }
+                    if !is_current && matched < base && due.is_some() => {}
+                SnapshotOutcome::Installed { matched } if matched <= last => {
+                    follower.acknowledge(matched, round);
+                    follower.probe_from(follower.matched.next());
+                    let next = follower.next;
+                    out.events.push(Event::SnapshotSendFinished {
+                        follower: from,
+                        next,
+                    });
+                }
+                // The answer is about an earlier snapshot.
+                SnapshotOutcome::Received { .. } | SnapshotOutcome::Installed { .. } => {}
+            }
+        }
+        self.measure_link(now, (from, response.round), before, out);
+        self.advance_commit(now, out);
+        self.confirm_reads(now, out);
+    }
+}
+
+/// Whether the window has room, or the last piece must be repeated to ask the follower how much it has.
+fn may_send_piece(transfer: &SnapshotTransfer, window: u64) -> bool {
+    let more = transfer.sent < transfer.total && transfer.in_flight() < window;
+    more || transfer.moved_at.is_none()
+}

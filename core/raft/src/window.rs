@@ -1,0 +1,189 @@
+//! How many bytes a link to a follower can carry in one round trip: its *window*.
+//!
+//! The leader times one heartbeat after the other. If it takes hardly longer than the fastest one, nothing waits on the
+//! link, and a window that was too small doubles. If it takes much longer, the window shrinks by as much (TCP Vegas;
+//! Brakmo and Peterson, 1995). So a slow link stays busy, and still a heartbeat arrives well within the election timeout.
+
+use flotilla_types::{Duration, Index, Instant};
+use serde::{Deserialize, Serialize};
+
+const FIRST_BYTES: u64 = 64 << 10;
+const MIN_BYTES: u64 = 8 << 10;
+/// It takes 33 ms at 1 Mbit/s.
+const MIN_MESSAGE_BYTES: u64 = 4 << 10;
+
+// Checkpoints store its fields by position.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct Window {
+    bytes: u64,
+    /// How long messages may wait on the link.
+    allowed_wait: Duration,
+    /// The round trip while nothing waits.
+    shortest: Option<Duration>,
+    latest: Duration,
+    /// Whether more could have been sent since the latest round trip.
+    was_too_small: bool,
+    timed: Option<TimedHeartbeat>,
+    /// The leader's last entry when it sent the heartbeat before the timed one.
+    last_before: Option<Index>,
+    keeps_up: Option<bool>,
+}
+
+// Checkpoints store its fields by position.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct TimedHeartbeat {
+    pub(crate) round: u64,
+    pub(crate) sent_at: Instant,
+    /// Whether nothing was in flight before it.
+    pub(crate) is_alone: bool,
+    /// The leader's last entry.
+    pub(crate) last: Index,
+    /// How many bytes of a snapshot were on the link before it, counted from the snapshot's start.
+    pub(crate) snapshot_bytes: u64,
+}
+
+impl Window {
+    pub(crate) fn new(allowed_wait: Duration) -> Window {
+        Window {
+            bytes: FIRST_BYTES,
+            allowed_wait,
+            shortest: None,
+            latest: Duration::ZERO,
+            was_too_small: false,
+            timed: None,
+            last_before: None,
+            keeps_up: None,
+        }
+    }
+
+    pub(crate) fn bytes(&self) -> u64 {
+        self.bytes
+    }
+
+    pub(crate) fn shortest(&self) -> Duration {
+        self.shortest.unwrap_or_default()
+    }
+
+    pub(crate) fn latest(&self) -> Duration {
+        self.latest
+    }
+
+    fn longest_allowed(&self) -> Duration {
+        self.shortest() + self.allowed_wait
+    }
+
+    /// How many messages fit on the link at once, if each takes half of the allowed wait. It is 1 for a near follower.
+    pub(crate) fn messages(&self) -> u64 {
+        1 + 2 * self.shortest().0 / self.allowed_wait.0
+    }
+
+    pub(crate) fn message_bytes(&self) -> u64 {
+        (self.bytes / (self.messages() + 1)).max(MIN_MESSAGE_BYTES)
+    }
+
+    /// Whether the follower lacked only what was appended during the last two round trips. `None` before there were two.
+    pub(crate) fn keeps_up(&self) -> Option<bool> {
+        self.keeps_up
+    }
+
+    /// Whether messages wait on the link for longer than they should, or the follower doesn't answer.
+    pub(crate) fn is_late(&self, now: Instant) -> bool {
+        let waited = self.timed.map(|timed| now.since(timed.sent_at));
+        self.latest.max(waited.unwrap_or_default()) > self.longest_allowed()
+    }
+
+    /// More is left to send behind `in_flight` bytes. If these are few, another limit is the cause.
+    pub(crate) fn note_unsent(&mut self, in_flight: u64) {
+        self.was_too_small |= in_flight >= self.bytes / 4;
+    }
+
+    /// Does nothing while an earlier one has no answer.
+    pub(crate) fn time(&mut self, heartbeat: TimedHeartbeat) {
+        self.timed.get_or_insert(heartbeat);
+    }
+
+    /// The timed heartbeat, if an answer that names `round` follows it. A later round also does, if it was lost.
+    pub(crate) fn answered_by(&self, round: u64) -> Option<TimedHeartbeat> {
+        self.timed.filter(|timed| timed.round <= round)
+    }
+
+    /// The clock has jumped, or the timed heartbeat is about a snapshot that the leader no longer sends.
+    pub(crate) fn forget_heartbeat(&mut self) {
+        self.timed = None;
+    }
+
+    /// The follower answers `round`, and has stored the log up to `matched`. Returns whether the window shrinks.
+    pub(crate) fn on_answer(&mut self, now: Instant, round: u64, matched: Index) -> bool {
+        let Some(timed) = self.timed.take_if(|timed| timed.round <= round) else {
+            return false;
+        };
+        self.keeps_up = self.last_before.map(|last| last <= matched);
+        self.last_before = Some(timed.last);
+        self.latest = now.since(timed.sent_at);
+        // If the smallest window doesn't help, the way itself has become longer.
+        let is_shortest = timed.is_alone
+            || self.shortest.is_none_or(|known| self.latest < known)
+            || (self.bytes == MIN_BYTES && self.latest > self.longest_allowed());
+        if is_shortest {
+            self.shortest = Some(self.latest);
+        }
+        let (before, waited) = (self.bytes, self.latest.0 - self.shortest().0);
+        if waited > self.allowed_wait.0 {
+            let fitting = u128::from(before) * u128::from(self.longest_allowed().0)
+                / u128::from(self.latest.0);
+            self.bytes = (fitting as u64).max(before / 2).max(MIN_BYTES);
+        } else if self.was_too_small && waited <= self.allowed_wait.0 / 2 {
+            self.bytes *= 2;
+        }
+        self.was_too_small = false;
+        self.bytes < before
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{TimedHeartbeat, Window};
+    use flotilla_types::{Duration, Index, Instant};
+
+    /// Times a heartbeat that takes `ms`, behind `in_flight` KiB and before more. Returns the window in KiB.
+    fn round_trip(window: &mut Window, in_flight: u64, ms: u64) -> u64 {
+        window.time(TimedHeartbeat {
+            round: 2,
+            sent_at: Instant::ZERO,
+            is_alone: in_flight == 0,
+            last: Index(9),
+            snapshot_bytes: 0,
+        });
+        window.note_unsent(in_flight << 10);
+        assert!(
+            !window.on_answer(Instant(1), 1, Index(9)),
+            "an answer to an earlier round"
+        );
+        window.on_answer(Instant(ms * 1_000), 2, Index(9));
+        window.bytes() >> 10
+    }
+
+    #[test]
+    fn a_window_follows_the_wait_on_its_link() {
+        let mut window = Window::new(Duration::millis(25));
+        for (in_flight, ms, bytes, why) in [
+            (0, 100, 64, "nothing is sent"),
+            (64, 105, 128, "nothing waits"),
+            (16, 100, 128, "another limit holds"),
+            (128, 120, 128, "a little waits"),
+            (128, 160, 100, "too much waits"),
+            (100, 900, 50, "it halves at most"),
+        ] {
+            assert_eq!(round_trip(&mut window, in_flight, ms), bytes, "{why}");
+        }
+        assert_eq!((window.messages(), window.message_bytes()), (9, 5 << 10));
+    }
+
+    #[test]
+    fn a_window_recovers_when_the_way_has_become_longer() {
+        let mut window = Window::new(Duration::millis(25));
+        round_trip(&mut window, 0, 1);
+        let sizes = [64, 32, 16, 8, 16].map(|in_flight| round_trip(&mut window, in_flight, 300));
+        assert_eq!(sizes, [32, 16, 8, 16, 32]);
+    }
+}
