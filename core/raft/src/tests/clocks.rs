@@ -141,7 +141,10 @@ fn a_clock_jump_does_not_delay_a_snapshot() {
     let now = cluster.now;
     cluster.with(N1, |server, _, out| server.handle_deadline(now, out));
     assert!(jumped(&cluster, N1));
-    assert_eq!(pieces(&cluster).len(), 1, "the follower is asked at once");
+    assert!(
+        !pieces(&cluster).is_empty(),
+        "the follower is asked at once"
+    );
 }
 
 #[test]

@@ -1,9 +1,12 @@
 //! One seed gives one run, and no scenario makes the world panic.
 
+mod bandwidth;
+mod catch_up;
 mod clocks;
 mod disks;
 mod faults;
 mod links;
+mod orders;
 mod pauses;
 mod requests;
 mod stalls;
