@@ -1,12 +1,12 @@
 //! What a server can know about clocks: that its own jumped, and how fast its followers' run.
 //!
 //! The host wakes a server at its deadline. If the time goes back, or the deadline passed too long
-//! ago, then the clock jumped or the server was suspended. All times measured before are void in
-//! both cases. A jump back by less than the time since the last input can't be noticed here, so
-//! hosts use a monotonic clock.
+//! ago, then the clock jumped or the server was suspended. A lease is void in both cases, and
+//! `running_time.rs` says what becomes of the timers. A jump back by less than the time since the
+//! last input can't be noticed here, so hosts use a monotonic clock.
 
 use crate::internal::{Event, Output};
-use crate::{ClockJump, LeaderStickiness, Raft, Role, StickinessReason};
+use crate::{ClockJump, Raft, Role};
 use flotilla_types::{Duration, Instant};
 use serde::{Deserialize, Serialize};
 
@@ -94,40 +94,27 @@ impl Raft {
             let late = self.deadline().map_or(Duration::ZERO, |due| now.since(due));
             (late > bound).then_some(ClockJump::Forward { late })
         };
-        self.latest = now;
+        let before = std::mem::replace(&mut self.latest, now);
         if let Some(jump) = jump {
             out.events.push(Event::ClockJumped { jump });
-            self.reset_after_clock_jump(now);
+            self.forget_clock_readings(now);
+            self.correct_waits(before, jump, out);
         }
         jump.is_some()
     }
 
-    /// Times measured before the jump mean nothing now.
-    fn reset_after_clock_jump(&mut self, now: Instant) {
-        self.stickiness = LeaderStickiness {
-            until: now + self.config.election_timeout_min,
-            why: StickinessReason::ClockJumped,
-        };
+    /// They say how long ago something was at most, and that is unknown now.
+    fn forget_clock_readings(&mut self, now: Instant) {
         self.led_at = None;
-        self.reset_election_timer(now);
-        match &mut self.role {
-            Role::Leader(leader) => {
-                leader.lease.reset();
-                self.flow.links.forget_times(now);
-                leader.heartbeat_at = now;
-                leader.snapshot_paced_until = now;
-                if let Some(hand_over) = &mut leader.hand_over {
-                    hand_over.until = now + self.config.transfer_timeout;
-                }
-                for progress in &mut leader.progress {
-                    progress.clock.forget();
-                    progress.heard_at = now;
-                    progress.removed_at = progress.removed_at.map(|_| now);
-                    progress.forget_snapshot_time();
-                }
+        if let Role::Leader(leader) = &mut self.role {
+            leader.lease.reset();
+            self.flow.links.forget_times(now);
+            leader.heartbeat_at = now;
+            leader.snapshot_paced_until = now;
+            for progress in &mut leader.progress {
+                progress.clock.forget();
+                progress.forget_snapshot_time();
             }
-            Role::Follower(follower) => follower.reads.restart_timeouts(now),
-            Role::PreCandidate(_) | Role::Candidate(_) => {}
         }
     }
 }

@@ -443,11 +443,17 @@ impl Raft {
 
     pub(super) fn reset_election_timer(&mut self, now: Instant) {
         let fresh = self.new_timer(now);
+        if let Some(timer) = self.timer_mut() {
+            *timer = fresh;
+        }
+    }
+
+    pub(super) fn timer_mut(&mut self) -> Option<&mut Timer> {
         match &mut self.role {
-            Role::Follower(follower) => follower.timer = fresh,
-            Role::PreCandidate(pre_candidate) => pre_candidate.timer = fresh,
-            Role::Candidate(candidate) => candidate.timer = fresh,
-            Role::Leader(_) => {}
+            Role::Follower(follower) => Some(&mut follower.timer),
+            Role::PreCandidate(pre_candidate) => Some(&mut pre_candidate.timer),
+            Role::Candidate(candidate) => Some(&mut candidate.timer),
+            Role::Leader(_) => None,
         }
     }
 
@@ -474,11 +480,8 @@ impl Raft {
     /// Moves the end of the election timer, once. Only simulations need this, to show what happens
     /// when timers end together. Raft's safety depends on no timer (Raft paper, section 5.6).
     pub fn set_election_timer(&mut self, fires_at: Instant) {
-        match &mut self.role {
-            Role::Follower(follower) => follower.timer.fires_at = fires_at,
-            Role::PreCandidate(pre_candidate) => pre_candidate.timer.fires_at = fires_at,
-            Role::Candidate(candidate) => candidate.timer.fires_at = fires_at,
-            Role::Leader(_) => {}
+        if let Some(timer) = self.timer_mut() {
+            timer.fires_at = fires_at;
         }
     }
 }

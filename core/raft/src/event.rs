@@ -199,7 +199,7 @@ open! {
             /// the rest of its term.
             asked: bool,
         },
-        /// The clock jumped, or the server was suspended. Its timers start again, and its lease ends.
+        /// The clock jumped, or the server was suspended. Its lease ends.
         ClockJumped {
             jump: ClockJump,
         },
@@ -264,6 +264,13 @@ open! {
             covers: Position,
             received: u64,
             bytes: u64,
+        },
+        /// After a late timer, all waits continue where they were at the last input.
+        TimersContinued {
+            /// The time since that input.
+            skipped: Duration,
+            /// How much longer the server refuses to vote.
+            sticks_for: Duration,
         },
     }
 }

@@ -77,6 +77,7 @@ mod release;
 mod released;
 mod role;
 mod rules;
+mod running_time;
 mod slow_disk;
 mod snapshot;
 mod snapshot_sending;

@@ -103,6 +103,8 @@ open! {
             follower: NodeId,
             bytes: u64,
         },
+        /// After a late timer, instead of continuing them.
+        TimersRestarted,
     }
 }
 

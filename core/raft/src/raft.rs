@@ -93,6 +93,9 @@ pub struct Raft {
     /// See [`Raft::set_release`].
     #[serde(skip)]
     pub(super) release: Release,
+    /// Set by a late timer: see `running_time.rs`.
+    #[serde(skip)]
+    pub(super) short_timers_until: Option<Instant>,
 }
 
 impl Raft {
@@ -158,6 +161,7 @@ impl Raft {
             vote_times: VoteTimes::default(),
             flow: FlowControl::default(),
             release: Release::NEWEST,
+            short_timers_until: None,
             config,
         };
         raft.reset_election_timer(now);
@@ -322,6 +326,10 @@ impl Raft {
     /// When to call [`Raft::on_deadline`].
     #[must_use]
     pub fn deadline(&self) -> Option<Instant> {
+        earlier(self.deadline_of_role(), self.short_timer())
+    }
+
+    fn deadline_of_role(&self) -> Option<Instant> {
         match &self.role {
             Role::Follower(follower) => {
                 let timer = self.may_campaign().then_some(follower.timer.fires_at);

@@ -59,11 +59,11 @@ impl ForwardedReads {
         self.asked.first().map(|(_, asked_at)| *asked_at + timeout)
     }
 
-    /// The clock jumped, so all reads wait from `now` on.
-    pub(super) fn restart_timeouts(&mut self, now: Instant) {
+    /// The clock jumped, so the waits of all reads get a new beginning.
+    pub(super) fn move_timeouts(&mut self, moved: impl Fn(Instant) -> Instant) {
         self.asked
             .iter_mut()
-            .for_each(|(_, asked_at)| *asked_at = now);
+            .for_each(|(_, asked_at)| *asked_at = moved(*asked_at));
     }
 }
 

@@ -2,6 +2,7 @@
 
 use crate::Raft;
 use crate::flow_control::FlowControl;
+use flotilla_types::Instant;
 use flotilla_types::internal::Release;
 use serde::{Deserialize, Serialize};
 
@@ -10,6 +11,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct ReleaseFour {
     flow: FlowControl,
+    short_timers_until: Option<Instant>,
 }
 
 impl Raft {
@@ -24,6 +26,7 @@ impl Raft {
     pub fn release_four(&self) -> ReleaseFour {
         ReleaseFour {
             flow: self.flow.clone(),
+            short_timers_until: self.short_timers_until,
         }
     }
 
@@ -31,5 +34,6 @@ impl Raft {
     #[doc(hidden)]
     pub fn restore_release_four(&mut self, stored: ReleaseFour) {
         self.flow = stored.flow;
+        self.short_timers_until = stored.short_timers_until;
     }
 }

@@ -27,6 +27,14 @@ pub(super) struct VoteTimes {
     late: Duration,
 }
 
+impl VoteTimes {
+    /// The server has not run for so long.
+    pub(super) fn skip(&mut self, span: Duration) {
+        self.storing_since = self.storing_since.map(|since| since + span);
+        self.asked = self.asked.map(|(term, at)| (term, at + span));
+    }
+}
+
 impl Raft {
     /// The level that the cluster has reached. At level 1, servers behave as release 0.1.0 does.
     pub fn set_level(&mut self, level: Level) {

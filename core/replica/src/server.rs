@@ -313,7 +313,7 @@ impl Replica {
     /// Carries out the output of consensus.
     fn process_output(&mut self, now: Instant, out: &mut Effects) {
         for event in self.shared.output.events.drain(..) {
-            self.monitoring.record_event(now, &event);
+            self.monitoring.record_event(now, &event, &self.shared.raft);
             out.events.push(Event::Raft(event));
         }
         self.shared.note_founding();

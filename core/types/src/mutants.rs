@@ -197,6 +197,9 @@ known_bugs! {
     SnapshotRestarts: Storage, "snapshot-restarts",
         "A leader sends the pieces of a snapshot again whenever none was acknowledged for a heartbeat interval, and so fills a slow link with copies.",
         "Flotilla 0.3.0; Jacobson, Congestion Avoidance and Control, 1988";
+    LateTimerRestarts: Elections, "late-timer-restarts",
+        "A server restarts its election timer whenever it wakes up late, so throttled servers never elect a leader.",
+        "Flotilla 0.3.0; docs/raft.md: clocks";
 }
 
 // Each has one bit of `Mutants::switched_on`.

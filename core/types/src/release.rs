@@ -39,6 +39,8 @@ pub enum FormerBehavior {
     UncorrectedAlerts,
     /// A fingerprint has only the events of 0.3.0, in the form that they had there.
     FingerprintOfReleasedEvents,
+    /// Each late timer restarts all waits, so servers that are paused again and again never elect a leader.
+    LateTimerRestarts,
     /// A server that stood still begins the waiting writes of connections that have ended.
     LateWritesApply,
 }
@@ -60,6 +62,7 @@ impl Release {
             | FormerBehavior::TooNewStaleReadsWait
             | FormerBehavior::SyncsEndEarly
             | FormerBehavior::LateWritesApply
+            | FormerBehavior::LateTimerRestarts
             | FormerBehavior::NoScripts
             | FormerBehavior::UncorrectedAlerts
             | FormerBehavior::FingerprintOfReleasedEvents => Release::V0_3,

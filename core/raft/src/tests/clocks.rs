@@ -109,7 +109,7 @@ fn a_leader_measures_all_clocks_again_after_its_own_jumped() {
 }
 
 #[test]
-fn a_clock_jump_restarts_the_transfer_timeout() {
+fn a_clock_jump_does_not_count_for_the_transfer_timeout() {
     let mut cluster = leading(default_config());
     cluster.isolated = vec![N2];
     cluster.with(N1, |server, now, out| {
@@ -148,7 +148,7 @@ fn a_clock_jump_does_not_delay_a_snapshot() {
 }
 
 #[test]
-fn a_clock_jump_restarts_the_timeout_of_a_read() {
+fn a_clock_jump_does_not_count_for_the_timeout_of_a_read() {
     let mut cluster = leading(default_config());
     cluster.with(N3, |server, now, out| {
         server.begin_read(now, ReadId(1), ReadVia::Quorum, out);

@@ -250,7 +250,7 @@ fn a_restarted_voter_waits_before_it_votes() {
 }
 
 #[test]
-fn a_clock_jump_ends_the_lease_and_renews_the_stickiness() {
+fn a_clock_jump_ends_the_lease_but_not_the_stickiness() {
     let jumps = [(Duration::millis(400), true), (Duration::millis(40), false)];
     for (by, forward) in jumps {
         let mut cluster = leased();
@@ -292,6 +292,41 @@ fn a_clock_jump_ends_the_lease_and_renews_the_stickiness() {
             now + default_config().election_timeout_min
         );
     }
+}
+
+/// Each pause looks like a jump of the clock, which must not shorten the wait.
+#[test]
+fn a_throttled_follower_votes_once_it_has_run_for_the_shortest_timeout() {
+    let mut cluster = leased();
+    let (timeout, pause) = (default_config().election_timeout_min, Duration::secs(1));
+    let mut ran = Duration::ZERO;
+    loop {
+        cluster.now = cluster.now + pause;
+        asked_for_vote(&mut cluster, N2, CampaignType::Election);
+        let has_voted = cluster.server(N2).vote() == Some(N3);
+        assert_eq!(has_voted, ran >= timeout, "after {ran}");
+        if has_voted {
+            break;
+        }
+        let resumed = cluster.now;
+        while cluster.now.since(resumed) < Duration::millis(15) {
+            cluster.wake(N2);
+        }
+        ran = Duration(ran.0 + cluster.now.since(resumed).0);
+    }
+}
+
+#[test]
+fn short_timers_end_once_a_server_has_run_for_the_longest_timeout() {
+    let mut cluster = leased();
+    cluster.now = cluster.now + Duration::secs(1);
+    let until = cluster.now + default_config().election_timeout_max;
+    while cluster.now < until {
+        cluster.wake(N1);
+        cluster.deliver();
+    }
+    let next = cluster.now + default_config().heartbeat_interval;
+    assert_eq!(cluster.server(N1).deadline(), Some(next));
 }
 
 /// It has heard from no other leader, but it knows when its own writes last were up to date.
@@ -339,13 +374,12 @@ fn a_server_that_asks_for_pre_votes_does_not_disturb_the_leader() {
     cluster.isolated = vec![N3];
     let mut asked = 0;
     for _ in 0..30 {
-        cluster.wake(N1);
-        cluster.deliver();
-        if cluster.server(N3).deadline() <= Some(cluster.now) {
+        if cluster.server(N3).deadline() <= cluster.server(N1).deadline() {
             cluster.wake(N3);
             asked += cluster.messages.len();
-            cluster.deliver();
         }
+        cluster.wake(N1);
+        cluster.deliver();
     }
     assert!(asked >= 4, "{asked} questions");
     assert_eq!(cluster.server(N3).term(), Term(1));

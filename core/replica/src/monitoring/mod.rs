@@ -24,6 +24,7 @@ pub(crate) use observations::Observations;
 
 use crate::shared::Shared;
 use flotilla_cache::{RemovalReason, Removed};
+use flotilla_raft::Raft;
 use flotilla_raft::internal::Event;
 use flotilla_types::Instant;
 use serde::{Deserialize, Serialize};
@@ -50,8 +51,8 @@ pub struct KeyStats {
 }
 
 impl Monitoring {
-    pub(crate) fn record_event(&mut self, now: Instant, event: &Event) {
-        self.observations.record_event(now, event);
+    pub(crate) fn record_event(&mut self, now: Instant, event: &Event, raft: &Raft) {
+        self.observations.record_event(now, event, raft);
     }
 
     /// At the end of a step.

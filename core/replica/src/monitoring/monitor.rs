@@ -49,7 +49,7 @@ pub struct Monitor {
     recently_evicted: Option<(Instant, u64)>,
 }
 
-/// After a jump of its clock, Raft treats all followers as if they had just answered.
+/// If a jump of its clock restarts its waits, Raft treats all followers as if they had just answered.
 #[derive(Clone, Copy, Debug)]
 struct Contact {
     round: u64,

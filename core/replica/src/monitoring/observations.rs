@@ -2,6 +2,7 @@
 //! does.
 
 use super::config::AlertsConfig;
+use flotilla_raft::internal::Event;
 use flotilla_raft::{ClockJump, Progress, Raft, Role};
 use flotilla_types::{Index, Instant, NodeId, Term};
 use serde::{Deserialize, Serialize};
@@ -27,18 +28,29 @@ pub(crate) struct Observations {
 }
 
 impl Observations {
-    pub(super) fn record_event(&mut self, now: Instant, event: &flotilla_raft::internal::Event) {
+    pub(super) fn record_event(&mut self, now: Instant, event: &Event, raft: &Raft) {
         match event {
-            flotilla_raft::internal::Event::BecameCandidate { .. } => self.elections_started += 1,
-            flotilla_raft::internal::Event::BecameLeader { .. } => self.elections_won += 1,
-            flotilla_raft::internal::Event::ClockJumped { jump } => {
+            Event::BecameCandidate { .. } => self.elections_started += 1,
+            Event::BecameLeader { .. } => self.elections_won += 1,
+            Event::ClockJumped { jump } => {
                 self.clock_jump = Some((now, *jump));
-                // Times by the old clock mean nothing now.
-                self.leaderless_since = self.leaderless_since.map(|_| now);
-                self.stall.since = self.stall.since.map(|_| now);
-                self.behind.iter_mut().for_each(|(_, since)| *since = now);
+                if !raft.continues_waits_after(*jump) {
+                    self.move_beginnings(|_| now);
+                }
+            }
+            Event::TimersContinued { skipped, .. } => {
+                self.move_beginnings(|since| since + *skipped);
             }
             _ => {}
+        }
+    }
+
+    /// Like the timeouts of Raft, alerts count only the time for which the server has certainly run.
+    fn move_beginnings(&mut self, moved: impl Fn(Instant) -> Instant) {
+        self.leaderless_since = self.leaderless_since.map(&moved);
+        self.stall.since = self.stall.since.map(&moved);
+        for (_, since) in &mut self.behind {
+            *since = moved(*since);
         }
     }
 

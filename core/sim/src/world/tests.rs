@@ -10,6 +10,7 @@ mod orders;
 mod pauses;
 mod requests;
 mod stalls;
+mod throttled;
 
 use super::World;
 use crate::internal::{Action, Cause, Scenario, SimEventKind, Step, TimedAction, Timeline};

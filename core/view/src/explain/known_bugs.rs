@@ -112,6 +112,9 @@ pub(super) fn consensus(node: NodeId, mutant: KnownBug, effect: &BugEffect) -> E
         BugEffect::EarlierAnswerTaken => {
             format!("{node} takes an answer from before its restart for a new one.")
         }
+        BugEffect::TimersRestarted => {
+            format!("{node} restarts its timers, and forgets how long it has already waited.")
+        }
         BugEffect::OldEntriesKept { covers } => {
             let covered = covers.index;
             format!(

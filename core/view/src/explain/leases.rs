@@ -37,7 +37,7 @@ pub(super) fn refused(node: NodeId, why: &LeaseRefusal) -> Explanation {
         ),
         LeaseRefusal::GivenUp => (
             "it has given up its lease".into(),
-            "It gave up its lease when it explanation another server to start an election.".into(),
+            "It gave up its lease when it asked another server to start an election.".into(),
         ),
         LeaseRefusal::NothingCommittedInTerm { term } => (
             format!("it has committed nothing in term {term}"),
@@ -53,24 +53,50 @@ pub(super) fn refused(node: NodeId, why: &LeaseRefusal) -> Explanation {
 }
 
 pub(super) fn jumped(node: NodeId, jump: ClockJump) -> Explanation {
-    let (because, reason) = match jump {
+    let (caption, reason) = match jump {
         ClockJump::Back { by } => (
-            format!("its clock has jumped back by {}", span(by)),
-            format!("It went back by {}.", ms(by.as_micros())),
+            format!(
+                "{node} restarts its timers: its clock has jumped back by {}.",
+                span(by)
+            ),
+            format!(
+                "It went back by {}. It has no lease now, and votes for no other server for one \
+                 election timeout.",
+                ms(by.as_micros())
+            ),
         ),
         ClockJump::Forward { late } => (
-            format!("it woke up {} late", span(late)),
             format!(
-                "Its clock jumped ahead by {}, or the server was paused.",
+                "{node} postpones its timers: it woke up {} late.",
+                span(late)
+            ),
+            format!(
+                "Its clock jumped ahead by {}, or the server was paused. It has no lease now.",
                 ms(late.as_micros())
             ),
         ),
     };
-    story(
+    story("clock-jumped", caption, Some(reason)).by(RULE, &dissertation("6.4.1"))
+}
+
+pub(super) fn continued(node: NodeId, skipped: Duration, sticks_for: Duration) -> Explanation {
+    let vote = match sticks_for {
+        Duration::ZERO => {
+            "It has run long enough since it last heard from a leader, so it may vote.".into()
+        }
+        _ => format!(
+            "It votes for no other server until it has run for another {}.",
+            ms(sticks_for.as_micros())
+        ),
+    };
+    detail(
         "clock-jumped",
-        format!("{node} restarts its timers: {because}."),
+        format!(
+            "{node} continues its timers, without counting the last {}.",
+            span(skipped)
+        ),
         Some(format!(
-            "{reason} It has no lease now, and votes for no other server for one election timeout."
+            "Only the time for which it has certainly run counts. {vote}"
         )),
     )
     .by(RULE, &dissertation("6.4.1"))

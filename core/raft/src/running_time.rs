@@ -1,0 +1,81 @@
+//! Timeouts count only the time for which a server has certainly run.
+//!
+//! A server whose timer is late was paused, or its clock jumped. It can't tell which, so the span
+//! since its last input counts as zero. What it had counted before stays. So it still sticks to its
+//! leader until it has run for `election_timeout_min`, and leases are safe.
+//!
+//! A throttled server may never run for a whole election timeout at once. So after a late timer it
+//! sets short ones for a while: each that is on time adds to the count.
+
+use crate::internal::{BugEffect, Event, Output};
+use crate::{ClockJump, LeaderStickiness, Raft, Role, StickinessReason};
+use flotilla_types::internal::FormerBehavior;
+use flotilla_types::{Duration, Instant, KnownBug};
+
+/// In `election_timeout_min`. Each pause takes the span of at most one from the count.
+const SHORT_TIMERS: u64 = 16;
+
+impl Raft {
+    /// Whether waits continue after this jump. Otherwise they begin again.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn continues_waits_after(&self, jump: ClockJump) -> bool {
+        matches!(jump, ClockJump::Forward { .. })
+            && !self.release.has(FormerBehavior::LateTimerRestarts)
+            && !self.has_mutant(KnownBug::LateTimerRestarts)
+    }
+
+    /// `before` is the time of the last input before the jump.
+    pub(super) fn correct_waits(&mut self, before: Instant, jump: ClockJump, out: &mut Output) {
+        let now = self.latest;
+        if !self.continues_waits_after(jump) {
+            let mutant = KnownBug::LateTimerRestarts;
+            if self.has_mutant(mutant) && matches!(jump, ClockJump::Forward { .. }) {
+                out.report_bug(mutant, BugEffect::TimersRestarted);
+            }
+            self.short_timers_until = None;
+            self.move_waits(|_| now);
+            return self.reset_election_timer(now);
+        }
+        let skipped = now.since(before);
+        self.short_timers_until = Some(now + self.config.election_timeout_max);
+        self.move_waits(|began| began + skipped);
+        self.vote_times.skip(skipped);
+        if let Some(timer) = self.timer_mut() {
+            (timer.set_at, timer.fires_at) = (timer.set_at + skipped, timer.fires_at + skipped);
+        }
+        out.events.push(Event::TimersContinued {
+            skipped,
+            sticks_for: self.stickiness.until.since(now),
+        });
+    }
+
+    /// Gives each wait of a fixed length a new beginning.
+    fn move_waits(&mut self, moved: impl Fn(Instant) -> Instant) {
+        let end = |end: Instant, length: Duration| moved(end - length) + length;
+        self.stickiness = LeaderStickiness {
+            until: end(self.stickiness.until, self.config.election_timeout_min),
+            why: StickinessReason::ClockJumped,
+        };
+        match &mut self.role {
+            Role::Leader(leader) => {
+                if let Some(hand_over) = &mut leader.hand_over {
+                    hand_over.until = end(hand_over.until, self.config.transfer_timeout);
+                }
+                for progress in &mut leader.progress {
+                    progress.heard_at = moved(progress.heard_at);
+                    progress.removed_at = progress.removed_at.map(&moved);
+                }
+            }
+            Role::Follower(follower) => follower.reads.move_timeouts(moved),
+            Role::PreCandidate(_) | Role::Candidate(_) => {}
+        }
+    }
+
+    /// Nothing happens at this deadline, except that the server sees that it still runs.
+    pub(super) fn short_timer(&self) -> Option<Instant> {
+        let span = Duration(self.config.election_timeout_min.0 / SHORT_TIMERS);
+        let until = self.short_timers_until?;
+        Some(self.latest + span).filter(|at| *at <= until)
+    }
+}

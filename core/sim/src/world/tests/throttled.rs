@@ -1,0 +1,67 @@
+//! Servers that never run for a whole election timeout at once.
+
+use super::{at, run};
+use crate::World;
+use crate::internal::{Action, Scenario};
+use flotilla_replica::internal::AlertKind;
+use flotilla_types::{Duration, NodeId};
+
+const MENDED: &str = "release = '0.4.0'";
+
+/// From 1 s on, all run for 75 ms and stand for 250, each `apart` ms after the one before. Also returns the leader at 3 s.
+fn throttled(head: &str, (level, seed, apart): (u8, u64, u64)) -> (World, NodeId) {
+    let text =
+        format!("flotilla = {level}\n{head}\nname = 'x'\nseed = {seed}\nend = '20s'\nnodes = 3");
+    let mut scenario = Scenario::parse(&text).expect("well-formed");
+    let (runs, stands) = (Duration::millis(75), Duration::millis(250));
+    let throttle = |node| Action::Throttle { node, runs, stands };
+    let timed = |n: u32| at(1_000 + u64::from(n - 1) * apart, throttle(NodeId(n)));
+    scenario.actions = (1..=3).map(timed).collect();
+    let mut world = World::of(scenario.into());
+    run(&mut world, Duration::secs(3));
+    let leader = world.leader().expect("elected before");
+    (world, leader)
+}
+
+fn alerts(world: &World, node: NodeId) -> Vec<AlertKind> {
+    let raised = world.node(node).raised_alerts().iter();
+    raised.map(|raised| raised.alert.kind()).collect()
+}
+
+#[test]
+fn they_elect_a_leader_at_every_level_even_if_no_two_run_together() {
+    for (level, seed) in (1..=3).zip(1..) {
+        for apart in [0, 30, 108] {
+            let (mut world, leader) = throttled(MENDED, (level, seed, apart));
+            world.add_action(at(3_000, Action::crash(leader)));
+            run(&mut world, Duration::secs(8));
+            assert!(world.leader().is_some(), "level {level}, {apart} ms apart");
+            let elections = world.elections();
+            run(&mut world, Duration::secs(12));
+            assert_eq!(world.elections(), elections, "and it stays");
+        }
+    }
+}
+
+#[test]
+fn an_old_file_and_the_known_bug_elect_none() {
+    for head in ["", "release = '0.4.0'\nmutants = ['late-timer-restarts']"] {
+        let (mut world, leader) = throttled(head, (3, 1, 0));
+        world.add_action(at(3_000, Action::crash(leader)));
+        run(&mut world, Duration::secs(8));
+        assert_eq!(world.leader(), None, "{head}");
+    }
+}
+
+#[test]
+fn an_isolated_leader_steps_down_and_its_alerts_name_the_cause() {
+    let (mut world, node) = throttled(MENDED, (3, 1, 0));
+    world.add_action(at(3_000, Action::Isolate { node }));
+    run(&mut world, Duration::secs(12));
+    let raft = world.node(node).replica().expect("it runs").raft();
+    assert_eq!(raft.leader(), None);
+    assert_eq!(
+        alerts(&world, node),
+        [AlertKind::ClockJumped, AlertKind::NoLeader]
+    );
+}
