@@ -10,6 +10,9 @@ use flotilla_types::{Index, NodeId};
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 
+/// While a disk hangs, each heartbeat can add a message. Further ones are dropped, as a network may do.
+pub(super) const MAX_WAITING: usize = 10_000;
+
 // Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Durability {
@@ -93,6 +96,10 @@ impl Durability {
 
     pub(super) fn has_stored(&self, what: After) -> bool {
         self.is_durable(self.newest(what))
+    }
+
+    pub(super) fn is_full(&self) -> bool {
+        self.waiting.len() >= MAX_WAITING
     }
 
     /// Returns the message if it need not wait.

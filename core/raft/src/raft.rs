@@ -16,7 +16,7 @@ use crate::{
     SnapshotOutcome, SnapshotResponse, Standing, StickinessReason, Timer,
 };
 use bytes::Bytes;
-use flotilla_types::internal::Release;
+use flotilla_types::internal::{FormerBehavior, Release};
 use flotilla_types::{
     Address, Duration, Fingerprint, Incarnation, Index, Instant, KnownBug, Level, Mutants, NodeId,
     Position, Rng, Term, earlier,
@@ -427,7 +427,9 @@ impl Raft {
         if after == After::Log && self.has_mutant(KnownBug::AcknowledgesBeforeFsync) {
             self.report_early_answer(to, &message, out);
             out.messages.push((to, message));
-        } else if let Some(message) = self.durability.hold_until_durable(after, to, message) {
+        } else if (!self.durability.is_full() || self.release.has(FormerBehavior::AnswersPileUp))
+            && let Some(message) = self.durability.hold_until_durable(after, to, message)
+        {
             out.messages.push((to, message));
         }
     }

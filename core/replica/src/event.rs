@@ -222,6 +222,17 @@ open! {
             server: NodeId,
             index: Index,
         },
+        /// The leader's disk has stored nothing of the log for so long. This entry will show how fast the others are.
+        DisksProbed {
+            index: Index,
+            waited: Duration,
+        },
+        /// A majority has stored that entry much sooner than the leader's disk ends one write. The leader hands over.
+        OwnDiskStalled {
+            index: Index,
+            own: Duration,
+            others: Duration,
+        },
     }
 }
 
@@ -273,6 +284,7 @@ open! {
         WatchIgnored {
             index: Index,
         },
+        StalledDiskIgnored,
     }
 }
 

@@ -29,6 +29,7 @@ mod codec;
 mod commands;
 mod comparison;
 mod config;
+mod disk_stall;
 mod error;
 mod event;
 mod eviction;

@@ -9,6 +9,9 @@ use std::collections::VecDeque;
 /// A server has caught up if it has applied what the leader had committed this many reports ago, or in its first one.
 const CATCH_UP_REPORTS: usize = 6;
 
+/// The other disks are not slow if this many reports in a row show that the leader commits its entries before the next.
+const PROMPT_REPORTS: usize = 3;
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum NotReady {
@@ -20,6 +23,8 @@ pub enum NotReady {
     CatchesUp,
     /// Only its host knows that.
     CertificateEnded,
+    /// Its disk hangs, and those of a majority don't.
+    DiskStalled,
 }
 
 impl NotReady {
@@ -33,6 +38,7 @@ impl NotReady {
             NotReady::NoLeader => "it has no leader",
             NotReady::CatchesUp => "it is catching up",
             NotReady::CertificateEnded => "its certificate has ended",
+            NotReady::DiskStalled => "its disk does not finish a write",
         }
     }
 }
@@ -43,12 +49,20 @@ pub struct Readiness {
     /// From the latest reports of leaders, oldest first.
     commits: VecDeque<Index>,
     is_reported_removed: bool,
+    /// The end of the leader's log in its latest report.
+    leader_last: Option<Index>,
+    /// How many more reports must show prompt commits.
+    prompt_reports_missing: usize,
 }
 
 impl Readiness {
     pub fn on_report(&mut self, report: &PeerReport) {
         self.is_reported_removed |= report.has_removed_receiver;
         if report.leads {
+            self.prompt_reports_missing = match self.leader_last.replace(report.last) {
+                Some(last) if report.commit < last => PROMPT_REPORTS,
+                _ => self.prompt_reports_missing.saturating_sub(1),
+            };
             self.commits.push_back(report.commit);
             self.commits
                 .drain(..self.commits.len().saturating_sub(CATCH_UP_REPORTS));
@@ -59,6 +73,15 @@ impl Readiness {
     #[must_use]
     pub fn is_removed(&self, replica: &Replica) -> bool {
         self.is_reported_removed || replica.removed_members().contains(&replica.id())
+    }
+
+    /// A leader measures the other disks itself.
+    fn has_slowest_disk(&self, replica: &Replica) -> bool {
+        let (stall, raft) = (&replica.disk_stall, replica.raft());
+        let lacks_committed =
+            !matches!(raft.role(), Role::Leader(_)) && raft.durable_last() < raft.commit();
+        stall.is_slower_than_majority()
+            || (stall.is_unusual() && lacks_committed && self.prompt_reports_missing == 0)
     }
 
     /// `None` if the server is ready.
@@ -78,6 +101,7 @@ impl Readiness {
             _ if replica.has_shut_down() => Some(NotReady::ShutsDown),
             _ if self.is_reported_removed => Some(NotReady::NoMember),
             Standing::NonMember => Some(NotReady::NoMember),
+            _ if self.has_slowest_disk(replica) => Some(NotReady::DiskStalled),
             _ if metrics.leader.is_none() || metrics.leaderless_for.is_some() => {
                 Some(NotReady::NoLeader)
             }

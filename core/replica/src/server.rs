@@ -6,6 +6,7 @@ mod start;
 
 use super::codec;
 use super::comparison::Comparison;
+use super::disk_stall::DiskStall;
 use super::error::StopError;
 use super::event::{Event, OperatorRefusal, SnapshotReason};
 use super::eviction::Eviction;
@@ -45,6 +46,7 @@ pub struct Replica {
     pub(super) shared: Shared,
     pub(super) time: Time,
     pub(super) snapshots: Snapshots,
+    pub(super) disk_stall: DiskStall,
     pub(super) comparison: Comparison,
     pub(super) eviction: Eviction,
     pub(super) monitoring: Monitoring,
@@ -128,6 +130,7 @@ impl Replica {
             return;
         }
         if self.shared.superseded.is_none() {
+            self.hand_over_if_stalled(now, out);
             self.release_writes(now, out);
             self.advance_time_if_due(now);
             self.eviction.ask_model_if_due(&self.shared, now, out);
@@ -137,6 +140,7 @@ impl Replica {
             self.process_output(now, out);
             self.comparison.read_contents(&self.shared, now, out);
             self.process_status(now, out);
+            self.measure_writes(now);
             self.assert_invariants();
         }
         if self.shared.has_mutant(KnownBug::SnapshotNamedBeforeData) {

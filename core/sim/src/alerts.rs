@@ -9,7 +9,7 @@ use super::node::{Node, Status};
 use super::step::{Place, SimEventKind};
 use super::world::World;
 use flotilla_replica::internal::{Alert, Monitor};
-use flotilla_replica::{DiskUsage, HostFacts, PeerReport, Readiness, Replica};
+use flotilla_replica::{DiskUsage, HostFacts, NotReady, PeerReport, Readiness, Replica};
 use flotilla_types::internal::{Convertible, FormerBehavior};
 use flotilla_types::{Instant, Level, NodeId, open};
 
@@ -157,6 +157,15 @@ impl World {
         }
     }
 
+    /// `None` if the server is ready, or does not run.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn not_ready(&self, id: NodeId) -> Option<NotReady> {
+        let node = self.node(id);
+        let now = node.clock.at(self.now());
+        node.alerts.readiness.not_ready(node.replica()?, now)
+    }
+
     /// See [`PeerReport::bootstraps_with`].
     fn bootstraps_with(&self, id: NodeId) -> Option<u32> {
         let scenario = self.current_scenario();
@@ -177,6 +186,9 @@ impl World {
         };
         let report = |from: &Node| {
             let (replica, mut report) = (from.replica()?, PeerReport::default());
+            (report.last, report.commit) =
+                (replica.raft().log().last().index, replica.raft().commit());
+            report.leads = replica.raft().leader() == Some(from.id);
             report.founding = replica.founding();
             report.bootstraps_with = self.bootstraps_with(from.id);
             report.has_removed_receiver = replica.removed_members().contains(&to);

@@ -200,6 +200,9 @@ known_bugs! {
     LateTimerRestarts: Elections, "late-timer-restarts",
         "A server restarts its election timer whenever it wakes up late, so throttled servers never elect a leader.",
         "Flotilla 0.3.0; docs/raft.md: clocks";
+    HangingLeaderStays: Replication, "hanging-leader-stays",
+        "A leader whose disk hangs keeps its leadership, so writes stop although the other servers are healthy.",
+        "Flotilla 0.3.0; docs/raft.md: a disk that hangs";
 }
 
 // Each has one bit of `Mutants::switched_on`.

@@ -41,6 +41,10 @@ pub enum FormerBehavior {
     FingerprintOfReleasedEvents,
     /// Each late timer restarts all waits, so servers that are paused again and again never elect a leader.
     LateTimerRestarts,
+    /// A leader whose disk hangs goes on leading, and soon takes no more writes.
+    HangingLeaderStays,
+    /// While its disk hangs, a server keeps ever more answers that wait for it.
+    AnswersPileUp,
     /// A server that stood still begins the waiting writes of connections that have ended.
     LateWritesApply,
 }
@@ -63,6 +67,8 @@ impl Release {
             | FormerBehavior::SyncsEndEarly
             | FormerBehavior::LateWritesApply
             | FormerBehavior::LateTimerRestarts
+            | FormerBehavior::HangingLeaderStays
+            | FormerBehavior::AnswersPileUp
             | FormerBehavior::NoScripts
             | FormerBehavior::UncorrectedAlerts
             | FormerBehavior::FingerprintOfReleasedEvents => Release::V0_3,

@@ -411,3 +411,17 @@ fn entries_that_are_only_on_the_disk_leave_in_one_message_at_a_time() {
     assert_eq!(reads, [(1, 3), (3, 3), (3, 3), (5, 1)]);
     assert_eq!(cluster.server(N3).log().last(), at(1, 6));
 }
+
+#[test]
+fn the_answers_that_wait_for_a_hanging_disk_are_bounded() {
+    let mut cluster = Cluster::new(&[&[], &[], &[]]);
+    cluster.elect(N1);
+    cluster.fast_disks = false;
+    cluster.propose(N1, "never stored");
+    for _ in 0..=crate::durability::MAX_WAITING {
+        cluster.wake(N1);
+        cluster.deliver();
+    }
+    let waiting = cluster.server(N2).waiting_messages().count();
+    assert_eq!(waiting, crate::durability::MAX_WAITING);
+}

@@ -1,6 +1,7 @@
 //! The table of all alerts. `monitor.rs` raises them.
 
 use super::cache_bound::CacheBound;
+use crate::disk_stall::STALL;
 use flotilla_raft::{ClockJump, ClockRate};
 use flotilla_types::{CalendarTime, Duration, Incarnation, Index, NodeId, open};
 use serde::Serialize;
@@ -8,6 +9,7 @@ use serde::Serialize;
 pub(super) const CERTIFICATE_DAYS: u64 = 30;
 pub(super) const EVICTION_MINUTES: u64 = 60;
 pub(crate) const NEARLY_FULL_PERCENT: u64 = 90;
+const STALL_SECONDS: u64 = STALL.0 / 1_000_000;
 
 /// For each alert: its numbers, its name, its severity, its title in the page, its cause, and what an operator does
 /// about it. The last two are for `docs/operations.md`.
@@ -178,6 +180,11 @@ alerts! {
         "The policy is `noeviction`, and the cache has reached {NEARLY_FULL_PERCENT}% of [its \
             bound](#the-bound-of-the-cache).",
         "Raise the setting that the alert names, or let workers drain their queues.";
+    DiskStalled { lasting: Duration }:
+        "disk-stalled", Warning, "disk stalled",
+        "The server's disk has not finished a write for {STALL_SECONDS} seconds.",
+        "Look at the disk and its file system. If [only this disk hangs](raft.md#a-disk-that-hangs), the others go on \
+            without the server: repair or [replace](#members) it.";
 }
 
 open! {

@@ -162,9 +162,7 @@ impl Monitor {
         }
         self.follow_contacts(replica);
         let answered = |progress: &Progress| self.contacts[&progress.node].answered;
-        let mut alerts = replica
-            .monitoring
-            .alerts(&replica.shared, now, disk, &answered);
+        let mut alerts = replica.alerts_by(now, disk, &answered);
         alerts.retain(|alert| !self.is_caused_by_start(alert, replica, now));
         alerts
     }

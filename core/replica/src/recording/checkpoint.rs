@@ -90,6 +90,7 @@ impl Replica {
     fn release_four(&self) -> format::ReleaseFour {
         format::ReleaseFour {
             raft: self.shared.raft.release_four(),
+            disk_stall: self.disk_stall.clone(),
         }
     }
 
@@ -179,10 +180,11 @@ impl Replica {
             added = take(&mut bytes)?;
         }
         stored.raft.set_release(release);
+        let mut of_release = format::ReleaseFour::default();
         if let Some(rest) = bytes.strip_prefix(RELEASE_FOUR) {
             bytes = rest;
-            let format::ReleaseFour { raft } = take(&mut bytes)?;
-            stored.raft.restore_release_four(raft);
+            of_release = take(&mut bytes)?;
+            stored.raft.restore_release_four(of_release.raft);
         }
         stored.log_queue.commit_waits_since = added.commit_waits_since;
         let status = stored.status;
@@ -238,6 +240,7 @@ impl Replica {
                 pacing: stored.pacing,
                 refusals: stored.snapshot_refusals,
             }),
+            disk_stall: of_release.disk_stall,
             comparison: Comparison::restored(comparison::Stored {
                 results: stored.comparison,
                 contents: added.contents,

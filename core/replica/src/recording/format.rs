@@ -1,6 +1,7 @@
 //! The layout of a running replica in a checkpoint of a recording. It is encoded by position, and never changes.
 
 use crate::comparison::{Contents, Digests, Results};
+use crate::disk_stall::DiskStall;
 use crate::eviction::{ModelClient, ReadDigest};
 use crate::founding::{Founded, Foundings};
 use crate::log_queue::LogQueue;
@@ -63,6 +64,7 @@ pub(super) struct LevelThree {
 #[derive(Default, Serialize, Deserialize)]
 pub(super) struct ReleaseFour {
     pub(super) raft: flotilla_raft::internal::ReleaseFour,
+    pub(super) disk_stall: DiskStall,
 }
 
 #[derive(Serialize, Deserialize)]

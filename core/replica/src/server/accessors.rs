@@ -3,6 +3,7 @@
 use super::Replica;
 use crate::applied_digest::AppliedDigest;
 use crate::config::Config;
+use crate::disk_stall::STALL;
 use crate::error::StopError;
 use crate::eviction::ModelState;
 use crate::monitoring::{Alert, DiskUsage, KeyStats, Metrics, Waiting};
@@ -12,7 +13,8 @@ use flotilla_cache::eviction::Shadows;
 use flotilla_raft::{Progress, Raft};
 use flotilla_storage::{Quarantine, Wal};
 use flotilla_types::{
-    CalendarTime, ClusterId, Incarnation, Instant, Level, LogTime, NodeId, Position, Term,
+    CalendarTime, ClusterId, Duration, Incarnation, Instant, Level, LogTime, NodeId, Position,
+    Term, earlier,
 };
 
 impl Replica {
@@ -160,13 +162,31 @@ impl Replica {
     #[doc(hidden)]
     pub fn present_alerts(&self, now: Instant, disk: Option<DiskUsage>) -> Vec<Alert> {
         let heard_at = |progress: &Progress| progress.heard_at;
-        self.monitoring.alerts(&self.shared, now, disk, &heard_at)
+        self.alerts_by(now, disk, &heard_at)
+    }
+
+    /// `answered` says when a follower was last heard.
+    pub(crate) fn alerts_by(
+        &self,
+        now: Instant,
+        disk: Option<DiskUsage>,
+        answered: &dyn Fn(&Progress) -> Instant,
+    ) -> Vec<Alert> {
+        let mut alerts = self.monitoring.alerts(&self.shared, now, disk, answered);
+        let stalled = self.longest_write(now).filter(|it| *it >= STALL);
+        alerts.extend(stalled.map(|lasting| Alert::DiskStalled { lasting }));
+        alerts
     }
 
     /// When [`Replica::alerts`] changes by itself, if nothing happens to the server until then.
     #[must_use]
     pub fn alert_deadline(&self, now: Instant) -> Option<Instant> {
-        self.monitoring.alert_deadline(&self.shared, now)
+        // Otherwise its own steps come often enough.
+        let unwatched = self
+            .longest_write(now)
+            .filter(|it| *it < STALL && self.shared.raft.deadline().is_none());
+        let stalls = unwatched.map(|lasting| now + Duration(STALL.0 - lasting.0));
+        earlier(self.monitoring.alert_deadline(&self.shared, now), stalls)
     }
 
     /// Counts some numbers on each call, which takes time in proportion to the length of the log.

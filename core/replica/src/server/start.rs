@@ -4,6 +4,7 @@ use super::Replica;
 use crate::applied_digest::AppliedDigest;
 use crate::comparison::Comparison;
 use crate::config::{Config, Setup};
+use crate::disk_stall::DiskStall;
 use crate::error::StartError;
 use crate::event::{BugEffect, Event};
 use crate::eviction::Eviction;
@@ -131,6 +132,7 @@ impl Replica {
         let mut replica = Replica {
             time: Time::new(shared.cache.time(), now),
             snapshots: Snapshots::new(&shared, awaits_repairs),
+            disk_stall: DiskStall::default(),
             comparison,
             eviction: Eviction::new(seed),
             monitoring: Monitoring::default(),
@@ -156,6 +158,7 @@ impl Replica {
         }
         replica.apply_from_disk((disk, unloaded), now, out)?;
         replica.process_output(now, out);
+        replica.measure_writes(now);
         Ok(replica)
     }
 

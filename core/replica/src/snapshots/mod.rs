@@ -215,6 +215,11 @@ impl Snapshots {
         self.queue.is_busy()
     }
 
+    /// Its number.
+    pub(crate) fn write_in_progress(&self) -> Option<u64> {
+        self.queue.in_progress()
+    }
+
     /// Files that are not durable.
     pub(crate) fn pending(&self) -> u64 {
         self.queue.pending()

@@ -263,6 +263,10 @@ impl SnapshotQueue {
         own.next().map(|job| job.snapshot.data.len())
     }
 
+    pub(super) fn in_progress(&self) -> Option<u64> {
+        self.inflight.as_ref().map(|(number, _)| *number)
+    }
+
     /// Files that are not durable.
     pub(super) fn pending(&self) -> u64 {
         let all = [

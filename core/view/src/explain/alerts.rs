@@ -198,6 +198,10 @@ pub(crate) fn explain(node: NodeId, alert: &Alert) -> (String, String) {
                 size(bound.bytes)
             ),
         ),
+        Alert::DiskStalled { lasting } => (
+            format!("{node}'s disk has not finished a write for {}.", span(*lasting)),
+            format!("Whatever {node} must store first has to wait. The other servers go on if they are a majority."),
+        ),
         // Simulated servers have no certificates.
         Alert::CertificateEndsSoon { .. } | Alert::CertificateEnded { .. } | Alert::RenewalFailed { .. } => {
             (format!("{node}: {}.", alert.kind().title()), alert.kind().cause())

@@ -180,6 +180,9 @@ pub(super) fn replica(
                 "{node} runs the transaction in entry {index}, although a watched key has changed."
             )
         }
+        BugEffect::StalledDiskIgnored => {
+            format!("{node} goes on leading, although its disk does not finish a write.")
+        }
         BugEffect::SnapshotNotSynced => {
             format!("{node} does not wait until its disk has stored the snapshot.")
         }

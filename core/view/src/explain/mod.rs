@@ -8,6 +8,7 @@ pub(crate) mod causes;
 mod comparison;
 mod connections;
 mod consensus;
+mod disk_stall;
 mod eviction;
 pub(crate) mod faults;
 mod known_bugs;

@@ -2,6 +2,7 @@
 
 use super::cache::command_text;
 use super::comparison;
+use super::disk_stall;
 use super::operators;
 use super::{
     Explanation, consensus, count, detail, dissertation, end, ends, entry, eviction, known_bugs,
@@ -98,6 +99,8 @@ Event::ParametersChanged { parameters } => eviction::new_parameters(node, *param
         Event::ComparisonGivenUp { index } => comparison::given_up(node, *index),
         Event::ContentsAgree { index, servers } => comparison::agree(node, *index, servers),
         Event::ContentsDiffer { server, index } => comparison::differ(node, *server, *index),
+        Event::DisksProbed { index, waited } => disk_stall::probed(node, *index, *waited),
+        Event::OwnDiskStalled { index, own, others } => disk_stall::stalled(node, *index, *own, *others),
         Event::Diverged { index } => operators::diverged(node, *index),
         Event::ShutDown => story(
             "shut-down",
