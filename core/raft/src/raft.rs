@@ -185,7 +185,7 @@ impl Raft {
             return;
         }
         self.check_clock(now, out);
-        if !self.record_incarnation(now, address, out) {
+        if !self.record_incarnation(now, address, &message, out) {
             return;
         }
         if let Message::VoteRequest(request) = &message

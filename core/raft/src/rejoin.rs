@@ -13,7 +13,8 @@
 //! section 4.1), because the old incarnation can never be part of a quorum again.
 
 use crate::internal::{BugEffect, Event, Output};
-use crate::{Conflict, Membership, Progress, Raft, Role};
+use crate::{Conflict, Membership, Message, Progress, Raft, Role};
+use flotilla_types::internal::FormerBehavior;
 use flotilla_types::{Address, Incarnation, Instant, KnownBug, NodeId};
 use serde::{Deserialize, Serialize};
 
@@ -140,7 +141,20 @@ impl Raft {
     /// Whether the other voters can't form a quorum, however long they wait.
     #[must_use]
     pub fn too_many_votes_on_hold(&self) -> bool {
-        let on_hold = self.votes_on_hold();
+        self.too_many_votes_on_hold_besides(&|_| false)
+    }
+
+    /// The same, if some servers are known to have their votes. A log that lags lacks the entries that restored them.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn too_many_votes_on_hold_besides(&self, has_vote: &dyn Fn(NodeId) -> bool) -> bool {
+        let mut on_hold = self.votes_on_hold();
+        if !self.release.has(FormerBehavior::OutdatedVotesOnHold) {
+            // A server that lost its log can't judge others by it. One that has a leader will learn from that.
+            let follows = self.recent_leader().is_some_and(|leader| leader != self.id);
+            let judges_others = !follows && !self.is_vote_on_hold();
+            on_hold.retain(|node| *node == self.id || (judges_others && !has_vote(*node)));
+        }
         let quorum = self.membership().quorum();
         !on_hold.is_empty()
             && quorum
@@ -154,6 +168,7 @@ impl Raft {
         &mut self,
         now: Instant,
         from: Address,
+        message: &Message,
         out: &mut Output,
     ) -> bool {
         let (known, oldest) = (
@@ -178,7 +193,8 @@ impl Raft {
                 former: known,
             });
             self.reset_progress(now, from.node);
-            if self.too_many_votes_on_hold() {
+            let has_vote = |node| node == from.node && needs_own_vote(message);
+            if self.too_many_votes_on_hold_besides(&has_vote) {
                 let on_hold = self.votes_on_hold();
                 let needed = self.membership().quorum().min_size() as u64;
                 out.events
@@ -240,6 +256,25 @@ impl Raft {
                 ..Progress::new(node, next, now)
             };
         }
+    }
+}
+
+/// Whether only a candidate or a leader sends this.
+fn needs_own_vote(message: &Message) -> bool {
+    match message {
+        Message::PreVoteRequest(_)
+        | Message::VoteRequest(_)
+        | Message::AppendRequest(_)
+        | Message::SnapshotRequest(_)
+        | Message::TimeoutNow(_) => true,
+        Message::PreVoteResponse(_)
+        | Message::VoteResponse(_)
+        | Message::AppendResponse(_)
+        | Message::SnapshotResponse(_)
+        | Message::ReadIndexRequest(_)
+        | Message::ReadIndexResponse(_)
+        | Message::StatusRequest(_)
+        | Message::StatusResponse(_) => false,
     }
 }
 

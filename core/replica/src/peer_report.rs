@@ -20,6 +20,8 @@ pub struct PeerReport {
     pub bootstraps_with: Option<u32>,
     /// The server that gets this report is among its [`Replica::removed_members`].
     pub has_removed_receiver: bool,
+    /// By its own log, it is a voter whose vote is not on hold.
+    pub has_vote: bool,
 }
 
 impl PeerReport {

@@ -8,6 +8,7 @@ use super::network::Address;
 use super::node::{Node, Status};
 use super::step::{Place, SimEventKind};
 use super::world::World;
+use flotilla_raft::Standing;
 use flotilla_replica::internal::{Alert, Monitor};
 use flotilla_replica::{DiskUsage, HostFacts, NotReady, PeerReport, Readiness, Replica};
 use flotilla_types::internal::{Convertible, FormerBehavior};
@@ -189,6 +190,7 @@ impl World {
             (report.last, report.commit) =
                 (replica.raft().log().last().index, replica.raft().commit());
             report.leads = replica.raft().leader() == Some(from.id);
+            report.has_vote = replica.raft().standing() == Standing::Voter;
             report.founding = replica.founding();
             report.bootstraps_with = self.bootstraps_with(from.id);
             report.has_removed_receiver = replica.removed_members().contains(&to);

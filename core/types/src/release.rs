@@ -45,6 +45,8 @@ pub enum FormerBehavior {
     HangingLeaderStays,
     /// While its disk hangs, a server keeps ever more answers that wait for it.
     AnswersPileUp,
+    /// A server whose log lacks the entries that restored other votes reports that too many are on hold.
+    OutdatedVotesOnHold,
     /// A server that stood still begins the waiting writes of connections that have ended.
     LateWritesApply,
 }
@@ -69,6 +71,7 @@ impl Release {
             | FormerBehavior::LateTimerRestarts
             | FormerBehavior::HangingLeaderStays
             | FormerBehavior::AnswersPileUp
+            | FormerBehavior::OutdatedVotesOnHold
             | FormerBehavior::NoScripts
             | FormerBehavior::UncorrectedAlerts
             | FormerBehavior::FingerprintOfReleasedEvents => Release::V0_3,

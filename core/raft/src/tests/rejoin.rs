@@ -4,8 +4,8 @@ use super::{Cluster, N1, N2, N3, N4, at, default_config};
 use crate::internal::{Event, Output};
 use crate::{
     AppendOutcome, AppendResponse, CampaignType, Conflict, MemberIncarnation, Membership,
-    MembershipChange, Message, PreVoteRequest, Progress, Raft, Restored, Role, Standing,
-    VoteRefusal, VoteRequest, VoteResponse,
+    MembershipChange, Message, PreVoteRequest, PreVoteResponse, Progress, Raft, Restored, Role,
+    Standing, VoteRefusal, VoteRequest, VoteResponse,
 };
 use flotilla_types::{Address, Incarnation, Index, Instant, NodeId, Term};
 use std::sync::Arc;
@@ -58,11 +58,11 @@ fn start_empty(cluster: &mut Cluster, node: NodeId, incarnation: Incarnation) {
 
 /// Delivers a message that only shows the incarnation of its sender.
 fn hear(cluster: &mut Cluster, node: NodeId, from: Address) {
-    let question = PreVoteRequest {
+    let message = Message::PreVoteResponse(PreVoteResponse {
         term: Term::ZERO,
-        last: at(0, 0),
-    };
-    let message = Message::PreVoteRequest(question);
+        asked: Term::ZERO,
+        granted: false,
+    });
     cluster.with(node, |server, now, out| {
         server.handle_message(now, from, message, out);
     });

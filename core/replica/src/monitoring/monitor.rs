@@ -150,7 +150,7 @@ impl Monitor {
             .then_some(Alert::CertificateEndsSoon { end })
     }
 
-    /// [`Replica::present_alerts`], corrected for starts and pauses.
+    /// [`Replica::present_alerts`], corrected for starts, for pauses, and by the reports of others.
     pub fn replica_alerts(
         &mut self,
         replica: &Replica,
@@ -164,6 +164,19 @@ impl Monitor {
         let answered = |progress: &Progress| self.contacts[&progress.node].answered;
         let mut alerts = replica.alerts_by(now, disk, &answered);
         alerts.retain(|alert| !self.is_caused_by_start(alert, replica, now));
+        let has_vote = |node| {
+            self.reports
+                .get(&node)
+                .is_some_and(|(_, report)| report.has_vote)
+        };
+        alerts.retain(|alert| {
+            alert.kind() != AlertKind::TooManyVotesOnHold
+                || replica.shared.leads_in().is_some()
+                || replica
+                    .shared
+                    .raft
+                    .too_many_votes_on_hold_besides(&has_vote)
+        });
         alerts
     }
 

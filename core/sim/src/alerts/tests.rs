@@ -288,3 +288,97 @@ fn a_full_cache_is_reported_if_it_refuses_writes_or_has_evicted_a_queue() {
         assert_eq!(raised, [1, 2, 3].map(|node| format!("n{node} {alert}")));
     }
 }
+
+/// Gives the server an empty disk, and a second to catch up.
+fn wipe(world: &mut World, node: NodeId) -> Vec<Step> {
+    for action in [
+        Action::crash(node),
+        Action::WipeDisk { node },
+        Action::Restart { node },
+    ] {
+        act(world, action);
+    }
+    let until = world.now().0 / 1_000 + 1_000;
+    run(world, until)
+}
+
+fn of_release(release: &str, nodes: u32) -> World {
+    let text =
+        format!("flotilla = 3\nrelease = '{release}'\nname = 'x'\nend = '20s'\nnodes = {nodes}");
+    let mut world = World::of(Scenario::parse(&text).expect("well-formed").into());
+    run(&mut world, 1_000);
+    world
+}
+
+/// Whether an alert or an event says so.
+fn claims_no_leader_is_possible(steps: &[Step]) -> [bool; 2] {
+    use flotilla_raft::internal::Event::TooManyVotesOnHold;
+    use flotilla_replica::internal::Event::Raft;
+    let mut events = steps.iter().flat_map(|step| &step.events);
+    [
+        !changes(steps, AlertKind::TooManyVotesOnHold).is_empty(),
+        events.any(|it| {
+            matches!(
+                it.kind,
+                SimEventKind::Replica(Raft(TooManyVotesOnHold { .. }))
+            )
+        }),
+    ]
+}
+
+#[test]
+fn a_wiped_server_does_not_take_a_restored_vote_for_one_on_hold() {
+    for (release, is_claimed) in [("0.3.0", true), ("0.4.0", false)] {
+        let mut world = of_release(release, 3);
+        wipe(&mut world, NodeId(3));
+        act(
+            &mut world,
+            Action::TransferLeadership {
+                to: Some(NodeId(3)),
+            },
+        );
+        run(&mut world, 3_000);
+        assert_eq!(leader(&world), NodeId(3));
+        let steps = wipe(&mut world, NodeId(1));
+        assert_eq!(
+            claims_no_leader_is_possible(&steps),
+            [is_claimed; 2],
+            "{release}"
+        );
+    }
+}
+
+#[test]
+fn nor_does_a_server_that_missed_the_restorations_and_cannot_reach_the_leader() {
+    for (release, is_claimed) in [("0.3.0", true), ("0.4.0", false)] {
+        let mut world = of_release(release, 5);
+        let leader = leader(&world);
+        let others: Vec<NodeId> = (1..=5).map(NodeId).filter(|it| *it != leader).collect();
+        let lagging = others[0];
+        act(
+            &mut world,
+            Action::Cut {
+                from: leader,
+                to: lagging,
+            },
+        );
+        let steps: Vec<Step> = others[1..]
+            .iter()
+            .flat_map(|node| wipe(&mut world, *node))
+            .collect();
+        assert_eq!(
+            claims_no_leader_is_possible(&steps)[0],
+            is_claimed,
+            "{release}"
+        );
+    }
+}
+
+#[test]
+fn the_last_server_with_data_says_that_no_leader_can_be_elected() {
+    let mut world = of_release("0.4.0", 3);
+    act(&mut world, Action::crash(NodeId(3)));
+    wipe(&mut world, NodeId(2));
+    wipe(&mut world, NodeId(3));
+    assert!(kinds(world.node(NodeId(1))).contains(&AlertKind::TooManyVotesOnHold));
+}
