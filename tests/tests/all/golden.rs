@@ -238,6 +238,20 @@ fn rare() -> Vec<SimEvent> {
         },
         SimEventKind::ThrottlingStopped,
         SimEventKind::DiskHangs,
+        SimEventKind::Replica(replica::internal::Event::DisksProbed {
+            index: Index(13),
+            waited: Duration::secs(2),
+        }),
+        SimEventKind::Replica(replica::internal::Event::OwnDiskStalled {
+            index: Index(13),
+            own: Duration::millis(2_020),
+            others: Duration::millis(20),
+        }),
+        SimEventKind::AlertRaised {
+            alert: replica::internal::Alert::DiskStalled {
+                lasting: Duration::secs(2),
+            },
+        },
         SimEventKind::DiskResumed { syncs: 1 },
         SimEventKind::StartFailed {
             error: StartError::UnknownEntry { position: covers },

@@ -124,7 +124,8 @@ alerts! {
         "clock-jumped", Warning, "clock jumped",
         "The machine was suspended, or did not run the server for `raft.clock_jump_bound`. The alert lasts for \
             `alerts.clock_jump`.",
-        "Do nothing if it is rare. Otherwise reserve CPU time for the server.";
+        "Do nothing if it is rare. Otherwise the server may be throttled, which delays elections and replies: reserve CPU \
+            time for it.";
     VoteOnHold { incarnation: Incarnation }:
         "vote-on-hold", Warning, "vote on hold",
         "The server [may have lost data](raft.md#servers-that-lost-data), so it does not vote until it has caught \

@@ -271,3 +271,33 @@ impl Replica {
         Some(replica)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use crate::Replica;
+    use crate::internal::{Event, Input};
+    use crate::test_bench::TestBench;
+    use flotilla_types::Duration;
+
+    #[test]
+    fn a_checkpoint_has_the_short_timers_and_the_age_of_a_write() {
+        let mut bench = TestBench::new(3, |_| {});
+        bench.wait(Duration::secs(1));
+        bench.stalled_log = Some(Vec::new());
+        bench.write(1);
+        bench.wait(Duration::millis(1_500));
+        bench.now = bench.now + Duration::millis(100);
+        bench.step(Input::Deadline);
+
+        let (shared, deadline) = (bench.replica.shared.clone(), bench.replica.deadline());
+        let bytes = bench.replica.checkpoint().expect("it writes no snapshot");
+        let restored =
+            Replica::from_checkpoint(shared.config, shared.member, shared.release, &bytes);
+        bench.replica = restored.expect("it was just written");
+        assert_eq!(bench.replica.deadline(), deadline);
+        let is_probe = |event: &Event| matches!(event, Event::DisksProbed { .. });
+        bench.only_these_respond(&[2]);
+        bench.wait(Duration::millis(500));
+        assert!(bench.output.events.iter().any(is_probe));
+    }
+}

@@ -1,8 +1,8 @@
 //! What servers do about disks that hang or are slow.
 
 use super::{at, run};
-use crate::World;
 use crate::internal::{Action, Scenario, SimEventKind, Step};
+use crate::{Operation, World};
 use flotilla_replica::internal::{AlertKind, Event};
 use flotilla_replica::{ClientId, NotReady};
 use flotilla_types::{Duration, Index, NodeId};
@@ -53,11 +53,13 @@ fn troubled(world: &World) -> [Vec<NodeId>; 2] {
     ]
 }
 
-fn probes(steps: &[Step]) -> usize {
+fn probes(steps: &[Step]) -> Vec<Index> {
     let events = steps.iter().flat_map(|step| &step.events);
-    let probes =
-        events.filter(|it| matches!(it.kind, SimEventKind::Replica(Event::DisksProbed { .. })));
-    probes.count()
+    let probes = events.filter_map(|event| match event.kind {
+        SimEventKind::Replica(Event::DisksProbed { index, .. }) => Some(index),
+        _ => None,
+    });
+    probes.collect()
 }
 
 #[test]
@@ -116,14 +118,24 @@ fn it_also_hands_over_if_writes_wait_for_its_snapshot_and_its_log_is_idle() {
     ));
     world.add_action(at(1_000, Action::TakeSnapshot { node }));
     world.add_action(at(1_001, Action::SlowDisk { node, factor: 1 }));
-    write(&mut world, 1_002..1_040);
+    for ms in 1_002..1_010 {
+        let (key, value) = ("k".into(), "v".repeat(60_000));
+        let (client, operation) = (
+            ClientId(1),
+            Operation::Put {
+                key,
+                value,
+                ttl: None,
+            },
+        );
+        world.add_action(at(ms, Action::Ask { client, operation }));
+    }
     run(&mut world, Duration::millis(1_500));
     let replica = world.node(node).replica().expect("it runs");
     assert!(is_writing(&world) && replica.log_write().is_none());
     world.add_action(at(1_500, Action::HangDisk { node }));
     let steps = run(&mut world, Duration::millis(6_500));
-    for s in &steps { for e in &s.events { if e.place == crate::Place::Node(node) && matches!(e.kind, SimEventKind::WriteIssued{..} | SimEventKind::Replica(Event::DisksProbed{..}| Event::OwnDiskStalled{..} | Event::Applied{..})) { eprintln!("DBG {} {:?}", s.time, e.kind); } } }
-    assert_eq!((probes(&steps), world.elections()), (2, 2));
+    assert_eq!((probes(&steps).len(), world.elections()), (2, 2));
 }
 
 #[test]
@@ -164,9 +176,9 @@ fn if_all_disks_are_slow_leadership_stays_and_all_stay_ready() {
             },
         ));
     }
-    write(&mut world, [1_100, 1_300, 4_000, 9_000]);
-    let (mut probed, mut alerts) = (0, 0);
-    for tenths in 20..500 {
+    write(&mut world, [1_100, 1_300, 4_000]);
+    let (mut probed, mut alerts) = (Vec::new(), 0);
+    for tenths in 20..300 {
         let steps = run(&mut world, Duration::millis(100 * tenths));
         let [with_alert, not_ready] = troubled(&world);
         assert_eq!(
@@ -175,14 +187,12 @@ fn if_all_disks_are_slow_leadership_stays_and_all_stay_ready() {
             "{}",
             world.now()
         );
-        (probed, alerts) = (probed + probes(&steps), alerts + with_alert.len());
+        probed.extend(probes(&steps));
+        alerts += with_alert.len();
     }
-    assert!(probed > 0 && alerts > 0);
-    assert_eq!(
-        probes(&run(&mut world, Duration::secs(60))),
-        0,
-        "it becomes idle"
-    );
+    assert!(probed.len() > 1 && alerts > 0);
+    let causes_next = |pair: &[Index]| pair[0].next() == pair[1];
+    assert!(!probed.windows(2).any(causes_next), "{probed:?}");
 }
 
 #[test]

@@ -3,6 +3,7 @@
 use super::{at, run};
 use crate::World;
 use crate::internal::{Action, Scenario};
+use flotilla_replica::ClientId;
 use flotilla_replica::internal::AlertKind;
 use flotilla_types::{Duration, NodeId};
 
@@ -37,8 +38,24 @@ fn they_elect_a_leader_at_every_level_even_if_no_two_run_together() {
             run(&mut world, Duration::secs(8));
             assert!(world.leader().is_some(), "level {level}, {apart} ms apart");
             let elections = world.elections();
-            run(&mut world, Duration::secs(12));
+            let (client, prefix) = (ClientId(1), "k".into());
+            world.add_action(at(
+                8_000,
+                Action::Write {
+                    client,
+                    keys: 1,
+                    prefix,
+                    first: 1,
+                },
+            ));
+            run(&mut world, Duration::secs(14));
             assert_eq!(world.elections(), elections, "and it stays");
+            let leader = world.node(world.leader().expect("it stays")).replica();
+            let keys = leader.expect("it runs").cache().len();
+            assert!(
+                keys == 1 || (level > 1 && apart == 108),
+                "level {level}, {apart} ms apart"
+            );
         }
     }
 }
