@@ -6,7 +6,7 @@
 
 use crate::internal::{Event, Output};
 use crate::window::{TimedHeartbeat, Window};
-use crate::{AppendRequest, Message, Progress, ProgressState, Raft, Role, Snapshot};
+use crate::{AppendRequest, FollowReason, Message, Progress, ProgressState, Raft, Role, Snapshot};
 use flotilla_types::internal::FormerBehavior;
 use flotilla_types::{Duration, Index, Instant, Level, NodeId, Position};
 use serde::{Deserialize, Serialize};
@@ -204,39 +204,56 @@ impl Raft {
     /// Sends entries that are only on the disk, as far as each window allows. `stretch` says where an entry is.
     #[doc(hidden)]
     pub fn read_ahead(&mut self, stretch: &dyn Fn(Index) -> Stretch, out: &mut Output) {
-        let on_disk = self.log.first()..=self.log.disk_only();
-        if !self.flow.reads_ahead || on_disk.is_empty() {
+        let (first, disk_only) = (self.log.first(), self.log.disk_only());
+        if !self.flow.reads_ahead || disk_only < first {
             return;
         }
+        // Entries from memory follow only once the reads are acknowledged, and meanwhile further ones leave memory. So the
+        // reads go on through most of it.
+        let stored = self.durable_last().min(self.commit);
+        let well_in_memory = disk_only.plus(stored.since(disk_only) * 7 / 8);
         self.for_each_follower(|raft, follower, link| {
-            let ProgressState::Replicate { inflight } = &mut follower.state else {
-                return;
-            };
-            let limits = raft.append_limits(link);
-            while on_disk.contains(&follower.next) {
-                if inflight.len() as u64 >= limits.messages * READS_PER_APPEND
-                    || inflight.bytes() >= limits.bytes
-                {
-                    return link.window.note_unsent(inflight.bytes());
-                }
-                let Stretch { first, last, bytes } = stretch(follower.next);
-                let entry_bytes = bytes.div_ceil(last.since(first) + 1).max(1);
-                let fitting =
-                    (limits.message_bytes / entry_bytes).clamp(1, raft.config.append_entries);
-                let append =
-                    raft.append_from(follower.next, fitting.min(last.since(follower.next) + 1), 0);
-                let (sent, bytes) = (
-                    append.previous.index.plus(append.to_read),
-                    append.to_read * entry_bytes,
-                );
-                follower.next = sent.next();
-                inflight.sent(sent, bytes);
-                link.note_append(sent, bytes);
-                link.read = (sent, raft.latest);
-                out.messages
-                    .push((follower.node, Message::AppendRequest(append)));
+            if follower.next >= first
+                && (follower.next <= disk_only || raft.is_reading(follower, link))
+            {
+                raft.read_for((follower, link), well_in_memory, stretch, out);
             }
         });
+    }
+
+    fn read_for(
+        &self,
+        (follower, link): (&mut Progress, &mut Link),
+        upto: Index,
+        stretch: &dyn Fn(Index) -> Stretch,
+        out: &mut Output,
+    ) {
+        let ProgressState::Replicate { inflight } = &mut follower.state else {
+            return;
+        };
+        let limits = self.append_limits(link);
+        while follower.next <= upto {
+            if inflight.len() as u64 >= limits.messages * READS_PER_APPEND
+                || inflight.bytes() >= limits.bytes
+            {
+                return link.window.note_unsent(inflight.bytes());
+            }
+            let Stretch { first, last, bytes } = stretch(follower.next);
+            let entry_bytes = bytes.div_ceil(last.since(first) + 1).max(1);
+            let fitting = (limits.message_bytes / entry_bytes).clamp(1, self.config.append_entries);
+            let to_read = fitting.min(last.min(upto).since(follower.next) + 1);
+            let append = AppendRequest {
+                to_read,
+                ..self.append_from(follower.next, 0, 0)
+            };
+            let (sent, bytes) = (append.previous.index.plus(to_read), to_read * entry_bytes);
+            follower.next = sent.next();
+            inflight.sent(sent, bytes);
+            link.note_append(sent, bytes);
+            link.read = (sent, self.latest);
+            out.messages
+                .push((follower.node, Message::AppendRequest(append)));
+        }
     }
 
     /// Whether a heartbeat would wait too long behind entries. A host should then also send
@@ -264,6 +281,31 @@ impl Raft {
             commit: self.commit,
             round: follower.round,
         })
+    }
+
+    /// Steps down if the round trip to every majority is longer than the election timeout. Heartbeats still arrive without a gap,
+    /// so nobody else would end this term. The others may be near each other.
+    #[doc(hidden)]
+    pub fn step_down_if_far(&mut self, now: Instant, out: &mut Output) {
+        let waited = self.config.election_timeout_max;
+        let is_far = |node| {
+            self.flow
+                .links
+                .get(node)
+                .is_some_and(|link| link.window.is_longer_than(waited))
+        };
+        if matches!(self.role, Role::Leader(_))
+            && !self.membership().quorum().is_quorum(|node| !is_far(node))
+        {
+            let mut heard = self.membership().all_voters();
+            heard.retain(|node| !is_far(*node));
+            self.become_follower(
+                now,
+                self.term,
+                FollowReason::QuorumLost { heard, waited },
+                out,
+            );
+        }
     }
 
     fn streaming(&self, node: NodeId) -> Option<&Progress> {

@@ -21,6 +21,8 @@ pub(crate) struct Window {
     /// The round trip while nothing waits.
     shortest: Option<Duration>,
     latest: Duration,
+    /// The two latest round trips of heartbeats that had the link to themselves.
+    alone: [Duration; 2],
     /// Whether more could have been sent since the latest round trip.
     was_too_small: bool,
     timed: Option<TimedHeartbeat>,
@@ -49,6 +51,7 @@ impl Window {
             allowed_wait,
             shortest: None,
             latest: Duration::ZERO,
+            alone: [Duration::ZERO; 2],
             was_too_small: false,
             timed: None,
             last_before: None,
@@ -66,6 +69,11 @@ impl Window {
 
     pub(crate) fn latest(&self) -> Duration {
         self.latest
+    }
+
+    /// Whether even an empty link takes longer than `round_trip`, and not just once.
+    pub(crate) fn is_longer_than(&self, round_trip: Duration) -> bool {
+        self.alone.iter().all(|took| *took > round_trip)
     }
 
     fn longest_allowed(&self) -> Duration {
@@ -120,6 +128,9 @@ impl Window {
         self.keeps_up = self.last_before.map(|last| last <= matched);
         self.last_before = Some(timed.last);
         self.latest = now.since(timed.sent_at);
+        if timed.is_alone {
+            self.alone = [self.alone[1], self.latest];
+        }
         // If the smallest window doesn't help, the way itself has become longer.
         let is_shortest = timed.is_alone
             || self.shortest.is_none_or(|known| self.latest < known)

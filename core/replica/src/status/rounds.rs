@@ -58,6 +58,13 @@ impl Replica {
         self.advance_raise(now, out);
         if !self.may_know_time(now) {
             self.time.lose_majority();
+            // Answers that are always too slow would make requests wait for ever.
+            self.shared
+                .raft
+                .step_down_if_far(now, &mut self.shared.output);
+            if self.shared.leads_in().is_none() {
+                return self.advance_status(now, out);
+            }
         } else if !self.time.is_known() {
             self.learn_time(Source::Majority, self.shared.raft.commit());
             self.status.next_round = now;

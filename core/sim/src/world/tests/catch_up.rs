@@ -1,0 +1,174 @@
+//! Servers with the settings of real ones catch up over slow and long links.
+
+use crate::internal::{Scenario, SimEventKind};
+use crate::{Address, ClientEvent, Place, RetryReason, World};
+use flotilla_raft::Standing;
+use flotilla_raft::internal::Event as RaftEvent;
+use flotilla_replica::Config;
+use flotilla_replica::internal::Event;
+use flotilla_types::{Duration, Instant, NodeId};
+use std::sync::Arc;
+
+const N3: NodeId = NodeId(3);
+
+/// n1 leads.
+fn scenario(actions: &str) -> Scenario {
+    let text = format!(
+        r#"flotilla = 3
+        release = "0.4.0"
+        name = "catch-up"
+        end = "40s"
+        nodes = 3
+        actions = [{{ at = "1s", do = "transfer_leadership", to = 1 }}, {actions}]
+        network = {{ latency = "100us", client_latency = "100us" }}
+        disk = {{ snapshots_in_files = true }}
+        clients = {{ count = 2, window = 16, timeout = "10s" }}"#
+    );
+    let server = Config::for_servers();
+    Scenario {
+        server,
+        ..Scenario::parse(&text).unwrap()
+    }
+}
+
+#[derive(Debug, Default)]
+struct Outcome {
+    took: Duration,
+    /// To n3.
+    bytes: u64,
+    snapshots: u64,
+    pre_votes: u64,
+    retries: u64,
+    has_ended: bool,
+}
+
+/// Counts from 3 s on, until `is_done`.
+fn measure(scenario: Scenario, is_done: impl Fn(&World) -> bool) -> Outcome {
+    let (begin, end) = (Instant(3_000_000), scenario.end);
+    let (mut world, mut outcome) = (World::of(Arc::new(scenario)), Outcome::default());
+    super::run(&mut world, begin.since(Instant::ZERO));
+    while !outcome.has_ended && world.now() < end {
+        for event in world.take_step().unwrap().events {
+            match event.kind {
+                SimEventKind::Sent {
+                    message,
+                    to: Address::Node(N3),
+                    ..
+                } if event.place == Place::Node(NodeId(1)) => {
+                    outcome.bytes += world.network().get(message).unwrap().payload.size();
+                }
+                SimEventKind::Replica(Event::Raft(RaftEvent::SnapshotInstalled { .. })) => {
+                    outcome.snapshots += 1
+                }
+                SimEventKind::Replica(Event::Raft(RaftEvent::BecamePreCandidate { .. })) => {
+                    outcome.pre_votes += 1
+                }
+                SimEventKind::Client(ClientEvent::Retried {
+                    why: RetryReason::Busy,
+                    ..
+                }) => outcome.retries += 1,
+                _ => {}
+            }
+        }
+        outcome.has_ended = is_done(&world);
+    }
+    outcome.took = world.now().since(begin);
+    outcome
+}
+
+/// n3 loses `kilobytes` of data, and returns behind a link of `mbits`. A client writes at 40% of that speed.
+fn catch_up((kilobytes, mbits, round_trip): (u64, u64, u64), by_snapshot: bool) -> (Outcome, u64) {
+    let (keys, rate, delay) = (kilobytes / 10, 5 * mbits, round_trip / 2);
+    let values = format!(
+        r#"do = "workload", keys = {keys}, reads_percent = 0, distribution = "scan", gaps = "constant", value_least = 10000, value_most = 10000"#
+    );
+    let mut scenario = scenario(&format!(
+        r#"{{ at = "1500ms", {values}, client = 1, rate = {keys}, for = "1s" }},
+        {{ at = "2900ms", do = "crash", node = 3 }},
+        {{ at = "2900ms", do = "wipe_disk", node = 3 }},
+        {{ at = "2900ms", do = "set_link", from = 1, to = 3, bandwidth = "{mbits} Mbit/s", latency = "{delay}ms" }},
+        {{ at = "2950ms", do = "restart", node = 3 }},
+        {{ at = "3s", {values}, client = 2, rate = {rate} }}"#
+    ));
+    scenario.server.raft.memory_bytes = kilobytes * 100;
+    if by_snapshot {
+        // The leader takes the next one while this one is in flight.
+        scenario.server.snapshot.log_bytes = kilobytes * 100;
+    }
+    let outcome = measure(scenario, |world| {
+        let (leader, follower) = (world.member(NodeId(1)).unwrap(), world.member(N3).unwrap());
+        let behind = leader.applied().index.since(follower.applied().index);
+        follower.raft().standing() == Standing::Voter && behind <= rate / 2
+    });
+    let needed = kilobytes * 1_000 + rate * outcome.took.0 / 100;
+    (outcome, needed)
+}
+
+#[test]
+fn a_wiped_follower_gets_each_byte_about_once_and_hears_its_leader_all_along() {
+    for case in [
+        (1_000, 1, 0),
+        (1_000, 1, 300),
+        (4_000, 8, 100),
+        (10_000, 50, 300),
+        (10_000, 200, 0),
+    ] {
+        for by_snapshot in [false, true] {
+            let (outcome, needed) = catch_up(case, by_snapshot);
+            let seen = format!("{case:?}, {needed} bytes needed: {outcome:?}");
+            println!("{seen}");
+            assert!(
+                outcome.has_ended && outcome.bytes < needed * 5 / 4,
+                "{seen}"
+            );
+            assert_eq!(
+                (outcome.snapshots > 0, outcome.pre_votes),
+                (by_snapshot, 0),
+                "{seen}"
+            );
+        }
+    }
+}
+
+/// Each value takes half a second on each link.
+#[test]
+fn heartbeats_overtake_large_entries_whose_writers_wait_in_turn() {
+    let link = |to| {
+        format!(r#"{{ at = "2s", do = "set_link", from = 1, to = {to}, bandwidth = "1 Mbit/s" }}"#)
+    };
+    let writes = r#"{ at = "3s", do = "workload", for = "1s", rate = 6, gaps = "constant", keys = 9, reads_percent = 0, value_least = 60000, value_most = 60000 }"#;
+    let mut scenario = scenario(&[link(2), link(3), writes.into()].join(", "));
+    (
+        scenario.server.raft.append_bytes,
+        scenario.server.raft.uncommitted_bytes,
+    ) = (10_000, 100_000);
+    scenario.end = Instant(11_000_000);
+    let outcome = measure(scenario, |_| false);
+    assert_eq!((outcome.pre_votes, outcome.retries), (0, 0));
+    assert!(
+        (12 * 60_000..13 * 60_000).contains(&outcome.bytes),
+        "{outcome:?}"
+    );
+}
+
+/// It can't learn the time from such slow answers, so it would hold all requests.
+#[test]
+fn a_leader_that_is_far_from_all_others_steps_down() {
+    let link = |to| {
+        format!(r#"{{ at = "3s", do = "set_link", from = 1, to = {to}, latency = "DELAYms" }}"#)
+    };
+    // Each step leaves a gap that is shorter than the election timeout.
+    let steps = [40, 80, 120].map(|ms| {
+        let links = [link(2), link(3)].join(", ");
+        links
+            .replace("DELAY", &ms.to_string())
+            .replace("3s", &format!("{}ms", 3_000 + 10 * ms))
+    });
+    let outcome = measure(scenario(&steps.join(", ")), |world| {
+        world.leader().is_some_and(|leader| leader != NodeId(1))
+    });
+    assert!(
+        (Duration::secs(2)..Duration::secs(6)).contains(&outcome.took),
+        "{outcome:?}"
+    );
+}
