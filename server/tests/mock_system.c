@@ -1,4 +1,4 @@
-// Replaces a server's resolver and wall clock, through LD_PRELOAD. No lookup leaves the process.
+// Replaces a server's resolver, wall clock and syncs, through LD_PRELOAD. No lookup leaves the process.
 #define _GNU_SOURCE
 #include <arpa/inet.h>
 #include <dlfcn.h>
@@ -37,4 +37,20 @@ int clock_gettime(clockid_t clock, struct timespec *time) {
     int result = REAL(clock_gettime)(clock, time);
     if (clock == CLOCK_REALTIME) time->tv_sec += number("MOCK_CLOCK_SECONDS");
     return result;
+}
+
+// No sync returns while the file exists that MOCK_DISK_HANGS names.
+static void wait_for_disk(void) {
+    const char *file = getenv("MOCK_DISK_HANGS");
+    while (file && access(file, F_OK) == 0) usleep(10000);
+}
+
+int fsync(int file) {
+    wait_for_disk();
+    return REAL(fsync)(file);
+}
+
+int fdatasync(int file) {
+    wait_for_disk();
+    return REAL(fdatasync)(file);
 }

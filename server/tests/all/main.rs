@@ -10,6 +10,7 @@ mod backup;
 #[cfg(target_os = "linux")]
 mod bounds;
 mod cases;
+mod catch_up;
 mod check;
 mod clients;
 #[path = "../common/mod.rs"]

@@ -1,8 +1,9 @@
-//! Host names and wall clocks as machines really have them. `tests/mock_system.c` supplies both.
+//! Host names, wall clocks and disks as machines really have them. `tests/mock_system.c` supplies them.
 
-use crate::common::{operate, output, program, refused, three, unstarted, wait_for_status};
+use crate::common::{ask, operate, output, program, refused, three, unstarted, wait_for_status};
 use anyhow::{Result, ensure};
 use flotilla_soak::cluster::{Cluster, wait_for};
+use std::fs;
 use std::net::TcpListener;
 use std::path::Path;
 use std::process::Command;
@@ -114,4 +115,35 @@ fn a_wall_clock_that_is_a_day_wrong_is_reported_also_if_its_server_leads() -> Re
         })?;
     }
     Ok(())
+}
+
+#[test]
+fn a_leader_whose_syncs_never_return_hands_over() -> Result<()> {
+    let (mut cluster, place) = unstarted(3, &["request_timeout=30s"])?;
+    let (mock, dir) = (mock(place.path())?, place.path().display());
+    for node in cluster.nodes() {
+        cluster.start_after(
+            node,
+            &format!("{mock} MOCK_DISK_HANGS='{dir}/hangs-{node}'"),
+        )?;
+    }
+    cluster.wait_until_whole()?;
+    let leader = cluster.wait_for_leader()?;
+    let (other, switch) = (leader % 3 + 1, place.path().join(format!("hangs-{leader}")));
+    fs::write(&switch, "")?;
+    assert_eq!(ask(&cluster, other, "INCR writes")?, "1");
+    wait_for("another leader", || {
+        cluster.leader().filter(|it| *it != leader)
+    })?;
+    assert_eq!(ask(&cluster, other, "INCR writes")?, "2");
+    let is_reported = |row: &str| {
+        let cells = Vec::from_iter(row.split_whitespace());
+        row.starts_with(&format!("n{leader} ")) && cells[3] == "no" && row.contains("disk-stalled")
+    };
+    wait_for("the alert", || {
+        let status = operate(&cluster, other, "status").ok()?;
+        status.lines().any(is_reported).then_some(())
+    })?;
+    fs::remove_file(switch)?;
+    cluster.wait_until_whole()
 }

@@ -1,9 +1,10 @@
-//! Processes and disks that stand still without failing.
+//! Processes that stand still without failing, or are very busy.
 
-use crate::common::{ask, three};
+use crate::common::{ask, number, three};
 use anyhow::{Result, ensure};
-use flotilla_soak::client::Reply;
+use flotilla_soak::client::{Client, Reply};
 use flotilla_soak::cluster::{PATIENCE, wait_for};
+use rustix::process::{Pid, Signal, kill_process};
 use std::io::{Read, Write};
 use std::net::{Shutdown, TcpStream};
 use std::thread::{self, JoinHandle};
@@ -68,4 +69,57 @@ fn a_server_that_wakes_applies_no_write_that_its_client_has_given_up() -> Result
     let later = send_last(connect(port)?, "SET later 1\r\nGET order\r\nLLEN jobs\r\n")?;
     assert_eq!(replies(later)?, ["+OK", "$7", "shipped", ":1"]);
     cluster.wait_for_log(paused, "refused the writes of clients")
+}
+
+#[test]
+fn servers_that_run_only_now_and_then_elect_a_leader() -> Result<()> {
+    let (mut cluster, _place) = three(&[])?;
+    let leader = cluster.wait_for_leader()?;
+    let others = Vec::from_iter(cluster.nodes().filter(|node| *node != leader));
+    let mut processes = Vec::new();
+    for node in &others {
+        processes.push(Pid::from_child(cluster.process(*node)?));
+    }
+    let signal = |signal| {
+        processes
+            .iter()
+            .try_for_each(|it| kill_process(*it, signal))
+    };
+    signal(Signal::STOP)?;
+    cluster.kill(leader)?;
+    let elections = || {
+        let logs = others.iter().flat_map(|node| cluster.log(*node));
+        String::from_iter(logs).matches("leads in term").count()
+    };
+    let before = elections();
+    wait_for("an election", || {
+        thread::sleep(Duration::from_millis(240));
+        signal(Signal::CONT).ok()?;
+        thread::sleep(Duration::from_millis(75));
+        signal(Signal::STOP).ok()?;
+        (elections() > before).then_some(())
+    })
+}
+
+#[test]
+fn clients_that_write_the_largest_values_without_a_pause_depose_no_leader() -> Result<()> {
+    let (cluster, _place) = three(&["request_timeout=120s"])?;
+    let leader = cluster.wait_for_leader()?;
+    let term = number(&cluster, leader, "raft_term")?;
+    let (value, port) = ("x".repeat(16 << 20), cluster.port(leader));
+    let write = || -> Result<()> {
+        let mut client = Client::connect(port, 4 * PATIENCE)?;
+        for _ in 0..2 {
+            let reply = client.ask(&["SET", "large", &value])?;
+            ensure!(reply == Reply::Status("OK".into()), "{reply:?}");
+        }
+        Ok(())
+    };
+    thread::scope(|scope| {
+        let writers = Vec::from_iter((0..12).map(|_| scope.spawn(write)));
+        (writers.into_iter()).try_for_each(|it| it.join().expect("it does not panic"))
+    })?;
+    let logs = String::from_iter(cluster.nodes().flat_map(|node| cluster.log(node)));
+    ensure!(number(&cluster, leader, "raft_term")? == term, "{logs}");
+    Ok(())
 }
