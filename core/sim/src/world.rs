@@ -361,6 +361,11 @@ impl World {
             return;
         }
         for place in 0..self.clients.len() {
+            // Servers boot one after the other, and client 2 begins at server 2.
+            let own = &self.nodes[place % self.nodes.len()];
+            if own.runs() == 0 && !self.has(FormerBehavior::ClientsBeginAtFirstServer) {
+                continue;
+            }
             let mut out = ClientOutput::default();
             self.clients[place].follow(self.now, &self.nodes, &mut out);
             self.carry_out_client(self.clients[place].id(), out);

@@ -35,6 +35,8 @@ pub enum FormerBehavior {
     SyncsEndEarly,
     /// If a simulated cluster begins below level 3, its servers run no scripts.
     NoScripts,
+    /// All simulated clients that go through a server begin at the first one.
+    ClientsBeginAtFirstServer,
     /// The alerts of a simulated server are not corrected for its start or its removal, and below level 3 not for pauses.
     UncorrectedAlerts,
     /// A fingerprint has only the events of 0.3.0, in the form that they had there.
@@ -73,6 +75,7 @@ impl Release {
             | FormerBehavior::AnswersPileUp
             | FormerBehavior::OutdatedVotesOnHold
             | FormerBehavior::NoScripts
+            | FormerBehavior::ClientsBeginAtFirstServer
             | FormerBehavior::UncorrectedAlerts
             | FormerBehavior::FingerprintOfReleasedEvents => Release::V0_3,
         };
