@@ -11,6 +11,11 @@ export const FAULT_NAMES: Record<string, string> = {
   upgrade: 'An upgrade',
   shipped: 'Everything, with Redis clients',
   'shipped-calm': 'None, with Redis clients',
+  minority: 'A faulty minority',
+  'slow-links': 'Slow links',
+  throttled: 'Throttled servers',
+  orders: 'Changes of members',
+  safeguards: 'Expired keys and an altered cache',
 };
 </script>
 

@@ -1,6 +1,7 @@
 //! Compares what commands do, and what clients are told, with a naive cache that applies the same
 //! log.
 
+use super::pages;
 use bytes::Bytes;
 use flotilla_cache::Query;
 use flotilla_cache::internal::StampedCommand;
@@ -105,12 +106,12 @@ impl Contents {
                     Place::Node(node),
                 ) => {
                     let query = self.reads.remove(&(*client, *id))?;
-                    let replica = world
-                        .node(node)
-                        .replica()
-                        .filter(|_| self.is_comparable && *index == self.applied)?;
+                    let replica = world.node(node).replica()?;
                     let now = replica.log_time(world.node(node).clock().at(step.time));
-                    let is_right = self.naive.may_find(&query, now, found);
+                    let is_comparable = self.is_comparable && *index == self.applied;
+                    let is_current = *index == replica.applied().index;
+                    let is_right = (!is_comparable || self.naive.may_find(&query, now, found))
+                        && (!is_current || pages::is_right(replica.cache(), &query, found));
                     (!is_right)
                         .then(|| format!("{node} answers \"{query}\" wrongly after entry {index}"))
                 }

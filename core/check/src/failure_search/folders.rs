@@ -1,4 +1,4 @@
-//! Checks that no folder grows beyond its bound at level 2, while nothing fails. Writers are slowed for that.
+//! Checks that no folder grows beyond its bound from level 2 on, and that no half-stored snapshot stays.
 
 use flotilla_replica::internal::Event;
 use flotilla_sim::internal::{SimEventKind, Step};
@@ -6,24 +6,24 @@ use flotilla_sim::{Node, Place, World};
 use flotilla_types::Level;
 
 /// More than the entry of a request has in a run without faults.
-const ENTRY_BYTES: u64 = 400;
+pub(super) const ENTRY_BYTES: u64 = 400;
 
 /// Returns whose folder is too large. It is largest when a snapshot has become durable.
-pub(super) fn observe(world: &World, step: &Step) -> Option<String> {
+pub(super) fn observe(world: &World, step: &Step, entry_bytes: u64) -> Option<String> {
     let is_paced = world.current_scenario().server.level > Level::ONE;
     step.events
         .iter()
         .filter(|_| is_paced)
         .find_map(|event| match (event.place, &event.kind) {
             (Place::Node(node), SimEventKind::Replica(Event::SnapshotDurable { .. })) => {
-                too_large(world, world.node(node))
+                too_large(world, world.node(node), entry_bytes)
             }
             _ => None,
         })
 }
 
 /// The log has the entries since the beginning of the third snapshot from the end.
-pub(super) fn too_large(world: &World, node: &Node) -> Option<String> {
+pub(super) fn too_large(world: &World, node: &Node, entry_bytes: u64) -> Option<String> {
     let (replica, scenario) = (node.replica()?, world.current_scenario());
     let files = node.device().disk().files().map(|file| file.info);
     let log: u64 = files
@@ -32,7 +32,7 @@ pub(super) fn too_large(world: &World, node: &Node) -> Option<String> {
         .sum();
     let clients = &scenario.clients;
     let in_flight =
-        ENTRY_BYTES * u64::from(clients.count * clients.window.max(clients.connections));
+        entry_bytes * u64::from(clients.count * clients.window.max(clients.connections));
     let bound =
         3 * (replica.log_allowance() + in_flight) + 4 * scenario.server.storage.segment_bytes;
     (log > bound).then(|| {
@@ -40,5 +40,15 @@ pub(super) fn too_large(world: &World, node: &Node) -> Option<String> {
             "{} has {log} bytes of log, and the bound is {bound}",
             node.id()
         )
+    })
+}
+
+/// An idle server writes no snapshot, so such a file is left over from one that was given up.
+pub(super) fn half_stored_snapshots(world: &World) -> impl Iterator<Item = String> {
+    let running = world.nodes().iter().filter(|node| node.replica().is_some());
+    running.filter_map(|node| {
+        let mut names = node.device().disk().files().map(|file| file.info.name);
+        let name = names.find(|name| name.starts_with("snapshot-") && name.ends_with(".tmp"))?;
+        Some(format!("{} has the half-stored snapshot {name}", node.id()))
     })
 }

@@ -187,10 +187,9 @@ fn under_load(tables: &str, actions: &str) -> (World, bool) {
     while world.next_time().is_some_and(|next| next < scenario.end) {
         world.take_step();
         is_too_large |= world.steps() % 50 == 0
-            && world
-                .nodes()
-                .iter()
-                .any(|node| super::folders::too_large(&world, node).is_some());
+            && world.nodes().iter().any(|node| {
+                super::folders::too_large(&world, node, super::folders::ENTRY_BYTES).is_some()
+            });
     }
     (world, is_too_large)
 }

@@ -17,12 +17,14 @@ mod disks;
 mod expiry;
 mod folders;
 mod histories;
+mod lasting;
 mod late;
 mod leases;
 #[cfg(test)]
 mod level_tests;
 mod log_time;
 mod messages;
+mod pages;
 mod promises;
 mod reads;
 mod returns;

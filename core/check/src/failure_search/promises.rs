@@ -37,7 +37,9 @@ impl Promises {
     /// Servers as they are shipped keep long logs. Recovering one for each entry would take most of a run's time.
     pub(super) fn of(mode: Option<RunMode>) -> Promises {
         Promises {
-            unchecked_entries: if mode.is_some_and(RunMode::is_shipped) {
+            unchecked_entries: if mode
+                .is_some_and(|mode| mode.is_shipped() || mode.has_lasting_faults())
+            {
                 100
             } else {
                 0

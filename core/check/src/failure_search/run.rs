@@ -8,6 +8,7 @@ use super::departures::Departures;
 use super::disks::Disks;
 use super::expiry::Expiry;
 use super::histories::Histories;
+use super::lasting::Lasting;
 use super::late::Late;
 use super::leases::Leases;
 use super::log_time::LogTimes;
@@ -49,6 +50,7 @@ pub struct CheckedRun {
     /// `None` if no operator will make a majority forget: it needs memory for each entry.
     histories: Option<Histories>,
     returns: Returns,
+    lasting: Option<Box<Lasting>>,
     late: Late,
     leases: Leases,
     log_times: LogTimes,
@@ -121,6 +123,9 @@ impl CheckedRun {
             clocks: Clocks::default(),
             commands: Commands::default(),
             contents: Contents::of(run.world().current_scenario()),
+            lasting: mode
+                .filter(|mode| mode.has_lasting_faults())
+                .map(|_| Box::new(Lasting::of(run.world().current_scenario()))),
             run,
             mode,
             checker: Checker::default(),
@@ -172,6 +177,9 @@ impl CheckedRun {
             if self.applications.is_some() {
                 why.extend(departures::left_subscriptions(self.world()));
             }
+            if self.lasting.is_some() {
+                why.extend(folders::half_stored_snapshots(self.world()));
+            }
             let survivable = self.mode.is_none_or(RunMode::is_survivable);
             let end = self.world().current_scenario().end;
             let over = self.idle_test_at >= end || self.run.next_time().is_none();
@@ -194,6 +202,10 @@ impl CheckedRun {
             .histories
             .as_ref()
             .is_some_and(|it| it.is_majority_wrong)
+            && !self
+                .lasting
+                .as_ref()
+                .is_some_and(|it| it.repair.is_cache_altered())
         {
             self.checker.observe(self.run.world(), &step);
         }
@@ -217,6 +229,12 @@ impl CheckedRun {
             let lost = histories.observe(self.run.world(), step);
             if lost.is_some() || histories.is_majority_wrong {
                 return lost.map(|seen| wrong(("Histories", seen)));
+            }
+        }
+        if let Some(lasting) = &mut self.lasting {
+            let unnoticed = lasting.repair.observe(self.run.world(), step);
+            if lasting.repair.is_cache_altered() {
+                return unnoticed.map(|seen| wrong(("Repair", seen)));
             }
         }
         let mut violations = self.checker.failed().iter();
@@ -271,12 +289,15 @@ impl CheckedRun {
             ("Calm", calm),
             (
                 "Folder",
-                is_calm.then(|| folders::observe(world, step)).flatten(),
+                is_calm
+                    .then(|| folders::observe(world, step, folders::ENTRY_BYTES))
+                    .flatten(),
             ),
             ("Expiry", self.expiry.observe(world, step)),
             ("Returns", self.returns.observe(world, step)),
         ];
-        all.into_iter().find_map(|(name, seen)| Some((name, seen?)))
+        let wrong = all.into_iter().find_map(|(name, seen)| Some((name, seen?)));
+        wrong.or_else(|| self.lasting.as_mut()?.observe(world, step))
     }
 
     /// Panics if an invariant of a server is broken. The cache is large, so it is checked only when

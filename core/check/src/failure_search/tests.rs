@@ -52,9 +52,10 @@ fn every_mode_begins_at_the_newest_level_or_rises_to_it_for_most_seeds() {
             newest == 60 || mode == RunMode::Upgrade,
             "{mode:?}: {newest}"
         );
-        // Connections need level 2.
+        // Connections and orders need level 2.
+        let lacks_one = mode.is_shipped() || mode.has_lasting_faults();
         assert!(
-            levels.contains(&Level::TWO) && (levels.contains(&Level::ONE) || mode.is_shipped()),
+            levels.contains(&Level::TWO) && (levels.contains(&Level::ONE) || lacks_one),
             "{mode:?}"
         );
     }

@@ -485,7 +485,13 @@ pub(super) fn undo_everything(world: &World) -> Vec<Action> {
                 factor: 1,
             });
         }
-        if node.input_queue().is_paused() {
+        if node.device().hangs() {
+            actions.push(Action::ResumeDisk { node: id });
+        }
+        if node.throttle().is_some() {
+            actions.push(Action::StopThrottling { node: id });
+        }
+        if node.input_queue().is_paused() && !node.input_queue().is_paused_by_throttle() {
             actions.push(Action::Resume { node: id });
         }
         if node.input_queue().slowness() != 1 {

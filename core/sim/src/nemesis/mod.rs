@@ -11,11 +11,13 @@
 //!
 //! Start with `mode.rs` (the faults of each mode) and `cluster.rs` (what is drawn before the run),
 //! then read this file. `requests.rs` and `commands.rs` draw extra requests, `operators.rs` what operators do,
-//! `shipped.rs` the runs of real servers and their clients, and `endurance.rs` is a run of days.
+//! `shipped.rs` the runs of real servers and their clients, `episodes.rs` those whose faults last, and `endurance.rs`
+//! is a run of days.
 
 mod cluster;
 mod commands;
 mod endurance;
+mod episodes;
 mod faults;
 mod mode;
 mod operators;
@@ -34,6 +36,7 @@ use super::network::{InFlight, Payload};
 use super::scenario::{Action, ReadPath, TimedAction};
 use super::step::Step;
 use super::world::World;
+use episodes::Episodes;
 use flotilla_raft::{AppendOutcome, Message};
 use flotilla_types::{
     Duration, Fingerprint, Instant, Level, Mutants, NodeId, Rng, SmallMap, SmallSet,
@@ -83,6 +86,7 @@ pub struct Nemesis {
     lacks_one: bool,
     lacking: Option<NodeId>,
     cleanups: u32,
+    episodes: Option<Episodes>,
 }
 
 /// A series of reads from a server that may not know the latest writes.
@@ -118,6 +122,18 @@ impl FaultyRun {
     #[must_use]
     pub fn at_level(mode: RunMode, seed: u64, level: Level, mutants: Mutants) -> FaultyRun {
         let mut rng = Rng::new(Fingerprint::of(&("nemesis", mode.name(), seed)));
+        if let Some((episodes, mut scenario)) = Episodes::draw(mode, seed, level, &mut rng) {
+            scenario.mutants = mutants;
+            let nemesis = Nemesis {
+                episodes: Some(episodes),
+                ..Nemesis::idle_until(episodes::FAULTS_END, rng)
+            };
+            return FaultyRun {
+                world: World::of(Arc::new(scenario)),
+                nemesis,
+                discards_at: None,
+            };
+        }
         let mut drawn = cluster::draw(mode, seed, level, &mut rng);
         drawn.scenario.mutants = mutants;
         let sends_commands = commands::are_sent(mode, seed);
@@ -140,18 +156,11 @@ impl FaultyRun {
             } else {
                 FAULTS_BEGIN
             },
-            waiting: SmallSet::new(),
-            undo: SmallMap::new(),
-            undone: 0,
             lease_reads: drawn.lease_reads,
             probes: !mode.is_shipped(),
             kinds: drawn.kinds,
-            probe: None,
-            ends,
             lacks_one: drawn.lacks_one,
-            lacking: None,
-            cleanups: 0,
-            rng,
+            ..Nemesis::idle_until(ends, rng)
         };
         FaultyRun {
             world: World::of(Arc::new(drawn.scenario)),
@@ -167,24 +176,12 @@ impl FaultyRun {
         let ends = endurance.ends();
         let nemesis = Nemesis {
             kinds: endurance::fault_kinds(),
-            victims: Vec::new(),
             gap: endurance.between_faults.as_micros(),
             request_gap: endurance.between_requests.as_micros(),
             next_fault: FAULTS_BEGIN,
             next_request: FAULTS_BEGIN,
-            waiting: SmallSet::new(),
-            undo: SmallMap::new(),
-            undone: 0,
             lease_reads: true,
-            probes: false,
-            sends_commands: false,
-            level: Level::NEWEST,
-            probe: None,
-            ends,
-            lacks_one: false,
-            lacking: None,
-            cleanups: 0,
-            rng: rng.clone(),
+            ..Nemesis::idle_until(ends, rng.clone())
         };
         FaultyRun {
             world: World::of(Arc::new(endurance.scenario(&mut rng))),
@@ -205,6 +202,11 @@ impl FaultyRun {
             let at = next_action_at?;
             for action in self.nemesis.act(at, &self.world) {
                 self.world.add_action(TimedAction { at, action });
+            }
+            if let Some(episodes) = &mut self.nemesis.episodes {
+                for timed in episodes.begin(at, &self.world, &mut self.nemesis.rng) {
+                    self.world.add_action(timed);
+                }
             }
         };
         let at = self.world.now();
@@ -239,12 +241,40 @@ impl FaultyRun {
 }
 
 impl Nemesis {
+    /// It draws no fault and no request.
+    fn idle_until(ends: Instant, rng: Rng) -> Nemesis {
+        Nemesis {
+            rng,
+            kinds: Vec::new(),
+            victims: Vec::new(),
+            gap: 0,
+            request_gap: 0,
+            sends_commands: false,
+            level: Level::NEWEST,
+            next_fault: ends,
+            next_request: ends,
+            waiting: SmallSet::new(),
+            undo: SmallMap::new(),
+            undone: 0,
+            lease_reads: false,
+            probes: false,
+            probe: None,
+            ends,
+            lacks_one: false,
+            lacking: None,
+            cleanups: 0,
+            episodes: None,
+        }
+    }
+
     /// The time of the next action. `None` if it is done.
     fn next_action_at(&self) -> Option<Instant> {
         match self.cleanups {
             0 => {
                 let undo = self.undo.keys().next().map(|(at, _)| *at);
+                let episode = self.episodes.as_ref().and_then(Episodes::next_at);
                 let next = self.next_fault.min(self.next_request);
+                let next = episode.map_or(next, |episode| next.min(episode));
                 let next = self
                     .probe
                     .as_ref()

@@ -213,6 +213,16 @@ pub enum RunMode {
     Shipped,
     /// The same without faults, so every command must get its reply soon.
     ShippedCalm,
+    /// A minority is slow, hangs, pauses or is cut off for good, and the majority must serve.
+    Minority,
+    /// Wiped servers catch up over slow links, and clients write more than links carry.
+    SlowLinks,
+    /// Servers stand still regularly, while leaders crash and clocks jump.
+    Throttled,
+    /// An operator adds, removes and replaces members, and some orders stay unfinished.
+    Orders,
+    /// Many keys expire at once, clients give up at a paused server, and one cache is altered.
+    Safeguards,
 }
 
 impl RunMode {
@@ -227,6 +237,11 @@ impl RunMode {
         RunMode::Upgrade,
         RunMode::Shipped,
         RunMode::ShippedCalm,
+        RunMode::Minority,
+        RunMode::SlowLinks,
+        RunMode::Throttled,
+        RunMode::Orders,
+        RunMode::Safeguards,
     ];
 
     #[must_use]
@@ -242,6 +257,11 @@ impl RunMode {
             RunMode::Upgrade => "upgrade",
             RunMode::Shipped => "shipped",
             RunMode::ShippedCalm => "shipped-calm",
+            RunMode::Minority => "minority",
+            RunMode::SlowLinks => "slow-links",
+            RunMode::Throttled => "throttled",
+            RunMode::Orders => "orders",
+            RunMode::Safeguards => "safeguards",
         }
     }
 
@@ -272,6 +292,21 @@ impl RunMode {
             RunMode::ShippedCalm => {
                 "Servers with real settings serve Redis applications, and nothing fails"
             }
+            RunMode::Minority => {
+                "A minority is slow, hangs, pauses or is cut off for good, and the majority must serve"
+            }
+            RunMode::SlowLinks => {
+                "Wiped servers catch up over slow links, and clients write more than links carry"
+            }
+            RunMode::Throttled => {
+                "Servers stand still regularly, while leaders crash and clocks jump"
+            }
+            RunMode::Orders => {
+                "An operator adds, removes and replaces members, and some orders stay unfinished"
+            }
+            RunMode::Safeguards => {
+                "Many keys expire at once, clients give up at a paused server, and one cache is altered"
+            }
         }
     }
 
@@ -288,6 +323,20 @@ impl RunMode {
         matches!(self, RunMode::Shipped | RunMode::ShippedCalm)
     }
 
+    /// Whether its faults last, and the cluster must make progress meanwhile.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn has_lasting_faults(self) -> bool {
+        matches!(
+            self,
+            RunMode::Minority
+                | RunMode::SlowLinks
+                | RunMode::Throttled
+                | RunMode::Orders
+                | RunMode::Safeguards
+        )
+    }
+
     /// The highest level of the runs with this seed. Two of three seeds have the newest.
     #[doc(hidden)]
     #[must_use]
@@ -302,6 +351,12 @@ impl RunMode {
         use FaultKind as F;
         match self {
             RunMode::Calm | RunMode::ShippedCalm => &[],
+            // These have episodes instead.
+            RunMode::Minority
+            | RunMode::SlowLinks
+            | RunMode::Throttled
+            | RunMode::Orders
+            | RunMode::Safeguards => &[],
             RunMode::Shipped => &[
                 F::Crash,
                 F::CrashLeader,

@@ -16,6 +16,17 @@ const APPLICATIONS_LAST: Duration = Duration(super::FAULTS_LAST.0 + 1_200_000);
 const WAKEUPS_LAST: Duration = Duration::secs(25);
 const APPLICATIONS_BEGIN: Instant = Instant(300_000);
 
+pub(super) fn as_real_servers(level: Level, scenario: &mut Scenario) {
+    scenario.server = Config::for_servers();
+    scenario.server.level = level;
+    if level >= Level::THREE {
+        let overrides = CacheOverrides::for_servers();
+        scenario.server.cache = overrides.of_new_cluster(&scenario.server.cache).config;
+        scenario.overrides.from_level_three = overrides.from_level_three;
+    }
+    scenario.disk.snapshots_in_files = true;
+}
+
 /// Each run changes few of the server's settings, if any.
 pub(super) fn settings(
     mode: RunMode,
@@ -24,15 +35,8 @@ pub(super) fn settings(
     scenario: &mut Scenario,
     rng: &mut Rng,
 ) {
-    scenario.server = Config::for_servers();
-    scenario.server.level = level;
-    if level >= Level::THREE {
-        let overrides = CacheOverrides::for_servers();
-        scenario.server.cache = overrides.of_new_cluster(&scenario.server.cache).config;
-        scenario.overrides.from_level_three = overrides.from_level_three;
-    }
+    as_real_servers(level, scenario);
     scenario.clients.count = scenario.nodes;
-    scenario.disk.snapshots_in_files = true;
     scenario.disk.sync_latency =
         Latency::Uniform(Duration::micros(200), Duration::millis(rng.between(1, 8)));
     let network = &mut scenario.network;

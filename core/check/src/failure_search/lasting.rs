@@ -1,0 +1,91 @@
+//! The checks of runs whose faults last. They ask for progress meanwhile.
+//!
+//! They don't know what the nemesis has drawn. `health.rs` finds a healthy majority in the world itself, and each bound
+//! follows from the settings and the links. So a shrunk run that has lost its majority, or its fast links, owes less.
+//!
+//! Each other file is one check. Start with `service.rs`.
+
+mod alerts;
+mod catch_up;
+mod commits;
+mod elections;
+mod expired;
+mod health;
+mod late_writes;
+mod orders;
+mod repair;
+mod service;
+#[cfg(test)]
+mod tests;
+mod work;
+
+use super::folders;
+use flotilla_sim::World;
+use flotilla_sim::internal::{Scenario, Step};
+use flotilla_types::{Duration, Instant};
+use health::Health;
+
+/// The checks of states and deadlines look this often, and after each fault. All their bounds are longer.
+const LOOK_EVERY: Duration = Duration::millis(10);
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Lasting {
+    next_look: Instant,
+    health: Health,
+    service: service::Service,
+    work: work::Work,
+    catch_up: catch_up::CatchUp,
+    elections: elections::Elections,
+    alerts: alerts::Alerts,
+    orders: orders::Orders,
+    commits: commits::Commits,
+    expired: expired::Expired,
+    late_writes: late_writes::LateWrites,
+    pub repair: repair::Repair,
+}
+
+impl Lasting {
+    pub(super) fn of(scenario: &Scenario) -> Lasting {
+        Lasting {
+            health: Health::of(scenario),
+            ..Lasting::default()
+        }
+    }
+
+    /// The name of the first check that fails, and what it saw.
+    pub(super) fn observe(&mut self, world: &World, step: &Step) -> Option<(&'static str, String)> {
+        self.health.observe(world, step);
+        self.service.observe(step);
+        self.catch_up.observe(step);
+        self.alerts.observe(world, step);
+        let wrong = first([
+            ("Bounded work", self.work.observe(world, step)),
+            (
+                "Folder",
+                folders::observe(world, step, self.health.largest_entry),
+            ),
+            ("Orders", self.orders.observe(world, step)),
+            ("Expired keys", self.expired.observe(world, step)),
+            ("Late writes", self.late_writes.observe(world, step)),
+        ]);
+        let is_due = step.time >= self.next_look || self.health.acted_at == step.time;
+        wrong.or_else(|| is_due.then(|| self.look(world))?)
+    }
+
+    fn look(&mut self, world: &World) -> Option<(&'static str, String)> {
+        self.next_look = world.now() + LOOK_EVERY;
+        self.health.look(world);
+        let health = &self.health;
+        first([
+            ("Service", self.service.look(world, health)),
+            ("Catch-up", self.catch_up.look(world, health)),
+            ("Elections", self.elections.look(world, health)),
+            ("True alerts", self.alerts.look(world, health)),
+            ("Stored commit", self.commits.look(world, health)),
+        ])
+    }
+}
+
+fn first(all: [(&'static str, Option<String>); 5]) -> Option<(&'static str, String)> {
+    all.into_iter().find_map(|(name, seen)| Some((name, seen?)))
+}

@@ -1,0 +1,374 @@
+//! Each alert's claim agrees with what the simulator knows, and a fault that lasts has its alert.
+
+use super::health::{Health, are_majority, has_vote, longest_sync, memberships, runs_freely};
+use flotilla_raft::{Message, Role};
+use flotilla_replica::Replica;
+use flotilla_replica::internal::{Alert, AlertKey, AlertKind};
+use flotilla_sim::internal::{SimEventKind, Step};
+use flotilla_sim::{MessageId, MessageKind, Node, Payload, Place, World};
+use flotilla_types::{Duration, Incarnation, Instant, NodeId, SmallMap, SmallSet, Term};
+
+/// A server may not have handled the input that ends an alert.
+const CLEARED_WITHIN: Duration = Duration::millis(20);
+/// Servers look at some of their alerts only twice a second.
+const RAISED_WITHIN: Duration = Duration::secs(1);
+/// A write that takes so long needs an alert, and a disk that syncs in a fiftieth of it must have none.
+const DISK_STALLS: Duration = Duration::secs(5);
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Alerts {
+    /// Appends, pieces of snapshots, and their answers.
+    in_flight: SmallMap<MessageId, (NodeId, Incarnation, Term)>,
+    /// When a follower last got such a request of its own term from another server, or a leader such an answer.
+    replicated: SmallMap<(NodeId, NodeId), Instant>,
+    /// When it last got any message from it.
+    heard: SmallMap<(NodeId, NodeId), Instant>,
+    /// Since when each has led or has not, without a pause.
+    roles: SmallMap<NodeId, (Option<Term>, Instant)>,
+    /// Since when the hanging disk of each has had a write.
+    stuck: SmallMap<NodeId, Instant>,
+    /// Since when a follower that answers has lacked too many of the leader's entries.
+    behind: SmallMap<NodeId, Instant>,
+    /// What has ever happened.
+    stood_still: SmallSet<NodeId>,
+    wiped: SmallSet<NodeId>,
+    was_clock_set: bool,
+    /// Since when each raised alert has been false.
+    false_since: SmallMap<(NodeId, AlertKey), Instant>,
+}
+
+impl Alerts {
+    /// Returns which alert is false or missing.
+    pub(super) fn look(&mut self, world: &World, health: &Health) -> Option<String> {
+        self.follow_roles(world);
+        self.follow_lags(world);
+        let now = world.now();
+        let mut false_since = SmallMap::new();
+        for node in world
+            .nodes()
+            .iter()
+            .filter(|node| !node.input_queue().is_paused())
+        {
+            let Some(replica) = node.replica() else {
+                continue;
+            };
+            for raised in node.raised_alerts() {
+                if let Some(truth) = self.contradiction(world, health, replica, &raised.alert) {
+                    let key = (node.id(), raised.alert.key());
+                    let since = self.false_since.get(&key).copied().unwrap_or(now);
+                    if now > since + CLEARED_WITHIN {
+                        return Some(format!(
+                            "{} has the alert {}, but {truth}",
+                            node.id(),
+                            key.1.kind.name()
+                        ));
+                    }
+                    false_since.insert(key, since);
+                }
+            }
+        }
+        self.false_since = false_since;
+        world
+            .nodes()
+            .iter()
+            .find_map(|node| self.missing(world, node))
+    }
+
+    pub(super) fn observe(&mut self, world: &World, step: &Step) {
+        let now = step.time;
+        for event in &step.events {
+            match (event.place, &event.kind) {
+                (_, SimEventKind::Sent { message, .. }) => {
+                    if let Some(Payload::Peer(envelope)) =
+                        world.network().get(*message).map(|it| &it.payload)
+                        && let Message::AppendRequest(_)
+                        | Message::AppendResponse(_)
+                        | Message::SnapshotRequest(_)
+                        | Message::SnapshotResponse(_) = envelope.message
+                    {
+                        self.in_flight.insert(
+                            *message,
+                            (
+                                envelope.from,
+                                envelope.from_incarnation,
+                                envelope.message.term(),
+                            ),
+                        );
+                    }
+                }
+                (_, SimEventKind::MessageLost { message, .. }) => {
+                    self.in_flight.remove(message);
+                }
+                (
+                    Place::Node(to),
+                    SimEventKind::Delivered {
+                        message,
+                        kind,
+                        from: flotilla_sim::Address::Node(from),
+                        ..
+                    },
+                ) => {
+                    self.heard.insert((to, *from), now);
+                    let raft = |node| world.node(node).replica().map(Replica::raft);
+                    let current = raft(*from)
+                        .zip(raft(to))
+                        .map(|(sender, own)| (*from, sender.incarnation(), own.term()));
+                    let is_request = matches!(
+                        kind,
+                        MessageKind::Append | MessageKind::Heartbeat | MessageKind::Snapshot
+                    );
+                    let leads = raft(to).is_some_and(|own| matches!(own.role(), Role::Leader(_)));
+                    if self
+                        .in_flight
+                        .remove(message)
+                        .is_some_and(|sent| Some(sent) == current)
+                        && is_request != leads
+                    {
+                        self.replicated.insert((to, *from), now);
+                    }
+                }
+                (Place::Node(node), SimEventKind::WriteIssued { .. })
+                    if world.node(node).device().hangs() =>
+                {
+                    self.stuck.get_or_insert_with(node, || now);
+                }
+                (
+                    Place::Node(node),
+                    SimEventKind::DiskResumed { .. } | SimEventKind::Started { .. },
+                ) => {
+                    self.stuck.remove(&node);
+                }
+                (Place::Node(node), SimEventKind::Paused | SimEventKind::ServerSlowed { .. }) => {
+                    self.stood_still.extend([node])
+                }
+                (Place::Node(node), SimEventKind::DiskWiped { .. }) => self.wiped.extend([node]),
+                (_, SimEventKind::ClockSet { .. }) => self.was_clock_set = true,
+                _ => {}
+            }
+        }
+    }
+
+    fn follow_roles(&mut self, world: &World) {
+        for node in world.nodes() {
+            let Some(raft) = node
+                .replica()
+                .map(Replica::raft)
+                .filter(|_| runs_freely(node))
+            else {
+                self.roles.remove(&node.id());
+                continue;
+            };
+            let leads = matches!(raft.role(), Role::Leader(_)).then(|| raft.term());
+            if self
+                .roles
+                .get(&node.id())
+                .is_none_or(|(before, _)| *before != leads)
+            {
+                self.roles.insert(node.id(), (leads, world.now()));
+            }
+        }
+    }
+
+    fn follow_lags(&mut self, world: &World) {
+        let (now, limits) = (world.now(), &world.current_scenario().server.alerts);
+        let raft = |node| world.node(node).replica().map(Replica::raft);
+        let since = |follower| {
+            let leader = world.leader()?;
+            let lacks = raft(leader)?
+                .log()
+                .last()
+                .index
+                .since(raft(follower)?.log().last().index);
+            let answers =
+                now.since(*self.replicated.get(&(leader, follower))?) < limits.follower_silence;
+            (answers && lacks > limits.follower_lag)
+                .then(|| (follower, self.behind.get(&follower).copied().unwrap_or(now)))
+        };
+        self.behind = world
+            .nodes()
+            .iter()
+            .map(Node::id)
+            .filter_map(since)
+            .collect();
+    }
+
+    /// What is true instead, if the alert is false. The faults of these runs found no second cluster, touch no calendar, and
+    /// fill no disk and no cache.
+    fn contradiction(
+        &self,
+        world: &World,
+        health: &Health,
+        replica: &Replica,
+        alert: &Alert,
+    ) -> Option<&'static str> {
+        let (id, raft, config) = (
+            replica.id(),
+            replica.raft(),
+            &world.current_scenario().server,
+        );
+        let [committed, newest] = memberships(world)?;
+        let hears = |other, within: Duration| {
+            self.replicated
+                .get(&(id, other))
+                .is_some_and(|at| world.now().since(*at) < within)
+        };
+        // A clock that was set measures nothing exactly.
+        let surely = |limit: Duration| {
+            if self.was_clock_set {
+                config.raft.heartbeat_interval
+            } else {
+                limit
+            }
+        };
+        let answers = |other| hears(other, surely(config.alerts.follower_silence));
+        let counts = |other| other == id || (answers(other) && has_vote(world, committed, other));
+        let has_leader = health.leader.is_some_and(|(leader, _)| {
+            leader == id || hears(leader, config.raft.election_timeout_min)
+        });
+        let (is_false, truth) = match alert {
+            Alert::NoLeader { .. } => {
+                let had_leader = world
+                    .nodes()
+                    .iter()
+                    .any(|other| hears(other.id(), surely(config.alerts.leaderless)));
+                (has_leader || had_leader, "it has had a leader since")
+            }
+            Alert::QuorumLost(_) => (are_majority(world, counts), "a majority answers"),
+            Alert::QuorumAtRisk(_) => (
+                newest.all_voters().into_iter().all(counts),
+                "all voters answer",
+            ),
+            Alert::FollowerSilent { follower, .. } => (answers(*follower), "that follower answers"),
+            Alert::FollowerBehind {
+                follower, limit, ..
+            } => {
+                let stored = world
+                    .node(*follower)
+                    .replica()
+                    .map(|it| it.raft().durable_last());
+                let is_near =
+                    stored.is_some_and(|stored| raft.log().last().index.since(stored) < limit / 4);
+                (
+                    is_near
+                        && health.majority.contains_key(follower)
+                        && health.majority.contains_key(&id)
+                        && answers(*follower),
+                    "that follower has caught up",
+                )
+            }
+            Alert::ApplyStalled { .. } => (
+                replica.applied().index >= raft.commit(),
+                "it has applied all entries",
+            ),
+            Alert::ClockJumped { .. } => (
+                !self.was_clock_set && !self.stood_still.contains(&id),
+                "it has never stood still",
+            ),
+            Alert::ClockBeyondBound { .. } | Alert::WallClockDiffers { .. } => {
+                (!self.was_clock_set, "all clocks are right")
+            }
+            Alert::VoteOnHold { .. } => (!self.wiped.contains(&id), "it has lost no data"),
+            // A server without a leader can't know whose vote counts again.
+            Alert::TooManyVotesOnHold { .. } => (
+                has_leader && are_majority(world, |_| true),
+                "a majority has its votes, and a leader",
+            ),
+            Alert::Removed => (committed.members().contains(&id), "it is a member"),
+            Alert::DiskStalled { .. } => {
+                let is_fast = longest_sync(world, id) < Duration(DISK_STALLS.0 / 50);
+                (
+                    is_fast
+                        && health
+                            .well
+                            .get(&id)
+                            .is_some_and(|since| *since + RAISED_WITHIN < world.now()),
+                    "its disk works",
+                )
+            }
+            Alert::DiskNearlyFull { .. }
+            | Alert::OtherFounding { .. }
+            | Alert::BootstrapUnsafe { .. }
+            | Alert::CertificateEndsSoon { .. }
+            | Alert::CertificateEnded { .. }
+            | Alert::RenewalFailed { .. }
+            | Alert::QueueEvicted { .. }
+            | Alert::CacheNearlyFull(_) => (true, "no fault of this run causes it"),
+        };
+        is_false.then_some(truth)
+    }
+
+    /// Only a server that runs freely must raise it.
+    fn missing(&self, world: &World, node: &Node) -> Option<String> {
+        let (id, raft, config) = (
+            node.id(),
+            node.replica()?.raft(),
+            &world.current_scenario().server,
+        );
+        let (leads, since) = *self.roles.get(&id)?;
+        let lacks = |kind, follower| {
+            let mut raised = node.raised_alerts().iter().map(|it| it.alert.key());
+            !raised.any(|key| key == AlertKey { kind, follower } || key.kind == AlertKind::Removed)
+        };
+        let has_lasted =
+            |from: Instant, limit| world.now() > from.max(since) + limit + RAISED_WITHIN;
+        if let Some(stuck) = self
+            .stuck
+            .get(&id)
+            .filter(|at| has_lasted(**at, DISK_STALLS))
+            && lacks(AlertKind::DiskStalled, None)
+        {
+            return Some(format!(
+                "a write of {id} has hung since {stuck}, and it has no alert for that"
+            ));
+        }
+        // A jump of its clock restarts what a server measures.
+        let (members, others) = (
+            raft.membership(),
+            world
+                .nodes()
+                .iter()
+                .map(Node::id)
+                .filter(|other| *other != id),
+        );
+        if self.was_clock_set || !members.is_voter(id) {
+            return None;
+        }
+        let heard = |other| self.heard.get(&(id, other)).copied().unwrap_or_default();
+        if leads.is_none() {
+            let last = others.map(heard).max()?;
+            let is_due = has_lasted(
+                last,
+                config.raft.election_timeout_max + config.alerts.leaderless,
+            );
+            return (is_due && lacks(AlertKind::NoLeader, None)).then(|| {
+                format!("{id} has heard from no server since {last}, and has no alert for that")
+            });
+        }
+        let voters = others.filter(|other| members.is_voter(*other));
+        let is_silent = |other: &NodeId| has_lasted(heard(*other), config.alerts.follower_silence);
+        let silent = Vec::from_iter(voters.clone().filter(is_silent));
+        if let Some(other) = silent
+            .iter()
+            .find(|other| lacks(AlertKind::FollowerSilent, Some(**other)))
+        {
+            return Some(format!(
+                "{id} has not heard from {other} since {}, and has no alert for that",
+                heard(*other)
+            ));
+        }
+        let is_at_risk = !silent.is_empty()
+            && !members.is_joint()
+            && silent.len() == (members.voters.len() - 1) / 2;
+        if is_at_risk && lacks(AlertKind::QuorumAtRisk, None) && lacks(AlertKind::QuorumLost, None)
+        {
+            return Some(format!(
+                "{id} can't lose another voter, and has no alert for that"
+            ));
+        }
+        voters.filter(|_| world.leader() == Some(id)).find_map(|other| {
+            let since = *self.behind.get(&other)?;
+            (has_lasted(since, config.alerts.follower_lag_for) && lacks(AlertKind::FollowerBehind, Some(other)))
+                .then(|| format!("{other} has been far behind {id} since {since}, which has no alert for that"))
+        })
+    }
+}

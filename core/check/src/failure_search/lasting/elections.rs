@@ -1,0 +1,148 @@
+//! A healthy leader stays, one whose disk hangs does not, and a majority that runs at all elects one.
+
+use super::health::{Health, Link, are_majority, longest_sync, times};
+use super::service::HANDS_OVER;
+use flotilla_raft::Role;
+use flotilla_sim::{Latency, Node, World};
+use flotilla_types::{Duration, Instant, NodeId, Term};
+
+/// In running time. Throttled servers answer late, so more elections fail than otherwise.
+const ELECTION_TIMEOUTS: u64 = 12;
+/// The election that a transfer starts.
+const TAKES_OVER: Duration = Duration::millis(500);
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Elections {
+    /// A leader that must stay once it has settled, and since when.
+    healthy: Option<((NodeId, Term), Instant)>,
+    /// Since when the leader has lacked an entry that a healthy majority has stored.
+    overtaken: Option<Instant>,
+    /// Since when a majority could have elected a leader.
+    leaderless: Option<Instant>,
+}
+
+impl Elections {
+    /// Returns what should have happened, or should not.
+    pub(super) fn look(&mut self, world: &World, health: &Health) -> Option<String> {
+        let needless = self.needless(world, health);
+        needless
+            .or(self.hanging(world, health))
+            .or(self.missing(world, health))
+    }
+
+    fn needless(&mut self, world: &World, health: &Health) -> Option<String> {
+        let (now, raft) = (world.now(), &world.current_scenario().server.raft);
+        // Messages of the election before, or of a transfer, may still arrive.
+        let settling = times(2, raft.election_timeout_max + raft.transfer_timeout);
+        let has_settled = |since: Instant| {
+            since.max(health.majority_since).max(health.ordered_at) + settling < now
+        };
+        if let Some(((leader, term), since)) = self
+            .healthy
+            .filter(|(leader, _)| may_stay(world, health, leader.0))
+        {
+            if has_settled(since) && health.leader != Some((leader, term)) {
+                return Some(format!(
+                    "{leader} has led a healthy majority since {since}, and its term {term} ends"
+                ));
+            }
+            // A server that got its term before may still depose it.
+            let is_newest = world
+                .nodes()
+                .iter()
+                .filter_map(Node::replica)
+                .all(|it| it.term() <= term);
+            if health.leader == Some((leader, term)) && (is_newest || has_settled(since)) {
+                return None;
+            }
+        }
+        self.healthy = health.leader.map(|leader| (leader, now));
+        None
+    }
+
+    fn hanging(&mut self, world: &World, health: &Health) -> Option<String> {
+        let stored = |node| {
+            world
+                .node(node)
+                .replica()
+                .map(|it| it.raft().durable_last())
+        };
+        let leader = health.leader.map(|(leader, _)| leader).filter(|leader| {
+            let reaches = |node: NodeId| {
+                let link = Link::round_trip(world, *leader, node);
+                health.majority.contains_key(&node) && !link.is_cut && !link.is_lossy
+            };
+            world.node(*leader).device().hangs()
+                && are_majority(world, |node| {
+                    reaches(node) && stored(node) > stored(*leader)
+                })
+        });
+        self.overtaken = leader.map(|_| self.overtaken.unwrap_or(world.now()));
+        let (leader, since) = leader.zip(self.overtaken)?;
+        (world.now() > since.max(health.acted_at) + HANDS_OVER + TAKES_OVER)
+            .then(|| format!("{leader} still leads, and since {since} a majority has stored what its disk has not"))
+    }
+
+    /// It also counts on throttled servers, if they run for two heartbeats at a time.
+    fn missing(&mut self, world: &World, health: &Health) -> Option<String> {
+        let raft = &world.current_scenario().server.raft;
+        let is_able = |node: &&Node| match node.throttle() {
+            Some(throttle) => {
+                let is_paused =
+                    node.input_queue().is_paused() && !node.input_queue().is_paused_by_throttle();
+                node.replica().is_some()
+                    && !node.device().hangs()
+                    && !is_paused
+                    && throttle.runs >= times(2, raft.heartbeat_interval)
+            }
+            None => health.well.contains_key(&node.id()),
+        };
+        let leads = |node: &Node| {
+            node.replica()
+                .is_some_and(|it| matches!(it.raft().role(), Role::Leader(_)))
+        };
+        let able = Vec::from_iter(world.nodes().iter().filter(is_able));
+        let is_close = |one: &&Node| {
+            able.iter().all(|other| {
+                one.id() == other.id() || health.are_close(world, one.id(), other.id())
+            })
+        };
+        let could_elect = !able.iter().copied().any(leads)
+            && able.iter().all(is_close)
+            && are_majority(world, |node| able.iter().any(|it| it.id() == node))
+            && world
+                .nodes()
+                .iter()
+                .all(|node| !leads(node) || node.input_queue().is_paused());
+        self.leaderless = could_elect.then(|| self.leaderless.unwrap_or(world.now()));
+        let since = self.leaderless?.max(health.acted_at);
+        let allowed = |node: &&Node| {
+            let running = times(
+                ELECTION_TIMEOUTS,
+                raft.election_timeout_max + longest_sync(world, node.id()),
+            );
+            node.throttle().map_or(running, |it| {
+                Duration(running.0 * (it.runs + it.stands).0 / it.runs.0)
+            })
+        };
+        let allowed = able.iter().map(allowed).max()?;
+        (world.now() > since + allowed)
+            .then(|| format!("a majority has run since {since}, and has elected no leader"))
+    }
+}
+
+/// Whether this server is in the healthy majority, and no other one has a faster disk by more than an election timeout.
+fn may_stay(world: &World, health: &Health, leader: NodeId) -> bool {
+    let scenario = world.current_scenario();
+    let own = longest_sync(world, leader);
+    let is_even = matches!(scenario.disk.sync_latency, Latency::Constant(_))
+        && world
+            .nodes()
+            .iter()
+            .all(|node| own <= longest_sync(world, node.id()));
+    let raft = &scenario.server.raft;
+    health.majority.contains_key(&leader)
+        && (own < raft.election_timeout_min || is_even)
+        && raft.pre_vote
+        && raft.check_quorum
+}

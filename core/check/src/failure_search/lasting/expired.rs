@@ -1,0 +1,114 @@
+//! A client finds no expired key: not before an entry has advanced log time, and not while the key waits to be removed.
+//! The keys `gone…` are written only by batches, and database 3 has no others.
+
+use super::health::{Link, times};
+use bytes::Bytes;
+use flotilla_cache::{Answer, Found, Seen};
+use flotilla_sim::internal::{SimEventKind, Step};
+use flotilla_sim::{Answered, ClientEvent, Node, Operation, OperationResult, World};
+use flotilla_types::{Duration, Instant, NodeId};
+
+const DATABASE: u32 = 3;
+const PREFIX: &str = "gone";
+/// Replies in RESP2 that name no key.
+const NOTHING: [&[u8]; 4] = [b"$-1\r\n", b"*0\r\n", b":0\r\n", b":-2\r\n"];
+
+/// By when all these keys have expired. `None` while a batch is under way.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Expired(Option<Instant>);
+
+impl Expired {
+    /// Returns which read finds a key.
+    pub(super) fn observe(&mut self, world: &World, step: &Step) -> Option<String> {
+        step.events.iter().find_map(|event| match &event.kind {
+            SimEventKind::Client(ClientEvent::Invoked(operation)) => {
+                self.0.take_if(|_| time_to_live(operation).is_some());
+                None
+            }
+            SimEventKind::Client(ClientEvent::Answered(answered)) => {
+                if let Some(ttl) = time_to_live(&answered.operation) {
+                    self.0 = Some(step.time + ttl + tolerance(world));
+                }
+                let expired = self
+                    .0
+                    .filter(|at| *at < answered.invoked_at && finds_key(world, answered))?;
+                Some(format!(
+                    "\"{}\" finds a key that had expired by {expired}",
+                    answered.operation
+                ))
+            }
+            _ => None,
+        })
+    }
+}
+
+/// A follower answers a stale read by the time that it has from its leader.
+fn tolerance(world: &World) -> Duration {
+    let delay = Link::of(world, NodeId(1), NodeId(2)).delay;
+    world.current_scenario().server.log_time.resolution + times(2, delay)
+}
+
+fn time_to_live(operation: &Operation) -> Option<Duration> {
+    let Operation::Batch { operations } = operation else {
+        return None;
+    };
+    let of_one = |operation: &Operation| match operation {
+        Operation::Put { ttl, .. } => *ttl,
+        Operation::Redis { command, .. } => Some(Duration::millis(
+            command.split_once(" PX ")?.1.parse().ok()?,
+        )),
+        _ => None,
+    };
+    operations.iter().filter_map(of_one).max()
+}
+
+fn finds_key(world: &World, answered: &Answered) -> bool {
+    let lists_one = |keys: &[Bytes]| keys.iter().any(|key| key.starts_with(PREFIX.as_bytes()));
+    let names_only_them = match &*answered.operation {
+        Operation::Get { key, .. } | Operation::GetExpiry { key } => key.starts_with(PREFIX),
+        Operation::GetMany { of, .. } | Operation::Describe { of } => {
+            of.iter().all(|key| key.starts_with(PREFIX))
+        }
+        Operation::Redis { database, .. } | Operation::Watch { database, .. } => {
+            *database == DATABASE
+        }
+        _ => false,
+    };
+    match &answered.result {
+        OperationResult::Listed { keys, .. } => lists_one(keys),
+        OperationResult::Applied {
+            answer: Answer::Reply(reply),
+            ..
+        } => names_only_them && !NOTHING.contains(&&reply[..]),
+        OperationResult::Applied {
+            answer: Answer::Found(found),
+            ..
+        } => match found {
+            Found::Scanned { keys, .. } => lists_one(keys),
+            Found::Counted { keys } => *keys > lasting_keys(world),
+            Found::Expiry(expiry) => names_only_them && expiry.is_some(),
+            Found::Described(all) => names_only_them && all.iter().any(Option::is_some),
+            Found::Watched(all) => {
+                names_only_them && all.iter().any(|key| matches!(key, Seen::Version(_)))
+            }
+            _ => false,
+        },
+        other => names_only_them && other.hits_and_misses().0 > 0,
+    }
+}
+
+/// Those of database 0 that never expire. No client removes one.
+fn lasting_keys(world: &World) -> u64 {
+    let caches = world
+        .nodes()
+        .iter()
+        .filter_map(Node::replica)
+        .map(|replica| replica.cache());
+    let counts = caches.map(|cache| {
+        cache
+            .iter()
+            .filter(|(_, it)| it.database() == 0 && it.expires.is_none())
+            .count()
+    });
+    counts.max().unwrap_or(0) as u64
+}

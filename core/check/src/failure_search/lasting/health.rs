@@ -1,0 +1,244 @@
+//! What the simulator knows: which servers and links are healthy, and since when.
+
+use flotilla_raft::Membership;
+use flotilla_sim::internal::{Action, Bandwidth, Cause, Scenario, Step};
+use flotilla_sim::{Address, Latency, Node, World};
+use flotilla_types::{Duration, Instant, NodeId, SmallMap, Term};
+use std::sync::Arc;
+
+/// More than an entry needs besides its values.
+const HEADER_BYTES: u64 = 400;
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Health {
+    /// In bytes, by the workloads of the scenario.
+    pub largest_entry: u64,
+    /// The most that all clients together wait for, in bytes.
+    pub load: u64,
+    /// Since when each server has been [well](is_well).
+    pub well: SmallMap<NodeId, Instant>,
+    /// Voters that are well and have [fast links](Health::are_close) to each other, and since when. Empty unless they are
+    /// a majority. It has the leader if it can.
+    pub majority: SmallMap<NodeId, Instant>,
+    /// Since when those that are in it now have been a majority.
+    pub majority_since: Instant,
+    pub leader: Option<(NodeId, Term)>,
+    /// The latest action that was no request.
+    pub acted_at: Instant,
+    /// The latest one that may rightly depose a healthy leader.
+    pub ordered_at: Instant,
+}
+
+/// One direction between two servers.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Link {
+    /// The longest.
+    pub delay: Duration,
+    /// Its share, if the servers of a site share it.
+    bandwidth: Option<Bandwidth>,
+    pub is_lossy: bool,
+    pub is_cut: bool,
+}
+
+impl Link {
+    pub(super) fn of(world: &World, from: NodeId, to: NodeId) -> Link {
+        let (scenario, limits) = (world.current_scenario(), world.network().limits(from, to));
+        let sites = scenario
+            .sites
+            .values()
+            .filter(|site| site.contains(&from) || site.contains(&to));
+        let sharing = sites.map(Vec::len).max().unwrap_or(1) as u64;
+        Link {
+            delay: longest(limits.latency.as_ref().unwrap_or(&scenario.network.latency))
+                + scenario.network.gather,
+            bandwidth: limits.bandwidth.map(|whole| Bandwidth(whole.0 / sharing)),
+            is_lossy: limits.loss_ppm.unwrap_or(scenario.network.loss_ppm) > 0,
+            is_cut: world
+                .network()
+                .is_cut(Address::Node(from), Address::Node(to)),
+        }
+    }
+
+    /// There and back, with the bandwidth of the slower direction.
+    pub(super) fn round_trip(world: &World, one: NodeId, other: NodeId) -> Link {
+        let (there, back) = (Link::of(world, one, other), Link::of(world, other, one));
+        Link {
+            delay: there.delay + back.delay,
+            bandwidth: there.bandwidth.into_iter().chain(back.bandwidth).min(),
+            is_lossy: there.is_lossy || back.is_lossy,
+            is_cut: there.is_cut || back.is_cut,
+        }
+    }
+
+    /// Without its delay.
+    pub(super) fn time_for(self, bytes: u64) -> Duration {
+        Duration::micros(self.bandwidth.map_or(0, |rate| bytes * 8_000_000 / rate.0))
+    }
+}
+
+fn longest(latency: &Latency) -> Duration {
+    match latency {
+        Latency::Constant(most) | Latency::Uniform(_, most) => *most,
+        Latency::LongTail { p99, .. } => *p99 + *p99,
+    }
+}
+
+pub(super) fn longest_sync(world: &World, node: NodeId) -> Duration {
+    let usual = longest(&world.current_scenario().disk.sync_latency);
+    times(world.node(node).device().slowness().into(), usual)
+}
+
+pub(super) fn times(factor: u64, span: Duration) -> Duration {
+    Duration(factor * span.0)
+}
+
+/// Whether its process runs without a pause.
+pub(super) fn runs_freely(node: &Node) -> bool {
+    let queue = node.input_queue();
+    node.replica().is_some()
+        && !queue.is_paused()
+        && queue.slowness() == 1
+        && node.throttle().is_none()
+}
+
+/// Its disk may be slow.
+fn is_well(node: &Node) -> bool {
+    runs_freely(node) && !node.device().hangs()
+}
+
+/// The members at the newest commit, and those in the log of a server that knows of it.
+pub(super) fn memberships(world: &World) -> Option<[&Arc<Membership>; 2]> {
+    let running = world.nodes().iter().filter_map(Node::replica);
+    let raft = running
+        .map(|it| it.raft())
+        .max_by_key(|raft| (raft.commit(), raft.log().last()))?;
+    Some([raft.membership_at(raft.commit()), raft.membership()])
+}
+
+/// Whether these servers run, have their votes, and are more than half of the old voters and of the new ones.
+pub(super) fn are_majority(world: &World, has: impl Fn(NodeId) -> bool) -> bool {
+    memberships(world).is_some_and(|both| {
+        both.iter().all(|members| {
+            let is_enough = |voters: &Vec<NodeId>| {
+                let counted = voters
+                    .iter()
+                    .filter(|it| has(**it) && has_vote(world, members, **it));
+                2 * counted.count() > voters.len()
+            };
+            is_enough(&members.voters)
+                && (members.outgoing.is_empty() || is_enough(&members.outgoing))
+        })
+    })
+}
+
+pub(super) fn has_vote(world: &World, members: &Membership, node: NodeId) -> bool {
+    world.node(node).replica().is_some_and(|replica| {
+        let incarnation = replica.raft().incarnation();
+        members.counts(flotilla_types::Address { node, incarnation })
+    })
+}
+
+/// Keeps the times of those that stay.
+fn update(since: &mut SmallMap<NodeId, Instant>, all: &[NodeId], now: Instant) {
+    since.retain(|node, _| all.contains(node));
+    for node in all {
+        since.get_or_insert_with(*node, || now);
+    }
+}
+
+impl Health {
+    pub(super) fn of(scenario: &Scenario) -> Health {
+        let mut health = Health::default();
+        health.add_load(scenario, 0);
+        health
+    }
+
+    fn add_load(&mut self, scenario: &Scenario, value_bytes: u64) {
+        let at_once = u64::from(scenario.clients.connections.max(1));
+        self.largest_entry = self
+            .largest_entry
+            .max(at_once * (value_bytes + HEADER_BYTES));
+        self.load = u64::from(scenario.clients.count) * self.largest_entry;
+    }
+
+    pub(super) fn observe(&mut self, world: &World, step: &Step) {
+        let now = step.time;
+        if let Cause::Action(action) = &step.cause {
+            match &**action {
+                Action::Workload(workload) => {
+                    self.add_load(world.current_scenario(), workload.value_most)
+                }
+                Action::Ask { .. }
+                | Action::Send { .. }
+                | Action::Close { .. }
+                | Action::StopWorkload { .. } => {}
+                Action::TransferLeadership { .. }
+                | Action::JumpClock { .. }
+                | Action::AlterState { .. } => {
+                    (self.acted_at, self.ordered_at) = (now, now);
+                }
+                _ => self.acted_at = now,
+            }
+        }
+    }
+
+    pub(super) fn look(&mut self, world: &World) {
+        let (now, leader) = (world.now(), world.leader());
+        self.leader = leader.and_then(|id| Some((id, world.node(id).replica()?.term())));
+        let well = Vec::from_iter(world.nodes().iter().filter(|it| is_well(it)).map(Node::id));
+        update(&mut self.well, &well, now);
+
+        let members = memberships(world);
+        let votes = |node: &NodeId| {
+            members.is_some_and(|both| both.iter().all(|it| has_vote(world, it, *node)))
+        };
+        let voters = Vec::from_iter(well.into_iter().filter(votes));
+        let firsts = leader
+            .filter(|it| voters.contains(it))
+            .into_iter()
+            .chain(voters.clone());
+        let mut groups = firsts.map(|first| self.group(world, first, &voters));
+        let majority = groups.find(|group| are_majority(world, |node| group.contains(&node)));
+        update(&mut self.majority, &majority.unwrap_or_default(), now);
+        let was_majority = |at: &Instant| {
+            are_majority(world, |node| {
+                self.majority.get(&node).is_some_and(|it| it <= at)
+            })
+        };
+        self.majority_since = self
+            .majority
+            .values()
+            .copied()
+            .filter(was_majority)
+            .min()
+            .unwrap_or(now);
+    }
+
+    fn group(&self, world: &World, first: NodeId, voters: &[NodeId]) -> Vec<NodeId> {
+        let mut group = vec![first];
+        for node in voters.iter().filter(|node| **node != first) {
+            if group
+                .iter()
+                .all(|other| self.are_close(world, *node, *other))
+            {
+                group.push(*node);
+            }
+        }
+        group
+    }
+
+    /// Whether a heartbeat that waits for the largest entry is answered within the shortest election timeout.
+    pub(super) fn are_close(&self, world: &World, one: NodeId, other: NodeId) -> bool {
+        let (link, raft) = (
+            Link::round_trip(world, one, other),
+            &world.current_scenario().server.raft,
+        );
+        let answered = raft.heartbeat_interval + link.time_for(self.largest_entry) + link.delay;
+        !link.is_cut && !link.is_lossy && answered < raft.election_timeout_min
+    }
+
+    pub(super) fn has_healthy_leader(&self) -> bool {
+        self.leader
+            .is_some_and(|(leader, _)| self.majority.contains_key(&leader))
+    }
+}

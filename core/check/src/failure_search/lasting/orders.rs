@@ -1,0 +1,111 @@
+//! The members become those that the operator has asked for, and no order merges with an unfinished one.
+
+use flotilla_raft::Membership;
+use flotilla_replica::internal::Event;
+use flotilla_sim::World;
+use flotilla_sim::internal::{SimEventKind, Step};
+use flotilla_types::words::list;
+use flotilla_types::{Duration, Instant, NodeId, Term};
+use std::sync::Arc;
+
+/// A leader may gather its inputs.
+const BEGINS_WITHIN: Duration = Duration::millis(50);
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Orders {
+    /// The leader after the step before, and its members.
+    before: Option<((NodeId, Term), Arc<Membership>)>,
+    /// The order that this leader has accepted, and not begun yet.
+    accepted: Option<Order>,
+    /// The first voters, and those of all orders. A new leader may lack the newest ones.
+    asked: Vec<Vec<NodeId>>,
+}
+
+#[derive(Clone, Debug)]
+struct Order {
+    at: Instant,
+    voters: Vec<NodeId>,
+    /// Whether it came during an unfinished one, and does not cancel that.
+    overlaps: bool,
+}
+
+/// The voters once all changes are complete.
+fn goal(members: &Membership) -> &[NodeId] {
+    members
+        .wanted
+        .as_ref()
+        .map_or(&members.voters, |wanted| &wanted.voters)
+}
+
+impl Order {
+    fn new(at: Instant, members: &Membership, (add, remove): (&[NodeId], &[NodeId])) -> Order {
+        let mut voters = [&members.voters, add].concat();
+        voters.retain(|node| !remove.contains(node));
+        voters.sort();
+        let cancels = add.is_empty() && remove == members.learners;
+        Order {
+            at,
+            voters,
+            overlaps: !members.learners.is_empty() && !cancels,
+        }
+    }
+}
+
+impl Orders {
+    /// Returns which members are wrong.
+    pub(super) fn observe(&mut self, world: &World, step: &Step) -> Option<String> {
+        for event in &step.events {
+            match (&event.kind, &self.before) {
+                (SimEventKind::OrderAccepted { add, remove, .. }, Some((_, members))) => {
+                    self.accepted = Some(Order::new(step.time, members, (add, remove)));
+                }
+                // The operator is told so.
+                (SimEventKind::Replica(Event::OperatorRefused { .. }), _) => self.accepted = None,
+                _ => {}
+            }
+        }
+        let replica = world.node(world.leader()?).replica()?;
+        let (leader, members) = ((replica.id(), replica.term()), replica.raft().membership());
+        let (id, voters) = (replica.id(), goal(members));
+        let Some((earlier, before)) = self.before.replace((leader, Arc::clone(members))) else {
+            self.asked.push(voters.to_vec());
+            return None;
+        };
+        if earlier != leader {
+            self.accepted = None;
+            return (!self.asked.iter().any(|asked| asked == voters)).then(|| {
+                format!(
+                    "{id} leads toward the voters {}, for which no order has asked",
+                    list(voters)
+                )
+            });
+        }
+        if members.wanted.is_none() && !members.learners.is_empty() {
+            return Some(format!(
+                "no order is unfinished, and {} stay as learners",
+                list(&members.learners)
+            ));
+        }
+        let has_changed = voters != goal(&before);
+        let order = self
+            .accepted
+            .take_if(|order| has_changed || order.at + BEGINS_WITHIN < step.time);
+        let Some(order) = order else {
+            return has_changed
+                .then(|| format!("{id} makes {} the voters without an order", list(voters)));
+        };
+        self.asked.push(order.voters.clone());
+        if order.overlaps {
+            return Some(format!(
+                "{id} accepts an order while another one is unfinished"
+            ));
+        }
+        (order.voters != voters).then(|| {
+            format!(
+                "the operator has asked for the voters {}, and gets {}",
+                list(&order.voters),
+                list(voters)
+            )
+        })
+    }
+}

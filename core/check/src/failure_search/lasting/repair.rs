@@ -1,0 +1,63 @@
+//! A server whose cache was altered notices that soon after a result has depended on it. The run's end shows that it was
+//! repaired. Its answers may be wrong meanwhile, so the other checks are off from then on.
+
+use flotilla_cache::internal::LogCommand;
+use flotilla_cache::{Apply, Operation, Query};
+use flotilla_replica::internal::Event;
+use flotilla_sim::internal::{SimEventKind, Step};
+use flotilla_sim::{Place, World};
+use flotilla_types::{Duration, Instant, NodeId};
+
+/// The leader compares digests once a second, and takes a snapshot before it tells the server.
+const NOTICED_WITHIN: Duration = Duration::secs(5);
+
+#[derive(Clone, Debug, Default)]
+pub struct Repair {
+    /// The server and the key. It stays after the repair.
+    altered: Option<(NodeId, String)>,
+    /// When that server applied a read of that key.
+    read_at: Option<Instant>,
+    has_noticed: bool,
+}
+
+impl Repair {
+    pub fn is_cache_altered(&self) -> bool {
+        self.altered.is_some()
+    }
+
+    /// Returns which server notices nothing.
+    pub fn observe(&mut self, world: &World, step: &Step) -> Option<String> {
+        for event in &step.events {
+            match (event.place, &event.kind, &self.altered) {
+                (Place::Node(node), SimEventKind::StateAltered { key }, _) => {
+                    self.altered = Some((node, key.clone()))
+                }
+                (Place::Node(node), SimEventKind::Replica(event), Some((altered, key)))
+                    if node == *altered =>
+                {
+                    match event {
+                        Event::Applied {
+                            command:
+                                LogCommand::Apply(Apply {
+                                    operation: Operation::Read(Query::Get { key: read }),
+                                    ..
+                                }),
+                            ..
+                        } if read == key => {
+                            self.read_at.get_or_insert(step.time);
+                        }
+                        Event::Diverged { .. } => self.has_noticed = true,
+                        _ => {}
+                    }
+                }
+                _ => {}
+            }
+        }
+        let (node, key) = self.altered.as_ref().filter(|_| !self.has_noticed)?;
+        let read_at = self.read_at.filter(|at| *at + NOTICED_WITHIN < step.time)?;
+        // Only a majority can tell which server is wrong.
+        let could_notice =
+            world.nodes().len() > 2 && world.nodes().iter().all(super::health::runs_freely);
+        could_notice.then(|| format!("{node} has read its altered key {key} at {read_at}, and has not noticed that its results differ"))
+    }
+}

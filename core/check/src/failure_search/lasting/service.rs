@@ -1,0 +1,153 @@
+//! The clients of a healthy majority get their answers in time. `docs/testing.md` explains the bounds.
+
+use super::health::{Health, Link, longest_sync, times};
+use flotilla_replica::ClientId;
+use flotilla_sim::internal::{SimEventKind, Step};
+use flotilla_sim::{ClientEvent, Place, World};
+use flotilla_types::{Duration, Instant, NodeId, SmallMap, Term};
+
+/// A leader whose disk hangs hands over within this time.
+pub(super) const HANDS_OVER: Duration = Duration::secs(5);
+/// Votes may split several times.
+const ELECTION_TIMEOUTS: u64 = 10;
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Service {
+    /// How many open requests each client began at each time.
+    open: SmallMap<(Instant, ClientId), u32>,
+    /// The leader after the step before, unless it was in the healthy majority.
+    faulty_leader: Option<(NodeId, Term)>,
+    /// From when on the cluster may need a new leader, and its clients must find that one.
+    disturbed_at: Instant,
+    /// The longest that an answer may take, since the oldest open request began.
+    allowed: Duration,
+}
+
+impl Service {
+    pub(super) fn observe(&mut self, step: &Step) {
+        let now = step.time;
+        for event in &step.events {
+            match (event.place, &event.kind) {
+                (Place::Client(client), SimEventKind::Client(ClientEvent::Invoked(_))) => {
+                    *self.open.get_or_default((now, client)) += 1;
+                }
+                (Place::Client(client), SimEventKind::Client(ClientEvent::Answered(answered))) => {
+                    if let Some(open) = self.open.get_mut(&(answered.invoked_at, client)) {
+                        *open -= 1;
+                    }
+                    self.open.retain(|_, open| *open > 0);
+                }
+                _ => {}
+            }
+        }
+    }
+
+    /// Returns which client waits for too long.
+    pub(super) fn look(&mut self, world: &World, health: &Health) -> Option<String> {
+        let now = world.now();
+        let faulty = health.leader.filter(|_| !health.has_healthy_leader());
+        let has_lost_faulty = self.faulty_leader.is_some() && self.faulty_leader != faulty;
+        let is_hit = health.acted_at == now && !health.has_healthy_leader();
+        self.faulty_leader = faulty;
+        if has_lost_faulty || is_hit || health.ordered_at == now || !is_reliable(world, health) {
+            self.disturbed_at = now;
+        }
+
+        // Only a client that goes through a server belongs to the majority.
+        let mut waiting = self
+            .open
+            .keys()
+            .filter_map(|(began, client)| {
+                let server = world.clients()[client.0 as usize - 1].server()?;
+                Some((*client, server, *began, *health.majority.get(&server)?))
+            })
+            .peekable();
+        if waiting.peek().is_none() {
+            self.allowed = Duration::ZERO;
+            return None;
+        }
+        self.allowed = self.allowed.max(answer_time(world, health));
+        let (since, recovery) = (
+            self.disturbed_at.max(health.majority_since),
+            recovery_time(world, health),
+        );
+        waiting.find_map(|(client, server, began, joined)| {
+            let due = began.max(since.max(joined) + recovery) + self.allowed;
+            (now > due).then(|| {
+                let majority = flotilla_types::words::list(&Vec::from_iter(health.majority.keys().copied()));
+                format!("{client} at {server} has waited since {began}, and {majority} are healthy. Its answer was due at {due}")
+            })
+        })
+    }
+}
+
+/// A leader outside the majority may stay. It owes nothing if it loses messages, or reaches only some of the majority.
+fn is_reliable(world: &World, health: &Health) -> bool {
+    let Some((leader, _)) = health.leader.filter(|_| !health.has_healthy_leader()) else {
+        return true;
+    };
+    let links = || {
+        health
+            .majority
+            .keys()
+            .map(|node| Link::round_trip(world, leader, *node))
+    };
+    links().all(|link| link.is_cut) || links().all(|link| !link.is_cut && !link.is_lossy)
+}
+
+/// The majority, and the leader.
+fn serving(health: &Health) -> impl Iterator<Item = NodeId> {
+    health
+        .majority
+        .keys()
+        .copied()
+        .chain(health.leader.map(|(leader, _)| leader))
+}
+
+/// The slowest exchange of two servers: a round trip with all that clients wait for, a sync, and a stand of each.
+fn exchange(world: &World, health: &Health) -> Duration {
+    let stands = |node| {
+        world
+            .node(node)
+            .throttle()
+            .map_or(Duration::ZERO, |it| it.stands)
+    };
+    let of_pair = |(one, other)| {
+        let link = Link::round_trip(world, one, other);
+        link.delay
+            + link.time_for(health.load)
+            + longest_sync(world, one)
+            + stands(one)
+            + stands(other)
+    };
+    let pairs = serving(health).flat_map(|one| serving(health).map(move |other| (one, other)));
+    pairs
+        .filter(|(one, other)| one != other)
+        .map(of_pair)
+        .max()
+        .unwrap_or_default()
+}
+
+/// A request opens a session and then writes. Each of the two goes to the leader, waits for the append before it, and
+/// has its own. Once it may be told to wait, and wait for a heartbeat.
+fn answer_time(world: &World, health: &Health) -> Duration {
+    let scenario = world.current_scenario();
+    times(6, exchange(world, health))
+        + scenario.clients.backoff_max
+        + scenario.server.raft.election_timeout_max
+}
+
+/// The majority elects a leader, and a client asks each faulty server in vain, and one more.
+fn recovery_time(world: &World, health: &Health) -> Duration {
+    let scenario = world.current_scenario();
+    let hangs = health
+        .leader
+        .is_some_and(|(leader, _)| world.node(leader).device().hangs());
+    let faulty = world.nodes().len() - health.majority.len();
+    times(ELECTION_TIMEOUTS, scenario.server.raft.election_timeout_max)
+        + times(
+            faulty as u64 + 1,
+            scenario.clients.timeout + scenario.clients.backoff_max,
+        )
+        + times(hangs.into(), HANDS_OVER)
+}

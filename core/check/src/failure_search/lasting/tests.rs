@@ -1,0 +1,141 @@
+use super::Lasting;
+use crate::failure_search::run::{CheckedRun, Verdict};
+use flotilla_replica::internal::Event;
+use flotilla_sim::internal::{Scenario, SimEventKind};
+use flotilla_sim::{FaultyRun, RunMode, World};
+use flotilla_types::internal::Release;
+use flotilla_types::{Instant, Mutants};
+use std::sync::Arc;
+
+/// The first failure of the check with this name. The others don't end the run.
+fn failure(scenario: Scenario, (name, until): (&str, Instant)) -> Option<String> {
+    let mut lasting = Lasting::of(&scenario);
+    let mut world = World::of(Arc::new(scenario));
+    while let Some(step) = world.take_step().filter(|step| step.time < until) {
+        if let Some((_, seen)) = lasting.observe(&world, &step).filter(|(it, _)| *it == name) {
+            return Some(seen);
+        }
+    }
+    None
+}
+
+/// Some seed of the mode shows this, if its servers behave as in release 0.3.0.
+fn assert_found(mode: RunMode, name: &str, words: &str) {
+    let is_found = (0..40).any(|seed| {
+        let mut run = FaultyRun::in_mode(mode, seed, Mutants::default());
+        while run.world().now() < run.ends() && run.take_step().is_some() {}
+        let mut scenario = (**run.world().current_scenario()).clone();
+        scenario.release = Release::V0_3;
+        failure(scenario, (name, run.ends())).is_some_and(|seen| seen.contains(words))
+    });
+    assert!(is_found, "{name}: {words}");
+}
+
+#[test]
+fn a_snapshot_that_is_sent_again_and_again_is_found() {
+    assert_found(RunMode::SlowLinks, "Bounded work", "has sent");
+    assert_found(RunMode::SlowLinks, "Catch-up", "has only");
+}
+
+#[test]
+fn a_leader_whose_disk_hangs_is_found() {
+    assert_found(RunMode::Minority, "Elections", "still leads");
+    assert_found(RunMode::Minority, "Service", "has waited");
+}
+
+#[test]
+fn throttled_servers_that_elect_no_leader_are_found() {
+    assert_found(RunMode::Throttled, "Elections", "has elected no leader");
+}
+
+#[test]
+fn an_election_that_large_writes_cause_is_found() {
+    assert_found(
+        RunMode::SlowLinks,
+        "Elections",
+        "has led a healthy majority",
+    );
+}
+
+#[test]
+fn orders_that_merge_are_found() {
+    assert_found(RunMode::Orders, "Orders", "has asked for the voters");
+}
+
+#[test]
+fn a_false_alert_after_two_wipes_is_found() {
+    assert_found(RunMode::SlowLinks, "True alerts", "too-many-votes-on-hold");
+}
+
+#[test]
+fn a_write_that_its_client_gave_up_is_found() {
+    assert_found(RunMode::Safeguards, "Late writes", "is applied after it");
+}
+
+/// Shrinking leads to such runs.
+#[test]
+fn a_cluster_without_a_healthy_majority_owes_nothing() {
+    let slow = |from, to| format!("do = 'set_link', from = {from}, to = {to}, latency = '400ms'");
+    for faults in [
+        [
+            "do = 'pause', node = 1".into(),
+            "do = 'crash', node = 2".into(),
+        ],
+        [
+            "do = 'hang_disk', node = 2".into(),
+            "do = 'hang_disk', node = 3".into(),
+        ],
+        ["do = 'isolate', node = 1".into(), slow(2, 3)],
+    ] {
+        let [one, other]: [String; 2] = faults;
+        let text = format!(
+            "flotilla = 3
+            release = '0.4.0'
+            name = 'no majority'
+            end = '20s'
+            nodes = 3
+            actions = [
+                {{ at = '1s', do = 'workload', rate = 2, keys = 3, reads_percent = 0 }},
+                {{ at = '2s', {one} }},
+                {{ at = '2s', {other} }},
+            ]
+            clients = {{ count = 3, connections = 1 }}"
+        );
+        let scenario = Scenario::parse(&text).expect("well-formed");
+        let mut run = CheckedRun::of_scenario(scenario, Some(RunMode::Minority));
+        assert_eq!(run.run_to_end(), Verdict::Passed, "{one}");
+        let waits = |client: &flotilla_sim::Client| client.queued() > 10;
+        assert!(run.world().clients().iter().all(waits), "{one}");
+    }
+}
+
+/// Otherwise the checks of these two safeguards would pass without them.
+#[test]
+fn runs_repair_an_altered_cache_and_give_up_a_half_stored_snapshot() {
+    let mut run = FaultyRun::in_mode(RunMode::Safeguards, 0, Mutants::default());
+    let ends = run.ends() + flotilla_types::Duration::secs(5);
+    let steps = std::iter::from_fn(|| run.take_step().filter(|step| step.time < ends));
+    let mut events = steps.flat_map(|step| step.events);
+    assert!(
+        events.any(|event| matches!(event.kind, SimEventKind::Replica(Event::Diverged { .. })))
+    );
+
+    let gives_up = |seed| {
+        let mut run = FaultyRun::in_mode(RunMode::SlowLinks, seed, Mutants::default());
+        let mut had = [false; 5];
+        while run.world().now() < run.ends() && run.take_step().is_some() {
+            for (node, had) in run.world().nodes().iter().zip(&mut had) {
+                let mut names = node.device().disk().files().map(|file| file.info.name);
+                let has = names.any(|name| name.starts_with("snapshot-"));
+                if std::mem::replace(had, has)
+                    && !has
+                    && node.replica().is_some_and(|it| it.raft().commit().0 > 0)
+                {
+                    return true;
+                }
+            }
+        }
+        false
+    };
+    assert!((0..40).any(gives_up));
+}

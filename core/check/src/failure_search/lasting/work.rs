@@ -1,0 +1,100 @@
+//! A leader sends each byte of an entry or a snapshot less than 1.5 times on average, losses apart.
+
+use flotilla_raft::Message;
+use flotilla_sim::internal::{SimEventKind, Step};
+use flotilla_sim::{Address, LossReason, Payload, Place, World};
+use flotilla_types::{Index, NodeId, Position, SmallMap, Term};
+use std::collections::BTreeSet;
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Work(SmallMap<(NodeId, NodeId), Account>);
+
+/// What one leader has sent to one run of a follower, in bytes.
+#[derive(Clone, Debug, Default)]
+struct Account {
+    term: Term,
+    sent: u64,
+    /// Each byte once.
+    needed: u64,
+    /// A window for each message that was lost.
+    excused: u64,
+    /// Of one message. A leader that begins doesn't know where to, nor how long an answer takes.
+    largest: u64,
+    entries: BTreeSet<Index>,
+    /// How far it has got in each snapshot.
+    snapshots: SmallMap<Position, u64>,
+}
+
+impl Work {
+    /// Returns who has sent too much.
+    pub(super) fn observe(&mut self, world: &World, step: &Step) -> Option<String> {
+        step.events.iter().find_map(|event| {
+            match (event.place, &event.kind) {
+                (Place::Node(from), SimEventKind::Sent { message, to: Address::Node(to), .. }) => {
+                    let Payload::Peer(envelope) = &world.network().get(*message)?.payload else {
+                        return None;
+                    };
+                    let account = self.0.get_or_default((from, *to));
+                    account.add(&envelope.message);
+                    let Account { sent, needed, excused, largest, .. } = *account;
+                    if sent > needed * 3 / 2 + excused + 2 * largest {
+                        return Some(format!("{from} has sent {sent} bytes of entries and snapshots to {to}, which needs {needed}"));
+                    }
+                }
+                (_, SimEventKind::MessageLost { from: Address::Node(from), to: Address::Node(to), why, .. }) => {
+                    for link in [(*from, *to), (*to, *from)] {
+                        self.excuse(world, link, *why);
+                    }
+                }
+                (Place::Node(node), SimEventKind::Started { .. }) => self.0.retain(|(_, to), _| *to != node),
+                _ => {}
+            }
+            None
+        })
+    }
+
+    fn excuse(&mut self, world: &World, link: (NodeId, NodeId), why: LossReason) {
+        let raft = &world.current_scenario().server.raft;
+        let account = self.0.get_or_default(link);
+        match why {
+            LossReason::Network | LossReason::ByHand => {
+                account.excused += raft
+                    .inflight_bytes
+                    .max(raft.snapshot_inflight * raft.snapshot_chunk_bytes);
+            }
+            // Any number may be lost, so it counts anew.
+            _ => *account = Account::default(),
+        }
+    }
+}
+
+impl Account {
+    fn add(&mut self, message: &Message) {
+        if message.term() > self.term {
+            *self = Account {
+                term: message.term(),
+                ..Account::default()
+            };
+        }
+        let before = self.sent;
+        if let Message::AppendRequest(append) = message {
+            for entry in &append.entries {
+                self.sent += entry.payload.len();
+                if self.entries.insert(entry.position.index) {
+                    self.needed += entry.payload.len();
+                }
+            }
+        }
+        if let Message::SnapshotRequest(piece) = message {
+            let (bytes, reached) = (
+                piece.data.len() as u64,
+                self.snapshots.get_or_default(piece.covers),
+            );
+            let end = (piece.offset + bytes).max(*reached);
+            self.sent += bytes;
+            self.needed += bytes.min(end - *reached);
+            *reached = end;
+        }
+        self.largest = self.largest.max(self.sent - before);
+    }
+}

@@ -1,0 +1,200 @@
+//! The cluster of a run with episodes. Its servers have the timeouts of real ones, and its links have real speeds. Only
+//! the amounts of data are smaller.
+
+use super::links::{Link, limit};
+use super::{FAULTS_END, FIRST, Theme};
+use crate::latency::Latency;
+use crate::nemesis::{IDLE_WITHIN, pick, shipped};
+use crate::network::{Bandwidth, LinkLimits, Route};
+use crate::scenario::{Action, Distribution, Gaps, ReadPath, Scenario, TimedAction, Workload};
+use flotilla_replica::ClientId;
+use flotilla_types::{Duration, Instant, Level, NodeId, Rng};
+
+pub(super) const LARGE_WRITERS: u32 = 12;
+const CLIENTS_BEGIN: Instant = Instant(300_000);
+/// The values that fill the cache, in bytes.
+const FILLING: u64 = 16 << 10;
+
+pub(super) fn draw(
+    theme: Theme,
+    (seed, level): (u64, Level),
+    slow: Link,
+    rng: &mut Rng,
+) -> Scenario {
+    let nodes = match theme {
+        Theme::Orders => 6,
+        Theme::Safeguards | Theme::Wipes => 3,
+        _ => pick(rng, &[3, 3, 5]).unwrap_or(3),
+    };
+    let mut scenario = Scenario::new("", seed, nodes);
+    scenario.voters = (theme == Theme::Orders).then_some(3);
+    scenario.end = FAULTS_END + IDLE_WITHIN;
+    (scenario.expect.leader, scenario.expect.equal) = (true, true);
+    shipped::as_real_servers(level, &mut scenario);
+    sizes(theme, &mut scenario, rng);
+    delays(theme, &mut scenario, rng);
+    let links = bandwidths(theme, &mut scenario, rng);
+    clients(theme, &mut scenario);
+    let mut workloads = Vec::from_iter((1..=nodes).map(|client| probing(theme, client, rng)));
+    match theme {
+        Theme::Minority => workloads.push(writing(nodes + 1, rng.between(10_000, 40_000), rng)),
+        Theme::CatchUp | Theme::Interruption | Theme::Wipes => {
+            let rate = slow.carries(&scenario);
+            workloads.push(writing(
+                nodes + 1,
+                (rate * rng.between(15, 42) / 100).min(60_000),
+                rng,
+            ));
+            workloads.push(filling(nodes + 2, (rate * rng.between(1, 3)).min(500_000)));
+        }
+        _ => {}
+    }
+    let start = |workload| TimedAction {
+        at: CLIENTS_BEGIN,
+        action: Action::Workload(workload),
+    };
+    let links = links.into_iter().map(|action| TimedAction {
+        at: Instant::ZERO,
+        action,
+    });
+    scenario.actions = links.chain(workloads.into_iter().map(start)).collect();
+    scenario
+}
+
+fn sizes(theme: Theme, scenario: &mut Scenario, rng: &mut Rng) {
+    let server = &mut scenario.server;
+    let smaller = 2 * rng.below(if theme == Theme::LargeWrites { 2 } else { 3 });
+    server.raft.append_bytes >>= smaller;
+    server.raft.inflight_bytes >>= smaller;
+    server.raft.snapshot_chunk_bytes >>= smaller;
+    server.raft.memory_bytes = 16 << 10 << rng.below(6);
+    server.storage.segment_bytes = 32 << 10;
+    server.snapshot.piece_bytes = 16 << 10 << rng.below(3);
+    // Otherwise no snapshot is taken unasked, and a follower catches up by entries.
+    if theme != Theme::Interruption && rng.chance(700_000) {
+        server.snapshot.log_bytes = 32 << 10 << rng.below(3);
+    }
+    match theme {
+        // A leader whose disk hangs reaches this limit within seconds, as a real one does under load.
+        Theme::Minority => server.raft.uncommitted_bytes = 8 << 10 << rng.below(3),
+        // Expired keys stay for many entries.
+        Theme::Safeguards => server.cache.expired_per_entry = 1,
+        _ => {}
+    }
+}
+
+/// Of disks, and of the links between healthy servers.
+fn delays(theme: Theme, scenario: &mut Scenario, rng: &mut Rng) {
+    let sync = Duration::millis(rng.between(1, 8));
+    scenario.disk.sync_latency = match theme {
+        Theme::SlowDisks => Latency::Constant(sync),
+        Theme::Safeguards => Latency::Constant(Duration::millis(1)),
+        _ => Latency::Uniform(Duration::micros(200), sync),
+    };
+    let network = &mut scenario.network;
+    network.gather = Duration::micros(rng.between(50, 1_000));
+    let delay = 100 << rng.below(if theme == Theme::Safeguards { 4 } else { 8 });
+    network.latency =
+        Latency::Uniform(Duration::micros(delay), Duration::micros(delay + delay / 4));
+    network.client_latency = network.latency.clone();
+}
+
+/// Gives the links between healthy servers a bandwidth. With sites, five servers stand in three.
+fn bandwidths(theme: Theme, scenario: &mut Scenario, rng: &mut Rng) -> Vec<Action> {
+    let megabits = match theme {
+        Theme::LargeWrites => rng.between(2, 5),
+        _ => 50 << rng.below(5),
+    };
+    let limits = LinkLimits {
+        bandwidth: Some(Bandwidth(megabits * 1_000_000)),
+        ..LinkLimits::default()
+    };
+    let servers = Vec::from_iter((1..=scenario.nodes).map(NodeId));
+    let routes = if matches!(theme, Theme::Minority | Theme::CatchUp) && rng.chance(400_000) {
+        let names = ["east", "west", "south"].map(String::from);
+        let groups = servers
+            .chunks(servers.len().div_ceil(3))
+            .map(<[NodeId]>::to_vec);
+        scenario.sites = names.iter().cloned().zip(groups).collect();
+        pairs(&names, Route::Connection)
+    } else {
+        pairs(&servers, Route::Link)
+    };
+    routes
+        .into_iter()
+        .map(|route| limit(route, limits.clone()))
+        .collect()
+}
+
+fn pairs<T: Clone + Ord>(all: &[T], route: fn(T, T) -> Route) -> Vec<Route> {
+    let both = all
+        .iter()
+        .flat_map(|one| all.iter().map(move |other| (one, other)));
+    let once = both.filter(|(one, other)| one < other);
+    once.map(|(one, other)| route(one.clone(), other.clone()))
+        .collect()
+}
+
+/// Client 2 goes through server 2, with the timeouts of a real server's client.
+fn clients(theme: Theme, scenario: &mut Scenario) {
+    let clients = &mut scenario.clients;
+    clients.count = scenario.nodes
+        + if theme == Theme::LargeWrites {
+            LARGE_WRITERS
+        } else {
+            3
+        };
+    // Only other clients choose the server and the path of a read.
+    clients.connections = u32::from(!matches!(theme, Theme::Leases | Theme::Safeguards));
+    (clients.timeout, clients.deadline) = (Duration::secs(1), Duration::secs(20));
+    (clients.backoff_min, clients.backoff_max) = (Duration::millis(5), Duration::millis(100));
+}
+
+/// A few small requests, which show whether the cluster serves.
+fn probing(theme: Theme, client: u32, rng: &mut Rng) -> Workload {
+    let is_slow = matches!(theme, Theme::SlowDisks | Theme::Election | Theme::Leases);
+    Workload {
+        client: Some(ClientId(client)),
+        reads_percent: 50,
+        path: if theme == Theme::Leases {
+            ReadPath::Lease
+        } else {
+            ReadPath::Quorum
+        },
+        value_least: 10,
+        value_most: 50,
+        ..Workload::new(if is_slow { 1 } else { rng.between(2, 5) }, 5)
+    }
+}
+
+/// Writes so many bytes in a second.
+fn writing(client: u32, rate: u64, rng: &mut Rng) -> Workload {
+    let writes = rng.between(4, 10);
+    Workload {
+        gaps: Gaps::Constant,
+        ..writes_of(client, "w", rate / writes, Workload::new(writes, 4))
+    }
+}
+
+/// Writes so many bytes before the first episode.
+fn filling(client: u32, bytes: u64) -> Workload {
+    let keys = bytes.div_ceil(FILLING);
+    Workload {
+        duration: Some(Duration(FIRST.0 / 4)),
+        gaps: Gaps::Constant,
+        ..writes_of(client, "fill", FILLING, Workload::new(2 * keys, keys))
+    }
+}
+
+/// `workload` as one that only writes values of this size, one key after the other.
+pub(super) fn writes_of(client: u32, prefix: &str, bytes: u64, workload: Workload) -> Workload {
+    Workload {
+        client: Some(ClientId(client)),
+        prefix: prefix.into(),
+        distribution: Distribution::Scan,
+        reads_percent: 0,
+        value_least: bytes,
+        value_most: bytes,
+        ..workload
+    }
+}

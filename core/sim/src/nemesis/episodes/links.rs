@@ -1,0 +1,173 @@
+//! Episodes in which servers have more to send than their links carry at once.
+
+use super::Episode;
+use super::cluster::{LARGE_WRITERS, writes_of};
+use crate::latency::Latency;
+use crate::nemesis::pick;
+use crate::network::{Bandwidth, LinkLimits, Route};
+use crate::scenario::{Action, Scenario, Workload};
+use flotilla_types::{Duration, NodeId, Rng};
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Link {
+    delay: Duration,
+    bandwidth: Bandwidth,
+    loss_ppm: Option<u32>,
+}
+
+impl Link {
+    /// From 1 Mbit/s upward, and with round trips up to 300 ms.
+    pub(super) fn slow(rng: &mut Rng) -> Link {
+        Link {
+            delay: Duration::millis(pick(rng, &[1, 10, 50, 100, 150]).unwrap_or(1)),
+            bandwidth: Bandwidth(pick(rng, &[1, 1, 2, 4, 8]).unwrap_or(1) * 1_000_000),
+            loss_ppm: rng.chance(150_000).then_some(5_000),
+        }
+    }
+
+    /// In bytes per second to each server of a site.
+    pub(super) fn carries(self, scenario: &Scenario) -> u64 {
+        let sharing = scenario.sites.values().map(Vec::len).max().unwrap_or(1) as u64;
+        self.bandwidth.0 / 8 / sharing
+    }
+
+    /// Between this server and all others, or between their sites.
+    pub(super) fn put_before(self, episode: &mut Episode, node: NodeId) {
+        let sites = &episode.world.current_scenario().sites;
+        let limits = LinkLimits {
+            latency: Some(Latency::Constant(self.delay)),
+            bandwidth: Some(self.bandwidth),
+            loss_ppm: self.loss_ppm,
+        };
+        let routes = match sites.iter().find(|(_, nodes)| nodes.contains(&node)) {
+            Some((own, _)) => {
+                let others = sites.keys().filter(|site| *site != own);
+                Vec::from_iter(others.map(|site| Route::Connection(own.clone(), site.clone())))
+            }
+            None => Vec::from_iter(
+                episode
+                    .others(node)
+                    .into_iter()
+                    .map(|to| Route::Link(node, to)),
+            ),
+        };
+        for route in routes {
+            episode.act(limit(route, limits.clone()));
+        }
+    }
+}
+
+/// In both directions.
+pub(super) fn limit(route: Route, limits: LinkLimits) -> Action {
+    let LinkLimits {
+        latency,
+        bandwidth,
+        loss_ppm,
+    } = limits;
+    let one_way = false;
+    match route {
+        Route::Link(from, to) => Action::SetLink {
+            from,
+            to,
+            latency,
+            bandwidth,
+            loss_ppm,
+            one_way,
+        },
+        Route::Connection(from, to) => Action::SetConnection {
+            from,
+            to,
+            latency,
+            bandwidth,
+            loss_ppm,
+            one_way,
+        },
+    }
+}
+
+pub(super) fn catch_up(episode: &mut Episode, slow: Link) {
+    let node = episode.follower();
+    slow.put_before(episode, node);
+    if episode.percent(75) {
+        return episode.wipe(node);
+    }
+    episode.act(Action::Isolate { node });
+    episode.wait(1_000, 4_000);
+    episode.act(Action::Heal {});
+}
+
+/// Only the leader drops its entries, so a wiped follower needs no snapshot from the next leader.
+pub(super) fn interrupt(episode: &mut Episode, slow: Link) {
+    let (leader, node) = (episode.leader, episode.follower());
+    // The log keeps the entries since the snapshot before the newest.
+    for _ in 0..2 {
+        episode.act(Action::TakeSnapshot { node: leader });
+        episode.wait(400, 500);
+    }
+    slow.put_before(episode, node);
+    episode.wipe(node);
+    episode.wait(400, 1_500);
+    let successor = episode
+        .others(leader)
+        .into_iter()
+        .find(|other| *other != node);
+    match episode.rng.below(4) {
+        0 => episode.act(Action::TakeSnapshot { node: leader }),
+        1 => {
+            episode.act(Action::crash(node));
+            episode.act(Action::Restart { node });
+        }
+        _ => episode.act(Action::TransferLeadership { to: successor }),
+    }
+}
+
+/// Waits until the server that was wiped before has its vote again, and leads.
+pub(super) fn wipe_next(episode: &mut Episode, slow: Link, wiped: &mut Option<NodeId>) {
+    if let Some(node) = wiped.filter(|node| *node != episode.leader) {
+        let raft = episode.world.node(node).replica().map(|it| it.raft());
+        if raft.is_some_and(|raft| raft.commit().0 > 0 && !raft.is_vote_on_hold()) {
+            episode.act(Action::TransferLeadership { to: Some(node) });
+            episode.wait(300, 600);
+        }
+        return;
+    }
+    let node = episode.follower();
+    // Behind a slow link, it knows for longer of no members but the first ones. It could not take over in time.
+    if wiped.is_some() && episode.percent(50) {
+        slow.put_before(episode, node);
+        episode.wipe(node);
+        return episode.at = super::FAULTS_END;
+    }
+    episode.wipe(node);
+    *wiped = Some(node);
+    episode.wait(500, 1_500);
+}
+
+/// A link needs up to 40 ms for one value, and longer than an election timeout for those of all writers.
+pub(super) fn write_large_values(episode: &mut Episode) {
+    let scenario = episode.world.current_scenario();
+    let usual = episode
+        .world
+        .network()
+        .limits(NodeId(1), NodeId(2))
+        .bandwidth;
+    let time = Duration::millis(episode.rng.between(25, 40));
+    let bytes = usual.map_or(0, |bandwidth| bandwidth.bytes_in(time));
+    if episode.percent(30) {
+        let node = episode.follower();
+        Link::slow(episode.rng).put_before(episode, node);
+    }
+    episode.wait(1_500, 2_000);
+    for writer in 1..=LARGE_WRITERS {
+        let workload = Workload {
+            duration: Some(Duration::secs(2)),
+            ..Workload::new(5, 2)
+        };
+        episode.act(Action::Workload(writes_of(
+            scenario.nodes + writer,
+            "large",
+            bytes,
+            workload,
+        )));
+    }
+}

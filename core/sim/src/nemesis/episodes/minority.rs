@@ -1,0 +1,60 @@
+//! Episodes that leave a minority of the servers faulty for good.
+
+use super::Episode;
+use super::links::Link;
+use super::throttling::throttle;
+use crate::nemesis::pick;
+use crate::scenario::Action;
+use flotilla_types::NodeId;
+
+/// More often than not, the minority has the first leader.
+pub(super) fn weaken(episode: &mut Episode) {
+    let first = if episode.percent(60) {
+        episode.leader
+    } else {
+        episode.follower()
+    };
+    let mut others = episode.others(first);
+    let has_two = others.len() >= 4;
+    // A slow connection concerns a whole site.
+    for site in episode.world.current_scenario().sites.values() {
+        others.retain(|other| site.contains(other) || !site.contains(&first));
+    }
+    let second = pick(episode.rng, &others).filter(|_| has_two);
+    // Some faults find the cluster at rest after its first election, and others don't.
+    episode.wait(0, 1_500);
+    for node in [first].into_iter().chain(second) {
+        fail(episode, node);
+        episode.wait(0, 500);
+    }
+}
+
+fn fail(episode: &mut Episode, node: NodeId) {
+    match episode.rng.below(9) {
+        0..3 => episode.act(Action::HangDisk { node }),
+        3 => Link::slow(episode.rng).put_before(episode, node),
+        4 => throttle(episode, node),
+        5 => episode.act(Action::Isolate { node }),
+        6 => episode.act(Action::crash(node)),
+        7 => {
+            let is_mute = episode.percent(50);
+            for other in episode.others(node) {
+                let (from, to) = if is_mute {
+                    (node, other)
+                } else {
+                    (other, node)
+                };
+                episode.act(Action::Cut { from, to });
+            }
+        }
+        _ => episode.act(Action::Pause { node }),
+    }
+}
+
+/// A sync takes up to 1.6 s.
+pub(super) fn slow_all_disks(episode: &mut Episode) {
+    let factor = episode.rng.between(50, 200) as u32;
+    for node in episode.servers() {
+        episode.act(Action::SlowDisk { node, factor });
+    }
+}

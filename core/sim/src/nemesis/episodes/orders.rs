@@ -1,0 +1,65 @@
+//! Episodes in which an operator adds, removes and replaces members, also while an order is unfinished.
+
+use super::Episode;
+use crate::nemesis::pick;
+use crate::scenario::Action;
+use flotilla_raft::Membership;
+use flotilla_types::NodeId;
+
+pub(super) fn order(episode: &mut Episode) {
+    let Some(leader) = episode.world.node(episode.leader).replica() else {
+        return;
+    };
+    let members = leader.raft().membership();
+    let mut spare = episode.servers();
+    spare.retain(|node| !members.members().contains(node) && !members.retired.contains(node));
+    let spare = pick(episode.rng, &spare);
+    match members.learners.first() {
+        Some(new) => meet_unfinished(episode, members, (*new, spare)),
+        None => begin(episode, members, spare),
+    }
+    if episode.percent(15) {
+        let node = episode.leader;
+        episode.wait(0, 30);
+        episode.act(Action::crash(node));
+        episode.wait(100, 600);
+        episode.act(Action::Restart { node });
+    }
+    episode.wait(300, 1_500);
+}
+
+fn give(episode: &mut Episode, add: Option<NodeId>, remove: Option<NodeId>) {
+    let (add, remove) = (Vec::from_iter(add), Vec::from_iter(remove));
+    episode.act(Action::OrderMembers { add, remove });
+}
+
+fn begin(episode: &mut Episode, members: &Membership, spare: Option<NodeId>) {
+    let voter = pick(episode.rng, &members.voters);
+    let Some(node) = spare.filter(|_| members.voters.len() <= 3 || episode.percent(50)) else {
+        if members.voters.len() > 3 {
+            give(episode, None, voter);
+        }
+        return;
+    };
+    let replaced = voter.filter(|_| episode.percent(70));
+    give(episode, spare, replaced);
+    if episode.percent(70) {
+        // It never catches up.
+        episode.act(Action::Kill { node });
+    }
+}
+
+/// `new` is the server that the unfinished order adds.
+fn meet_unfinished(
+    episode: &mut Episode,
+    members: &Membership,
+    (new, spare): (NodeId, Option<NodeId>),
+) {
+    let voter = pick(episode.rng, &members.voters);
+    match episode.rng.below(6) {
+        0..3 => give(episode, None, Some(new)),
+        3 => give(episode, None, voter),
+        4 if spare.is_some() => give(episode, spare, None),
+        _ => episode.act(Action::Restart { node: new }),
+    }
+}

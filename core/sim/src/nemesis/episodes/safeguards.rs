@@ -1,0 +1,190 @@
+//! An episode that needs safeguards which ordinary faults and requests rarely do.
+
+use super::Episode;
+use crate::nemesis::pick;
+use crate::scenario::{Action, Operation, ReadPath};
+use flotilla_replica::ClientId;
+use flotilla_types::{Duration, NodeId};
+
+/// So many keys of each of two databases expire at once, and one entry removes only one.
+const EXPIRING: u64 = 6;
+/// Its keys all expire. The typed operations use database 0.
+const DATABASE: u32 = 3;
+const TTL_MS: u64 = 60;
+
+pub(super) fn need_each(episode: &mut Episode) {
+    for _ in 0..10 {
+        read_expired_keys(episode);
+    }
+    episode.wait(1_000, 1_500);
+    give_up_at_paused_server(episode);
+    episode.wait(1_000, 1_500);
+    // Servers with a known bug ignore verdicts on their digests.
+    if !episode.world.current_scenario().mutants.any() {
+        alter(episode);
+    }
+}
+
+/// The last three clients have no workload.
+fn idle_client(episode: &Episode, place: u32) -> ClientId {
+    ClientId(episode.world.current_scenario().clients.count - place)
+}
+
+/// Slow disks delay the entry that advances log time, and those that remove the keys.
+fn read_expired_keys(episode: &mut Episode) {
+    let (typed, other) = (idle_client(episode, 0), idle_client(episode, 1));
+    let ttl = Some(Duration::millis(TTL_MS));
+    let both = |number| {
+        let key = format!("gone{number}");
+        let set = redis(format!("SET {key} 1 PX {TTL_MS}"), (None, ReadPath::Quorum));
+        [
+            set,
+            Operation::Put {
+                key,
+                value: "1".into(),
+                ttl,
+            },
+        ]
+    };
+    let operations = (1..=EXPIRING).flat_map(both).collect();
+    episode.act(Operation::Batch { operations }.asked_by(other));
+    episode.wait(TTL_MS - 10, TTL_MS - 10);
+    set_disks(episode, 100);
+    episode.wait(40, 60);
+    for _ in 0..3 {
+        // It is removed last.
+        let key = format!("gone{EXPIRING}");
+        let reads = [
+            (typed_read(episode, key.clone()), typed),
+            (redis_read(episode, key), other),
+        ];
+        for (read, client) in reads {
+            episode.act(read.asked_by(client));
+        }
+    }
+    episode.wait(200, 250);
+    set_disks(episode, 1);
+    episode.wait(200, 250);
+}
+
+fn set_disks(episode: &mut Episode, factor: u32) {
+    for node in episode.servers() {
+        episode.act(Action::SlowDisk { node, factor });
+    }
+}
+
+fn redis(command: String, (node, path): (Option<NodeId>, ReadPath)) -> Operation {
+    Operation::Redis {
+        command,
+        database: DATABASE,
+        node,
+        path,
+    }
+}
+
+fn server_and_path(episode: &mut Episode) -> (Option<NodeId>, ReadPath) {
+    let follower = Some(episode.follower()).filter(|_| episode.percent(30));
+    let paths = [ReadPath::Quorum, ReadPath::Lease, ReadPath::Stale];
+    (follower, pick(episode.rng, &paths).unwrap_or_default())
+}
+
+fn typed_read(episode: &mut Episode, key: String) -> Operation {
+    let (node, path) = server_and_path(episode);
+    let limit = pick(episode.rng, &[1, 5, 200]).unwrap_or(1);
+    match episode.rng.below(8) {
+        0 => Operation::Get { key, node, path },
+        1 => Operation::GetMany {
+            of: vec![key],
+            node,
+            path,
+        },
+        2 => Operation::GetExpiry { key },
+        3 => Operation::Describe { of: vec![key] },
+        4 => Operation::Count {},
+        5 => Operation::List {
+            prefix: "gone".into(),
+            after: None,
+            limit,
+            node,
+            path,
+        },
+        _ => Operation::Scan {
+            cursor: episode.rng.below(10),
+            limit,
+        },
+    }
+}
+
+fn redis_read(episode: &mut Episode, key: String) -> Operation {
+    let commands = [
+        "GET {}",
+        "EXISTS {}",
+        "PTTL {}",
+        "KEYS *",
+        "DBSIZE",
+        "RANDOMKEY",
+    ];
+    match pick(episode.rng, &commands).filter(|_| episode.percent(85)) {
+        Some(command) => redis(command.replace("{}", &key), server_and_path(episode)),
+        None => Operation::Watch {
+            of: vec![key],
+            database: DATABASE,
+        },
+    }
+}
+
+/// The client can't know whether its write has happened, and may repeat it elsewhere.
+fn give_up_at_paused_server(episode: &mut Episode) {
+    let node = if episode.percent(60) {
+        episode.leader
+    } else {
+        episode.follower()
+    };
+    let client = idle_client(episode, 2);
+    let send = |connection, line: &str| Action::Send {
+        client,
+        lines: vec!["SELECT 1".into(), line.into()],
+        connection,
+        node: Some(node),
+    };
+    episode.act(send(1, "SET order new"));
+    episode.wait(300, 500);
+    episode.act(Action::Pause { node });
+    // The second connection is new.
+    for connection in [1, 2] {
+        episode.wait(100, 500);
+        episode.act(send(connection, "SET order paid"));
+        episode.wait(500, 1_000);
+        episode.act(Action::Close {
+            client,
+            connection,
+            only_sending: true,
+        });
+    }
+    episode.act(Action::Resume { node });
+}
+
+/// A read through the log has another result on the altered server.
+fn alter(episode: &mut Episode) {
+    let servers = episode.servers();
+    let node = pick(episode.rng, &servers).unwrap_or(episode.leader);
+    let (client, key) = (idle_client(episode, 0), String::from("altered"));
+    let write = Operation::Put {
+        key: key.clone(),
+        value: "right".into(),
+        ttl: None,
+    };
+    episode.act(write.asked_by(client));
+    episode.wait(500, 600);
+    episode.act(Action::AlterState {
+        node,
+        key: key.clone(),
+    });
+    episode.wait(0, 500);
+    let read = Operation::Get {
+        key,
+        node: None,
+        path: ReadPath::Log,
+    };
+    episode.act(read.asked_by(client));
+}

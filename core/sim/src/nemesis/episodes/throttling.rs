@@ -1,0 +1,76 @@
+//! Episodes in which processes stand still regularly, as under a CPU quota.
+
+use super::Episode;
+use crate::scenario::{Action, Operation, ReadPath};
+use flotilla_replica::ClientId;
+use flotilla_types::{Duration, NodeId};
+
+/// Longer than any server stands, so that none misses a jump back.
+const LEAST_JUMP_MS: u64 = 500;
+
+pub(super) fn throttle(episode: &mut Episode, node: NodeId) {
+    let runs = Duration::millis(episode.rng.between(60, 150));
+    let stands = Duration::millis(episode.rng.between(20, 300));
+    episode.act(Action::Throttle { node, runs, stands });
+}
+
+/// No server runs for an election timeout at a time.
+pub(super) fn crash_leader(episode: &mut Episode) {
+    let runs = Duration::millis(episode.rng.between(70, 95));
+    let stands = Duration::millis(episode.rng.between(100, 250));
+    let apart = if episode.percent(50) { 0 } else { 100 };
+    for node in episode.servers() {
+        episode.act(Action::Throttle { node, runs, stands });
+        episode.wait(0, apart);
+    }
+    episode.wait(0, 500);
+    episode.act(Action::crash(episode.leader));
+}
+
+/// The leader is cut off while its lease lasts. The others must not take a jump of their clocks for running time.
+pub(super) fn threaten_lease(episode: &mut Episode) {
+    let leader = episode.leader;
+    let mut throttled = episode.servers();
+    throttled.retain(|node| episode.percent(if *node == leader { 30 } else { 70 }));
+    for node in &throttled {
+        throttle(episode, *node);
+    }
+    episode.wait(100, 600);
+    episode.act(Action::Isolate { node: leader });
+    episode.wait(0, 30);
+    for node in episode.servers() {
+        if episode.percent(if node == leader { 30 } else { 80 }) {
+            jump(episode, node);
+        }
+    }
+    let reader = ClientId(episode.world.current_scenario().clients.count);
+    for _ in 0..8 {
+        let read = Operation::Get {
+            key: "k1".into(),
+            node: Some(leader),
+            path: ReadPath::Lease,
+        };
+        episode.act(read.asked_by(reader));
+        episode.wait(5, 40);
+    }
+    episode.wait(300, 1_000);
+    episode.act(Action::Heal {});
+    for node in throttled {
+        episode.act(Action::StopThrottling { node });
+    }
+    episode.wait(300, 600);
+}
+
+fn jump(episode: &mut Episode, node: NodeId) {
+    let by = Duration::millis(episode.rng.between(LEAST_JUMP_MS, 2_000));
+    let shown = episode.world.node(node).clock().at(episode.world.now());
+    let (forward, back) = match episode.percent(70) || shown.0 < by.0 {
+        true => (Some(by), None),
+        false => (None, Some(by)),
+    };
+    episode.act(Action::JumpClock {
+        node,
+        forward,
+        back,
+    });
+}
