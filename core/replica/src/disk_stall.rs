@@ -23,8 +23,6 @@ const SLOWER: u64 = 4;
 pub(crate) struct DiskStall {
     log: WriteTime,
     snapshot: WriteTime,
-    /// How long the last finished write to the log took.
-    previous: Duration,
     /// The newest of this server's leadership.
     probe: Option<Probe>,
     /// A probe has shown that a majority is much faster than the log's present write.
@@ -50,13 +48,14 @@ struct Probe {
 }
 
 impl WriteTime {
-    /// Returns the write that has ended, if any.
-    fn advance(&mut self, span: Duration, number: Option<u64>) -> Option<WriteTime> {
-        self.lasting = Duration(self.lasting.0.saturating_add(span.0));
-        let lasting = Duration::ZERO;
-        let before =
-            (self.number != number).then(|| std::mem::replace(self, WriteTime { number, lasting }));
-        before.filter(|write| write.number.is_some())
+    /// Returns whether a write has begun or ended.
+    fn advance(&mut self, span: Duration, number: Option<u64>) -> bool {
+        let has_changed = std::mem::replace(&mut self.number, number) != number;
+        self.lasting = match has_changed {
+            true => Duration::ZERO,
+            false => Duration(self.lasting.0.saturating_add(span.0)),
+        };
+        has_changed
     }
 
     fn in_progress(self) -> Option<Duration> {
@@ -68,11 +67,6 @@ impl DiskStall {
     /// How long the oldest write in progress had taken at the last step.
     fn longest(&self) -> Option<Duration> {
         self.log.in_progress().max(self.snapshot.in_progress())
-    }
-
-    /// Whether a write is stalled, and takes much longer than this disk usually does.
-    pub(crate) fn is_unusual(&self) -> bool {
-        self.longest() >= Some(STALL.max(Duration(self.previous.0.saturating_mul(SLOWER))))
     }
 
     pub(crate) fn is_slower_than_majority(&self) -> bool {
@@ -107,8 +101,8 @@ impl Replica {
         stall
             .snapshot
             .advance(span, self.snapshots.write_in_progress());
-        if let Some(ended) = stall.log.advance(span, shared.log_queue.in_progress()) {
-            (stall.previous, stall.is_slower) = (ended.lasting, false);
+        if stall.log.advance(span, shared.log_queue.in_progress()) {
+            stall.is_slower = false;
         }
     }
 

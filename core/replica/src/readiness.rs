@@ -1,16 +1,19 @@
 //! Whether a server is ready: clients can use it, and a rolling restart may go on to the next server.
 
+use super::disk_stall::STALL;
 use super::peer_report::PeerReport;
 use super::server::Replica;
 use flotilla_raft::{Role, Standing};
-use flotilla_types::{Index, Instant, Level};
+use flotilla_types::{Duration, Index, Instant, Level};
 use std::collections::VecDeque;
 
 /// A server has caught up if it has applied what the leader had committed this many reports ago, or in its first one.
 const CATCH_UP_REPORTS: usize = 6;
 
-/// The other disks are not slow if this many reports in a row show that the leader commits its entries before the next.
-const PROMPT_REPORTS: usize = 3;
+/// If the leader's commits are slow, all disks may be. A follower may then take this many times as long as they did.
+const SLACK_FACTOR: usize = 8;
+/// In reports: two minutes.
+const MAX_SLACK: usize = 240;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -46,27 +49,32 @@ impl NotReady {
 /// A host begins each run of its server with the default.
 #[derive(Clone, Debug, Default)]
 pub struct Readiness {
-    /// From the latest reports of leaders, oldest first.
-    commits: VecDeque<Index>,
+    /// The latest reports of leaders, oldest first.
+    reports: VecDeque<PeerReport>,
+    /// For how many reports longer than usual a follower may lag. It falls by one with each.
+    slack: usize,
     is_reported_removed: bool,
-    /// The end of the leader's log in its latest report.
-    leader_last: Option<Index>,
-    /// How many more reports must show prompt commits.
-    prompt_reports_missing: usize,
 }
 
 impl Readiness {
     pub fn on_report(&mut self, report: &PeerReport) {
         self.is_reported_removed |= report.has_removed_receiver;
-        if report.leads {
-            self.prompt_reports_missing = match self.leader_last.replace(report.last) {
-                Some(last) if report.commit < last => PROMPT_REPORTS,
-                _ => self.prompt_reports_missing.saturating_sub(1),
-            };
-            self.commits.push_back(report.commit);
-            self.commits
-                .drain(..self.commits.len().saturating_sub(CATCH_UP_REPORTS));
+        if !report.leads {
+            return;
         }
+        let waits =
+            |earlier: &&PeerReport| report.commit < earlier.last && earlier.last <= report.last;
+        let slack = match self.reports.iter().rev().take_while(waits).count() {
+            0 => 0,
+            waited => SLACK_FACTOR * (waited + 1),
+        };
+        self.slack = self.slack.saturating_sub(1).max(slack).min(MAX_SLACK);
+        self.reports.push_back(*report);
+        let outdated = self
+            .reports
+            .len()
+            .saturating_sub(CATCH_UP_REPORTS + self.slack);
+        self.reports.drain(..outdated);
     }
 
     /// A server that was down during its removal never gets that entry, and learns of it from a report.
@@ -76,12 +84,13 @@ impl Readiness {
     }
 
     /// A leader measures the other disks itself.
-    fn has_slowest_disk(&self, replica: &Replica) -> bool {
-        let (stall, raft) = (&replica.disk_stall, replica.raft());
+    fn has_slowest_disk(&self, replica: &Replica, now: Instant) -> bool {
+        let raft = replica.raft();
         let lacks_committed =
             !matches!(raft.role(), Role::Leader(_)) && raft.durable_last() < raft.commit();
-        stall.is_slower_than_majority()
-            || (stall.is_unusual() && lacks_committed && self.prompt_reports_missing == 0)
+        let limit = STALL.max(Duration(PeerReport::PAUSE.0 * self.slack as u64));
+        replica.disk_stall.is_slower_than_majority()
+            || (lacks_committed && replica.longest_write(now) >= Some(limit))
     }
 
     /// `None` if the server is ready.
@@ -93,7 +102,7 @@ impl Readiness {
         let needed = match replica.raft().role() {
             // It answers no request before that.
             Role::Leader(leader) => Some(leader.first_of_term),
-            _ => self.commits.front().copied().or(without_reports),
+            _ => self.reports.front().map(|it| it.commit).or(without_reports),
         };
         let has_caught_up =
             metrics.applied > Index::ZERO && needed.is_some_and(|needed| metrics.applied >= needed);
@@ -101,7 +110,7 @@ impl Readiness {
             _ if replica.has_shut_down() => Some(NotReady::ShutsDown),
             _ if self.is_reported_removed => Some(NotReady::NoMember),
             Standing::NonMember => Some(NotReady::NoMember),
-            _ if self.has_slowest_disk(replica) => Some(NotReady::DiskStalled),
+            _ if self.has_slowest_disk(replica, now) => Some(NotReady::DiskStalled),
             _ if metrics.leader.is_none() || metrics.leaderless_for.is_some() => {
                 Some(NotReady::NoLeader)
             }

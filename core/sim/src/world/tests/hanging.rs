@@ -223,3 +223,29 @@ fn a_single_server_that_cannot_store_its_vote_says_so() {
     run(&mut world, Duration::secs(3));
     assert!(has_alert(&world, ALL[0]));
 }
+
+/// As on real servers, it gets further entries only when it has stored the last ones.
+#[test]
+fn a_follower_that_lags_by_one_slow_write_stays_ready_if_commits_are_slow_too() {
+    let settings =
+        format!("seed = 2\n{MENDED}\n[raft]\ninflight_appends = 1\n[clients]\ntimeout = '1s'");
+    let (mut world, _) = elected(3, &settings);
+    for node in ALL {
+        world.add_action(at(
+            1_100,
+            Action::SlowDisk {
+                node,
+                factor: 2_500,
+            },
+        ));
+    }
+    write(&mut world, (1_050..1_250).step_by(10));
+    let mut lag = 0;
+    for tenths in 20..450 {
+        run(&mut world, Duration::millis(100 * tenths));
+        assert_eq!(troubled(&world)[1], [], "{}", world.now());
+        let applied = |node| world.node(node).replica().expect("it runs").applied().index;
+        lag += u64::from(ALL.into_iter().any(|node| applied(node) < commit(&world)));
+    }
+    assert!(lag > 30, "some follower lags in {lag} tenths of a second");
+}
