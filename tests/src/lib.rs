@@ -34,6 +34,7 @@ pub const FILES: &[File] = files![
     "behind-a-compacted-log",
     "cache-aside",
     "concurrent-writes",
+    "distant-site",
     "exactly-once",
     "expiry",
     "follower-recovery",

@@ -151,6 +151,50 @@ fn it_stays_within_its_size_and_replays_from_checkpoints_with_scripts_snapshots_
     Ok(())
 }
 
+/// The leader's checkpoint then has the follower's window, and a snapshot in flight that is not its newest.
+#[test]
+fn a_recording_that_begins_during_a_catch_up_replays_at_level_two() -> Result<()> {
+    let (mut cluster, place) = three(&[
+        "level=2",
+        "record_size=16mb",
+        "snapshot.log_bytes=2000000",
+        "raft.trailing_entries=0",
+        "raft.snapshot_chunk_bytes=500",
+        "raft.snapshot_bytes_per_second=5000",
+    ])?;
+    let leader = cluster.wait_for_leader()?;
+    let (follower, value) = (leader % 3 + 1, "v".repeat(100_000));
+    let mut connection = Connection::to(cluster.port(leader))?;
+    let mut load = |rounds: u32| {
+        (0..rounds).try_for_each(|round| {
+            connection
+                .ask(&format!("SET big{} {value}", round % 4))
+                .map(drop)
+        })
+    };
+    cluster.wipe(follower)?;
+    load(50)?;
+    cluster.start(follower)?;
+    load(200)?;
+    assert!(
+        !cluster
+            .folder(leader)
+            .join("recording/00000001.steps")
+            .exists()
+    );
+    assert_eq!(
+        number(&cluster, follower, "cache_keys")?,
+        0,
+        "it still catches up"
+    );
+
+    let file = place.path().join("catch-up.flotilla");
+    operate(&cluster, leader, &format!("record save {}", file.display()))?;
+    let mut session = open(&file)?;
+    assert_eq!(replayed(&mut session).nodes[leader - 1].keys, 4);
+    Ok(())
+}
+
 #[test]
 fn a_server_that_does_not_answer_is_read_from_its_folder_or_shown_as_missing() -> Result<()> {
     let (mut cluster, place) = three(&["record_size=16mb"])?;

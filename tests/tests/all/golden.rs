@@ -199,6 +199,33 @@ fn rare() -> Vec<SimEvent> {
         SimEventKind::Replica(Replica::Diverged { index: Index(13) }),
         SimEventKind::CalendarSet { offset: 5_000_000 },
         SimEventKind::Initialized,
+        SimEventKind::StateAltered {
+            key: "color".into(),
+        },
+        SimEventKind::OrderRefused {
+            why: replica::OrderRefusal::Unfinished {
+                waiting: vec![second],
+            },
+        },
+        SimEventKind::HeartbeatOvertakes { message },
+        SimEventKind::SendQueueFull {
+            kind: MessageKind::Append,
+            to: Address::Node(second),
+            unsent: 33 << 20,
+        },
+        SimEventKind::Replica(Replica::Raft(raft::internal::Event::SnapshotPiecesLost {
+            follower: second,
+            sent: 16_384,
+            received: 4_096,
+        })),
+        SimEventKind::Replica(Replica::Raft(
+            raft::internal::Event::SnapshotSendContinues {
+                follower: second,
+                covers,
+                received: 4_096,
+                bytes: 16_384,
+            },
+        )),
         SimEventKind::Connection(ConnectionEvent::new(ClientId(1), 1, Traffic::InputEnded)),
         SimEventKind::Connection(ConnectionEvent::new(
             ClientId(1),

@@ -1,4 +1,6 @@
-//! A follower with an empty folder catches up behind a slow link, while a client writes.
+//! A follower with an empty folder catches up behind a slow link, while a client writes. The simulator runs the same case.
+
+mod simulated;
 
 use super::scale::until;
 use super::work;
@@ -33,9 +35,9 @@ struct Options {
 pub fn run() -> Result<()> {
     let options = Options::parse_from(std::env::args().skip(1));
     println!(
-        "| link | round trip | data | written meanwhile | sent | ratio | time | the link needs | elections |"
+        "| link | round trip | data | written meanwhile | sent | ratio | time | the link needs | elections | sent, simulated | time, simulated |"
     );
-    println!("|--:|--:|--:|--:|--:|--:|--:|--:|--:|");
+    println!("|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|");
     for mbits in &options.mbits {
         for round_trip in &options.round_trips {
             let link = Link {
@@ -71,18 +73,21 @@ fn measure(options: &Options, link: Link) -> Result<()> {
         anyhow::Ok((took?, writer.join().expect("it does not panic")?))
     })?;
 
+    let (simulated_bytes, simulated_time) = simulated::catch_up(link, keys, options.writes)?;
     let [data, written] = [keys, writes].map(|count| f64::from(count) * f64::from(VALUE) / 1e6);
     let (sent, mbits) = (
         relay.bytes() as f64 / 1e6,
         link.bits_per_second as f64 / 1e6,
     );
     println!(
-        "| {mbits} Mbit/s | {} ms | {data} MB | {written:.1} MB | {sent:.1} MB | {:.2} | {:.1} s | {:.1} s | {} |",
+        "| {mbits} Mbit/s | {} ms | {data} MB | {written:.1} MB | {sent:.1} MB | {:.2} | {:.1} s | {:.1} s | {} | {:.1} MB | {:.1} s |",
         link.round_trip.as_millis(),
         sent / (data + written),
         took.as_secs_f64(),
         (data + written) * 8.0 / mbits,
         work::number(&cluster, leader, "raft_term")? - term,
+        simulated_bytes as f64 / 1e6,
+        simulated_time.as_secs_f64(),
     );
     Ok(())
 }
