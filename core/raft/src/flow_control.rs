@@ -264,7 +264,9 @@ impl Raft {
         let (Some(follower), Some(link)) = (self.streaming(node), self.flow.links.get(node)) else {
             return false;
         };
-        follower.inflight() > 0 && (follower.matched < link.large || self.is_late(node))
+        follower.inflight() > 0
+            && (follower.matched < link.large || self.is_late(node))
+            && !self.has_fixed_windows()
     }
 
     /// A heartbeat that may overtake all others, because it names only an entry and a round that the follower has
