@@ -5,7 +5,12 @@ use flotilla_raft::{Message, ReadTag, Role};
 use flotilla_replica::internal::Event;
 use flotilla_sim::internal::{SimEventKind, Step};
 use flotilla_sim::{MessageId, Payload, Place, World};
-use flotilla_types::{Address, Index, NodeId, SmallMap};
+use flotilla_types::{Address, Duration, Incarnation, Index, Instant, NodeId, SmallMap};
+
+/// The leader remembers whether a server kept up for two round trips, and learns that a round trip later.
+const ROUND_TRIPS: u64 = 4;
+/// More entries than any run appends in that time.
+const REMEMBERED: usize = 1_000;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Returns {
@@ -15,11 +20,18 @@ pub(super) struct Returns {
     runs: SmallMap<u64, u64>,
     /// How many reads of each follower waited for their answer after its latest step.
     waiting: SmallMap<NodeId, usize>,
+    /// When the leader's log came to end at each of its newest entries.
+    appended: SmallMap<Index, Instant>,
+    /// The messages in flight to and from servers that have lost data, with their sender and their time.
+    in_flight: SmallMap<MessageId, (NodeId, Instant)>,
+    /// The longest that one of them has taken, by the server at either end.
+    slowest: SmallMap<NodeId, Duration>,
 }
 
 impl Returns {
     /// Returns what counts wrongly.
     pub(super) fn observe(&mut self, world: &World, step: &Step) -> Option<String> {
+        self.follow_log(world);
         let (mut wrong, mut arrived) = (None, Vec::new());
         for event in &step.events {
             match (event.place, &event.kind) {
@@ -28,9 +40,16 @@ impl Returns {
                 }
                 (_, SimEventKind::MessageLost { message, .. }) => {
                     self.answers.remove(message);
+                    self.in_flight.remove(message);
                 }
                 (Place::Node(node), SimEventKind::Delivered { message, .. }) => {
                     arrived.push((node, self.answers.remove(message)));
+                    if let Some((from, sent)) = self.in_flight.remove(message) {
+                        for end in [from, node] {
+                            let slowest = self.slowest.get_or_default(end);
+                            *slowest = step.time.since(sent).max(*slowest);
+                        }
+                    }
                 }
                 (
                     _,
@@ -38,7 +57,7 @@ impl Returns {
                         flotilla_raft::internal::Event::VoteRestored { address, last, .. },
                     )),
                 ) => {
-                    wrong = wrong.or(lacks_entries(world, *address, *last));
+                    wrong = wrong.or(self.lacks_entries(world, *address, *last));
                 }
                 _ => {}
             }
@@ -60,11 +79,46 @@ impl Returns {
         wrong
     }
 
+    fn follow_log(&mut self, world: &World) {
+        let Some(leader) = world
+            .leader()
+            .and_then(|leader| world.node(leader).replica())
+        else {
+            return;
+        };
+        let last = leader.raft().log().last().index;
+        if self.appended.last().is_none_or(|(known, _)| *known != last) {
+            self.appended.split_off(&last);
+            self.appended.insert(last, world.now());
+        }
+        if self.appended.len() > REMEMBERED {
+            self.appended.pop_first();
+        }
+    }
+
+    /// `last` is the end of the leader's log. A server may lack a few entries, or those that are still on their way.
+    fn lacks_entries(&self, world: &World, address: Address, last: Index) -> Option<String> {
+        let (node, config) = (address.node, &world.current_scenario().server.raft);
+        let raft = world.member(node)?.raft();
+        let stored = raft.log().last().index;
+        let (_, appended) = self.appended.range(stored.next()..).next()?;
+        let slowest = self.slowest.get(&node).copied().unwrap_or_default();
+        let round_trip = slowest + slowest + config.heartbeat_interval;
+        let is_behind = last.since(stored) > config.promotion_lag
+            && world.now().since(*appended).0 > ROUND_TRIPS * round_trip.0;
+        (raft.incarnation() == address.incarnation && is_behind).then(|| {
+            format!("the vote of {node} counts again, and it has only {stored} of {last} entries")
+        })
+    }
+
     fn on_sent(&mut self, world: &World, node: NodeId, message: MessageId) {
         let Some(Payload::Peer(envelope)) = world.network().get(message).map(|sent| &sent.payload)
         else {
             return;
         };
+        if envelope.from_incarnation.max(envelope.to_incarnation) > Incarnation::FIRST {
+            self.in_flight.insert(message, (node, world.now()));
+        }
         match &envelope.message {
             Message::ReadIndexRequest(request) => {
                 let ReadTag { run, .. } = request.read;
@@ -85,15 +139,4 @@ fn waiting_reads(world: &World, node: NodeId) -> Option<usize> {
         Role::Follower(follower) => follower.leader.map(|_| follower.reads.count()),
         _ => None,
     }
-}
-
-/// `last` is the end of the leader's log.
-fn lacks_entries(world: &World, address: Address, last: Index) -> Option<String> {
-    let raft = world.member(address.node)?.raft();
-    let stored = raft.log().last().index;
-    let is_behind = last.since(stored) > world.current_scenario().server.raft.promotion_lag;
-    (raft.incarnation() == address.incarnation && is_behind).then(|| {
-        let node = address.node;
-        format!("the vote of {node} counts again, and it has only {stored} of {last} entries")
-    })
 }
