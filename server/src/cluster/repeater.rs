@@ -144,7 +144,7 @@ async fn send(network: &Network, socket: Option<Writer>, envelope: Envelope) -> 
 mod tests {
     use super::*;
     use bytes::BytesMut;
-    use flotilla_raft::AppendResponse;
+    use flotilla_raft::{AppendOutcome, AppendResponse, Message};
     use flotilla_types::{ClusterId, Incarnation, Index};
     use std::io::Read as _;
     use std::net::TcpListener;

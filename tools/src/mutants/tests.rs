@@ -1,14 +1,43 @@
 use super::{SEEDS, jobs, search};
-use crate::pool::{self, Job};
+use crate::pool::{self, Job, Problem};
 use anyhow::Result;
 use expect_test::expect_file;
+use flotilla_core::check::failure_search::CheckedRun;
+use flotilla_core::check::internal::failure_search::Failure;
+use flotilla_core::sim::internal::Scenario;
 use flotilla_core::types::{KnownBug, Level, Mutants};
 use indicatif::ProgressBar;
 use std::fmt::Write;
 use std::{env, fs};
 
+const SEEDS_FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/seeds");
+
 /// In each line a known bug, and the mode and seed of a run at the newest level that catches it.
 const STORED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/seeds/known-bugs.txt");
+
+/// A run that takes too long to find again is kept as its shrunk scenario, with the behavior of a release.
+fn is_caught_by_scenario(bug: KnownBug) -> Result<bool> {
+    let Ok(text) = fs::read_to_string(format!("{SEEDS_FOLDER}/{}.toml", bug.name())) else {
+        return Ok(false);
+    };
+    let scenario = Scenario::parse(&text)?;
+    assert_eq!(Vec::from_iter(scenario.mutants.bugs()), [bug]);
+    let sound = Scenario {
+        mutants: Mutants::default(),
+        ..scenario.clone()
+    };
+    let [with, without] =
+        [scenario, sound].map(|it| pool::finish(CheckedRun::of_scenario(it, None)).0.problem);
+    let is_violation = |problem: &Option<Problem>| {
+        matches!(problem, Some(Problem::Failure(Failure::CheckFailed(_))))
+    };
+    assert!(
+        is_violation(&with) && !is_violation(&without),
+        "{}: {with:?}, {without:?}",
+        bug.name()
+    );
+    Ok(true)
+}
 
 /// The first of these runs that fails, and that counts for the bug.
 fn catching(bug: KnownBug, mut jobs: &[Job]) -> Result<Option<Job>> {
@@ -31,6 +60,9 @@ fn every_known_bug_is_caught_by_its_stored_seed() -> Result<()> {
     let stored = fs::read_to_string(STORED)?;
     let (mut lines, mut missed) = (String::new(), Vec::new());
     for &bug in KnownBug::ALL {
+        if is_caught_by_scenario(bug)? {
+            continue;
+        }
         let name = bug.name();
         let run = stored
             .lines()
