@@ -4,7 +4,9 @@
 use super::peer::{Frame, Link};
 use crate::clients::announce::SentinelReport;
 use crate::operators::catch_up::CatchUp;
+use crate::operators::info;
 use crate::operators::limits::Limits;
+use flotilla_raft::Standing;
 use flotilla_replica::PeerReport;
 use flotilla_types::{ClusterId, Index};
 use serde::{Deserialize, Serialize};
@@ -94,6 +96,7 @@ impl From<&Report> for PeerReport {
         peer.last = Index(report.last);
         peer.commit = Index(report.committed);
         peer.leads = report.leader == Some(report.node);
+        peer.has_vote = report.member_as == info::standing(Standing::Voter);
         peer.founders = report.founders;
         peer.bootstraps_with = report.bootstraps_with;
         let founding = report.founding.as_deref();

@@ -39,6 +39,9 @@ pub fn text(alert: &Alert) -> String {
             "this server has applied nothing after entry {applied} for {}",
             span(*lasting)
         ),
+        Alert::DiskStalled { lasting, .. } => {
+            format!("the disk has not finished a write for {}", span(*lasting))
+        }
         Alert::DiskNearlyFull { usage, .. } => format!(
             "the disk has {} MB left",
             (usage.capacity - usage.used) / 1_000_000

@@ -1,6 +1,7 @@
 //! Which events of the core a server logs, and in which words.
 
 use super::advice;
+use super::words::span;
 use flotilla_client::Event as ClientEvent;
 use flotilla_raft::FollowReason;
 use flotilla_raft::internal::Event as RaftEvent;
@@ -37,6 +38,11 @@ pub fn event(event: &Event, cluster: ClusterId, replica: &Replica) {
             );
         }
         Event::DiskFailed { error } => error!("{error}"),
+        Event::OwnDiskStalled { own, others, .. } => warn!(
+            "hands over leadership: a write to its disk is not done after {}, and a majority has needed {}",
+            span(*own),
+            span(*others)
+        ),
         Event::EntriesUnreadable(failed) => error!("{failed}; sends a snapshot instead"),
         Event::Superseded { by } => {
             warn!("the cluster continues with incarnation {by} of this server");

@@ -144,6 +144,7 @@ fn a_leader_whose_syncs_never_return_hands_over() -> Result<()> {
         let status = operate(&cluster, other, "status").ok()?;
         status.lines().any(is_reported).then_some(())
     })?;
+    cluster.wait_for_log(leader, "the disk has not finished a write for")?;
     fs::remove_file(switch)?;
     cluster.wait_until_whole()
 }
