@@ -1,6 +1,6 @@
 //! Each alert's claim agrees with what the simulator knows, and a fault that lasts has its alert.
 
-use super::health::{Health, are_majority, has_vote, longest_sync, memberships, runs_freely};
+use super::health::{Health, are_majority, has_vote, memberships, runs_freely};
 use flotilla_raft::{Message, Role};
 use flotilla_replica::Replica;
 use flotilla_replica::internal::{Alert, AlertKey, AlertKind};
@@ -275,7 +275,7 @@ impl Alerts {
             ),
             Alert::Removed => (committed.members().contains(&id), "it is a member"),
             Alert::DiskStalled { .. } => {
-                let is_fast = longest_sync(world, id) < Duration(DISK_STALLS.0 / 50);
+                let is_fast = health.longest_sync(id) < Duration(DISK_STALLS.0 / 50);
                 (
                     is_fast
                         && health

@@ -3,7 +3,7 @@
 //! It must reach what the leader had committed at some moment at half the speed of its link, and then again. So it gains on
 //! the writes, unless it needs one snapshot after the other.
 
-use super::health::{Health, Link, longest_sync, times};
+use super::health::{Health, Link, times};
 use flotilla_raft::Raft;
 use flotilla_raft::internal::Event as RaftEvent;
 use flotilla_replica::internal::Event;
@@ -81,7 +81,7 @@ impl CatchUp {
         });
         followers
             .into_iter()
-            .find_map(|node| self.follow(world, (leader, raft), node))
+            .find_map(|node| self.follow(world, health, (leader, raft), node))
     }
 
     fn total(&self, upto: Index) -> u64 {
@@ -92,6 +92,7 @@ impl CatchUp {
     fn follow(
         &mut self,
         world: &World,
+        health: &Health,
         (leader, raft): ((NodeId, Term), &Raft),
         node: NodeId,
     ) -> Option<String> {
@@ -112,7 +113,7 @@ impl CatchUp {
         if let Some(snapshot) = raft.snapshot().filter(|_| last < raft.log().base().index) {
             round.snapshot_bytes = round.snapshot_bytes.max(snapshot.data.len());
         }
-        let time_for = |bytes| transfer_time(world, (leader.0, node), bytes);
+        let time_for = |bytes| transfer_time(world, health, (leader.0, node), bytes);
         let written = self
             .total(raft.commit())
             .saturating_sub(self.total(round.target));
@@ -123,7 +124,7 @@ impl CatchUp {
             Index::ZERO
         });
         let lacking = self.total(round.target).saturating_sub(self.total(first));
-        let exchange = Link::round_trip(world, leader.0, node).delay + longest_sync(world, node);
+        let exchange = Link::round_trip(world, leader.0, node).delay + health.longest_sync(node);
         let allowed = START.0
             + times(START.1, exchange)
             + times(2, time_for(lacking))
@@ -151,7 +152,12 @@ impl CatchUp {
 }
 
 /// Besides its bytes, each window takes a round trip and a sync.
-fn transfer_time(world: &World, (leader, node): (NodeId, NodeId), bytes: u64) -> Duration {
+fn transfer_time(
+    world: &World,
+    health: &Health,
+    (leader, node): (NodeId, NodeId),
+    bytes: u64,
+) -> Duration {
     let (link, server) = (
         Link::round_trip(world, leader, node),
         &world.current_scenario().server,
@@ -161,7 +167,7 @@ fn transfer_time(world: &World, (leader, node): (NodeId, NodeId), bytes: u64) ->
     let appends = raft.inflight_appends * (8 * link.delay.0 / raft.election_timeout_min.0).max(1);
     let window = (raft.append_bytes * appends).min(raft.inflight_bytes);
     let window = window.min(raft.snapshot_chunk_bytes * raft.snapshot_inflight);
-    let sync = longest_sync(world, node);
+    let sync = health.longest_sync(node);
     link.time_for(bytes)
         + Duration((link.delay + sync).0 * bytes / window)
         + Duration(sync.0 * bytes / server.snapshot.piece_bytes)

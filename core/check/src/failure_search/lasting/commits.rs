@@ -1,16 +1,24 @@
 //! From level 3 on, a server has stored its commit index after a second of silence. After a power cut, it defends only the
 //! entries that its disk calls committed.
 
-use super::health::{Health, longest_sync, times};
+use super::health::{Health, times};
 use crate::failure_search::disks::recovered;
 use flotilla_sim::{Survivors, World};
 use flotilla_types::{Duration, Index, Instant, Level, NodeId, SmallMap};
 
 const STORED_WITHIN: Duration = Duration::secs(1);
 
-/// The commit index of each server, and since when it has had it. `None` once a copy of its disk was recovered.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Commits(SmallMap<NodeId, (Index, Option<Instant>)>);
+pub(super) struct Commits(SmallMap<NodeId, Known>);
+
+#[derive(Clone, Debug, Default)]
+struct Known {
+    commit: Index,
+    /// `None` once a copy of the disk was recovered.
+    since: Option<Instant>,
+    /// The longest since then.
+    sync: Duration,
+}
 
 impl Commits {
     /// Returns whose disk lacks it.
@@ -19,12 +27,13 @@ impl Commits {
             let node = world.node(*id);
             let replica = node.replica().filter(|it| it.level() >= Level::THREE)?;
             let (commit, known) = (replica.raft().commit(), self.0.get_or_default(*id));
-            if known.0 != commit {
-                *known = (commit, Some(world.now()));
+            if known.commit != commit {
+                *known = Known { commit, since: Some(world.now()), sync: Duration::ZERO };
             }
             // Another write may be under way, with several syncs.
-            let allowed = STORED_WITHIN + times(4, longest_sync(world, *id));
-            let since = known.1.take_if(|since| (*since).max(*well_since).max(health.acted_at) + allowed < world.now())?;
+            known.sync = known.sync.max(health.longest_sync(*id));
+let allowed = STORED_WITHIN + times(4, known.sync);
+            let since = known.since.take_if(|since| (*since).max(*well_since).max(health.acted_at) + allowed < world.now())?;
             let mut disk = node.device().disk().clone();
             disk.crash(&Survivors::default());
             let stored = recovered(&disk)?.ok()?.commit;

@@ -1,6 +1,6 @@
 //! A healthy leader stays, one whose disk hangs does not, and a majority that runs at all elects one.
 
-use super::health::{Health, Link, are_majority, longest_sync, times};
+use super::health::{Health, Link, are_majority, times};
 use super::service::HANDS_OVER;
 use flotilla_raft::Role;
 use flotilla_sim::{Latency, Node, World};
@@ -119,7 +119,7 @@ impl Elections {
         let allowed = |node: &&Node| {
             let running = times(
                 ELECTION_TIMEOUTS,
-                raft.election_timeout_max + longest_sync(world, node.id()),
+                raft.election_timeout_max + health.longest_sync(node.id()),
             );
             node.throttle().map_or(running, |it| {
                 Duration(running.0 * (it.runs + it.stands).0 / it.runs.0)
@@ -134,12 +134,12 @@ impl Elections {
 /// Whether this server is in the healthy majority, and no other one has a faster disk by more than an election timeout.
 fn may_stay(world: &World, health: &Health, leader: NodeId) -> bool {
     let scenario = world.current_scenario();
-    let own = longest_sync(world, leader);
+    let own = health.longest_sync(leader);
     let is_even = matches!(scenario.disk.sync_latency, Latency::Constant(_))
         && world
             .nodes()
             .iter()
-            .all(|node| own <= longest_sync(world, node.id()));
+            .all(|node| own <= health.longest_sync(node.id()));
     let raft = &scenario.server.raft;
     health.majority.contains_key(&leader)
         && (own < raft.election_timeout_min || is_even)

@@ -27,6 +27,8 @@ pub(super) struct Health {
     pub acted_at: Instant,
     /// The latest one that may rightly depose a healthy leader.
     pub ordered_at: Instant,
+    /// The longest sync of each disk, and when the last such sync ends.
+    syncs: SmallMap<NodeId, (Duration, Instant)>,
 }
 
 /// One direction between two servers.
@@ -81,11 +83,6 @@ fn longest(latency: &Latency) -> Duration {
         Latency::Constant(most) | Latency::Uniform(_, most) => *most,
         Latency::LongTail { p99, .. } => *p99 + *p99,
     }
-}
-
-pub(super) fn longest_sync(world: &World, node: NodeId) -> Duration {
-    let usual = longest(&world.current_scenario().disk.sync_latency);
-    times(world.node(node).device().slowness().into(), usual)
 }
 
 pub(super) fn times(factor: u64, span: Duration) -> Duration {
@@ -187,6 +184,16 @@ impl Health {
         self.leader = leader.and_then(|id| Some((id, world.node(id).replica()?.term())));
         let well = Vec::from_iter(world.nodes().iter().filter(|it| is_well(it)).map(Node::id));
         update(&mut self.well, &well, now);
+        let usual = longest(&world.current_scenario().disk.sync_latency);
+        for node in world.nodes() {
+            let (sync, known) = (
+                times(node.device().slowness().into(), usual),
+                self.syncs.get_or_default(node.id()),
+            );
+            if sync >= known.0 || now > known.1 {
+                *known = (sync, now + sync);
+            }
+        }
 
         let members = memberships(world);
         let votes = |node: &NodeId| {
@@ -235,6 +242,13 @@ impl Health {
         );
         let answered = raft.heartbeat_interval + link.time_for(self.largest_entry) + link.delay;
         !link.is_cut && !link.is_lossy && answered < raft.election_timeout_min
+    }
+
+    /// Also of one that began before its disk became faster.
+    pub(super) fn longest_sync(&self, node: NodeId) -> Duration {
+        self.syncs
+            .get(&node)
+            .map_or(Duration::ZERO, |(sync, _)| *sync)
     }
 
     pub(super) fn has_healthy_leader(&self) -> bool {

@@ -1,6 +1,6 @@
 //! The clients of a healthy majority get their answers in time. `docs/testing.md` explains the bounds.
 
-use super::health::{Health, Link, longest_sync, times};
+use super::health::{Health, Link, times};
 use flotilla_replica::ClientId;
 use flotilla_sim::internal::{SimEventKind, Step};
 use flotilla_sim::{ClientEvent, Place, World};
@@ -116,7 +116,7 @@ fn exchange(world: &World, health: &Health) -> Duration {
         let link = Link::round_trip(world, one, other);
         link.delay
             + link.time_for(health.load)
-            + longest_sync(world, one)
+            + health.longest_sync(one)
             + stands(one)
             + stands(other)
     };

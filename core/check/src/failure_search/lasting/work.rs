@@ -5,6 +5,7 @@ use flotilla_sim::internal::{SimEventKind, Step};
 use flotilla_sim::{Address, LossReason, Payload, Place, World};
 use flotilla_types::{Index, NodeId, Position, SmallMap, Term};
 use std::collections::BTreeSet;
+use std::ops::Range;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Work(SmallMap<(NodeId, NodeId), Account>);
@@ -21,8 +22,8 @@ struct Account {
     /// Of one message. A leader that begins doesn't know where to, nor how long an answer takes.
     largest: u64,
     entries: BTreeSet<Index>,
-    /// How far it has got in each snapshot.
-    snapshots: SmallMap<Position, u64>,
+    /// What it has sent of each snapshot.
+    snapshots: SmallMap<Position, Range<u64>>,
 }
 
 impl Work {
@@ -86,14 +87,18 @@ impl Account {
             }
         }
         if let Message::SnapshotRequest(piece) = message {
-            let (bytes, reached) = (
-                piece.data.len() as u64,
-                self.snapshots.get_or_default(piece.covers),
-            );
-            let end = (piece.offset + bytes).max(*reached);
+            let (bytes, none) = (piece.data.len() as u64, piece.offset..piece.offset);
+            let sent = self
+                .snapshots
+                .get_or_insert_with(piece.covers, || none.clone());
+            // The follower has restarted in the middle of it, and the leader learns that only now.
+            if piece.offset < sent.start {
+                *sent = none;
+            }
+            let end = (piece.offset + bytes).max(sent.end);
             self.sent += bytes;
-            self.needed += bytes.min(end - *reached);
-            *reached = end;
+            self.needed += bytes.min(end - sent.end);
+            sent.end = end;
         }
         self.largest = self.largest.max(self.sent - before);
     }
