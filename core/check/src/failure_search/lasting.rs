@@ -21,11 +21,11 @@ mod work;
 
 use super::folders;
 use flotilla_sim::World;
-use flotilla_sim::internal::{Scenario, Step};
+use flotilla_sim::internal::{Cause, Scenario, Step};
 use flotilla_types::{Duration, Instant};
 use health::Health;
 
-/// The checks of states and deadlines look this often, and after each fault. All their bounds are longer.
+/// The checks of states and deadlines look this often, and after each action. All their bounds are longer.
 const LOOK_EVERY: Duration = Duration::millis(10);
 
 #[derive(Clone, Debug, Default)]
@@ -68,7 +68,7 @@ impl Lasting {
             ("Expired keys", self.expired.observe(world, step)),
             ("Late writes", self.late_writes.observe(world, step)),
         ]);
-        let is_due = step.time >= self.next_look || self.health.acted_at == step.time;
+        let is_due = step.time >= self.next_look || matches!(step.cause, Cause::Action(_));
         wrong.or_else(|| is_due.then(|| self.look(world))?)
     }
 

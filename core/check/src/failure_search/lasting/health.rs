@@ -23,7 +23,7 @@ pub(super) struct Health {
     /// Since when those that are in it now have been a majority.
     pub majority_since: Instant,
     pub leader: Option<(NodeId, Term)>,
-    /// The latest action that was no request.
+    /// The latest action that was no request. One that sets a clock back counts until that shows the same time again.
     pub acted_at: Instant,
     /// The latest one that may rightly depose a healthy leader.
     pub ordered_at: Instant,
@@ -169,14 +169,19 @@ impl Health {
                 | Action::Send { .. }
                 | Action::Close { .. }
                 | Action::StopWorkload { .. } => {}
-                Action::TransferLeadership { .. }
-                | Action::JumpClock { .. }
-                | Action::AlterState { .. } => {
-                    (self.acted_at, self.ordered_at) = (now, now);
+                Action::TransferLeadership { .. } => self.disturb_until(now),
+                // Its timers are late by as much, unless an input comes first.
+                Action::JumpClock { back, .. } => {
+                    self.disturb_until(now + back.unwrap_or_default())
                 }
-                _ => self.acted_at = now,
+                _ => self.acted_at = self.acted_at.max(now),
             }
         }
+    }
+
+    fn disturb_until(&mut self, end: Instant) {
+        self.acted_at = self.acted_at.max(end);
+        self.ordered_at = self.ordered_at.max(end);
     }
 
     pub(super) fn look(&mut self, world: &World) {

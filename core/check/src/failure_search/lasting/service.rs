@@ -47,9 +47,9 @@ impl Service {
         let now = world.now();
         let faulty = health.leader.filter(|_| !health.has_healthy_leader());
         let has_lost_faulty = self.faulty_leader.is_some() && self.faulty_leader != faulty;
-        let is_hit = health.acted_at == now && !health.has_healthy_leader();
+        let is_hit = health.acted_at >= now && !health.has_healthy_leader();
         self.faulty_leader = faulty;
-        if has_lost_faulty || is_hit || health.ordered_at == now || !is_reliable(world, health) {
+        if has_lost_faulty || is_hit || health.ordered_at >= now || !is_reliable(world, health) {
             self.disturbed_at = now;
         }
 
