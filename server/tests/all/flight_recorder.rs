@@ -157,7 +157,8 @@ fn a_recording_that_begins_during_a_catch_up_replays_at_level_two() -> Result<()
     let (mut cluster, place) = three(&[
         "level=2",
         "record_size=16mb",
-        "snapshot.log_bytes=2000000",
+        "storage.segment_bytes=200000",
+        "snapshot.log_bytes=600000",
         "raft.trailing_entries=0",
         "raft.snapshot_chunk_bytes=500",
         "raft.snapshot_bytes_per_second=5000",

@@ -207,6 +207,12 @@ fn rare() -> Vec<SimEvent> {
                 waiting: vec![second],
             },
         },
+        SimEventKind::Replica(Replica::Raft(raft::internal::Event::WindowShrunk {
+            follower: second,
+            bytes: 32 << 10,
+            round_trip: Duration::millis(400),
+            shortest: Duration::millis(80),
+        })),
         SimEventKind::HeartbeatOvertakes { message },
         SimEventKind::SendQueueFull {
             kind: MessageKind::Append,

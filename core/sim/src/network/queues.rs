@@ -38,7 +38,8 @@ pub(super) struct Queues(SmallMap<(Route, Traffic), Queue>);
 
 impl Queue {
     fn advance(&mut self, now: Instant) {
-        while let Some((left, _)) = self.waiting.pop_front_if(|(_, at)| *at <= now) {
+        let gone = self.waiting.partition_point(|(_, left)| *left <= now);
+        for (left, _) in self.waiting.drain(..gone) {
             *self.bytes.get_or_insert_with(left.link, || 0) -= left.bytes;
         }
     }
