@@ -18,6 +18,7 @@ use std::collections::VecDeque;
 #[derive(Clone, Debug)]
 pub struct NaiveCache {
     config: Config,
+    added: crate::AddedConfig,
     time: LogTime,
     keys: SmallMap<Bytes, VersionedValue>,
     sessions: SmallMap<u64, NaiveSession>,
@@ -76,6 +77,7 @@ impl NaiveCache {
     pub fn new(config: Config) -> NaiveCache {
         NaiveCache {
             config,
+            added: crate::AddedConfig::default(),
             calendar: None,
             level: Level::ONE,
             time: LogTime::ZERO,
@@ -233,13 +235,20 @@ impl NaiveCache {
         })
     }
 
+    fn settings(&self) -> crate::ClusterSettings {
+        crate::ClusterSettings {
+            added: self.added.clone(),
+            ..self.config.clone().into()
+        }
+    }
+
     fn change_settings(
         &mut self,
         changes: &[(String, String)],
         evicted: &mut Evicted,
     ) -> Result<Answer, Stop> {
-        match crate::ClusterSettings::from(self.config.clone()).with(self.level, changes) {
-            Ok(settings) => self.config = settings.config,
+        match self.settings().with(self.level, changes) {
+            Ok(settings) => (self.config, self.added) = (settings.config, settings.added),
             Err(refusal) => return Ok(Answer::Refused(refusal)),
         }
         self.make_room((&Bytes::new(), 0), evicted)?;
@@ -673,7 +682,7 @@ impl NaiveCache {
             }
             Query::Settings => Found::Settings(
                 self.level.max(Level::TWO),
-                crate::ClusterSettings::from(self.config.clone()).in_force(self.level),
+                self.settings().in_force(self.level),
             ),
         })
     }
