@@ -14,6 +14,8 @@ const CLEARED_WITHIN: Duration = Duration::millis(20);
 const RAISED_WITHIN: Duration = Duration::secs(1);
 /// A write that takes so long needs an alert, and a disk that syncs in a fiftieth of it must have none.
 const DISK_STALLS: Duration = Duration::secs(5);
+/// When all servers have been throttled for so long, one must name that.
+const THROTTLING_LASTS: Duration = Duration::secs(3);
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Alerts {
@@ -29,6 +31,8 @@ pub(super) struct Alerts {
     stuck: SmallMap<NodeId, Instant>,
     /// Since when a follower that answers has lacked too many of the leader's entries.
     behind: SmallMap<NodeId, Instant>,
+    /// Since when each has been throttled so hard that it misses every timer.
+    throttled: SmallMap<NodeId, Instant>,
     /// What has ever happened.
     stood_still: SmallSet<NodeId>,
     wiped: SmallSet<NodeId>,
@@ -72,6 +76,7 @@ impl Alerts {
             .nodes()
             .iter()
             .find_map(|node| self.missing(world, node))
+            .or_else(|| self.unnamed_throttling(world))
     }
 
     pub(super) fn observe(&mut self, world: &World, step: &Step) {
@@ -140,6 +145,16 @@ impl Alerts {
                 }
                 (Place::Node(node), SimEventKind::Paused | SimEventKind::ServerSlowed { .. }) => {
                     self.stood_still.extend([node])
+                }
+                (Place::Node(node), SimEventKind::Throttled { stands, .. }) => {
+                    let raft = &world.current_scenario().server.raft;
+                    match *stands >= raft.election_timeout_max + raft.clock_jump_bound {
+                        true => self.throttled.insert(node, now),
+                        false => self.throttled.remove(&node),
+                    };
+                }
+                (Place::Node(node), SimEventKind::ThrottlingStopped) => {
+                    self.throttled.remove(&node);
                 }
                 (Place::Node(node), SimEventKind::DiskWiped { .. }) => self.wiped.extend([node]),
                 (_, SimEventKind::ClockSet { .. }) => self.was_clock_set = true,
@@ -295,6 +310,19 @@ impl Alerts {
             | Alert::CacheNearlyFull(_) => (true, "no fault of this run causes it"),
         };
         is_false.then_some(truth)
+    }
+
+    fn unnamed_throttling(&self, world: &World) -> Option<String> {
+        let running = || world.nodes().iter().filter(|node| node.replica().is_some());
+        let since =
+            running().map(|node| Some(node.last_start()?.at.max(*self.throttled.get(&node.id())?)));
+        let since = since.collect::<Option<Vec<Instant>>>()?.into_iter().max()?;
+        let mut raised = running().flat_map(Node::raised_alerts);
+        (world.now() > since + THROTTLING_LASTS
+            && !raised.any(|it| it.alert.key().kind == AlertKind::ClockJumped))
+        .then(|| {
+            format!("all servers have been throttled since {since}, and none has an alert for that")
+        })
     }
 
     /// Only a server that runs freely must raise it.

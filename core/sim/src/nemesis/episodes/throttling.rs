@@ -17,7 +17,7 @@ pub(super) fn throttle(episode: &mut Episode, node: NodeId) {
 /// No server runs for an election timeout at a time.
 pub(super) fn crash_leader(episode: &mut Episode) {
     let runs = Duration::millis(episode.rng.between(70, 95));
-    let stands = Duration::millis(episode.rng.between(100, 250));
+    let stands = Duration::millis(episode.rng.between(100, 300));
     let apart = if episode.percent(50) { 0 } else { 100 };
     for node in episode.servers() {
         episode.act(Action::Throttle { node, runs, stands });
