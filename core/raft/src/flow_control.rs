@@ -37,6 +37,7 @@ pub(crate) struct Link {
     large: Index,
     /// The last entry that the host was told to read, and when such a read last began or was acknowledged.
     read: (Index, Instant),
+    read_until: Index,
 }
 
 /// What may be in flight to one follower.
@@ -68,6 +69,7 @@ impl Links {
                 window: Window::new(raft.allowed_wait()),
                 large: Index::ZERO,
                 read: (Index::ZERO, Instant::ZERO),
+                read_until: Index::ZERO,
             });
             self.0.len() - 1
         });
@@ -208,30 +210,31 @@ impl Raft {
         if !self.flow.reads_ahead || disk_only < first {
             return;
         }
-        // Entries from memory follow only once the reads are acknowledged, and meanwhile further ones leave memory. So the
-        // reads go on through most of it.
         let stored = self.durable_last().min(self.commit);
-        let well_in_memory = disk_only.plus(stored.since(disk_only) * 7 / 8);
         self.for_each_follower(|raft, follower, link| {
-            if follower.next >= first
-                && (follower.next <= disk_only || raft.is_reading(follower, link))
-            {
-                raft.read_for((follower, link), well_in_memory, stretch, out);
+            // Entries from memory follow only once the reads are acknowledged, and meanwhile further ones leave memory. So
+            // the reads go on through what is stored now.
+            let is_on_disk = (first..=disk_only).contains(&follower.next);
+            if is_on_disk {
+                link.read_until = stored;
+            }
+            if is_on_disk || raft.is_reading(follower, link) {
+                raft.read_for(follower, link, stretch, out);
             }
         });
     }
 
     fn read_for(
         &self,
-        (follower, link): (&mut Progress, &mut Link),
-        upto: Index,
+        follower: &mut Progress,
+        link: &mut Link,
         stretch: &dyn Fn(Index) -> Stretch,
         out: &mut Output,
     ) {
         let ProgressState::Replicate { inflight } = &mut follower.state else {
             return;
         };
-        let limits = self.append_limits(link);
+        let (limits, upto) = (self.append_limits(link), link.read_until);
         while follower.next <= upto {
             if inflight.len() as u64 >= limits.messages * READS_PER_APPEND
                 || inflight.bytes() >= limits.bytes
@@ -286,7 +289,7 @@ impl Raft {
     }
 
     /// Steps down if the round trip to every majority is longer than the election timeout. Heartbeats still arrive without a gap,
-    /// so nobody else would end this term. The others may be near each other.
+    /// so no follower would end this term. The others may be near each other.
     #[doc(hidden)]
     pub fn step_down_if_far(&mut self, now: Instant, out: &mut Output) {
         let waited = self.config.election_timeout_max;

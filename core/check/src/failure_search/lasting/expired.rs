@@ -13,7 +13,7 @@ const PREFIX: &str = "gone";
 /// Replies in RESP2 that name no key.
 const NOTHING: [&[u8]; 4] = [b"$-1\r\n", b"*0\r\n", b":0\r\n", b":-2\r\n"];
 
-/// By when all these keys have expired. `None` while a batch is under way.
+/// By when all these keys have expired. `None` while a batch is in progress.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Expired(Option<Instant>);
 

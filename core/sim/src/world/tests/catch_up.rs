@@ -90,7 +90,8 @@ fn catch_up((kilobytes, mbits, round_trip): (u64, u64, u64), by_snapshot: bool) 
         {{ at = "2950ms", do = "restart", node = 3 }},
         {{ at = "3s", {values}, client = 2, rate = {rate} }}"#
     ));
-    scenario.server.raft.memory_bytes = kilobytes * 100;
+    // The first entries come from the disk, and most from memory.
+    scenario.server.raft.memory_bytes = kilobytes * 800;
     if by_snapshot {
         // The leader takes the next one while this one is in flight.
         scenario.server.snapshot.log_bytes = kilobytes * 100;

@@ -3,7 +3,7 @@
 use super::VALUE;
 use anyhow::{Context, Result, bail};
 use flotilla_core::raft::Standing;
-use flotilla_core::replica::{Config, Replica};
+use flotilla_core::replica::Config;
 use flotilla_core::sim::internal::{Scenario, SimEventKind};
 use flotilla_core::sim::{Address, World};
 use flotilla_core::types::{Instant, NodeId};
@@ -52,8 +52,12 @@ pub fn catch_up(link: Link, keys: u32, writes: u32) -> Result<(u64, Duration)> {
     scenario.server.cache.capacity_bytes = 8 << 30;
     let (begin, end) = (Instant(begin * 1_000 + 10), scenario.end);
     let (mut world, mut bytes) = (World::of(Arc::new(scenario)), 0);
-    let has_caught_up = |replica: &Replica| {
-        replica.cache().len() == keys as usize && replica.raft().standing() == Standing::Voter
+    let has_caught_up = |world: &World| {
+        let (leader, follower) = (world.member(world.leader()?)?, world.member(FOLLOWER)?);
+        Some(
+            follower.cache().len() == leader.cache().len()
+                && follower.raft().standing() == Standing::Voter,
+        )
     };
     while world.now() < end {
         let step = world.take_step().context("the simulation has ended")?;
@@ -73,7 +77,7 @@ pub fn catch_up(link: Link, keys: u32, writes: u32) -> Result<(u64, Duration)> {
                     .map_or(0, |sent| sent.payload.size());
             }
         }
-        if world.member(FOLLOWER).is_some_and(has_caught_up) {
+        if has_caught_up(&world) == Some(true) {
             return Ok((
                 bytes,
                 Duration::from_micros(step.time.since(begin).as_micros()),
