@@ -280,7 +280,7 @@ mod tests {
     use flotilla_types::Duration;
 
     #[test]
-    fn a_checkpoint_has_the_short_timers_and_the_age_of_a_write() {
+    fn a_checkpoint_has_the_windows_the_short_timers_and_the_age_of_a_write() {
         let mut bench = TestBench::new(3, |_| {});
         bench.wait(Duration::secs(1));
         bench.stalled_log = Some(Vec::new());
@@ -295,6 +295,7 @@ mod tests {
             Replica::from_checkpoint(shared.config, shared.member, shared.release, &bytes);
         bench.replica = restored.expect("it was just written");
         assert_eq!(bench.replica.deadline(), deadline);
+        assert_eq!(bench.replica.raft(), &shared.raft);
         let is_probe = |event: &Event| matches!(event, Event::DisksProbed { .. });
         bench.only_these_respond(&[2]);
         bench.wait(Duration::millis(500));

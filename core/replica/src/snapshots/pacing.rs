@@ -195,6 +195,10 @@ impl Snapshots {
         let (origin, command) = self.pacing.held.pop_front()?;
         self.pacing.held_bytes -= size(&command);
         *room = room.saturating_sub(size(&command));
+        assert!(
+            self.held_writes() > 0 || self.pacing.held_bytes == 0,
+            "no bytes are held without a write"
+        );
         Some((origin, command))
     }
 

@@ -289,6 +289,22 @@ fn a_full_cache_is_reported_if_it_refuses_writes_or_has_evicted_a_queue() {
     }
 }
 
+#[test]
+fn the_alert_of_a_nearly_full_cache_ends_lower_than_it_begins() {
+    let put = |(at, bytes)| {
+        format!(
+            "{{ at = '{at}s', do = 'put', client = 1, key = 'k', value = '{}' }}",
+            "v".repeat(bytes)
+        )
+    };
+    let actions = [(1, 1_740), (3, 1_840), (5, 1_740), (7, 1_640)]
+        .map(put)
+        .join(", ");
+    let cache = "[cache]\ncapacity_bytes = 2000\npolicy = 'noeviction'";
+    let raised = [2, 4, 6, 8].map(|seconds| raised_after(seconds, NEW, &actions, cache).len());
+    assert_eq!(raised, [0, 3, 3, 0]);
+}
+
 /// Gives the server an empty disk, and a second to catch up.
 fn wipe(world: &mut World, node: NodeId) -> Vec<Step> {
     for action in [

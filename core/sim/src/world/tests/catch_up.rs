@@ -39,6 +39,8 @@ struct Outcome {
     snapshots: u64,
     pre_votes: u64,
     retries: u64,
+    /// Of a message, for its link.
+    longest_wait: Duration,
     has_ended: bool,
 }
 
@@ -67,6 +69,9 @@ fn measure(scenario: Scenario, is_done: impl Fn(&World) -> bool) -> Outcome {
                     why: RetryReason::Busy,
                     ..
                 }) => outcome.retries += 1,
+                SimEventKind::MessageQueued { wait, .. } => {
+                    outcome.longest_wait = outcome.longest_wait.max(wait)
+                }
                 _ => {}
             }
         }
@@ -117,7 +122,7 @@ fn a_wiped_follower_gets_each_byte_about_once_and_hears_its_leader_all_along() {
         for by_snapshot in [false, true] {
             let (outcome, needed) = catch_up(case, by_snapshot);
             let seen = format!("{case:?}, {needed} bytes needed: {outcome:?}");
-            println!("{seen}");
+            assert!(outcome.longest_wait < Duration::secs(2), "{seen}");
             assert!(
                 outcome.has_ended && outcome.bytes < needed * 5 / 4,
                 "{seen}"
