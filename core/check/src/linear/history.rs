@@ -16,7 +16,7 @@ use given_up::{Known, Writes};
 use std::sync::Arc;
 
 /// The maximum number of search steps for one answer.
-const MAX_STEPS: u32 = 30_000;
+const MAX_STEPS: u32 = 120_000;
 /// The maximum number of linearizations that are remembered.
 const MAX_ORDERS: usize = 64;
 
