@@ -70,6 +70,10 @@ Usage: cargo xtask COMMAND
     --against PROGRAM
                     Only the loads, in turn with another build of the server, or with `redis`.
                     With `unrecorded`, servers that record are compared with servers that don't
+    --against single-redis
+                    Only one server and one Redis, without pipelines
+    --against replicated-redis
+                    Only the disk's limit, and Valkey or Redis 7.2 with two replicas and WAITAOF
     --only TEXT     Of those loads, only the rows that contain TEXT
   bench scale     Measure a million keys and ten million, beside Redis. It needs 16 GB of memory
   bench catch-up  Measure how an empty server catches up behind a slow link, under writes
@@ -140,8 +144,7 @@ fn run() -> Result<()> {
         }
         "bench" => match args.subcommand()? {
             Some(what) if what == "server" => {
-                require(&[&C_COMPILER, &REDIS, &ETCD, &NODE, &system::PYTHON])?;
-                install::redis_clients(&in_project()?)?;
+                require_for_server_bench()?;
                 build_server()?;
                 return delegate("flotilla-bench", "release", Some(what), args);
             }
@@ -258,6 +261,20 @@ fn require(needs: &[&Need]) -> Result<()> {
     system::require(&Shell::new()?, needs)
 }
 
+fn require_for_server_bench() -> Result<()> {
+    let has = |word| env::args().any(|arg| arg == word);
+    require(&[&REDIS])?;
+    if has("--work") || has("single-redis") || has("replicated-redis") {
+        return Ok(());
+    }
+    if !has("--against") {
+        require(&[&ETCD])?;
+    }
+    // For the jobs of BullMQ.
+    require(&[&NODE, &system::PYTHON])?;
+    install::redis_clients(&in_project()?)
+}
+
 /// For a program that runs it.
 fn build_server() -> Result<()> {
     require(&[&C_COMPILER])?;
@@ -286,7 +303,7 @@ fn help(_: &Shell) -> Result<()> {
 
 /// Builds everything first, so that the figures follow each other.
 fn bench(sh: &Shell) -> Result<()> {
-    require(&[&C_COMPILER, &NODE, &CHROMIUM, &REDIS, &ETCD])?;
+    require(&[&C_COMPILER, &NODE, &CHROMIUM, &REDIS])?;
     site::build(sh, "page")?;
     build_server()?;
     let page = site::in_browser(sh, "bench")?;

@@ -68,10 +68,7 @@ fn leads(port: u16) -> Result<bool> {
 }
 
 pub fn run(port: u16, load: Load) -> Result<Seen> {
-    let runtime = tokio::runtime::Builder::new_current_thread()
-        .enable_all()
-        .build()?;
-    runtime.block_on(run_all(port, load))
+    super::runtime()?.block_on(run_all(port, load))
 }
 
 async fn run_all(port: u16, load: Load) -> Result<Seen> {
@@ -88,18 +85,9 @@ async fn run_all(port: u16, load: Load) -> Result<Seen> {
     while let Some(ended) = tasks.join_next().await {
         answers.extend(ended??);
     }
-    let seconds = begin.elapsed().as_secs_f64();
-    let mut times: Vec<Duration> = answers.iter().copied().flatten().collect();
-    ensure!(!times.is_empty(), "etcd refused every request");
-    times.sort();
-    let at = |part: f64| times[(times.len() as f64 * part) as usize].as_secs_f64() * 1e3;
-    Ok(Seen {
-        requests: times.len() as u64,
-        refused: (answers.len() - times.len()) as u64,
-        per_second: times.len() as f64 / seconds,
-        median_ms: at(0.5),
-        slow_ms: at(0.99),
-    })
+    let times: Vec<Duration> = answers.iter().copied().flatten().collect();
+    let refused = (answers.len() - times.len()) as u64;
+    Seen::of(times, refused, begin.elapsed())
 }
 
 async fn connect(port: u16) -> Result<SendRequest<Bytes>> {

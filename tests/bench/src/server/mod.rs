@@ -5,20 +5,23 @@
 //! to the leader, which is the shortest way for every server.
 
 pub mod catch_up;
+mod disk;
 mod etcd;
 mod pairs;
 mod process;
 mod redis;
+mod replicated;
 pub mod scale;
 pub mod trace;
 pub mod types;
 mod work;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 use flotilla_soak::cluster::{Cluster, built_server};
 use process::{Child, Usage};
 use std::path::Path;
 use std::process::Command;
+use std::time::Duration;
 
 const TARGET: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../target");
 
@@ -73,6 +76,22 @@ struct Seen {
     slow_ms: f64,
 }
 
+impl Seen {
+    /// `times` has one for each request that was answered.
+    fn of(mut times: Vec<Duration>, refused: u64, lasted: Duration) -> Result<Seen> {
+        ensure!(!times.is_empty(), "no request succeeded in {lasted:?}");
+        times.sort_unstable();
+        let at = |part: f64| times[(times.len() as f64 * part) as usize].as_secs_f64() * 1e3;
+        Ok(Seen {
+            requests: times.len() as u64,
+            refused,
+            per_second: times.len() as f64 / lasted.as_secs_f64(),
+            median_ms: at(0.5),
+            slow_ms: at(0.99),
+        })
+    }
+}
+
 /// Servers under test.
 #[derive(Clone)]
 struct Subject {
@@ -88,14 +107,34 @@ pub fn run() -> Result<()> {
     println!("{}\n", conditions()?);
     let place = place()?;
     let option = |name| std::env::args().skip_while(|arg| arg != name).nth(1);
-    if let Some(other) = option("--against") {
-        return pairs::run(place.path(), &other, &option("--only").unwrap_or_default());
-    }
-    if !std::env::args().any(|arg| arg == "--work") {
-        compare(place.path())?;
+    let (place, only) = (place.path(), option("--only").unwrap_or_default());
+    let replicated = |program| {
+        disk::compare(place)?;
         println!();
+        replicated::compare(place, program, &only)
+    };
+    match option("--against").as_deref() {
+        Some("replicated-redis") => replicated(replicated::program().context(replicated::NEEDED)?),
+        Some("single-redis") => pairs::run_single(place, &only),
+        Some(other) => pairs::run(place, other, &only),
+        None if std::env::args().any(|arg| arg == "--work") => work::run(&place.join("work")),
+        None => {
+            compare(place)?;
+            println!();
+            work::run(&place.join("work"))?;
+            println!();
+            if let Some(program) = replicated::program() {
+                return replicated(program);
+            }
+            println!("Redis with replicas is left out: {}.\n", replicated::NEEDED);
+            disk::compare(place)
+        }
     }
-    work::run(&place.path().join("work"))
+}
+
+fn runtime() -> Result<tokio::runtime::Runtime> {
+    let mut builder = tokio::runtime::Builder::new_current_thread();
+    Ok(builder.enable_all().build()?)
 }
 
 /// The usual temporary folders may be in memory.
@@ -214,6 +253,7 @@ fn cells(load: Load) -> String {
 }
 
 fn compare(place: &Path) -> Result<()> {
+    println!("{}. {SECONDS} s for each line.\n", version("etcd")?);
     let flotilla = Clusters::start(&built_server()?, place, 3, &[])?;
     let (etcd, etcd_port) = etcd::start(&place.join("etcd"), 3)?;
     let redis = redis::start(place)?;
@@ -264,10 +304,9 @@ fn line(subject: &Subject, load: Load) -> Result<String> {
 /// The machine and the versions.
 fn conditions() -> Result<String> {
     Ok(format!(
-        "{}, {} cores. {}. {}. At most {KEYS} keys, {SECONDS} s for each line.",
+        "{}, {} cores. {}. At most {KEYS} keys.",
         process::processor_name()?,
         std::thread::available_parallelism()?,
-        version("etcd")?,
         version("redis-server")?,
     ))
 }

@@ -1,9 +1,12 @@
 //! Runs each load on this server and on another in turn, so that both meet the same machine.
 
 use super::process::Usage;
-use super::{Clusters, Load, Operation, Seen, Subject, VALUE, cells, loads, redis};
+use super::{
+    Clusters, KEYS, Load, Operation, Seen, Subject, VALUE, cells, loads, redis, subjects_of, work,
+};
 use anyhow::Result;
-use flotilla_soak::cluster::built_server;
+use flotilla_soak::client::Client;
+use flotilla_soak::cluster::{Cluster, PATIENCE, built_server};
 use std::path::Path;
 use std::thread::sleep;
 use std::time::Duration;
@@ -11,6 +14,9 @@ use std::time::Duration;
 /// How many pairs, and the seconds of each run. A run with large values must last for several snapshots.
 const SMALL: (usize, f64) = (12, 0.6);
 const LARGE: (usize, f64) = (4, 3.0);
+
+/// Linux counts processor time in such steps, so a short time can appear as none.
+const TICK: Duration = Duration::from_millis(10);
 
 /// What `flotilla dev` records.
 const RECORDED: &str = "record_size=256mb";
@@ -30,10 +36,7 @@ pub fn run(place: &Path, other: &str, only: &str) -> Result<()> {
         path => (Path::new(path), 3),
     };
     let second = Clusters::start(program, &place.join("other"), servers, &[])?;
-    println!(
-        "| request | bytes | connections | pipeline | servers | requests/s | ratio | its quartiles | ratio of 99% ms | leader's processor us/request | its ratio |"
-    );
-    println!("|---|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|");
+    print_head();
     let loads = loads().into_iter().map(|(load, _)| load);
     for load in loads.filter(|load| is_paired(*load) && cells(*load).contains(only)) {
         let ([own, _], [second, _]) = (own.subjects(load)?, second.subjects(load)?);
@@ -43,24 +46,53 @@ pub fn run(place: &Path, other: &str, only: &str) -> Result<()> {
                 .chain(redis.as_ref().map(redis::subject)),
         );
         // An earlier release may lack the commands.
-        let runs = match in_turn(&sides, load) {
+        let runs = match benchmark(&sides, load) {
             Err(error) if matches!(load.operation, Operation::Script | Operation::Job) => {
                 eprintln!("{} {error:#}", cells(load));
                 continue;
             }
             runs => runs?,
         };
-        let (theirs, ours) = runs.split_last().expect("there are two or three");
-        for (side, runs) in sides.iter().zip(ours) {
-            println!(
-                "{} {} | {} |",
-                cells(load),
-                side.processes.len(),
-                compare(runs, theirs)
-            );
+        print_rows(load, &sides, &runs);
+    }
+    Ok(())
+}
+
+/// One server beside one Redis, without pipelines: what a request costs where no disk or core is shared.
+pub fn run_single(place: &Path, only: &str) -> Result<()> {
+    let mut cluster = Cluster::new(&built_server()?, place, 1, &[])?;
+    cluster.start_all()?;
+    cluster.wait_until_whole()?;
+    let ([own, _], redis) = (subjects_of(&cluster)?, redis::start(place)?);
+    let sides = [own, redis::subject(&redis)];
+    for side in &sides {
+        work::fill(&mut Client::connect(side.port, PATIENCE)?, KEYS)?;
+    }
+    print_head();
+    for (load, _) in loads() {
+        let is_plain = matches!(load.operation, Operation::Set | Operation::Get)
+            && (load.value, load.pipeline) == (VALUE, 1);
+        if is_plain && is_paired(load) && cells(load).contains(only) {
+            print_rows(load, &sides, &benchmark(&sides, load)?);
         }
     }
     Ok(())
+}
+
+pub fn print_head() {
+    println!(
+        "| request | bytes | connections | pipeline | servers | requests/s | the other's | ratio | its quartiles | ratio of 99% ms | leader's processor us/request | its ratio |"
+    );
+    println!("|---|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|");
+}
+
+/// Each side relative to the last one.
+pub fn print_rows(load: Load, sides: &[Subject], runs: &[Vec<Run>]) {
+    let (theirs, ours) = runs.split_last().expect("there are two or three");
+    for (side, runs) in sides.iter().zip(ours) {
+        let (servers, ratios) = (side.processes.len(), compare(runs, theirs));
+        println!("{} {servers} | {ratios} |", cells(load));
+    }
 }
 
 fn is_paired(load: Load) -> bool {
@@ -69,14 +101,14 @@ fn is_paired(load: Load) -> bool {
 }
 
 #[derive(Clone, Copy)]
-struct Run {
+pub struct Run {
     seen: Seen,
     /// Of the leader, for each request.
     processor_us: f64,
 }
 
-/// The runs of each side. All have the same number of requests.
-fn in_turn(sides: &[Subject], load: Load) -> Result<Vec<Vec<Run>>> {
+/// All runs have the same number of requests.
+fn benchmark(sides: &[Subject], load: Load) -> Result<Vec<Vec<Run>>> {
     let is_short = load.value == VALUE && load.operation != Operation::Job;
     let (pairs, seconds) = if is_short { SMALL } else { LARGE };
     let mut requests = u64::MAX;
@@ -84,15 +116,26 @@ fn in_turn(sides: &[Subject], load: Load) -> Result<Vec<Vec<Run>>> {
         requests = requests.min(redis::requests_for(side.port, load, seconds)?);
         wait_until_idle(side)?;
     }
+    in_turn(sides, pairs, |port| redis::benchmark(port, load, requests))
+}
+
+/// The runs of each side.
+pub fn in_turn(
+    sides: &[Subject],
+    pairs: usize,
+    run: impl Fn(u16) -> Result<Seen>,
+) -> Result<Vec<Vec<Run>>> {
     let mut runs = vec![Vec::new(); sides.len()];
     // Each is first in turn.
     for at in (0..pairs).flat_map(|first| (first..first + sides.len()).map(|at| at % sides.len())) {
         let (side, leader) = (&sides[at], &sides[at].processes[..1]);
         let before = Usage::of(leader)?.processor;
-        let seen = redis::benchmark(side.port, load, requests)?;
+        let seen = run(side.port)?;
         wait_until_idle(side)?;
-        let processor_us =
-            (Usage::of(leader)?.processor - before).as_micros() as f64 / requests as f64;
+        let processor_us = (Usage::of(leader)?.processor - before)
+            .max(TICK)
+            .as_micros() as f64
+            / seen.requests as f64;
         runs[at].push(Run { seen, processor_us });
     }
     Ok(runs)
@@ -110,15 +153,16 @@ fn compare(ours: &[Run], theirs: &[Run]) -> String {
     };
     let [low, middle, high] = ratio(|run| run.seen.per_second);
     format!(
-        "{:.0} | {middle:.2} | {low:.2} to {high:.2} | {:.2} | {:.1} | {:.2}",
+        "{:.0} | {:.0} | {middle:.2} | {low:.2} to {high:.2} | {:.2} | {:.1} | {:.2}",
         own(|run| run.seen.per_second),
+        quartiles(theirs.iter().map(|run| run.seen.per_second).collect())[1],
         ratio(|run| run.seen.slow_ms)[1],
         own(|run| run.processor_us),
         ratio(|run| run.processor_us)[1],
     )
 }
 
-fn quartiles(mut all: Vec<f64>) -> [f64; 3] {
+pub fn quartiles(mut all: Vec<f64>) -> [f64; 3] {
     all.sort_by(f64::total_cmp);
     let len = all.len();
     [
@@ -134,7 +178,7 @@ fn wait_until_idle(side: &Subject) -> Result<()> {
     loop {
         sleep(Duration::from_millis(100));
         let now = Usage::of(&side.processes)?.processor;
-        if now - before <= Duration::from_millis(10) {
+        if now - before <= TICK {
             return Ok(());
         }
         before = now;

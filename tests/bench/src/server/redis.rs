@@ -12,11 +12,15 @@ const SCRIPT: &str = "local n = redis.call('incr', KEYS[1]) if n == 1 then redis
 
 /// A server that stores each write on the disk before it answers, as the others do.
 pub fn start(place: &Path) -> Result<(Child, u16)> {
+    start_as("redis-server", place, &[])
+}
+
+pub fn start_as(program: &str, place: &Path, flags: &[&str]) -> Result<(Child, u16)> {
     let port = free_ports(1)[0];
-    let mut command = Command::new("redis-server");
+    let mut command = Command::new(program);
     command.args(["--port", &port.to_string(), "--bind", "127.0.0.1"]);
     command.args(["--appendonly", "yes", "--appendfsync", "always"]);
-    command.args(["--save", "", "--dir"]).arg(place);
+    command.args(["--save", "", "--dir"]).arg(place).args(flags);
     let server = Child::start(&mut command)?;
     wait_for("Redis", || Client::connect(port, PATIENCE).ok())?;
     Ok((server, port))

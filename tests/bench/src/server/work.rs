@@ -2,12 +2,11 @@
 //! which shows how fast the machine is.
 
 use super::process::Usage;
-use super::{Load, Operation, redis};
+use super::{Load, Operation, disk, redis};
 use anyhow::{Context, Result, ensure};
 use flotilla_soak::client::{Client, Reply};
 use flotilla_soak::cluster::{Cluster, built_server};
-use std::fs::{self, File};
-use std::io::{Seek, Write};
+use std::fs;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
@@ -15,8 +14,6 @@ use std::time::{Duration, Instant};
 const BATCH: u32 = 100;
 /// Commands that are sent before their replies are read.
 const PIPELINE: u32 = 100;
-/// Writes to find out how fast the disk is.
-const PROBES: usize = 500;
 /// How often the leader is killed.
 const KILLS: usize = 7;
 /// How long a client watches each time.
@@ -47,7 +44,7 @@ fn redis_under_load(place: &Path) -> Result<()> {
     Ok(())
 }
 
-fn new_cluster(place: &Path) -> Result<Cluster> {
+pub fn new_cluster(place: &Path) -> Result<Cluster> {
     fs::create_dir(place)?;
     let mut cluster = Cluster::new(&built_server()?, place, 3, &[])?;
     cluster.start_all()?;
@@ -78,7 +75,7 @@ fn under_load(place: &Path) -> Result<()> {
     );
     row(
         "the same of another program that writes 4 KiB and syncs them, without other load",
-        millis(disk_p90(place)?),
+        millis(disk::p90(place)?.as_micros() as u64),
     );
     row(
         "longest time without answers after `kill -9` of the leader, in the middle and at most",
@@ -110,23 +107,6 @@ fn time_of_write_row(load: Load, used: Duration, writes: u64) {
         &format!("processor time for each write, {}", name(load)),
         format!("{:.1} us", used.as_micros() as f64 / writes as f64),
     );
-}
-
-/// In microseconds. The file has its blocks already, like a segment of the log.
-fn disk_p90(place: &Path) -> Result<u64> {
-    let mut file = File::create(place.join("probe"))?;
-    file.write_all(&vec![0; PROBES << 12])?;
-    file.sync_all()?;
-    file.rewind()?;
-    let mut times = Vec::new();
-    for _ in 0..PROBES {
-        let begin = Instant::now();
-        file.write_all(&[1; 1 << 12])?;
-        file.sync_data()?;
-        times.push(begin.elapsed().as_micros() as u64);
-    }
-    times.sort_unstable();
-    Ok(times[PROBES * 9 / 10])
 }
 
 /// Returns the longest time between two answers to a client of another server, in microseconds.

@@ -1,0 +1,77 @@
+//! What the disk can do without a server: writers that append a block to a file, and sync it.
+
+use super::pairs::quartiles;
+use anyhow::Result;
+use std::fs::File;
+use std::io::{Seek, Write};
+use std::path::Path;
+use std::thread;
+use std::time::{Duration, Instant};
+
+const BLOCK: [u8; 4_096] = [1; 4_096];
+/// Of each file. A writer that reaches the end begins again.
+const BLOCKS: usize = 2_000;
+const PAIRS: usize = 8;
+const RUN: Duration = Duration::from_millis(400);
+
+/// Three servers on one disk can't answer a single connection faster than one of three writers syncs.
+pub fn compare(place: &Path) -> Result<()> {
+    let files = [1, 2, 3].map(|number| prepared(&place.join(format!("writer-{number}"))));
+    let files = files.into_iter().collect::<Result<Vec<_>>>()?;
+    let (mut alone, mut shared, mut ratios) = (Vec::new(), Vec::new(), Vec::new());
+    for _ in 0..PAIRS {
+        let (one, three) = (rate_of_each(&files[..1])?, rate_of_each(&files)?);
+        alone.push(one);
+        shared.push(three);
+        ratios.push(three / one);
+    }
+    let ([_, alone, _], [_, shared, _]) = (quartiles(alone), quartiles(shared));
+    let [low, middle, high] = quartiles(ratios);
+    println!("| syncs/s of one writer | of each of three writers | ratio | its quartiles |");
+    println!("|--:|--:|--:|--:|");
+    println!("| {alone:.0} | {shared:.0} | {middle:.2} | {low:.2} to {high:.2} |");
+    Ok(())
+}
+
+/// Nine of ten syncs of one writer take at most this long.
+pub fn p90(place: &Path) -> Result<Duration> {
+    let mut times = syncs(&prepared(&place.join("writer"))?)?;
+    times.sort_unstable();
+    Ok(times[times.len() * 9 / 10])
+}
+
+/// The file has its blocks already, like a segment of the log.
+fn prepared(path: &Path) -> Result<File> {
+    let mut file = File::create(path)?;
+    file.write_all(&BLOCK.repeat(BLOCKS))?;
+    file.sync_all()?;
+    Ok(file)
+}
+
+/// The mean syncs per second of writers that run at the same time.
+fn rate_of_each(files: &[File]) -> Result<f64> {
+    thread::scope(|scope| {
+        let writers = Vec::from_iter(files.iter().map(|file| scope.spawn(|| syncs(file))));
+        let mut sum = 0.0;
+        for writer in writers {
+            let times = writer.join().expect("a writer does not panic")?;
+            sum += times.len() as f64 / times.iter().sum::<Duration>().as_secs_f64();
+        }
+        Ok(sum / files.len() as f64)
+    })
+}
+
+/// The time of each write with its sync.
+fn syncs(mut file: &File) -> Result<Vec<Duration>> {
+    let (begin, mut times) = (Instant::now(), Vec::new());
+    while begin.elapsed() < RUN {
+        if times.len() % BLOCKS == 0 {
+            file.rewind()?;
+        }
+        let begin = Instant::now();
+        file.write_all(&BLOCK)?;
+        file.sync_data()?;
+        times.push(begin.elapsed());
+    }
+    Ok(times)
+}
