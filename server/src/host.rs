@@ -18,7 +18,7 @@ pub(crate) mod timed;
 use crate::clients::announce::SentinelReport;
 use crate::clients::registry::Registry;
 use crate::clients::session::Session;
-use crate::cluster::peer::{Connection, Frame, Link, Traffic};
+use crate::cluster::peer::{Connection, Frame, Link, MAX_FRAME, Traffic};
 use crate::cluster::repeater::Repeater;
 use crate::host::disk::DiskThreads;
 use crate::host::model::ModelThread;
@@ -30,6 +30,7 @@ use crate::operators::log;
 
 use crate::host::timed::{Clock, TimedReplica, calendar};
 use flotilla_client::Connections;
+use flotilla_client::internal::fit_response;
 use flotilla_raft::{AppendOutcome, Message};
 use flotilla_replica::internal::{Effects, Input, Inputs};
 use flotilla_replica::{DiskQueue, Envelope, OperatorCommand, Outcome, Request, Response};
@@ -423,7 +424,7 @@ impl Host {
     }
 
     /// Delivers an answer of this server's replica. Clients are named after their servers.
-    fn deliver(&mut self, response: Response) {
+    fn deliver(&mut self, mut response: Response) {
         self.core.stats.reads_answered +=
             u64::from(matches!(response.outcome, Outcome::Read { .. }));
         let asker = NodeId(response.client.0);
@@ -431,6 +432,7 @@ impl Host {
             self.connections
                 .on_response(self.core.now(), self.node, response);
         } else if let Some((_, link)) = self.askers.get_mut(&asker) {
+            fit_response(&mut response, MAX_FRAME as u64);
             // If it gets lost, the client asks again.
             let _ = link.send(&Frame::Response(response));
         }

@@ -37,6 +37,7 @@ use flotilla_cache::{ClusterSettings, Notice, Scripts};
 use flotilla_raft::Standing;
 use flotilla_redis::{Error, Value};
 use flotilla_replica::{ClientId, Consistency, Outcome, Replica, Request, Response};
+use flotilla_types::internal::{FormerBehavior, Release};
 use flotilla_types::{CalendarTime, Duration, Index, Instant, Level, NodeId, Rng};
 use sentinel::Sentinel;
 use standstill::Unread;
@@ -64,6 +65,8 @@ pub struct ConnectionsConfig {
     pub request_timeout: Duration,
     /// What clients of Sentinel ask for.
     pub master_name: String,
+    #[doc(hidden)]
+    pub release: Release,
 }
 
 impl ConnectionsConfig {
@@ -77,6 +80,7 @@ impl ConnectionsConfig {
             reads: Consistency::Quorum,
             request_timeout: ConnectionsConfig::REQUEST_TIMEOUT,
             master_name: ConnectionsConfig::MASTER_NAME.into(),
+            release: Release::NEWEST,
         }
     }
 
@@ -162,8 +166,11 @@ impl<H: ConnectionHost> Connections<H> {
     pub fn new(config: &ConnectionsConfig, mut rng: Rng) -> Connections<H> {
         let own = Rng::new(rng.below(u64::MAX));
         // Every language can represent these numbers, and no run reaches the last one.
-        let client = Client::new(config.client, config.of_client(), config.servers, own)
+        let mut client = Client::new(config.client, config.of_client(), config.servers, own)
             .with_first_request(rng.between(1 << 32, 1 << 52));
+        if !config.release.has(FormerBehavior::RefusalsEndWrites) {
+            client.doubt_refusals();
+        }
         Connections {
             all: BTreeMap::new(),
             shared: Shared {

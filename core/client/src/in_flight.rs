@@ -16,6 +16,8 @@ pub(super) struct InFlight {
     /// The request cannot have changed the session before this time.
     pub(super) first_sent: Instant,
     pub(super) attempts: u64,
+    /// How many of them a server has answered without adding them to its log.
+    pub(super) turned_away: u64,
     /// The last server that was asked.
     pub(super) asked: NodeId,
     /// Whether the client pauses before it asks again.
@@ -124,6 +126,7 @@ impl InFlight {
             since,
             first_sent: since,
             attempts: 0,
+            turned_away: 0,
             asked: NodeId(0),
             pausing: false,
             wake_at: since,
@@ -140,6 +143,11 @@ impl InFlight {
         self.asked = to;
         self.pausing = false;
         self.wake_at = now + timeout;
+    }
+
+    /// Whether it is a write of which a copy may be in a log, or on its way to one.
+    pub(super) fn may_be_applied(&self) -> bool {
+        matches!(self.purpose, Purpose::Write { .. }) && self.turned_away < self.attempts
     }
 
     /// Doubles with each pause. The random part keeps clients from returning all at once.

@@ -29,6 +29,7 @@ mod call;
 mod calls;
 mod connections;
 mod in_flight;
+mod large_answers;
 mod machine;
 mod subscribers;
 #[cfg(test)]
@@ -45,3 +46,9 @@ pub use connections::{
 pub use machine::Client;
 pub use subscribers::{Delivery, Subscribed, SubscriberTicket, Subscribers, Subscribing};
 pub use waits::{WaitQuestion, WaitTicket, Waits};
+
+/// For the other crates of this workspace. It is outside the promise of compatibility.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::large_answers::fit_response;
+}

@@ -37,6 +37,8 @@ pub struct Client {
     /// The client accepts no more calls, and closes its session once the requests in flight are
     /// over.
     shutting_down: bool,
+    /// See [`Client::doubt_refusals`].
+    doubts_refusals: bool,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -77,6 +79,7 @@ impl Client {
             target: NodeId((id.0 - 1) % servers + 1),
             nearby: None,
             shutting_down: false,
+            doubts_refusals: false,
         }
     }
 
@@ -110,6 +113,12 @@ impl Client {
     pub fn with_first_request(mut self, first: u64) -> Client {
         self.last_request = first;
         self
+    }
+
+    /// A server that refuses a write for its level speaks only for that copy: it may be a former leader, which has missed a
+    /// raise. So the client goes on asking until every copy was turned away, or the write has its answer or its deadline.
+    pub(super) fn doubt_refusals(&mut self) {
+        self.doubts_refusals = true;
     }
 
     /// The cluster's `cache.session_timeout` has changed.
@@ -240,11 +249,24 @@ impl Client {
         out: &mut Output,
     ) {
         let request = response.id;
-        let Some(sent) = self.requests.get(&request) else {
+        let Some(sent) = self.requests.get_mut(&request) else {
             return;
         };
+        sent.turned_away += u64::from(matches!(
+            response.outcome,
+            Outcome::Refused(_) | Outcome::NotLeader { .. } | Outcome::Busy(_)
+        ));
+        let outcome = match response.outcome {
+            Outcome::Refused(Refusal::Level { .. })
+                if self.doubts_refusals && sent.may_be_applied() =>
+            {
+                Outcome::Unknown
+            }
+            outcome => outcome,
+        };
+        let sent = &self.requests[&request];
         let of_last = sent.asked == from && !sent.pausing;
-        match response.outcome {
+        match outcome {
             Outcome::Applied { index, answer } => {
                 // Only the leader answers writes, so the next one goes there too.
                 self.target = from;

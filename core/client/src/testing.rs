@@ -1,12 +1,13 @@
-//! A cache that stands for a cluster, for the tests of waits and subscribers.
+//! A cache that stands for a cluster, and what else the tests of several modules use.
 
-use crate::{Answers, Asked};
+use crate::{Answers, Asked, Calls, Client};
 use flotilla_cache::{
     Answer, Apply, Cache, Command, Config, Founding, Keyspace, Notice, Operation, Query,
     RedisCommand, Sequence, SessionId, StampedCommand,
 };
 use flotilla_redis::{Value, split_line};
-use flotilla_types::{CalendarTime, Index, Level, LogTime};
+use flotilla_replica::{ClientId, Consistency};
+use flotilla_types::{CalendarTime, Duration, Index, Level, LogTime, Rng};
 
 #[derive(Clone)]
 pub(crate) struct Cluster {
@@ -19,6 +20,26 @@ pub(crate) struct Cluster {
 
 pub(crate) fn command(line: &str) -> RedisCommand {
     RedisCommand::new(split_line(line.as_bytes()).expect("its quotes are closed"))
+}
+
+/// With a wide window and high limits.
+pub(crate) fn calls() -> Calls<u32> {
+    let second = Duration::secs(1);
+    let config = crate::Config {
+        window: 64,
+        timeout: second,
+        deadline: second,
+        backoff_min: second,
+        backoff_max: second,
+        keep_alive: second,
+    };
+    let limits = Config {
+        value_bytes: 16 << 20,
+        batch_bytes: 32 << 20,
+        ..Config::default()
+    };
+    let client = Client::new(ClientId(1), config, 1, Rng::new(1));
+    Calls::new(client, limits, Consistency::Quorum)
 }
 
 pub(crate) fn text(answer: &Answer) -> String {

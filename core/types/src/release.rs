@@ -51,6 +51,8 @@ pub enum FormerBehavior {
     OutdatedVotesOnHold,
     /// A server that stood still begins the waiting writes of connections that have ended.
     LateWritesApply,
+    /// A Redis client is told that its write was refused, although another copy of it may be applied.
+    RefusalsEndWrites,
 }
 
 impl Release {
@@ -70,6 +72,7 @@ impl Release {
             | FormerBehavior::TooNewStaleReadsWait
             | FormerBehavior::SyncsEndEarly
             | FormerBehavior::LateWritesApply
+            | FormerBehavior::RefusalsEndWrites
             | FormerBehavior::LateTimerRestarts
             | FormerBehavior::HangingLeaderStays
             | FormerBehavior::AnswersPileUp

@@ -1,8 +1,10 @@
 //! The socket of a Redis client: it passes commands on to the loop, writes what comes back, and bounds the memory of both.
 
+mod last_words;
 mod output;
 mod read_ahead;
 
+pub use last_words::{LAST_WORDS, say_why};
 pub use read_ahead::Input;
 
 use super::budget::Share;
@@ -13,7 +15,8 @@ use crate::host::{Event, FromSocket, ToSocket};
 use crate::security::tls::{Reader, Writer};
 use bytes::{Buf, Bytes, BytesMut};
 use flotilla_client::{Closing, ConnectionId, ConnectionOutput, ConnectionState, Sent};
-use flotilla_redis::{Error, Value, Version};
+use flotilla_redis::Error;
+use last_words::LAST_INPUT;
 use output::Output;
 use read_ahead::ReadAhead;
 use std::collections::VecDeque;
@@ -37,10 +40,6 @@ const MAX_REPLY_BYTES: usize = 256 << 20;
 const UNREAD_TIMEOUT: Duration = Duration::from_secs(30);
 const LATE_TIMER: Duration = Duration::from_millis(100);
 const READ_BYTES: usize = 16 << 10;
-
-/// How long a client that is closed for its memory may go on sending. Unread bytes would reset the connection, and
-/// the client might not get the reason.
-pub const LAST_WORDS: Duration = Duration::from_secs(1);
 
 /// Until a client has given a password, it gets this much time and this much memory.
 pub const STRANGER_TIME: Duration = Duration::from_secs(10);
@@ -71,21 +70,6 @@ async fn expired(timer: Option<(Instant, Timer)>) -> Option<Timer> {
     Some(timer)
 }
 
-/// Sends the rest of the present reply, and an error.
-pub async fn say_why(
-    (mut from, mut socket): (Reader, Writer),
-    rest: &[u8],
-    why: &str,
-) -> io::Result<()> {
-    let error = Value::from(Error::new(why)).encoded(Version::Resp2);
-    socket.write_all(rest).await?;
-    socket.write_all(&error).await?;
-    socket.shutdown().await?;
-    tokio::io::copy(&mut from, &mut tokio::io::sink())
-        .await
-        .map(drop)
-}
-
 pub struct Connection {
     registry: Arc<Registry>,
     client: Arc<Client>,
@@ -110,8 +94,8 @@ pub struct Connection {
     idle_timeout: Option<Duration>,
     /// The client has closed its sending side, and may still wait for replies.
     has_input_ended: bool,
-    /// The rest of the input is no command.
-    is_input_invalid: bool,
+    /// From then on, the input is no command.
+    invalid_since: Option<Instant>,
     read_ahead: Option<ReadAhead>,
     closing: Option<Closing>,
     /// The budget has chosen it to be closed.
@@ -149,7 +133,7 @@ impl Connection {
             now: Instant::now(),
             idle_timeout: lock(&registry.timeouts).idle(),
             has_input_ended: false,
-            is_input_invalid: false,
+            invalid_since: None,
             read_ahead: None,
             closing: None,
             is_too_large: false,
@@ -174,16 +158,28 @@ impl Connection {
     ) -> io::Result<()> {
         let address = self.client.address;
         let Some(why) = self.exchange(&mut socket, input, is_buffered).await? else {
-            return timeout(LAST_WORDS, socket.1.shutdown()).await?;
+            let has_last_reply =
+                self.invalid_since.is_some() || self.closing == Some(Closing::Finished);
+            drop(self);
+            return match has_last_reply {
+                true => last_words::close(socket).await,
+                // A client that only sends must notice soon.
+                false => timeout(LAST_WORDS, socket.1.shutdown()).await?,
+            };
         };
         warn!("closed the connection of the client at {address}: {why}");
         // From here on, its memory is not counted.
         let unsent = self.output.remaining();
         let is_short = unsent <= READ_BYTES && self.replies.is_empty();
         let rest = is_short.then(|| self.output.copy_to_bytes(unsent));
+        // The client takes it for the reply to its oldest command, which the cluster may still apply.
+        let error = match self.unanswered.is_empty() {
+            true => Error::new(why),
+            false => Error(format!("UNCERTAIN {why}")),
+        };
         drop(self);
         match rest {
-            Some(rest) => timeout(LAST_WORDS, say_why(socket, &rest, &why)).await?,
+            Some(rest) => last_words::close_with(socket, &rest, error).await,
             None => Ok(()),
         }
     }
@@ -213,15 +209,21 @@ impl Connection {
             if self.read_ahead.is_some() && !self.can_read_ahead() {
                 self.end_read_ahead();
             }
-            let takes_no_more = self.has_input_ended || self.is_input_invalid;
+            let takes_no_more = self.has_input_ended || self.invalid_since.is_some();
             let is_done = self.closing == Some(Closing::Finished)
                 || (takes_no_more && !has_more && self.unanswered.is_empty());
             if is_done && self.output.is_empty() && !must_flush {
                 return Ok(None);
             }
+            // Its client may read no reply until it has sent everything.
+            if self.invalid_since.is_some() {
+                (self.parser, self.input) = Default::default();
+            }
             // A client that leaves while it waits must be noticed.
             let reads = !self.has_input_ended
-                && ((self.has_room() && !self.is_input_invalid)
+                && (self
+                    .invalid_since
+                    .map_or_else(|| self.has_room(), |at| self.now < at + LAST_INPUT)
                     || self.state.is_blocked
                     || self.read_ahead.is_some());
             if reads {
@@ -352,7 +354,7 @@ impl Connection {
     /// Passes on the commands in the input, as far as there is room. Returns whether more may be there.
     fn pass_commands(&mut self) -> bool {
         let (mut commands, mut invalid) = (Vec::new(), None);
-        let mut has_more = !self.is_input_invalid;
+        let mut has_more = self.invalid_since.is_none();
         while has_more && self.has_room() {
             match self.parser.next(&mut self.input) {
                 Ok(Some(words)) if !is_http(&words[0]) => {
@@ -366,13 +368,13 @@ impl Connection {
                     warn!(
                         "closed a connection that sent an HTTP request. A web page may have made a browser send it"
                     );
-                    (has_more, self.is_input_invalid) = (false, true);
+                    (has_more, self.invalid_since) = (false, Some(self.now));
                 }
                 Ok(None) => has_more = false,
                 Err(error) => {
                     self.unanswered.push_back(0);
                     invalid = Some(Error::new(format_args!("Protocol error: {error}")));
-                    (has_more, self.is_input_invalid) = (false, true);
+                    (has_more, self.invalid_since) = (false, Some(self.now));
                 }
             }
         }

@@ -22,7 +22,7 @@ const WORD_MEMORY: usize = size_of::<Bytes>() + 8;
 /// After such an error the position of the next command is unknown, so the connection must close.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ProtocolError {
-    #[error("too big inline request")]
+    #[error("too big inline request: a line has at most {MAX_LINE} bytes")]
     LineTooLong,
     #[error("invalid multibulk length")]
     WordCount,
@@ -30,6 +30,10 @@ pub enum ProtocolError {
     ExpectedString(u8),
     #[error("invalid bulk length")]
     StringLength,
+    #[error("invalid multibulk length: a command has at most {MAX_WORDS} words")]
+    TooManyWords,
+    #[error("invalid bulk length: a command has at most {MAX_COMMAND} bytes")]
+    TooManyBytes,
     #[error("expected a line end after a string")]
     ExpectedLineEnd,
     #[error("unbalanced quotes in request")]
@@ -67,7 +71,7 @@ impl Parser {
                 // Like Redis, ignores an empty command.
                 self.missing = usize::try_from(count).unwrap_or(0);
                 if self.missing > MAX_WORDS {
-                    return Err(ProtocolError::WordCount);
+                    return Err(ProtocolError::TooManyWords);
                 }
                 self.size = 0;
                 self.words.reserve_exact(self.missing.min(64));
@@ -117,7 +121,7 @@ impl Parser {
         let len = number(digits).and_then(|len| usize::try_from(len).ok());
         let len = len.ok_or(ProtocolError::StringLength)?;
         if len > MAX_COMMAND - self.size {
-            return Err(ProtocolError::StringLength);
+            return Err(ProtocolError::TooManyBytes);
         }
         let start = end + 1;
         let Some(after) = input.get(start + len..start + len + 2) else {
@@ -180,11 +184,20 @@ mod tests {
     fn nonsense_is_refused_with_the_words_of_redis() {
         let refused = |input: &[u8]| parsed(input, 7).expect_err("nonsense").to_string();
         assert_eq!(refused(b"*x\r\n"), "invalid multibulk length");
-        assert_eq!(refused(b"*1048577\r\n"), "invalid multibulk length");
+        assert_eq!(
+            refused(b"*1048577\r\n"),
+            "invalid multibulk length: a command has at most 1048576 words"
+        );
         assert_eq!(refused(b"*1\r\n:5\r\n"), "expected '$', got ':'");
         assert_eq!(refused(b"*1\r\n$-1\r\n"), "invalid bulk length");
-        assert_eq!(refused(b"*1\r\n$99999999999\r\n"), "invalid bulk length");
-        assert_eq!(refused(&[b'a'; MAX_LINE + 1]), "too big inline request");
+        assert_eq!(
+            refused(b"*1\r\n$99999999999\r\n"),
+            "invalid bulk length: a command has at most 33554432 bytes"
+        );
+        assert_eq!(
+            refused(&[b'a'; MAX_LINE + 1]),
+            "too big inline request: a line has at most 65536 bytes"
+        );
         let unended = b"*1\r\n$1\r\nabc\r\n";
         assert_eq!(refused(unended), "expected a line end after a string");
     }

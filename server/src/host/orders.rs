@@ -44,13 +44,10 @@ impl Orders {
             .iter()
             .filter(|(_, (since, _))| now.since(*since) > PATIENCE);
         for id in Vec::from_iter(late.map(|(id, _)| *id)) {
-            self.done(
-                id,
-                Err(
-                    "the leader did not answer. `flotilla status` shows whether it has begun"
-                        .into(),
-                ),
-            );
+            if let Some((_, asker)) = self.passed_on.remove(&id) {
+                let why = "UNCERTAIN the leader did not answer. `flotilla status` shows whether it has begun";
+                asker.reply(Error(why.into()).into());
+            }
         }
     }
 }

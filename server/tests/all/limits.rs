@@ -1,9 +1,18 @@
 //! What is too large, and what follows for the rest of the data.
 
+use crate::common::{ask, three};
 use anyhow::{Result, bail, ensure};
 use flotilla_soak::client::Reply;
 use flotilla_soak::cluster::{Cluster, wait_for};
 use std::path::Path;
+
+fn ensure_error(reply: Reply, code: &str, words: &str) -> Result<()> {
+    let Reply::Error(error) = reply else {
+        bail!("no error with \"{words}\"");
+    };
+    ensure!(error.starts_with(code) && error.contains(words), "{error}");
+    Ok(())
+}
 
 /// A command that was written to the log, but can't be read back, would cost all data after it.
 #[test]
@@ -28,10 +37,14 @@ fn a_command_above_the_limits_never_reaches_the_log() -> Result<()> {
     );
     assert_eq!(client.info("raft_last")?, before);
 
-    // The server may close the connection before it has read everything.
-    let huge = "x".repeat((64 << 20) - 10);
-    let refused = client.ask(&["SET", "huge", &huge]);
-    ensure!(!matches!(refused, Ok(Reply::Status(_))), "it was set");
+    // The client reads only when it has sent everything. The reply before it doesn't fit into the socket.
+    let (fitting, huge) = (&large[..16 << 20], "x".repeat((64 << 20) - 10));
+    client.send(&["ECHO", fitting])?;
+    client.send(&["SET", "huge", &huge])?;
+    ensure!(client.receive()? == Reply::Bulk(fitting.to_owned().into()));
+    ensure_error(client.receive()?, "ERR", "at most 33554432 bytes")?;
+    let refused = cluster.client(1)?.ask(&["SET", "huge", &huge])?;
+    ensure_error(refused, "ERR", "at most 33554432 bytes")?;
 
     cluster.kill(1)?;
     cluster.start(1)?;
@@ -85,5 +98,39 @@ fn a_pipeline_gets_all_its_large_answers() -> Result<()> {
         bail!("one answer has them all");
     };
     ensure!(error.contains("the result has"), "{error}");
+    Ok(())
+}
+
+#[test]
+fn a_client_that_is_closed_before_its_reply_is_not_told_that_nothing_happened() -> Result<()> {
+    let (mut cluster, _place) = three(&["maxmemory-clients=32mb", "request_timeout=100s"])?;
+    // Without a majority, the write gets no reply.
+    let (mut writer, mut other) = (cluster.client(1)?, cluster.client(1)?);
+    cluster.kill(2).and(cluster.kill(3))?;
+    let element = "x".repeat(10 << 20);
+    writer.send(&["RPUSH", "list", &element, &element])?;
+    wait_for("the command to begin", || {
+        let list = ask(&cluster, 1, "CLIENT LIST").ok()?;
+        let bytes = list
+            .split("tot-mem=")
+            .filter_map(|it| it.split(' ').next()?.parse().ok());
+        bytes.max().filter(|bytes: &u64| *bytes > 20 << 20)
+    })?;
+    other.send(&["ECHO", &"x".repeat(15 << 20)])?;
+    ensure_error(writer.receive()?, "UNCERTAIN", "maxmemory-clients")
+}
+
+#[test]
+fn a_reply_that_is_too_large_to_pass_on_names_the_limit() -> Result<()> {
+    let (cluster, _place) = three(&["cache.found_bytes=256mb", "request_timeout=30s"])?;
+    let follower = cluster.wait_for_leader()? % 3 + 1;
+    let mut client = cluster.client(follower)?;
+    client.ask(&["SET", "k", &"x".repeat(1 << 20)])?;
+    let mget = [&["MGET"][..], &["k"; 81]].concat();
+    for command in [&["MULTI"][..], &["INCR", "n"], &mget] {
+        client.ask(command)?;
+    }
+    ensure_error(client.ask(&["EXEC"])?, "UNCERTAIN", "at most 83886080")?;
+    assert_eq!(ask(&cluster, follower, "INCR n")?, "2");
     Ok(())
 }

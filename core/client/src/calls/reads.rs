@@ -6,6 +6,9 @@ use flotilla_cache::{Answer, Found, Query};
 use flotilla_replica::Consistency;
 use flotilla_types::{Index, Instant, Level, NodeId};
 
+/// The most bytes in the queries of several connections, so that their request fits into a message between servers.
+const MAX_JOINED_BYTES: usize = 32 << 20;
+
 /// Reads of one kind can be answered together.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
@@ -76,12 +79,13 @@ impl<W> Calls<W> {
             return false;
         };
         let (mut together, mut keys, mut oldest) = (Vec::new(), 0, now);
+        let mut bytes = 0;
         let path = waiting.front().map(|first| self.path(first));
         while let Some(next) = waiting.front() {
             keys += next.parts.iter().map(Query::count).sum::<usize>();
-            if !together.is_empty()
-                && (kind == ReadKind::Other || keys > most || Some(self.path(next)) != path)
-            {
+            bytes += next.parts.iter().map(Query::size).sum::<usize>();
+            let is_full = kind == ReadKind::Other || keys > most || bytes > MAX_JOINED_BYTES;
+            if !together.is_empty() && (is_full || Some(self.path(next)) != path) {
                 break;
             }
             oldest = oldest.min(next.since);
@@ -186,5 +190,23 @@ fn joined<W>(questions: &[Question<Query, W>]) -> Query {
     match kind {
         Some(ReadKind::Descriptions) => Query::Describe { keys },
         _ => Query::GetMany { keys },
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::Asked;
+    use crate::testing::calls;
+    use flotilla_cache::{Query, RedisCommand};
+    use flotilla_types::{CalendarTime, Instant};
+
+    #[test]
+    fn long_reads_do_not_share_one_request() {
+        let (now, mut calls) = (Instant::ZERO, calls());
+        let words = vec!["SISMEMBER".into(), "k".into(), vec![0; 15 << 20].into()];
+        let read = Asked::Read(vec![Query::Redis(vec![RedisCommand::new(words)])]);
+        (0..6).for_each(|waiter| calls.ask((now, CalendarTime(0)), read.clone(), waiter));
+        calls.send(now);
+        assert_eq!(calls.take_requests().len(), 3);
     }
 }

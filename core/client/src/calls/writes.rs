@@ -219,32 +219,15 @@ impl<W> Calls<W> {
 
 #[cfg(test)]
 mod tests {
-    use crate::{Asked, Calls, Client, Config};
+    use crate::Asked;
+    use crate::testing::calls;
     use flotilla_cache::{Answer, Command, Operation, SessionId};
-    use flotilla_replica::{ClientId, Consistency, Outcome, RequestBody, Response};
-    use flotilla_types::{CalendarTime, Duration, Index, Instant, Rng};
+    use flotilla_replica::{Outcome, RequestBody, Response};
+    use flotilla_types::{CalendarTime, Index, Instant};
 
     /// How many operations each entry gets, if each of `waiters` asks for a batch.
     fn entries(waiters: u32, (keys, bytes): (usize, usize)) -> Vec<usize> {
-        let (now, second) = (Instant::ZERO, Duration::secs(1));
-        let config = Config {
-            window: 64,
-            timeout: second,
-            deadline: second,
-            backoff_min: second,
-            backoff_max: second,
-            keep_alive: second,
-        };
-        let limits = flotilla_cache::Config {
-            value_bytes: 1 << 20,
-            batch_bytes: 8 << 20,
-            ..Default::default()
-        };
-        let mut calls = Calls::new(
-            Client::new(ClientId(1), config, 1, Rng::new(1)),
-            limits,
-            Consistency::Quorum,
-        );
+        let (now, mut calls) = (Instant::ZERO, calls());
         let put = Operation::Put {
             key: "k".into(),
             value: vec![0; bytes].into(),

@@ -2,7 +2,7 @@
 
 use super::connection::{Connection, Pause};
 use super::host::{ConnectionHost, Translated};
-use super::question::{CommandQuestion, Purpose, plain};
+use super::question::{CommandQuestion, Purpose, plain, unfinished_move};
 use super::{Shared, Waiter};
 use crate::{Answers, Asked, CallError, ReadKind};
 use bytes::Bytes;
@@ -199,6 +199,12 @@ impl<H: ConnectionHost> Connection<H> {
             }
             (Purpose::Wait(wanted), _, Answer::Found(Found::Copies(copies))) => {
                 wanted.reply(copies)
+            }
+            (_, Operation::Redis(command), Answer::Reply(reply)) => {
+                match unfinished_move(&command, &reply) {
+                    Some(error) => error.into(),
+                    None => return reply,
+                }
             }
             (purpose, _, answer) => {
                 if matches!(purpose, Purpose::Watch) {

@@ -3,7 +3,7 @@
 use super::host::Translated;
 use crate::CallError;
 use bytes::Bytes;
-use flotilla_cache::{Answer, Operation, Query};
+use flotilla_cache::{Answer, Operation, Query, RedisCommand};
 use flotilla_redis::{Command, Error, Value, Version};
 use flotilla_types::{Instant, Level};
 use std::sync::Arc;
@@ -139,13 +139,23 @@ pub fn transaction_undone(command: usize, why: &str) -> Error {
     ))
 }
 
+/// The error for an SMOVE that has used up its work. It has done so by adding a long member, and did not remove that.
+pub(super) fn unfinished_move(command: &RedisCommand, reply: &[u8]) -> Option<Error> {
+    let why = reply.strip_prefix(b"-ERR ")?;
+    let is_move = command.words[0].eq_ignore_ascii_case(b"SMOVE");
+    (is_move && why.starts_with(b"this takes more than")).then(|| {
+        let why = String::from_utf8_lossy(why.trim_ascii_end());
+        Error(format!("UNCERTAIN the member may be in both sets: {why}"))
+    })
+}
+
 /// The reply that an answer is.
 pub(super) fn plain(answer: Answer, version: Version, level: Level) -> Bytes {
     let reply = match answer {
         Answer::Reply(reply) => return reply,
         Answer::Configured => Value::OK,
         Answer::Refused(refusal) => Error::refused(refusal, level).into(),
-        other => Error::new(format_args!("unexpected answer {other:?}")).into(),
+        other => Error(format!("UNCERTAIN unexpected answer {other:?}")).into(),
     };
     reply.encoded(version)
 }

@@ -217,6 +217,17 @@ fn only_a_write_that_was_sent_is_uncertain() {
 }
 
 #[test]
+fn an_smove_that_stops_between_its_two_sets_is_uncertain() {
+    let mut client = Client::new();
+    client.send("SMOVE a b member\nSUNIONSTORE a b\n");
+    let error = Error::refused(Refusal::TooMuchWork { limit: 1 }, Level::THREE);
+    let answer = Answer::Reply(Value::from(error).encoded(Version::Resp2));
+    let replies = client.answer(Ok(vec![answer; 2])).replies();
+    let codes = Vec::from_iter(replies.split(' ').filter(|word| word.starts_with('-')));
+    assert_eq!(codes, ["-UNCERTAIN", "-ERR"]);
+}
+
+#[test]
 fn a_server_that_does_not_know_the_level_tries_the_newest_first() {
     let mut client = Client::new();
     let too_new = || Ok(vec![Answer::Refused(Refusal::Level { needed: Level::TWO })]);

@@ -364,6 +364,29 @@ fn a_refusal_of_the_cache_ends_the_call() {
 }
 
 #[test]
+fn a_refusal_ends_a_write_only_if_no_other_copy_can_be_applied() {
+    let needed = flotilla_types::Level::THREE;
+    let too_new = || Outcome::Refused(Refusal::Level { needed });
+    let refused = Err(CallError::Refused(Refusal::Level { needed }));
+    for (to_first, result) in [(None, done(9)), (Some(sent_to(N3)), refused)] {
+        let mut bench = Bench::with_session(CONFIG);
+        bench.client.doubt_refusals();
+        let (first, second) = (bench.put("a"), bench.wait());
+        bench.answer(&second[0], too_new());
+        assert_eq!(bench.results(), []);
+        let third = bench.wait();
+        match to_first {
+            None => bench.written(&third[0]),
+            Some(redirect) => {
+                bench.answer(&first[0], redirect);
+                bench.answer(&third[0], too_new())
+            }
+        };
+        assert_eq!(bench.results(), [(2, result)]);
+    }
+}
+
+#[test]
 fn a_write_never_moves_to_another_session() {
     let mut bench = Bench::with_session(Config {
         window: 2,

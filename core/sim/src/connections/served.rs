@@ -299,6 +299,7 @@ impl Served {
         let mut config = ConnectionsConfig::new(node.id(), nodes.len() as u32, limits);
         (config.client, config.reads) = (self.client, self.reads);
         config.request_timeout = self.request_timeout;
+        config.release = self.release;
         self.latest = Some(node.id());
         let mut connections = Connections::new(&config, Rng::new(self.rng.below(u64::MAX)));
         for server in nodes.iter().map(Node::id) {

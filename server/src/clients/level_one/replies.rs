@@ -78,6 +78,10 @@ impl Then {
             (_, Answer::Found(found)) => self.found(found),
             (_, Answer::BatchNotDone { answer, .. }) => self.reply(*answer),
             (_, Answer::Refused(refusal)) => Reply::Error(Error::from(refusal).0),
+            // The leader sends an error in place of an answer that is too large.
+            (_, Answer::Reply(error)) if error.starts_with(b"-") => {
+                Reply::Error(String::from_utf8_lossy(error[1..].trim_ascii_end()).into())
+            }
             // These answer requests that this program never sends.
             (
                 _,
@@ -89,7 +93,7 @@ impl Then {
                 | Answer::AsExpected
                 | Answer::Reply(_)
                 | Answer::Series(_)),
-            ) => Reply::error(format_args!("unexpected answer {answer:?}")),
+            ) => Reply::Error(format!("UNCERTAIN unexpected answer {answer:?}")),
         }
     }
 
