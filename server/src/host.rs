@@ -59,6 +59,9 @@ pub enum End {
 const SLOW_WRITE: Duration = Duration::millis(100);
 const SLOW_WRITE_PAUSE: Duration = Duration::secs(60);
 
+/// After so many bytes of replies, the sockets get their turn: they send them, and count the rest.
+const TURN_REPLY_BYTES: usize = 8 << 20;
+
 /// How long a server that has shut down waits for the other ones to answer its clients.
 const LAST_CALLS: Duration = Duration::secs(1);
 /// Enough for the connections to write what they have.
@@ -294,6 +297,8 @@ impl Host {
 
     /// Lets the replica handle its inputs, and carries out the effects until there are none.
     fn carry_out(&mut self) {
+        let room = self.clients.budget.room().min(TURN_REPLY_BYTES);
+        self.connections.set_reply_room(room as u64);
         loop {
             let now = self.core.now();
             self.note_standstill(now);

@@ -6,6 +6,7 @@
 
 mod level_one;
 mod reads;
+mod reply_room;
 mod writes;
 
 pub use reads::ReadKind;
@@ -15,6 +16,7 @@ use flotilla_cache::internal::Raise;
 use flotilla_cache::{Answer, Command, Config, Found, Operation, Query, Refusal};
 use flotilla_replica::{Consistency, Outcome, Replica, Request, RequestBody, Response};
 use flotilla_types::{CalendarTime, Duration, Index, Instant, Level, NodeId, SmallMap, earlier};
+use reply_room::ReplyRoom;
 use std::collections::VecDeque;
 
 /// The most operations in one entry, and keys in one read, so that no step takes long.
@@ -70,6 +72,7 @@ pub struct Calls<W> {
     series_length: usize,
     /// See [`RELEASED_BYTES`].
     release_at: Option<Instant>,
+    pub(crate) reply_room: ReplyRoom,
     /// See [`Calls::as_in_old_scenarios`].
     is_old: bool,
     output: Output,
@@ -113,6 +116,7 @@ impl<W> Calls<W> {
             in_flight: SmallMap::new(),
             series_length: MAX_TOGETHER,
             release_at: None,
+            reply_room: ReplyRoom::default(),
             is_old: false,
             output: Output::default(),
             events: Vec::new(),
@@ -219,6 +223,7 @@ impl<W> Calls<W> {
 
     /// Sends the questions that have arrived, as far as the client's window allows.
     pub fn send(&mut self, now: Instant) {
+        self.reply_room.held_at = None;
         while self.client.has_room() && (self.send_limits(now) || self.send_oldest(now)) {
             self.take_client_events(now);
         }
@@ -228,7 +233,10 @@ impl<W> Calls<W> {
     fn send_oldest(&mut self, now: Instant) -> bool {
         let fronts = self.reads.iter();
         let mut reads = fronts.filter_map(|(kind, all)| Some((all.front()?.since, *kind)));
-        let read = if self.is_old {
+        let read = if self.reply_room.is_exceeded() {
+            self.reply_room.held_at = reads.next().map(|_| now);
+            None
+        } else if self.is_old {
             reads.next()
         } else {
             reads.min()
@@ -311,7 +319,8 @@ impl<W> Calls<W> {
         let gives_up = self
             .oldest_waiting()
             .map(|since| since + self.client.config().deadline);
-        earlier(earlier(gives_up, self.release_at), self.client.deadline())
+        let own = earlier(self.release_at, self.reply_room.held_at);
+        earlier(earlier(gives_up, own), self.client.deadline())
     }
 
     pub fn on_deadline(&mut self, now: Instant) {
@@ -362,6 +371,7 @@ impl<W> Calls<W> {
     }
 
     fn answer(&mut self, waiter: W, answers: Answers, index: Index) {
+        self.reply_room.add(&answers);
         self.answers.push(Answered {
             waiter,
             answers,

@@ -381,7 +381,14 @@ impl<H: ConnectionHost> Connections<H> {
     }
 
     pub fn take_output(&mut self) -> Vec<ConnectionOutput> {
+        self.shared.calls.reply_room.clear();
         std::mem::take(&mut self.output)
+    }
+
+    /// No read begins while the replies that the host has not [taken](Connections::take_output) have more bytes.
+    #[doc(hidden)]
+    pub fn set_reply_room(&mut self, bytes: u64) {
+        self.shared.calls.reply_room.set(bytes);
     }
 
     /// See [`Calls::take_events`].

@@ -72,6 +72,10 @@ impl Budget {
         self.limit
     }
 
+    pub fn room(&self) -> usize {
+        self.limit.saturating_sub(self.used())
+    }
+
     fn shares(&self) -> MutexGuard<'_, BTreeMap<i64, (usize, UnboundedSender<ToSocket>)>> {
         self.shares
             .lock()

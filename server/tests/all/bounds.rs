@@ -151,6 +151,30 @@ fn clients_that_read_no_replies_share_the_budget() -> Result<()> {
     Ok(())
 }
 
+/// Unlike a long value, short elements are copied into each reply.
+#[test]
+fn replies_count_before_more_are_built() -> Result<()> {
+    let (mut cluster, _place) = servers(1, &["maxmemory-clients=32mb", "request_timeout=100s"])?;
+    let (mut client, element) = (cluster.client(1)?, "x".repeat(500));
+    client.ask(&[&["RPUSH", "list"][..], &[element.as_str(); 10_000]].concat())?;
+    let sockets = (0..80).map(|_| cluster.client(1));
+    let mut sockets = sockets.collect::<Result<Vec<_>>>()?;
+    let before = Usage::of(&mut cluster, 1)?.peak_memory;
+    // So that all arrive at once.
+    cluster.signal(1, "STOP")?;
+    for socket in &mut sockets {
+        socket.send(&["LRANGE", "list", "0", "-1"])?;
+    }
+    cluster.signal(1, "CONT")?;
+    wait_for("all replies to be built", || {
+        let counts = ask(&cluster, 1, "INFO commandstats").ok()?;
+        counts.contains("lrange:calls=80,").then_some(())
+    })?;
+    let after = Usage::of(&mut cluster, 1)?.peak_memory;
+    ensure!(after < before + 150 * MB, "from {before} to {after} bytes");
+    Ok(())
+}
+
 #[test]
 fn clients_leave_open_files_for_snapshots() -> Result<()> {
     let (mut cluster, _place) = servers(1, &["snapshot.entries=5"])?;
