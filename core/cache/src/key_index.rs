@@ -1,7 +1,7 @@
 //! Finds entries by the hashes of their keys.
 //!
-//! The hashes stand in shards, and the index grows by one shard at a time, so no step moves all of them
-//! (Litwin, "Linear Hashing: A New Tool for File and Table Addressing", 1980). It never shrinks.
+//! The hashes stand in shards, and the index grows and shrinks by one shard at a time, so no step moves all of them
+//! (Litwin, "Linear Hashing: A New Tool for File and Table Addressing", 1980).
 
 use super::command::EntryId;
 use ecow::EcoVec;
@@ -117,6 +117,9 @@ impl KeyIndex {
         let at = (place(shard, hash)..shard.len()).find(|at| shard[*at].1 == entry);
         shard.remove(at.expect("every entry is in the index"));
         self.len -= 1;
+        if self.len < PER_SHARD / 2 * (self.shards.len() - 1) {
+            self.remove_shard();
+        }
     }
 
     fn shard_mut(&mut self, hash: u64) -> &mut Shard {
@@ -136,6 +139,16 @@ impl KeyIndex {
             shard.extend(half.copied());
             self.shards.insert(number, shard);
         }
+    }
+
+    /// Undoes [`KeyIndex::add_shard`].
+    fn remove_shard(&mut self) {
+        let last = self.shards.len() as u64 - 1;
+        let other = last ^ (1 << last.ilog2());
+        let mut both = [&self.shards[other][..], &self.shards[last]].concat();
+        both.sort_by_key(|(hash, _)| *hash);
+        self.shards.remove(last);
+        self.shards.insert(other, both.into());
     }
 
     pub(super) fn len(&self) -> usize {
@@ -190,5 +203,9 @@ mod tests {
             let left = [middle + 1, middle - 1].map(EntryId);
             assert!(index.get(hash(middle)).eq(left));
         }
+        for entry in (0..9_000).filter(|entry| entry % 3 != 1) {
+            index.remove(hash(entry), EntryId(entry));
+        }
+        assert_eq!((index.len(), index.shards.len()), (0, 1));
     }
 }

@@ -42,6 +42,7 @@ pub use time::{CalendarTime, Duration, DurationError, Instant, LogTime, earlier}
 /// For the other crates of this workspace. It is outside the promise of compatibility.
 #[doc(hidden)]
 pub mod internal {
+    pub use crate::collections::remove_and_shrink;
     pub use crate::open::{Convert, Convertible, convert_all, field};
     pub use crate::release::{FormerBehavior, Release};
 }

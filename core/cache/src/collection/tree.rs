@@ -4,6 +4,7 @@ use super::packed::{Leaf, Packed, Slot};
 use super::{Item, ItemRef, Kind};
 use core::ops::Range;
 use ecow::EcoVec;
+use flotilla_types::internal::remove_and_shrink;
 use std::sync::Arc;
 
 /// A node is split when it has this many items or children. With its header, a leaf then takes 1 KiB.
@@ -201,12 +202,12 @@ impl Tree {
 
     fn remove_below(&mut self, mut rank: usize) -> Item {
         let item = match self.node.unpacked() {
-            NodeMut::Leaf(items) => items.remove(rank),
+            NodeMut::Leaf(items) => remove_and_shrink(items, rank),
             NodeMut::Branch(children) => {
                 let at = child_at(children, &mut rank);
                 let item = children.make_mut()[at].remove_below(rank);
                 if children[at].len == 0 {
-                    children.remove(at);
+                    remove_and_shrink(children, at);
                 } else if children[at].node.width() < FULL / 2 {
                     merge(children, at + 1);
                     merge(children, at);
@@ -295,7 +296,7 @@ fn merge(children: &mut EcoVec<Tree>, right: usize) {
     {
         return;
     }
-    let gone = children.remove(right);
+    let gone = remove_and_shrink(children, right);
     let left = &mut children.make_mut()[right - 1];
     match (&mut left.node, &gone.node) {
         (Node::Leaf(items), Node::Leaf(more)) => reserve(items, more.len()).extend_from_slice(more),

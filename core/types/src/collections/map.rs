@@ -1,5 +1,6 @@
 //! An ordered map as a B+ tree of shared nodes.
 
+use super::remove_and_shrink;
 use core::borrow::Borrow;
 use core::cmp::Ordering;
 use core::fmt;
@@ -171,7 +172,7 @@ impl<K: Ord + Clone, V: Clone> Node<K, V> {
         match self {
             Node::Leaf(items) => {
                 let at = place(items, key).ok()?;
-                Some(items.remove(at))
+                Some(remove_and_shrink(items, at))
             }
             Node::Inner(children) => {
                 let at = child(children, key);

@@ -23,7 +23,7 @@ pub struct NumberMap<V> {
     values: PhantomData<V>,
 }
 
-/// A leaf has room for so many values, or for all.
+/// In a small map, a leaf has room for so many values at least.
 const FEW: usize = 4;
 
 const ONE_TYPE: &str = "all leaves have the type of their map";
@@ -153,28 +153,35 @@ impl<V: Item> NumberMap<V> {
     /// See [`Node::add`].
     fn add(&mut self, number: u64) -> (&mut Vec<V>, usize, bool) {
         let empty: fn() -> Values = || Arc::new(Vec::<V>::new());
+        // A leaf that continues the one before it will probably get all its digits.
+        let is_dense = number.is_multiple_of(WIDTH as u64)
+            && self.len > WIDTH
+            && self.get(number.wrapping_sub(1)).is_some();
+        let least = if is_dense { WIDTH } else { self.least_room() };
         let root = self.root.get_or_insert_with(|| Node::empty(empty()));
         let (values, at, is_new) = root.add(number, empty);
         let values = write(values);
         if is_new {
             self.len += 1;
-            // A leaf that starts at its first digit will probably get all others, too.
-            let is_few =
-                values.len() < FEW && !(self.len > WIDTH && number.is_multiple_of(WIDTH as u64));
-            let room = if is_few { FEW } else { WIDTH };
-            values.reserve_exact(room - values.len());
+            if values.len() == values.capacity() {
+                values.reserve_exact((2 * values.len()).clamp(least, WIDTH) - values.len());
+            }
         }
         (values, at, is_new)
     }
 
+    fn least_room(&self) -> usize {
+        if self.len > WIDTH { 1 } else { FEW }
+    }
+
     pub fn remove(&mut self, number: u64) -> Option<V> {
-        let mut removed = None;
+        let (mut removed, least) = (None, self.least_room());
         self.root.as_mut()?.remove(number, &mut |values, at| {
             let values = write(values);
             removed = Some(values.remove(at));
             // A few old keys may stay for long after their neighbors have left.
-            if values.len() == FEW / 2 {
-                values.shrink_to(FEW);
+            if (1..=values.capacity() / 2).contains(&values.len()) {
+                values.shrink_to(least);
             }
             self.len -= 1;
         });

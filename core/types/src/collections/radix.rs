@@ -2,7 +2,7 @@
 //!
 //! It does not know the type of the values: `NumberMap` casts the vector of a leaf to it.
 
-use super::prefetch;
+use super::{prefetch, remove_and_shrink};
 use core::any::Any;
 use core::mem;
 use ecow::EcoVec;
@@ -183,7 +183,7 @@ impl Node {
             Below::Children(children) => {
                 children.make_mut()[at].remove(number, take);
                 if children[at].digits == 0 {
-                    children.remove(at);
+                    remove_and_shrink(children, at);
                     self.digits ^= bit;
                 }
                 if children.len() == 1 {
