@@ -313,6 +313,12 @@ impl Playground {
         to_js(&self.0.cache_rows(server))
     }
 
+    /// The eviction policy of a server; nothing while it is down.
+    #[wasm_bindgen(unchecked_return_type = "PolicyView | null | undefined")]
+    pub fn policy(&self, server: u32) -> Result<JsValue, JsError> {
+        to_js(&self.0.policy(server))
+    }
+
     #[wasm_bindgen(unchecked_return_type = "MessageDetail | undefined")]
     pub fn message(&self, id: f64) -> Result<JsValue, JsError> {
         to_js(&self.0.message(id as u64))

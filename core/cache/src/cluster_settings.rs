@@ -1,6 +1,7 @@
 //! All replicated settings, by their names. Which names and values a change accepts depends on the level.
 
 use crate::config::{AddedConfig, CAPACITIES, Config, level_needed};
+use crate::policy::EvictionPolicy;
 use crate::{NamedSettings, Refusal};
 use flotilla_types::{ConfigError, Level, Settings, check_range};
 
@@ -9,6 +10,7 @@ pub const AUTO_CAPACITY: &str = "auto";
 const MIN_AUTO_CAPACITY: u64 = 1 << 30;
 
 const CAPACITY: &str = "capacity_bytes";
+const POLICY: &str = "policy";
 const OPERATIONS: &str = "batch_operations";
 const MAX_OPERATIONS_AT_LEVEL_TWO: u64 = 65_536;
 
@@ -19,6 +21,8 @@ pub struct ClusterSettings {
     pub added: AddedConfig,
     /// See [`AUTO_CAPACITY`]. `config` has the number that follows from it.
     pub has_auto_capacity: bool,
+    /// A policy that [`Config`] can't have. It has the [nearest](EvictionPolicy::nearest) one then.
+    pub(crate) later_policy: Option<EvictionPolicy>,
 }
 
 impl From<Config> for ClusterSettings {
@@ -43,11 +47,33 @@ impl AddedConfig {
     }
 }
 
-/// A list without the settings that need a higher level.
+/// The policy that a list names, if only level 4 has it.
+#[must_use]
+pub fn later_policy(named: &[(String, String)]) -> Option<EvictionPolicy> {
+    named.iter().find_map(later_policy_in)
+}
+
+fn later_policy_in((name, value): &(String, String)) -> Option<EvictionPolicy> {
+    let policy = (name == POLICY).then(|| EvictionPolicy::read(Level::NEWEST, value));
+    policy?.ok().filter(|policy| policy.is_later())
+}
+
+/// Replaces a policy that the level lacks.
+#[must_use]
+pub fn with_policy_of(level: Level, mut named: NamedSettings) -> NamedSettings {
+    for setting in &mut named {
+        if let Some(policy) = later_policy_in(setting) {
+            setting.1 = policy.at(level).name().into();
+        }
+    }
+    named
+}
+
+/// A list without the settings that need a higher level, and with a policy that the level has.
 #[must_use]
 pub fn known_at(level: Level, mut named: NamedSettings) -> NamedSettings {
     named.retain(|(name, _)| level_needed(name).is_none_or(|needed| needed <= level));
-    named
+    with_policy_of(level, named)
 }
 
 /// The level whose settings the stored list of a founding or a server has. The list does not store that level, but it
@@ -59,6 +85,14 @@ pub fn level_of_list(named: &[(String, String)]) -> Level {
 }
 
 impl ClusterSettings {
+    #[doc(hidden)]
+    #[must_use]
+    pub fn policy(&self) -> EvictionPolicy {
+        let later = self.later_policy;
+        let later = later.filter(|policy| policy.nearest() == self.config.policy);
+        later.unwrap_or(self.config.policy.into())
+    }
+
     /// As they were given, so that [`ClusterSettings::with`] restores them.
     #[must_use]
     pub fn named(&self) -> NamedSettings {
@@ -82,8 +116,11 @@ impl ClusterSettings {
     #[must_use]
     pub fn in_force(&self, level: Level) -> NamedSettings {
         let mut named = self.config.named();
-        named.extend(known_at(level, self.added.named()));
-        named
+        for (_, value) in named.iter_mut().filter(|(name, _)| name == POLICY) {
+            *value = self.policy().name().into();
+        }
+        named.extend(self.added.named());
+        known_at(level, named)
     }
 
     /// # Errors
@@ -109,6 +146,13 @@ impl ClusterSettings {
             if self.has_auto_capacity {
                 return Ok(());
             }
+        }
+        if level >= Level::FOUR && name == POLICY {
+            let policy = EvictionPolicy::read(level, value)
+                .map_err(|accepted| ConfigError::unread(name, value, accepted))?;
+            self.config.policy = policy.nearest();
+            self.later_policy = policy.is_later().then_some(policy);
+            return Ok(());
         }
         match level_needed(name).is_some_and(|needed| needed <= level) {
             true => self.added.set(name, value),

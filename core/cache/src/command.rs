@@ -1,11 +1,11 @@
 //! The operations of clients, and their answers.
 
-use super::config::PolicyKind;
 use super::level::NamedSettings;
 use super::query::{Found, Query};
 use super::refusal::Refusal;
 use super::state::Seen;
 use super::subscriptions::SubscriptionChange;
+use crate::PolicyKind;
 use bytes::Bytes;
 use core::fmt;
 use flotilla_types::CalendarTime;

@@ -7,103 +7,10 @@ use super::query::Query;
 use super::refusal::Refusal;
 use super::store::DATABASES;
 use bytes::Bytes;
-use core::fmt;
 use core::ops::RangeInclusive;
-use flotilla_types::{ConfigError, SettingKind, SettingValue, Settings};
-use serde::{Deserialize, Serialize};
-use strum::{IntoStaticStr, VariantArray, VariantNames};
+use flotilla_types::{ConfigError, Settings};
 pub(crate) use table::level_needed;
 pub use table::{AddedConfig, Config};
-
-/// An eviction policy.
-#[derive(
-    Clone,
-    Copy,
-    Debug,
-    PartialEq,
-    Eq,
-    PartialOrd,
-    Ord,
-    Hash,
-    Serialize,
-    Deserialize,
-    IntoStaticStr,
-    VariantArray,
-    VariantNames,
-)]
-#[cfg_attr(feature = "typescript", derive(tsify::Tsify))]
-#[strum(serialize_all = "kebab-case")]
-#[serde(rename_all = "kebab-case")]
-pub enum PolicyKind {
-    /// Evicts the least recently used key.
-    Lru,
-    /// New keys start in a small queue; keys that are used again move to a main one.
-    #[serde(rename = "s3-fifo")]
-    #[strum(serialize = "s3-fifo")]
-    S3Fifo,
-    /// S3-FIFO with parameters that the leader learns, or with a model that scores keys.
-    Learned,
-    /// From level 2 on: evicts nothing, and refuses a write that doesn't fit.
-    #[serde(rename = "noeviction")]
-    #[strum(serialize = "noeviction")]
-    NoEviction,
-    /// From level 2 on: evicts the key that expires first, and none without an expiry.
-    VolatileTtl,
-}
-
-impl PolicyKind {
-    /// Those that may evict any key.
-    pub const ALL: &[PolicyKind] = &[PolicyKind::Lru, PolicyKind::S3Fifo, PolicyKind::Learned];
-
-    /// Whether it refuses a write rather than evict some keys.
-    #[must_use]
-    pub fn refuses(self) -> bool {
-        !PolicyKind::ALL.contains(&self)
-    }
-
-    /// The policy that keeps track of uses. At level 1, it also evicts.
-    pub(super) fn tracked(self) -> PolicyKind {
-        if self.refuses() {
-            PolicyKind::S3Fifo
-        } else {
-            self
-        }
-    }
-
-    /// Its name in files.
-    #[must_use]
-    pub fn name(self) -> &'static str {
-        self.into()
-    }
-}
-
-impl fmt::Display for PolicyKind {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.name())
-    }
-}
-
-impl SettingValue for PolicyKind {
-    type Bound = u8;
-
-    fn kind(_: &str) -> SettingKind {
-        SettingKind::Choice
-    }
-
-    fn read(text: &str) -> Result<PolicyKind, String> {
-        let mut all = <PolicyKind as VariantArray>::VARIANTS.iter().copied();
-        let named = all.find(|kind| kind.name() == text.trim());
-        named.ok_or_else(|| format!("one of {}", PolicyKind::choices().join(", ")))
-    }
-
-    fn check(&self, _: &str, _: RangeInclusive<u8>) -> Result<(), ConfigError> {
-        Ok(())
-    }
-
-    fn choices() -> Vec<&'static str> {
-        <PolicyKind as VariantNames>::VARIANTS.into()
-    }
-}
 
 /// More than the options of a command with one key and one value have.
 const OPTION_BYTES: u64 = 64;

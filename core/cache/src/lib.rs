@@ -23,6 +23,7 @@ mod mutants;
 pub mod naive;
 mod nesting;
 mod notice;
+mod policy;
 mod query;
 mod redis_command;
 mod refusal;
@@ -50,22 +51,20 @@ pub use command::{
     Answer, Apply, Condition, Configure, EntryId, Expiry, Operation, ReadCount, RedisCommand,
     Sequence, SessionId, TimeToLive, Victim,
 };
-pub use config::{AddedConfig, Config, PolicyKind};
+pub use config::{AddedConfig, Config};
 pub use frozen::FrozenContents;
 pub use key_index::HashSecret;
 pub use level::{Calendar, Founding, NamedSettings, Restarted};
 pub use notice::Notice;
+pub use policy::PolicyKind;
 pub use query::{Description, Found, Query, VersionedValue};
 pub use refusal::Refusal;
 #[allow(deprecated)]
-pub use released::StampedCommand;
+pub use released::{Applied, RemovalReason, Removed, StampedCommand};
 pub use scripts::Scripts;
 pub use session::Session;
 pub use snapshot::{RestoreError, SnapshotReader, SnapshotWriter};
-pub use state::{
-    Applied, Cache, Execution, Interpreter, Keyspace, MAX_WORK, MIN_EXCESS, RemovalReason, Removed,
-    Replied, Seen,
-};
+pub use state::{Cache, Execution, Interpreter, Keyspace, MAX_WORK, MIN_EXCESS, Replied, Seen};
 pub use store::{DATABASES, Entry, KeyCount, key_hash};
 pub use subscriptions::{Scope, SubscriptionChange, Subscriptions};
 pub use text::text;
@@ -73,7 +72,8 @@ pub use text::text;
 /// For the other crates of this workspace. It is outside the promise of compatibility.
 #[doc(hidden)]
 pub mod internal {
-    pub use crate::cluster_settings::{known_at, level_of_list};
+    pub use crate::cluster_settings::{known_at, later_policy, level_of_list, with_policy_of};
     pub use crate::log_command::{LogCommand, Raise, StampedCommand};
-    pub use crate::state::Applier;
+    pub use crate::policy::EvictionPolicy;
+    pub use crate::state::{Applied, Applier, RemovalReason, Removed};
 }

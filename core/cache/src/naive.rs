@@ -2,12 +2,12 @@
 //! once, has no indexes, and spells out every rule where it applies. It does not choose what to
 //! evict, but is told, and checks that the room was needed.
 
-use super::config::PolicyKind;
-use crate::internal::{LogCommand, StampedCommand};
+use crate::PolicyKind;
+use crate::internal::{LogCommand, RemovalReason, Removed, StampedCommand};
 use crate::session::encoded_size;
 use crate::{
     Answer, Apply, Condition, Config, Description, Expiry, Found, Operation, Query, Refusal,
-    RemovalReason, Removed, TimeToLive, VersionedValue,
+    TimeToLive, VersionedValue,
 };
 use bytes::Bytes;
 use flotilla_types::internal::Convert;

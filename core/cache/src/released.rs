@@ -5,11 +5,11 @@ use crate::eviction::Parameters;
 use crate::internal::{self as open, Raise};
 use crate::naive::{Incomparable, NaiveCache};
 use crate::{
-    Answer, Applied, Cache, Command, Command as LogCommand, DecodeError, Founding, Interpreter,
-    Notice, Operation, ReadCount, Removed,
+    Answer, Cache, Command, Command as LogCommand, DecodeError, Execution, Founding, Interpreter,
+    Notice, Operation, PolicyKind as EvictionPolicy, ReadCount, SessionId,
 };
 use bytes::Bytes;
-use flotilla_types::internal::Convert;
+use flotilla_types::internal::{Convert, convert_all};
 use flotilla_types::{Index, Level, LogTime, Mutants, released};
 use serde::{Deserialize, Serialize};
 
@@ -17,6 +17,16 @@ released! {
     /// What a log entry contains: a command, and what only the leader knows.
     #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
     pub struct StampedCommand from open::StampedCommand;
+
+    #[derive(Clone, Debug, PartialEq, Eq, Hash)]
+    pub struct Applied from open::Applied;
+
+    /// A key that left the cache although no client deleted it.
+    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+    pub struct Removed from open::Removed;
+
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
+    pub enum RemovalReason from open::RemovalReason;
 }
 
 impl StampedCommand {
@@ -115,7 +125,10 @@ impl Cache {
             ..open::Applier::new(interpreter, notices)
         };
         let applied = self.apply_entry_with(index, &stamped.to_open(), &mut applier);
-        (applied, applier.work)
+        (
+            applied.convert().expect("it has no later parts"),
+            applier.work,
+        )
     }
 }
 
@@ -130,7 +143,7 @@ impl NaiveCache {
         stamped: &StampedCommand,
         removed: &[Removed],
     ) -> Result<Answer, Incomparable> {
-        self.apply_entry(index, &stamped.to_open(), removed)
+        self.apply_entry(index, &stamped.to_open(), &convert_all(removed.to_vec()))
     }
 }
 

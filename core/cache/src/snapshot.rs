@@ -18,6 +18,7 @@ use super::config::Config;
 use super::eviction::{Cursor, Eviction, Kept, Remnant};
 use super::key_index::HashSecret;
 use super::level::{Calendar, NamedSettings};
+use super::policy::EvictionPolicy;
 use super::scripts::Rank;
 use super::session::Session;
 use super::state::{Cache, State};
@@ -422,7 +423,9 @@ impl SnapshotReader {
         let has_settings = self.cache.calendar().is_some();
         let needs_settings = self.cache.level() > Level::ONE;
         let is_policy_whole = self.cache.state.eviction.is_whole()
-            && self.cache.parameters().is_some() == self.cache.wants_parameters();
+            && self.cache.parameters().is_some() == self.cache.wants_parameters()
+            && self.cache.state.eviction.is_volatile_lru()
+                == (self.cache.eviction_policy() == EvictionPolicy::VolatileLru);
         if !fits || has_settings != needs_settings || !is_policy_whole {
             return Err(RestoreError::Contradiction);
         }
@@ -507,8 +510,10 @@ impl SnapshotReader {
     fn restore_key(&mut self, id: EntryId, entry: Entry, kept: Kept) -> bool {
         let state = &mut self.cache.state;
         let for_policy = (id, key_hash(entry.key()), entry.size());
+        let is_possible =
+            (1..=state.entries_created).contains(&id.0) && entry.is_in_right_queue(&state.eviction);
         self.keys.push((id, entry));
-        (1..=state.entries_created).contains(&id.0) && state.eviction.restore(for_policy, kept)
+        is_possible && state.eviction.restore(for_policy, kept)
     }
 
     /// Restores the open key if it has all its items.

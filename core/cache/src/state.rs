@@ -3,12 +3,13 @@
 use super::candidate::Candidate;
 use super::command::SessionId;
 use super::command::{Answer, Apply, EntryId, Operation, Victim};
-use super::config::{Config, PolicyKind};
+use super::config::Config;
 use super::eviction::{Eviction, Features};
 use super::key_index::HashSecret;
 use super::level::Calendar;
 use super::log_command::{LogCommand, StampedCommand};
 use super::notice::Notice;
+use super::policy::{EvictionPolicy, PolicyKind};
 use super::query::{Found, Query};
 use super::refusal::Refusal;
 use super::scripts::Scripts;
@@ -21,7 +22,7 @@ use core::hash::{Hash, Hasher};
 use flotilla_types::KnownBug;
 
 use flotilla_types::Level;
-use flotilla_types::{Duration, Fingerprint, Index, LogTime, Mutants};
+use flotilla_types::{Duration, Fingerprint, Index, LogTime, Mutants, open};
 use serde::Serialize;
 
 /// Keys with their values, and the client sessions. Cloning is cheap: the maps share structure.
@@ -52,13 +53,15 @@ pub(super) struct State {
     pub(super) removals: Option<Removals>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Applied {
-    pub answer: Answer,
-    pub execution: Execution,
-    /// Keys that no client deleted.
-    pub removed: Vec<Removed>,
-    pub sessions_expired: Vec<SessionId>,
+open! {
+    #[derive(Clone, Debug, PartialEq, Eq, Hash)]
+    pub struct Applied {
+        pub answer: Answer,
+        pub execution: Execution,
+        /// Keys that no client deleted.
+        pub removed: Vec<Removed>,
+        pub sessions_expired: Vec<SessionId>,
+    }
 }
 
 /// What a server gives the cache for one entry, and what it gets besides [`Applied`].
@@ -98,22 +101,26 @@ pub enum Execution {
     Refused,
 }
 
-/// A key that left the cache although no client deleted it.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-pub struct Removed {
-    pub key: Bytes,
-    /// Bytes of key and value.
-    pub size: u64,
-    pub why: RemovalReason,
+open! {
+    /// A key that left the cache although no client deleted it.
+    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+    pub struct Removed {
+        pub key: Bytes,
+        /// Bytes of key and value.
+        pub size: u64,
+        pub why: RemovalReason,
+    }
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
-pub enum RemovalReason {
-    Expired,
-    /// A write needed room, and this policy chose the key.
-    Evicted(PolicyKind),
-    /// A model chose the key before room was needed.
-    EvictedByModel,
+open! {
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
+    pub enum RemovalReason {
+        Expired,
+        /// A write needed room, and this policy chose the key.
+        Evicted(EvictionPolicy),
+        /// A model chose the key before room was needed.
+        EvictedByModel,
+    }
 }
 
 /// More reads of one key in one entry teach a policy nothing.
@@ -489,10 +496,14 @@ impl Cache {
 
     #[must_use]
     pub fn policy(&self) -> PolicyKind {
-        self.state
-            .limits
-            .refusing
-            .unwrap_or(self.state.eviction.kind())
+        self.eviction_policy().nearest()
+    }
+
+    #[doc(hidden)]
+    #[must_use]
+    pub fn eviction_policy(&self) -> EvictionPolicy {
+        let refusing = self.state.limits.refusing;
+        refusing.unwrap_or(self.state.eviction.kind().into())
     }
 
     #[must_use]
@@ -520,6 +531,9 @@ impl Cache {
     /// The entries that the policy would evict next if no client used any key, the first one first.
     #[must_use]
     pub fn next_victims(&self, count: usize) -> Vec<EntryId> {
+        if self.state.limits.refusing.is_some() {
+            return self.state.evictable(None).take(count).collect();
+        }
         let entries = &self.state.store.entries;
         self.state.eviction.next_victims(entries, count)
     }
@@ -574,6 +588,8 @@ impl Cache {
         self.state
             .store
             .check_invariants(self.state.entries_created);
+        let mut entries = self.state.store.entries.values();
+        assert!(entries.all(|entry| entry.is_in_right_queue(&self.state.eviction)));
         // From level 2 on, limits may be lower than when a session was opened.
         let limits = (self.level() == Level::ONE).then_some(&self.config);
         self.state.sessions.check_invariants(limits);

@@ -4,7 +4,7 @@ mod undo;
 
 use super::collection::{Collection, Kind, Leaves};
 use super::command::EntryId;
-use super::eviction::{self, Position};
+use super::eviction::{self, Eviction, Position};
 use super::key_index::{HashSecret, KeyIndex};
 use super::query::VersionedValue;
 use super::refusal::Refusal;
@@ -143,6 +143,17 @@ impl Entry {
     /// What an eviction policy knows of it.
     pub(super) fn known(&self) -> (u64, Position) {
         (self.size(), self.position)
+    }
+
+    /// Tells the policy of a use that may have changed the expiry.
+    pub(super) fn count_write(&mut self, id: EntryId, eviction: &mut Eviction) {
+        let (size, position) = self.known();
+        let position = eviction.access(id, (size, position));
+        self.position = eviction.note_expiry(id, (size, position), self.expires.is_some());
+    }
+
+    pub(super) fn is_in_right_queue(&self, eviction: &Eviction) -> bool {
+        !eviction.is_volatile_lru() || self.position.has_expiry() == self.expires.is_some()
     }
 }
 

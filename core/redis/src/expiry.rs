@@ -128,7 +128,7 @@ pub(crate) fn expire(
     }
     let at = scale.time(keyspace, integer(&args[1])?, command)?;
     let applies = keyspace
-        .peek(key)
+        .before_write(key)
         .is_some_and(|entry| match keyspace.expiry(entry) {
             None => !xx && !gt,
             Some(before) => !nx && (!gt || at > before) && (!lt || at < before),
@@ -141,7 +141,7 @@ pub(crate) fn expire(
 
 pub(crate) fn persist(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let expires = keyspace
-        .peek(&args[0])
+        .before_write(&args[0])
         .is_some_and(|entry| keyspace.expiry(entry).is_some());
     if expires {
         keyspace.set_expiry(&args[0], None);

@@ -100,7 +100,7 @@ fn transfer(
     let (value, expires) = (entry.versioned().value, keyspace.expiry(entry));
     let collection = entry.collection().cloned();
     keyspace.select(to.0);
-    let is_free = existing == Existing::IsReplaced || keyspace.peek(to.1).is_none();
+    let is_free = existing == Existing::IsReplaced || keyspace.before_write(to.1).is_none();
     // The source goes first, so that its room is free.
     let written = is_free.then(|| {
         keyspace.all_or_nothing(|keyspace| {

@@ -5,6 +5,9 @@ use crate::command::find_at;
 use flotilla_cache::{Operation, Query, RedisCommand};
 use flotilla_types::Level;
 
+/// From this level on, no command needs a higher one.
+pub const ALL_COMMANDS: Level = Level::THREE;
+
 /// The lowest level that has a row for these words. If none has, every level gives an error.
 fn command_level(command: &RedisCommand) -> Level {
     let least = if command.no_touch {
@@ -66,6 +69,13 @@ mod tests {
             let batch = Operation::Batch(lines.split(';').map(|it| tester.command(it)).collect());
             assert_eq!(operation_level(&batch).number(), level, "{lines}");
         }
+    }
+
+    #[test]
+    fn no_row_is_added_or_replaced_above_the_level_of_all_commands() {
+        let replaced = crate::table::REPLACED.iter().map(|(level, _)| *level);
+        let highest = COMMANDS.iter().map(|row| row.level).chain(replaced).max();
+        assert_eq!(highest, Some(super::ALL_COMMANDS));
     }
 
     #[test]

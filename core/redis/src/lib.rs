@@ -35,6 +35,8 @@ mod members;
 mod messages;
 mod numbers;
 mod pattern;
+#[cfg(test)]
+mod policy_tests;
 mod ranges;
 mod scripts;
 mod server;
@@ -64,3 +66,9 @@ pub use streams::id as stream_id;
 pub use syntax::random_word;
 pub use table::{COMMANDS, lacking_commands};
 pub use value::{Value, Version};
+
+/// For the other crates of this workspace. It is outside the promise of compatibility.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::levels::ALL_COMMANDS;
+}

@@ -41,7 +41,7 @@ pub(crate) fn replicated_info(keyspace: &Keyspace<'_>, asked: &[Bytes]) -> Value
         "used_memory:{}\r\nmaxmemory:{}\r\nmaxmemory_policy:{}\r\n",
         keyspace.used_memory(),
         limits.maxmemory,
-        limits.policy
+        keyspace.eviction_policy()
     );
     let mut databases = String::new();
     for (number, count) in keyspace.key_counts().iter().enumerate() {

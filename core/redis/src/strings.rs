@@ -96,7 +96,7 @@ pub(crate) fn set(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let before = gets
         .then(|| value(keyspace, key).map(Value::from))
         .transpose()?;
-    if must_exist.is_some_and(|must| must != keyspace.peek(key).is_some()) {
+    if must_exist.is_some_and(|must| must != keyspace.before_write(key).is_some()) {
         return Ok(before.unwrap_or(Value::Nil));
     }
     match lifetime {
@@ -161,7 +161,9 @@ pub(crate) fn mset(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
 
 pub(crate) fn msetnx(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let pairs = pairs(args, "msetnx")?;
-    let are_new = pairs.iter().all(|[key, _]| keyspace.peek(key).is_none());
+    let are_new = pairs
+        .iter()
+        .all(|[key, _]| keyspace.before_write(key).is_none());
     if are_new {
         keyspace.set_all(pairs)?;
     }

@@ -473,7 +473,7 @@ pub static COMMANDS: &[Command] = table! {
             "database", "Chooses one of the databases 0 to 15";
     }
     Server {
-        "command"     -1 NONE        []            1 => Alone(|args| describe::command(Level::NEWEST, args)),
+        "command"     -1 NONE        []            1 => Alone(|args| describe::command(Level::THREE, args)),
             "[COUNT|LIST|INFO [name] ...|DOCS [name] ...|GETKEYS name [argument] ...]", "Describes commands";
         "config"      -2 NONE        []            1 => Server(Config),
             "<GET pattern ...|SET <name value> ...|RESETSTAT>", "Reads and changes settings";
@@ -504,8 +504,8 @@ pub static COMMANDS: &[Command] = table! {
     }
 };
 
-/// Rows as they are below the level that replaced them, by rising level. Every level replaces `command`, which
-/// lists that level's rows.
+/// Rows as they are below the level that replaced them, by rising level. A level that changes any row also replaces
+/// `command`, which lists that level's rows.
 pub(crate) static REPLACED: &[(Level, &[Command])] = &[(Level::THREE, BELOW_THREE)];
 
 const BELOW_THREE: &[Command] = table! {

@@ -3,7 +3,8 @@
 //! From level 2 on, they cover the bytes that files and messages have, so that every release and every
 //! target gets the same ones.
 
-use flotilla_cache::{Applied, Cache};
+use flotilla_cache::Cache;
+use flotilla_cache::internal::Applied;
 use flotilla_raft::{Entry, Payload};
 use flotilla_types::{Fingerprint, Level};
 use serde::{Deserialize, Serialize};

@@ -8,9 +8,8 @@ use super::founding::Founded;
 use super::io::{Effects, Outcome};
 
 use super::server::Replica;
-use flotilla_cache::internal::LogCommand;
-use flotilla_cache::internal::StampedCommand;
-use flotilla_cache::{Operation, Removed, SessionId};
+use flotilla_cache::internal::{LogCommand, Removed, StampedCommand};
+use flotilla_cache::{Operation, SessionId};
 use flotilla_raft::{Entry, EventLevel, Payload};
 use flotilla_types::{Index, Instant, Level, Position};
 use std::sync::Arc;

@@ -3,16 +3,17 @@
 //! [`Config::cache`](crate::Config::cache) has the values for levels 1 and 2. A cluster that rises from there keeps
 //! its limits, so other defaults hold only in one that was founded at level 3 or later.
 
-use flotilla_cache::internal::level_of_list;
+use flotilla_cache::internal::{later_policy, level_of_list};
 use flotilla_cache::{AUTO_CAPACITY, ClusterSettings, Config, NamedSettings};
 use flotilla_types::{Duration, Level};
+use std::slice;
 
 /// Changes to [`Config::cache`](crate::Config::cache). They are ignored unless the cache accepts them all.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct CacheOverrides {
     pub in_new_cluster: NamedSettings,
-    /// They replace those above.
+    /// They replace those above. The `policy` `volatile-lru` stands here too. From level 4 on, it replaces `volatile-ttl`.
     pub from_level_three: NamedSettings,
 }
 
@@ -80,7 +81,11 @@ impl CacheOverrides {
 
 fn changed(config: &Config, changes: &[(String, String)]) -> ClusterSettings {
     let own = ClusterSettings::from(config.clone());
-    own.with(Level::NEWEST, changes).unwrap_or(own)
+    let mut changes = changes.to_vec();
+    changes.retain(|change| {
+        later_policy(slice::from_ref(change)).is_none_or(|policy| policy.nearest() == config.policy)
+    });
+    own.with(Level::NEWEST, &changes).unwrap_or(own)
 }
 
 /// Whether these settings of a founding or a server were made with overrides. Only those have the settings of level 3.

@@ -3,8 +3,8 @@
 use super::io::Effects;
 use super::server::Replica;
 use bytes::Bytes;
-use flotilla_cache::internal::{Applier, StampedCommand};
-use flotilla_cache::{Applied, Found, Keyspace, Operation, RedisCommand};
+use flotilla_cache::internal::{Applied, Applier, StampedCommand};
+use flotilla_cache::{Found, Keyspace, Operation, RedisCommand};
 use flotilla_redis::keys_of;
 use flotilla_types::{Fingerprint, Index, Instant, Level, LogTime};
 

@@ -7,6 +7,7 @@
 use super::error::StopError;
 
 use super::io::{Effects, Envelope};
+use super::replicated_settings::marked;
 use super::shared::Shared;
 use super::term_history::TermHistory;
 use flotilla_cache::internal::known_at;
@@ -60,7 +61,11 @@ impl Founded {
                 id: founding.id,
                 index,
             },
-            settings: founding.settings.clone(),
+            settings: match founding.id & IS_FIRST {
+                // They are those of the level that the cluster leaves.
+                0 => founding.settings.clone(),
+                _ => marked(founding.level, founding.settings.clone()),
+            },
             servers: Vec::new(),
             terms: TermHistory::default(),
         }

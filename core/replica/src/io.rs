@@ -6,6 +6,7 @@ use core::any::Any;
 use flotilla_cache::eviction::Sample;
 use flotilla_cache::{Answer, Candidate, Command, Configure, EntryId, Found, Query, Refusal};
 use flotilla_raft::{Contact, MembershipChange, Message};
+use flotilla_redis::internal::ALL_COMMANDS;
 use flotilla_redis::{operation_level, query_level};
 use flotilla_storage::{Disk, DiskError, DiskOp, EntryRange};
 use flotilla_types::open;
@@ -330,9 +331,9 @@ impl RequestBody {
         }
     }
 
-    /// Its level, if that is above `level`. At the newest one, no command is looked up.
+    /// Its level, if that is above `level`. At a level that has all commands, none is looked up.
     pub(super) fn level_above(&self, level: Level) -> Option<Level> {
-        let needed = (level < Level::NEWEST).then(|| self.level());
+        let needed = (level < ALL_COMMANDS).then(|| self.level());
         needed.filter(|needed| *needed > level)
     }
 }

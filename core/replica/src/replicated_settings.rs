@@ -9,10 +9,24 @@ use super::event::Event;
 use super::founding::Founded;
 use super::io::Effects;
 use super::server::Replica;
-use flotilla_cache::internal::LogCommand;
-use flotilla_cache::internal::known_at;
+use flotilla_cache::internal::{LogCommand, known_at, with_policy_of};
 use flotilla_cache::{AddedConfig, NamedSettings, Restarted};
-use flotilla_types::{Instant, NodeId};
+use flotilla_types::{Instant, Level, NodeId};
+
+/// From level 4 on, a server's list begins with this. Lower levels have `volatile-ttl` in the place of
+/// `volatile-lru`, so only the mark tells an edited file from a raised level.
+const MARK: (&str, &str) = ("level", "4");
+
+pub(super) fn marked(level: Level, mut settings: NamedSettings) -> NamedSettings {
+    if level >= Level::FOUR {
+        settings.insert(0, (MARK.0.into(), MARK.1.into()));
+    }
+    settings
+}
+
+fn is_marked(settings: &NamedSettings) -> bool {
+    settings.first().is_some_and(|(name, _)| name == MARK.0)
+}
 
 impl Founded {
     fn settings_of(&self, node: NodeId) -> &NamedSettings {
@@ -49,8 +63,13 @@ impl Founded {
             if !are_overridden(&before) {
                 before.extend(AddedConfig::default().named());
             }
-            for setting in settings {
-                let is_new = !before.contains(setting) && !agreed.contains(setting);
+            let as_before = match is_marked(&before) {
+                true => settings.clone(),
+                false => with_policy_of(Level::THREE, settings.clone()),
+            };
+            let both = settings.iter().zip(as_before);
+            for (setting, as_before) in both.skip(is_marked(settings).into()) {
+                let is_new = !before.contains(&as_before) && !agreed.contains(setting);
                 let is_shared = voters.iter().all(|voter| present(voter).contains(setting));
                 if is_new && is_shared && voters.contains(node) {
                     agreed.push(setting.clone());
@@ -69,7 +88,8 @@ impl Replica {
         // A server that has not reached the cluster's level yet does not know which of its defaults count.
         let has_overrides = self.shared.overrides.apply_at(self.level());
         let said = self.status.settings(self.shared.member.node);
-        let said = said.filter(|(_, settings)| are_overridden(settings) == has_overrides);
+        let expected = (has_overrides, self.level() >= Level::FOUR);
+        let said = said.filter(|(_, it)| (are_overridden(it), is_marked(it)) == expected);
         let changes = founded.and_then(|it| it.changes(said, &voters));
         if let Some(restarted) = changes {
             self.propose_own(now, LogCommand::Restarted(Box::new(restarted)));
@@ -104,5 +124,45 @@ impl Replica {
             _ => overrides.of_older_cluster(own).named(),
         };
         known_at(self.level(), all)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Founded, marked};
+    use flotilla_cache::internal::known_at;
+    use flotilla_cache::{ClusterSettings, Config, Founding};
+    use flotilla_types::{CalendarTime, Index, Level, NodeId};
+
+    /// The one server starts with each of these levels and policies. Returns the policies that the cluster is given.
+    fn changes(starts: &[(Level, &str)]) -> Vec<String> {
+        let founding = Founding::new(0, CalendarTime(0), &Config::default());
+        let (mut founded, mut agreed) = (Founded::new(Index(1), &founding), Vec::new());
+        for &(level, policy) in starts {
+            let policy = [("policy".into(), policy.into())];
+            let own = ClusterSettings::default().with(Level::NEWEST, &policy);
+            let own = marked(level, known_at(level, own.unwrap().named()));
+            if let Some(restarted) = founded.changes([(NodeId(1), &own)].into_iter(), &[NodeId(1)])
+            {
+                founded.apply(&restarted);
+                agreed.extend(restarted.agreed.into_iter().map(|(_, value)| value));
+            }
+        }
+        agreed
+    }
+
+    #[test]
+    fn an_edited_file_brings_volatile_lru_and_a_raised_level_does_not() {
+        let (three, four) = (Level::THREE, Level::FOUR);
+        let (ttl, lru) = ("volatile-ttl", "volatile-lru");
+        assert_eq!(changes(&[(three, lru), (four, lru), (four, lru)]), [ttl]);
+        assert_eq!(
+            changes(&[(three, ttl), (four, ttl), (four, lru)]),
+            [ttl, lru]
+        );
+        assert_eq!(
+            changes(&[(three, "lru"), (four, lru), (four, ttl)]),
+            ["lru", lru, ttl]
+        );
     }
 }

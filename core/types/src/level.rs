@@ -14,8 +14,10 @@ impl Level {
     pub const TWO: Level = Level(2);
     /// Further commands and corrected results. Servers of release 0.2.0 can't be members.
     pub const THREE: Level = Level(3);
+    /// The policy `volatile-lru`, and reads that evict nothing. Servers of release 0.3.0 can't be members.
+    pub const FOUR: Level = Level(4);
     /// The highest that this version can use.
-    pub const NEWEST: Level = Level::THREE;
+    pub const NEWEST: Level = Level::FOUR;
 
     /// `None` if this version does not know the level.
     #[must_use]

@@ -3,6 +3,7 @@
 //! Their actions name moments and messages, so a mend that changes a history would break them. A run therefore names
 //! the release whose behavior it has. Running servers have the newest one.
 
+use crate::Level;
 use core::fmt;
 
 /// Releases 0.1.0 and 0.2.0 behave as 0.3.0 does at their levels.
@@ -43,7 +44,7 @@ pub enum FormerBehavior {
     FingerprintOfReleasedEvents,
     /// Each late timer restarts all waits, so servers that are paused again and again never elect a leader.
     LateTimerRestarts,
-    /// A leader whose disk hangs goes on leading, and soon takes no more writes.
+    /// A leader whose disk hangs goes on leading, and soon stops taking writes.
     HangingLeaderStays,
     /// While its disk hangs, a server keeps ever more answers that wait for it.
     AnswersPileUp,
@@ -53,6 +54,8 @@ pub enum FormerBehavior {
     LateWritesApply,
     /// A Redis client is told that its write was refused, although another copy of it may be applied.
     RefusalsEndWrites,
+    /// A server tells a leader that it can't use level 4.
+    NoLevelFour,
 }
 
 impl Release {
@@ -78,6 +81,7 @@ impl Release {
             | FormerBehavior::AnswersPileUp
             | FormerBehavior::OutdatedVotesOnHold
             | FormerBehavior::NoScripts
+            | FormerBehavior::NoLevelFour
             | FormerBehavior::ClientsBeginAtFirstServer
             | FormerBehavior::UncorrectedAlerts
             | FormerBehavior::FingerprintOfReleasedEvents => Release::V0_3,
@@ -91,6 +95,15 @@ impl Release {
         match self {
             Release::V0_3 => "0.3.0",
             Release::V0_4 => "0.4.0",
+        }
+    }
+
+    /// The behavior of a scenario that names no release.
+    #[must_use]
+    pub fn first_with(level: Level) -> Release {
+        match level < Level::FOUR {
+            true => Release::V0_3,
+            false => Release::V0_4,
         }
     }
 

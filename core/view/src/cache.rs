@@ -3,9 +3,10 @@
 mod collection;
 
 use super::model::{
-    CacheEntryView, CacheRowView, CacheView, FoundKeys, HitsView, KeyName, ModelView,
+    CacheEntryView, CacheRowView, CacheView, FoundKeys, HitsView, KeyName, ModelView, PolicyView,
     ServiceModeView, ServiceView, SessionView, ShadowView,
 };
+use flotilla_cache::internal::EvictionPolicy;
 use flotilla_cache::{Cache, Entry, EntryId, PolicyKind, text};
 use flotilla_replica::Replica;
 use flotilla_sim::{Node, ServiceMode, World};
@@ -39,6 +40,13 @@ pub(super) fn cache(node: &Node) -> Option<CacheView> {
         sessions: sessions.collect(),
         model: asks_model(replica).then(|| model(node, replica)),
     })
+}
+
+pub(super) fn policy(cache: &Cache) -> PolicyView {
+    PolicyView {
+        used: cache.eviction_policy(),
+        known: EvictionPolicy::all_at(cache.level()).collect(),
+    }
 }
 
 pub(super) fn rows(cache: &Cache) -> Vec<CacheRowView> {

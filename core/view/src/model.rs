@@ -31,7 +31,7 @@ mod transcript;
 
 pub use cache::{
     CacheEntryView, CacheRowView, CacheView, CollectionView, HitsView, ItemView, ModelView,
-    ServiceModeView, ServiceView, SessionView, ShadowView,
+    PolicyView, ServiceModeView, ServiceView, SessionView, ShadowView,
 };
 pub use causes::{CauseView, CommitView, ExportView, ReasonKind, ReasonView, VoterView, WhyView};
 pub use checks::{

@@ -14,12 +14,12 @@ use super::explain::question::question;
 use super::journal::Journal;
 use super::logs::Logs;
 use super::model::{
-    CacheRowView, ComparisonView, EventView, ExportView, MessageDetail, SavedTest, ScenarioView,
-    SeriesView, SettingChange, SettingsTable, WhyView, WindowView,
+    CacheRowView, ComparisonView, EventView, ExportView, MessageDetail, PolicyView, SavedTest,
+    ScenarioView, SeriesView, SettingChange, SettingsTable, WhyView, WindowView,
 };
 use super::{cache, export, messages, saved, series, settings};
 use flotilla_sim::internal::{Action, Scenario, Step, Story, Timeline};
-use flotilla_sim::{Exercise, MessageId, Node, ScenarioError, World};
+use flotilla_sim::{Exercise, MessageId, ScenarioError, World};
 use flotilla_types::{ConfigError, Index, Instant};
 use std::sync::Arc;
 
@@ -306,11 +306,18 @@ impl Session {
     /// page asks only while it shows them.
     #[must_use]
     pub fn cache_rows(&self, server: u32) -> Vec<CacheRowView> {
+        self.cache_of(server).map_or(Vec::new(), cache::rows)
+    }
+
+    /// The eviction policy of a server; `None` while it is down.
+    #[must_use]
+    pub fn policy(&self, server: u32) -> Option<PolicyView> {
+        self.cache_of(server).map(cache::policy)
+    }
+
+    fn cache_of(&self, server: u32) -> Option<&flotilla_cache::Cache> {
         let mut nodes = self.timeline.world().nodes().iter();
-        let replica = nodes
-            .find(|node| node.id().0 == server)
-            .and_then(Node::replica);
-        replica.map_or(Vec::new(), |replica| cache::rows(replica.cache()))
+        Some(nodes.find(|node| node.id().0 == server)?.replica()?.cache())
     }
 
     /// None if the message is not in flight.

@@ -7,6 +7,7 @@ import { formatCount, formatDuration, formatTime } from '../drawing/words';
 import { REPLACED } from '../session/replaced';
 import CacheMap from './CacheMap.svelte';
 import Collection from './Collection.svelte';
+import { askPolicy } from './policy.svelte';
 import Shadows from './Shadows.svelte';
 
 let { node, detail }: { node: NodeView; detail: NodeDetail } = $props();
@@ -20,6 +21,7 @@ $effect(() => {
   });
 });
 const rows = $derived(listed?.id === detail.id ? listed.rows : []);
+const policy = askPolicy(session, () => detail);
 const PAGE = 100;
 let wanted = $state('');
 let maxRows = $state(PAGE);
@@ -39,7 +41,7 @@ const expiryText = (left: number | null | undefined): string =>
   <p class="soft">The cache is empty while n{node.id} is down. It returns with the next start.</p>
 {:else}
   {#if cache.keys > FEW}
-    <CacheMap {cache} {rows} />
+    <CacheMap {cache} {rows} policy={policy.current?.used} />
   {/if}
   {#if cache.keys > 1 || wanted !== ''}
     <input
@@ -99,7 +101,7 @@ const expiryText = (left: number | null | undefined): string =>
     <p class="soft">No key contains "{wanted}".</p>
   {/if}
   {#if cache.keys <= FEW}
-    <CacheMap {cache} {rows} />
+    <CacheMap {cache} {rows} policy={policy.current?.used} />
   {/if}
   {#if node.id === session.shown.leader?.id}
     <Shadows />

@@ -1,10 +1,14 @@
 <script lang="ts">
-import type { CacheRowView, CacheView } from '../core/core';
+import type { CacheRowView, CacheView, EvictionPolicy } from '../core/core';
 import { cacheBlocks, keyLabel } from '../drawing/cache';
 import { formatBytes, formatCount, formatDuration } from '../drawing/words';
 
 /** Each key as a block: its size, how much it is used, and which one is evicted next. */
-let { cache, rows }: { cache: CacheView; rows: readonly CacheRowView[] } = $props();
+let {
+  cache,
+  rows,
+  policy,
+}: { cache: CacheView; rows: readonly CacheRowView[]; policy: EvictionPolicy | undefined } = $props();
 
 let width = $state(0);
 const ROW = 26;
@@ -16,7 +20,7 @@ const shown = $derived(rows.find(({ id }) => id === selected));
 
 <p>
   {formatCount(cache.keys, 'key')}, {formatBytes(cache.bytes)} of {formatBytes(cache.capacity)}.
-  <span class="soft" data-policy={cache.policy}>Eviction policy: {cache.policy}</span>
+  <span class="soft" data-policy={policy}>Eviction policy: {policy}</span>
 </p>
 <div
   class="box"

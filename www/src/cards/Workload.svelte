@@ -1,8 +1,9 @@
 <script lang="ts">
 import { getPage } from '../app/page.svelte';
-import type { Action, PolicyKind } from '../core/core';
+import type { Action, EvictionPolicy } from '../core/core';
 import { formatCount } from '../drawing/words';
 import HitRate from './HitRate.svelte';
+import { askPolicy } from './policy.svelte';
 
 const { session } = getPage();
 const { shown, actions } = session;
@@ -13,12 +14,13 @@ const DISTRIBUTIONS = [
   { id: 'scan', name: 'In order' },
   { id: 'shifting', name: 'Popular keys change' },
 ] as const;
-const POLICIES: Record<PolicyKind, string> = {
+const POLICIES: Record<EvictionPolicy, string> = {
   lru: 'LRU',
   's3-fifo': 'S3-FIFO',
   learned: 'Learned',
   noeviction: 'No eviction',
-  'volatile-ttl': 'Only keys with an expiry',
+  'volatile-ttl': 'Keys that expire soonest',
+  'volatile-lru': 'LRU among keys that expire',
 };
 const READS = [
   { id: 'quorum', name: 'ask a majority' },
@@ -61,9 +63,16 @@ function use(preset: (typeof PRESETS)[number]): void {
   ({ rate, keys, reads } = preset);
   start();
 }
-const cache = $derived(
-  shown.details.find((detail) => detail.id === shown.leader?.id)?.cache ?? undefined,
-);
+const leader = $derived(shown.details.find((detail) => detail.id === shown.leader?.id));
+const cache = $derived(leader?.cache ?? undefined);
+const policy = askPolicy(session, () => leader);
+function evictBy(chosen: EvictionPolicy): void {
+  void actions.act(
+    chosen === 'volatile-lru'
+      ? { do: 'set_setting', client: 1, name: 'policy', value: chosen }
+      : { do: 'configure_cache', policy: chosen },
+  );
+}
 const busy = $derived(shown.clients.filter((client) => client.hasWorkload).length);
 </script>
 
@@ -136,15 +145,11 @@ const busy = $derived(shown.clients.filter((client) => client.hasWorkload).lengt
     <label class="labeled">
       Eviction policy
       <select
-        value={cache.policy}
-        onchange={(event) =>
-          actions.act({
-            do: 'configure_cache',
-            policy: event.currentTarget.value as PolicyKind,
-          })}
+        value={policy.current?.used}
+        onchange={(event) => evictBy(event.currentTarget.value as EvictionPolicy)}
       >
-        {#each Object.entries(POLICIES) as [id, name] (id)}
-          <option value={id}>{name}</option>
+        {#each policy.current?.known ?? [] as id (id)}
+          <option value={id}>{POLICIES[id]}</option>
         {/each}
       </select>
     </label>

@@ -1,4 +1,4 @@
-export const NEWEST_LEVEL = 3;
+export const NEWEST_LEVEL = 4;
 
 /** How a new scenario file begins. */
 export const HEADER = `flotilla = ${NEWEST_LEVEL}\nrelease = "0.4.0"`;

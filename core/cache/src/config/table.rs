@@ -3,8 +3,7 @@
 //! The rows are those of [`settings!`]. Lists of settings are stored in this order, so a new row goes last, under a
 //! level that no release has. Below that level, a setting has its default.
 
-use super::PolicyKind;
-use crate::MAX_WORK;
+use crate::{MAX_WORK, PolicyKind};
 use flotilla_types::{Duration, Level, settings};
 
 /// [`Config`] is closed and is encoded by position, so the rows under a level are fields of [`AddedConfig`].

@@ -22,6 +22,7 @@ mod queue;
 mod s3_fifo;
 mod shadows;
 mod snapshot;
+mod volatile_lru;
 
 pub use feedback::{Feedback, Outcome, Sample};
 pub(super) use former::{FormerEviction, FormerKept};
@@ -36,6 +37,7 @@ use history::History;
 use lru::Lru;
 use s3_fifo::{Fixed, S3Fifo};
 use serde::{Deserialize, Serialize};
+use volatile_lru::VolatileLru;
 
 /// The place of an entry in a policy: the queue, the place in it, and the uses that count.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -112,6 +114,8 @@ enum ActivePolicy {
     Lru(Lru),
     S3Fifo(S3Fifo),
     Learned(S3Fifo<Parameters>),
+    /// From level 4 on. [`Eviction::kind`] is LRU then.
+    VolatileLru(VolatileLru),
 }
 
 impl ActivePolicy {
@@ -127,6 +131,7 @@ impl ActivePolicy {
             ActivePolicy::Lru(active) => active,
             ActivePolicy::S3Fifo(active) => active,
             ActivePolicy::Learned(active) => active,
+            ActivePolicy::VolatileLru(active) => active,
         }
     }
 
@@ -135,6 +140,7 @@ impl ActivePolicy {
             ActivePolicy::Lru(active) => active,
             ActivePolicy::S3Fifo(active) => active,
             ActivePolicy::Learned(active) => active,
+            ActivePolicy::VolatileLru(active) => active,
         }
     }
 }
@@ -272,7 +278,10 @@ impl Eviction {
     /// Forgets all entries.
     pub(super) fn clear(&mut self) {
         let had_parameters = self.parameters().is_some();
-        *self = Eviction::new(self.kind, self.capacity);
+        *self = match self.is_volatile_lru() {
+            true => Eviction::volatile_lru(self.capacity),
+            false => Eviction::new(self.kind, self.capacity),
+        };
         if had_parameters {
             self.learn_parameters();
         }
@@ -308,10 +317,19 @@ impl Eviction {
     /// Changes the policy. The new one receives all entries in the order in which the former one
     /// would have evicted them.
     pub fn switch<E: Entries + Clone>(&mut self, kind: PolicyKind, entries: &mut E) {
-        let mut new = Eviction::new(kind, self.capacity);
+        self.replace(Eviction::new(kind, self.capacity), entries, |_, _| false);
+    }
+
+    fn replace<E: Entries + Clone>(
+        &mut self,
+        mut new: Eviction,
+        entries: &mut E,
+        has_expiry: impl Fn(&E, EntryId) -> bool,
+    ) {
         for entry in self.next_victims(entries, usize::MAX) {
             let (size, _) = entries.known(entry);
             let position = new.insert(entry, entries.key_hash(entry), size);
+            let position = new.note_expiry(entry, (size, position), has_expiry(entries, entry));
             entries.set_position(entry, position);
         }
         *self = new;

@@ -48,6 +48,10 @@ impl Queue {
         self.order.first().map(|(_, entry)| *entry)
     }
 
+    pub(super) fn iter(&self) -> impl Iterator<Item = EntryId> {
+        self.order.values().copied()
+    }
+
     pub(super) fn bytes(&self) -> u64 {
         self.bytes
     }

@@ -100,10 +100,10 @@ impl Eviction {
 impl ActivePolicy {
     /// Whether `kind` uses this policy.
     fn is_of(&self, kind: PolicyKind) -> bool {
-        if let ActivePolicy::Learned(_) = self {
-            return kind == PolicyKind::Learned;
+        match self {
+            ActivePolicy::Learned(_) => kind == PolicyKind::Learned,
+            ActivePolicy::Lru(_) | ActivePolicy::VolatileLru(_) => kind == PolicyKind::Lru,
+            ActivePolicy::S3Fifo(_) => kind != PolicyKind::Lru,
         }
-        let other = ActivePolicy::new(kind, 0);
-        core::mem::discriminant(self) == core::mem::discriminant(&other)
     }
 }

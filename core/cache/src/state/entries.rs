@@ -92,7 +92,7 @@ impl State {
         when_full: WhenFull,
         out: &mut Applied,
     ) -> Result<(), Refusal> {
-        let (value, ..) = content;
+        let (value, _, expires) = content;
         let given = (place.key.len() + value.len()) as u64
             + collection.as_deref().map_or(0, Collection::size);
         let (more, own) = match place.former {
@@ -128,7 +128,7 @@ impl State {
                 entry.collection = core::mem::replace(&mut collection, former);
             });
             self.eviction.resize(id, entry.position, (before, given));
-            entry.position = self.eviction.access(id, entry.known());
+            entry.count_write(id, &mut self.eviction);
             if let Some(former) = collection {
                 former.discard(&mut self.store.garbage);
             }
@@ -139,6 +139,9 @@ impl State {
             self.entries_created += 1;
             let id = EntryId(self.entries_created);
             let position = self.eviction.insert(id, key_hash(place.key), given);
+            let position = self
+                .eviction
+                .note_expiry(id, (given, position), expires.is_some());
             let mut entry = Entry::new(place.database, place.key, content, position);
             entry.collection = collection;
             let is_new = self.store.insert(id, entry);
@@ -233,7 +236,7 @@ impl State {
             return Answer::Touched { existed: false };
         };
         let (entry, _) = self.store.update(id, |cached| cached.expires = expires);
-        entry.position = self.eviction.access(id, entry.known());
+        entry.count_write(id, &mut self.eviction);
         Answer::Touched { existed: true }
     }
 

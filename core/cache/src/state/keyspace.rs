@@ -9,6 +9,7 @@ pub(super) use atomic::Compiled;
 use super::operations::{Applying, Executed};
 use super::room::WhenFull;
 use super::{Applied, Cache, State};
+use crate::policy::EvictionPolicy;
 use crate::store::Entry;
 use crate::{
     AddedConfig, Answer, Config, EntryId, KeyCount, Notice, RedisCommand, Refusal, Scope, Scripts,
@@ -116,6 +117,13 @@ impl<'a> Keyspace<'a> {
         &self.state().limits.added
     }
 
+    #[doc(hidden)]
+    #[must_use]
+    pub fn eviction_policy(&self) -> EvictionPolicy {
+        let refusing = self.state().limits.refusing;
+        refusing.unwrap_or(self.config.policy.into())
+    }
+
     /// Remembers that the command has reached a limit, so that its error can name the setting.
     pub fn refuse(&self, refusal: Refusal) -> Refusal {
         self.refusal.set(Some(refusal.clone()));
@@ -220,6 +228,17 @@ impl<'a> Keyspace<'a> {
     #[must_use]
     pub fn peek(&self, key: &[u8]) -> Option<&Entry> {
         self.find(key).map(|(_, entry)| entry)
+    }
+
+    /// For the condition of a write. From level 4 on it counts as a use, as in Redis, so a lock that others ask for
+    /// is not evicted.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn before_write(&self, key: &[u8]) -> Option<&Entry> {
+        match self.level() >= Level::FOUR {
+            true => self.get(key),
+            false => self.peek(key),
+        }
     }
 
     #[must_use]
@@ -373,7 +392,7 @@ impl Keyspace<'_> {
             let (entry, _) = state.store.update(id, |entry| {
                 (entry.version, entry.expires) = (index.0, expires)
             });
-            entry.position = state.eviction.access(id, entry.known());
+            entry.count_write(id, &mut state.eviction);
         }
     }
 
@@ -429,6 +448,7 @@ impl State {
     ) -> Executed {
         let interpreter = applying.interpreter.ok_or(Refusal::NoInterpreter)?;
         self.removals.get_or_insert_default();
+        let written = self.store.written;
         let (now, seed) = (self.time, Fingerprint::of(&(applying.index, applying.work)));
         let mut keyspace = Keyspace::new(
             Access::Write(self, out, applying.index),
@@ -460,7 +480,7 @@ impl State {
             }
         }
         if !applying.when_full.defers {
-            self.end_deferral(when_full, out);
+            self.end_deferral(when_full, written, out);
         }
         match reply.starts_with(b"-") {
             true => Err(Answer::Reply(reply)),

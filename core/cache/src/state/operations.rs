@@ -192,7 +192,7 @@ impl State {
         // As in Redis, a transaction that begins within the limits may finish.
         let exceeds = defers && !self.is_over_limit();
         applying.when_full = WhenFull { exceeds, defers };
-        let beyond = self.beyond_excess();
+        let (beyond, written) = (self.beyond_excess(), self.store.written);
         for (operation, at) in operations.iter().zip(0..) {
             let mut done = self.execute(applying, operation, out);
             if defers && done.is_ok() && self.beyond_excess() > beyond {
@@ -217,7 +217,7 @@ impl State {
                         out.removed.truncate(removed);
                         applying.notices.truncate(notices);
                     }
-                    self.end_deferral(core::mem::take(&mut applying.when_full), out);
+                    self.end_deferral(core::mem::take(&mut applying.when_full), written, out);
                     let answer = Box::new(answer);
                     return Err(Answer::BatchNotDone { at, answer });
                 }
@@ -227,13 +227,13 @@ impl State {
         if let Some(savepoint) = savepoint {
             self.keep_changes(savepoint);
         }
-        self.end_deferral(core::mem::take(&mut applying.when_full), out);
+        self.end_deferral(core::mem::take(&mut applying.when_full), written, out);
         Ok(Answer::Batch(answers))
     }
 
-    /// Makes the room that a script or a transaction has taken.
-    pub(super) fn end_deferral(&mut self, when_full: WhenFull, out: &mut Applied) {
-        if when_full.defers {
+    /// Makes the room that a script or a transaction has taken. The store had `written` so much before.
+    pub(super) fn end_deferral(&mut self, when_full: WhenFull, written: u64, out: &mut Applied) {
+        if when_full.defers && (self.level < Level::FOUR || self.store.written > written) {
             self.make_room(Size::default(), None, out);
         }
     }

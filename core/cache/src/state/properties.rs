@@ -1,9 +1,10 @@
 //! Compares the state machine with a naive one, under random commands.
 
 use super::super::{
-    Applied, Cache, Command, Config, Configure, EntryId, Execution, Operation, PolicyKind,
-    StampedCommand, Victim,
+    Cache, Command, Config, Configure, EntryId, Execution, Operation, PolicyKind, StampedCommand,
+    Victim,
 };
+use super::Applied;
 use crate::naive::{Incomparable, NaiveCache};
 use crate::{
     Answer, Apply, Condition, Entry, Expiry, Query, ReadCount, Sequence, SessionId, TimeToLive,

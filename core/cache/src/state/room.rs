@@ -2,10 +2,11 @@
 
 use super::{Applied, Cache, RemovalReason, State};
 use crate::command::EntryId;
-use crate::config::PolicyKind;
+use crate::policy::EvictionPolicy;
 use crate::refusal::Refusal;
 use crate::{AddedConfig, ClusterSettings};
 use core::hash::{Hash, Hasher};
+use flotilla_types::Level;
 
 /// What a key needs besides its bytes: its entry, and its places in the index, the policy and the order of
 /// expiry. The formula decides what is evicted, so it changes only with the level.
@@ -22,7 +23,7 @@ const MIN_EVICTED_EXCESS: u64 = 96 << 20;
 /// What a write does that does not fit. By default it evicts, and is refused if the policy can't make room.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct WhenFull {
-    /// A policy that [refuses](PolicyKind::refuses) accepts it.
+    /// A policy that [refuses](crate::PolicyKind::refuses) accepts it.
     pub(super) exceeds: bool,
     /// Room is made after its script or transaction, which may still use the keys that would go.
     pub(super) defers: bool,
@@ -32,8 +33,8 @@ pub(super) struct WhenFull {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Limits {
     maxmemory: Option<u64>,
-    /// The policy, if it [refuses](PolicyKind::refuses).
-    pub(crate) refusing: Option<PolicyKind>,
+    /// The policy, if it [refuses](crate::PolicyKind::refuses).
+    pub(crate) refusing: Option<EvictionPolicy>,
     pub(super) added: AddedConfig,
     pub(super) has_auto_capacity: bool,
 }
@@ -50,7 +51,7 @@ impl Limits {
         let config = &settings.config;
         Limits {
             maxmemory: Some(config.maxmemory).filter(|bytes| *bytes > 0),
-            refusing: Some(config.policy).filter(|policy| policy.refuses()),
+            refusing: config.policy.refuses().then(|| settings.policy()),
             added: settings.added.clone(),
             has_auto_capacity: settings.has_auto_capacity,
         }
@@ -85,7 +86,13 @@ impl State {
     }
 
     fn memory(&self, size: Size) -> u64 {
-        size.memory() + self.sessions.memory() + self.eviction.memory(self.level)
+        // From level 4 on, a remembered reply takes no key's room.
+        let sessions = if self.level < Level::FOUR {
+            self.sessions.memory()
+        } else {
+            0
+        };
+        size.memory() + sessions + self.eviction.memory(self.level)
     }
 
     pub(super) fn used_memory(&self) -> u64 {
@@ -154,7 +161,7 @@ impl State {
     /// See [`Keyspace::beyond_excess`](super::Keyspace::beyond_excess).
     pub(super) fn beyond_excess(&self) -> u64 {
         let excess = |limit: u64| match self.limits.refusing {
-            Some(PolicyKind::NoEviction) => MIN_EXCESS.max(limit / 8),
+            Some(EvictionPolicy::NoEviction) => MIN_EXCESS.max(limit / 8),
             _ => MIN_EVICTED_EXCESS.max(limit / 4),
         };
         let beyond = |used: u64, limit: u64| used.saturating_sub(limit + excess(limit));
@@ -166,9 +173,9 @@ impl State {
         beyond(size.bytes, self.capacity).max(of_memory.unwrap_or(0))
     }
 
-    /// The keys that a policy which refuses may remove, in order.
+    /// The keys that a policy which refuses may remove, by their expiry.
     fn removable(&self, own: Option<EntryId>) -> impl Iterator<Item = EntryId> {
-        let evicts = self.limits.refusing == Some(PolicyKind::VolatileTtl);
+        let evicts = self.limits.refusing != Some(EvictionPolicy::NoEviction);
         let allowed = self
             .store
             .expiring()
@@ -176,6 +183,16 @@ impl State {
         allowed
             .map(|(_, entry)| entry)
             .filter(move |entry| Some(*entry) != own)
+    }
+
+    /// The same keys, in the order of the policy.
+    pub(super) fn evictable(&self, own: Option<EntryId>) -> impl Iterator<Item = EntryId> {
+        let by_use = self.eviction.expiring_by_use();
+        let by_expiry = by_use.is_none().then(|| self.removable(own));
+        let by_use = by_use.into_iter().flatten();
+        by_use
+            .filter(move |entry| Some(*entry) != own)
+            .chain(by_expiry.into_iter().flatten())
     }
 
     /// Evicts until `more` fits, or the policy allows no more. Expired keys go first. Returns whether any key
@@ -204,14 +221,14 @@ impl State {
             return Some((entry, RemovalReason::Expired));
         }
         if let Some(policy) = self.limits.refusing {
-            return Some((self.removable(own).next()?, RemovalReason::Evicted(policy)));
+            return Some((self.evictable(own).next()?, RemovalReason::Evicted(policy)));
         }
         if self.exceeds_maxmemory(self.size(more, Size::default())) {
             // The queues of a policy have shares of what the cache can hold.
             self.eviction.set_capacity(self.store.bytes());
         }
         let victim = self.eviction.victim(&mut self.store.entries)?;
-        Some((victim, RemovalReason::Evicted(self.eviction.kind())))
+        Some((victim, RemovalReason::Evicted(self.eviction.kind().into())))
     }
 }
 

@@ -4,6 +4,7 @@
 use super::room::{Limits, Size};
 use super::{Applied, Cache, State};
 use crate::eviction::Parameters;
+use crate::policy::EvictionPolicy;
 use crate::{Answer, Calendar, ClusterSettings, Config, Configure, Founding, PolicyKind};
 use flotilla_types::{Duration, Level};
 
@@ -13,6 +14,7 @@ impl State {
             config: config.clone(),
             added: self.limits.added.clone(),
             has_auto_capacity: self.limits.has_auto_capacity,
+            later_policy: self.limits.refusing.filter(|policy| policy.is_later()),
         }
     }
 }
@@ -45,11 +47,16 @@ impl Cache {
         self.config.policy == PolicyKind::Learned && !self.state.limits.added.model_scores
     }
 
-    fn set_policy(&mut self, policy: PolicyKind) {
-        // Policies that refuse use the queues of S3-FIFO.
-        let keeps_queues = (policy.refuses() || self.policy().refuses())
-            && policy.tracked() == self.state.eviction.kind();
-        self.config.policy = policy;
+    fn set_policy(&mut self, policy: EvictionPolicy) {
+        let (nearest, is_volatile_lru) = (policy.nearest(), policy == EvictionPolicy::VolatileLru);
+        // The other policies that refuse use the queues of S3-FIFO.
+        let keeps_queues = (nearest.refuses() || self.policy().refuses())
+            && nearest.tracked() == self.state.eviction.kind()
+            && !self.state.eviction.is_volatile_lru();
+        self.config.policy = nearest;
+        if self.level() > Level::ONE {
+            self.state.limits.refusing = nearest.refuses().then_some(policy);
+        }
         let wants_parameters = self.wants_parameters();
         let (eviction, entries) = (&mut self.state.eviction, &mut self.state.store.entries);
         if wants_parameters {
@@ -57,20 +64,31 @@ impl Cache {
                 eviction.switch(PolicyKind::S3Fifo, entries);
             }
             eviction.learn_parameters();
+        } else if is_volatile_lru {
+            eviction.switch_to_volatile_lru(entries, |entries, id| entries[id.0].expires.is_some());
         } else if !keeps_queues {
-            eviction.switch(policy.tracked(), entries);
+            eviction.switch(nearest.tracked(), entries);
         }
     }
 
     pub(super) fn configure(&mut self, change: Configure, out: &mut Applied) -> Answer {
-        if let Some(refusal) = Config::configure_refusal(&change) {
-            return Answer::Refused(refusal);
+        match Config::configure_refusal(&change) {
+            Some(refusal) => Answer::Refused(refusal),
+            None => self.change_limits(change.policy.map(Into::into), change.capacity, out),
         }
+    }
+
+    fn change_limits(
+        &mut self,
+        policy: Option<EvictionPolicy>,
+        capacity: Option<u64>,
+        out: &mut Applied,
+    ) -> Answer {
         let is_outdated = self.parameters().is_some() != self.wants_parameters();
-        if let Some(policy) = change.policy.or(is_outdated.then_some(self.config.policy)) {
+        if let Some(policy) = policy.or(is_outdated.then_some(self.config.policy.into())) {
             self.set_policy(policy);
         }
-        if let Some(capacity) = change.capacity {
+        if let Some(capacity) = capacity {
             (self.config.capacity_bytes, self.state.capacity) = (capacity, capacity);
             self.state.eviction.set_capacity(capacity);
             self.state.limits.has_auto_capacity = false;
@@ -108,14 +126,11 @@ impl Cache {
             Ok(settings) => settings,
             Err(refusal) => return Answer::Refused(refusal),
         };
+        let policy = Some(settings.policy()).filter(|policy| *policy != self.eviction_policy());
         (self.config, self.state.limits.added) = (settings.config, settings.added);
-        let (policy, capacity) = (self.config.policy, self.config.capacity_bytes);
-        let change = Configure {
-            policy: (policy != self.policy()).then_some(policy),
-            capacity: (capacity != self.capacity() || maxmemory != self.config.maxmemory)
-                .then_some(capacity),
-        };
-        let answer = self.configure(change, out);
+        let capacity = Some(self.config.capacity_bytes)
+            .filter(|capacity| *capacity != self.capacity() || maxmemory != self.config.maxmemory);
+        let answer = self.change_limits(policy, capacity, out);
         self.state.limits.has_auto_capacity = settings.has_auto_capacity;
         answer
     }

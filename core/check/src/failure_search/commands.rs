@@ -1,8 +1,7 @@
 //! Compares the replies to Redis commands with the same functions on a single cache that applies the log. The log
 //! is then the order that makes them linearizable, if no reply comes from before an earlier one.
 
-use flotilla_cache::internal::LogCommand;
-use flotilla_cache::internal::StampedCommand;
+use flotilla_cache::internal::{LogCommand, StampedCommand};
 use flotilla_cache::{Answer, Cache, Operation};
 use flotilla_raft::Payload;
 use flotilla_redis::{Flag, execute, find, read};

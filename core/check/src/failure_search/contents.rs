@@ -3,10 +3,10 @@
 
 use super::pages;
 use bytes::Bytes;
+use flotilla_cache::Answer;
 use flotilla_cache::Query;
-use flotilla_cache::internal::StampedCommand;
+use flotilla_cache::internal::{Removed, StampedCommand};
 use flotilla_cache::naive::{Incomparable, NaiveCache};
-use flotilla_cache::{Answer, Removed};
 use flotilla_raft::Payload;
 use flotilla_replica::Outcome;
 use flotilla_replica::internal::Event;

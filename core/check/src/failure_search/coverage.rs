@@ -1,7 +1,7 @@
 //! Counts the situations that runs came across. If one never occurs, the search does not test it.
 
-use flotilla_cache::internal::LogCommand;
-use flotilla_cache::{Answer, Execution, Kind, Refusal, RemovalReason};
+use flotilla_cache::internal::{LogCommand, RemovalReason};
+use flotilla_cache::{Answer, Execution, Kind, Refusal};
 use flotilla_cache::{Apply, Operation};
 use flotilla_raft::Message;
 use flotilla_redis::{Family, Run};

@@ -1,5 +1,5 @@
 //! The same mistake at both levels: at level 1 a check fails or keys expire late, and at level 2 not. The last tests
-//! are for what level 3 adds.
+//! are for what levels 3 and 4 add.
 
 use super::run::{CheckedRun, Verdict};
 use flotilla_replica::StopError;
@@ -289,4 +289,37 @@ fn a_follower_that_was_paused_answers_by_the_present_time() {
         { at = '7050ms', do = 'redis', client = 1, command = 'PTTL k', node = 2, path = 'quorum' },";
     let verdict = CheckedRun::of_scenario(quiet(3, actions), None).run_to_end();
     assert_eq!(verdict, Verdict::Passed);
+}
+
+#[test]
+fn volatile_lru_holds_where_it_is_asked_for_at_level_4() {
+    let policies = |level: u8, commands: &[(u32, &str)]| {
+        let actions = commands.iter().zip(1..).map(|((node, command), second)| {
+            format!("{{ at = '{second}s', do = 'send', client = {node}, node = {node}, lines = ['CONFIG SET {command}'] }},")
+        });
+        let text = format!(
+            "flotilla = {level}\nrelease = '0.4.0'\nname = 'n'\nend = '9s'\nnodes = 3\n\
+             actions = [{}]\nclients.count = 2\ncache.policy = 'volatile-lru'",
+            String::from_iter(actions)
+        );
+        let scenario = Scenario::parse(&text).unwrap_or_else(|error| panic!("{error}"));
+        assert_eq!(Scenario::parse(&scenario.to_toml()).as_ref(), Ok(&scenario));
+        let mut world = World::of(Arc::new(scenario));
+        while world
+            .take_step()
+            .is_some_and(|step| step.time.0 < 9_000_000)
+        {}
+        let cache = world.node(NodeId(3)).replica().unwrap().cache();
+        (cache.level().number(), cache.eviction_policy().name())
+    };
+    let (raise, ask) = ((1, "level 4"), (2, "cache.policy volatile-lru"));
+    assert_eq!(policies(4, &[]), (4, "volatile-lru"));
+    assert_eq!(
+        policies(3, &[(1, "cache.policy lru"), ask]),
+        (3, "volatile-ttl")
+    );
+    for level in 1..=3 {
+        assert_eq!(policies(level, &[raise]), (4, "volatile-ttl"));
+        assert_eq!(policies(level, &[raise, ask]), (4, "volatile-lru"));
+    }
 }

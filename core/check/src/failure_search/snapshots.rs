@@ -5,8 +5,7 @@
 
 use super::log_time::command;
 use crate::Checker;
-use flotilla_cache::internal::LogCommand;
-use flotilla_cache::internal::StampedCommand;
+use flotilla_cache::internal::{LogCommand, StampedCommand};
 use flotilla_cache::{Cache, Config, Keyspace, RedisCommand, SnapshotReader};
 use flotilla_replica::Replica;
 use flotilla_replica::internal::Event;

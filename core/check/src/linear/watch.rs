@@ -1,8 +1,7 @@
 //! Observes when keys may disappear: clocks, leaders and the capacity of caches.
 
 use super::model::Environment;
-use flotilla_cache::RemovalReason;
-use flotilla_cache::internal::LogCommand;
+use flotilla_cache::internal::{LogCommand, RemovalReason};
 use flotilla_raft::CommitReason;
 use flotilla_replica::internal::Event;
 use flotilla_sim::internal::{SimEvent, SimEventKind};

@@ -5,7 +5,9 @@ use super::{
     answers,
 };
 use crate::{Call, CallError, CallResult, Reply};
+use flotilla_cache::internal::{later_policy, with_policy_of};
 use flotilla_cache::{Answer, Found, Operation, Query, RedisCommand, Refusal};
+use flotilla_redis::internal::ALL_COMMANDS;
 use flotilla_redis::operation_level;
 use flotilla_replica::Consistency;
 use flotilla_types::{Index, Instant, Level};
@@ -22,13 +24,18 @@ impl<W> Calls<W> {
         if self.level == Level::ONE && parts.first().is_some_and(is_settings) {
             return self.answer(question.waiter, self.own_settings(), Index::ZERO);
         }
+        // The cluster may have higher limits, or a higher level, than this server knows.
+        let lacks_policy = |one: &Operation| {
+            matches!(one, Operation::Configure(changes)
+                if later_policy(changes).is_some_and(|policy| policy.at(self.level) != policy))
+        };
         let bad = parts
             .iter()
-            .position(|one| self.limits.rejection(one).is_some());
+            .position(|one| self.limits.rejection(one).is_some() || lacks_policy(one));
         if bad == Some(0) {
             parts.truncate(1);
             return match self.level {
-                Level::ONE => self.refuse_or_write(question),
+                Level::ONE => self.refuse_or_write(question, Level::ONE),
                 _ => self.too_large.push_back(question),
             };
         }
@@ -37,7 +44,10 @@ impl<W> Calls<W> {
         self.writes.push_back(question);
     }
 
-    fn refuse_or_write(&mut self, question: Question<Operation, W>) {
+    fn refuse_or_write(&mut self, mut question: Question<Operation, W>, level: Level) {
+        if let Operation::Configure(changes) = &mut question.parts[0] {
+            *changes = with_policy_of(level, core::mem::take(changes));
+        }
         match self.limits.rejection(&question.parts[0]) {
             Some(answer) => self.answer(question.waiter, Ok(vec![answer]), Index::ZERO),
             None => self.writes.push_front(question),
@@ -51,7 +61,7 @@ impl<W> Calls<W> {
             count += one.count();
             bytes += one.size();
             let is_alone = matches!(one, Operation::Configure(_) | Operation::RaiseLevel)
-                || (self.level < Level::NEWEST && operation_level(one) > self.level);
+                || (self.level < ALL_COMMANDS && operation_level(one) > self.level);
             count <= most && bytes <= self.limits.batch_bytes.min(MAX_TOGETHER_BYTES) && !is_alone
         });
         fits.count()
@@ -198,20 +208,23 @@ impl<W> Calls<W> {
         questions: Vec<Question<Operation, W>>,
         result: CallResult,
     ) {
+        let mut level = self.level;
         if let Ok(Reply::Found {
-            found: Found::Settings(_, settings),
+            found: Found::Settings(reached, settings),
             ..
         }) = &result
-            && let Ok(limits) = self.limits.with(settings)
         {
-            self.limits = limits;
+            level = *reached;
+            if let Ok(limits) = self.limits.with(settings) {
+                self.limits = limits;
+            }
         }
         for question in questions {
             match &result {
                 Err(error @ CallError::DeadlineExceeded { .. }) => {
                     self.answer(question.waiter, Err(error.clone()), Index::ZERO);
                 }
-                _ => self.refuse_or_write(question),
+                _ => self.refuse_or_write(question, level),
             }
         }
     }

@@ -6,8 +6,8 @@ use crate::event::Event;
 use crate::io::Effects;
 use crate::shared::Shared;
 use flotilla_cache::eviction::{Parameters, Shadows};
-use flotilla_cache::internal::LogCommand;
-use flotilla_cache::{Applied, Cache, Execution, Operation, ReadCount, RemovalReason, key_hash};
+use flotilla_cache::internal::{Applied, LogCommand, RemovalReason};
+use flotilla_cache::{Cache, Execution, Operation, ReadCount, key_hash};
 use flotilla_redis::{Run, find};
 
 /// Further reads in a row are hits in every shadow cache, and change none.

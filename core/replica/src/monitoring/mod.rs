@@ -23,7 +23,7 @@ pub use monitor::{HostFacts, Monitor};
 pub(crate) use observations::Observations;
 
 use crate::shared::Shared;
-use flotilla_cache::{RemovalReason, Removed};
+use flotilla_cache::internal::{RemovalReason, Removed};
 use flotilla_raft::Raft;
 use flotilla_raft::internal::Event;
 use flotilla_types::Instant;

@@ -5,6 +5,7 @@ use crate::io::Effects;
 use crate::server::Replica;
 use crate::time::Source;
 use flotilla_raft::Message;
+use flotilla_types::internal::FormerBehavior;
 use flotilla_types::{Instant, Level, NodeId, Term};
 
 impl Replica {
@@ -31,9 +32,13 @@ impl Replica {
             }
             self.comparison.want(&self.shared, index);
         }
+        let highest = match self.shared.release.has(FormerBehavior::NoLevelFour) {
+            true => Level::THREE,
+            false => Level::NEWEST,
+        };
         let answer = Answer {
             asked: question.asked,
-            highest_level: Level::NEWEST.min(question.level.unwrap_or(Level::TWO)),
+            highest_level: highest.min(question.level.unwrap_or(Level::TWO)),
             calendar: self.own_calendar(now),
             settings: self.own_settings().clone(),
         };

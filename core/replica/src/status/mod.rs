@@ -13,6 +13,7 @@ mod rounds;
 
 use crate::event::SnapshotReason;
 use crate::io::{Effects, Request};
+use crate::replicated_settings::marked;
 use crate::requests::RequestOrigin;
 use crate::server::Replica;
 use crate::time::Source;
@@ -97,7 +98,7 @@ impl Replica {
 
     fn own_settings(&mut self) -> &NamedSettings {
         let known = self.status.own_settings.take();
-        let own = known.unwrap_or_else(|| Arc::new(self.started_with()));
+        let own = known.unwrap_or_else(|| Arc::new(marked(self.level(), self.started_with())));
         self.status.own_settings.insert(own)
     }
 

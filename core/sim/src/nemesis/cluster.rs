@@ -5,6 +5,7 @@ use super::{commands, pick, requests, shipped};
 use crate::latency::Latency;
 use crate::scenario::{Action, Distribution, Expect, ReadPath, Scenario, TimedAction, Workload};
 use flotilla_cache::PolicyKind;
+use flotilla_cache::internal::EvictionPolicy;
 use flotilla_types::{Duration, Instant, Level, NodeId, Rng};
 
 pub(super) struct Drawn {
@@ -99,7 +100,7 @@ pub(super) fn draw(mode: RunMode, seed: u64, level: Level, rng: &mut Rng) -> Dra
 fn hosts(mode: RunMode, level: Level, scenario: &mut Scenario, rng: &mut Rng) {
     if mode == RunMode::Upgrade {
         let levels = match level > Level::TWO {
-            true => [Level::ONE, Level::TWO, Level::TWO, level],
+            true => [Level::ONE, Level::TWO, Level::THREE, level],
             false => [Level::ONE; 4],
         };
         scenario.server.level = pick(rng, &levels).unwrap_or_default();
@@ -144,6 +145,12 @@ fn hosts(mode: RunMode, level: Level, scenario: &mut Scenario, rng: &mut Rng) {
         } else {
             PolicyKind::VolatileTtl
         };
+        if cache.policy == PolicyKind::VolatileTtl
+            && level >= Level::FOUR
+            && !scenario.seed.is_multiple_of(4)
+        {
+            scenario.set_later_policy(EvictionPolicy::VolatileLru);
+        }
     }
 }
 

@@ -341,8 +341,9 @@ impl RunMode {
     #[doc(hidden)]
     #[must_use]
     pub fn level_of(seed: u64) -> Level {
-        match seed % 3 {
+        match seed % 6 {
             2 => Level::TWO,
+            5 => Level::THREE,
             _ => Level::NEWEST,
         }
     }

@@ -5,6 +5,7 @@ use super::{FaultKind, pick, requests};
 use crate::internal::Action;
 use crate::{Node, Operation, World};
 use flotilla_cache::PolicyKind;
+use flotilla_cache::internal::EvictionPolicy;
 use flotilla_types::{Duration, Level, NodeId, Rng};
 
 const OLD_COPY: &str = "old";
@@ -33,6 +34,20 @@ fn other_way_to_learn(world: &World) -> Option<(String, String)> {
             cache.parameters().is_some().to_string(),
         )
     })
+}
+
+/// Asks for `volatile-lru` in a run that began with a policy of that kind. Below level 4, that is refused.
+fn volatile_lru(world: &World) -> Option<(String, String)> {
+    let (wanted, began) = (
+        EvictionPolicy::VolatileLru,
+        world.current_scenario().server.cache.policy,
+    );
+    let used = world
+        .node(world.leader()?)
+        .replica()?
+        .cache()
+        .eviction_policy();
+    (began == wanted.nearest() && used != wanted).then(|| ("policy".into(), wanted.name().into()))
 }
 
 /// `None` if nothing in this world fits the fault now.
@@ -69,7 +84,9 @@ pub(super) fn draw(kind: FaultKind, world: &World, rng: &mut Rng) -> Option<Faul
             Some((set.collect(), all.into_iter().map(right_calendar).collect()))
         }
         FaultKind::SetSetting => {
-            let (name, value) = other_way_to_learn(world).unwrap_or(setting(rng));
+            let (name, value) = other_way_to_learn(world)
+                .or_else(|| volatile_lru(world))
+                .unwrap_or(setting(rng));
             let set = Operation::SetSetting { name, value };
             Some((
                 vec![set.asked_by(requests::client_without_queue(world, rng)?)],

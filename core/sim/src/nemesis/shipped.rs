@@ -6,6 +6,7 @@ use crate::connections::WAITERS;
 use crate::latency::Latency;
 use crate::scenario::{Action, Application, ReadPath, Scenario, TimedAction};
 use flotilla_cache::PolicyKind;
+use flotilla_cache::internal::EvictionPolicy;
 use flotilla_client::ConnectionsConfig;
 use flotilla_replica::{CacheOverrides, ClientId, Config};
 use flotilla_types::{Duration, Instant, Level, NodeId, Rng};
@@ -86,6 +87,8 @@ pub(super) fn settings(
         cache.policy = PolicyKind::Learned;
         // It learns only in a full cache.
         cache.maxmemory = cache.maxmemory.max(60_000);
+    } else if scenario.seed.is_multiple_of(2) && level >= Level::FOUR {
+        scenario.set_later_policy(EvictionPolicy::VolatileLru);
     }
 }
 

@@ -7,13 +7,14 @@ use super::syntax::SyntaxError;
 use super::validate::check_totals;
 use super::value::{self, Table, Value};
 use super::{exercise, story};
+use flotilla_cache::internal::EvictionPolicy;
 use flotilla_cache::{AddedConfig, PolicyKind};
 use flotilla_types::internal::Release;
 use flotilla_types::{ConfigError, Duration, Instant, Level, Mutants, Settings, SmallSet};
 use std::slice;
 
 /// The newest version of the format. The version of a file is the level at which its cluster starts.
-pub const VERSION: i64 = 3;
+pub const VERSION: i64 = 4;
 
 /// Each error says what is wrong, where, and what is accepted.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -70,7 +71,7 @@ impl Scenario {
             .ok_or(ScenarioError::NoVersion)?;
         let level = u8::try_from(given).ok().and_then(Level::new);
         let level = level.ok_or(ScenarioError::Version { given })?;
-        let release = read_release(Row::table(&file)).map_err(wrong_in(""))?;
+        let release = read_release(Row::table(&file), level).map_err(wrong_in(""))?;
         let notices = replace_removed_policies(&mut file);
         let mut scenario = Scenario::read_outside(Row::table(&file)).map_err(wrong_in(""))?;
         (scenario.server.level, scenario.release) = (level, release);
@@ -146,7 +147,14 @@ impl Scenario {
             part.map(|(name, value)| (name.clone(), value.clone()))
                 .collect()
         };
-        read_settings(&mut self.server.cache, &part(false))?;
+        let mut first: Table = part(false);
+        let policy = first.get("policy").and_then(Value::as_str);
+        let later = policy.and_then(|name| EvictionPolicy::read(Level::NEWEST, name).ok());
+        let later = later.filter(|policy| policy.is_later());
+        if later.is_some() {
+            first.remove("policy");
+        }
+        read_settings(&mut self.server.cache, &first)?;
         read_settings(&mut added, &part(true))?;
         if let Err(error) = added.check_ranges() {
             return Err(FieldError::new(&error.field, error.to_string()));
@@ -156,7 +164,17 @@ impl Scenario {
             .into_iter()
             .filter(|it| it.given != it.default);
         self.overrides.from_level_three = changed.map(|it| (it.name.into(), it.given)).collect();
+        later
+            .into_iter()
+            .for_each(|policy| self.set_later_policy(policy));
         Ok(())
+    }
+
+    /// Below level 4, the servers use the nearest policy.
+    pub(crate) fn set_later_policy(&mut self, policy: EvictionPolicy) {
+        self.server.cache.policy = policy.nearest();
+        let setting = ("policy".into(), policy.name().into());
+        self.overrides.from_level_three.push(setting);
     }
 
     fn read_actions(&mut self, text: &str, rows: Option<Value>) -> Result<(), ScenarioError> {
@@ -209,8 +227,8 @@ impl Scenario {
 }
 
 /// A file without one is from before release 0.4.0.
-fn read_release(file: Row<'_>) -> Result<Release, FieldError> {
-    let given: String = file.field("release", Some(Release::V0_3.name().into()))?;
+fn read_release(file: Row<'_>, level: Level) -> Result<Release, FieldError> {
+    let given: String = file.field("release", Some(Release::first_with(level).name().into()))?;
     let known = Release::ALL
         .into_iter()
         .find(|release| release.name() == given);

@@ -166,7 +166,7 @@ fn syntax_errors_show_their_place() {
         ],
         &expect![[r#"
             nothing
-                the scenario has no version, so add the line `flotilla = 3`
+                the scenario has no version, so add the line `flotilla = 4`
             a cut file
                 can't read the scenario: line 2, column 16: invalid basic string, expected `"`
                   | name = "cut off
@@ -197,7 +197,7 @@ fn other_versions_are_refused() {
         ],
         &expect![[r#"
             no version
-                the scenario has no version, so add the line `flotilla = 3`
+                the scenario has no version, so add the line `flotilla = 4`
             a later one
                 the scenario has version 4, but this build reads versions 1 to 3: use a newer Flotilla
             a text

@@ -3,6 +3,7 @@
 use super::action::TimedAction;
 use super::described::table;
 use super::model::Scenario;
+use flotilla_cache::internal::later_policy;
 use flotilla_types::internal::Release;
 
 use super::value::Value;
@@ -18,7 +19,7 @@ impl Scenario {
         let name = quoted(&self.name);
         let level = self.server.level;
         let _ = writeln!(text, "flotilla = {level}");
-        if self.release > Release::V0_3 {
+        if self.release > Release::V0_3 || self.release != Release::first_with(self.server.level) {
             let _ = writeln!(text, "release = \"{}\"", self.release);
         }
         let _ = writeln!(text, "name = {name}");
@@ -47,6 +48,8 @@ impl Scenario {
         for (name, settings) in self.tables() {
             let changed = settings.settings().into_iter();
             let changed = changed.filter(|setting| setting.given != setting.default);
+            let has_later_policy = later_policy(&self.overrides.from_level_three).is_some();
+            let changed = changed.filter(|setting| !(has_later_policy && setting.name == "policy"));
             let line = |setting: Setting| format!("{} = {}", setting.name, written(&setting.given));
             let added = self
                 .overrides

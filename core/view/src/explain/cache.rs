@@ -2,8 +2,8 @@
 
 use super::world::result_text;
 use crate::model::Tone;
-use flotilla_cache::internal::LogCommand;
-use flotilla_cache::{Answer, Configure, Found, RemovalReason, text};
+use flotilla_cache::internal::{LogCommand, RemovalReason};
+use flotilla_cache::{Answer, Configure, Found, text};
 use flotilla_redis::Value;
 use flotilla_sim::OperationResult;
 use flotilla_types::{Instant, Level};

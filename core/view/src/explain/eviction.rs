@@ -2,7 +2,8 @@
 
 use super::{Explanation, count, detail, dissertation, list, ms, number, quote, span, story};
 use flotilla_cache::eviction::Parameters;
-use flotilla_cache::{RemovalReason, Removed, SessionId, text};
+use flotilla_cache::internal::{RemovalReason, Removed};
+use flotilla_cache::{SessionId, text};
 use flotilla_replica::AnswerFlaw;
 use flotilla_types::{Duration, Index, NodeId};
 

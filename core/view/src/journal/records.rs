@@ -3,8 +3,8 @@
 use crate::key::{Key, requests};
 use crate::session::{event_id, event_step};
 use bytes::Bytes;
-use flotilla_cache::internal::LogCommand;
-use flotilla_cache::{Answer, Command, Execution, Operation, Removed, Sequence, SessionId};
+use flotilla_cache::internal::{LogCommand, Removed};
+use flotilla_cache::{Answer, Command, Execution, Operation, Sequence, SessionId};
 use flotilla_replica::internal::Event;
 use flotilla_replica::{ClientId, Replica, RequestBody};
 use flotilla_sim::internal::{SimEventKind, Step};

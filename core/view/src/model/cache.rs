@@ -2,6 +2,7 @@
 
 use super::{KeyName, border};
 use flotilla_cache::PolicyKind;
+use flotilla_cache::internal::EvictionPolicy;
 use flotilla_sim::ServiceMode;
 use serde::Serialize;
 
@@ -12,6 +13,7 @@ border! {
         pub capacity: u64,
         /// Including expired ones that are not removed yet.
         pub keys: u64,
+        /// [`PolicyView`] also tells `volatile-lru` from `volatile-ttl`.
         pub policy: PolicyKind,
         /// The time of the newest applied entry, by which keys expire.
         pub log_time: u64,
@@ -20,6 +22,13 @@ border! {
         pub sessions: Vec<SessionView>,
         /// What this server knows of the model; none unless the model chooses what to evict.
         pub model: Option<ModelView>,
+    }
+
+    #[non_exhaustive]
+    pub struct PolicyView {
+        pub used: EvictionPolicy,
+        /// Those that the cluster's level knows.
+        pub known: Vec<EvictionPolicy>,
     }
 
     pub struct CacheEntryView {

@@ -3,7 +3,8 @@
 use super::SHOWN_KEYS;
 use crate::key::{Key, requests};
 use crate::model::StageCommit;
-use flotilla_cache::{Answer, Cache, Execution, Operation, RemovalReason};
+use flotilla_cache::internal::RemovalReason;
+use flotilla_cache::{Answer, Cache, Execution, Operation};
 use flotilla_raft::internal::Event as RaftEvent;
 use flotilla_raft::{CommitReason, Entry};
 use flotilla_replica::internal::Event;

@@ -1,7 +1,7 @@
 //! Finds faults and elections in the steps of a run. A simulation announces most faults; a recording shows only
 //! their effects.
 
-use flotilla_cache::RemovalReason;
+use flotilla_cache::internal::RemovalReason;
 use flotilla_raft::internal::Event as RaftEvent;
 use flotilla_raft::{CampaignReason, FollowReason};
 use flotilla_replica::DiskQueue;

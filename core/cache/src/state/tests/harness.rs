@@ -1,8 +1,9 @@
 //! A cache with one session and a log, for the tests of one behavior each.
 
+use crate::internal::Applied;
 use crate::{
-    Answer, Applied, Apply, Cache, Command, Config, Found, Operation, PolicyKind, Query, Refusal,
-    Sequence, SessionId, StampedCommand, TimeToLive,
+    Answer, Apply, Cache, Command, Config, Found, Operation, PolicyKind, Query, Refusal, Sequence,
+    SessionId, StampedCommand, TimeToLive,
 };
 use bytes::Bytes;
 use flotilla_types::{Index, LogTime};
@@ -52,7 +53,7 @@ impl Harness {
             reads: Vec::new(),
             command,
         };
-        let applied = self.cache.apply(Index(self.index), &stamped);
+        let applied = self.cache.apply_entry(Index(self.index), &stamped.into());
         self.cache.check_invariants();
         applied
     }

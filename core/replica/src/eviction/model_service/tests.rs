@@ -7,9 +7,8 @@ use crate::{
     ClientId, ModelError, ModelRequest, ModelResponse, Request, RequestBody, Score, Scored,
 };
 use bytes::Bytes;
-use flotilla_cache::{
-    Apply, Candidate, Command, EntryId, Operation, PolicyKind, RemovalReason, Sequence,
-};
+use flotilla_cache::internal::RemovalReason;
+use flotilla_cache::{Apply, Candidate, Command, EntryId, Operation, PolicyKind, Sequence};
 use flotilla_types::Duration;
 
 const MS: fn(u64) -> Duration = Duration::millis;
@@ -154,7 +153,7 @@ fn writes_never_wait_for_the_model() {
     (10..=13).for_each(|number| bench.put_value(number));
     let removed = bench.removed();
     assert_eq!(removed.len(), 2, "{removed:?}");
-    let by_rule = RemovalReason::Evicted(PolicyKind::Learned);
+    let by_rule = RemovalReason::Evicted(PolicyKind::Learned.into());
     assert!(removed.iter().all(|(_, why)| *why == by_rule));
     assert_eq!(bench.replica.cache().bytes(), 1_100);
 }

@@ -1,0 +1,113 @@
+//! LRU among the entries that have an expiry.
+
+use super::queue::Queue;
+use super::{ActivePolicy, Entries, Eviction, Policy, Position};
+use crate::{EntryId, PolicyKind};
+use serde::{Deserialize, Serialize};
+
+const PERSISTENT: u8 = 0;
+const EXPIRING: u8 = 1;
+
+/// Both queues are in the order of the latest use. The entries without an expiry have one for a later policy's sake.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(super) struct VolatileLru {
+    queues: [Queue; 2],
+}
+
+impl VolatileLru {
+    fn queue(&mut self, queue: u8) -> &mut Queue {
+        &mut self.queues[usize::from(queue)]
+    }
+
+    fn push(&mut self, queue: u8, entry: EntryId, size: u64) -> Position {
+        Position {
+            queue,
+            place: self.queue(queue).push(entry, size),
+            uses: 0,
+        }
+    }
+}
+
+impl Policy for VolatileLru {
+    fn insert(&mut self, entry: EntryId, _: u64, size: u64) -> Position {
+        self.push(PERSISTENT, entry, size)
+    }
+
+    fn access(&mut self, entry: EntryId, known: (u64, Position)) -> Position {
+        self.remove(known);
+        self.push(known.1.queue, entry, known.0)
+    }
+
+    fn resize(&mut self, position: Position, from: u64, to: u64) {
+        self.queue(position.queue).resize(from, to);
+    }
+
+    fn remove(&mut self, (size, position): (u64, Position)) {
+        self.queue(position.queue).remove(position.place, size);
+    }
+
+    /// Only for a change of the policy. The cache evicts from [`Eviction::expiring_by_use`].
+    fn victim(&mut self, _: &mut dyn Entries) -> Option<EntryId> {
+        self.queues.iter().rev().find_map(Queue::oldest)
+    }
+
+    fn set_capacity(&mut self, _: u64) {}
+
+    fn restore(&mut self, entry: EntryId, (size, position): (u64, Position)) -> bool {
+        let queue = self.queues.get_mut(usize::from(position.queue));
+        position.uses == 0 && queue.is_some_and(|queue| queue.restore(position.place, entry, size))
+    }
+}
+
+impl Position {
+    /// Under [`VolatileLru`].
+    pub(crate) fn has_expiry(self) -> bool {
+        self.queue == EXPIRING
+    }
+}
+
+impl Eviction {
+    pub(super) fn volatile_lru(capacity: u64) -> Eviction {
+        Eviction {
+            active: ActivePolicy::VolatileLru(VolatileLru::default()),
+            ..Eviction::new(PolicyKind::Lru, capacity)
+        }
+    }
+
+    pub(crate) fn is_volatile_lru(&self) -> bool {
+        matches!(self.active, ActivePolicy::VolatileLru(_))
+    }
+
+    /// Like [`Eviction::switch`].
+    pub(crate) fn switch_to_volatile_lru<E: Entries + Clone>(
+        &mut self,
+        entries: &mut E,
+        has_expiry: impl Fn(&E, EntryId) -> bool,
+    ) {
+        self.replace(Eviction::volatile_lru(self.capacity), entries, has_expiry);
+    }
+
+    /// After a write, returns the position of the entry.
+    pub(crate) fn note_expiry(
+        &mut self,
+        entry: EntryId,
+        (size, position): (u64, Position),
+        has_expiry: bool,
+    ) -> Position {
+        match &mut self.active {
+            ActivePolicy::VolatileLru(active) if position.has_expiry() != has_expiry => {
+                active.remove((size, position));
+                active.push(if has_expiry { EXPIRING } else { PERSISTENT }, entry, size)
+            }
+            _ => position,
+        }
+    }
+
+    /// The entries with an expiry, the least recently used one first. `None` under another policy.
+    pub(crate) fn expiring_by_use(&self) -> Option<impl Iterator<Item = EntryId>> {
+        match &self.active {
+            ActivePolicy::VolatileLru(active) => Some(active.queues[usize::from(EXPIRING)].iter()),
+            _ => None,
+        }
+    }
+}

@@ -1,0 +1,149 @@
+//! The names of the eviction policies, and what each may evict.
+
+use core::fmt;
+use core::ops::RangeInclusive;
+use flotilla_types::internal::Convert;
+use flotilla_types::{ConfigError, Level, SettingKind, SettingValue, open, released};
+use serde::{Deserialize, Serialize};
+use strum::{IntoStaticStr, VariantArray};
+
+open! {
+    /// An eviction policy.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, IntoStaticStr, VariantArray)]
+    #[cfg_attr(feature = "typescript", derive(tsify::Tsify))]
+    #[strum(serialize_all = "kebab-case")]
+    #[serde(rename_all = "kebab-case")]
+    pub enum EvictionPolicy {
+        /// Evicts the least recently used key.
+        Lru,
+        /// New keys start in a small queue; keys that are used again move to a main one.
+        #[serde(rename = "s3-fifo")]
+        #[strum(serialize = "s3-fifo")]
+        S3Fifo,
+        /// S3-FIFO with parameters that the leader learns, or with a model that scores keys.
+        Learned,
+        /// From level 2 on: evicts nothing, and refuses a write that doesn't fit.
+        #[serde(rename = "noeviction")]
+        #[strum(serialize = "noeviction")]
+        NoEviction,
+        /// From level 2 on: evicts the key that expires first, and none without an expiry.
+        VolatileTtl,
+        [later]
+        /// From level 4 on: evicts the least recently used key that has an expiry.
+        VolatileLru,
+    }
+}
+
+released! {
+    /// An eviction policy of levels 1 to 3, as [`Config`](crate::Config) has it. In the place of a later one stands the
+    /// one that may evict the same keys, and [`ClusterSettings::named`](crate::ClusterSettings::named) has its real name.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+    #[derive(IntoStaticStr, VariantArray, strum::VariantNames)]
+    #[cfg_attr(feature = "typescript", derive(tsify::Tsify))]
+    #[strum(serialize_all = "kebab-case")]
+    #[serde(rename_all = "kebab-case")]
+    pub enum PolicyKind from EvictionPolicy;
+    to_released { EvictionPolicy::VolatileLru => PolicyKind::VolatileTtl, }
+}
+
+impl EvictionPolicy {
+    /// Its name in files.
+    #[must_use]
+    pub fn name(self) -> &'static str {
+        self.into()
+    }
+
+    /// The one of levels 1 to 3 that may evict the same keys.
+    #[must_use]
+    pub fn nearest(self) -> PolicyKind {
+        self.convert().expect("each has one")
+    }
+
+    /// Whether levels 1 to 3 lack it.
+    #[must_use]
+    pub fn is_later(self) -> bool {
+        self != self.nearest().into()
+    }
+
+    /// What a cluster of this level uses in its place.
+    #[must_use]
+    pub fn at(self, level: Level) -> EvictionPolicy {
+        match level >= Level::FOUR {
+            true => self,
+            false => self.nearest().into(),
+        }
+    }
+
+    /// Those that a setting may name at this level.
+    pub fn all_at(level: Level) -> impl Iterator<Item = EvictionPolicy> {
+        let all = EvictionPolicy::VARIANTS.iter().copied();
+        all.filter(move |policy| policy.at(level) == *policy)
+    }
+
+    /// # Errors
+    /// The names that this level accepts.
+    pub fn read(level: Level, text: &str) -> Result<EvictionPolicy, String> {
+        let all = || EvictionPolicy::all_at(level);
+        let names = || Vec::from_iter(all().map(EvictionPolicy::name)).join(", ");
+        let named = all().find(|policy| policy.name() == text.trim());
+        named.ok_or_else(|| format!("one of {}", names()))
+    }
+}
+
+impl fmt::Display for EvictionPolicy {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.name())
+    }
+}
+
+impl PolicyKind {
+    /// Those that may evict any key.
+    pub const ALL: &[PolicyKind] = &[PolicyKind::Lru, PolicyKind::S3Fifo, PolicyKind::Learned];
+
+    /// Whether it refuses a write rather than evict some keys.
+    #[must_use]
+    pub fn refuses(self) -> bool {
+        !PolicyKind::ALL.contains(&self)
+    }
+
+    /// The policy that keeps track of uses. At level 1, it also evicts.
+    pub(super) fn tracked(self) -> PolicyKind {
+        if self.refuses() {
+            PolicyKind::S3Fifo
+        } else {
+            self
+        }
+    }
+
+    /// Its name in files.
+    #[must_use]
+    pub fn name(self) -> &'static str {
+        self.into()
+    }
+}
+
+impl fmt::Display for PolicyKind {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.name())
+    }
+}
+
+impl SettingValue for PolicyKind {
+    type Bound = u8;
+
+    fn kind(_: &str) -> SettingKind {
+        SettingKind::Choice
+    }
+
+    fn read(text: &str) -> Result<PolicyKind, String> {
+        EvictionPolicy::read(Level::THREE, text).map(EvictionPolicy::nearest)
+    }
+
+    fn check(&self, _: &str, _: RangeInclusive<u8>) -> Result<(), ConfigError> {
+        Ok(())
+    }
+
+    fn choices() -> Vec<&'static str> {
+        <PolicyKind as strum::VariantNames>::VARIANTS.into()
+    }
+}

@@ -1,0 +1,158 @@
+//! Compares the memory that a cache allocates with what it counts towards `maxmemory`.
+//!
+//! It is a program of its own with one test, because the allocator counts for all threads.
+
+use cap::Cap;
+use flotilla_cache::internal::{Applier, LogCommand, StampedCommand};
+use flotilla_cache::{
+    Answer, Apply, Cache, Config, Founding, Operation, RedisCommand, Sequence, SessionId,
+};
+use flotilla_redis::{execute, split_line};
+use flotilla_types::{CalendarTime, Index, Level, LogTime, Rng};
+use std::alloc::System;
+
+#[global_allocator]
+static ALLOCATOR: Cap<System> = Cap::new(System, usize::MAX);
+
+/// docs/server.md plans 1.5 times the counted bytes. The rest is for the allocator, and for a snapshot.
+const MOST: f64 = 1.2;
+/// A small key takes more if none of the keys that were created just before and after it has stayed.
+const MOST_FOR_SCATTERED_KEYS: f64 = 1.5;
+/// For the keys that left last, which WATCH remembers.
+const WATCH_BYTES: usize = 48 << 10;
+/// For the indexes of an almost empty cache.
+const FIXED_BYTES: usize = 32 << 10;
+
+/// The commands that add the member `{m}` with the number `{n}` to the key `{k}`, and those that remove it. Reads stand
+/// between them, because a read may keep an unpacked copy.
+const TYPES: [(&str, &str, &str); 8] = [
+    ("string", "APPEND {k} {m}", "SET {k} {m}"),
+    ("hash", "HSET {k} {m} {n}", "HSCAN {k} 0;HDEL {k} {m}"),
+    ("set", "SADD {k} {m}", "SRANDMEMBER {k};SREM {k} {m}"),
+    (
+        "sorted set",
+        "ZADD {k} {n} {m}",
+        "ZRANGE {k} -1 -1;ZREM {k} {m}",
+    ),
+    ("queue", "LPUSH {k} {m}", "LINDEX {k} 40;RPOP {k}"),
+    ("list", "RPUSH {k} {m}", "LRANGE {k} 40 41;LREM {k} 1 {m}"),
+    (
+        "stream",
+        "XADD {k} {n} f {m}",
+        "XREVRANGE {k} + - COUNT 1;XDEL {k} {n}",
+    ),
+    (
+        "stream with a group",
+        "XADD {k} {n} f {m};XGROUP CREATE {k} g{n} {n};XCLAIM {k} g{n} {m} 0 {n} FORCE",
+        "XGROUP DESTROY {k} g{n};XDEL {k} {n}",
+    ),
+];
+
+struct Measured {
+    cache: Cache,
+    index: u64,
+    before: usize,
+}
+
+impl Measured {
+    fn new() -> Measured {
+        let (before, cache) = (ALLOCATOR.allocated(), Cache::new(Config::default()));
+        let mut founding = Founding::new(1, CalendarTime(0), cache.config());
+        founding.level = Level::NEWEST;
+        let mut measured = Measured {
+            cache,
+            index: 0,
+            before,
+        };
+        measured.apply(LogCommand::Found(founding.into()));
+        measured.apply(LogCommand::OpenSession);
+        measured
+    }
+
+    fn apply(&mut self, command: LogCommand) -> Answer {
+        self.index += 1;
+        let stamped = StampedCommand {
+            time: LogTime::ZERO,
+            reads: Vec::new(),
+            command,
+        };
+        let mut notices = Vec::new();
+        let mut applier = Applier::new(
+            Some(&|keyspace, it| execute(keyspace, it, None)),
+            &mut notices,
+        );
+        let applied = self
+            .cache
+            .apply_entry_with(Index(self.index), &stamped, &mut applier);
+        applied.answer
+    }
+
+    fn run(&mut self, lines: &str, key: u64, number: u64, width: usize) {
+        let lines = lines
+            .replace("{k}", &format!("k{key}"))
+            .replace("{n}", &number.to_string())
+            .replace("{m}", &format!("{number:0width$}"));
+        for line in lines.split(';') {
+            let sequence = Sequence(self.index);
+            let words = split_line(line.as_bytes()).unwrap_or_default();
+            let answer = self.apply(LogCommand::Apply(Apply {
+                session: SessionId(2),
+                sequence,
+                acknowledged: sequence,
+                operation: Operation::Redis(RedisCommand::new(words)),
+            }));
+            let is_done = matches!(&answer, Answer::Reply(reply) if !reply.starts_with(b"-"));
+            assert!(is_done, "{line}: {answer:?}");
+        }
+    }
+
+    /// Allocated bytes for each counted one.
+    fn ratio(&self) -> f64 {
+        let allocated = ALLOCATOR
+            .allocated()
+            .saturating_sub(self.before + FIXED_BYTES);
+        allocated as f64 / self.cache.memory() as f64
+    }
+}
+
+#[test]
+fn every_type_takes_about_what_it_counts_when_it_has_grown_and_when_it_has_shrunk() {
+    let (mut rng, mut worst) = (Rng::new(1), Vec::new());
+    for (name, add, remove) in TYPES {
+        // Keys, the most members of one, and how many of a hundred stay.
+        for (keys, longest, kept) in [(600, 32, 0), (300, 64, 20), (150, 128, 45), (6, 3_000, 4)] {
+            // Up to 15 bytes, a member needs no allocation.
+            let (mut measured, width) = (Measured::new(), rng.between(8, 21) as usize);
+            let lengths = Vec::from_iter((0..keys).map(|_| rng.between(longest / 2, longest)));
+            for (key, length) in (0..).zip(&lengths) {
+                (1..=*length).for_each(|number| measured.run(add, key, number, width));
+            }
+            let grown = measured.ratio();
+            for (key, length) in (0..).zip(&lengths) {
+                for number in (1..*length).filter(|_| rng.below(100) >= kept) {
+                    measured.run(remove, key, number, width);
+                }
+            }
+            let shrunk = measured.ratio();
+            if grown.max(shrunk) > MOST {
+                worst.push(format!(
+                    "{name}, {longest} of {width} bytes: {grown:.2}, then {shrunk:.2}"
+                ));
+            }
+        }
+    }
+    // The keys themselves, of which few stay.
+    for one_in in [3, 10, 30, 100] {
+        let mut measured = Measured::new();
+        (0..10_000).for_each(|key| measured.run("SET {k} {m} EX 9", key, key, 20));
+        for key in (0..10_000).filter(|_| rng.below(one_in) > 0) {
+            measured.run("DEL {k}", key, 0, 0);
+        }
+        measured.before += WATCH_BYTES;
+        let ratio = measured.ratio();
+        if ratio > MOST_FOR_SCATTERED_KEYS {
+            worst.push(format!("one in {one_in} keys: {ratio:.2}"));
+        }
+    }
+    assert!(worst.is_empty(), "{worst:#?}");
+}
