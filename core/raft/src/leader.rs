@@ -152,7 +152,7 @@ impl Raft {
         if follower.state == (ProgressState::Probe { waiting: false }) {
             follower.state = ProgressState::Probe { waiting: true };
             follower.read_round = (!in_memory).then(|| self.round());
-            let probe = self.probe_from(follower.next, self.append_limits(link).message_bytes);
+            let probe = self.probe_request(follower.next, self.append_limits(link).message_bytes);
             return out
                 .messages
                 .push((follower.node, Message::AppendRequest(probe)));
@@ -184,7 +184,7 @@ impl Raft {
     }
 
     /// The follower may reject it, so it has no entries that may be large.
-    fn probe_from(&self, next: Index, bytes: u64) -> AppendRequest {
+    fn probe_request(&self, next: Index, bytes: u64) -> AppendRequest {
         let may_be_large = match self.log.get(next) {
             Some(entry) => entry.payload.len() > bytes && !self.has_fixed_windows(),
             None => self.flow.reads_ahead,
@@ -365,7 +365,7 @@ impl Raft {
         self.confirm_reads(now, out);
     }
 
-    pub(super) fn progress_mut(&mut self, node: NodeId) -> Option<&mut Progress> {
+    fn progress_mut(&mut self, node: NodeId) -> Option<&mut Progress> {
         match &mut self.role {
             Role::Leader(leader) => leader
                 .progress

@@ -55,14 +55,16 @@ fn every_mode_begins_at_the_newest_level_or_rises_to_it_for_most_seeds() {
         // Connections and orders need level 2.
         let lacks_one = mode.is_shipped() || mode.has_lasting_faults();
         assert!(
-            levels.contains(&Level::TWO) && (levels.contains(&Level::ONE) || lacks_one),
+            levels.contains(&Level::THREE)
+                && levels.contains(&Level::TWO)
+                && (levels.contains(&Level::ONE) || lacks_one),
             "{mode:?}"
         );
     }
 }
 
 #[test]
-fn the_mode_upgrade_rises_to_level_3_and_runs_its_commands() {
+fn the_mode_upgrade_rises_from_each_level_and_runs_the_new_commands() {
     let mut seen = BTreeSet::new();
     let mode = RunMode::Upgrade;
     for seed in 0..20 {
@@ -72,7 +74,7 @@ fn the_mode_upgrade_rises_to_level_3_and_runs_its_commands() {
             for event in &step.events {
                 let what = match &event.kind {
                     SimEventKind::Replica(Event::LevelReached { level, .. })
-                        if *level > Level::TWO =>
+                        if *level == Level::NEWEST =>
                     {
                         format!("from {began} to {level}")
                     }
@@ -94,9 +96,10 @@ fn the_mode_upgrade_rises_to_level_3_and_runs_its_commands() {
     let expected = [
         "SWAPDB done",
         "SWAPDB refused",
-        "from 1 to 3",
-        "from 2 to 3",
-        "from 3 to 3",
+        "from 1 to 4",
+        "from 2 to 4",
+        "from 3 to 4",
+        "from 4 to 4",
     ];
     assert_eq!(
         Vec::from_iter(seen),
