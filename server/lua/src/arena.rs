@@ -4,10 +4,11 @@
 //! arena begins at a multiple of 2^32, so those bits depend only on the allocations before.
 #![allow(unsafe_code)]
 
-use memmap2::{MmapMut, MmapOptions};
+use crate::reservation::Reservation;
 use std::cell::Cell;
 use std::ffi::c_void;
-use std::{ptr, slice};
+use std::io::{self, Write as _};
+use std::{process, ptr, slice};
 
 const ALIGNMENT: usize = 1 << 32;
 
@@ -18,30 +19,33 @@ pub const LARGEST_LIMIT_BYTES: usize = 512 << 20;
 /// jump over Rust's frames. This leaves room for the largest step, the growth of the largest table.
 const CAPACITY_BYTES: usize = 8 * LARGEST_LIMIT_BYTES;
 
+/// The arena becomes writable in steps of this size, which is a multiple of every system's page.
+const STEP_BYTES: usize = 2 << 20;
+
 pub struct Arena {
-    _mapping: MmapMut,
+    reservation: Reservation,
     base: *mut u8,
     used: Cell<usize>,
+    /// From `base` on. It never shrinks, and `used <= writable`.
+    writable: Cell<usize>,
     /// The present `Run`, for the functions that Lua calls.
     pub run: Cell<*const c_void>,
 }
 
 impl Arena {
-    pub fn reserve() -> std::io::Result<MmapMut> {
-        MmapOptions::new()
-            .len(ALIGNMENT + CAPACITY_BYTES)
-            .no_reserve_swap()
-            .map_anon()
+    pub fn reserve() -> io::Result<Reservation> {
+        Reservation::new(ALIGNMENT + CAPACITY_BYTES)
     }
 
     pub fn new() -> Arena {
-        let mut mapping =
+        let reservation =
             Arena::reserve().expect("scripts need 8 GiB of addresses: see `Lua::check`");
-        let start = mapping.as_mut_ptr();
+        let start = reservation.start();
         Arena {
-            _mapping: mapping,
+            reservation,
             base: start.map_addr(|address| address.next_multiple_of(ALIGNMENT)),
             used: Cell::new(0),
+            writable: Cell::new(0),
             run: Cell::new(ptr::null()),
         }
     }
@@ -50,13 +54,35 @@ impl Arena {
         self.used.get()
     }
 
+    /// Ends the process if the system has no memory left. Lua would turn a failed allocation into an error of the
+    /// script, which the other servers don't get.
+    #[cold]
+    fn grow(&self) {
+        let (from, to) = (
+            self.writable.get(),
+            self.used().next_multiple_of(STEP_BYTES),
+        );
+        let start = self.base.wrapping_add(from);
+        if let Err(error) = self.reservation.make_writable(start, to - from) {
+            let _ = writeln!(
+                io::stderr(),
+                "error: the system refuses {} MiB of memory for a script: {error}. The server stops, because its result \
+                 must not differ from that of the others. Raise `ulimit -d` or the system's limit on committed memory, \
+                 and start it again",
+                to >> 20
+            );
+            process::abort();
+        }
+        self.writable.set(to);
+    }
+
     /// Forgets the last run, so that a charge before [`Arena::restore`] does not count its bytes.
     pub fn rewind(&self, used: usize) {
         self.used.set(used);
     }
 
     pub fn image(&self) -> Box<[u8]> {
-        // SAFETY: the range is inside the mapping, and nothing writes to it during the copy.
+        // SAFETY: the range is writable, and nothing writes to it during the copy.
         unsafe { slice::from_raw_parts(self.base, self.used()) }.into()
     }
 
@@ -93,6 +119,9 @@ impl Arena {
             return ptr::null_mut();
         }
         arena.used.set(start + new_size.next_multiple_of(8));
+        if arena.used() > arena.writable.get() {
+            arena.grow();
+        }
         let new_block = arena.base.wrapping_add(start);
         if !is_last && !block.is_null() {
             // SAFETY: the new block is larger, and lies after all others.

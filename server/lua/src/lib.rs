@@ -19,6 +19,7 @@ mod machine;
 mod meter;
 mod number;
 mod reply;
+mod reservation;
 mod state;
 mod value;
 

@@ -76,7 +76,7 @@ pub fn warnings(settings: &ServerSettings) -> Vec<String> {
             ));
         }
     }
-    all.extend(limits::low_address_space());
+    all.extend(limits::of_process());
     all
 }
 

@@ -1,4 +1,4 @@
-//! What an operator is told about the cache's bound and policy, and about the limit on address space.
+//! What an operator is told about the cache's bound and policy, and about the limits of the process.
 
 use super::words::size;
 use flotilla_cache::{Cache, PolicyKind};
@@ -51,7 +51,7 @@ impl fmt::Display for Limits {
         };
         write!(
             f,
-            "the cache is full at {bound} ({setting}), and the policy {policy} then {effect}"
+            "the cache holds at most {bound} ({setting}), and at that limit the policy {policy} {effect}"
         )
     }
 }
@@ -94,25 +94,40 @@ impl LimitsLog {
 }
 
 /// The script engine reserves its addresses at the first script. By then, threads and data have taken theirs.
-pub fn low_address_space() -> Option<String> {
-    let will = match flotilla_lua::Lua::check() {
-        Err(_) => "will",
-        Ok(()) if is_address_space_limited() => "may",
-        Ok(()) => return None,
+pub fn of_process() -> Vec<String> {
+    let (is_space_limited, data_bytes) = process_limits();
+    let space = |will| {
+        format!(
+            "address space is limited, so a script {will} stop this server: the script engine reserves several GiB of \
+             addresses, which are not memory. Set `ulimit -v unlimited`, or LimitAS=infinity in systemd"
+        )
     };
-    Some(format!(
-        "address space is limited, so a script {will} stop this server: the script engine reserves several GiB of \
-         addresses, which are not memory. Set `ulimit -v unlimited`, or LimitAS=infinity in systemd"
-    ))
+    let reservation = match flotilla_lua::Lua::check() {
+        Ok(()) => is_space_limited.then(|| space("may")),
+        Err(_) if is_space_limited => Some(space("will")),
+        Err(error) => Some(format!(
+            "the system refuses to reserve 8 GiB of addresses, so a script will stop this server: {error}"
+        )),
+    };
+    let data = data_bytes.map(|bytes| {
+        format!(
+            "`ulimit -d`, or LimitDATA in systemd, allows {} of memory. This server stops if it needs more, and a script \
+             may take up to `cache.script_bytes` of that",
+            size(bytes)
+        )
+    });
+    reservation.into_iter().chain(data).collect()
 }
 
+/// Whether the address space is limited, and the limit on writable memory in bytes.
 #[cfg(target_os = "linux")]
-fn is_address_space_limited() -> bool {
+fn process_limits() -> (bool, Option<u64>) {
     use rustix::process::{Resource, getrlimit};
-    getrlimit(Resource::As).current.is_some()
+    let [space, data] = [Resource::As, Resource::Data].map(|it| getrlimit(it).current);
+    (space.is_some(), data)
 }
 
 #[cfg(not(target_os = "linux"))]
-fn is_address_space_limited() -> bool {
-    false
+fn process_limits() -> (bool, Option<u64>) {
+    (false, None)
 }

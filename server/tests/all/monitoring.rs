@@ -101,12 +101,15 @@ fn the_bound_in_force_is_shown_and_a_full_cache_is_reported() -> Result<()> {
         ["memory_bound_setting", "memory_bound_human"]
             .map(|name| cluster.info(1, name).unwrap_or_default())
     };
-    says("full at 64 MiB (cache.capacity_bytes), and the policy s3-fifo then may evict any key")?;
+    says(
+        "at most 64 MiB (cache.capacity_bytes), and at that limit the policy s3-fifo may evict any key",
+    )?;
     set("maxmemory 4gb")?;
     says("`maxmemory` is 4 GiB, but `cache.capacity_bytes` limits keys and values to 64 MiB")?;
     assert_eq!(bound(), ["cache.capacity_bytes", "64.00M"]);
     set("maxmemory 2mb maxmemory-policy noeviction")?;
-    let status = says("full at 2 MiB (maxmemory), and the policy noeviction then refuses writes")?;
+    let status =
+        says("at most 2 MiB (maxmemory), and at that limit the policy noeviction refuses writes")?;
     ensure!(
         !status.contains("cache-nearly-full") && !status.contains("Warning"),
         "{status}"

@@ -121,3 +121,25 @@ fn the_patterns_in_the_documents_work() -> Result<()> {
     ensure!(count > 10, "{count} commands");
     Ok(())
 }
+
+#[cfg(target_os = "linux")]
+#[test]
+fn a_script_takes_only_the_memory_that_it_uses_and_never_sees_a_lack_of_it() -> Result<()> {
+    let (mut cluster, _place) = crate::common::unstarted(1, &[])?;
+    cluster.start_after(1, "ulimit -c 0; ulimit -d 400000")?;
+    cluster.wait_until_whole()?;
+    cluster.wait_for_log(1, "`ulimit -d`, or LimitDATA")?;
+    ensure!(!cluster.log(1)?.contains("ulimit -v"));
+    let mut client = Connection::to(cluster.port(1))?;
+    // It makes strings of this many MiB in all.
+    let mut run = |mib: u32| {
+        client.text(&format!(
+            "EVAL \"local s = string.rep('x', 2^20) \
+             return tostring(pcall(function() for n = 1, {mib} do local _ = n .. s end end))\" 0"
+        ))
+    };
+    assert_eq!(run(10)?, "true");
+    let reply = run(450);
+    ensure!(reply.is_err(), "{reply:?}");
+    cluster.wait_for_log(1, "of memory for a script")
+}
