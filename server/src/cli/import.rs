@@ -64,12 +64,15 @@ pub enum Found {
     Unusable(String),
     /// Something besides the keys that Flotilla lacks.
     Other(&'static str),
+    /// Something odd in the source, by which nothing is lost.
+    Remark(String),
 }
 
 type Each<'a> = &'a mut dyn FnMut(Found) -> Result<()>;
 
 type Command = Vec<Bytes>;
 
+#[derive(Clone)]
 pub struct Key {
     pub database: u64,
     pub name: Bytes,

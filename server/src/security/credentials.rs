@@ -66,37 +66,63 @@ pub fn roots(authorities: &[CertificateDer<'static>]) -> Result<Arc<RootCertStor
 }
 
 /// Why a certificate is refused. Unlike that of rustls, the text does not change with the time, so it is logged once.
-pub fn fault(error: &Error) -> String {
+pub fn reason(error: &Error) -> String {
     use CertificateError as Is;
     let when = |time: &UnixTime| date(CalendarTime(time.as_secs().saturating_mul(1_000_000)));
     let Error::InvalidCertificate(error) = error else {
         return error.to_string();
     };
-    match error {
-        Is::ExpiredContext { not_after, .. } => {
-            format!("the certificate expired on {}", when(not_after))
-        }
+    let what = match error {
+        Is::ExpiredContext { not_after, .. } => format!("expired on {}", when(not_after)),
         Is::NotValidYetContext { not_before, .. } => {
-            format!(
-                "the certificate is not valid yet, but only from {} on",
-                when(not_before)
-            )
+            format!("is not valid yet, but only from {} on", when(not_before))
         }
-        Is::NotValidForNameContext { expected, .. } => format!(
-            "the certificate lacks the name {}. Renew it with the names of all servers",
+        Is::NotValidForNameContext { expected, presented } if presented.is_empty() => format!(
+            "lacks the name {}: it has no subject alternative names, and its common name does not count",
             expected.to_str()
         ),
-        Is::InvalidPurposeContext { required, .. } => format!(
-            "the certificate may not be used for {required}. A server needs the extended key usages serverAuth and clientAuth"
-        ),
-        Is::UnknownIssuer | Is::BadSignature => {
+        Is::NotValidForNameContext { expected, .. } => {
+            format!("lacks the name {}", expected.to_str())
+        }
+        Is::InvalidPurposeContext { required, .. } => format!("may not be used for {required}"),
+        Is::UnknownIssuer | Is::BadSignature => "is not signed by a trusted authority".into(),
+        Is::UnsupportedSignatureAlgorithmContext { .. }
+        | Is::UnsupportedSignatureAlgorithmForPublicKeyContext { .. } => {
+            "has a kind of signature that is not supported".into()
+        }
+        Is::BadEncoding => "is not well-formed".into(),
+        // rustls passes these on as webpki names them.
+        Is::Other(other) => match &*other.to_string() {
+            "CaUsedAsEndEntity" => "is marked as an authority (CA:TRUE), as most self-signed ones are, so it can't be a server's own".into(),
+            "UnsupportedCertVersion" => "is of X.509 version 1, which has only a common name. Version 3 with subject alternative names is needed".into(),
+            "EndEntityUsedAsCa" => "is signed by one that is not marked as an authority (CA:TRUE)".into(),
+            "UnsupportedCriticalExtension" => "has a critical extension that is not supported".into(),
+            other => format!("is invalid: {other}"),
+        },
+        other => format!("is invalid: {other}"),
+    };
+    format!("the certificate {what}")
+}
+
+/// The [`reason`], and what to do if the certificate is one of this cluster.
+pub fn fault(error: &Error) -> String {
+    use CertificateError as Is;
+    let reason = reason(error);
+    match error {
+        Error::InvalidCertificate(Is::NotValidForNameContext { .. }) => {
+            format!("{reason}. Renew it with the names of all servers")
+        }
+        Error::InvalidCertificate(Is::InvalidPurposeContext { .. }) => {
+            format!("{reason}. A server needs the extended key usages serverAuth and clientAuth")
+        }
+        Error::InvalidCertificate(Is::UnknownIssuer | Is::BadSignature) => {
             format!("the certificate is not signed by an authority in {AUTHORITY}")
         }
-        Is::UnsupportedSignatureAlgorithmContext { .. }
-        | Is::UnsupportedSignatureAlgorithmForPublicKeyContext { .. } => format!(
-            "the certificate's kind of signature is not supported. Its authority needs {KINDS_OF_KEYS}, and SHA-256 or SHA-384"
-        ),
-        other => format!("the certificate is invalid: {other}"),
+        Error::InvalidCertificate(
+            Is::UnsupportedSignatureAlgorithmContext { .. }
+            | Is::UnsupportedSignatureAlgorithmForPublicKeyContext { .. },
+        ) => format!("{reason}. Its authority needs {KINDS_OF_KEYS}, and SHA-256 or SHA-384"),
+        _ => reason,
     }
 }
 

@@ -13,7 +13,7 @@ use tokio::io::{AsyncRead, AsyncWrite, join, split};
 use tokio::net::{TcpStream, lookup_host};
 use tokio_rustls::rustls::crypto::{CryptoProvider, ring};
 use tokio_rustls::rustls::pki_types::ServerName;
-use tokio_rustls::rustls::{ClientConfig, ConfigBuilder, WantsVerifier};
+use tokio_rustls::rustls::{self, ClientConfig, ConfigBuilder, WantsVerifier};
 use tokio_rustls::{TlsAcceptor, TlsConnector};
 use tracing::info;
 
@@ -100,10 +100,20 @@ impl Tls {
     }
 }
 
-/// Words a refused certificate for an operator.
+/// A failed handshake, in words for an operator of this cluster.
+#[derive(Debug, thiserror::Error)]
+#[error("{}", fault(.0))]
+struct Refusal(rustls::Error);
+
+/// Why the other side's certificate was refused, if that is what ended a handshake.
+pub fn refused_certificate(error: &io::Error) -> Option<&rustls::Error> {
+    let Refusal(cause) = error.get_ref()?.downcast_ref()?;
+    matches!(cause, rustls::Error::InvalidCertificate(_)).then_some(cause)
+}
+
 fn explained(error: io::Error) -> io::Error {
     match error.get_ref().and_then(|cause| cause.downcast_ref()) {
-        Some(cause) => io::Error::new(error.kind(), fault(cause)),
+        Some(cause) => io::Error::new(error.kind(), Refusal(rustls::Error::clone(cause))),
         None => error,
     }
 }

@@ -26,12 +26,12 @@ fn nothing_is_taken_from_a_damaged_file() -> Result<()> {
         ),
         (
             b"REDIS0011\x00\x01k\x81\xff\xff\xff\xff\xff\xff\xff\xffa",
-            "has a string of 18446744073709551615 bytes",
+            "cut short or damaged after byte 21, in the key \"k\" of database 0",
         ),
         // An intset that promises more than it has.
         (
             b"REDIS0011\x0b\x01k\x0a\x02\0\0\0\xff\xff\xff\xff\x01\0\xff",
-            "before byte 23: the members of a key",
+            "before byte 23, in the key \"k\" of database 0: its members",
         ),
     ] {
         fs::write(&damaged, bytes)?;
@@ -41,6 +41,34 @@ fn nothing_is_taken_from_a_damaged_file() -> Result<()> {
         );
     }
     assert_eq!(Connection::to(cluster.port(1))?.text("DBSIZE")?, "0");
+    Ok(())
+}
+
+#[test]
+fn a_stream_with_a_wrong_count_or_a_low_last_id_is_imported() -> Result<()> {
+    let (cluster, place) = servers(1, &[])?;
+    let (file, parts): (PathBuf, [&[u8]; 5]) = (
+        place.path().join("stream.rdb"),
+        [
+            b"REDIS0010\x13\x01s\x01\x10\0\0\0\0\0\0\0\x01\0\0\0\0\0\0\0\x01",
+            // One node with the entry 1-1.
+            b"\x1d\x1d\0\0\0\x0a\0\x01\x01\0\x01\x01\x01\x81f\x02\0\x01",
+            b"\x02\x01\0\x01\0\x01\x81v\x02\x04\x01\xff",
+            // The count 2, the last id 1-1, the first id, the deleted id 2-1, two added entries, and no group.
+            b"\x02\x01\x01\x01\x01\x02\x01\x02\0",
+            b"\0\x01k\x01v\xff\0\0\0\0\0\0\0\0",
+        ],
+    );
+    fs::write(&file, parts.concat())?;
+    let said = import(&cluster, &file.display().to_string())?;
+    assert!(
+        said.contains("\"s\" of database 0 counts 2 entries, but holds 1"),
+        "{said}"
+    );
+    let mut client = Connection::to(cluster.port(1))?;
+    assert_eq!(client.text("GET k")?, "v");
+    assert_eq!(client.text("XLEN s")?, "1");
+    assert_eq!(client.text("XADD s 2-* f v")?, "2-2");
     Ok(())
 }
 

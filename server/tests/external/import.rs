@@ -7,6 +7,7 @@ use crate::programs::Redis;
 use anyhow::{Result, ensure};
 use flotilla_redis::Value;
 use flotilla_soak::cluster::{Cluster, free_ports, wait_for};
+use rcgen::{BasicConstraints, CertificateParams, IsCa, KeyPair};
 use std::fs;
 use std::path::Path;
 use std::process::Command;
@@ -308,5 +309,38 @@ fn a_source_with_tls_is_verified_and_gets_a_certificate_and_a_password() -> Resu
     // This variable replaces the system's authorities.
     output(command(secure, &[own]).env("SSL_CERT_FILE", "certs/ca.crt"))?;
     assert_eq!(Connection::to(cluster.port(1))?.text("GET a")?, "1");
+    Ok(())
+}
+
+#[test]
+fn a_certificate_that_only_openssl_accepts_gets_its_reason_and_the_way_around() -> Result<()> {
+    let ((cluster, place), key) = (servers(1, &[])?, KeyPair::generate()?);
+    let unnamed = CertificateParams::default();
+    let mut authority = CertificateParams::new(["localhost".into()])?;
+    authority.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
+    for (name, pem) in [
+        ("own.key", key.serialize_pem()),
+        ("unnamed.crt", unnamed.self_signed(&key)?.pem()),
+        ("authority.crt", authority.self_signed(&key)?.pem()),
+        ("first.crt", include_str!("x509-version-1.crt").into()),
+    ] {
+        fs::write(place.path().join(name), pem)?;
+    }
+    let first = "--source-cert first.crt --source-key own.key";
+    for (certificate, flags, why) in [
+        ("authority.crt", "", "marked as an authority"),
+        ("unnamed.crt", "", "its common name does not count. Save"),
+        ("unnamed.crt", first, "X.509 version 1"),
+    ] {
+        let (port, own) = (free_ports(1)[0], cluster.port(1));
+        let files =
+            format!("--tls-cert-file {certificate} --tls-key-file own.key --tls-auth-clients no");
+        let _redis = redis_in(place.path(), &format!("--tls-port {port} {files}"))?;
+        let line = format!(
+            "import rediss://localhost:{port} --address :{own} --source-ca {certificate} {flags}"
+        );
+        let result = output(program().current_dir(&place).args(line.split_whitespace()));
+        refused_with_all(result, &[why, "redis-cli --tls --rdb"]);
+    }
     Ok(())
 }

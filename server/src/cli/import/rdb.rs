@@ -1,5 +1,8 @@
 //! Reads the keys of an RDB file. `rdb.h` and `rdb.c` of Redis describe the format.
 //!
+//! It refuses a file only where Redis and Valkey would. They don't look into a listpack while they load it, so damage in
+//! there costs only its key.
+//!
 //! The crate `rdb` would end at the first stream.
 
 pub mod packed;
@@ -18,8 +21,11 @@ pub static CHECKSUM: Crc<u64, Table<16>> = Crc::<u64, Table<16>>::new(&CRC_64_RE
 /// The most that Redis packs into one string. By default, it accepts values of half as much.
 const MAX_STRING_BYTES: u64 = 1 << 30;
 
+const PIECE_BYTES: usize = 16 << 10;
+
 const MODULE_DATA: &str = "the data of a module: Flotilla has no modules";
 const SHARD: &str = "it is one shard of a Redis Cluster. Import the file of each shard";
+const MOVING_SLOTS: &str = "it is one shard of a Redis Cluster, and was saved while slots were moving to it. Save it again afterwards";
 
 /// The first version with a checksum.
 const CHECKED: u32 = 5;
@@ -54,6 +60,9 @@ struct Reader<'a> {
     /// Of the next key.
     database: u64,
     expires: Option<i64>,
+    /// The latest one, for errors.
+    key: Option<Key>,
+    is_in_value: bool,
 }
 
 enum Length {
@@ -72,6 +81,8 @@ pub fn read(file: &mut dyn Read, each: Each<'_>) -> Result<()> {
         templates: HashMap::new(),
         database: 0,
         expires: None,
+        key: None,
+        is_in_value: false,
     };
     let version = reader.version()?;
     loop {
@@ -84,7 +95,14 @@ pub fn read(file: &mut dyn Read, each: Each<'_>) -> Result<()> {
 
 impl Reader<'_> {
     fn damage(&self, what: &str) -> Error {
-        anyhow!("it is damaged before byte {}: {what}", self.offset)
+        anyhow!("it is damaged before {}: {what}", self.place())
+    }
+
+    fn place(&self) -> String {
+        let within = if self.is_in_value { "in" } else { "after" };
+        let key = self.key.as_ref();
+        let key = key.map_or(String::new(), |key| format!(", {within} the key {key}"));
+        format!("byte {}{key}", self.offset)
     }
 
     fn version(&mut self) -> Result<u32> {
@@ -129,9 +147,10 @@ impl Reader<'_> {
                 (self.each)(Found::Other(MODULE_DATA))?;
             }
             code::SLOT_IMPORT if self.is_valkey => {
-                bail!(
-                    "it is damaged, or was saved while slots were moving to this shard: save it again"
-                )
+                // The name of the move, and its ranges of slots.
+                self.pass("s")?;
+                self.counted(|reader| reader.pass("ll"))?;
+                (self.each)(Found::Partial(MOVING_SLOTS.into()))?;
             }
             code::KEY_METADATA => {
                 self.counted(|reader| reader.pass("4m"))?;
@@ -148,12 +167,15 @@ impl Reader<'_> {
             0x80.. => return Err(self.unknown(kind)),
             kind => {
                 let (name, expires) = (self.string()?, self.expires.take());
-                (self.each)(Found::Key(Key {
+                let key = Key {
                     database: self.database,
                     name,
                     expires,
-                }))?;
+                };
+                (self.key, self.is_in_value) = (Some(key.clone()), true);
+                (self.each)(Found::Key(key))?;
                 self.value(kind)?;
+                self.is_in_value = false;
             }
         }
         Ok(())
@@ -179,11 +201,21 @@ impl Reader<'_> {
                 "it is damaged: its checksum is wrong"
             );
         }
-        ensure!(
-            self.byte().is_err(),
-            "more follows its end, as in an append-only file: load it into Redis, and import from there"
-        );
-        Ok(())
+        let end = self.offset;
+        let found = match self.byte() {
+            Err(_) => return Ok(()),
+            Ok(b'*' | b'#') => Found::Partial(
+                "commands follow its end, as in an append-only file. Load it into Redis, and import from there".into(),
+            ),
+            Ok(b'R' | b'V') => Found::Partial(format!(
+                "another file seems to follow after byte {end}. Import each by itself"
+            )),
+            // `redis-cli --rdb -` leaves the mark that ends a transfer.
+            Ok(_) => Found::Remark(format!(
+                "the bytes after byte {end} are ignored, as Redis ignores them"
+            )),
+        };
+        (self.each)(found)
     }
 
     fn fill(&mut self, bytes: &mut [u8]) -> Result<()> {
@@ -191,7 +223,7 @@ impl Reader<'_> {
             .read_exact(bytes)
             .map_err(|error| match error.kind() {
                 std::io::ErrorKind::UnexpectedEof => {
-                    anyhow!("it is cut short or damaged after byte {}", self.offset)
+                    anyhow!("it is cut short or damaged after {}", self.place())
                 }
                 _ => error.into(),
             })?;
@@ -216,22 +248,29 @@ impl Reader<'_> {
 
     /// Memory grows with what the file has, and not by the length that it states.
     fn bytes(&mut self, len: u64) -> Result<Bytes> {
-        let (len, mut bytes) = (self.bounded(len)?, Vec::<u8>::new());
+        if len > MAX_STRING_BYTES {
+            return self.pass_long_string(len, len);
+        }
+        let (len, mut bytes) = (len as usize, Vec::<u8>::new());
         while bytes.len() < len {
             let read = bytes.len();
-            bytes.resize(len.min(read + (16 << 10)), 0);
+            bytes.resize(len.min(read + PIECE_BYTES), 0);
             self.fill(&mut bytes[read..])?;
         }
         Ok(bytes.into())
     }
 
-    fn bounded(&self, len: u64) -> Result<usize> {
-        ensure!(
-            len <= MAX_STRING_BYTES,
-            "it is damaged before byte {}, or has a string of {len} bytes there: at most {MAX_STRING_BYTES} are read",
-            self.offset
-        );
-        Ok(len as usize)
+    /// Leaves the key out, and returns an empty string in the place of this one.
+    fn pass_long_string(&mut self, mut stored: u64, whole: u64) -> Result<Bytes> {
+        let why =
+            format!("it has a string of {whole} bytes, and at most {MAX_STRING_BYTES} are read");
+        ensure!(self.is_in_value, self.damage(&why));
+        let mut piece = vec![0; PIECE_BYTES];
+        while let len @ 1.. = stored.min(PIECE_BYTES as u64) {
+            self.fill(&mut piece[..len as usize])?;
+            stored -= len;
+        }
+        (self.each)(Found::Unusable(why)).map(|()| Bytes::new())
     }
 
     fn length_or_encoding(&mut self) -> Result<Length> {
@@ -259,7 +298,10 @@ impl Reader<'_> {
             Length::Encoding(0xc2) => Ok(word(i32::from_le_bytes(self.array()?))),
             Length::Encoding(0xc3) => {
                 let (stored, whole) = (self.length()?, self.length()?);
-                let bytes = lzf(&self.bytes(stored)?, self.bounded(whole)?).map(Bytes::from);
+                if whole > MAX_STRING_BYTES {
+                    return self.pass_long_string(stored, whole);
+                }
+                let bytes = lzf(&self.bytes(stored)?, whole as usize).map(Bytes::from);
                 bytes.ok_or_else(|| self.damage("a string can't be decompressed"))
             }
             Length::Encoding(_) => Err(self.damage("a string has an unknown encoding")),
@@ -319,34 +361,4 @@ fn lzf(mut input: &[u8], whole: usize) -> Option<Vec<u8>> {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::read;
-
-    /// Without a checksum, only the decoding stands between damage and the cluster.
-    #[test]
-    fn a_changed_byte_gives_members_or_an_error_and_a_cut_gives_an_error() {
-        for file in [
-            &include_bytes!("../../../../fuzz/corpus/rdb/redis-6.rdb")[..],
-            include_bytes!("../../../../fuzz/corpus/rdb/redis-8.8.rdb"),
-        ] {
-            let decode = |mut bytes: &[u8]| read(&mut bytes, &mut |_| Ok(()));
-            let unchecked = [&file[..file.len() - 8], &[0; 8]].concat();
-            decode(&unchecked).expect("it is sound");
-            let mut unpacking = 0;
-            for at in 9..file.len() {
-                let mut changed = unchecked.clone();
-                changed[at] ^= [0xff, 0x80, 0x40, 0x01][at % 4];
-                if let Err(error) = decode(&changed) {
-                    let error = error.to_string();
-                    assert!(
-                        error.contains("damaged") || error.contains("more follows"),
-                        "{error}"
-                    );
-                    unpacking += usize::from(error.contains("unpacked"));
-                }
-                assert!(at % 20 != 9 || decode(&file[..at]).is_err());
-            }
-            assert!(unpacking > 20, "{unpacking}");
-        }
-    }
-}
+mod tests;

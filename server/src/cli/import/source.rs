@@ -2,6 +2,7 @@
 
 use crate::cli::files::read_text;
 use crate::cli::remote::Remote;
+use crate::security::credentials::reason;
 use crate::security::tls;
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use clap::Args;
@@ -10,7 +11,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tokio_rustls::rustls::pki_types::pem::PemObject;
 use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer};
-use tokio_rustls::rustls::{ClientConfig, RootCertStore};
+use tokio_rustls::rustls::{CertificateError, ClientConfig, Error, RootCertStore};
 
 const TLS_SCHEMES: [&str; 2] = ["rediss", "valkeys"];
 
@@ -54,10 +55,27 @@ impl Certificates {
         };
         let key: PrivateKeyDer = pem(key, "private key without a passphrase")?.remove(0);
         let config = builder.with_client_auth_cert(pem(chain, "certificate")?, key);
-        Ok(config
-            .context("--source-key can't be used with --source-cert")?
-            .into())
+        match config {
+            Err(error @ Error::InvalidCertificate(_)) => Err(refusal("--source-cert", &error)),
+            config => Ok(config
+                .context("--source-key can't be used with --source-cert")?
+                .into()),
+        }
     }
+}
+
+/// Redis uses OpenSSL, which accepts more certificates than rustls does.
+fn refusal(whose: &str, error: &Error) -> anyhow::Error {
+    let first = match error {
+        Error::InvalidCertificate(
+            CertificateError::UnknownIssuer | CertificateError::BadSignature,
+        ) => "Pass that of its authority with --source-ca, or save",
+        _ => "Save",
+    };
+    anyhow!(
+        "{whose} can't be used: {}. {first} the data with `redis-cli --tls --rdb dump.rdb`, which accepts more certificates, and import that file",
+        reason(error)
+    )
 }
 
 /// At least one.
@@ -99,7 +117,12 @@ pub fn connect(
     } else {
         ""
     };
-    let mut redis = Remote::connect_with(&format!("{address}{port}"), config).context(advice)?;
+    let mut redis = Remote::connect_with(&format!("{address}{port}"), config).map_err(|error| {
+        match error.downcast_ref().and_then(tls::refused_certificate) {
+            Some(cause) => refusal("the source", cause),
+            None => error.context(advice),
+        }
+    })?;
     // A server refuses a client's certificate only after the handshake. Any reply will do.
     redis.ask_all(&[vec!["PING".into()]]).context(advice)?;
     if let Ok(given) = std::env::var("REDISCLI_AUTH")

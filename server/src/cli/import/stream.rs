@@ -104,6 +104,11 @@ impl Builder {
         }
         let placeholders = self.placeholders_up_to(StreamId::MAX);
         let first_entry = self.first_entry;
+        // XSETID of Redis 6 and 7.0 could set the last id below a deleted one, which it refuses today.
+        let deleted = self.placeholders.last().filter(|_| first_entry.is_some());
+        let last_id = (self.stream.last_id)
+            .max(self.stream.max_deleted_id)
+            .max(deleted.copied().unwrap_or_default());
         let removals = self
             .placeholders
             .into_iter()
@@ -116,7 +121,7 @@ impl Builder {
             });
         let stream = self.stream;
         let ids = vec![
-            word(stream.last_id),
+            word(last_id),
             word("ENTRIESADDED"),
             word(stream.entries_added.unwrap_or(0).max(self.entries)),
             word("MAXDELETEDID"),

@@ -109,6 +109,7 @@ impl Writer {
         match (found, &mut self.open) {
             (Found::Key(key), _) => self.close().map(|()| self.begin(key))?,
             (Found::Other(what), _) => self.leave_out_other(what),
+            (Found::Remark(what), _) => print(&format!("note: {what}\n")),
             (Found::Partial(_), _) | (_, None) => {}
             (Found::String(value), Some(_)) => self.set(value)?,
             (Found::Member(name, arguments), Some(_)) => self.push([(name, arguments)])?,

@@ -1,5 +1,5 @@
-//! The forms in which Redis packs several members into one string: the ziplist (up to Redis 6), the listpack, the
-//! intset, and the nodes of a stream. `ziplist.c`, `listpack.c`, `intset.c` and `t_stream.c` of Redis describe them.
+//! The forms in which Redis packs several members into one string: the zipmap (up to Redis 2.4), the ziplist (up to
+//! Redis 6), the listpack, the intset, and the nodes of a stream. Redis describes each in the C file of its name.
 //!
 //! `None` means damage. Nothing is allocated by a length that the input states.
 
@@ -13,6 +13,7 @@ const MANY: u64 = 0xffff;
 
 #[derive(Clone, Copy)]
 pub enum Form {
+    Zipmap,
     Ziplist,
     Listpack,
     Intset,
@@ -26,6 +27,8 @@ pub struct Packed {
     width: usize,
     /// How many elements the head still promises.
     left: Option<u64>,
+    /// Whether the next element of a zipmap is a value.
+    is_at_value: bool,
 }
 
 impl Packed {
@@ -36,7 +39,13 @@ impl Packed {
             rest: bytes,
             width: 0,
             left: None,
+            is_at_value: false,
         };
+        if let Form::Zipmap = form {
+            // Its count of fields is right only up to 253.
+            packed.take(1)?;
+            return packed.without_end();
+        }
         let first = packed.unsigned(4)?;
         if let Form::Intset = form {
             (packed.width, packed.left) = (first as usize, Some(packed.unsigned(4)?));
@@ -47,8 +56,12 @@ impl Packed {
             packed.take(4)?;
         }
         packed.left = Some(packed.unsigned(2)?).filter(|count| *count != MANY);
-        let end = packed.rest.split_off(packed.rest.len().checked_sub(1)?);
-        (first == whole && end[..] == [END]).then_some(packed)
+        packed.without_end().filter(|_| first == whole)
+    }
+
+    fn without_end(mut self) -> Option<Packed> {
+        let end = self.rest.split_off(self.rest.len().checked_sub(1)?);
+        (end[..] == [END]).then_some(self)
     }
 
     pub fn is_at_end(&self) -> bool {
@@ -60,10 +73,22 @@ impl Packed {
             *left = left.checked_sub(1)?;
         }
         match self.form {
+            Form::Zipmap => self.of_zipmap(),
             Form::Ziplist => self.of_ziplist(),
             Form::Listpack => self.of_listpack(),
             Form::Intset => self.signed(self.width),
         }
+    }
+
+    fn of_zipmap(&mut self) -> Option<Bytes> {
+        let len = match self.unsigned(1)? {
+            0xfe => self.unsigned(4)?,
+            short => short,
+        };
+        let unused = self.unsigned(self.is_at_value.into())?;
+        self.is_at_value = !self.is_at_value;
+        let element = self.take(len)?;
+        self.take(unused).map(|_| element)
     }
 
     fn of_ziplist(&mut self) -> Option<Bytes> {
@@ -181,15 +206,10 @@ pub struct Entry {
 }
 
 impl Node {
-    pub fn new(id: &[u8], bytes: Bytes) -> Option<Node> {
-        let mut packed = Packed::new(Form::Listpack, bytes)?;
+    pub fn new(id: StreamId, mut packed: Packed) -> Option<Node> {
         let (_valid, _deleted) = (packed.integer()?, packed.integer()?);
         let fields = packed.counted(1)?;
-        (packed.integer()? == 0).then_some(Node {
-            packed,
-            id: stream_id(id.try_into().ok()?),
-            fields,
-        })
+        (packed.integer()? == 0).then_some(Node { packed, id, fields })
     }
 
     pub fn is_at_end(&self) -> bool {

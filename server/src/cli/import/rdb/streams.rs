@@ -1,7 +1,8 @@
 //! A stream in an RDB file: its nodes, its ids and counts, and its consumer groups.
 
 use super::Reader;
-use super::packed::{Node, stream_id};
+use super::packed::{Form, Node, stream_id};
+use super::values::UNPACKING;
 use crate::cli::import::Found;
 use crate::cli::import::stream::{Group, Pending, Stream};
 use anyhow::Result;
@@ -27,26 +28,33 @@ pub enum Format {
 impl Reader<'_> {
     /// The groups follow the entries, but are reported first. Meanwhile the entries stay packed.
     pub(super) fn stream(&mut self, format: Format) -> Result<()> {
-        const WHAT: &str = "the entries of a stream can't be unpacked";
-        let nodes: Vec<(Bytes, Bytes)> =
-            self.list(|reader| Ok((reader.string()?, reader.string()?)))?;
-        let (expected, mut entries) = (self.length()?, 0_u64);
+        let nodes = self.list(|reader| {
+            let id = reader.string()?[..].try_into();
+            let id = id.map_err(|_| reader.damage("an id of a stream does not have 16 bytes"))?;
+            Ok((stream_id(id), reader.packed(Form::Listpack)?))
+        })?;
+        let (counted, mut entries) = (self.length()?, 0_u64);
         let stream = self.after_entries(format)?;
         (self.each)(Found::Stream(stream))?;
-        for (id, bytes) in nodes {
-            let mut node = Node::new(&id, bytes).ok_or_else(|| self.damage(WHAT))?;
+        for (id, packed) in nodes {
+            let Some(mut node) = Node::new(id, packed) else {
+                return self.leave_out("", UNPACKING);
+            };
             while !node.is_at_end() {
-                let entry = node.entry().ok_or_else(|| self.damage(WHAT))?;
+                let Some(entry) = node.entry() else {
+                    return self.leave_out("", UNPACKING);
+                };
                 if !entry.is_deleted {
                     entries += 1;
                     (self.each)(Found::Entry(entry.id, entry.fields))?;
                 }
             }
         }
-        if entries != expected {
-            return Err(self.damage(&format!(
-                "a stream has {entries} entries instead of {expected}"
-            )));
+        // Redis 7.0.0 could miscount, and later releases keep the count that they load.
+        if let Some(key) = self.key.as_ref().filter(|_| entries != counted) {
+            (self.each)(Found::Remark(format!(
+                "the stream {key} counts {counted} entries, but holds {entries}. Its length here is {entries}"
+            )))?;
         }
         Ok(())
     }

@@ -7,7 +7,7 @@ use crate::cli::import::Found;
 use anyhow::{Error, Result, anyhow};
 use bytes::Bytes;
 
-const UNPACKING: &str = "the members of a key can't be unpacked";
+pub(super) const UNPACKING: &str = "its members can't be unpacked";
 
 impl Reader<'_> {
     pub(super) fn value(&mut self, kind: u8) -> Result<()> {
@@ -25,10 +25,7 @@ impl Reader<'_> {
             }),
             5 => self.counted(|reader| reader.scored(Self::binary_score)),
             7 => self.leave_out("lm", "Flotilla has no modules"),
-            9 => self.leave_out(
-                "s",
-                "it has an encoding of Redis 2.4: import from the running Redis",
-            ),
+            9 => self.packed_members(Form::Zipmap, "HSET"),
             10 => self.packed_members(Form::Ziplist, "RPUSH"),
             11 => self.packed_members(Form::Intset, "SADD"),
             12 => self.packed_members(Form::Ziplist, "ZADD"),
@@ -50,8 +47,13 @@ impl Reader<'_> {
                 reader.field(pair, (expires != -1).then_some(expires))
             }),
             _ if self.is_valkey => Err(self.unknown(kind)),
-            24 => self.hash_with_expiries(),
-            25 => self.packed_hash_with_expiries(),
+            // The release candidates of Redis 7.4 don't store the earliest expiry.
+            22 => self.hash_with_expiries(1),
+            23 => self.packed_hash_with_expiries(),
+            24 => self
+                .time()
+                .and_then(|earliest| self.hash_with_expiries(earliest)),
+            25 => self.time().and_then(|_| self.packed_hash_with_expiries()),
             26 => self.stream(Format::Producers),
             27 => self.stream(Format::Released),
             28 => self.sparse_array(),
@@ -66,12 +68,12 @@ impl Reader<'_> {
 
     pub(super) fn unknown(&self, kind: u8) -> Error {
         anyhow!(
-            "the type {kind} before byte {} is unknown, so the file is damaged or of a newer release: import from the running Redis",
-            self.offset
+            "it has the unknown type {kind} before {}, so it is damaged or of a newer release: import from the running Redis",
+            self.place()
         )
     }
 
-    fn leave_out(&mut self, layout: &str, why: &str) -> Result<()> {
+    pub(super) fn leave_out(&mut self, layout: &str, why: &str) -> Result<()> {
         self.pass(layout)?;
         (self.each)(Found::Unusable(why.into()))
     }
@@ -99,7 +101,7 @@ impl Reader<'_> {
         }
     }
 
-    fn packed(&mut self, form: Form) -> Result<Packed> {
+    pub(super) fn packed(&mut self, form: Form) -> Result<Packed> {
         Packed::new(form, self.string()?).ok_or_else(|| self.damage(UNPACKING))
     }
 
@@ -107,29 +109,37 @@ impl Reader<'_> {
         packed.element().ok_or_else(|| self.damage(UNPACKING))
     }
 
-    fn packed_members(&mut self, form: Form, command: &'static str) -> Result<()> {
+    /// Reports what `next` makes of the elements, up to their end.
+    fn unpack(&mut self, form: Form, next: impl Fn(&mut Packed) -> Option<Found>) -> Result<()> {
         let mut packed = self.packed(form)?;
         while !packed.is_at_end() {
-            let first = self.element(&mut packed)?;
-            let words = match command {
-                "HSET" => vec![first, self.element(&mut packed)?],
-                "ZADD" => vec![self.element(&mut packed)?, first],
-                _ => vec![first],
-            };
-            (self.each)(Found::Member(command, words))?;
+            match (next(&mut packed), form) {
+                (Some(found), _) => (self.each)(found)?,
+                (None, Form::Listpack) => return self.leave_out("", UNPACKING),
+                (None, _) => return Err(self.damage(UNPACKING)),
+            }
         }
         Ok(())
     }
 
+    fn packed_members(&mut self, form: Form, command: &'static str) -> Result<()> {
+        self.unpack(form, |packed| {
+            let first = packed.element()?;
+            let words = match command {
+                "HSET" => vec![first, packed.element()?],
+                "ZADD" => vec![packed.element()?, first],
+                _ => vec![first],
+            };
+            Some(Found::Member(command, words))
+        })
+    }
+
     fn field(&mut self, pair: [Bytes; 2], expires: Option<i64>) -> Result<()> {
-        (self.each)(
-            expires.map_or_else(|| Found::Member("HSET", pair.into()), Found::ExpiringField),
-        )
+        (self.each)(field(pair, expires))
     }
 
     /// A field has 0, or 1 more than the time from the earliest expiry to its own.
-    fn hash_with_expiries(&mut self) -> Result<()> {
-        let earliest = self.time()?;
+    fn hash_with_expiries(&mut self, earliest: i64) -> Result<()> {
         self.counted(|reader| {
             let later = reader.length()?.checked_sub(1);
             let pair = [reader.string()?, reader.string()?];
@@ -142,13 +152,10 @@ impl Reader<'_> {
 
     /// A hash keeps this encoding after its last expiry is removed.
     fn packed_hash_with_expiries(&mut self) -> Result<()> {
-        let (_earliest, mut packed) = (self.time()?, self.packed(Form::Listpack)?);
-        while !packed.is_at_end() {
-            let pair = [self.element(&mut packed)?, self.element(&mut packed)?];
-            let expires = packed.integer().ok_or_else(|| self.damage(UNPACKING))?;
-            self.field(pair, (expires != 0).then_some(expires))?;
-        }
-        Ok(())
+        self.unpack(Form::Listpack, |packed| {
+            let (pair, expires) = ([packed.element()?, packed.element()?], packed.integer()?);
+            Some(field(pair, (expires != 0).then_some(expires)))
+        })
     }
 
     fn packed_hash_of_template(&mut self) -> Result<()> {
@@ -189,4 +196,8 @@ impl Reader<'_> {
         }
         self.leave_out("", "Flotilla has no type array")
     }
+}
+
+fn field(pair: [Bytes; 2], expires: Option<i64>) -> Found {
+    expires.map_or_else(|| Found::Member("HSET", pair.into()), Found::ExpiringField)
 }
