@@ -9,6 +9,7 @@ mod ids;
 mod level;
 mod mutants;
 mod open;
+mod pasted;
 mod release;
 #[cfg_attr(
     all(clippy, not(test)),
@@ -44,5 +45,6 @@ pub use time::{CalendarTime, Duration, DurationError, Instant, LogTime, earlier}
 pub mod internal {
     pub use crate::collections::remove_and_shrink;
     pub use crate::open::{Convert, Convertible, convert_all, field};
+    pub use crate::pasted::cause_of_syntax_error;
     pub use crate::release::{FormerBehavior, Release};
 }

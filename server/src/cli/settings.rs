@@ -6,7 +6,8 @@
 mod addresses;
 mod checks;
 mod overrides;
-pub(super) mod redis_names;
+mod redis_file;
+pub(crate) mod redis_names;
 mod sources;
 mod table;
 pub(super) mod units;

@@ -2,6 +2,7 @@
 
 use super::described::FieldError;
 use core::fmt;
+use flotilla_types::internal::cause_of_syntax_error;
 use toml::de::DeTable;
 
 /// Shows the line with a caret below the column. Both are cut to a readable width, because a file
@@ -29,7 +30,8 @@ const MESSAGE: usize = 400;
 impl SyntaxError {
     pub(super) fn new(text: &str, error: &toml::de::Error) -> SyntaxError {
         let start = error.span().map_or(0, |span| span.start);
-        SyntaxError::at(text, start, error.message())
+        let cause = cause_of_syntax_error(text, start);
+        SyntaxError::at(text, start, cause.as_deref().unwrap_or(error.message()))
     }
 
     /// An error in a table, or outside of all if `table` is empty.

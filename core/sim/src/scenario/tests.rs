@@ -188,6 +188,18 @@ fn syntax_errors_show_their_place() {
 }
 
 #[test]
+fn a_pasted_scenario_gets_the_cause_of_its_error() {
+    let text = minimal().to_toml();
+    for (pasted, cause) in [
+        (text.replacen(" =", "\u{a0}=", 1), "a no-break space"),
+        (format!("```toml\n{text}```\n"), "a Markdown fence"),
+    ] {
+        let error = Scenario::parse(&pasted).expect_err("it is no TOML");
+        assert!(error.to_string().contains(cause), "{error}");
+    }
+}
+
+#[test]
 fn other_versions_are_refused() {
     check(
         &[

@@ -46,6 +46,10 @@ const ADVICE: &[(&[&str], &str)] = &[
         "leave it out, because the server always runs in the foreground",
     ),
     (&["databases"], "leave it out, because there are always 16"),
+    (
+        &["notify-keyspace-events"],
+        "Flotilla has no keyspace notifications",
+    ),
     (&["proto-max-bulk-len"], "use `cache.value_bytes`"),
     (
         &["client-output-buffer-limit", "client-query-buffer-limit"],
@@ -60,8 +64,13 @@ const ADVICE: &[(&[&str], &str)] = &[
 /// `name` may be written as in a variable.
 pub(crate) fn advice(name: &str) -> Option<String> {
     let name = name.to_ascii_lowercase().replace('_', "-");
-    let (_, advice) = ADVICE.iter().find(|(names, _)| names.contains(&&*name))?;
+    let advice = instead(&name)?;
     Some(format!(
         "`{name}` is a setting of Redis, but not here: {advice}"
     ))
+}
+
+/// What to do in place of a setting of Redis.
+pub(super) fn instead(name: &str) -> Option<&'static str> {
+    Some(ADVICE.iter().find(|(names, _)| names.contains(&name))?.1)
 }

@@ -1,8 +1,9 @@
 //! Reads settings as texts from a file, from the environment and from flags.
 
-use super::{OWN, SettingsError, described_tables, from_redis};
+use super::{OWN, SettingsError, described_tables, from_redis, redis_file};
 use crate::cli::files;
 use flotilla_types::ConfigError;
+use flotilla_types::internal::cause_of_syntax_error;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -66,15 +67,14 @@ impl Given {
     pub fn parse(&mut self, name: &str, text: &str) -> Result<(), SettingsError> {
         // The parser would quote the line, which may have a password.
         let table: toml::Table = text.parse().map_err(|error: toml::de::Error| {
-            let line = 1 + text
-                .bytes()
-                .take(error.span().map_or(0, |span| span.start))
-                .filter(|byte| *byte == b'\n')
-                .count();
-            SettingsError::new(
-                name,
-                format_args!("line {line}: {}", error.message().trim_end()),
-            )
+            if let Some(explanation) = redis_file::explain(text) {
+                return SettingsError::new(name, explanation);
+            }
+            let start = error.span().map_or(0, |span| span.start);
+            let line = 1 + text.bytes().take(start).filter(|it| *it == b'\n').count();
+            let cause = cause_of_syntax_error(text, start);
+            let cause = cause.as_deref().unwrap_or(error.message().trim_end());
+            SettingsError::new(name, format_args!("line {line}: {cause}"))
         })?;
         self.add_table(name, "", table)
     }

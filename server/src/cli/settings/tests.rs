@@ -248,3 +248,56 @@ fn a_relative_folder_is_found_beside_its_file() -> std::io::Result<()> {
     );
     Ok(())
 }
+
+fn refusal(text: &str) -> String {
+    parsed(text, &[]).expect_err("it is no TOML").to_string()
+}
+
+#[test]
+fn a_file_of_redis_is_translated_without_its_password() {
+    let error = refusal(
+        "# a = b\r\nbind * -::*\nport 6380\nmaxmemory 1gb\nMAXMEMORY \"300mb\"\nmaxmemory-clients 5%\n\
+         requirepass se=cret\nsave 60 1\nappendonly yes\nhz 10\nproto-max-bulk-len 2mb\n",
+    );
+    let parts = Vec::from_iter(error.split("\n\n"));
+    assert!(parts[0].contains("a file of Redis") && !error.contains("cret"));
+    let file = format!(
+        "cluster = '00000000000000ff'\nnode = 1\ndir = 'n1'\nservers = ':1'\n{}",
+        parts[1]
+    );
+    let settings = parsed(&file, &[("open_to_anyone", "true")]).expect("they carry over");
+    let cache = &settings.core.cache;
+    assert_eq!(settings.listen.to_string(), "0.0.0.0:6380");
+    assert_eq!((cache.maxmemory, cache.value_bytes), (300 << 20, 2 << 20));
+    assert_eq!(cache.policy.name(), "noeviction");
+    for other in [
+        "maxmemory-clients: Flotilla has it, but",
+        "requirepass: use `password`",
+        "appendonly, save: leave it out",
+        "hz: there is no",
+    ] {
+        assert!(parts[3].contains(other), "no {other} in {error}");
+    }
+    // In a file of Flotilla, it is one wrong line.
+    assert!(refusal("node = 1\nmaxmemory 300mb").contains("line 2"));
+}
+
+#[test]
+fn a_pasted_file_gets_the_cause_of_its_error() {
+    for (text, cause) in [
+        (
+            FILE.replace("node =", "node\u{a0}="),
+            "line 3: the line has a no-break space",
+        ),
+        (
+            format!("```toml\n{FILE}\n```"),
+            "line 1: the text is within a Markdown fence",
+        ),
+        (
+            FILE.replace("data/n2", "C:\\Users\\n2"),
+            "line 4: a backslash",
+        ),
+    ] {
+        assert!(refusal(&text).contains(cause), "{}", refusal(&text));
+    }
+}

@@ -1,0 +1,114 @@
+//! Recognizes a `redis.conf` that was given as a file of settings, and says what it means here.
+
+use super::{Given, names, redis_names};
+use std::collections::BTreeMap;
+
+/// By their names in Redis and here. `bind` and `port` together become `listen`.
+const CARRIED: [(&str, &str); 7] = [
+    ("maxmemory", "maxmemory"),
+    ("maxmemory-policy", "maxmemory-policy"),
+    ("maxmemory-clients", "maxmemory-clients"),
+    ("maxclients", "maxclients"),
+    ("timeout", "timeout"),
+    ("tcp-keepalive", "tcp-keepalive"),
+    ("proto-max-bulk-len", "cache.value_bytes"),
+];
+
+/// The first argument of each directive. As in Redis, a later line replaces an earlier one.
+type Directives<'t> = BTreeMap<String, &'t str>;
+
+/// `None` if it is no file of Redis. Only values that are valid here are shown, so no password is.
+pub(super) fn explain(text: &str) -> Option<String> {
+    let mut directives = directives(text)?;
+    let mut carried = Vec::new();
+    let port = directives.get("port").copied();
+    if port != Some("0") && (port.is_some() || directives.contains_key("bind")) {
+        let host = directives.get("bind").copied().unwrap_or("127.0.0.1");
+        let listen = address(host, port.unwrap_or("6379"));
+        if is_valid("listen", &listen) {
+            directives.retain(|name, _| name != "bind" && name != "port");
+            carried.push(format!("listen = \"{listen}\""));
+        }
+    }
+    for (of_redis, own) in CARRIED {
+        match directives.get(of_redis) {
+            Some(value) if is_valid(own, value) => {
+                carried.push(format!("{own} = \"{value}\""));
+                directives.remove(of_redis);
+            }
+            None if own == "maxmemory-policy" => carried.push(format!(
+                "{own} = \"noeviction\" # the default of Redis, but not of Flotilla"
+            )),
+            _ => {}
+        }
+    }
+    let mut text = format!(
+        "this is a file of Redis, and Flotilla's settings are TOML. These carry over:\n\n    {}\n\n",
+        carried.join("\n    ")
+    );
+    if !directives.is_empty() {
+        text += &format!("These don't:\n\n{}\n", others(&directives));
+    }
+    Some(text + "`flotilla settings` lists all settings")
+}
+
+fn directives(text: &str) -> Option<Directives<'_>> {
+    let mut all = Directives::new();
+    for line in text.lines().filter(|line| !line.trim().starts_with('#')) {
+        let mut words = line.split_whitespace();
+        let Some(name) = words.next() else { continue };
+        let value = words.next().unwrap_or_default();
+        let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_.".contains(c);
+        if !name.chars().all(is_plain) || value.starts_with('=') {
+            return None;
+        }
+        all.insert(name.to_ascii_lowercase(), value.trim_matches(['"', '\'']));
+    }
+    let is_known = |name: &String| {
+        redis_names::instead(name).is_some() || CARRIED.iter().any(|(known, _)| known == name)
+    };
+    all.keys().any(is_known).then_some(all)
+}
+
+/// In Redis, `-` marks an address that may be missing, and `*` stands for all.
+fn address(host: &str, port: &str) -> String {
+    match host.trim_start_matches('-') {
+        "*" => format!("0.0.0.0:{port}"),
+        "::*" => format!("[::]:{port}"),
+        host if host.contains(':') => format!("[{host}]:{port}"),
+        host => format!("{host}:{port}"),
+    }
+}
+
+/// Among the least settings that a server needs.
+fn is_valid(name: &str, value: &str) -> bool {
+    let mut given = Given::default();
+    for (name, value) in [
+        ("cluster", "0000000000000001"),
+        ("node", "1"),
+        ("dir", "."),
+        ("listen", ":1"),
+        ("servers", ":2"),
+        ("open_to_anyone", "true"),
+        (name, value),
+    ] {
+        given.set(name, value);
+    }
+    given.check().is_ok()
+}
+
+/// One line for each advice.
+fn others(directives: &Directives<'_>) -> String {
+    let (mut groups, own) = (BTreeMap::<&str, Vec<&str>>::new(), names());
+    for name in directives.keys() {
+        let advice = match &**name {
+            "dir" => "give `dir` an empty folder, and read the data with `flotilla import`",
+            "include" => "pass that file to `flotilla check --config` too",
+            _ if own.contains(name) => "Flotilla has it, but does not accept this value",
+            _ => redis_names::instead(name).unwrap_or("there is no such setting"),
+        };
+        groups.entry(advice).or_default().push(name);
+    }
+    let line = |(advice, names): (&str, Vec<&str>)| format!("    {}: {advice}\n", names.join(", "));
+    groups.into_iter().map(line).collect()
+}
