@@ -110,20 +110,7 @@ pub fn change(target: &Target, add: &[u32], remove: &[u32]) -> Result<()> {
         }
         if let Some(leader) = status.leader().filter(|leader| leader.is_changing) {
             moved_at = Instant::now();
-            let lag = |node: &u32| match (leader.unreachable.get(node), leader.lags.get(node)) {
-                (Some(why), _) => why.clone(),
-                (None, _) if leader.catching_up.contains_key(node) => {
-                    leader.catching_up[node].text(NodeId(*node))
-                }
-                (None, Some(lag)) => format!("n{node} lacks {lag} entries"),
-                (None, None) => format!("n{node} has not answered"),
-            };
-            progress.show(|| {
-                format!(
-                    "{}. Ctrl-C only ends the wait",
-                    Vec::from_iter(add.iter().map(lag)).join(", ")
-                )
-            });
+            progress.show(|| waiting(leader, add));
         }
         ensure!(
             moved_at.elapsed() < PATIENCE,
@@ -131,6 +118,24 @@ pub fn change(target: &Target, add: &[u32], remove: &[u32]) -> Result<()> {
         );
         sleep(PAUSE);
     }
+}
+
+/// What a change of the members waits for. That may be the new servers of an earlier change.
+fn waiting(leader: &Report, add: &[u32]) -> String {
+    let lag = |node: &u32| match (leader.unreachable.get(node), leader.lags.get(node)) {
+        (Some(why), _) => why.clone(),
+        (None, _) if leader.catching_up.contains_key(node) => {
+            leader.catching_up[node].text(NodeId(*node))
+        }
+        (None, Some(lag)) => format!("n{node} lacks {lag} entries"),
+        (None, None) => format!("n{node} has not answered"),
+    };
+    let new = BTreeSet::from_iter(add.iter().chain(&leader.learners));
+    let why = match new.is_empty() {
+        true => "a majority must store the new list".into(),
+        false => Vec::from_iter(new.into_iter().map(lag)).join(", "),
+    };
+    format!("the members are changing: {why}. Ctrl-C only ends the wait")
 }
 
 pub fn transfer(target: &Target, to: Option<u32>) -> Result<()> {
@@ -202,4 +207,17 @@ pub fn backup(target: &Target, path: &Path) -> Result<()> {
         saved.entry
     ));
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Report, waiting};
+
+    #[test]
+    fn a_removal_says_what_it_waits_for() {
+        let mut leader = Report::default();
+        assert!(waiting(&leader, &[]).contains("changing: a majority must store"));
+        leader.learners.push(4);
+        assert!(waiting(&leader, &[]).contains("changing: n4 has not answered. Ctrl-C"));
+    }
 }

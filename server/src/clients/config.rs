@@ -2,7 +2,7 @@
 
 use super::registry::{Registry, lock};
 use super::timeouts::Timeouts;
-use crate::cli::settings::{REDIS_NAMES, from_redis};
+use crate::cli::settings::{REDIS_NAMES, from_redis, names, redis_names};
 use bytes::Bytes;
 use flotilla_cache::{ClusterSettings, Config, DATABASES, NamedSettings, Operation};
 use flotilla_client::Handled;
@@ -34,7 +34,7 @@ pub fn config(args: &[Bytes], registry: &Registry) -> Result<Handled, Error> {
                 set_own(pairs, registry)?;
                 Ok(Handled::Reply(Value::OK))
             }
-            (pairs @ [_, ..], []) => change(pairs).map(Handled::Configure),
+            (pairs @ [_, ..], []) => change(pairs, registry).map(Handled::Configure),
             _ => Err(Error::arity("config|set")),
         },
         _ => Err(Error::subcommand("config", &args[0])),
@@ -110,7 +110,7 @@ pub fn reply(
     Value::fields(asked.map(|(name, value)| (name, Value::text(value))))
 }
 
-fn change(pairs: &[[Bytes; 2]]) -> Result<Operation, Error> {
+fn change(pairs: &[[Bytes; 2]], registry: &Registry) -> Result<Operation, Error> {
     let mut changes = NamedSettings::new();
     for [name, value] in pairs {
         let (name, value) = (quoted(name).to_ascii_lowercase(), quoted(value));
@@ -118,16 +118,27 @@ fn change(pairs: &[[Bytes; 2]]) -> Result<Operation, Error> {
         match name.strip_prefix(TABLE) {
             Some(name) => changes.push((name.into(), value)),
             None if name == LEVEL => return raise(&value, pairs.len()),
-            None => {
-                return Err(Error::new(format_args!(
-                    "`{name}` can't be set while the cluster runs: only `{LEVEL}`, the settings that \
-                     `CONFIG GET {TABLE}*` lists, and, in a command of their own, `timeout`, `tcp-keepalive` and `slowlog-*`"
-                )));
-            }
+            None => return Err(Error::new(why_not(name, registry))),
         }
     }
     Config::default().with(&changes)?;
     Ok(Operation::Configure(changes))
+}
+
+/// Why a setting that is not replicated can't be set in this command.
+fn why_not(name: &str, registry: &Registry) -> String {
+    if is_own(name.as_bytes(), registry) {
+        return format!("`{name}` belongs to this server alone: set it in a command of its own");
+    }
+    let why = match names().iter().any(|known| known == name) {
+        true => format!("`{name}` can't be set while the cluster runs"),
+        false => format!("Flotilla has no setting `{name}`"),
+    };
+    redis_names::advice(name).unwrap_or_else(|| {
+        format!(
+            "{why}. CONFIG SET takes `{LEVEL}`, the settings that `CONFIG GET {TABLE}*` lists, `timeout`, `tcp-keepalive` and `slowlog-*`"
+        )
+    })
 }
 
 fn raise(level: &str, settings: usize) -> Result<Operation, Error> {

@@ -8,8 +8,8 @@ use super::serve::ServeError;
 use crate::cli::settings::ServerSettings;
 use flotilla_replica::{Bootstrap, DiskUsage, Founders};
 use flotilla_storage::{Directory, Disk, DiskError};
-use std::fs;
 use std::path::Path;
+use std::{fs, io};
 
 /// Has the number of [`Founders`].
 const FOUNDERS: &str = "servers";
@@ -69,20 +69,30 @@ pub fn stored_founders(
     }
     match read_founders(disk) {
         Ok(count) if Founders::new(count).are_among(given) => Ok(Some(count)),
-        found => Err(ServeError::OtherCount {
+        Ok(count) => Err(ServeError::OtherCount {
             path: settings.dir.clone(),
-            found: found.map_or_else(|text| format!("{text:?}"), |count| count.to_string()),
+            found: count.to_string(),
             given,
         }),
+        Err(fault) => Err(ServeError::System(io::Error::other(format!(
+            "the file {} {fault}. It must have the number of servers that founded the cluster: copy it from another server's folder",
+            settings.dir.join(FOUNDERS).display()
+        )))),
     }
 }
 
-/// The error has what the file says instead.
+/// The error says what is wrong with the file.
 pub fn read_founders(disk: &dyn Disk) -> Result<u32, String> {
-    let found = String::from_utf8_lossy(&disk.read(FOUNDERS).unwrap_or_default())
-        .trim()
-        .to_owned();
-    Founders::parse(&found).map(Founders::count).ok_or(found)
+    let bytes = disk
+        .read(FOUNDERS)
+        .map_err(|error| format!("can't be read ({error})"))?;
+    let text = String::from_utf8_lossy(&bytes);
+    match text.trim_start_matches('\u{feff}').trim() {
+        "" => Err("is empty".into()),
+        text => Founders::parse(text)
+            .map(Founders::count)
+            .ok_or_else(|| "is damaged".into()),
+    }
 }
 
 /// A crash leaves the whole file or the former one.

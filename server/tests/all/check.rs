@@ -37,6 +37,20 @@ fn check_and_the_start_refuse_the_same_settings() -> Result<()> {
 }
 
 #[test]
+fn a_damaged_file_of_the_founders_is_named() -> Result<()> {
+    let (cluster, _place) = unstarted(1, &[])?;
+    let file = cluster.folder(1).join("servers");
+    for (text, fault) in [("", "is empty"), ("\0", "is damaged")] {
+        fs::write(&file, text)?;
+        for command in ["check", "serve"] {
+            let why = format!("the file {} {fault}", file.display());
+            refused(output(&mut cluster.command(command, 1)), &why);
+        }
+    }
+    Ok(())
+}
+
+#[test]
 fn check_warns_of_probable_mistakes() -> Result<()> {
     let (cluster, place) = unstarted(1, &[])?;
     let check = |settings: &[&str]| {

@@ -65,6 +65,12 @@ fn a_wrong_setting_is_refused_and_changes_nothing() -> Result<()> {
         ("cache.value_byte 500", "value_bytes"),
         ("maxmemory-policy allkeys-mru", "noeviction, volatile-ttl"),
         ("raft.pre_vote false", "can't be set while the cluster runs"),
+        (
+            "notify-keyspace-events KEA",
+            "has no keyspace notifications",
+        ),
+        ("hz 100", "has no setting `hz`"),
+        ("timeout 5 maxmemory 1gb", "in a command of its own"),
         ("level 1", "a level only rises"),
         ("cache.policy", "wrong number of arguments"),
     ] {
