@@ -9,6 +9,7 @@ pub(crate) mod info;
 pub(crate) mod limits;
 pub(crate) mod log;
 pub(crate) mod metrics;
+pub(crate) mod policies;
 mod process;
 pub mod record;
 pub(crate) mod recorder;

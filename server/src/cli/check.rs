@@ -7,7 +7,7 @@ use crate::host::folder;
 use crate::host::ports::Port;
 use crate::host::timed::calendar;
 use crate::operators::words::{date, size};
-use crate::operators::{alerts, limits};
+use crate::operators::{alerts, limits, policies};
 use crate::security::tls::Tls;
 use anyhow::{Context as _, Error, Result, ensure};
 use flotilla_replica::internal::Monitor;
@@ -41,6 +41,7 @@ pub fn check(settings: &ServerSettings) -> Result<()> {
     check.certificate()?;
     check.host_names();
     check.variables();
+    check.policy();
     let cache = &settings.core.cache;
     check
         .warnings
@@ -212,6 +213,19 @@ impl Check<'_> {
             } else if begin.elapsed() > SLOW_LOOKUP {
                 self.warnings.push(lookup::slow(&address, begin.elapsed()));
             }
+        }
+    }
+
+    fn policy(&mut self) {
+        let Some(name) = &self.settings.policy_name else {
+            return;
+        };
+        // A cluster that has data has its own level.
+        if folder::has_data(&self.settings.dir) {
+            self.warnings.extend(policies::substitutions(name));
+        } else if let Ok(policy) = policies::named(name) {
+            let running = policy.at(self.settings.core.level);
+            self.warnings.extend(policies::substitution(name, running));
         }
     }
 

@@ -3,14 +3,17 @@
 use super::registry::{Registry, lock};
 use super::timeouts::Timeouts;
 use crate::cli::settings::{REDIS_NAMES, from_redis, names, redis_names};
+use crate::operators::policies;
 use bytes::Bytes;
 use flotilla_cache::{ClusterSettings, Config, DATABASES, NamedSettings, Operation};
 use flotilla_client::Handled;
 use flotilla_redis::{Error, Value, integer, matches, quoted};
 use flotilla_types::{ConfigError, Level};
 use std::sync::LazyLock;
+use tracing::info;
 
 const LEVEL: &str = "level";
+const POLICY: &str = "policy";
 const TABLE: &str = "cache.";
 
 /// The names of the settings that the cluster replicates.
@@ -111,17 +114,25 @@ pub fn reply(
 }
 
 fn change(pairs: &[[Bytes; 2]], registry: &Registry) -> Result<Operation, Error> {
-    let mut changes = NamedSettings::new();
+    let (mut changes, mut substitutions) = (NamedSettings::new(), Vec::new());
     for [name, value] in pairs {
         let (name, value) = (quoted(name).to_ascii_lowercase(), quoted(value));
         let (name, value) = from_redis(&name, value);
         match name.strip_prefix(TABLE) {
+            Some(POLICY) => {
+                substitutions = policies::substitutions(&value);
+                let policy = policies::named(&value).map_or(value, |policy| policy.to_string());
+                changes.push((POLICY.into(), policy));
+            }
             Some(name) => changes.push((name.into(), value)),
             None if name == LEVEL => return raise(&value, pairs.len()),
             None => return Err(Error::new(why_not(name, registry))),
         }
     }
     Config::default().with(&changes)?;
+    for text in substitutions {
+        info!("CONFIG SET: {text}");
+    }
     Ok(Operation::Configure(changes))
 }
 

@@ -78,7 +78,7 @@ impl Operations {
             reports: BTreeMap::new(),
             readiness: Readiness::default(),
             next_report: Instant::ZERO,
-            limits: LimitsLog::default(),
+            limits: LimitsLog::new(settings),
             catch_ups: CatchUps::default(),
             backups: Vec::new(),
             orders: Orders::default(),

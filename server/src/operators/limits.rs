@@ -1,7 +1,9 @@
 //! What an operator is told about the cache's bound and policy, and about the limits of the process.
 
+use super::policies;
 use super::words::size;
-use flotilla_cache::{Cache, PolicyKind};
+use crate::cli::settings::ServerSettings;
+use flotilla_cache::Cache;
 use flotilla_replica::{CacheBound, Replica};
 use flotilla_types::{Index, Level};
 use serde::{Deserialize, Serialize};
@@ -32,7 +34,7 @@ impl Limits {
             } else {
                 0
             },
-            policy: cache.policy().to_string(),
+            policy: cache.eviction_policy().to_string(),
         }
     }
 
@@ -44,11 +46,8 @@ impl Limits {
 impl fmt::Display for Limits {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (bound, setting, policy) = (size(self.bound_bytes), &self.bound_setting, &self.policy);
-        let effect = match policy {
-            _ if policy == PolicyKind::NoEviction.name() => "refuses writes",
-            _ if policy == PolicyKind::VolatileTtl.name() => "evicts keys with an expiry",
-            _ => "may evict any key",
-        };
+        // A later release may report a policy that this one lacks.
+        let effect = policies::named(policy).map_or("applies", policies::effect);
         write!(
             f,
             "the cache holds at most {bound} ({setting}), and at that limit the policy {policy} {effect}"
@@ -68,13 +67,22 @@ pub fn low_capacity(capacity: u64, maxmemory: u64) -> Option<String> {
 }
 
 /// Logs the limits at the start and after each change, and the first eviction of a run.
-#[derive(Default)]
 pub struct LimitsLog {
+    /// Of this server's settings.
+    policy_name: Option<String>,
     logged: Option<Limits>,
     has_evicted: bool,
 }
 
 impl LimitsLog {
+    pub(crate) fn new(settings: &ServerSettings) -> LimitsLog {
+        LimitsLog {
+            policy_name: settings.policy_name.clone(),
+            logged: None,
+            has_evicted: false,
+        }
+    }
+
     pub fn follow(&mut self, replica: &Replica) {
         // The first entry brings the cluster's settings.
         if replica.applied().index == Index::ZERO {
@@ -84,6 +92,10 @@ impl LimitsLog {
         if self.logged.as_ref() != Some(&limits) {
             info!("{limits}");
             limits.warning().inspect(|warning| warn!("{warning}"));
+            let (name, running) = (self.policy_name.as_ref(), replica.cache().eviction_policy());
+            if let Some(text) = name.and_then(|name| policies::substitution(name, running)) {
+                warn!("{text}");
+            }
         }
         if !self.has_evicted && replica.key_stats().evicted > 0 {
             self.has_evicted = true;

@@ -1,6 +1,6 @@
 //! Policies that refuse writes, and the learned policy with its model.
 
-use crate::common::{ask, fill, number, restart, servers, three};
+use crate::common::{ask, fill, number, output, restart, servers, three};
 use anyhow::{Result, ensure};
 use flotilla_soak::cluster::{Cluster, free_ports, wait_for};
 use std::io::{Read, Write};
@@ -178,4 +178,43 @@ fn no_write_waits_for_a_model_service_that_stalls_ends_or_lies() -> Result<()> {
 
     let _service = Service::start(port)?;
     write_until_more(&cluster, next, "model_keys_chosen")
+}
+
+#[test]
+fn a_policy_that_runs_as_another_is_named_by_check_and_in_the_log() -> Result<()> {
+    let lru = "runs as volatile-lru, which evicts the least recently used";
+    let ttl = "runs as volatile-ttl, which evicts the key that expires first";
+    for (level, name, running, said) in [
+        (4, "allkeys-lfu", "s3-fifo", Some("runs as s3-fifo")),
+        (4, "Volatile-LRU", "volatile-lru", None),
+        (4, "volatile-random", "volatile-lru", Some(lru)),
+        (3, "volatile-lru", "volatile-ttl", Some(ttl)),
+    ] {
+        let set = [format!("level={level}"), format!("maxmemory-policy={name}")];
+        let (cluster, place) = servers(1, &[&set[0], &set[1]])?;
+        let in_force = || ask(&cluster, 1, "CONFIG GET maxmemory-policy");
+        assert_eq!(in_force()?, format!("maxmemory-policy {running}"));
+        cluster.wait_for_log(1, &format!("the policy {running}"))?;
+        let empty = format!("dir={}", place.path().join("empty").display());
+        let checked = output(cluster.command("check", 1).args(["--set", &empty]))?;
+        match said {
+            Some(said) => {
+                ensure!(checked.contains(said), "{checked}");
+                cluster.wait_for_log(1, said)?;
+            }
+            None => ensure!(!(checked + &cluster.log(1)?).contains("runs as")),
+        }
+        if level == 3 {
+            ensure!(output(&mut cluster.command("check", 1))?.contains("below level 4"));
+            for (line, running) in [
+                ("level 4", "volatile-ttl"),
+                ("maxmemory-policy volatile-lfu", "volatile-lru"),
+            ] {
+                assert_eq!(ask(&cluster, 1, &format!("CONFIG SET {line}"))?, "OK");
+                assert_eq!(in_force()?, format!("maxmemory-policy {running}"));
+            }
+            cluster.wait_for_log(1, &format!("CONFIG SET: `volatile-lfu` {lru}"))?;
+        }
+    }
+    Ok(())
 }

@@ -63,7 +63,7 @@ fn a_wrong_setting_is_refused_and_changes_nothing() -> Result<()> {
     for (line, says) in [
         ("cache.value_bytes 500 cache.key_bytes 0", "cache.key_bytes"),
         ("cache.value_byte 500", "value_bytes"),
-        ("maxmemory-policy allkeys-mru", "noeviction, volatile-ttl"),
+        ("maxmemory-policy allkeys-mru", "volatile-ttl, volatile-lru"),
         ("raft.pre_vote false", "can't be set while the cluster runs"),
         (
             "notify-keyspace-events KEA",

@@ -13,6 +13,7 @@ use std::path::PathBuf;
 
 impl Given {
     pub(crate) fn check(mut self) -> Result<ServerSettings, SettingsError> {
+        let policy_name = self.policy_name();
         let cache = self.cache_overrides()?;
         for (name, (_, source)) in &self.texts {
             if let Some(advice) = redis_names::advice(name) {
@@ -34,6 +35,7 @@ impl Given {
                 .filter_map(|(node, address)| Some((node, address.name?)))
                 .collect(),
             cache,
+            policy_name,
             ..ServerSettings::of_rows(&mut self)?
         };
         self.ports(&mut settings, &servers_source)?;

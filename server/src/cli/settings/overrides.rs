@@ -1,11 +1,20 @@
 //! The settings of the cache that depend on the cluster's level.
 
 use super::{Given, SettingsError};
+use crate::operators::policies;
+use flotilla_cache::internal::EvictionPolicy;
 use flotilla_cache::{AUTO_CAPACITY, AddedConfig, ClusterSettings};
 use flotilla_replica::{CacheOverrides, Config};
-use flotilla_types::{Level, Setting, Settings};
+use flotilla_types::{ConfigError, Level, Setting, Settings};
+
+const POLICY: &str = "cache.policy";
 
 impl Given {
+    /// As it was given, which may be a name of Redis.
+    pub(super) fn policy_name(&self) -> Option<String> {
+        self.texts.get(POLICY).map(|(name, _)| name.clone())
+    }
+
     /// Takes the settings that only level 3 has. The others stay for [`Config::cache`], and replace the defaults of
     /// a new cluster.
     pub(super) fn cache_overrides(&mut self) -> Result<CacheOverrides, SettingsError> {
@@ -18,6 +27,16 @@ impl Given {
             overrides
                 .from_level_three
                 .push(("model_scores".into(), "true".into()));
+        }
+        if let Some((name, source)) = self.texts.get_mut(POLICY) {
+            let policy = policies::named(name).map_err(|accepted| {
+                SettingsError::new(&*source, ConfigError::unread(POLICY, name, accepted))
+            })?;
+            *name = policy.nearest().to_string();
+            let later = policy
+                .is_later()
+                .then(|| ("policy".into(), policy.to_string()));
+            overrides.from_level_three.extend(later);
         }
         for (name, _) in ClusterSettings::default().named() {
             let path = format!("cache.{name}");
@@ -47,6 +66,10 @@ pub(crate) fn described_tables() -> [(&'static str, String, Vec<Setting>); 8] {
             all.extend(cache.added.settings());
             for (one, (_, value)) in all.iter_mut().zip(cache.named()) {
                 one.given = value;
+                if one.name == "policy" {
+                    let all = EvictionPolicy::all_at(Level::NEWEST);
+                    one.choices = all.map(EvictionPolicy::name).collect();
+                }
             }
         }
         (table, declared.about(), all)

@@ -66,6 +66,8 @@ server_settings! {
         timeouts: Timeouts = Timeouts::default();
         core: Config = Config::for_servers();
         cache: CacheOverrides = CacheOverrides::default();
+        /// As it was given, which may be a name of Redis.
+        policy_name: Option<String> = None;
     }
 
     "cluster": "16 hexadecimal digits that name the cluster. All its servers have the same, and no other cluster";

@@ -1,7 +1,6 @@
 //! Settings as people type them, and as Redis names them.
 
 use super::described_tables;
-use flotilla_cache::PolicyKind;
 use flotilla_types::SettingKind;
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
@@ -29,20 +28,10 @@ pub(crate) fn from_redis(name: &str, text: String) -> (&str, String) {
     let text = match KINDS.get(own) {
         Some(SettingKind::Bytes) => bytes(&text).map_or(text, |bytes| bytes.to_string()),
         Some(SettingKind::Duration) => duration(&text),
-        Some(SettingKind::Choice | SettingKind::Switch) => choice(text.to_ascii_lowercase()),
+        Some(SettingKind::Choice | SettingKind::Switch) => text.trim().to_ascii_lowercase(),
         _ => text,
     };
     (own, text)
-}
-
-/// Each policy of Redis becomes one that may evict the same keys.
-fn choice(text: String) -> String {
-    match &*text {
-        "allkeys-lru" => PolicyKind::Lru.to_string(),
-        "allkeys-lfu" | "allkeys-random" => PolicyKind::S3Fifo.to_string(),
-        "volatile-lru" | "volatile-lfu" | "volatile-random" => PolicyKind::VolatileTtl.to_string(),
-        _ => text,
-    }
 }
 
 /// The number, which may have a fraction, times its unit.

@@ -29,7 +29,10 @@ pub(crate) fn described_defaults() -> String {
     for (table, about, settings) in described_tables() {
         text += &format!("# {about}\n[{table}]\n\n");
         for one in settings {
-            let range = format!("{} to {} {}", one.low, one.high, one.unit);
+            let range = match one.choices.is_empty() {
+                true => format!("{} to {} {}", one.low, one.high, one.unit),
+                false => one.choices.join(", "),
+            };
             text += &format!("# {}\n# {}\n", one.about, range.trim_end());
             text += &format!("{} = \"{}\"\n\n", one.name, one.given);
         }
