@@ -12,6 +12,7 @@ x-server: &server
     FLOTILLA_CLUSTER: ${FLOTILLA_CLUSTER:?put 16 hex digits into .env}
     FLOTILLA_PASSWORD: ${FLOTILLA_PASSWORD:?put a password into .env}
     FLOTILLA_SERVERS: n1:7101,n2:7101,n3:7101
+    FLOTILLA_SENTINEL_LISTEN: 0.0.0.0:26379
     FLOTILLA_TLS_DIR: /tls
     FLOTILLA_MAXMEMORY: 256mb
   restart: unless-stopped
@@ -31,20 +32,20 @@ services:
   n1:
     <<: *server
     hostname: n1
-    command: [serve, --set, "announce=127.0.0.1:7001"]
-    ports: ["127.0.0.1:7001:6379"]
+    command: [serve, --set, "announce=127.0.0.1:7001", --set, "sentinel.announce=127.0.0.1:7301"]
+    ports: ["127.0.0.1:7001:6379", "127.0.0.1:7301:26379"]
     volumes: ["n1:/data", "tls:/tls:ro"]
   n2:
     <<: *server
     hostname: n2
-    command: [serve, --set, "announce=127.0.0.1:7002"]
-    ports: ["127.0.0.1:7002:6379"]
+    command: [serve, --set, "announce=127.0.0.1:7002", --set, "sentinel.announce=127.0.0.1:7302"]
+    ports: ["127.0.0.1:7002:6379", "127.0.0.1:7302:26379"]
     volumes: ["n2:/data", "tls:/tls:ro"]
   n3:
     <<: *server
     hostname: n3
-    command: [serve, --set, "announce=127.0.0.1:7003"]
-    ports: ["127.0.0.1:7003:6379"]
+    command: [serve, --set, "announce=127.0.0.1:7003", --set, "sentinel.announce=127.0.0.1:7303"]
+    ports: ["127.0.0.1:7003:6379", "127.0.0.1:7303:26379"]
     volumes: ["n3:/data", "tls:/tls:ro"]
 
 volumes: { n1: {}, n2: {}, n3: {}, tls: {} }

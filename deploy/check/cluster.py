@@ -91,7 +91,8 @@ class Clients:
             return request(stream, *words)
 
     def find_master(self) -> tuple[Pod, str, int]:
-        master = self.ask(random.choice(self.release.pods[:3]), "SENTINEL", "GET-MASTER-ADDR-BY-NAME", "flotilla")
+        with self.connect(random.choice(self.release.pods[:3]), port=random.choice([6379, 26379])) as stream:
+            master = request(stream, "SENTINEL", "GET-MASTER-ADDR-BY-NAME", "flotilla")
         if not master:
             raise ConnectionError("no master")
         host, port = master.split()
@@ -237,6 +238,9 @@ def exercise(release: Release, clients: Clients) -> None:
     clients.add(None)
     serving(three)
     operate("status")
+    with clients.connect(three[0], port=26379) as stream:
+        others = str(request(stream, "SENTINEL", "SENTINELS", "flotilla"))
+    assert all(f"{pod.name}.{release.domain} port 26379" in others for pod in three[1:]), others
 
     print("== A partition cuts off the leader")
     cut = leader(three)

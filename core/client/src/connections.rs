@@ -177,7 +177,7 @@ impl<H: ConnectionHost> Connections<H> {
                 calls: Calls::new(client, config.limits.clone(), config.reads),
                 waits: Waits::default(),
                 subscribers: Subscribers::new(config.server),
-                sentinel: Sentinel::new(config.server, config.master_name.clone()),
+                sentinel: Sentinel::new(config),
                 timers: BTreeSet::new(),
                 last_tries: BTreeSet::new(),
                 unread: Unread::default(),

@@ -41,6 +41,8 @@ pub struct Subscribers<W> {
 #[derive(Clone, Debug)]
 struct Subscriber<W> {
     waiter: W,
+    /// Its port is only a Sentinel, so it gets no message of the cluster.
+    only_sentinel: bool,
     /// Of its first subscription.
     session: Option<SessionId>,
     /// By scope.
@@ -185,8 +187,19 @@ impl<W: Clone> Subscribers<W> {
 
     /// No connection of any run or server has the same `subscriber`. Its changes are delivered in their order.
     pub fn change(&mut self, subscriber: u64, wanted: Subscribing, waiter: W) {
+        self.change_at_port(subscriber, wanted, waiter, false);
+    }
+
+    pub(crate) fn change_at_port(
+        &mut self,
+        subscriber: u64,
+        wanted: Subscribing,
+        waiter: W,
+        only_sentinel: bool,
+    ) {
         let own = self.all.entry(subscriber).or_insert_with(|| Subscriber {
             waiter,
+            only_sentinel,
             session: None,
             names: Default::default(),
             bytes: 0,
@@ -236,9 +249,15 @@ impl<W: Clone> Subscribers<W> {
                 } else {
                     "message"
                 };
-                self.deliver(*scope, kind, &[channel, message]);
+                let gets = |own: &Subscriber<W>| !own.only_sentinel;
+                self.deliver(*scope, kind, &[channel, message], gets);
                 for pattern in patterns {
-                    self.deliver(Scope::Pattern, "pmessage", &[pattern, channel, message]);
+                    self.deliver(
+                        Scope::Pattern,
+                        "pmessage",
+                        &[pattern, channel, message],
+                        gets,
+                    );
                 }
             }
             Notice::Subscriptions(of, change) => self.on_change(*of, change, session),
@@ -336,7 +355,13 @@ impl<W: Clone> Subscribers<W> {
 
 impl<W: Clone> Subscribers<W> {
     /// The first word is the name that its receivers have subscribed to.
-    fn deliver(&mut self, scope: Scope, kind: &'static str, words: &[&Bytes]) {
+    fn deliver(
+        &mut self,
+        scope: Scope,
+        kind: &'static str,
+        words: &[&Bytes],
+        gets: impl Fn(&Subscriber<W>) -> bool,
+    ) {
         let Some(receivers) = self.by_name[scope as usize].get(words[0]) else {
             return;
         };
@@ -344,10 +369,13 @@ impl<W: Clone> Subscribers<W> {
             .into_iter()
             .chain(words.iter().copied().cloned());
         let message = Value::from_iter(words.map(Value::Bulk)).encoded(Version::Resp2);
-        for receiver in receivers {
-            let waiter = self.all[receiver].waiter.clone();
+        for own in receivers
+            .iter()
+            .map(|it| &self.all[it])
+            .filter(|own| gets(own))
+        {
             self.deliveries
-                .push((waiter, Delivery::Message(message.clone())));
+                .push((own.waiter.clone(), Delivery::Message(message.clone())));
         }
     }
 

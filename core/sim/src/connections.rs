@@ -69,6 +69,14 @@ pub enum Traffic {
     LateWriteRefused {
         stood: Duration,
     },
+    /// Like `Opened`, for the server's port that is only a Sentinel.
+    OpenedSentinel {
+        server: NodeId,
+    },
+    /// The server has no leader, so a reply to SENTINEL names this member as the master.
+    SubstituteNamed {
+        member: NodeId,
+    },
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
@@ -77,7 +85,7 @@ pub enum ClosedBy {
     Client,
     /// After its last command.
     Server,
-    /// The server has cut off a subscriber that would miss messages, for this reason.
+    /// The server has cut off a subscriber that would miss messages, or a client of Sentinel, for this reason.
     CutOff(&'static str),
     /// The server's process has ended.
     ServerDown,
@@ -186,6 +194,7 @@ impl World {
             };
             let events = &mut self.connection_events;
             served.follow_servers(now, &self.nodes, events);
+            served.hear_reports(now, &self.nodes, &self.network);
             let notices = served.server().map(|it| take_notices(&mut self.nodes, it));
             let mut out = ClientOutput::default();
             let notices = notices.unwrap_or_default();

@@ -56,6 +56,10 @@ pub enum FormerBehavior {
     RefusalsEndWrites,
     /// A server tells a leader that it can't use level 4.
     NoLevelFour,
+    /// A server without a leader names no master to clients of Sentinel.
+    NamesNoMaster,
+    /// Simulated clients of Sentinel use only the clients' port.
+    NoSentinelPort,
 }
 
 impl Release {
@@ -80,6 +84,8 @@ impl Release {
             | FormerBehavior::HangingLeaderStays
             | FormerBehavior::AnswersPileUp
             | FormerBehavior::OutdatedVotesOnHold
+            | FormerBehavior::NamesNoMaster
+            | FormerBehavior::NoSentinelPort
             | FormerBehavior::NoScripts
             | FormerBehavior::NoLevelFour
             | FormerBehavior::ClientsBeginAtFirstServer

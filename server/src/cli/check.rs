@@ -172,6 +172,10 @@ impl Check<'_> {
             with(settings.tls_dir.is_some() && settings.tls_clients),
             with(settings.passwords.are_set())
         ));
+        let sentinel = settings.sentinel_listen;
+        self.facts.extend(
+            sentinel.map(|it| format!("Its Sentinel port is {it}, with the same protection")),
+        );
         Ok(())
     }
 

@@ -36,6 +36,8 @@ const PEER_PORTS: u16 = 100;
 const MAX_SERVERS: u16 = 9;
 /// Between the port of the first server and that of the page.
 const PAGE_PORT: u16 = 200;
+/// Between the port of a server for clients and the one that is only a Sentinel.
+const SENTINEL_PORTS: u16 = 300;
 const RECORD_SIZE: &str = "256mb";
 
 #[derive(Clone, Debug)]
@@ -193,25 +195,25 @@ pub(super) async fn run_with_page(
     mut stop: watch::Receiver<bool>,
 ) -> Result<(), DevError> {
     let files = prepare(options)?;
-    // A later value replaces this one.
-    let set = Vec::from_iter(
-        [("record_size".into(), RECORD_SIZE.into())]
-            .into_iter()
-            .chain(options.set.clone()),
-    );
     let ports: Vec<u16> = (options.port..).take(files.len()).collect();
     // Otherwise the servers of another cluster would seem to be ready.
     for port in ports.iter().flat_map(|port| [*port, port + PEER_PORTS]) {
-        let free = std::net::TcpListener::bind((Ipv4Addr::LOCALHOST, port));
-        free.map_err(|_| DevError::PortInUse { port })?;
+        if !is_free(port) {
+            return Err(DevError::PortInUse { port });
+        }
     }
+    let sentinels = Vec::from_iter(ports.iter().map(|port| sentinel_address(*port, options)));
     let (failed, mut failures) = mpsc::unbounded_channel();
     let (mut stops, mut servers, happenings) = (Vec::new(), Vec::new(), Happenings::default());
-    for (path, node) in files.into_iter().zip(1..) {
+    for ((path, sentinel), node) in files.into_iter().zip(&sentinels).zip(1..) {
+        // These stay out of the file, which earlier releases read too. A later value replaces an earlier one.
+        let mut set = vec![("record_size".into(), RECORD_SIZE.into())];
+        set.extend(sentinel.map(|address| ("sentinel.listen".into(), address.to_string())));
+        set.extend(options.set.clone());
         let ((stop, stopped), (acts, asked)) = (watch::channel(false), mpsc::unbounded_channel());
         let supervisor = Supervisor {
             path,
-            set: set.clone(),
+            set,
             node,
             happenings: happenings.clone(),
         };
@@ -239,7 +241,7 @@ pub(super) async fn run_with_page(
     };
     let greet = async {
         wait_until_ready(&ports, options).await;
-        say!("{}", greeting(&ports, address.as_deref()));
+        say!("{}", greeting(&ports, &sentinels, address.as_deref()));
         std::future::pending().await
     };
     let failure = tokio::select! {
@@ -255,21 +257,40 @@ pub(super) async fn run_with_page(
     failure.map_or(Ok(()), Err)
 }
 
+fn is_free(port: u16) -> bool {
+    std::net::TcpListener::bind((Ipv4Addr::LOCALHOST, port)).is_ok()
+}
+
+/// For the server with this port for clients. Few programs need it, so the server also runs without.
+fn sentinel_address(port: u16, options: &Options) -> Option<SocketAddr> {
+    let is_given = options
+        .set
+        .iter()
+        .any(|(name, _)| name == "sentinel.listen");
+    let port = port.checked_add(SENTINEL_PORTS)?;
+    (!is_given && is_free(port)).then(|| (Ipv4Addr::LOCALHOST, port).into())
+}
+
 async fn stopped(stop: &mut watch::Receiver<bool>) {
     // An error means that this process is ending.
     let _ = stop.wait_for(|stop| *stop).await;
 }
 
-fn greeting(ports: &[u16], page: Option<&str>) -> String {
+fn greeting(ports: &[u16], sentinels: &[Option<SocketAddr>], page: Option<&str>) -> String {
     let watch = match page {
         Some(address) => format!("Watch them at {address}"),
         None => "To watch what they did, drop a file of `flotilla record save` on the page.".into(),
+    };
+    let sentinels = Vec::from_iter(sentinels.iter().flatten().map(SocketAddr::to_string));
+    let sentinels = match sentinels.is_empty() {
+        true => String::new(),
+        false => format!("Their Sentinels are at {}.\n", sentinels.join(", ")),
     };
     let (first, last) = (ports[0], ports[ports.len() - 1]);
     format!(
         "\n{} servers are ready. In another terminal, type:\n\n    \
          redis-cli -p {first} set color blue\n    redis-cli -p {last} get color\n\n\
-         {watch}\nCtrl-C stops them. Their data stays.\n",
+         {sentinels}{watch}\nCtrl-C stops them. Their data stays.\n",
         ports.len()
     )
 }

@@ -13,24 +13,32 @@ pub struct SentinelReport {
     pub host: String,
     pub port: u16,
     pub has_clients: bool,
+    /// Where clients reach `sentinel.listen`. Releases before 0.4.0 neither send nor read it.
+    pub own_port: Option<(String, u16)>,
 }
 
 impl SentinelReport {
     pub(crate) fn new(settings: &ServerSettings) -> SentinelReport {
-        let (host, port) = settings.announce.clone().unwrap_or_else(|| {
-            let own = settings.address_of(settings.node);
-            (default_host(settings.listen, &own), None)
-        });
+        let own = settings.address_of(settings.node);
+        let reached_at = |listen: SocketAddr, given: Option<(String, Option<u16>)>| {
+            let (host, port) = given.unwrap_or_else(|| (default_host(listen, &own), None));
+            (host, port.unwrap_or(listen.port()))
+        };
+        let (host, port) = reached_at(settings.listen, settings.announce.clone());
+        let same_host = settings.announce.clone().map(|(host, _)| (host, None));
+        let given = settings.sentinel_announce.clone().or(same_host);
         SentinelReport {
             host,
-            port: port.unwrap_or(settings.listen.port()),
+            port,
             has_clients: false,
+            own_port: (settings.sentinel_listen).map(|listen| reached_at(listen, given)),
         }
     }
 
     pub fn announcement(&self) -> Announcement {
         let mut announcement = Announcement::new(self.host.clone(), self.port);
         announcement.has_sentinel_clients = self.has_clients;
+        announcement.sentinel_address.clone_from(&self.own_port);
         announcement
     }
 }

@@ -8,7 +8,7 @@ pub use last_words::{LAST_WORDS, say_why};
 pub use read_ahead::Input;
 
 use super::budget::Share;
-use super::registry::{Client, Registry, lock};
+use super::registry::{Client, ClientPort, Registry, lock};
 use super::resp::Parser;
 use super::session::Session;
 use crate::host::{Event, FromSocket, ToSocket};
@@ -110,10 +110,15 @@ impl Drop for Connection {
 }
 
 impl Connection {
-    pub fn new(id: ConnectionId, address: SocketAddr, registry: &Arc<Registry>) -> Connection {
+    pub fn new(
+        id: ConnectionId,
+        address: SocketAddr,
+        port: ClientPort,
+        registry: &Arc<Registry>,
+    ) -> Connection {
         let (socket, from_loop) = mpsc::unbounded_channel();
         let share = registry.budget.share(id.0, socket.clone());
-        let client = registry.add(id, address, socket);
+        let client = registry.add(id, address, port, socket);
         let session = Session::new(Arc::clone(registry), Arc::clone(&client));
         let connection = Connection {
             registry: Arc::clone(registry),

@@ -1,7 +1,7 @@
-//! Accepts Redis clients, as many as `maxclients` allows.
+//! Accepts Redis clients, as many as `maxclients` allows at both ports together.
 
 use super::connection::{Connection, Input, LAST_WORDS, STRANGER_TIME, say_why};
-use super::registry::{Registry, lock};
+use super::registry::{ClientPort, Registry, lock};
 use crate::accept;
 use crate::host::Event;
 use crate::security::tls::{self, Caller, Tls};
@@ -14,10 +14,17 @@ use tokio::sync::Semaphore;
 use tokio::time::timeout;
 use tracing::debug;
 
-pub async fn accept(listener: TcpListener, tls: Option<Arc<Tls>>, registry: Arc<Registry>) {
+pub type Listener = (TcpListener, ClientPort);
+
+pub async fn accept(
+    clients: Listener,
+    sentinel: Option<Listener>,
+    tls: Option<Arc<Tls>>,
+    registry: Arc<Registry>,
+) {
     let places = Arc::new(Semaphore::new(registry.maxclients as usize));
     let mut last_id = 0;
-    let mut open = |(socket, mut address): (TcpStream, SocketAddr)| {
+    let mut open = |(socket, mut address): (TcpStream, SocketAddr), port| {
         last_id += 1;
         let Ok(place) = Arc::clone(&places).try_acquire_owned() else {
             registry.counts.rejected_connections.add(1);
@@ -28,7 +35,7 @@ pub async fn accept(listener: TcpListener, tls: Option<Arc<Tls>>, registry: Arc<
         }
         // A socket for both families shows an IPv4 address in the form of IPv6.
         address.set_ip(address.ip().to_canonical());
-        let connection = Connection::new(ConnectionId(last_id), address, &registry);
+        let connection = Connection::new(ConnectionId(last_id), address, port, &registry);
         let tls = tls.clone();
         tokio::spawn(async move {
             if let Err(error) = serve(connection, socket, tls.as_deref()).await {
@@ -42,11 +49,27 @@ pub async fn accept(listener: TcpListener, tls: Option<Arc<Tls>>, registry: Arc<
             biased;
             Ok(request) = registry.backlogs.acquire() => {
                 request.forget();
-                accept::backlog(&listener).for_each(&mut open);
+                // Only this port takes writes.
+                accept::backlog(&clients.0).for_each(|accepted| open(accepted, clients.1));
                 registry.inbox.send(Event::BacklogAccepted);
             }
-            accepted = accept::next(&listener, "a client") => open(accepted),
+            (accepted, port) = next(&clients, sentinel.as_ref()) => open(accepted, port),
         }
+    }
+}
+
+/// A busy port does not keep the other one waiting.
+async fn next(
+    clients: &Listener,
+    sentinel: Option<&Listener>,
+) -> ((TcpStream, SocketAddr), ClientPort) {
+    let at = async |(listener, port): &Listener| (accept::next(listener, "a client").await, *port);
+    match sentinel {
+        None => at(clients).await,
+        Some(sentinel) => tokio::select! {
+            accepted = at(clients) => accepted,
+            accepted = at(sentinel) => accepted,
+        },
     }
 }
 

@@ -75,11 +75,29 @@ impl Counter {
     }
 }
 
+/// A port for clients.
+#[derive(Clone, Copy, Debug)]
+pub struct ClientPort {
+    pub address: SocketAddr,
+    pub only_sentinel: bool,
+}
+
+impl ClientPort {
+    /// For HELLO and INFO.
+    pub fn mode(self) -> &'static str {
+        match self.only_sentinel {
+            true => "sentinel",
+            false => "standalone",
+        }
+    }
+}
+
 /// A connection, as the others see it.
 #[derive(Debug)]
 pub struct Client {
     pub id: ConnectionId,
     pub address: SocketAddr,
+    pub port: ClientPort,
     connected: Instant,
     pub socket: UnboundedSender<ToSocket>,
     details: Mutex<Details>,
@@ -172,6 +190,7 @@ impl Registry {
         &self,
         id: ConnectionId,
         address: SocketAddr,
+        port: ClientPort,
         socket: UnboundedSender<ToSocket>,
     ) -> Arc<Client> {
         let connected = Instant::now();
@@ -186,6 +205,7 @@ impl Registry {
         let client = Arc::new(Client {
             id,
             address,
+            port,
             connected,
             socket,
             details,
@@ -308,7 +328,7 @@ impl Registry {
              lib-name={library} lib-ver={release}\n",
             client.id.0,
             client.address,
-            self.address,
+            client.port.address,
             client.connected.elapsed().as_secs(),
             at.elapsed().as_secs(),
             if flags.is_empty() { "N" } else { &flags },
@@ -370,7 +390,7 @@ impl Registry {
                             });
                         }
                         (b"ADDR", _) => clients.retain(|client| is_at(client.address, value)),
-                        (b"LADDR", _) => clients.retain(|_| is_at(self.address, value)),
+                        (b"LADDR", _) => clients.retain(|it| is_at(it.port.address, value)),
                         (b"TYPE", kind) => keep_type(&mut clients, kind)?,
                         (b"USER", b"default") => {}
                         (b"USER", _) => {

@@ -78,6 +78,10 @@ impl ConnectionHost for Session {
         config::reply(patterns, &self.registry, Some((level, all)))
     }
 
+    fn is_only_sentinel(&self) -> bool {
+        self.client.port.only_sentinel
+    }
+
     fn admit(&mut self, row: &'static Command, command: &RedisCommand) -> Result<(), Error> {
         self.latest = row.name;
         self.check_right(row, &command.words)?;
@@ -259,14 +263,18 @@ impl Session {
             self.client.details().name = name;
         }
         caller.version = version;
+        // Every server accepts writes.
+        let role = match self.is_only_sentinel() {
+            true => "sentinel",
+            false => "master",
+        };
         Ok(Value::fields([
             ("server", Value::text("flotilla")),
             ("version", Value::text(REDIS_VERSION)),
             ("proto", protocol(version).into()),
             ("id", self.client.id.0.into()),
-            ("mode", Value::text("standalone")),
-            // Every server accepts writes.
-            ("role", Value::text("master")),
+            ("mode", Value::text(self.client.port.mode())),
+            ("role", Value::text(role)),
             ("modules", Value::Array(Vec::new())),
             ("flotilla_version", Value::text(env!("CARGO_PKG_VERSION"))),
         ]))

@@ -122,13 +122,19 @@ impl Operations {
 impl Host {
     pub(super) fn on_inquiry(&mut self, inquiry: Inquiry, asker: Asker) {
         match inquiry {
-            Inquiry::Info(sections) => asker.reply(info::reply(
-                &sections,
-                self.core.now(),
-                self.core.replica(),
-                &self.core.stats,
-                &self.clients,
-            )),
+            Inquiry::Info(sections) => {
+                // Its client may have left.
+                if let Some(session) = self.connections.host_mut(asker.command.connection()) {
+                    asker.reply(info::reply(
+                        &sections,
+                        (session.client.port, self.connections.describe_master()),
+                        self.core.now(),
+                        self.core.replica(),
+                        &self.core.stats,
+                        &self.clients,
+                    ));
+                }
+            }
             Inquiry::ResetStats => {
                 let keys = self.core.replica().key_stats();
                 self.core.stats.reset(keys);

@@ -23,6 +23,13 @@ impl Port {
         }
     }
 
+    pub fn for_sentinel(settings: &ServerSettings) -> Option<Port> {
+        settings.sentinel_listen.map(|address| Port {
+            setting: "sentinel.listen",
+            address,
+        })
+    }
+
     pub fn for_servers(settings: &ServerSettings) -> Port {
         let listed = settings.servers[settings.node.0 as usize - 1];
         let (setting, address) = match settings.peer_listen {
@@ -47,6 +54,7 @@ impl Port {
     pub fn all(settings: &ServerSettings) -> Result<Vec<Port>, ServeError> {
         let mut all = vec![Port::for_servers(settings), Port::for_clients(settings)];
         all.extend(Port::for_monitoring(settings));
+        all.extend(Port::for_sentinel(settings));
         for (place, &port) in all.iter().enumerate() {
             let mut earlier = all[..place].iter();
             if let Some(other) =

@@ -9,8 +9,8 @@ use crate::cli::check;
 use crate::cli::settings::ServerSettings;
 use crate::clients::announce::SentinelReport;
 use crate::clients::budget::Budget;
-use crate::clients::listener;
-use crate::clients::registry::Registry;
+use crate::clients::listener::{self, Listener};
+use crate::clients::registry::{ClientPort, Registry};
 use crate::clients::session::Session;
 use crate::cluster::bootstrap::is_new_cluster;
 use crate::cluster::network::Network;
@@ -216,6 +216,17 @@ fn connect(
     Ok(Network::start(settings, tls, peers, inbox))
 }
 
+fn listen(port: Port, only_sentinel: bool) -> Result<Listener, ServeError> {
+    let address = port.address;
+    Ok((
+        port.listen()?,
+        ClientPort {
+            address,
+            only_sentinel,
+        },
+    ))
+}
+
 async fn run(
     settings: &ServerSettings,
     (disk, founders): (Directory, u32),
@@ -226,7 +237,9 @@ async fn run(
 ) -> Result<(End, Directory), ServeError> {
     let (inbox, events) = host::inbox();
     let network = connect(settings, tls.clone(), &inbox)?;
-    let clients = Port::for_clients(settings).listen()?;
+    let clients = listen(Port::for_clients(settings), false)?;
+    let sentinel = Port::for_sentinel(settings).map(|port| listen(port, true));
+    let sentinel = sentinel.transpose()?;
 
     let clock = Clock::start();
     let mut start = start(settings, founders, clock);
@@ -273,6 +286,7 @@ async fn run(
     registry.set_timeouts(settings.timeouts);
     tokio::spawn(listener::accept(
         clients,
+        sentinel,
         tls.filter(|_| settings.tls_clients),
         Arc::clone(&registry),
     ));
@@ -297,6 +311,9 @@ async fn run(
         "{} of cluster {} serves Redis clients on {}",
         settings.node, settings.cluster, settings.listen
     );
+    if let Some(address) = settings.sentinel_listen {
+        info!("{} is a Sentinel on {address}", settings.node);
+    }
     let host = Host::new(
         settings.cluster,
         replica,

@@ -2,7 +2,7 @@
 
 use super::process::{self, RUN_ID};
 use super::stats::Stats;
-use crate::clients::registry::Registry;
+use crate::clients::registry::{ClientPort, Registry};
 use crate::host::timed::calendar;
 use bytes::Bytes;
 use flotilla_raft::{Role, Standing};
@@ -16,6 +16,9 @@ pub const REDIS_VERSION: &str = "7.2.0";
 
 struct Info<'a> {
     text: String,
+    port: ClientPort,
+    /// As Sentinel describes it.
+    master: Option<String>,
     /// Since the start.
     now: Instant,
     replica: &'a Replica,
@@ -41,9 +44,17 @@ const SECTIONS: &[Section] = &[
     ("Work", work),
 ];
 
+const SENTINEL_SECTIONS: &[Section] = &[
+    ("Server", server),
+    ("Clients", clients),
+    ("CPU", cpu),
+    ("Sentinel", sentinel),
+];
+
 #[must_use]
 pub fn reply(
     asked: &[Bytes],
+    (port, master): (ClientPort, Option<String>),
     now: Instant,
     replica: &Replica,
     stats: &Stats,
@@ -60,12 +71,18 @@ pub fn reply(
     );
     let mut info = Info {
         text: String::new(),
+        port,
+        master,
         now,
         replica,
         stats,
         clients,
     };
-    for (name, section) in SECTIONS {
+    let sections = match port.only_sentinel {
+        true => SENTINEL_SECTIONS,
+        false => SECTIONS,
+    };
+    for (name, section) in sections {
         if wants_all || has(name) || (wants_default && *name != "Commandstats") {
             let gap = if info.text.is_empty() { "" } else { "\r\n" };
             info.text += &format!("{gap}# {name}\r\n");
@@ -98,7 +115,7 @@ fn server(info: &mut Info<'_>) {
     // Some clients take the first field that ends in `version`.
     info.add("redis_version", REDIS_VERSION);
     info.add("flotilla_version", env!("CARGO_PKG_VERSION"));
-    info.add("redis_mode", "standalone");
+    info.add("redis_mode", info.port.mode());
     info.add(
         "os",
         format_args!("{} {}", std::env::consts::OS, std::env::consts::ARCH),
@@ -106,7 +123,7 @@ fn server(info: &mut Info<'_>) {
     info.add("arch_bits", usize::BITS);
     info.add("process_id", std::process::id());
     info.add("run_id", &*RUN_ID);
-    info.add("tcp_port", info.clients.address.port());
+    info.add("tcp_port", info.port.address.port());
     info.add("server_time_usec", calendar().0);
     info.add("uptime_in_seconds", info.now.0 / 1_000_000);
     info.add("uptime_in_days", info.now.0 / 86_400_000_000);
@@ -135,7 +152,7 @@ fn memory(info: &mut Info<'_>) {
     info.add("used_memory_scripts", cache.scripts().bytes());
     info.add("number_of_cached_scripts", cache.scripts().count());
     info.add_bytes("maxmemory", cache.config().maxmemory);
-    info.add("maxmemory_policy", cache.policy());
+    info.add("maxmemory_policy", cache.eviction_policy());
     let bound = CacheBound::of(cache);
     info.add_bytes("memory_bound", bound.bytes);
     info.add("memory_bound_setting", bound.setting);
@@ -180,6 +197,14 @@ fn replication(info: &mut Info<'_>) {
     info.add("role", "master");
     info.add("connected_slaves", 0);
     info.add("master_repl_offset", info.replica.applied().index);
+}
+
+fn sentinel(info: &mut Info<'_>) {
+    info.add("sentinel_masters", u8::from(info.master.is_some()));
+    info.add("sentinel_tilt", 0);
+    if let Some(master) = info.master.take() {
+        info.add("master0", master);
+    }
 }
 
 fn cpu(info: &mut Info<'_>) {

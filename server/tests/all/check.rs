@@ -21,6 +21,8 @@ fn check_and_the_start_refuse_the_same_settings() -> Result<()> {
             format!("http=:{}", cluster.port(1)),
             "the same port in `listen`",
         ),
+        (format!("sentinel.listen=:{peer}"), "same port in `servers`"),
+        ("sentinel.announce=db1".into(), "set `sentinel.listen` too"),
         (format!("servers=:{peer}"), "belongs to a cluster of 2"),
         ("requirepass=secret".into(), "use `password`"),
         ("port=6379".into(), "use `listen`"),

@@ -65,7 +65,15 @@ fn a_second_start_finds_all_data() -> Result<()> {
     let place = tempfile::tempdir()?;
     let dir = place.path().join("data");
     let port = first_port();
+    let _other_program = TcpListener::bind((Ipv4Addr::LOCALHOST, port + 301))?;
     let (mut child, lines) = start(&dir, port)?;
+    let sentinels = format!("at 127.0.0.1:{}, 127.0.0.1:{}.", port + 300, port + 302);
+    ensure!(
+        lines.iter().any(|line| line.ends_with(&sentinels)),
+        "{lines:?}"
+    );
+    let mode = Client::connect(port + 302, PATIENCE)?.info("redis_mode")?;
+    assert_eq!(mode, "sentinel");
     let hint = format!("redis-cli -p {port} set color blue");
     ensure!(lines.iter().any(|line| line.contains(&hint)), "{lines:?}");
     let mut client = Client::connect(port, PATIENCE)?;

@@ -37,7 +37,7 @@ fn servers_are_named_as_they_announce_themselves_also_at_level_one() -> Result<(
 }
 
 #[test]
-fn a_server_without_a_leader_closes_a_client_that_has_asked_another_one() -> Result<()> {
+fn a_server_without_a_leader_closes_its_clients_and_names_another_member() -> Result<()> {
     let (mut cluster, _place) = three(&["request_timeout=60s"])?;
     let (mut client, mut operator) = (
         Connection::to(cluster.port(1))?,
@@ -51,6 +51,11 @@ fn a_server_without_a_leader_closes_a_client_that_has_asked_another_one() -> Res
     cluster.kill(2).and(cluster.kill(3))?;
     ensure!(client.ask("GET k").is_err());
     cluster.wait_for_log(1, "must find another one")?;
-    assert_eq!(operator.text("SENTINEL MASTERS")?, "[]");
+    // Predis and Lettuce ask no further server.
+    let master = operator.text("SENTINEL GET-MASTER-ADDR-BY-NAME flotilla")?;
+    let others = [2, 3].map(|node| format!(r#"["127.0.0.1" "{}"]"#, cluster.port(node)));
+    ensure!(others.contains(&master), "{master}");
+    let refusal = operator.text("SENTINEL failover flotilla")?;
+    ensure!(refusal.contains("run `flotilla transfer`"), "{refusal}");
     Ok(())
 }

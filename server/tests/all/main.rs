@@ -44,6 +44,7 @@ mod released;
 mod renewal;
 mod scripts;
 mod security;
+mod sentinel_port;
 mod settings;
 mod sockets;
 mod stalls;

@@ -129,9 +129,10 @@ def main() -> None:
     parser.add_argument("faults", nargs="+", choices=["kill", "cut-off", "pause"], help="with TLS, unless one is cut-off")
     parser.add_argument("--redis", metavar="REDIS_SERVER", help="run this Redis with Sentinel instead")
     parser.add_argument("--set", action="append", default=[], metavar="NAME=VALUE", help="a setting of Flotilla")
+    parser.add_argument("--sentinel-port", action="store_true", help="ask at Flotilla's ports that are only Sentinels")
     parser.add_argument("--rounds", type=int, default=1)
     parser.add_argument("--seconds", type=float, default=6, help="how long a fault lasts at least")
-    parser.add_argument("--ports", type=int, nargs=9, default=list(range(24_500, 24_509)))
+    parser.add_argument("--ports", type=int, nargs=12, default=list(range(24_500, 24_512)))
     given = parser.parse_args()
     with contextlib.ExitStack() as stack:
         folder = Path(stack.enter_context(tempfile.TemporaryDirectory()))
@@ -143,7 +144,7 @@ def main() -> None:
         if given.redis:
             store: Store = Redis(given.redis, folder, given.ports)
         else:
-            store = Flotilla(given.flotilla, folder, given.ports, given.set)
+            store = Flotilla(given.flotilla, folder, given.ports, given.set, given.sentinel_port)
         stack.callback(store.close)
         try:
             wait_until("the servers are ready", store.is_whole)

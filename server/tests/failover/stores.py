@@ -68,9 +68,9 @@ class Store(ABC):
 class Flotilla(Store):
     """Without TLS, its servers reach each other through relays, which drop the bytes of one that is cut off."""
 
-    def __init__(self, program: str, folder: Path, ports: list[int], settings: list[str]) -> None:
+    def __init__(self, program: str, folder: Path, ports: list[int], settings: list[str], sentinel_port: bool) -> None:
         super().__init__(program, folder, ports)
-        self.sentinels, self.settings = ports[:3], settings
+        self.sentinels, self.settings = ports[9:] if sentinel_port else ports[:3], settings
         self.cut_off: int | None = None
         # The loop keeps only weak references to its tasks.
         self.relays: list[asyncio.Task[None] | None] = []
@@ -85,6 +85,7 @@ class Flotilla(Store):
         return [
             *("serve", "--bootstrap", f"--cluster={1:016}", f"--node={node + 1}", f"--dir={self.folder}/n{node + 1}"),
             f"--listen={HOST}:{self.ports[node]}",
+            *([f"--set=sentinel.listen={HOST}:{self.sentinels[node]}"] if self.sentinels != self.ports[:3] else []),
             "--servers=" + ",".join(f"{HOST}:{port}" for port in self.ports[3:6]),
             f"--set=tls.dir={self.folder}" if self.authority else f"--set=peer_listen={HOST}:{self.ports[6 + node]}",
             *(f"--set=password={PASSWORD}", "--set=maxmemory-policy=noeviction"),

@@ -240,6 +240,16 @@ fn rare() -> Vec<SimEvent> {
                 stood: Duration::secs(20),
             },
         )),
+        SimEventKind::Connection(ConnectionEvent::new(
+            ClientId(1),
+            1,
+            Traffic::OpenedSentinel { server: second },
+        )),
+        SimEventKind::Connection(ConnectionEvent::new(
+            ClientId(1),
+            1,
+            Traffic::SubstituteNamed { member: second },
+        )),
         SimEventKind::RecordingBegins,
         SimEventKind::NotRecorded,
         SimEventKind::RecordingEnds,

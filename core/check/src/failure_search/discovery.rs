@@ -1,16 +1,19 @@
-//! Clients of Sentinel learn of the leader that their server follows. They are closed if it has long had none, and
-//! only then.
+//! Clients of Sentinel learn of the leader that their server follows. Without one, it names another member. They
+//! are closed if it has long had none, and only then. A port that is only a Sentinel carries no data.
 
+use bytes::Bytes;
 use flotilla_raft::Standing;
 use flotilla_replica::ClientId;
 use flotilla_sim::internal::Step;
 use flotilla_sim::{ClosedBy, ConnectionEvent, Traffic, World};
+use flotilla_types::internal::FormerBehavior;
 use flotilla_types::{Duration, Instant, NodeId};
 use std::collections::{BTreeMap, VecDeque};
 
 /// The times of `docs/failover.md`, with a margin.
 const NAMES_LEADER: Duration = Duration::millis(300);
-const NAMES_NONE: Duration = Duration::millis(1_300);
+const NAMES_OTHER: Duration = Duration::millis(1_300);
+const SHORTEST_TURN: Duration = Duration::millis(700);
 const CLOSES_EARLIEST: Duration = Duration::millis(1_500);
 const CLOSES_LATEST: Duration = Duration::millis(2_500);
 
@@ -18,10 +21,14 @@ const CLOSES_LATEST: Duration = Duration::millis(2_500);
 pub(super) struct Discovery {
     servers: BTreeMap<NodeId, Server>,
     connections: BTreeMap<(ClientId, u32), Connection>,
+    /// The latest substitute that a client got, and when that last changed.
+    turns: BTreeMap<ClientId, (NodeId, Option<Instant>)>,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
 struct Server {
+    /// Its own id, if it must name another member while it has no leader.
+    substitutes_for: Option<NodeId>,
     leader: Option<NodeId>,
     /// Since when it has run as a voter, without a pause and with this `leader`.
     since: Instant,
@@ -30,8 +37,9 @@ struct Server {
 
 #[derive(Clone, Debug, Default)]
 struct Connection {
-    /// For each command without a reply, whether it asks for the master.
-    unanswered: VecDeque<bool>,
+    /// The names of the commands without a reply.
+    unanswered: VecDeque<Bytes>,
+    only_sentinel: bool,
     /// When it first wrote or subscribed.
     works_since: Option<Instant>,
     is_subscriber: bool,
@@ -53,12 +61,16 @@ fn line(bytes: &[u8], place: usize) -> &str {
 impl Discovery {
     pub(super) fn observe(&mut self, world: &World, step: &Step) -> Option<String> {
         let now = world.now();
+        let release = world.current_scenario().release;
+        let names_substitutes = !release.has(FormerBehavior::NamesNoMaster);
         for node in world.nodes() {
             let server = self.servers.entry(node.id()).or_default();
             let raft = node.replica().map(|replica| replica.raft());
             let raft = raft
                 .filter(|raft| raft.standing() == Standing::Voter)
                 .filter(|_| !node.input_queue().is_paused());
+            let has_others = raft.is_some_and(|raft| raft.membership().all_voters().len() > 1);
+            server.substitutes_for = (has_others && names_substitutes).then_some(node.id());
             let leader = raft.and_then(|raft| raft.recent_leader());
             if std::mem::replace(&mut server.leader, leader) != leader || raft.is_none() {
                 server.since = now;
@@ -78,24 +90,35 @@ impl Discovery {
     fn judge(&mut self, now: Instant, event: &ConnectionEvent, server: Server) -> Option<String> {
         let key = (event.client, event.connection);
         match &event.traffic {
+            Traffic::OpenedSentinel { .. } => {
+                self.connections.entry(key).or_default().only_sentinel = true;
+                None
+            }
             Traffic::Sent(words) => {
                 let asks = words[0] == "SENTINEL";
-                let subscribes = words[1..] == ["+switch-master"];
-                if asks || subscribes {
-                    self.connections.entry(key).or_default().is_subscriber = subscribes;
+                if asks || words[1..] == ["+switch-master"] {
+                    self.connections.entry(key).or_default();
                 }
                 let own = self.connections.get_mut(&key)?;
-                own.unanswered.push_back(asks);
-                own.works_since = own.works_since.or((!asks).then_some(now));
+                own.is_subscriber |= words[0].ends_with(b"SUBSCRIBE");
+                own.unanswered.push_back(words[0].clone());
+                let works = own.is_subscriber || !asks && !own.only_sentinel;
+                own.works_since = own.works_since.or(works.then_some(now));
                 None
             }
             Traffic::Reply(bytes) => self.connections.get_mut(&key)?.judge(now, bytes, server),
-            Traffic::Message(bytes) if line(bytes, 4) == "+switch-master" => {
-                let words = Vec::from_iter(line(bytes, 6).split(' '));
-                let (old, new) = (*words.get(1)?, *words.get(3)?);
-                let known = self.connections.get_mut(&key)?.master.replace(new.into())?;
-                (known != old || old == new)
-                    .then(|| format!("hears of a switch from {old} to {new}, and knows {known}"))
+            Traffic::Message(bytes) => self.connections.get_mut(&key)?.judge_message(bytes),
+            Traffic::SubstituteNamed { member } => {
+                let (before, since) = self.turns.entry(event.client).or_insert((*member, None));
+                if std::mem::replace(before, *member) == *member {
+                    return None;
+                }
+                // A server that has had a leader or has started meanwhile begins anew.
+                let began = since
+                    .replace(now)
+                    .filter(|it| *it > server.since + NAMES_OTHER)?;
+                let lasted = now.since(began);
+                (lasted < SHORTEST_TURN).then(|| format!("gets another master after {lasted}"))
             }
             Traffic::Closed(by) => {
                 self.connections.remove(&key);
@@ -110,15 +133,45 @@ impl Discovery {
 }
 
 impl Connection {
+    fn judge_message(&mut self, bytes: &[u8]) -> Option<String> {
+        // The pattern comes before the channel.
+        let first = if line(bytes, 2) == "pmessage" { 6 } else { 4 };
+        let (channel, text) = (line(bytes, first), line(bytes, first + 2));
+        if self.only_sentinel && !text.contains("flotilla") {
+            return Some(format!("gets \"{text}\" in {channel} from a Sentinel"));
+        }
+        let words = (channel == "+switch-master").then(|| Vec::from_iter(text.split(' ')))?;
+        let (old, new) = (*words.get(1)?, *words.get(3)?);
+        let known = self.master.replace(new.into())?;
+        // The clients of a substitute are told of the leader that has stayed.
+        (known != old && known != new || old == new)
+            .then(|| format!("hears of a switch from {old} to {new}, and knows {known}"))
+    }
+
     fn judge(&mut self, now: Instant, reply: &[u8], server: Server) -> Option<String> {
-        let (has_asked, lasted) = (self.unanswered.pop_front()?, now.since(server.since));
+        let (command, lasted) = (self.unanswered.pop_front()?, now.since(server.since));
+        let is_wrong = match &command[..] {
+            b"ROLE" => line(reply, 2) != "sentinel",
+            b"SET" | b"PUBLISH" | b"MULTI" => !reply.starts_with(b"-ERR unknown command"),
+            _ => false,
+        };
+        if self.only_sentinel && is_wrong {
+            let (command, reply) = (command.escape_ascii(), reply.escape_ascii());
+            return Some(format!("gets {reply} for {command} from a Sentinel"));
+        }
+        let has_asked = command == "SENTINEL";
         let worked_before = (self.works_since).is_some_and(|it| it < server.had_leader_at);
         let right = match server.leader {
             Some(leader) if lasted > NAMES_LEADER => leader.to_string(),
             None if lasted > CLOSES_LATEST && worked_before => {
                 return Some(format!("stays at a server without a leader for {lasted}"));
             }
-            None if lasted > NAMES_NONE && has_asked => String::new(),
+            None if lasted > NAMES_OTHER && has_asked => {
+                let (own, found) = (server.substitutes_for?.to_string(), line(reply, 2));
+                return (found.is_empty() || found == own).then(|| {
+                    format!("gets no other member from {own}, which has had no leader for {lasted}")
+                });
+            }
             Some(_) | None => return None,
         };
         let found = match (has_asked, self.is_subscriber) {

@@ -75,6 +75,11 @@ impl<H: ConnectionHost> Connection<H> {
         {
             return reply.map(Begun::Reply);
         }
+        if self.host.is_only_sentinel()
+            && let Some(reply) = shared.sentinel.reply_at_own_port(row)
+        {
+            return reply.map(Begun::Reply);
+        }
         if self.transaction.queued().is_some() && !acts_at_once(row) {
             let added = check_queued(row, &command.words, shared.level)
                 .and_then(|()| self.transaction.add(row, command, shared.level));
@@ -91,7 +96,7 @@ impl<H: ConnectionHost> Connection<H> {
         Ok(match row.run {
             Run::Alone(function) => Begun::Reply(function(&command.words[1..])?),
             Run::Server(own) => self.run_own(number, own, &command.words[1..], shared)?,
-            Run::Sentinel => Begun::Reply(shared.sentinel.command(&command.words[1..])?),
+            Run::Sentinel => Begun::Reply(self.ask_sentinel(&command.words[1..], shared)?),
             Run::Read(_) => Begun::Ask(read(number, Operation::Redis(command), Purpose::Reply)),
             Run::Script(_)
                 if shared.level >= Level::THREE

@@ -12,7 +12,7 @@ use super::transaction::Transaction;
 use crate::Subscribed;
 use bytes::Bytes;
 use flotilla_redis::{Command, Error, Value, Version, find};
-use flotilla_types::{Duration, Index, Instant};
+use flotilla_types::{Duration, Index, Instant, NodeId};
 use std::collections::VecDeque;
 
 #[derive(Clone, Debug)]
@@ -60,6 +60,8 @@ pub(super) struct Connection<H> {
     pub lateness: Lateness,
     /// See [`ConnectionOutput::late_write`].
     pub late_write: Option<Duration>,
+    /// See [`ConnectionOutput::substitute`].
+    pub substitute: Option<NodeId>,
     /// No further command begins.
     pub closing: Option<Closing>,
     /// The host was told of `closing`.
@@ -127,6 +129,7 @@ impl<H: ConnectionHost> Connection<H> {
             has_input_ended: false,
             lateness: Lateness::None,
             late_write: None,
+            substitute: None,
             closing: None,
             is_closed: false,
             told: ConnectionState::default(),
@@ -165,6 +168,7 @@ impl<H: ConnectionHost> Connection<H> {
             state,
             closing,
             late_write: self.late_write.take(),
+            substitute: self.substitute.take(),
         })
     }
 

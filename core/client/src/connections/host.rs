@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use flotilla_cache::{Answer, NamedSettings, Operation, RedisCommand};
 use flotilla_redis::{Command, Error, ServerCommand, Value, Version};
-use flotilla_types::{Duration, Index, Level};
+use flotilla_types::{Duration, Index, Level, NodeId};
 use std::sync::Arc;
 
 /// As CLIENT ID shows it.
@@ -25,6 +25,12 @@ pub trait ConnectionHost {
 
     /// The reply to a command that was [handled](Handled::Settings) with these patterns.
     fn settings(&self, patterns: &[Bytes], level: Level, all: &NamedSettings) -> Value;
+
+    /// Whether the client has connected to a port that is only a Sentinel. Then the core refuses all commands about
+    /// data, and the host says `sentinel` in INFO and HELLO.
+    fn is_only_sentinel(&self) -> bool {
+        false
+    }
 
     /// Before each command of the table.
     ///
@@ -135,6 +141,9 @@ pub struct ConnectionOutput {
     /// It has just refused a write, because its input had ended when the process had stood still for this time.
     #[doc(hidden)]
     pub late_write: Option<Duration>,
+    /// SENTINEL has just named this member as the master, because this server has no leader.
+    #[doc(hidden)]
+    pub substitute: Option<NodeId>,
 }
 
 /// Encoded bytes. A long reply is in pieces, which it shares with the cache.

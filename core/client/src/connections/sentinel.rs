@@ -4,19 +4,26 @@
 //! Every server takes every command, so an outdated answer is safe, and a change of the leader closes no connection.
 //! A client must only leave a server that is cut off. It asks on one connection and works on another, maybe at another
 //! server. So no server can tell which connections came by Sentinel, and servers tell each other whether any did.
+//!
+//! `substitute.rs` says whom a server without a leader names, and `port.rs` what differs at a port for Sentinel alone.
+
+mod port;
+mod substitute;
 
 use super::connection::Connection;
 use super::host::{Closing, ConnectionHost};
-use super::{Connections, Shared, Waiter};
+use super::{Connections, ConnectionsConfig, Shared, Waiter};
 use bytes::Bytes;
 use flotilla_raft::Standing;
 use flotilla_redis::{Error, Outcome, Value};
 use flotilla_replica::Replica;
+use flotilla_types::internal::{FormerBehavior, Release};
 use flotilla_types::{Instant, NodeId, Term};
 use std::collections::BTreeMap;
+use substitute::Substitutes;
 
-/// After this many election timeouts without a leader, a server names no master.
-const NAMES_NONE_AFTER: u32 = 5;
+/// After this many election timeouts without a leader, a server names a substitute.
+const GIVES_UP_LEADER_AFTER: u32 = 5;
 /// After this many, it closes connections. Clients that got its address before have connected by then.
 const CLOSES_AFTER: u32 = 10;
 
@@ -31,6 +38,8 @@ pub struct Announcement {
     pub is_sentinel: bool,
     /// See [`Connections::has_sentinel_clients`].
     pub has_sentinel_clients: bool,
+    /// The host and number of its [port that is only a Sentinel](ConnectionHost::is_only_sentinel).
+    pub sentinel_address: Option<(String, u16)>,
 }
 
 impl Announcement {
@@ -41,6 +50,15 @@ impl Announcement {
             port,
             is_sentinel: true,
             has_sentinel_clients: false,
+            sentinel_address: None,
+        }
+    }
+
+    /// Clients expect the others to be of the kind that they have asked.
+    fn as_sentinel(&self, only_sentinel: bool) -> Option<(&str, u16)> {
+        match only_sentinel {
+            true => (self.sentinel_address.as_ref()).map(|(host, port)| (&host[..], *port)),
+            false => self.is_sentinel.then_some((&self.host, self.port)),
         }
     }
 
@@ -54,9 +72,11 @@ impl Announcement {
 pub(super) struct Sentinel {
     server: NodeId,
     name: String,
+    release: Release,
     announced: BTreeMap<NodeId, Announcement>,
+    substitutes: Substitutes,
     members: Vec<NodeId>,
-    voters: usize,
+    majority: usize,
     pub has_clients: bool,
     /// The latest that this server has followed.
     leader: Option<(Term, NodeId)>,
@@ -71,13 +91,15 @@ pub(super) struct Sentinel {
 }
 
 impl Sentinel {
-    pub fn new(server: NodeId, name: String) -> Sentinel {
+    pub fn new(config: &ConnectionsConfig) -> Sentinel {
         Sentinel {
-            server,
-            name,
+            server: config.server,
+            name: config.master_name.clone(),
+            release: config.release,
             announced: BTreeMap::new(),
+            substitutes: Substitutes::default(),
             members: Vec::new(),
-            voters: 0,
+            majority: 1,
             has_clients: false,
             leader: None,
             is_leader_unreachable: false,
@@ -133,7 +155,7 @@ impl Sentinel {
             false => 0,
         };
         self.members = raft.membership().members();
-        self.voters = raft.membership().all_voters().len();
+        self.majority = raft.membership().all_voters().len() / 2 + 1;
         self.has_changed = true;
     }
 
@@ -141,43 +163,77 @@ impl Sentinel {
     fn master(&self) -> Option<&Announcement> {
         let (_, leader) = self.leader?;
         let known = (self.announced.get(&leader)).or(self.announced.get(&self.server));
-        known.filter(|_| self.without_leader < NAMES_NONE_AFTER)
+        known.filter(|_| self.without_leader < GIVES_UP_LEADER_AFTER)
     }
 
-    /// Each with its channel.
+    /// The former leader has the last turn, because it may be the one that has failed.
+    fn substitute(&mut self, now: Instant) -> Option<NodeId> {
+        if self.master().is_some() || self.release.has(FormerBehavior::NamesNoMaster) {
+            return None;
+        }
+        let mut others = self.members.clone();
+        others.retain(|member| *member != self.server);
+        others.sort_by_key(|member| self.follows(*member));
+        self.substitutes.name(now, &others, self.majority)
+    }
+
+    /// Each with its channel. A substitute is not published: it is a guess, and Jedis listens to all servers, so it
+    /// would leave the master that a healthy one has named.
     fn take_messages(&mut self) -> Vec<(&'static str, String)> {
         if !std::mem::take(&mut self.has_changed) {
             return Vec::new();
         }
         let (name, master) = (&self.name, self.master().map(Announcement::address));
-        let Some((old, was_down)) = self.published.take() else {
-            self.published = master.map(|first| (first, false));
-            return Vec::new();
+        let old = self.published.take();
+        let mut messages = Vec::new();
+        let Some(new) = master else {
+            if let Some((old, false)) = &old {
+                messages.push(("+sdown", format!("master {name} {old}")));
+            }
+            self.published = old.map(|(old, _)| (old, true));
+            return messages;
         };
-        let about_old = |channel| (channel, format!("master {name} {old}"));
-        let messages = match &master {
+        // Jedis would stay at a substitute for ever, also at one that is down.
+        let substitutes = self.substitutes.end().into_iter();
+        let mut left = substitutes
+            .map(|member| self.announced[&member].address())
+            .find(|address| *address != new);
+        match old {
             // node-redis ignores +switch-master, and asks again at +sdown. So that comes when the answer is new.
-            Some(new) if *new != old => vec![
-                about_old("+sdown"),
-                ("+switch-master", format!("{name} {old} {new}")),
-            ],
-            Some(_) if was_down => vec![about_old("-sdown")],
-            None if !was_down => vec![about_old("+sdown")],
-            Some(_) | None => Vec::new(),
-        };
-        self.published = Some(master.map_or((old, true), |new| (new, false)));
+            Some((old, _)) if old != new => {
+                messages.push(("+sdown", format!("master {name} {old}")));
+                left = Some(old);
+            }
+            Some((old, true)) => messages.push(("-sdown", format!("master {name} {old}"))),
+            Some((_, false)) | None => {}
+        }
+        messages.extend(left.map(|left| ("+switch-master", format!("{name} {left} {new}"))));
+        self.published = Some((new, false));
         messages
     }
 
-    /// `args` are the words behind SENTINEL.
-    pub fn command(&mut self, args: &[Bytes]) -> Outcome {
+    /// `args` are the words behind SENTINEL. Returns the reply, and the substitute that it names.
+    fn command(
+        &mut self,
+        now: Instant,
+        args: &[Bytes],
+        only_sentinel: bool,
+    ) -> Result<(Value, Option<NodeId>), Error> {
+        let mut substitute = None;
+        let mut master = |sentinel: &mut Sentinel| {
+            substitute = sentinel.substitute(now);
+            let other = substitute.map(|member| &sentinel.announced[&member]);
+            other.or(sentinel.master()).cloned()
+        };
         let reply = match (&args[0].to_ascii_uppercase()[..], &args[1..]) {
-            (b"MASTERS", []) => self.master_record().into_iter().collect(),
-            (b"GET-MASTER-ADDR-BY-NAME", [name]) if *name != self.name => {
-                return Ok(Value::NilArray);
+            (b"MASTERS", []) => {
+                Value::from_iter(master(self).map(|it| self.master_record(&it, only_sentinel)))
             }
-            (b"GET-MASTER-ADDR-BY-NAME", [_]) => self.master().map_or(Value::NilArray, |master| {
-                Value::from_iter([master.host.clone(), master.port.to_string()].map(Value::text))
+            (b"GET-MASTER-ADDR-BY-NAME", [name]) if *name != self.name => {
+                return Ok((Value::NilArray, None));
+            }
+            (b"GET-MASTER-ADDR-BY-NAME", [_]) => master(self).map_or(Value::NilArray, |master| {
+                Value::from_iter([master.host, master.port.to_string()].map(Value::text))
             }),
             (b"MASTER" | b"SENTINELS" | b"REPLICAS" | b"SLAVES", [name]) if *name != self.name => {
                 return Err(Error::new(format_args!(
@@ -186,50 +242,74 @@ impl Sentinel {
                 )));
             }
             // After an error, node-redis asks the next server. After the flag s_down, it would ask this one again.
-            (b"MASTER", [_]) => self.master_record().ok_or_else(|| {
-                Error::new("this server has no leader, so it names no master: ask another one")
-            })?,
+            (b"MASTER", [_]) => {
+                let master = master(self).ok_or_else(|| {
+                    Error::new("this server has no leader, so it names no master: ask another one")
+                })?;
+                self.master_record(&master, only_sentinel)
+            }
             (b"SENTINELS", [_]) => self
-                .other_sentinels()
-                .map(|(node, other)| record(node.to_string(), other, "sentinel", []))
+                .other_sentinels(only_sentinel)
+                .map(|(node, address)| record(node.to_string(), address, "sentinel", []))
                 .collect(),
             // Every server has the role `master`, and clients refuse a replica that says so.
             (b"REPLICAS" | b"SLAVES", [_]) => Value::Array(Vec::new()),
-            _ => return Err(Error::subcommand("sentinel", &args[0])),
+            _ => return Err(refusal(&args[0])),
         };
         self.has_clients = true;
-        Ok(reply)
+        Ok((reply, substitute))
     }
 
-    fn other_sentinels(&self) -> impl Iterator<Item = (&NodeId, &Announcement)> {
-        self.announced.iter().filter(|(node, other)| {
-            other.is_sentinel && **node != self.server && self.members.contains(node)
-        })
+    fn other_sentinels(&self, only_sentinel: bool) -> impl Iterator<Item = (NodeId, (&str, u16))> {
+        let others = (self.announced.iter())
+            .filter(|(node, _)| **node != self.server && self.members.contains(node));
+        others.filter_map(move |(node, other)| Some((*node, other.as_sentinel(only_sentinel)?)))
     }
 
-    fn master_record(&self) -> Option<Value> {
-        let (term, _) = self.leader?;
+    fn master_record(&self, master: &Announcement, only_sentinel: bool) -> Value {
+        let others = self.other_sentinels(only_sentinel).count();
         let numbers = [
-            ("config-epoch", term.0),
+            ("config-epoch", self.leader.map_or(0, |(term, _)| term.0)),
             ("num-slaves", 0),
-            ("num-other-sentinels", self.other_sentinels().count() as u64),
-            ("quorum", self.voters as u64 / 2 + 1),
+            ("num-other-sentinels", others as u64),
+            ("quorum", self.majority as u64),
         ];
-        Some(record(self.name.clone(), self.master()?, "master", numbers))
+        let address = (&master.host[..], master.port);
+        record(self.name.clone(), address, "master", numbers)
     }
+}
+
+/// For what operators ask of a Redis Sentinel, it names what does that here.
+fn refusal(subcommand: &Bytes) -> Error {
+    let name = subcommand.to_ascii_uppercase();
+    let advice = match &name[..] {
+        b"FAILOVER" => "to make another server the master, run `flotilla transfer`",
+        b"CKQUORUM" => "to see whether a majority is running, run `flotilla status`",
+        b"MONITOR" | b"REMOVE" | b"RESET" => {
+            "a server watches only its own cluster. To change the members, run `flotilla member`"
+        }
+        b"SET" | b"CONFIG" | b"FLUSHCONFIG" => {
+            "the settings `sentinel.*` and `raft.*` are read when a server starts"
+        }
+        _ => return Error::subcommand("sentinel", subcommand),
+    };
+    Error::new(format_args!(
+        "Flotilla has no SENTINEL {}: {advice}",
+        name.escape_ascii()
+    ))
 }
 
 /// All its values are texts.
 fn record<const N: usize>(
     name: String,
-    server: &Announcement,
+    (host, port): (&str, u16),
     flags: &str,
     numbers: [(&'static str, u64); N],
 ) -> Value {
     let first = [
         ("name", name),
-        ("ip", server.host.clone()),
-        ("port", server.port.to_string()),
+        ("ip", host.into()),
+        ("port", port.to_string()),
         ("flags", flags.into()),
     ];
     let numbers = numbers.map(|(field, number)| (field, number.to_string()));
@@ -239,10 +319,14 @@ fn record<const N: usize>(
 
 impl<H: ConnectionHost> Connections<H> {
     /// For this server and each other one. Without any announcement, SENTINEL names no master.
+    ///
+    /// The host repeats it for each report of that server. A server without a leader prefers those that were
+    /// announced last.
     pub fn announce(&mut self, server: NodeId, announcement: Announcement) {
         let sentinel = &mut self.shared.sentinel;
         sentinel.has_clients |= announcement.has_sentinel_clients;
         sentinel.announced.insert(server, announcement);
+        sentinel.substitutes.on_heard(self.shared.now, server);
         sentinel.has_changed = true;
     }
 
@@ -250,6 +334,18 @@ impl<H: ConnectionHost> Connections<H> {
     #[must_use]
     pub fn has_sentinel_clients(&self) -> bool {
         self.shared.sentinel.has_clients
+    }
+
+    /// The value of `master0` in INFO. `None` while this server has no leader.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn describe_master(&self) -> Option<String> {
+        let sentinel = &self.shared.sentinel;
+        let Announcement { host, port, .. } = sentinel.master()?;
+        let (name, count) = (&sentinel.name, sentinel.other_sentinels(true).count() + 1);
+        Some(format!(
+            "name={name},status=ok,address={host}:{port},slaves=0,sentinels={count}"
+        ))
     }
 
     pub(super) fn advance_sentinel(&mut self, replica: &Replica) {
@@ -271,6 +367,13 @@ impl<H: ConnectionHost> Connections<H> {
 }
 
 impl<H: ConnectionHost> Connection<H> {
+    pub(super) fn ask_sentinel(&mut self, args: &[Bytes], shared: &mut Shared) -> Outcome {
+        let only_sentinel = self.host.is_only_sentinel();
+        let (reply, substitute) = shared.sentinel.command(shared.now, args, only_sentinel)?;
+        self.substitute = substitute.or(self.substitute);
+        Ok(reply)
+    }
+
     /// Clients ask a Sentinel again when their connection ends, and not after an error. One that connects later may
     /// know no other server, so it gets its error first. It may also be redis-py, which retries at the same address.
     pub(super) fn close_if_cut_off(&mut self, shared: &mut Shared) {

@@ -113,7 +113,8 @@ impl<H: ConnectionHost> Connection<H> {
     ) -> Result<Begun, Error> {
         check_count(wanted.names.len(), shared)?;
         self.needs_cluster = true;
-        shared.sentinel.has_clients |= wanted.adds_only_sentinel();
+        let only_sentinel = self.host.is_only_sentinel();
+        shared.sentinel.has_clients |= only_sentinel || wanted.adds_only_sentinel();
         // As in Redis, confirmations count as messages.
         self.slot(number).is_silent = false;
         match &mut self.pause {
@@ -123,7 +124,7 @@ impl<H: ConnectionHost> Connection<H> {
         let subscriber = self
             .subscriber
             .get_or_insert_with(|| shared.rng.below(u64::MAX));
-        shared.subscribers.change(*subscriber, wanted, self.id);
+        (shared.subscribers).change_at_port(*subscriber, wanted, self.id, only_sentinel);
         Ok(Begun::Later)
     }
 

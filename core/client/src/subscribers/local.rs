@@ -16,7 +16,7 @@ const EVENTS: [&str; 7] = [
     "replica-reconf-done",
 ];
 
-/// A wider pattern such as `*` belongs to an application, which expects only its own messages.
+/// On the clients' port, a wider pattern such as `*` belongs to an application, which expects only its own messages.
 fn is_of_sentinel(scope: Scope, name: &[u8]) -> bool {
     let signs: &[&str] = match scope {
         Scope::Channel => &["+", "-"],
@@ -42,18 +42,25 @@ impl<W> Subscriber<W> {
     }
 
     pub(super) fn stays_local(&self, wanted: &Subscribing) -> bool {
-        self.is_local() && (!wanted.adds || wanted.adds_only_sentinel())
+        self.is_local() && (self.only_sentinel || !wanted.adds || wanted.adds_only_sentinel())
     }
 }
 
 impl<W: Clone> Subscribers<W> {
     pub(crate) fn publish_locally(&mut self, channel: &'static str, message: String) {
         let (channel, message) = (Bytes::from(channel), Bytes::from(message));
-        self.deliver(Scope::Channel, "message", &[&channel, &message]);
+        self.deliver(Scope::Channel, "message", &[&channel, &message], |_| true);
         let patterns = self.by_name[Scope::Pattern as usize].keys();
-        let fits = |it: &&Bytes| is_of_sentinel(Scope::Pattern, it) && matches(it, &channel);
+        let fits = |it: &&Bytes| matches(it, &channel);
         for pattern in Vec::from_iter(patterns.filter(fits).cloned()) {
-            self.deliver(Scope::Pattern, "pmessage", &[&pattern, &channel, &message]);
+            let is_reserved = is_of_sentinel(Scope::Pattern, &pattern);
+            let gets = |own: &Subscriber<W>| is_reserved || own.only_sentinel;
+            self.deliver(
+                Scope::Pattern,
+                "pmessage",
+                &[&pattern, &channel, &message],
+                gets,
+            );
         }
     }
 }

@@ -17,6 +17,7 @@ pub(crate) use wakeups::WAITERS;
 use crate::scenario::{Action, Application};
 use flotilla_redis::Value;
 use flotilla_replica::ClientId;
+use flotilla_types::internal::{FormerBehavior, Release};
 use flotilla_types::{Duration, Instant, Rng};
 
 /// How often a program tries its last reads.
@@ -42,6 +43,7 @@ pub(super) struct Program {
     wakes_at: Option<Instant>,
     rest: Option<Duration>,
     last_attempts: u32,
+    uses_sentinel_port: bool,
 }
 
 /// What a program needs to make up commands.
@@ -156,9 +158,9 @@ impl Program {
     pub(super) fn new(
         now: Instant,
         action: &Action,
-        number: u32,
-        place: u32,
+        (number, place): (u32, u32),
         mut rng: Rng,
+        release: Release,
     ) -> Option<Program> {
         let &Action::RunApplication {
             client,
@@ -182,6 +184,9 @@ impl Program {
             wakes_at: Some(now + Duration(rng.below(pause.0))),
             rest: None,
             last_attempts: 0,
+            uses_sentinel_port: application == Application::Discovery
+                && !release.has(FormerBehavior::NoSentinelPort)
+                && discovery::uses_sentinel_port(place, &mut rng),
             draw: Draw {
                 rng,
                 client,
@@ -191,6 +196,10 @@ impl Program {
                 now,
             },
         })
+    }
+
+    pub(super) fn uses_sentinel_port(&self) -> bool {
+        self.uses_sentinel_port
     }
 
     pub(super) fn wakes_at(&self) -> Option<Instant> {
@@ -279,7 +288,7 @@ impl Program {
             Application::Groups => groups::turn(draw, replies),
             Application::Workers => jobs::one_after_the_other(draw),
             Application::Messages => others::messages(draw, &memory),
-            Application::Discovery => discovery::turn(draw, &memory),
+            Application::Discovery => discovery::turn(draw, &memory, self.uses_sentinel_port),
             Application::Locks => others::locks(draw, memory, replies),
             Application::Scans => others::scans(draw, &memory, replies),
             Application::Load => others::load(draw),

@@ -8,7 +8,9 @@ use flotilla_types::Level;
 
 /// It knows CONFIG GET and CONFIG SET for the level and for the settings of the cache.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Host;
+pub(super) struct Host {
+    pub only_sentinel: bool,
+}
 
 const LEVEL: &str = "level";
 const TABLE: &str = "cache.";
@@ -50,6 +52,10 @@ impl ConnectionHost for Host {
             }
             _ => Err(needs_server()),
         }
+    }
+
+    fn is_only_sentinel(&self) -> bool {
+        self.only_sentinel
     }
 
     fn settings(&self, patterns: &[Bytes], level: Level, all: &NamedSettings) -> Value {

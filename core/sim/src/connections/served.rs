@@ -4,6 +4,7 @@ use super::applications::{Move, Program};
 use super::host::Host;
 use super::{ClosedBy, ConnectionEvent, Traffic};
 use crate::client::{Client, ClientOutput, shown};
+use crate::network::{Address, Network};
 use crate::node::Node;
 use crate::scenario::{Action, MAX_CONNECTIONS, ReadPath};
 use bytes::Bytes;
@@ -13,7 +14,7 @@ use flotilla_client::{
     ConnectionsConfig, Event, Sent,
 };
 use flotilla_redis::split_line;
-use flotilla_replica::{ClientId, Consistency, Response};
+use flotilla_replica::{ClientId, Consistency, PeerReport, Response};
 use flotilla_types::internal::{FormerBehavior, Release};
 use flotilla_types::{Duration, Instant, NodeId, Rng, SmallMap};
 
@@ -21,6 +22,7 @@ use flotilla_types::{Duration, Instant, NodeId, Rng, SmallMap};
 const FIRST_REQUEST: u64 = 1 << 32;
 /// SENTINEL names a simulated server like `n1 6379`.
 const PORT: u16 = 6379;
+const SENTINEL_PORT: u16 = 26379;
 
 #[derive(Clone, Debug)]
 pub(crate) struct Served {
@@ -61,6 +63,7 @@ struct Serving {
     deadline: Option<Instant>,
     /// The latest one that `connections` know of.
     past_pause: Option<(Instant, Duration)>,
+    next_reports: Instant,
 }
 
 impl Serving {
@@ -96,6 +99,12 @@ enum Input {
 
 fn run_of(node: &Node) -> Option<u64> {
     node.replica().map(|_| node.runs())
+}
+
+fn announcement(server: NodeId) -> Announcement {
+    let mut announcement = Announcement::new(server.to_string(), PORT);
+    announcement.sentinel_address = Some((server.to_string(), SENTINEL_PORT));
+    announcement
 }
 
 fn node_of(nodes: &[Node], server: NodeId) -> &Node {
@@ -184,7 +193,8 @@ impl Served {
                 for place in 0..connections {
                     self.last_program += 1;
                     let rng = Rng::new(self.rng.below(u64::MAX));
-                    let program = Program::new(now, action, self.last_program, place, rng);
+                    let program =
+                        Program::new(now, action, (self.last_program, place), rng, self.release);
                     self.programs
                         .extend(program.map(|it| (self.last_program, it)));
                 }
@@ -254,6 +264,20 @@ impl Served {
         }
     }
 
+    /// Reports are no simulated messages. One arrives from each running server whose link is not cut.
+    pub(super) fn hear_reports(&mut self, now: Instant, nodes: &[Node], network: &Network) {
+        let Some(serving) = self.serving.as_mut().filter(|it| it.next_reports <= now) else {
+            return;
+        };
+        serving.next_reports = now + PeerReport::PAUSE;
+        for node in nodes {
+            let is_cut = network.is_cut(Address::Node(node.id()), Address::Node(serving.server));
+            if node.replica().is_some() && !node.input_queue().is_paused() && !is_cut {
+                (serving.connections).announce(node.id(), announcement(node.id()));
+            }
+        }
+    }
+
     fn wake(
         &mut self,
         now: Instant,
@@ -303,7 +327,7 @@ impl Served {
         self.latest = Some(node.id());
         let mut connections = Connections::new(&config, Rng::new(self.rng.below(u64::MAX)));
         for server in nodes.iter().map(Node::id) {
-            connections.announce(server, Announcement::new(server.to_string(), PORT));
+            connections.announce(server, announcement(server));
         }
         self.serving = Some(Serving {
             server: node.id(),
@@ -315,6 +339,7 @@ impl Served {
             followed: None,
             deadline: None,
             past_pause: node.input_queue().past_pause(),
+            next_reports: Instant::ZERO,
         });
         Ok(())
     }
@@ -332,10 +357,18 @@ impl Served {
         let socket = serving.sockets.get_or_insert_with(number, || {
             serving.last_socket += 1;
             let id = ConnectionId(serving.last_socket);
-            serving.connections.open(id, Host);
-            traffic.push(Traffic::Opened {
-                server: serving.server,
-                has_stale_reads: self.reads == Consistency::Stale,
+            let only_sentinel = self
+                .programs
+                .get(&number)
+                .is_some_and(Program::uses_sentinel_port);
+            serving.connections.open(id, Host { only_sentinel });
+            let server = serving.server;
+            traffic.push(match only_sentinel {
+                true => Traffic::OpenedSentinel { server },
+                false => Traffic::Opened {
+                    server,
+                    has_stale_reads: self.reads == Consistency::Stale,
+                },
             });
             Socket {
                 id,
@@ -462,7 +495,9 @@ impl Served {
         let refused = output
             .late_write
             .map(|stood| Traffic::LateWriteRefused { stood });
-        events.extend(refused.map(|it| ConnectionEvent::new(self.client, number, it)));
+        let named = (output.substitute).map(|member| Traffic::SubstituteNamed { member });
+        let decisions = refused.into_iter().chain(named);
+        events.extend(decisions.map(|it| ConnectionEvent::new(self.client, number, it)));
         for sent in output.sent {
             let whole = match &sent {
                 Sent::Reply(_) => Traffic::Reply,

@@ -20,6 +20,18 @@ pub(super) fn explain(event: &ConnectionEvent) -> Explanation {
         Traffic::Opened { server, .. } => {
             (format!("{client} opens {connection} to {server}."), None)
         }
+        Traffic::OpenedSentinel { server } => (
+            format!("{client} opens {connection} to {server}'s Sentinel port."),
+            Some("That port only names the master, and carries no data.".into()),
+        ),
+        Traffic::SubstituteNamed { member } => (
+            format!("{client}'s server has no leader, and names {member} as the master."),
+            Some(format!(
+                "Some libraries ask no other server if they get no name. {member} may have a leader, and every \
+                 server takes every command. The name changes at most once a second, and prefers members that \
+                 the server has heard from recently."
+            )),
+        ),
         Traffic::Sent(words) => told("sends", Vec::from_iter(words.iter().map(text)).join(" ")),
         Traffic::Reply(reply) => told("gets a reply", reply_text(reply)),
         Traffic::Message(message) => told("gets a message", reply_text(message)),
@@ -39,7 +51,7 @@ pub(super) fn explain(event: &ConnectionEvent) -> Explanation {
             closed("The server has closed it after the last command.".into())
         }
         Traffic::Closed(ClosedBy::CutOff(why)) => {
-            closed(format!("The subscriber would miss messages: {why}."))
+            closed(format!("The server has closed it: {why}."))
         }
         Traffic::Closed(ClosedBy::ServerDown) => closed("The server's process has ended.".into()),
         _ => (format!("{client} has closed {connection}."), None),

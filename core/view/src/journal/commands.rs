@@ -243,7 +243,7 @@ impl Commands {
         let (time, client, number) = (step.time, event.client, event.connection);
         let at = self.connection(client.0, number.into());
         match &event.traffic {
-            Traffic::Opened { server, .. } => {
+            Traffic::Opened { server, .. } | Traffic::OpenedSentinel { server } => {
                 let own = &mut self.connections[at];
                 (own.server, own.name) = (Some(*server), format!("{client} #{number}"));
             }

@@ -9,6 +9,7 @@ spec:
   selector: {{- include "flotilla.selector" . | nindent 4 }}
   ports:
     - { name: redis, port: 6379, targetPort: redis }
+    - { name: sentinel, port: 26379, targetPort: sentinel }
 ---
 apiVersion: v1
 kind: Service
@@ -23,5 +24,6 @@ spec:
   selector: {{- include "flotilla.selector" . | nindent 4 }}
   ports:
     - { name: redis, port: 6379, targetPort: redis }
+    - { name: sentinel, port: 26379, targetPort: sentinel }
     - { name: peers, port: 7101, targetPort: peers }
     - { name: http, port: 9121, targetPort: http }

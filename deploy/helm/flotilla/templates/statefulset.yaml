@@ -5,6 +5,7 @@
   "listen" "[::]:6379"
   "announce" (printf "$(POD_NAME).%s" (include "flotilla.peerDomain" .))
   "sentinel.name" (include "flotilla.masterName" .)
+  "sentinel.listen" "[::]:26379"
   "http" "[::]:9121"
   "dir" "/data"
   "tls.dir" "/tls"
@@ -81,6 +82,7 @@ spec:
             {{- end }}
           ports:
             - { name: redis, containerPort: 6379 }
+            - { name: sentinel, containerPort: 26379 }
             - { name: peers, containerPort: 7101 }
             - { name: http, containerPort: 9121 }
           {{- if .Values.maintenance }}

@@ -54,12 +54,16 @@ impl Given {
     ) -> Result<(), SettingsError> {
         let is_open = self.optional("open_to_anyone", false, values::switch)?;
         let (has_tls, has_password) = (settings.tls_dir.is_some(), settings.passwords.are_set());
-        settings.listen = self.required("listen", "for example 127.0.0.1:7001", |text| {
-            listening(
-                text,
-                is_open || (has_tls && settings.tls_clients && has_password),
-            )
-        })?;
+        let is_protected = has_tls && settings.tls_clients && has_password;
+        let for_clients = |text: &str| listening(text, is_open || is_protected);
+        settings.listen = self.required("listen", "for example 127.0.0.1:7001", for_clients)?;
+        settings.sentinel_listen =
+            self.optional("sentinel.listen", None, |text| for_clients(text).map(Some))?;
+        if settings.sentinel_announce.is_some() && settings.sentinel_listen.is_none() {
+            let why =
+                "`sentinel.announce` names a port that is not open: set `sentinel.listen` too";
+            return Err(SettingsError::new("settings", why));
+        }
         settings.http = self.optional("http", None, |text| {
             listening(text, is_open || (has_tls && has_password)).map(Some)
         })?;

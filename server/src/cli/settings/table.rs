@@ -62,6 +62,7 @@ server_settings! {
         names: BTreeMap<NodeId, String> = BTreeMap::new();
         peer_listen: Option<SocketAddr> = None;
         http: Option<SocketAddr> = None;
+        sentinel_listen: Option<SocketAddr> = None;
         passwords: Passwords = Passwords::default();
         timeouts: Timeouts = Timeouts::default();
         core: Config = Config::for_servers();
@@ -113,6 +114,9 @@ server_settings! {
         => announce: Option<(String, Option<u16>)> = None, |text| announce::parse(text).map(Some);
     "sentinel.name": "The name of the master that clients of Sentinel ask for, flotilla by default. All servers need the same"
         => master_name: String = ConnectionsConfig::MASTER_NAME.into(), announce::master_name;
+    "sentinel.listen": "The address of a second port for clients that is only a Sentinel, like 127.0.0.1:26379. Libraries for .NET and Rust need it, and Lettuce's MasterReplica";
+    "sentinel.announce": "The host, or host:port, at which clients reach `sentinel.listen`. Without it, the host is found as for `announce`"
+        => sentinel_announce: Option<(String, Option<u16>)> = None, |text| announce::parse(text).map(Some);
     "model.url": "The service that scores keys for the policy `learned`. Without it, the leader learns the parameters of S3-FIFO"
         => model_url: Option<ModelUrl> = None, |text| text.parse().map(Some);
 }

@@ -201,6 +201,8 @@ fn beyond_loopback_a_server_needs_tls_and_a_password_or_the_flag() {
         (&[anywhere, tls, password, ("tls.clients", "false")], false),
         (&[named, password], false),
         (&[("http", "0.0.0.0:1")], false),
+        (&[("sentinel.listen", "0.0.0.0:1"), password], false),
+        (&[("sentinel.listen", "0.0.0.0:1"), tls, password], true),
         (&[("peer_listen", "[::]:1")], false),
         (&[anywhere, tls, password], true),
         (&[named, tls], true),

@@ -3,7 +3,7 @@
 use super::Connection;
 use super::output::MAX_UNSENT;
 use crate::clients::budget::Budget;
-use crate::clients::registry::Registry;
+use crate::clients::registry::{ClientPort, Registry};
 use crate::clients::session::Session;
 use crate::host::{Event, Events, FromSocket, ToSocket, inbox};
 use bytes::Buf;
@@ -39,9 +39,13 @@ impl Client {
             mutants: Default::default(),
             snapshots_in_files: true,
         };
+        let port = ClientPort {
+            address,
+            only_sentinel: false,
+        };
         let start = (Instant::ZERO, &mut Effects::default());
         Client {
-            connection: Connection::new(ID, address, &registry),
+            connection: Connection::new(ID, address, port, &registry),
             events,
             connections: Connections::new(&connections, Rng::new(1)),
             replica: Replica::start_from(

@@ -1,9 +1,10 @@
 //! What clients of Sentinel see when the leader changes, and when their server is cut off.
 
-use super::{ClosedBy, Config, Scenario, application, run, send};
+use super::{ClosedBy, Config, Run, Scenario, application, run, run_changed, send};
 use flotilla_core::check::failure_search::CheckedRun;
 use flotilla_core::check::internal::failure_search::Verdict;
 use flotilla_core::sim::RunMode;
+use flotilla_core::types::internal::Release;
 
 const ASK: &str = "SENTINEL GET-MASTER-ADDR-BY-NAME flotilla";
 
@@ -44,7 +45,7 @@ fn other_subscriptions_work_beside_those_of_sentinel_and_get_none_of_its_message
 }
 
 #[test]
-fn a_server_that_is_cut_off_names_no_master_until_it_is_back() {
+fn in_release_0_3_a_server_that_is_cut_off_names_no_master_until_it_is_back() {
     let run = run(&[
         "{ at = '2s', do = 'isolate', node = 2 },".into(),
         send(2_010, (2, 1), &["PSUBSCRIBE [-+]sdown"]),
@@ -53,14 +54,66 @@ fn a_server_that_is_cut_off_names_no_master_until_it_is_back() {
         "{ at = '3600ms', do = 'heal' },".into(),
         send(5_000, (2, 2), &[ASK]),
     ]);
-    let replies = run.replies(2);
     let expected = [":1", "$2 n1", "+sdown", "*-1", "*0", "-sdown", "$2 n1"];
-    let met = replies
-        .iter()
-        .zip(expected)
-        .filter(|(reply, part)| reply.contains(part));
-    assert_eq!(met.count(), expected.len(), "{replies:?}");
+    assert_have(&run.replies(2), &expected);
     assert_eq!(run.closings(2), []);
+}
+
+fn run_newest(nodes: u32, actions: &[String]) -> Run {
+    run_changed(actions, |scenario| {
+        (scenario.release, scenario.nodes) = (Release::NEWEST, nodes);
+    })
+}
+
+#[test]
+fn a_server_that_is_cut_off_names_the_others_in_turn_and_publishes_only_the_leader() {
+    let run = run_newest(
+        3,
+        &[
+            send(1_000, (2, 2), &["SENTINEL SENTINELS flotilla"]),
+            "{ at = '2s', do = 'isolate', node = 2 },".into(),
+            send(2_010, (2, 1), &["SUBSCRIBE +sdown"]),
+            send(3_500, (2, 2), &[ASK]),
+            send(4_400, (2, 2), &["SENTINEL MASTERS"]),
+            send(4_450, (2, 3), &["PSUBSCRIBE [-+]sdown +switch-master"]),
+            send(4_600, (2, 2), &["SENTINEL MASTER flotilla"]),
+            "{ at = '5s', do = 'heal' },".into(),
+            send(5_500, (2, 2), &[ASK]),
+        ],
+    );
+    let expected = [
+        "sentinel",
+        ":1",
+        "+sdown $23 master flotilla n1 6379",
+        "*2 $2 n3",
+        "ip $2 n3 $4 port $4 6379 $5 flags $6 master",
+        ":2",
+        "ip $2 n1 $4 port $4 6379 $5 flags $6 master",
+        "-sdown $23 master flotilla n1 6379",
+        "+switch-master $24 flotilla n3 6379 n1 6379",
+        "*2 $2 n1",
+    ];
+    assert_have(&run.replies(2), &expected);
+}
+
+#[test]
+fn a_server_that_is_cut_off_does_not_name_a_member_that_failed_before() {
+    let mut actions = vec![
+        send(600, (1, 1), &["SENTINEL SENTINELS flotilla"]),
+        "{ at = '1s', do = 'crash', node = 2 }, { at = '3s', do = 'isolate', node = 1 },".into(),
+    ];
+    actions.extend([5_000, 6_100, 7_200, 8_300].map(|at| send(at, (1, 1), &[ASK])));
+    assert_have(
+        &run_newest(5, &actions).replies(1)[1..],
+        &["n3", "n4", "n5", "n3"],
+    );
+}
+
+#[track_caller]
+fn assert_have(replies: &[String], parts: &[&str]) {
+    let mut pairs = replies.iter().zip(parts);
+    let are_met = replies.len() == parts.len() && pairs.all(|(reply, part)| reply.contains(part));
+    assert!(are_met, "{replies:#?}");
 }
 
 #[test]
@@ -108,11 +161,10 @@ fn a_client_that_returns_to_a_server_that_is_cut_off_is_closed_after_its_error()
 /// Only some random runs have this application together with such long faults.
 #[test]
 fn clients_of_sentinel_pass_the_checks_of_random_runs() {
-    let clients = [1, 2, 3]
-        .map(|client| application("discovery", client, 3, "7s"))
-        .concat();
+    let clients = [1, 1, 2, 2, 3].map(|client| application("discovery", client, 3, "7s"));
+    let clients = clients.concat() + &application("messages", 2, 3, "7s");
     let text = format!(
-        "flotilla = 3\nname = 'n'\nend = '30s'\nnodes = 3\nclients.count = 3\nnetwork.latency = '1ms'
+        "flotilla = 3\nrelease = '0.4.0'\nname = 'n'\nend = '30s'\nnodes = 3\nclients.count = 3\nnetwork.latency = '1ms'
         actions = [{{ at = '500ms', do = 'transfer_leadership', to = 1 }}, {clients}
             {{ at = '2s', do = 'isolate', node = 1 }}, {{ at = '6s', do = 'heal' }}]"
 );

@@ -1,18 +1,27 @@
 //! A client of Sentinel. Its first connection listens for a new master, and the others ask for it and write.
 
 use super::{Draw, Memory, Turn};
+use flotilla_types::Rng;
 
-pub(super) fn turn(draw: &mut Draw, memory: &Memory) -> Turn {
-    if draw.place > 0 {
-        let ask = "SENTINEL GET-MASTER-ADDR-BY-NAME flotilla";
-        return match draw.place == 1 {
-            true => Turn::of([ask]),
-            false => Turn::of([ask, "SET discovered x"]),
-        };
-    }
-    let lines = match memory {
-        Memory::Nothing => vec!["SUBSCRIBE +switch-master", "SUBSCRIBE +sdown"],
-        _ => vec!["PING"],
+const ASK: &str = "SENTINEL GET-MASTER-ADDR-BY-NAME flotilla";
+
+/// The first two connections don't write, so half of them go to the port that is only a Sentinel.
+pub(super) fn uses_sentinel_port(place: u32, rng: &mut Rng) -> bool {
+    place < 2 && rng.below(2) == 0
+}
+
+pub(super) fn turn(draw: &mut Draw, memory: &Memory, uses_sentinel_port: bool) -> Turn {
+    let lines = match (draw.place, uses_sentinel_port, memory) {
+        // As Lettuce does.
+        (0, true, Memory::Nothing) => vec!["PSUBSCRIBE *"],
+        (0, false, Memory::Nothing) => vec!["SUBSCRIBE +switch-master", "SUBSCRIBE +sdown"],
+        (0, ..) => vec!["PING"],
+        (1, false, _) => return Turn::of([ASK]),
+        (1, true, _) => {
+            let other = draw.one_of(["ROLE", "SET discovered x", "PUBLISH +sdown x", "MULTI"]);
+            return Turn::of([ASK, other]);
+        }
+        _ => return Turn::of([ASK, "SET discovered x"]),
     };
     Turn {
         rest: Some(draw.millis(100, 500)),
