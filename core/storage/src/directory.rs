@@ -24,6 +24,7 @@
 mod lock;
 mod reader;
 mod spare;
+mod zeros_ahead;
 
 pub use lock::Holder;
 pub use reader::DirectoryReader;
@@ -33,12 +34,13 @@ use super::snapshot::{file_name, read_piece};
 use bytes::Bytes;
 use flotilla_types::Position;
 use lock::{LOCK, lock};
-use spare::{Spare, remove_or_keep};
+use spare::{Spare, is_segment, remove_or_keep};
 use std::collections::BTreeMap;
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, ErrorKind, Read, Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard};
+use zeros_ahead::ZerosAhead;
 
 /// See [`free_cached`].
 const CACHED_BYTES: u64 = 2 << 20;
@@ -49,6 +51,7 @@ pub struct Directory {
     shared: Arc<Shared>,
     /// Files that were written here and are still open.
     open: BTreeMap<String, OpenFile>,
+    writes_zeros_ahead: bool,
 }
 
 /// What all handles of a directory have in common.
@@ -76,6 +79,7 @@ struct OpenFile {
     /// Bytes that were written since the system was last told to free its copy. `None` for a segment that began as
     /// zeros: its next writes, and the next such segment, use the same memory again.
     cached: Option<u64>,
+    zeros_ahead: Option<ZerosAhead>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -118,6 +122,7 @@ impl Directory {
         Ok(Directory {
             shared: Arc::new(shared),
             open: BTreeMap::new(),
+            writes_zeros_ahead: false,
         })
     }
 
@@ -127,7 +132,16 @@ impl Directory {
         Directory {
             shared: Arc::clone(&self.shared),
             open: BTreeMap::new(),
+            writes_zeros_ahead: false,
         }
+    }
+
+    /// Makes the syncs of this handle's new segments quicker. Like prepared ones, they are longer than the listing says.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_zeros_ahead(mut self) -> Directory {
+        self.writes_zeros_ahead = true;
+        self
     }
 
     /// Reads `len` bytes, from `offset` on, of a finished snapshot that has `total` bytes.
@@ -233,12 +247,14 @@ impl Directory {
             handle.seek(SeekFrom::Start(known_len.unwrap_or_default()))?;
             let unsynced = create;
             let cached = (!has_zeros).then_some(0);
+            let needs_zeros = self.writes_zeros_ahead && create && !has_zeros && is_segment(file);
             self.open.insert(
                 file.into(),
                 OpenFile {
                     handle,
                     unsynced,
                     cached,
+                    zeros_ahead: needs_zeros.then(ZerosAhead::default),
                 },
             );
             self.state().files.entry(file.into()).or_default();
@@ -250,6 +266,9 @@ impl Directory {
         let opened = self.opened(file)?;
         opened.unsynced = true;
         opened.handle.write_all(bytes)?;
+        if let Some(zeros) = &mut opened.zeros_ahead {
+            zeros.extend(&mut opened.handle, bytes.len())?;
+        }
         opened.cached = opened.cached.map(|cached| cached + bytes.len() as u64);
         if let Some(len) = self.state().files.get_mut(file) {
             *len += bytes.len() as u64;

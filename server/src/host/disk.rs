@@ -47,7 +47,7 @@ impl DiskThreads {
     pub fn start(directory: Directory, inbox: &Inbox, segment: u64) -> io::Result<DiskThreads> {
         let start = |name| DiskThread::start(name, directory.handle(), inbox.clone());
         let (snapshots, reads) = (start("snapshots")?, start("reads")?);
-        let log = DiskThread::start("log", directory, inbox.clone())?;
+        let log = DiskThread::start("log", directory.with_zeros_ahead(), inbox.clone())?;
         Ok(DiskThreads {
             log,
             snapshots,

@@ -3,7 +3,7 @@
 use super::{Directory, private};
 use crate::disk::DiskError;
 use crate::wal::segment_sequence;
-use std::fs;
+use std::fs::{self, File};
 use std::io::{self, ErrorKind, Write};
 use std::path::Path;
 
@@ -74,7 +74,7 @@ pub(super) fn remove_or_keep(folder: &Path, file: &str) -> io::Result<()> {
     }
 }
 
-fn is_segment(file: &str) -> bool {
+pub(super) fn is_segment(file: &str) -> bool {
     segment_sequence(file).is_some()
 }
 
@@ -93,24 +93,29 @@ fn prepare_spare(folder: &Path, len: u64) -> io::Result<()> {
         Err(cause) if cause.kind() != ErrorKind::NotFound => return Err(cause),
         _ => {}
     }
-    write_zeros(&zeroing, len)?;
+    fill_with_zeros(&zeroing, len)?;
     fs::rename(zeroing, folder.join(SPARE))
 }
 
 /// Uses the blocks that the file has already.
-fn write_zeros(path: &Path, len: u64) -> io::Result<()> {
+fn fill_with_zeros(path: &Path, len: u64) -> io::Result<()> {
     let mut options = private();
     let mut file = options
         .write(true)
         .create(true)
         .truncate(false)
         .open(path)?;
+    write_zeros(&mut file, len)?;
+    file.set_len(len)?;
+    file.sync_all()
+}
+
+pub(super) fn write_zeros(file: &mut File, len: u64) -> io::Result<()> {
     let mut left = len;
     while left > 0 {
         let part = left.min(ZEROS.len() as u64);
         file.write_all(&ZEROS[..part as usize])?;
         left -= part;
     }
-    file.set_len(len)?;
-    file.sync_all()
+    Ok(())
 }

@@ -391,6 +391,27 @@ fn a_prepared_segment_is_used_and_a_removed_one_prepared() {
     assert!(content.starts_with(b"three\0") && content[5..].iter().all(|byte| *byte == 0));
 }
 
+#[test]
+fn zeros_ahead_seldom_change_the_length_of_a_segment_and_never_its_records() {
+    let place = scratch();
+    let (mut disk, file) = (opened(place.path()).with_zeros_ahead(), segment_file(1));
+    let path = place.path().join(&file);
+    let (mut written, mut lengths) = (Vec::new(), std::collections::BTreeSet::new());
+    for number in 0..2_000 {
+        // The long write ends behind the zeros.
+        let len = if number == 1_000 { 300_000 } else { 400 };
+        let bytes = vec![number as u8 | 1; len];
+        disk.append(&file, &bytes).expect("room");
+        written.extend(bytes);
+        lengths.insert(std::fs::metadata(&path).expect("it is there").len());
+    }
+    assert!(lengths.len() as u64 <= super::zeros_ahead::FIRST_WRITES + 5);
+    assert_eq!(disk.list(), [info(&file, written.len() as u64)]);
+    let content = std::fs::read(path).expect("it is there");
+    let rest = content.strip_prefix(&written[..]).expect("all records");
+    assert!(rest.iter().all(|byte| *byte == 0));
+}
+
 /// Each removal gives the other thread a segment with records while it writes zeros.
 #[test]
 fn a_segment_that_is_removed_meanwhile_does_not_become_the_spare_file() {
