@@ -130,8 +130,8 @@ impl Host {
 
     /// Runs until the server is shut down or cannot continue. Returns the disk with all writes.
     pub async fn run(mut self, mut events: Events) -> (End, DiskThreads) {
-        self.follow_replica();
-        let mut timer = pin!(sleep_until(TimerInstant::now()));
+        self.follow_replica(self.core.now());
+        let (mut timer, mut timer_due) = (pin!(sleep_until(TimerInstant::now())), Instant::ZERO);
         loop {
             self.carry_out();
             if let Some(end) = self.end() {
@@ -141,9 +141,10 @@ impl Host {
             }
             // The timer may fire early, so it moves only if it would fire late.
             let replica_due = self.core.replica().deadline();
-            let due = TimerInstant::from_std(self.clock.time_of(self.deadline(replica_due)));
-            if timer.is_elapsed() || due < timer.deadline() {
-                timer.as_mut().reset(due);
+            let due = self.deadline(replica_due);
+            if timer.is_elapsed() || due < timer_due {
+                timer.as_mut().reset(self.clock.time_of(due).into());
+                timer_due = due;
             }
             let was_idle = events.is_empty();
             let count = tokio::select! {
@@ -155,7 +156,8 @@ impl Host {
                 }
                 () = &mut timer => 0,
             };
-            let is_due = replica_due.is_some_and(|due| due <= self.core.now());
+            let now = self.core.now();
+            let is_due = replica_due.is_some_and(|due| due <= now);
             // Lets the sockets deliver more, so that one write to the disk serves many requests.
             // After a wait that brought one event, the sockets were just polled.
             if !was_idle || count != 1 || is_due {
@@ -167,7 +169,7 @@ impl Host {
                 events.urgent().for_each(|event| self.on_event(event));
                 self.inputs.push(Input::Deadline);
             }
-            self.sample_rate();
+            self.sample_rate(now);
             self.on_report_time();
         }
     }
@@ -179,8 +181,7 @@ impl Host {
         due.map_or(latest, |due| due.min(latest))
     }
 
-    fn sample_rate(&mut self) {
-        let now = self.core.now();
+    fn sample_rate(&mut self, now: Instant) {
         self.core
             .stats
             .command_rate
@@ -300,7 +301,7 @@ impl Host {
         let room = self.clients.budget.room().min(TURN_REPLY_BYTES);
         self.connections.set_reply_room(room as u64);
         loop {
-            let now = self.core.now();
+            let mut now = self.core.now();
             self.note_standstill(now);
             self.connections
                 .advance(now, calendar(), self.core.replica());
@@ -310,8 +311,8 @@ impl Host {
                 self.pass_on(to, request);
             }
             if !self.inputs.is_empty(self.core.replica()) {
-                self.core.step(&mut self.inputs);
-                self.follow_replica();
+                now = self.core.step(&mut self.inputs);
+                self.follow_replica(now);
             } else if self.core.effects == Effects::default() {
                 match has_asked {
                     true => continue,
@@ -338,7 +339,7 @@ impl Host {
                 self.disk.read_entries(read);
             }
             for response in effects.answers.drain(..) {
-                self.deliver(response);
+                self.deliver(now, response);
             }
             for event in effects.events.drain(..) {
                 self.core.stats.count(&event);
@@ -373,10 +374,9 @@ impl Host {
         self.core.continue_recording(&self.disk);
     }
 
-    fn follow_replica(&mut self) {
+    fn follow_replica(&mut self, now: Instant) {
         let notices = self.core.take_notices();
-        self.connections
-            .follow(self.core.now(), self.core.replica(), &notices);
+        self.connections.follow(now, self.core.replica(), &notices);
         let raft = self.core.replica().raft();
         self.threads.repeater.follow((raft.term(), raft.leader()));
     }
@@ -429,13 +429,12 @@ impl Host {
     }
 
     /// Delivers an answer of this server's replica. Clients are named after their servers.
-    fn deliver(&mut self, mut response: Response) {
+    fn deliver(&mut self, now: Instant, mut response: Response) {
         self.core.stats.reads_answered +=
             u64::from(matches!(response.outcome, Outcome::Read { .. }));
         let asker = NodeId(response.client.0);
         if asker == self.node {
-            self.connections
-                .on_response(self.core.now(), self.node, response);
+            self.connections.on_response(now, self.node, response);
         } else if let Some((_, link)) = self.askers.get_mut(&asker) {
             fit_response(&mut response, MAX_FRAME as u64);
             // If it gets lost, the client asks again.

@@ -123,8 +123,8 @@ impl TimedReplica {
         &self.replica
     }
 
-    /// Handles inputs that wait at the same time.
-    pub fn step(&mut self, inputs: &mut Inputs) {
+    /// Handles inputs that wait at the same time. Returns when it has ended.
+    pub fn step(&mut self, inputs: &mut Inputs) -> Instant {
         // If the thread is interrupted between the two clocks, the calendar seems late, and never early.
         let (calendar, now) = (calendar(), self.now());
         if now.since(self.used.1) > STEP_PRECISION {
@@ -147,7 +147,8 @@ impl TimedReplica {
             earlier.append(&mut self.effects);
             std::mem::swap(earlier, &mut self.effects);
         }
-        let passed = self.now().since(now);
+        let ended = self.now();
+        let passed = ended.since(now);
         if passed > self.stats.longest_step.min(LONG_STEP) {
             let used =
                 Duration::micros(processor_time().saturating_sub(self.used.0).as_micros() as u64);
@@ -159,6 +160,7 @@ impl TimedReplica {
                 recorder.note_long_step(now, passed, &self.replica);
             }
         }
+        ended
     }
 
     pub fn take_notices(&mut self) -> Vec<Notice> {
