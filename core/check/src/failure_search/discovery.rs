@@ -21,8 +21,8 @@ const CLOSES_LATEST: Duration = Duration::millis(2_500);
 pub(super) struct Discovery {
     servers: BTreeMap<NodeId, Server>,
     connections: BTreeMap<(ClientId, u32), Connection>,
-    /// The latest substitute that a client got, and when that last changed.
-    turns: BTreeMap<ClientId, (NodeId, Option<Instant>)>,
+    /// The latest substitute that a client got from a server, and when that last changed.
+    turns: BTreeMap<(ClientId, NodeId), (NodeId, Option<Instant>)>,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -109,7 +109,8 @@ impl Discovery {
             Traffic::Reply(bytes) => self.connections.get_mut(&key)?.judge(now, bytes, server),
             Traffic::Message(bytes) => self.connections.get_mut(&key)?.judge_message(bytes),
             Traffic::SubstituteNamed { member } => {
-                let (before, since) = self.turns.entry(event.client).or_insert((*member, None));
+                let turn = self.turns.entry((event.client, server.substitutes_for?));
+                let (before, since) = turn.or_insert((*member, None));
                 if std::mem::replace(before, *member) == *member {
                     return None;
                 }
