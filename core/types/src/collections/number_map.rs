@@ -175,12 +175,14 @@ impl<V: Item> NumberMap<V> {
     }
 
     pub fn remove(&mut self, number: u64) -> Option<V> {
+        // A queue soon empties its first leaf.
+        let is_first = self.root.as_ref()?.first_from(0)?.number == number;
         let (mut removed, least) = (None, self.least_room());
         self.root.as_mut()?.remove(number, &mut |values, at| {
             let values = write(values);
             removed = Some(values.remove(at));
             // A few old keys may stay for long after their neighbors have left.
-            if (1..=values.capacity() / 2).contains(&values.len()) {
+            if !is_first && (1..=values.capacity() / 2).contains(&values.len()) {
                 values.shrink_to(least);
             }
             self.len -= 1;
