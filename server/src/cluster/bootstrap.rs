@@ -25,10 +25,9 @@ pub async fn is_new_cluster(
     let own = Report {
         node: settings.node.0,
         address: network.address(settings.node),
-        version: env!("CARGO_PKG_VERSION").into(),
         role: "bootstrapping".into(),
         not_ready: Some(not_ready.into()),
-        ..Report::default()
+        ..Report::of_this_release()
     };
     let (mut links, mut log) = (
         BTreeMap::new(),

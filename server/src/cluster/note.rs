@@ -8,7 +8,7 @@ use crate::operators::info;
 use crate::operators::limits::Limits;
 use flotilla_raft::Standing;
 use flotilla_replica::PeerReport;
-use flotilla_types::{ClusterId, Index};
+use flotilla_types::{ClusterId, Index, Level};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -80,6 +80,17 @@ pub struct Report {
     pub limits: Option<Limits>,
     /// In seconds since 1970.
     pub certificate_end: Option<u64>,
+}
+
+impl Report {
+    /// What a server says also before it has a replica.
+    pub(crate) fn of_this_release() -> Report {
+        Report {
+            version: env!("CARGO_PKG_VERSION").into(),
+            highest_level: Some(Level::NEWEST.number()),
+            ..Report::default()
+        }
+    }
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]

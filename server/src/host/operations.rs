@@ -21,7 +21,7 @@ use flotilla_raft::Standing;
 use flotilla_redis::Value;
 use flotilla_replica::internal::{Event, Monitor};
 use flotilla_replica::{Founders, HostFacts, NotReady, PeerReport, Readiness, Replica, StopError};
-use flotilla_types::{Index, Instant, Level, NodeId};
+use flotilla_types::{Index, Instant, NodeId};
 use std::collections::BTreeMap;
 use std::io;
 use std::path::PathBuf;
@@ -291,9 +291,7 @@ impl Host {
             address: operations.network.address(self.node),
             listen: self.clients.address.to_string(),
             sentinel: Some(self.sentinel.clone()),
-            version: env!("CARGO_PKG_VERSION").into(),
             level: replica.level().number(),
-            highest_level: Some(Level::NEWEST.number()),
             founders: operations.founders,
             role: metrics.role.name().into(),
             member_as: info::standing(standing).into(),
@@ -335,6 +333,7 @@ impl Host {
             data_bytes: Some(replica.cache().bytes()),
             limits: (metrics.applied > Index::ZERO).then(|| Limits::of(replica.cache())),
             certificate_end: facts.certificate_end.map(|end| end.0 / 1_000_000),
+            ..Report::of_this_release()
         }
     }
 
