@@ -202,7 +202,7 @@ fn a_worker_that_is_alone_seldom_waits_for_other_servers() {
 }
 
 #[test]
-fn a_delivered_reply_leaves_a_full_cache_within_a_second() {
+fn at_level_3_a_delivered_reply_leaves_a_full_cache_within_a_second() {
     let actions = [
         send(1_000, (2, 1), &["SETRANGE large 899999 x", "GETDEL large"]),
         send(1_200, (3, 1), &["SETRANGE early 899999 x"]),
@@ -210,6 +210,7 @@ fn a_delivered_reply_leaves_a_full_cache_within_a_second() {
     ];
     let full = |config: &mut Config| {
         (config.cache.maxmemory, config.cache.policy) = (1 << 20, PolicyKind::NoEviction);
+        config.level = flotilla_core::types::Level::THREE;
     };
     let replies = run_with(&actions, full).replies(3);
     assert!(

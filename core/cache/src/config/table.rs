@@ -75,8 +75,8 @@ cache_settings! {
         /// session accepts one more request, whatever the size of its answer. It always accepts the
         /// first request that the client has not acknowledged.
         answer_bytes: u64 = 1 << 20, in 1..=1 << 30, "bytes";
-        /// The memory for keys and values, by a formula that includes their overhead. Below level 4, remembered answers
-        /// count too. 0 means no limit besides the capacity. It needs level 2.
+        /// The memory for keys and values, by a formula that includes their overhead.
+        /// 0 means no limit besides the capacity. It needs level 2.
         maxmemory: u64 = 0, in 0..=1 << 44, "bytes" => skip;
     }
     Level::THREE {

@@ -204,14 +204,14 @@ fn other_versions_are_refused() {
     check(
         &[
             ("no version", "name = \"no version\"".into()),
-            ("a later one", "flotilla = 4\nunknown = true".into()),
+            ("a later one", "flotilla = 5\nunknown = true".into()),
             ("a text", "flotilla = \"one\"".into()),
         ],
         &expect![[r#"
             no version
                 the scenario has no version, so add the line `flotilla = 4`
             a later one
-                the scenario has version 4, but this build reads versions 1 to 3: use a newer Flotilla
+                the scenario has version 5, but this build reads versions 1 to 4: use a newer Flotilla
             a text
                 can't read the scenario: line 1, column 1: `flotilla` is "one", but must be a whole number
                   | flotilla = "one"
