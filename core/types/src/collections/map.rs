@@ -172,7 +172,11 @@ impl<K: Ord + Clone, V: Clone> Node<K, V> {
         match self {
             Node::Leaf(items) => {
                 let at = place(items, key).ok()?;
-                Some(remove_and_shrink(items, at))
+                // A map with one item that comes and goes would allocate each time.
+                Some(match items.capacity() {
+                    ..=8 => items.remove(at),
+                    _ => remove_and_shrink(items, at),
+                })
             }
             Node::Inner(children) => {
                 let at = child(children, key);
