@@ -19,6 +19,7 @@ use std::collections::VecDeque;
 pub struct NaiveCache {
     config: Config,
     added: crate::AddedConfig,
+    later_policy: Option<crate::policy::EvictionPolicy>,
     time: LogTime,
     keys: SmallMap<Bytes, VersionedValue>,
     sessions: SmallMap<u64, NaiveSession>,
@@ -78,6 +79,7 @@ impl NaiveCache {
         NaiveCache {
             config,
             added: crate::AddedConfig::default(),
+            later_policy: None,
             calendar: None,
             level: Level::ONE,
             time: LogTime::ZERO,
@@ -206,6 +208,7 @@ impl NaiveCache {
                 if let Some(refusal) = Config::configure_refusal(change) {
                     return Ok(Answer::Refused(refusal));
                 }
+                self.later_policy = self.later_policy.filter(|_| change.policy.is_none());
                 self.config.policy = change.policy.unwrap_or(self.config.policy);
                 self.config.capacity_bytes = change.capacity.unwrap_or(self.config.capacity_bytes);
                 if self.make_room((&Bytes::new(), 0), evicted).is_err() {
@@ -238,6 +241,7 @@ impl NaiveCache {
     fn settings(&self) -> crate::ClusterSettings {
         crate::ClusterSettings {
             added: self.added.clone(),
+            later_policy: self.later_policy,
             ..self.config.clone().into()
         }
     }
@@ -248,7 +252,10 @@ impl NaiveCache {
         evicted: &mut Evicted,
     ) -> Result<Answer, Stop> {
         match self.settings().with(self.level, changes) {
-            Ok(settings) => (self.config, self.added) = (settings.config, settings.added),
+            Ok(settings) => {
+                self.later_policy = settings.later_policy;
+                (self.config, self.added) = (settings.config, settings.added);
+            }
             Err(refusal) => return Ok(Answer::Refused(refusal)),
         }
         self.make_room((&Bytes::new(), 0), evicted)?;
