@@ -64,7 +64,7 @@ open! {
     }
 }
 
-/// What a server gives the cache for one entry, and what it gets besides [`Applied`].
+/// What a server gives the cache for one entry, and what it gets besides `Applied`.
 pub struct Applier<'a> {
     /// Runs Redis commands.
     pub interpreter: Option<Interpreter<'a>>,
