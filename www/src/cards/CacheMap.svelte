@@ -8,7 +8,8 @@ let {
   cache,
   rows,
   policy,
-}: { cache: CacheView; rows: readonly CacheRowView[]; policy: EvictionPolicy | undefined } = $props();
+}: { cache: CacheView; rows: readonly CacheRowView[]; policy: EvictionPolicy | undefined } =
+  $props();
 
 let width = $state(0);
 const ROW = 26;
