@@ -378,7 +378,8 @@ impl Connection {
                 Ok(None) => has_more = false,
                 Err(error) => {
                     self.unanswered.push_back(0);
-                    invalid = Some(Error::new(format_args!("Protocol error: {error}")));
+                    let why = self.parser.explain(&error);
+                    invalid = Some(Error::new(format_args!("Protocol error: {why}")));
                     (has_more, self.invalid_since) = (false, Some(self.now));
                 }
             }

@@ -30,10 +30,6 @@ pub enum ProtocolError {
     ExpectedString(u8),
     #[error("invalid bulk length")]
     StringLength,
-    #[error("invalid multibulk length: a command has at most {MAX_WORDS} words")]
-    TooManyWords,
-    #[error("invalid bulk length: a command has at most {MAX_COMMAND} bytes")]
-    TooManyBytes,
     #[error("expected a line end after a string")]
     ExpectedLineEnd,
     #[error("unbalanced quotes in request")]
@@ -51,9 +47,19 @@ pub struct Parser {
     size: usize,
     /// How long the input must be for the next word, if that is known.
     wanted: usize,
+    /// The limit that has caused the error, and its unit.
+    exceeded: Option<(usize, &'static str)>,
 }
 
 impl Parser {
+    /// The words for the client, which name an exceeded limit.
+    pub(crate) fn explain(&self, error: &ProtocolError) -> String {
+        match self.exceeded {
+            Some((limit, unit)) => format!("{error}: a command has at most {limit} {unit}"),
+            None => error.to_string(),
+        }
+    }
+
     pub(crate) fn is_within_command(&self) -> bool {
         self.missing > 0
     }
@@ -71,7 +77,8 @@ impl Parser {
                 // Like Redis, ignores an empty command.
                 self.missing = usize::try_from(count).unwrap_or(0);
                 if self.missing > MAX_WORDS {
-                    return Err(ProtocolError::TooManyWords);
+                    self.exceeded = Some((MAX_WORDS, "words"));
+                    return Err(ProtocolError::WordCount);
                 }
                 self.size = 0;
                 self.words.reserve_exact(self.missing.min(64));
@@ -121,7 +128,8 @@ impl Parser {
         let len = number(digits).and_then(|len| usize::try_from(len).ok());
         let len = len.ok_or(ProtocolError::StringLength)?;
         if len > MAX_COMMAND - self.size {
-            return Err(ProtocolError::TooManyBytes);
+            self.exceeded = Some((MAX_COMMAND, "bytes"));
+            return Err(ProtocolError::StringLength);
         }
         let start = end + 1;
         let Some(after) = input.get(start + len..start + len + 2) else {
@@ -182,7 +190,11 @@ mod tests {
 
     #[test]
     fn nonsense_is_refused_with_the_words_of_redis() {
-        let refused = |input: &[u8]| parsed(input, 7).expect_err("nonsense").to_string();
+        let refused = |input: &[u8]| {
+            let mut parser = Parser::default();
+            let error = parser.next(&mut input.into()).expect_err("nonsense");
+            parser.explain(&error)
+        };
         assert_eq!(refused(b"*x\r\n"), "invalid multibulk length");
         assert_eq!(
             refused(b"*1048577\r\n"),
