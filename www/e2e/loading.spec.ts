@@ -85,6 +85,18 @@ test('a first visitor can read while the core loads, and act when it runs', asyn
   await expect(page.getByRole('region', { name: 'Lesson' })).toBeVisible();
 });
 
+test('a story that is chosen while the core loads opens when it is there', async ({
+  page,
+  host,
+}) => {
+  const held = host.holdHalfOfCore();
+  await page.goto(host.address);
+  await page.getByRole('link', { name: 'The leader crashes' }).click();
+  (await held).finish();
+  await expect(page).toHaveTitle('The leader crashes · Flotilla');
+  expect(host.asked.filter((path) => path.endsWith('.wasm'))).toHaveLength(1);
+});
+
 test('the site has one WebAssembly, and a host need not know its type', async ({ page, host }) => {
   const files = readdirSync(join(host.folder, 'assets')).filter((name) => name.endsWith('.wasm'));
   expect(files).toHaveLength(1);

@@ -65,6 +65,18 @@ test('Page Down leads through the lost lock and into its "What if"', async ({ pa
   await expect(page.locator('[data-lock]')).toHaveCount(2);
 });
 
+test('on a phone, a question fits its sheet with all its answers', async ({ page }) => {
+  await page.setViewportSize({ width: 390, height: 844 });
+  await openStory(page, 'story-reconcile');
+  const right = panel(page).getByRole('button', { name: /^No, / });
+  while (!(await right.isVisible())) {
+    await button(page, 'Next').click();
+    await settled(page);
+  }
+  const steps = panel(page).getByRole('region', { name: 'Steps of the story' });
+  await expect.poll(() => steps.evaluate((all) => all.scrollHeight - all.clientHeight)).toBe(0);
+});
+
 test('a step that the reader has prevented says so, and offers the way back', async ({ page }) => {
   await openStory(page, 'story-write');
   await command(page, 'Crash the leader');

@@ -1,5 +1,5 @@
 <script lang="ts">
-import { type Component, onMount, untrack } from 'svelte';
+import { type Component, untrack } from 'svelte';
 import { MediaQuery } from 'svelte/reactivity';
 import { COMMANDS } from '../commands/commands';
 import { onKey } from '../commands/keys';
@@ -20,6 +20,7 @@ import LogStrip from '../time/LogStrip.svelte';
 import TimeBar from '../time/TimeBar.svelte';
 import { flat, phone } from '../ui/phone';
 import View from '../views/View.svelte';
+import { Address } from './address.svelte';
 import DropAndPaste from './DropAndPaste.svelte';
 import Header from './Header.svelte';
 import Panel from './Panel.svelte';
@@ -154,27 +155,34 @@ tickWhile(() => hasBegun && playback.playing, {
   },
 });
 
-onMount(() => {
+/** Opens the first run. */
+async function start(): Promise<void> {
   const first = isFirstVisit ? lessons.prepareFirst() : undefined;
-  Promise.all([session.queue.library('scenarios'), scenarios.find()]).then(
-    async ([builtIn, found]) => {
-      const savedRun = first ? undefined : found;
-      await scenarios.begin(builtIn, savedRun, first);
-      if (scenarios.continued) views.restore(savedRun?.view);
-      void lessons.startPage(savedRun !== undefined);
-      awaitsOffer = false;
-      await page.exercises.openAddress();
-      hasBegun = true;
-      await new Promise((shown) => requestAnimationFrame(() => setTimeout(shown)));
-      Floating = (await import('../commands/Floating.svelte')).default;
-      await import('../panels/panels');
-      void page.offline.begin();
-    },
+  const loaded = await Promise.all([session.queue.library('scenarios'), scenarios.find()]).catch(
     (error: unknown) => {
       startError = errorText(error);
     },
   );
-});
+  if (loaded === undefined) return;
+  const [builtIn, found] = loaded;
+  const savedRun = first ? undefined : found;
+  await scenarios.begin(builtIn, savedRun, first);
+  if (scenarios.continued) views.restore(savedRun?.view);
+  const lesson = lessons.startPage(savedRun !== undefined);
+  awaitsOffer = false;
+  hasBegun = true;
+  void loadTheRest();
+  await lesson;
+}
+
+async function loadTheRest(): Promise<void> {
+  await new Promise((shown) => requestAnimationFrame(() => setTimeout(shown)));
+  Floating = (await import('../commands/Floating.svelte')).default;
+  await import('../panels/panels');
+  void page.offline.begin();
+}
+
+const address = new Address(page, start);
 
 /** What the button said that was clicked last. */
 let clicked = '';
@@ -265,7 +273,7 @@ function release(event: MouseEvent): void {
     {/if}
   {/if}
   {#if offersLesson && startError === ''}
-    <FirstCard bind:height={offerHeight} disabled={awaitsOffer} />
+    <FirstCard bind:height={offerHeight} disabled={awaitsOffer} loaded={address.arrived} />
   {/if}
   {#if open && !isLoading}
     <Panel bind:height={panelHeight} />

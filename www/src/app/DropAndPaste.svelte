@@ -28,7 +28,6 @@ function paste(event: ClipboardEvent): void {
 </script>
 
 <svelte:window
-  onhashchange={() => void scenarios.openLink()}
   ondragover={(event) => {
     event.preventDefault();
     dragging = true;

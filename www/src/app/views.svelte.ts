@@ -36,8 +36,14 @@ export class Views {
     if (known !== undefined && viewInAddress() === null) this.show(known);
   }
 
+  /** After Back or Forward. */
+  followAddress(): void {
+    this.#shown = findView(viewInAddress()) ?? 'cluster';
+  }
+
   show(view: ViewId): void {
     this.#shown = view;
+    if (view === (viewInAddress() ?? 'cluster')) return;
     const url = new URL(location.href);
     if (view === 'cluster') url.searchParams.delete(PARAMETER);
     else url.searchParams.set(PARAMETER, view);

@@ -1,10 +1,12 @@
 /** The entries of all menus. `Menu.svelte` draws them. */
+import BookOpen from '@lucide/svelte/icons/book-open';
 import Play from '@lucide/svelte/icons/play';
 import Plus from '@lucide/svelte/icons/plus';
 import type { Page } from '../app/page.svelte';
 import { VIEWS } from '../app/views.svelte';
 import type { Action, ClientView, MessageView, NodeView, RecordingView } from '../core/core';
 import { KIND_GROUPS } from '../drawing/kinds';
+import { FIRST_STORIES } from '../stories/catalogue';
 import type { Icon } from '../ui/icon';
 import { flat, phone } from '../ui/phone';
 import { CLUSTER_SIZES, command, isOffered } from './commands';
@@ -66,6 +68,11 @@ export const runMenu = (page: Page): MenuEntry[] => [
   ...items(page, 'settings', 'branches', 'open', 'save'),
   'line',
   ...(page.session.former ? items(page, 'reopen') : []),
+  {
+    name: 'Stories',
+    icon: BookOpen,
+    entries: FIRST_STORIES.map(({ id, name }) => ({ name, run: () => page.openScenario(id) })),
+  },
   {
     name: 'Other scenarios',
     icon: Play,

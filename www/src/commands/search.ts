@@ -184,7 +184,7 @@ function allResults(page: Page): SearchResult[] {
     name: `Exercise: ${title}`,
     icon: command('make-exercise').icon,
     about,
-    run: () => page.exercises.open(id),
+    run: () => page.scenarios.openExercise(id),
   }));
   const builtIn = scenarios.builtIn.map((one) => ({
     name: `Scenario: ${one.name}`,

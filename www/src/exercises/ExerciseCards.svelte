@@ -3,7 +3,7 @@ import { getPage } from '../app/page.svelte';
 import { EXERCISES } from './catalogue';
 
 /** The exercises on Home. */
-const { exercises, panel } = getPage();
+const { scenarios, panel } = getPage();
 
 function make(): void {
   panel.close();
@@ -18,7 +18,7 @@ function make(): void {
   </header>
   <div>
     {#each EXERCISES as { id, title, about } (id)}
-      <button class="quiet" data-exercise={id} onclick={() => exercises.open(id)}>
+      <button class="quiet" data-exercise={id} onclick={() => scenarios.openExercise(id)}>
         <b>{title}</b>
         <span class="soft small">{about}</span>
       </button>

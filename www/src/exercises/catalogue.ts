@@ -33,3 +33,6 @@ export const EXERCISES: readonly ExerciseEntry[] = [
     about: 'Write the rule that keeps committed entries.',
   },
 ];
+
+export const isExercise = (id: string | undefined): boolean =>
+  EXERCISES.some((one) => one.id === id);

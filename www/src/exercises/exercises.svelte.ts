@@ -1,20 +1,10 @@
-/** Opens exercises, shows their task, and passes a student's answers to the core. */
+/** Shows the task of an exercise, and passes a student's answers to the core. */
 import { untrack } from 'svelte';
 import { SvelteMap } from 'svelte/reactivity';
 import type { Page } from '../app/page.svelte';
 import type { StudentAnswer } from '../core/core';
 import { isSameRule } from '../rules/rules.svelte';
 import { RULES, type RuleName } from '../rules/texts';
-import { EXERCISES } from './catalogue';
-
-const FILES = import.meta.glob<string>('./files/*.toml', { query: '?raw', import: 'default' });
-
-async function exerciseText(id: string): Promise<string> {
-  const load = FILES[`./files/${id}.toml`];
-  if (load !== undefined) return load();
-  const known = EXERCISES.map((one) => one.id).join(', ');
-  throw new Error(`there is no exercise "${id}". Choose one of ${known}`);
-}
 
 export class Exercises {
   /** Answers that are not confirmed yet, by the place of their question. They outlast the panel. */
@@ -94,25 +84,6 @@ export class Exercises {
     if (panel.shown === 'home') views.show('cluster');
     panel.close();
     panel.open('task');
-  }
-
-  async open(id: string): Promise<void> {
-    const title = "Can't open this exercise";
-    await this.#page.scenarios.openLoading(exerciseText(id), title);
-  }
-
-  /** Opens what `?exercise=` or `?scenario=` names, and removes it, so that a reload continues the run. */
-  async openAddress(): Promise<void> {
-    const url = new URL(location.href);
-    const [exercise, scenario] = ['exercise', 'scenario'].map((name) => {
-      const id = url.searchParams.get(name);
-      url.searchParams.delete(name);
-      return id;
-    });
-    if (exercise == null && scenario == null) return;
-    history.replaceState(history.state, '', url);
-    if (exercise != null) await this.open(exercise);
-    else if (scenario != null) await this.#page.openScenario(scenario);
   }
 
   async answer(changes: StudentAnswer): Promise<void> {

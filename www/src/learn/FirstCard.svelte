@@ -1,27 +1,60 @@
 <script lang="ts">
+import ArrowRight from '@lucide/svelte/icons/arrow-right';
 import Power from '@lucide/svelte/icons/power';
 import { getPage } from '../app/page.svelte';
+import { FIRST_STORIES } from '../stories/catalogue';
 
 /** What a first visitor reads, beside the cluster, already while that loads. */
-let { height = $bindable(), disabled }: { height: number; disabled: boolean } = $props();
-const { lessons } = getPage();
+interface Props {
+  height: number;
+  disabled: boolean;
+  /** A link that is clicked earlier opens then. */
+  loaded: Promise<void>;
+}
+let { height = $bindable(), disabled, loaded }: Props = $props();
+const page = getPage();
 $effect(() => () => {
   height = 0;
 });
+
+/** The address of the link that was clicked last. */
+let chosen = $state('');
+/** Opens a link without loading the page again. One for another tab is left to the browser. */
+async function follow(event: MouseEvent, address: string, open: () => unknown): Promise<void> {
+  if (event.ctrlKey || event.metaKey || event.shiftKey || event.altKey) return;
+  event.preventDefault();
+  chosen = address;
+  await loaded;
+  if (chosen === address) open();
+}
 </script>
 
 <section aria-label="First steps" bind:clientHeight={height}>
   <h2 class="headline">Three servers, one cache.</h2>
-  <p class="soft">
-    They agree by Raft: every write is copied until a majority has it. Crash the leader to begin
-    lesson 1: the other two carry on without losing anything.
-  </p>
-  <div class="row">
-    <button class="solid" {disabled} onclick={() => lessons.crashTheLeader()}>
-      <Power /> Crash the leader
-    </button>
-    <button class="quiet" {disabled} onclick={() => lessons.beginFirst()}>Start the lessons</button>
-  </div>
+  <p class="soft">They agree by Raft: every write is copied until a majority has it.</p>
+  <button class="solid" {disabled} onclick={() => page.lessons.crashTheLeader()}>
+    <Power /> Crash the leader
+  </button>
+  <nav aria-labelledby="stories">
+    <h3 id="stories" class="soft">Watch it step by step</h3>
+    {#each FIRST_STORIES as { id, name } (id)}
+      {@const href = `?scenario=${id}`}
+      <a
+        {href}
+        class:chosen={chosen === href}
+        onclick={(event) => follow(event, href, () => page.openScenario(id))}
+      >
+        {name} <ArrowRight />
+      </a>
+    {/each}
+  </nav>
+  <a
+    class="more soft"
+    href="?home"
+    onclick={(event) => follow(event, '?home', () => page.panel.open('home'))}
+  >
+    Lessons, exercises and more
+  </a>
 </section>
 
 <style>
@@ -30,58 +63,137 @@ section {
   top: 50%;
   left: 44px;
   z-index: 2;
-  display: grid;
-  gap: 18px;
-  width: clamp(350px, 27.3vw, 490px);
-  translate: 0 -54%;
+  display: flex;
+  flex-wrap: wrap;
+  align-items: center;
+  gap: 14px 8px;
+  width: clamp(330px, 25.8vw, 490px);
+  translate: 0 -50%;
+}
+h2,
+p,
+nav {
+  flex-basis: 100%;
 }
 p {
   font-size: clamp(17px, 1.33vw, 22px);
 }
-.row {
-  margin-top: 4px;
-}
 button {
   height: 42px;
 }
+nav {
+  display: grid;
+  margin: 18px 30px 0 0;
+}
+h3 {
+  grid-column: 1 / -1;
+  padding-bottom: 6px;
+  border-bottom: 1px solid var(--line);
+  font-size: 14px;
+  font-weight: 400;
+}
+a {
+  display: flex;
+  align-items: center;
+  min-height: var(--target);
+}
+nav a {
+  justify-content: space-between;
+  gap: 4px;
+  min-height: max(var(--target), 38px);
+  border-bottom: 1px solid var(--line);
+  color: inherit;
+  font-size: clamp(16px, 1.25vw, 20px);
+  font-weight: 500;
+  line-height: 1.2;
+  text-decoration: none;
+}
+nav a:is(:hover, .chosen) {
+  text-decoration: underline;
+  text-underline-offset: 3px;
+}
+nav :global(svg) {
+  width: 16px;
+  color: var(--soft);
+}
+.more {
+  margin-top: -8px;
+  font-size: 14px;
+  text-decoration-color: var(--wire);
+  text-underline-offset: 3px;
+}
+/* Two stories in a row, and below them the button. */
+@media (max-width: 699px), (max-width: 999px) and (orientation: portrait), (max-height: 699px) {
+  section {
+    justify-content: space-between;
+    row-gap: 10px;
+  }
+  h2.headline {
+    font-size: clamp(22px, 6.4vw, 26px);
+  }
+  p {
+    margin-top: -4px;
+    font-size: 15px;
+    line-height: 1.35;
+  }
+  nav {
+    grid-template-columns: 1fr 1fr;
+    gap: 6px;
+    margin: 0;
+  }
+  h3 {
+    padding: 0;
+    border: 0;
+    font-size: 13px;
+  }
+  nav a {
+    min-height: 44px;
+    padding: 0 8px 0 10px;
+    border: 1px solid var(--line);
+    border-radius: 10px;
+    background: var(--card);
+    font-size: 14px;
+  }
+  button,
+  .more {
+    order: 1;
+  }
+  button {
+    height: 44px;
+    padding-inline: 10px;
+  }
+  .more {
+    flex: 1;
+    justify-content: end;
+    margin: 0;
+    font-size: 13px;
+    line-height: 1.2;
+    text-align: right;
+    text-wrap: balance;
+  }
+}
 :global(.sheets) section {
   inset: auto 0 0;
-  gap: 12px;
   width: auto;
-  padding: 24px 16px 20px;
+  padding: 16px 16px 12px;
   translate: none;
   border-radius: 20px 20px 0 0;
   background: var(--card);
   box-shadow: var(--shadow);
 }
-:global(.sheets) p {
-  font-size: 15px;
-}
-:global(.sheets) .row {
-  gap: 6px;
-}
-:global(.sheets) button {
-  height: 44px;
-  padding-inline: 10px;
+@media (max-width: 699px) and (max-height: 739px), (max-height: 579px) {
+  p {
+    display: none;
+  }
 }
 @media (max-height: 499px) {
   section {
     left: 16px;
-    gap: 10px;
+    row-gap: 8px;
     width: 300px;
-    translate: 0 -50%;
   }
-  p {
-    font-size: 14px;
-  }
-  .row {
-    gap: 6px;
-  }
-  button {
-    padding-inline: 9px;
-  }
-  button :global(svg) {
-    display: none;
+  h2.headline {
+    font-size: 22px;
   }
 }
 </style>

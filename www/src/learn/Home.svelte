@@ -10,6 +10,7 @@ import ExerciseCards from '../exercises/ExerciseCards.svelte';
 import { GROUPS } from '../lessons/catalogue';
 import { RULES } from '../rules/texts';
 import { openExample } from '../share/recordings';
+import { FIRST_STORIES } from '../stories/catalogue';
 import Words from '../ui/Words.svelte';
 import Picture from './Picture.svelte';
 
@@ -54,13 +55,6 @@ function begin(id: string): void {
 const PICTURES: Record<string, string> = {
   'leader-crash': 'writes',
   'another-life': 'another-life',
-};
-/** The scenarios that Home opens with, and their pictures. */
-const STORIES: Record<string, string> = {
-  'story-write': 'replication',
-  'story-crash': 'leader-crash',
-  'story-catch-up': 'catch-up',
-  'story-reconcile': 'another-life',
 };
 let home: HTMLElement | undefined = $state();
 const SECTIONS = {
@@ -127,8 +121,9 @@ const openedForScenarios = page.allScenarios;
         </nav>
       </header>
       <div class="cards">
-        {#each scenarios.builtIn.filter(({ id }) => id in STORIES) as { id, name, about } (id)}
-          {@render card(STORIES[id] ?? '', name, firstSentence(about), () => page.openScenario(id))}
+        {#each FIRST_STORIES as { id, name, picture } (id)}
+          {@const about = scenarios.builtIn.find((one) => one.id === id)?.about ?? ''}
+          {@render card(picture, name, firstSentence(about), () => page.openScenario(id))}
         {/each}
       </div>
     </section>

@@ -126,7 +126,7 @@ export class Lessons implements StepList {
     if (this.lesson !== undefined) return;
     const id = new URLSearchParams(location.search).get('lesson');
     if (id === null) {
-      if (!visitedBefore) this.#offerFirst();
+      if (!visitedBefore && this.isFirstVisit) this.offerFirst();
     } else if (lessonEntry(id) === undefined) {
       const known = GROUPS.flatMap((group) => group.lessons.map((entry) => entry.id)).join(', ');
       this.#session.feedback.problem = {
@@ -152,16 +152,11 @@ export class Lessons implements StepList {
     return () => this.#session.open(text, { time: 650_000, step: undefined });
   }
 
-  #offerFirst(): void {
-    if (!this.isFirstVisit) return;
+  offerFirst(): void {
     this.offered = true;
     this.#offeredWith = this.#session.shown.opened;
     const reducedMotion = matchMedia('(prefers-reduced-motion: reduce)').matches;
     if (!reducedMotion && !this.#session.playback.playing) this.#session.playback.togglePlay();
-  }
-
-  beginFirst(): void {
-    void this.begin(FIRST_LESSON, true);
   }
 
   /** Begins the first lesson with the run that is shown, and does its first step. */
@@ -190,7 +185,6 @@ export class Lessons implements StepList {
     if (keepsRun && opened === this.#session.shown.opened) runs.keepShown();
     await runs.show(0, undefined);
     if (this.#runs !== runs) return;
-    setAddress(id, '');
     // Going to the moment at which the lesson begins has cleared it.
     if (!keepsRun && this.#session.former) this.#session.feedback.notice = RUN_CLOSED;
   }
@@ -229,9 +223,7 @@ export class Lessons implements StepList {
       return true;
     });
     await runs.show(at, moment);
-    if (this.#runs !== runs) return false;
-    setAddress(lesson.id, location.hash);
-    return true;
+    return this.#runs === runs;
   }
 
   /** Undefined also if another lesson is asked for meanwhile. */
@@ -273,7 +265,6 @@ export class Lessons implements StepList {
     this.lesson = undefined;
     this.progress = undefined;
     this.highlights = [];
-    setAddress(undefined, '');
   }
 
   /**
@@ -526,12 +517,4 @@ export class Lessons implements StepList {
     this.memory = memory;
     saveMemory(memory);
   }
-}
-
-function setAddress(id: string | undefined, fragment: string): void {
-  const url = new URL(location.href);
-  if (id === undefined) url.searchParams.delete('lesson');
-  else url.searchParams.set('lesson', id);
-  url.hash = fragment;
-  history.replaceState(history.state, '', url);
 }

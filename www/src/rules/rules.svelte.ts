@@ -43,7 +43,8 @@ export class OwnRules {
     this.test !== undefined && this.test.report === undefined && this.test.error === undefined,
   );
   /** The run that was open before a failure, and the number under which the failure was opened. */
-  #before: { name: string; toml: string; opened: number } | undefined = $state.raw();
+  #before: { name: string; toml: string; origin: string | undefined; opened: number } | undefined =
+    $state.raw();
 
   readonly #session: Session;
   readonly #panel: Panel;
@@ -123,7 +124,11 @@ export class OwnRules {
   /** Opens a run that the test has found, at one of its steps. */
   async show({ toml }: { toml: string }, at: { time: number; step: number }): Promise<void> {
     const session = this.#session;
-    const open = { name: session.shown.scenario?.name ?? '', toml: session.toml() };
+    const open = {
+      name: session.shown.scenario?.name ?? '',
+      toml: session.toml(),
+      origin: session.origin,
+    };
     const before = this.replaced === undefined ? open : this.#before;
     const opened = session.shown.opened + 1;
     const done = await session.open(toml, { time: at.time, step: at.step });
@@ -133,7 +138,7 @@ export class OwnRules {
   /** Runs the reader's own scenario with the rule in the field, even if a failure has replaced it. */
   async use(name: RuleName = this.shown, text: string = this.drafts[name]): Promise<void> {
     const before = this.replaced === undefined ? undefined : this.#before;
-    if (before && !(await this.#session.open(before.toml))) return;
+    if (before && !(await this.#session.open(before.toml, undefined, before.origin))) return;
     await this.#session.setRule(name, text);
   }
 }

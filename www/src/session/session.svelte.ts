@@ -52,7 +52,7 @@ export class Session {
 
   /** Why the core has stopped. */
   panic: Problem | undefined = $state.raw();
-  /** What was opened, before anything was done by hand: a built-in scenario by its name, or a text. */
+  /** What was opened, before anything was done by hand: a built-in scenario or exercise by its name, or a text. */
   origin: string | undefined = $state();
   /** What this run has replaced, if that was changed by hand. */
   former: FormerRun | undefined = $state.raw();
@@ -68,7 +68,7 @@ export class Session {
   #openedChanged = $state(false);
 
   /** The recording that was opened. */
-  #source: RunSource | undefined;
+  recordingSource: RunSource | undefined;
   /** The scenario file with the action that made the core panic. */
   #crashedToml: string | undefined;
   /** Resolves when that action is in the file. */
@@ -132,7 +132,7 @@ export class Session {
     const { time, step, toml } = this.shown;
     this.panic = undefined;
     this.queue.replaceStoppedCore();
-    if (await this.open(this.#source ?? toml, { time, step }, this.origin)) {
+    if (await this.open(this.recordingSource ?? toml, { time, step }, this.origin)) {
       this.feedback.notice = `This is ${formatTime(time)}, the last moment that was shown.`;
     }
   }
@@ -156,7 +156,7 @@ export class Session {
       const content = await loading;
       const first = await this.queue.engine.open(content, { servers: 0 });
       this.origin = origin ?? (typeof content === 'string' ? content : undefined);
-      this.#source = typeof content === 'string' ? undefined : content;
+      this.recordingSource = typeof content === 'string' ? undefined : content;
       this.actions.actOnCluster = undefined;
       this.shown.opened += 1;
       this.#openedChanged = at?.changed ?? false;

@@ -15,7 +15,7 @@ export interface SavedRun {
   changed?: boolean;
   /** Actions that the core had not answered yet. */
   pending: readonly Action[];
-  /** What it began as: a built-in scenario by its name, or a text. */
+  /** What it began as: a built-in scenario or exercise by its name, or a text. */
   origin: string | undefined;
   /** The fragment of the address: a reload continues the run, another link opens its own. */
   fragment: string;

@@ -2,6 +2,8 @@
 
 import type { ScenarioInfo } from '../core/core';
 import { errorText } from '../core/error-text';
+import { isExercise } from '../exercises/catalogue';
+import { exerciseText } from '../exercises/exercise-text';
 import { lessonEntry } from '../lessons/catalogue';
 import type { Lessons } from '../lessons/lessons.svelte';
 import type { Session } from '../session/session.svelte';
@@ -92,6 +94,7 @@ export class Scenarios {
     if (this.#session.shown.recording) return this.#session.playback.goTo(0);
     const { origin = '' } = this.#session;
     if (this.builtIn.some(({ id }) => id === origin)) await this.openBuiltIn(origin);
+    else if (isExercise(origin)) await this.openExercise(origin);
     else await this.#session.open(origin);
   }
 
@@ -173,9 +176,9 @@ count = 2
     if (await openAnyFile(this.#session, file, `Can't open ${file.name}`)) this.#clearAddress();
   }
 
-  /** `title` is that of the problem if it fails. */
-  async openLoading(text: Promise<string>, title: string): Promise<void> {
-    if (await this.#session.open(text, undefined, undefined, title)) this.#clearAddress();
+  async openExercise(id: string): Promise<void> {
+    const title = "Can't open this exercise";
+    if (await this.#session.open(exerciseText(id), undefined, id, title)) this.#clearAddress();
   }
 
   /** Opens a link, or the text of a scenario. */
@@ -202,7 +205,7 @@ count = 2
     const lesson = embed ? undefined : this.#lessons.place;
     const fragment = toFragment({ toml: this.#session.toml(), time, step, lesson });
     const query = new URLSearchParams(location.search);
-    query.delete('embed');
+    for (const name of ['embed', 'theme', 'home', 'scenario', 'exercise']) query.delete(name);
     if (embed) query.delete('lesson');
     const parts = [embed ? 'embed' : '', query.toString()].filter((part) => part !== '');
     const search = parts.length > 0 ? `?${parts.join('&')}` : '';
@@ -212,7 +215,7 @@ count = 2
   /** Copies a link to this moment, and returns how that went. Throws if the run is too large. */
   async share(): Promise<string> {
     const link = this.link();
-    history.replaceState(null, '', link);
+    history.replaceState(history.state, '', link);
     return (await copy(link)) ? 'Link copied' : 'The link is in the address bar';
   }
 
@@ -253,7 +256,8 @@ count = 2
   /** The address no longer describes the open run. */
   #clearAddress(): void {
     this.dismiss();
-    if (location.hash !== '') history.replaceState(null, '', location.pathname + location.search);
+    if (location.hash !== '')
+      history.replaceState(history.state, '', location.pathname + location.search);
   }
 
   async #showErrors(title: string, action: () => Promise<void>): Promise<void> {

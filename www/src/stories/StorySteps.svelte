@@ -1,17 +1,22 @@
 <script lang="ts">
 import { getPage } from '../app/page.svelte';
-import Choices from '../ui/Choices.svelte';
-import Prose from '../ui/Prose.svelte';
+import { flat, phone } from '../ui/phone';
 import Steps from '../ui/Steps.svelte';
+import { STORY_ORDER } from './catalogue';
+import StepText from './StepText.svelte';
 
-const { story, session, panel, views } = getPage();
+const page = getPage();
+const { story, session, scenarios, panel, views } = page;
 const run = $derived(story.view?.run);
-const current = $derived(story.steps[story.at]);
-const neverComes = $derived(current !== undefined && current.time == null);
-const isReached = $derived(story.at <= story.reached);
-const asks = $derived(
-  Boolean(current?.step.ask) && !isReached && session.playback.playsTo === undefined,
-);
+const whatIf = $derived(story.isOver && run === 'told' ? story.view?.whatIf : undefined);
+/** In `STORY_ORDER`, or -1. By its name, so that a link to the story counts, too. */
+const order = $derived.by(() => {
+  const own = scenarios.builtIn.find(({ name }) => name === session.shown.scenario?.name);
+  return story.incident === undefined ? STORY_ORDER.indexOf(own?.id ?? '') : -1;
+});
+const next = $derived(scenarios.builtIn.find(({ id }) => id === STORY_ORDER[order + 1]));
+/** Small screens have one row for all buttons. */
+const isCrowded = $derived((phone.current || flat.current) && (whatIf || run === 'changed'));
 
 function done(): void {
   if (story.incident !== undefined) views.show('summary');
@@ -26,62 +31,43 @@ function done(): void {
   backLabel={run === 'whatIf' ? 'Back to the story' : 'Back'}
 >
   {#snippet step(place: number)}
-    {#if place === story.at && current}
-      {@const { ask, choices = [], right, text } = current.step}
-      {#if neverComes}
-        <p class="warn" role="status">
-          {run === 'changed'
-            ? 'After your change, this step never comes.'
-            : 'This step never comes. Check its event and its time in the file.'}
-        </p>
-      {:else}
-        {#if ask}
-          {@const answer = story.answers.get(ask)}
-          <p><strong>{ask}</strong></p>
-          {#if asks}
-            <Choices {choices} onchoose={(chosen) => story.answer(ask, choices[chosen] ?? '')} />
-          {:else if isReached}
-            <p class:good={answer === right} data-answer>
-              {answer === undefined ? '' : `You said: ${answer}.`}
-              {answer === right ? 'That is right.' : `The answer is: ${right}.`}
-            </p>
-          {/if}
-        {/if}
-        {#if isReached && story.incident !== undefined}
-          <!-- It quotes commands, which are no markup. -->
-          <p style:overflow-wrap="anywhere">{text}</p>
-        {:else if isReached}
-          <Prose {text} />
-        {/if}
-        {#if run === 'changed'}
-          <p class="warn">You have changed the run, so it may differ from this text.</p>
-        {/if}
-      {/if}
+    {#if place === story.at}
+      <StepText />
     {/if}
   {/snippet}
   {#snippet offer()}
     {#if run === 'changed'}
-      <button class="wide {neverComes ? 'solid' : 'link'}" onclick={() => story.returnToStory()}>
+      <button
+        class="wide {story.neverComes ? 'solid' : 'link'}"
+        onclick={() => story.returnToStory()}
+      >
         Back to the story
       </button>
-    {:else if story.isOver && run === 'told' && story.view?.whatIf}
-      <button class="wide solid" onclick={() => story.openWhatIf()}>{story.view.whatIf}</button>
+    {:else if whatIf}
+      <button class="wide quiet" onclick={() => story.openWhatIf()}>{whatIf}</button>
     {/if}
   {/snippet}
   {#snippet forward()}
-    {#if story.isOver}
+    {#if !story.isOver}
+      {#if !story.neverComes}
+        <button class={story.asks ? 'quiet' : 'solid'} onclick={() => story.forward()}>Next</button>
+      {/if}
+    {:else if order < 0}
       <button class="quiet" onclick={done}>Done</button>
-    {:else if !neverComes}
-      <button class={asks ? 'quiet' : 'solid'} onclick={() => story.forward()}>Next</button>
+    {:else if next === undefined}
+      <button class="solid" onclick={() => panel.open('home')}>Lessons</button>
+    {:else}
+      <button class="solid next" class:wide={!isCrowded} onclick={() => page.openScenario(next.id)}>
+        {isCrowded ? 'Next story' : `Next story: ${next.name}`}
+      </button>
     {/if}
   {/snippet}
 </Steps>
 
 <style>
-strong {
-  font-weight: 600;
-}
-.good {
-  color: var(--good);
+/* It shares its line with Back. */
+button.next.wide {
+  flex: 1 1 0;
+  line-height: 1.2;
 }
 </style>

@@ -39,6 +39,16 @@ export class Story implements StepList {
       ? this.#stopped.at
       : Math.max(0, this.#lastUntil(playsTo ?? time));
   });
+  readonly current: StoryStepView | undefined = $derived(this.steps[this.at]);
+  readonly isReached: boolean = $derived(this.at <= this.reached);
+  readonly neverComes: boolean = $derived(this.current !== undefined && this.current.time == null);
+  /** The story waits for the answer to the current step's question. */
+  readonly asks: boolean = $derived.by(
+    () =>
+      Boolean(this.current?.step.ask) &&
+      !this.isReached &&
+      this.session.playback.playsTo === undefined,
+  );
   readonly canGoBack: boolean = $derived(this.at > 0 || this.view?.run === 'whatIf');
   readonly isOver: boolean = $derived(this.reached === this.steps.length - 1);
   /** The step whose very moment is shown. */

@@ -1,0 +1,101 @@
+/** The first screen leads to the stories, and the browser's address, title, Back and Forward follow the page. */
+import type { Page } from '@playwright/test';
+import { FIRST_STORIES } from '../src/stories/catalogue';
+import {
+  alone,
+  command,
+  drop,
+  expect,
+  FIRST_VISIT,
+  home,
+  open,
+  openHome,
+  panel,
+  SMALL,
+  server,
+  settled,
+  test,
+  title,
+} from './cluster';
+
+async function isAt(page: Page, query: string, name: string): Promise<void> {
+  await expect(page).toHaveTitle(name === '' ? 'Flotilla' : `${name} · Flotilla`);
+  await expect(page).toHaveURL(({ search }) => search === query);
+  await settled(page);
+}
+
+test.describe('on the first visit', () => {
+  test.use({ ...FIRST_VISIT, viewport: { width: 360, height: 640 } });
+
+  test('a phone offers the four stories, and Back returns to them', async ({ page }) => {
+    await open(page);
+    for (const { id, name } of FIRST_STORIES) {
+      const link = page.getByRole('link', { name });
+      for (const part of [link, server(page, 3)]) await expect(part).toBeInViewport({ ratio: 1 });
+      await link.click();
+      await isAt(page, `?scenario=${id}`, name);
+      await page.goBack();
+      await isAt(page, '', '');
+    }
+    await page.getByRole('link', { name: 'Lessons, exercises and more' }).click();
+    await expect(home(page)).toBeVisible();
+    await page.goBack();
+    await page.getByRole('button', { name: 'Crash the leader', exact: true }).click();
+    await isAt(page, '?lesson=leader-crash', 'Lesson 1: Crash the leader');
+    await page.goBack();
+    await isAt(page, '', '');
+  });
+});
+
+test('a story ends with the next one, and the last with Home', async ({ page }) => {
+  const finish = async (name: string): Promise<void> => {
+    await expect(panel(page).locator('[aria-current="step"] p').first()).toBeVisible();
+    await page.keyboard.press('End');
+    await panel(page).getByRole('button', { name, exact: true }).click();
+  };
+  await open(page, '?scenario=story-write');
+  await finish('Next story: The leader crashes');
+  await isAt(page, '?scenario=story-crash', 'The leader crashes');
+  await open(page, '?scenario=slow-disk-elections');
+  await finish('Lessons');
+  await expect(home(page)).toBeVisible();
+});
+
+alone('Back and Forward open each run as it was left', async ({ page }) => {
+  await open(page);
+  await drop(page, 'small.toml', SMALL);
+  await command(page, 'Crash n2');
+  await openHome(page);
+  await home(page)
+    .getByRole('button', { name: /^The leader crashes/ })
+    .click();
+  await panel(page).getByRole('button', { name: 'Next', exact: true }).click();
+  const step = panel(page).locator('[aria-current="step"]');
+  await expect(step.locator('p')).toBeVisible();
+  await expect(step).toHaveAttribute('data-phase', '2');
+  await command(page, 'Lesson: Electing a leader');
+  await isAt(page, '?lesson=election', 'Lesson 2: Electing a leader');
+  await command(page, 'Cause a stale read');
+  await isAt(page, '?exercise=stale-read', 'Cause a stale read');
+
+  await page.goBack();
+  await isAt(page, '?lesson=election', 'Lesson 2: Electing a leader');
+  await page.goBack();
+  await isAt(page, '?scenario=story-crash', 'The leader crashes');
+  await expect(step).toHaveAttribute('data-phase', '2');
+  await page.goBack();
+  await isAt(page, '?home', 'Stories, lessons and scenarios');
+  await page.goBack();
+  await isAt(page, '', 'Small');
+  await expect(server(page, 2)).toHaveAttribute('data-state', 'down');
+
+  await page.evaluate(() => history.go(2));
+  await expect(step).toHaveAttribute('data-phase', '2');
+  await page.reload();
+  await expect(step).toHaveAttribute('data-phase', '2');
+  // The page has forgotten its runs, and has only the addresses.
+  await page.evaluate(() => history.go(2));
+  await expect(title(page)).toHaveText('Cause a stale read');
+  await open(page, '?scenario=story-crash');
+  await expect(step).toHaveAttribute('data-phase', '1');
+});

@@ -1,0 +1,210 @@
+/**
+ * The address and the title in the browser, and its buttons Back and Forward.
+ *
+ * The address follows the page. Home, and each scenario, lesson and exercise that comes with the page, gets an entry in
+ * the browser's history, however it was opened. All other runs have the plain address. Back and Forward open an
+ * entry's run as it was left, and after a reload what its address names.
+ */
+import { tick, untrack } from 'svelte';
+import { on } from 'svelte/events';
+import type { RunSource } from '../engine/protocol';
+import { isExercise } from '../exercises/catalogue';
+import type { LessonPlace } from '../lessons/place';
+import type { Page } from './page.svelte';
+
+/** The parameters of an address that say what is open. */
+const NAMES = ['home', 'lesson', 'exercise', 'scenario'] as const;
+const HOME = 'home';
+/** Browsers keep no more entries for a tab. */
+const MAX_LEFT_RUNS = 50;
+
+interface LeftRun {
+  source: RunSource;
+  time: number;
+  step: number;
+  changed: boolean;
+  origin: string | undefined;
+  lesson: LessonPlace | undefined;
+}
+
+/** The entries of one run, such as those before and after Home, have the same number as their state. */
+const runOfEntry = (): number | undefined =>
+  typeof history.state === 'number' ? history.state : undefined;
+
+/** The present address, with `name` in the place of what it names. */
+function addressOf(name: string, fragment: string): string {
+  const others = new URLSearchParams(location.search);
+  for (const one of NAMES) others.delete(one);
+  const query = [name, others.toString()].filter(Boolean).join('&');
+  return `${location.pathname}${query && `?${query}`}${fragment}`;
+}
+
+export class Address {
+  readonly #page: Page;
+  /** By the numbers of their entries. */
+  readonly #left = new Map<number, LeftRun>();
+  /** What the page showed when the address was written last. */
+  #written = { run: 0, name: '', opened: 0, isHome: false };
+  /** `session.shown.opened` of the first screen's run. */
+  #firstOpened: number | undefined;
+  /** Not 0 while the page follows the address. */
+  #arriving = $state(0);
+  #arrived: Promise<void> = Promise.resolve();
+
+  /** Of the run, as in its address: `lesson=election`. */
+  readonly #name: string = $derived.by(() => {
+    const { lessons, session, scenarios } = this.#page;
+    const { origin } = session;
+    if (lessons.lesson) return `lesson=${lessons.lesson.id}`;
+    if (isExercise(origin)) return `exercise=${origin}`;
+    return scenarios.builtIn.some(({ id }) => id === origin) ? `scenario=${origin}` : '';
+  });
+  readonly #isHome: boolean = $derived.by(() => this.#page.panel.shown === 'home');
+  readonly #title: string = $derived.by(() => {
+    const { lessons, title } = this.#page;
+    if (this.#isHome) return 'Stories, lessons and scenarios · Flotilla';
+    return lessons.offered || title === '' ? 'Flotilla' : `${title} · Flotilla`;
+  });
+
+  /** `start` opens the first run. The small page for frames has no `Address`: its history is that of the article. */
+  constructor(page: Page, start: () => Promise<void>) {
+    this.#page = page;
+    this.#arrive(async () => {
+      await start();
+      await this.#openAtStart();
+    });
+    $effect(() => on(window, 'popstate', () => this.#arrive(() => this.#openEntry())));
+    $effect(() => {
+      if (this.#arriving > 0) return;
+      this.#write();
+      // After the new entry is there, so that the one before keeps its title.
+      document.title = this.#title;
+      this.#remember();
+    });
+  }
+
+  /** Resolves when the page shows what its address names. */
+  get arrived(): Promise<void> {
+    return this.#arrived;
+  }
+
+  #arrive(open: () => Promise<void>): void {
+    this.#arriving += 1;
+    this.#arrived = this.#arrived
+      .then(async () => {
+        await open();
+        // A lesson ends in an effect, after another run has opened.
+        await tick();
+        if (this.#arriving === 1) this.#adoptEntry();
+      })
+      .catch(reportError)
+      .finally(() => {
+        this.#arriving -= 1;
+      });
+  }
+
+  /** From now on, the present entry stands for what the page shows. */
+  #adoptEntry(): void {
+    const { session, lessons, scenarios } = this.#page;
+    const { opened } = session.shown;
+    if (lessons.offered) this.#firstOpened = opened;
+    if (this.#isHome && this.#written.opened === opened) {
+      this.#written.isHome = true;
+      return;
+    }
+    const run = runOfEntry() ?? Math.random();
+    this.#written = { run, name: this.#name, opened, isHome: this.#isHome };
+    // The run of the last visit gets its name, and so does one that is open in the place of the named one.
+    const query = new URLSearchParams(location.search);
+    const needsName = scenarios.continued || NAMES.some((name) => query.has(name));
+    const stays = !needsName || location.hash !== '';
+    const name = this.#isHome ? HOME : this.#name;
+    history.replaceState(run, '', stays ? location.href : addressOf(name, ''));
+  }
+
+  #write(): void {
+    const [before, name, isHome] = [this.#written, this.#name, this.#isHome];
+    const { opened } = this.#page.session.shown;
+    if (isHome && before.isHome) return;
+    if (!isHome && !before.isHome && name === before.name) {
+      before.opened = opened;
+      return;
+    }
+    const isSameRun = name === before.name && opened === before.opened;
+    const run = isSameRun ? before.run : Math.random();
+    const fragment = run === runOfEntry() ? location.hash : '';
+    history.pushState(run, '', addressOf(isHome ? HOME : name, fragment));
+    this.#written = { run, name, opened, isHome };
+  }
+
+  #remember(): void {
+    const { session, lessons } = this.#page;
+    const { shown, origin, changedByHand: changed } = session;
+    const { time, step } = shown;
+    // While a command is under way, the parts below may be of two runs.
+    if (this.#isHome || session.queue.busy > 0) return;
+    const lesson = lessons.progress && untrack(() => lessons.place);
+    if (lessons.lesson && lesson === undefined) return;
+    const { run } = this.#written;
+    // A live view has an address, and a simulation after a recording leads back to the recording.
+    if (shown.recording && (shown.recording.isLive || !shown.isReplay)) return;
+    this.#left.delete(run);
+    if (shown.opened === this.#firstOpened && !changed && lesson === undefined) return;
+    // A recording can have hundreds of megabytes, so only the last one is kept.
+    for (const [other, { source }] of shown.recording ? this.#left : [])
+      if (typeof source !== 'string') this.#left.delete(other);
+    const source = session.recordingSource ?? session.toml();
+    this.#left.set(run, { source, time, step, changed, origin, lesson });
+    const [oldest = run] = this.#left.keys();
+    if (this.#left.size > MAX_LEFT_RUNS) this.#left.delete(oldest);
+  }
+
+  /** Only a reload continues a run that the address names. A link to it begins it again. */
+  async #openAtStart(): Promise<void> {
+    const { session, scenarios, panel } = this.#page;
+    if (session.shown.scenario === undefined) return;
+    const query = new URLSearchParams(location.search);
+    const named = query.get('exercise') ?? query.get('scenario');
+    const isReloaded =
+      runOfEntry() !== undefined && scenarios.continued && session.origin === named;
+    if (!isReloaded && location.hash === '') await this.#openNamed(query);
+    if (!query.has(HOME)) return;
+    // A story opens its panel when it has been read.
+    await this.#page.story.isMissing();
+    panel.open('home');
+  }
+
+  /** Returns whether the address names a scenario or an exercise. */
+  async #openNamed(query: URLSearchParams): Promise<boolean> {
+    const [exercise, scenario] = [query.get('exercise'), query.get('scenario')];
+    if (exercise !== null) await this.#page.scenarios.openExercise(exercise);
+    else if (scenario !== null) await this.#page.openScenario(scenario);
+    return (exercise ?? scenario) !== null;
+  }
+
+  /** After Back or Forward, and after a link that differs only in its fragment. */
+  async #openEntry(): Promise<void> {
+    const { session, scenarios, lessons, panel, views } = this.#page;
+    // A later entry is waiting.
+    if (this.#arriving > 1 || session.shown.scenario === undefined) return;
+    const [query, run] = [new URLSearchParams(location.search), runOfEntry()];
+    if (query.has(HOME) && run !== undefined) return panel.open('home');
+    const isShown = run === this.#written.run && session.shown.opened === this.#written.opened;
+    if (isShown || run === undefined) panel.drop('home');
+    else panel.close();
+    views.followAddress();
+    if (isShown) return;
+    const [left, lesson] = [this.#left.get(run ?? 0), query.get('lesson')];
+    if (left?.lesson && typeof left.source === 'string')
+      await lessons.resume(left.lesson, left.source, left);
+    else if (left) await session.open(left.source, left, left.origin);
+    else if (location.hash !== '') await scenarios.openLink();
+    else if (lesson !== null) await lessons.begin(lesson);
+    else if (!(await this.#openNamed(query)) && run !== undefined) await this.#openFirstScreen();
+  }
+
+  async #openFirstScreen(): Promise<void> {
+    const { lessons } = this.#page;
+    if (await lessons.prepareFirst()()) lessons.offerFirst();
+  }
+}

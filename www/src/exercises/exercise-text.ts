@@ -1,0 +1,10 @@
+import { EXERCISES } from './catalogue';
+
+const FILES = import.meta.glob<string>('./files/*.toml', { query: '?raw', import: 'default' });
+
+export async function exerciseText(id: string): Promise<string> {
+  const load = FILES[`./files/${id}.toml`];
+  if (load !== undefined) return load();
+  const known = EXERCISES.map((one) => one.id).join(', ');
+  throw new Error(`there is no exercise "${id}". Choose one of ${known}`);
+}

@@ -1,0 +1,49 @@
+<script lang="ts">
+import { getPage } from '../app/page.svelte';
+import Choices from '../ui/Choices.svelte';
+import Prose from '../ui/Prose.svelte';
+
+/** The question and the text of a story's current step. */
+const { story } = getPage();
+const isChanged = $derived(story.view?.run === 'changed');
+</script>
+
+{#if story.neverComes}
+  <p class="warn" role="status">
+    {isChanged
+      ? 'After your change, this step never comes.'
+      : 'This step never comes. Check its event and its time in the file.'}
+  </p>
+{:else if story.current}
+  {@const { ask, choices = [], right, text } = story.current.step}
+  {#if ask}
+    {@const answer = story.answers.get(ask)}
+    <p><strong>{ask}</strong></p>
+    {#if story.asks}
+      <Choices {choices} onchoose={(chosen) => story.answer(ask, choices[chosen] ?? '')} />
+    {:else if story.isReached}
+      <p class:good={answer === right} data-answer>
+        {answer === undefined ? '' : `You said: ${answer}.`}
+        {answer === right ? 'That is right.' : `The answer is: ${right}.`}
+      </p>
+    {/if}
+  {/if}
+  {#if story.isReached && story.incident !== undefined}
+    <!-- It quotes commands, which are no markup. -->
+    <p style:overflow-wrap="anywhere">{text}</p>
+  {:else if story.isReached}
+    <Prose {text} />
+  {/if}
+  {#if isChanged}
+    <p class="warn">You have changed the run, so it may differ from this text.</p>
+  {/if}
+{/if}
+
+<style>
+strong {
+  font-weight: 600;
+}
+.good {
+  color: var(--good);
+}
+</style>
