@@ -49,7 +49,7 @@ alone(
     await share(page);
     await copyCode(page);
     const code = await clipboard(page);
-    expect(code).toContain('width="400" height="480"');
+    expect(code).toContain('width="100%" height="480"');
     const shared = await step(page);
 
     const article = await context.newPage();
@@ -68,7 +68,7 @@ alone(
       document.documentElement.scrollWidth,
       document.documentElement.scrollHeight,
     ]);
-    expect(size).toEqual([400, 480]);
+    expect(size).toEqual([998, 478]);
 
     await frame.getByRole('button', { name: 'Play' }).click();
     await frame.getByRole('button', { name: 'Pause', exact: true }).click();

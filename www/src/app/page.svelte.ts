@@ -116,6 +116,11 @@ export class Page {
     );
   });
 
+  /** A frame shows the steps of the story. A run that differs from it is shared for what was done in it. */
+  readonly embedsStory = $derived(
+    this.views.shown === 'cluster' && (this.story.view?.run ?? 'changed') !== 'changed',
+  );
+
   constructor() {
     const { session, panel, focus, diagram, zoom, views, lessons } = this;
     $effect(() => {

@@ -4,13 +4,15 @@ import { errorText } from '../core/error-text';
 import { formatCount } from '../drawing/words';
 import { REPLACED } from '../session/replaced';
 import { copy, save, saveToml, stem } from '../share/files';
+import { frameCode } from '../share/frame';
 import { findPicture, toPng } from '../share/picture';
 import { traceJsonLines } from '../share/trace';
 import PanelBody from '../ui/PanelBody.svelte';
 import PanelHeader from '../ui/PanelHeader.svelte';
 import SaveAsTest from './SaveAsTest.svelte';
 
-const { session, scenarios, panel } = getPage();
+const page = getPage();
+const { session, scenarios, panel } = page;
 /** The result of each button. */
 let results: Record<string, string> = $state({});
 let pasted = $state('');
@@ -32,8 +34,8 @@ async function showResult(row: string, action: () => Promise<string>): Promise<v
 }
 
 async function embed(): Promise<string> {
-  const name = (session.shown.scenario?.name ?? '').replaceAll(/[&<>"]/g, '');
-  const text = `<iframe src="${scenarios.link(true)}" title="Flotilla: ${name}" width="400" height="480" loading="lazy"></iframe>`;
+  const name = session.shown.scenario?.name ?? '';
+  const text = frameCode(scenarios.link(true), name, page.embedsStory ? 'story' : 'run');
   return (await copy(text)) ? 'Copied' : text;
 }
 async function picture(): Promise<string> {
@@ -95,7 +97,9 @@ async function open(): Promise<void> {
     {@render row(
       'embed',
       'Embed',
-      'The cluster and its timeline, small enough for an article.',
+      page.embedsStory
+        ? 'This story with its steps, for an article. It opens at this step.'
+        : 'The cluster and its timeline, small enough for an article.',
       'Copy code',
       embed,
     )}

@@ -21,6 +21,12 @@ export class ThemeChoice {
     }
   }
 
+  /** For a frame, whose article decides. It is not stored, and the reader's choice in the full page doesn't count. */
+  showOnce(name: string | null): void {
+    this.theme = ORDER.find((theme) => theme === name) ?? 'system';
+    this.#show();
+  }
+
   #show(): void {
     const root = document.documentElement;
     if (this.theme === 'system') delete root.dataset.theme;

@@ -98,10 +98,10 @@ export class Scenarios {
     else await this.#session.open(origin);
   }
 
-  /** Opens what the address asks for, else the first scenario. */
-  async startFresh(): Promise<void> {
+  /** Opens the link in the address, else the built-in scenario `id`, else the first one. */
+  async startFresh(id?: string): Promise<void> {
     this.dismiss();
-    if (await this.openLink()) return;
+    if ((await this.openLink()) || (id !== undefined && (await this.openBuiltIn(id)))) return;
     const problem = this.#session.feedback.problem;
     await this.openBuiltIn(this.builtIn[0]?.id ?? '');
     this.#session.feedback.problem ??= problem;

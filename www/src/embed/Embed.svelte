@@ -1,0 +1,86 @@
+<script lang="ts">
+import { untrack } from 'svelte';
+import { MediaQuery } from 'svelte/reactivity';
+import { Page, setPage } from '../app/page.svelte';
+import Summary from '../app/Summary.svelte';
+import { errorText } from '../core/error-text';
+import { tickWhile } from '../session/frames.svelte';
+import EmbeddedRun from './EmbeddedRun.svelte';
+import EmbeddedStory from './EmbeddedStory.svelte';
+
+/** The small form of the page, for articles. It simulates and draws only while it is in sight. */
+const page = setPage(new Page());
+const { session, scenarios, story, theme } = page;
+const { playback } = session;
+const query = new URLSearchParams(location.search);
+theme.showOnce(query.get('theme'));
+
+/** The frames of releases up to 0.3.0 have 400 by 480 pixels, and so keep their timeline. */
+const hasRoomForStory = new MediaQuery('(min-height: 520px), (min-width: 800px)');
+
+let startError = $state('');
+let isInSight = $state(false);
+let hasBegun = false;
+/** Decided once, when the run has opened. */
+let tellsStory: boolean | undefined = $state();
+const showsStory = $derived(tellsStory && hasRoomForStory.current);
+
+$effect(() => {
+  const observer = new IntersectionObserver((changes) => {
+    isInSight = changes.at(-1)?.isIntersecting === true;
+  });
+  observer.observe(document.body);
+  return () => observer.disconnect();
+});
+$effect(() => {
+  if (!isInSight || hasBegun) return;
+  hasBegun = true;
+  untrack(begin).catch((error: unknown) => {
+    startError = errorText(error);
+  });
+});
+tickWhile(() => isInSight && playback.playing, playback);
+
+async function begin(): Promise<void> {
+  scenarios.builtIn = await session.queue.library('scenarios');
+  await scenarios.startFresh(query.get('scenario') ?? undefined);
+  await story.isMissing();
+  tellsStory = page.embedsStory;
+  // A link shows its moment.
+  if (!tellsStory && location.hash === '' && !playback.playing) playback.togglePlay();
+}
+
+/** A click would leave the focus in the frame, where the article gets no keys. Selected text needs it, to be copied. */
+function release({ detail, target }: MouseEvent): void {
+  const button = target instanceof Element ? target.closest('button') : null;
+  if (detail === 0 || !(button || (showsStory && getSelection()?.isCollapsed))) return;
+  button?.blur();
+  parent.focus();
+}
+
+/** Only with Ctrl does the wheel zoom a view. */
+function leaveToArticle(event: WheelEvent): void {
+  if (!event.ctrlKey) event.stopPropagation();
+}
+</script>
+
+<svelte:window onclickcapture={release} onwheelcapture={leaveToArticle} />
+
+{#if showsStory}
+  <EmbeddedStory />
+{:else}
+  <EmbeddedRun {startError} isLoading={tellsStory === undefined} />
+{/if}
+<Summary />
+
+<style>
+:global(#page.embed) {
+  display: grid;
+  grid-template: minmax(0, 1fr) auto / minmax(0, 1fr);
+  background: var(--stage);
+}
+:global(#page.embed *) {
+  overscroll-behavior: auto;
+  touch-action: pan-y pinch-zoom;
+}
+</style>

@@ -1,0 +1,30 @@
+<script lang="ts">
+import { getPage } from '../app/page.svelte';
+
+const { scenarios } = getPage();
+
+/** Updates the link right before it is used, because it contains the moment shown. */
+function update(event: Event & { currentTarget: HTMLAnchorElement }): void {
+  event.currentTarget.href = scenarios.link();
+}
+</script>
+
+<a
+  class="soft"
+  href="./"
+  target="_blank"
+  rel="noopener"
+  onpointerdown={update}
+  onfocus={update}
+  onclick={update}
+>
+  Open in Flotilla
+</a>
+
+<style>
+a {
+  font-size: 14px;
+  text-underline-offset: 3px;
+  white-space: nowrap;
+}
+</style>

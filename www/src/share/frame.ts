@@ -1,0 +1,10 @@
+/** In pixels. A frame can't change its own size, so a story's has room for its longest step on a phone. */
+const HEIGHT = { story: 640, run: 480 };
+const STYLE =
+  'box-sizing: border-box; max-width: 1000px; border: 1px solid #8885; border-radius: 12px';
+
+/** The HTML for an article: a frame that is as wide as its column. */
+export function frameCode(link: string, name: string, kind: keyof typeof HEIGHT): string {
+  const title = `Flotilla: ${name.replaceAll(/[&<>"]/g, '')}`;
+  return `<iframe src="${link}" title="${title}" width="100%" height="${HEIGHT[kind]}" style="${STYLE}" loading="lazy"></iframe>`;
+}
