@@ -79,7 +79,9 @@ export class Address {
       this.#write();
       // After the new entry is there, so that the one before keeps its title.
       document.title = this.#title;
-      this.#remember();
+    });
+    $effect(() => {
+      if (this.#arriving === 0) this.#remember();
     });
   }
 
@@ -127,6 +129,9 @@ export class Address {
     const { opened } = this.#page.session.shown;
     if (isHome && before.isHome) return;
     if (!isHome && !before.isHome && name === before.name) {
+      // A link that was copied has taken the place of the name, and is of the run before.
+      if (opened !== before.opened && name !== '' && location.hash !== '')
+        history.replaceState(before.run, '', addressOf(name, ''));
       before.opened = opened;
       return;
     }
