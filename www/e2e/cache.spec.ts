@@ -84,7 +84,7 @@ test('a client sends a Redis command, and shows the reply', async ({ page }) => 
   await fasten(page, 16);
   await page.keyboard.press('Shift+1');
   await panel(page).getByRole('button', { name: 'Request', exact: true }).click();
-  await panel(page).getByRole('combobox', { name: 'Operation' }).selectOption('Redis command');
+  await panel(page).getByRole('combobox', { name: 'Operation' }).selectOption('Any Redis command');
   await panel(page).getByRole('textbox', { name: 'Command' }).fill('INCRBY visits 4711');
   await panel(page).getByRole('button', { name: 'Send', exact: true }).click();
   const answer = panel(page).locator('dt:text("Last answer") + dd');
@@ -111,7 +111,7 @@ test('a batch is done whole, and every operation has its form', async ({ page })
   await box('Key').fill('fruit');
   await box('Value').fill('pear');
   await button('Add to batch').click();
-  await operation('Increment');
+  await operation('INCRBY');
   await box('Key').fill('count');
   await box('Add').fill('5');
   await button('Add to batch').click();
@@ -119,7 +119,7 @@ test('a batch is done whole, and every operation has its form', async ({ page })
   await playUntil(page, () => expect(answer).toContainText('2 requests done together'));
   await expect(panel(page).getByRole('group', { name: 'Batch' })).toHaveCount(0);
 
-  await operation('Get several');
+  await operation('MGET');
   await box('Keys, separated by spaces').fill('fruit count');
   await answered('2 of 2 keys (pear, 5)');
   await operation('List keys');
@@ -129,14 +129,14 @@ test('a batch is done whole, and every operation has its form', async ({ page })
   await box('Key').fill('fruit');
   await box('Only if version is').fill('999');
   await answered('not written: its version is');
-  await operation('Set expiry');
+  await operation('PEXPIRE');
   await box(/Expires after/).fill('50');
   await answered('expiry set');
-  await operation('Get');
+  await operation('GET');
   await page.locator('body').press('Escape');
   for (let jump = 0; jump < 10; jump += 1) await page.keyboard.press('Shift+ArrowRight');
   await page.keyboard.press('Shift+1');
-  await operation('Get');
+  await operation('GET');
   await box('Key').fill('fruit');
-  await answered('no value');
+  await answered(': nil');
 });

@@ -18,7 +18,7 @@ import {
 const requests = (page: Page) => page.getByRole('region', { name: 'Requests', exact: true });
 const bars = (page: Page) => page.locator('[data-operation]');
 /** The last request of `MANY`. */
-const lastBar = (page: Page) => page.locator('[data-operation][data-tip*="get k7"]');
+const lastBar = (page: Page) => page.locator('[data-operation][data-tip*="GET k7"]');
 const menu = (page: Page) => requests(page).locator('button[aria-haspopup="menu"]');
 
 const MANY = `${SMALL.replace('60s', '5s')}actions = [
@@ -77,7 +77,7 @@ test('a bar reaches from a request to its answer, and a click goes there', async
   await menu(page).click();
   await choose(page, 'k7 (2)');
   await expect(bars(page)).toHaveCount(2);
-  await expect(requests(page)).toContainText('get k7: v7');
+  await expect(requests(page)).toContainText('GET k7: v7');
   await expect(page.locator('[data-points="2"]')).toBeAttached();
   await expect(page.locator('[data-fate="explained"]')).toHaveCount(2);
   await expect(menu(page)).toHaveText('k7');
@@ -85,7 +85,7 @@ test('a bar reaches from a request to its answer, and a click goes there', async
   const write = bars(page).first();
   await write.hover();
   await expect(page.locator('.tip')).toHaveText(
-    /^c1 asked at 1\.\d+ s: set k7 to v7\. Answered after [\d.]+ ms: written as entry \d+\. This answer fits the order found\.$/,
+    /^c1 asked at 1\.\d+ s: SET k7 v7\. Answered after [\d.]+ ms: OK, written as entry \d+\. This answer fits the order found\.$/,
   );
   await write.click();
   await expect.poll(() => time(page)).toBeLessThan(2_000_000);
@@ -147,8 +147,8 @@ test('all requests stand in a list', async ({ page }) => {
   await page.getByRole('button', { name: 'As a list' }).click();
   const list = requests(page).getByRole('region', { name: 'List of requests' });
   await expect(list.getByRole('row')).toHaveCount(112);
-  await expect(list.getByRole('row').last()).toContainText('get k7');
-  await list.getByRole('button', { name: 'set k3 to v3', exact: true }).click();
+  await expect(list.getByRole('row').last()).toContainText('GET k7');
+  await list.getByRole('button', { name: 'SET k3 v3', exact: true }).click();
   await expect.poll(() => time(page)).toBeLessThan(2_000_000);
 });
 

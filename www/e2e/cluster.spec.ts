@@ -188,7 +188,7 @@ test('a client sets a key and reads it', async ({ page }) => {
   await playUntil(page, () => expect(panel(page)).toContainText('written'));
   await panel(page).getByRole('combobox', { name: 'Operation' }).selectOption('get');
   await send.click();
-  await playUntil(page, () => expect(panel(page)).toContainText('found "pear"'));
+  await playUntil(page, () => expect(panel(page)).toContainText('GET fruit: "pear"'));
   await card(page, Number(await leader(page).getAttribute('data-node')), 'Cache');
   await expect(page.locator('[data-key="fruit"]')).toContainText('pear');
   // A section stays open only on the way from server to server.

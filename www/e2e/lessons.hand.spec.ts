@@ -142,11 +142,11 @@ test.describe('with keys only', () => {
     const [one = 0, two = 0, three = 0] = [1, 2, 3, 4, 5].filter((node) => node !== first);
     await press(page, one, 'c', two, 'i');
     await met(page, 0);
-    await send(page, 1, 'Set', 'lamp', 'on');
+    await send(page, 1, 'SET', 'lamp', 'on');
     await at(page, 2);
     await press(page, three, 'i');
     await met(page, 0);
-    await send(page, 1, 'Set', 'lamp', 'off');
+    await send(page, 1, 'SET', 'lamp', 'off');
     await at(page, 3);
     await play(page);
     await met(page, 0);
@@ -158,7 +158,7 @@ test.describe('with keys only', () => {
     const other = [1, 2, 3, 4, 5].find((node) => node !== now) ?? 0;
     await press(page, now, 'c', other, 'c');
     await met(page, 0);
-    await send(page, 1, 'Set', 'lamp', 'on again');
+    await send(page, 1, 'SET', 'lamp', 'on again');
     await complete(page);
   });
 });
@@ -180,7 +180,7 @@ test('a leader on the smaller side, with the mouse', async ({ page }) => {
     await page.locator(`[data-client="${client}"]`).click();
     await page.getByRole('combobox', { name: 'Operation' }).selectOption(what);
     await page.getByRole('textbox', { name: 'Key' }).fill('color');
-    if (what === 'Set') await page.getByRole('textbox', { name }).fill(value);
+    if (what === 'SET') await page.getByRole('textbox', { name }).fill(value);
     else {
       // The form shows the options that the lesson asks for.
       await page.getByRole('combobox', { name }).selectOption(value);
@@ -194,7 +194,7 @@ test('a leader on the smaller side, with the mouse', async ({ page }) => {
   await page.getByRole('button', { name: 'All 15 lessons' }).click();
   await page.locator('[data-entry-lesson="partitions"]').click();
   await at(page, 1);
-  await ask(1, 'Set', 'Value', 'red');
+  await ask(1, 'SET', 'Value', 'red');
   await at(page, 2);
   const old = await leads(page);
   const [beside = 0, ...majority] = [1, 2, 3, 4, 5].filter((node) => node !== old);
@@ -202,9 +202,9 @@ test('a leader on the smaller side, with the mouse', async ({ page }) => {
   await at(page, 3);
   await play();
   await met(page, 0);
-  await ask(3, 'Set', 'Value', 'blue');
+  await ask(3, 'SET', 'Value', 'blue');
   await at(page, 4);
-  await ask(1, 'Get', 'Server to ask', `n${old}`);
+  await ask(1, 'GET', 'Server to ask', `n${old}`);
   await at(page, 5);
   await breakSomething('Heal network');
   await play();

@@ -39,7 +39,7 @@ test('while time runs, the caption names no other request than the client does',
   await play(page, 'Play').click();
   const pairs = await page.evaluate(async () => {
     const keyIn = (selector: string) =>
-      /add 1 to visits|set \w+ to [a-z]{3}/.exec(
+      /INCR visits|SET \w+ [a-z]{3}/.exec(
         document.querySelector(selector)?.textContent ?? '',
       )?.[0];
     const seen: (string | undefined)[][] = [];
@@ -69,7 +69,7 @@ test('lesson 1 follows the interrupted write, and draws two majorities that shar
   page,
 }) => {
   await openLesson(page, 'leader-crash');
-  await expect(page.locator('[data-log="2"] [data-entry="11"]')).toContainText('add 1 to visits');
+  await expect(page.locator('[data-log="2"] [data-entry="11"]')).toContainText('INCR visits');
   await frames(page, '[data-log="3"] [data-entry="11"]');
   await button(page, 'Show me').click();
   await button(page, 'Next').click();

@@ -67,6 +67,6 @@ test('a leader with a lease answers reads alone', async ({ page }) => {
   await panel(page).getByRole('combobox', { name: 'Kind of read' }).selectOption('by lease');
   await panel(page).getByRole('button', { name: 'Send', exact: true }).click();
   await playUntil(page, async () => {
-    await expect(panel(page)).toContainText('by lease: no value');
+    await expect(panel(page)).toContainText('by lease: nil');
   });
 });

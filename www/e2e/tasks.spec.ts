@@ -84,13 +84,13 @@ test('a key is read from a certain server', async ({ page }) => {
   await page.locator('[data-client="1"]').click();
   await page.getByRole('button', { name: 'Request', exact: true }).click();
   // The lists of the system count no clicks in a test.
-  await page.getByRole('combobox', { name: 'Operation' }).selectOption('Get');
+  await page.getByRole('combobox', { name: 'Operation' }).selectOption('GET');
   await page.getByRole('textbox', { name: 'Key' }).fill('color');
   await page.getByRole('combobox', { name: 'Server to ask' }).selectOption('n3');
   await page.getByRole('button', { name: 'Send', exact: true }).click();
   await page.getByRole('button', { name: 'Play to get the answer' }).click();
 
-  await expect(page.getByText('get color from n3: no value')).toBeVisible({ timeout: 20_000 });
+  await expect(page.getByText('GET color from n3: nil')).toBeVisible({ timeout: 20_000 });
   expect(await counted('Read from n3')).toEqual({ clicks: 4, keys: 0 });
 });
 
@@ -111,7 +111,7 @@ test('the leader of five is put on the smaller side of a partition', async ({ pa
   await page.getByRole('button', { name: 'Partition', exact: true }).click();
 
   const side = [id, other].sort().join(' ');
-  await expect(page.locator(`[data-part="${side}"]`)).toHaveText("2 of 5: can't write");
+  await expect(page.locator(`[data-part="${side}"]`)).toHaveText("2 of 5: no majority");
   expect(await counted('Partition')).toEqual({ clicks: 5, keys: 0 });
 });
 
@@ -172,7 +172,7 @@ test('on a phone, the speed, the legend and why a read gets no answer can be fou
   await command(page, 'Isolate n3');
   await page.locator('[data-client="2"]').click();
   await page.getByRole('button', { name: 'Request', exact: true }).click();
-  await page.getByRole('combobox', { name: 'Operation' }).selectOption('Get');
+  await page.getByRole('combobox', { name: 'Operation' }).selectOption('GET');
   await page.getByRole('textbox', { name: 'Key' }).fill('fruit');
   await page.getByRole('combobox', { name: 'Server to ask' }).selectOption('n3');
   await page.getByRole('button', { name: 'Play', exact: true }).click();

@@ -241,7 +241,7 @@ mod tests {
                 }
             }
         });
-        let expected = "c1 gives up \"set k1 to v1\" after 59s, and its deadline is 60s";
+        let expected = "c1 gives up \"SET k1 v1\" after 59s, and its deadline is 60s";
         assert_eq!(wrong[0], expected);
     }
 }

@@ -1,14 +1,16 @@
 //! Messages in flight: what is drawn of them, and what they say when they are opened.
 
+mod labels;
+
 use super::explain::cache::{answer_text, command_text, found_text};
 use super::explain::server::{busy_text, staleness_text};
 use super::explain::{count, ends, entries, entry};
 use super::model::{Field, MessageDetail, MessageKind, MessageView};
-use flotilla_cache::Command;
 use flotilla_raft::{AppendOutcome, Message, SnapshotOutcome};
 use flotilla_replica::{Consistency, Outcome, RequestBody, Scored};
 use flotilla_sim::internal::{SimEventKind, Step};
 use flotilla_sim::{InFlight, MessageId, Payload, World};
+use labels::{label, query_text};
 use std::sync::Arc;
 
 pub(super) fn message(world: &World, message: &InFlight, kind: MessageKind) -> MessageView {
@@ -21,7 +23,7 @@ pub(super) fn message(world: &World, message: &InFlight, kind: MessageKind) -> M
         from: message.from.to_string(),
         to: message.to.to_string(),
         kind,
-        label: label(world, &message.payload),
+        label: label(world, message),
         term,
         sent_at: message.sent_at.0,
         arrives_at: message.arrives_at.0,
@@ -42,94 +44,7 @@ pub(super) fn new_labels(
 }
 
 pub(super) fn labeled(world: &World, message: &InFlight) -> (MessageId, Arc<str>) {
-    (message.id, label(world, &message.payload).into())
-}
-
-/// What a message says, in a word or two.
-fn label(world: &World, payload: &Payload) -> String {
-    match payload {
-        Payload::Peer(envelope) => peer_label(&envelope.message),
-        Payload::Request(request) if world.is_own_read(request) => "anything to pop?".into(),
-        Payload::Request(request) => request_label(&request.body),
-        Payload::Response(response) => outcome_label(&response.outcome),
-        Payload::Question(question) => format!("{} keys?", question.candidates.len()),
-        Payload::Advice(advice) => match &advice.scores {
-            Ok(scores) => format!("{} scores", scores.len()),
-            Err(_) => "unreachable".into(),
-        },
-    }
-}
-
-fn peer_label(message: &Message) -> String {
-    match message {
-        Message::PreVoteRequest(_) => "pre-vote?".into(),
-        Message::PreVoteResponse(response) => given(response.granted, "pre-vote"),
-        Message::TimeoutNow(_) => "your turn".into(),
-        Message::VoteRequest(_) => "vote?".into(),
-        Message::VoteResponse(response) => given(response.granted, "vote"),
-        Message::AppendRequest(request) if request.entries.is_empty() => String::new(),
-        Message::AppendRequest(request) => {
-            let last = request.previous.index.0 + request.entries.len() as u64;
-            match request.entries.len() {
-                1 => format!("append {last}"),
-                _ => format!("append {} to {last}", request.previous.index.next()),
-            }
-        }
-        Message::AppendResponse(response) => match &response.outcome {
-            AppendOutcome::Accepted { matched } => format!("stored {matched}"),
-            AppendOutcome::Rejected(_) => "rejected".into(),
-            AppendOutcome::Storing => "storing".into(),
-        },
-        Message::SnapshotRequest(request) => {
-            let sent = request.offset + request.data.len() as u64;
-            let percent = (sent * 100).checked_div(request.total).unwrap_or(100);
-            format!("snapshot {percent}%")
-        }
-        Message::SnapshotResponse(response) => match response.outcome {
-            SnapshotOutcome::Received { bytes } => format!("{bytes} bytes"),
-            SnapshotOutcome::Installed { .. } => "installed".into(),
-        },
-        Message::ReadIndexRequest(_) => "read?".into(),
-        Message::StatusRequest(_) => "status?".into(),
-        Message::StatusResponse(_) => "status".into(),
-        Message::ReadIndexResponse(response) => response
-            .index
-            .map_or("not leader".into(), |index| format!("read at {index}")),
-    }
-}
-
-fn given(granted: bool, vote: &str) -> String {
-    if granted {
-        vote.into()
-    } else {
-        format!("no {vote}")
-    }
-}
-
-fn request_label(body: &RequestBody) -> String {
-    match body {
-        RequestBody::Command(Command::OpenSession) => "open session".into(),
-        RequestBody::Command(Command::Apply(apply)) => apply.operation.to_string(),
-        RequestBody::Command(Command::KeepAlive(_)) => "keep session".into(),
-        RequestBody::Command(Command::CloseSession(_)) => "close session".into(),
-        RequestBody::Command(Command::Advance | Command::Ahead(_)) => "time".into(),
-        RequestBody::Command(Command::Evict(_)) => "evict".into(),
-        RequestBody::Command(Command::Configure(_) | Command::Found(_) | Command::Restarted(_)) => {
-            "configure".into()
-        }
-        RequestBody::Read { query, .. } => query.to_string(),
-    }
-}
-
-fn outcome_label(outcome: &Outcome) -> String {
-    match outcome {
-        Outcome::Applied { .. } => "done".into(),
-        Outcome::Read { found, .. } => found_text(found),
-        Outcome::Refused(_) => "refused".into(),
-        Outcome::NotLeader { .. } => "not leader".into(),
-        Outcome::Busy(_) => "busy".into(),
-        Outcome::Unknown => "unknown".into(),
-    }
+    (message.id, label(world, message).into())
 }
 
 /// A message opened for reading.
@@ -146,7 +61,7 @@ pub(super) fn message_detail(world: &World, sent: &InFlight, kind: MessageKind) 
                         Consistency::Lease => " by lease",
                         Consistency::Stale => ", maybe stale",
                     };
-                    format!("{query}{how}")
+                    format!("{}{how}", query_text(query))
                 }
             };
             let sentence = match world.is_own_read(request) {
@@ -290,7 +205,7 @@ fn peer_detail(sent: &InFlight, message: &Message) -> (String, Vec<Field>) {
             fields.push(field("commit", m.commit));
             fields.push(field("round", m.round));
             match m.entries.as_slice() {
-                [] => format!("{from} tells {to} that it leads."),
+                [] => format!("{from} tells {to} that it leads. The message follows entry {} of its log.", m.previous.index),
                 [first, ..] => {
                     let first = first.position.index;
                     let last = first.plus(m.entries.len() as u64 - 1);
@@ -312,7 +227,7 @@ fn peer_detail(sent: &InFlight, message: &Message) -> (String, Vec<Field>) {
                     format!("{from} tells {to} that it still follows, and waits for its disk.")
                 }
                 AppendOutcome::Rejected(conflict) => {
-                    fields.push(field("refused", conflict.previous));
+                    fields.push(field("previous entry", conflict.previous));
                     fields.push(field("last index", conflict.last));
                     format!(
                         "{from} tells {to} that it lacks {}.",

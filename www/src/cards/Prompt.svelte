@@ -103,7 +103,7 @@ function ready(input: HTMLInputElement): () => void {
   <div
     class="lines"
     role="log"
-    aria-label="Commands and replies"
+    aria-label="Commands and answers"
     tabindex="0"
     bind:this={list}
     bind:clientHeight={listHeight}
@@ -118,10 +118,10 @@ function ready(input: HTMLInputElement): () => void {
         {:else if note !== undefined}
           <p class="soft small" data-note>{note}</p>
         {:else if waits && !terminal?.state?.open}
-          <p class="soft small">Waiting for the reply.</p>
+          <p class="soft small">Waiting for the answer.</p>
         {/if}
         {#if event !== undefined}
-          {@const time = took === undefined ? '' : `The reply took ${Math.round(took / 1000)} ms. `}
+          {@const time = took === undefined ? '' : `The answer took ${Math.round(took / 1000)} ms. `}
           <button
             class="quiet"
             data-tip="{time}See the servers that it passed"

@@ -28,8 +28,8 @@ const obstacle = $derived.by((): string => {
 
 {#if open?.waitsFor === 'reply'}
   <div>
-    <p class="soft small" data-waiting>Waiting for the reply. {obstacle}</p>
-    {@render skip('Skip', 'Goes to the reply at once')}
+    <p class="soft small" data-waiting>Waiting for the answer. {obstacle}</p>
+    {@render skip('Skip', 'Goes to the answer at once')}
     {#if obstacle}
       {@render close('Stop waiting')}
     {/if}
@@ -41,7 +41,7 @@ const obstacle = $derived.by((): string => {
     </p>
     {@render close('Stop waiting')}
     {#if open.waitsFor === 'elementOrTimeout'}
-      {@render skip('Skip', 'Goes to the reply, or two minutes ahead')}
+      {@render skip('Skip', 'Goes to the answer, or two minutes ahead')}
     {/if}
   </div>
 {:else if terminal.asksForLevel}

@@ -14,7 +14,7 @@ import {
 import { isHeartbeat } from './kinds';
 import { shorten, withoutPadding } from './words';
 
-const MAX_LETTERS = 20;
+const MAX_LETTERS = 28;
 /** Approximate, in pixels. */
 const LETTER_WIDTH = 7.4;
 const LINE_HEIGHT = 18;
@@ -34,17 +34,30 @@ export interface Label {
   anchor: 'start' | 'middle' | 'end';
 }
 
+/** Heartbeats have a label only if the core gives them one, and their answers have none. */
+export const hasLabel = ({ kind, label }: MessageView): boolean =>
+  kind === 'heartbeat' ? label !== '' : !isHeartbeat(kind);
+
+/** The forms of a label, longest first: `no, my log ends at 3`, and `no`. */
+export function labelTexts(label: string, letters: number): readonly [string, ...string[]] {
+  const whole = withoutPadding(label);
+  const start = /^[a-z][^,?]*(\?(?= )|(?=, ))/.exec(whole)?.[0];
+  if (start === undefined) return [shorten(whole, letters)];
+  return whole.length > letters ? [shorten(start, letters)] : [whole, start];
+}
+const textsOf = (message: MessageView): readonly [string, ...string[]] =>
+  hasLabel(message) ? labelTexts(message.label, MAX_LETTERS) : [''];
+
 /**
  * Where a label may stand, best first: above a message that moves horizontally, else on its outer side. It is never
  * cut off.
  */
 function labelPlaces(
-  message: MessageView,
+  text: string,
   at: Point,
   direction: Point,
   { middle, left, right: end }: Pick<StageLayout, 'middle' | 'left' | 'right'>,
 ): readonly [Label, ...Label[]] {
-  const text = isHeartbeat(message.kind) ? '' : shorten(withoutPadding(message.label), MAX_LETTERS);
   const width = text.length * LETTER_WIDTH;
   const [first, last] = [left + width / 2 + EDGE, end - width / 2 - EDGE];
   const x = Math.max(first, Math.min(last, at.x)) - at.x;
@@ -64,8 +77,12 @@ function labelPlaces(
   const others = [outer, !outer].flatMap((right) => [5, -5, 15, -15].map((y) => beside(right, y)));
   return [beside(outer, 5), ...others];
 }
-export const placeLabel = (...message: Parameters<typeof labelPlaces>): Label =>
-  labelPlaces(...message)[0];
+export const placeLabel = (
+  message: MessageView,
+  at: Point,
+  direction: Point,
+  stage: StageLayout,
+): Label => labelPlaces(textsOf(message)[0], at, direction, stage)[0];
 
 /**
  * Labels that cover no server, no client with its request, no message, none of the `others`, and no earlier label,
@@ -106,7 +123,8 @@ export function readableLabels(
   });
   taken.push(...placed.map(({ at }) => around(at, HALF_SHAPE, HALF_SHAPE, HALF_SHAPE)));
   for (const { message, at, direction } of placed) {
-    for (const label of labelPlaces(message, at, direction, stage)) {
+    const places = textsOf(message).flatMap((text) => labelPlaces(text, at, direction, stage));
+    for (const label of places) {
       const width = label.text.length * LETTER_WIDTH;
       const left = at.x + label.x - { start: 0, middle: width / 2, end: width }[label.anchor];
       const top = at.y + label.y - 13;

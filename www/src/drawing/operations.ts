@@ -25,19 +25,25 @@ const LABELS: Record<string, string> = {
   name: 'Setting',
 };
 
-/** Scenario files use the names of the core. */
+/** The Redis command, if there is one. Scenario files use the names of the core. */
 const NAMES: Record<string, string> = {
-  put: 'Set',
-  touch: 'Set expiry',
+  put: 'SET',
+  get: 'GET',
+  delete: 'DEL',
+  touch: 'PEXPIRE',
   compare_and_swap: 'Compare and set',
-  get_many: 'Get several',
+  increment: 'INCRBY',
+  append: 'APPEND',
+  get_many: 'MGET',
   list: 'List keys',
-  put_when: 'Set if',
+  put_when: 'SET NX or XX',
   expect: 'Expect version',
-  count: 'Count keys',
-  scan: 'Scan keys',
-  set_setting: 'Change setting',
-  redis: 'Redis command',
+  expire_at: 'PEXPIREAT',
+  get_expiry: 'PEXPIRETIME',
+  count: 'DBSIZE',
+  scan: 'SCAN',
+  set_setting: 'CONFIG SET',
+  redis: 'Any Redis command',
 };
 export const requestName = (verb: string): string =>
   NAMES[verb] ?? `${verb.charAt(0).toUpperCase()}${verb.slice(1).replaceAll('_', ' ')}`;

@@ -66,7 +66,7 @@ export function partitionGroups(
         (stickiness?.until ?? 0) <= time,
     );
     const elects = mayVote.length * 2 > voters.length ? 'can elect a leader' : "can't elect yet";
-    const can = majority ? (leads ? 'can write' : elects) : "can't write";
+    const can = majority ? (leads ? 'can write' : elects) : 'no majority';
     return { servers, majority, share, can, ...(down === servers.length && { isDown: true }) };
   });
 }

@@ -283,7 +283,7 @@ const OUTCOMES: Record<LabeledRequest['fate'], string> = {
 
 export const outcomeText = (operation: LabeledRequest): string => OUTCOMES[operation.fate];
 
-/** For tips: `c1 asked at 0.350 s: set color to red. Answered after 21 ms: done. …` */
+/** For tips: `c1 asked at 0.350 s: SET color red. Answered after 21 ms: OK. …` */
 export function requestText(one: LabeledRequest): string {
   const answer =
     one.ended === undefined

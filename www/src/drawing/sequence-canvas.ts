@@ -2,6 +2,7 @@
 
 import type { BandRole, BandView, ReasonView, WindowView } from '../core/core';
 import { TERM_COLORS } from './geometry';
+import { labelTexts } from './labels';
 import {
   arrowEnds,
   type DiagramLayout,
@@ -12,7 +13,7 @@ import {
   reasonEnds,
 } from './sequence';
 import { pixelAt, ticks } from './time-axis';
-import { CANVAS_FONT, shorten, withoutPadding } from './words';
+import { CANVAS_FONT } from './words';
 
 type Context = CanvasRenderingContext2D;
 
@@ -286,7 +287,7 @@ function sortArrows(
     const group = colors.get(color) ?? { arrived: [], lost: [] };
     colors.set(color, group);
     const client = from >= layout.servers ? 'from' : to >= layout.servers ? 'to' : undefined;
-    const label = shorten(withoutPadding(arrows.label[at] ?? ''), 18);
+    const label = labelTexts(arrows.label[at] ?? '', 20)[0];
     (arrows.fate[at] === 1 ? group.lost : group.arrived).push({ ...ends, label, client });
   }
   return colors;

@@ -59,7 +59,7 @@ export function formatBytes(bytes: number): string {
 export const shorten = (text: string, letters: number): string =>
   text.length > letters ? `${text.slice(0, letters - 1)}…` : text;
 
-/** `set k7 to v17…`: workloads fill their values up with dots. */
+/** `SET k7 v17…`: workloads fill their values up with dots. */
 export const withoutPadding = (text: string): string => text.replace(/\.{4,}…?/g, '…');
 
 /** `heartbeat interval`, if the name is `heartbeat_interval`. */
@@ -128,7 +128,7 @@ export const KIND_MEANINGS: Record<MessageKind, string> = {
   voteRequest: 'Vote for me in this term.',
   voteResponse: 'Yes or no',
   append: "New entries of the leader's log",
-  heartbeat: 'I still lead.',
+  heartbeat: 'I still lead. Do you have my last entry?',
   heartbeatResponse: 'I still follow.',
   appendResponse: 'My disk has stored them, or I lack earlier ones.',
   snapshot: 'The saved cache, for a server that is far behind',

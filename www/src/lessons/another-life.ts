@@ -112,13 +112,13 @@ export const lesson: Lesson = {
     {
       title: 'No error, no data',
       text: [
-        'n3 follows the leader, stores entries and votes. It reports no error. Now read `new-1-2` from n3: the other two servers have this key.',
+        'n3 follows the leader, stores entries and votes. It reports no error. Now send `GET new-1-2` to n3: the other two servers have this key.',
       ],
       logs: true,
       source: 'Raft paper, section 8',
       goals: [
         {
-          says: 'Get the answer "no value" from n3',
+          says: 'Get the answer nil from n3',
           when: happenedWhere((facts) => facts.is === 'found' && facts.value === undefined),
           show: [act(() => ({ do: 'get', client: 2, key: 'new-1-2', node: 3 }))],
           highlight: [SECOND_CLIENT],
@@ -153,7 +153,7 @@ export const lesson: Lesson = {
         },
       ],
       endsOn: ['alert'],
-      hint: 'Click c2, choose Get, enter `new-1-2`, and pick n3 as the server to ask.',
+      hint: 'Click c2, choose GET, enter `new-1-2`, and pick n3 as the server to ask.',
       speed: 1 / 5,
     },
     {

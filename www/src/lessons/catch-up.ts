@@ -42,7 +42,7 @@ export const lesson: Lesson = {
     {
       title: 'A follower goes down',
       text: [
-        'Write the key `a` and wait for the answer. Then crash a follower. It will miss everything that happens next.',
+        'Send `SET a 1` and wait for the answer. Then crash a follower. It will miss everything that happens next.',
       ],
       source: 'Raft paper, section 5.3',
       goals: [
@@ -107,9 +107,9 @@ export const lesson: Lesson = {
       hint: 'Click it before you press Play. Its Recovery section lists what it found.',
     },
     {
-      title: 'The follower refuses',
+      title: 'The follower rejects a message',
       text: [
-        'The leader tracks which entry to send to each follower next, and names the entry before it. A follower that lacks that one refuses, and says where its log ends.',
+        'The leader tracks which entry to send to each follower next, and names the entry before it. A follower that lacks that one rejects the message, and says where its log ends.',
       ],
       source: 'Raft paper, section 5.3',
       logs: true,
@@ -117,7 +117,7 @@ export const lesson: Lesson = {
       note: nextNote,
       goals: [
         {
-          says: 'Play until the follower refuses',
+          says: 'Play until the follower rejects a message',
           when: (run) => happened('append-rejected')(run) || allCaughtUp(run),
           highlight: [PLAY],
         },

@@ -221,12 +221,13 @@ export const inFlight =
   (...kinds: readonly MessageKind[]): Condition =>
   (context) =>
     context.messages.some((message) => kinds.includes(message.kind));
-/** A heartbeat is on its way, and far enough from the leader to be seen. */
-export const heartbeatSeen: Condition = ({ messages, time }) =>
-  messages.some(
-    ({ kind, sentAt, arrivesAt }) =>
-      kind === 'heartbeat' && time - sentAt >= (arrivesAt - sentAt) / 3,
-  );
+/** Such a message is on its way, and far enough from its sender to be seen. */
+export const halfway =
+  (wanted: MessageKind): Condition =>
+  ({ messages, time }) =>
+    messages.some(
+      ({ kind, sentAt, arrivesAt }) => kind === wanted && time - sentAt >= (arrivesAt - sentAt) / 3,
+    );
 
 /** The learner has selected this server. */
 export const selected =

@@ -6,8 +6,8 @@ import {
   BACK,
   candidate,
   exists,
+  halfway,
   happened,
-  heartbeatSeen,
   inFlight,
   leader,
   leadersAtOnce,
@@ -56,8 +56,8 @@ export const lesson: Lesson = {
           highlight: [serverElement(firstToAsk)],
         },
         {
-          says: 'Play until it starts an election',
-          when: any(happened('candidate'), exists(leader)),
+          says: 'Play until it starts an election, and asks for votes',
+          when: any(halfway('voteRequest'), inFlight('voteResponse'), exists(leader)),
           highlight: [PLAY],
         },
       ],
@@ -96,7 +96,7 @@ export const lesson: Lesson = {
         },
         {
           says: 'Play until n1 sends a heartbeat',
-          when: heartbeatSeen,
+          when: halfway('heartbeat'),
           highlight: [messageElement('heartbeat')],
         },
       ],
@@ -105,7 +105,7 @@ export const lesson: Lesson = {
     {
       title: 'Go back in time',
       text: [
-        'The page records every moment. Step back, or drag the timeline, and watch the election again. If you change something in the past, a new **branch** begins and the old one stays.',
+        'The page records every moment. Go back in time, and watch the election again. If you change something in the past, a new **branch** begins and the old one stays.',
       ],
       goals: [{ says: 'Go back in time', when: wentBack, show: [{ back: 3 }], highlight: [BACK] }],
       hint: 'The ← key goes back by one event.',

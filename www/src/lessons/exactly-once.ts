@@ -40,7 +40,7 @@ export const lesson: Lesson = {
     {
       title: 'The first visit',
       text: [
-        'A visitor opens your site. Increment `visits` with client c1 and wait for the answer. The counter shows 1.',
+        'A visitor opens your site. Send `INCR visits` with client c1 and wait for the answer. The counter shows 1.',
       ],
       source: 'Raft dissertation, section 6.3',
       key: 'visits',
@@ -52,7 +52,7 @@ export const lesson: Lesson = {
           highlight: [CLIENT],
         },
       ],
-      hint: 'Click c1, choose Increment, enter `visits` and send. Then press Play.',
+      hint: 'Click c1, choose INCRBY, enter `visits` and send. Then press Play.',
       speed: 1 / 30,
     },
     {
@@ -64,7 +64,7 @@ export const lesson: Lesson = {
       key: 'visits',
       goals: [
         {
-          says: 'Increment `visits`, and play until the leader answers',
+          says: 'Send `INCR visits`, and play until the leader answers',
           when: answerInFlight,
           show: [increment, stepUntil(answerInFlight)],
           highlight: [CLIENT],
@@ -109,7 +109,7 @@ export const lesson: Lesson = {
     {
       title: 'Check the count',
       text: [
-        'The log now contains the same increment twice: both entries are marked. Read `visits` to see whether it was counted twice.',
+        'The log now contains the same increment twice: both entries are marked. Send `GET visits` to see whether it was counted twice.',
       ],
       source: 'Raft dissertation, section 6.3',
       logs: true,
@@ -117,7 +117,7 @@ export const lesson: Lesson = {
       marks: [incrementAt(-2), incrementAt(-1)],
       goals: [
         {
-          says: 'Read `visits`',
+          says: 'Send `GET visits`',
           when: valueRead,
           show: [request(1, { do: 'get', key: 'visits' })],
           highlight: [CLIENT],
@@ -144,7 +144,7 @@ export const lesson: Lesson = {
           ],
         },
       ],
-      hint: 'Click c1, choose Get and enter `visits`.',
+      hint: 'Click c1, choose GET and enter `visits`.',
       speed: 1 / 30,
     },
     {

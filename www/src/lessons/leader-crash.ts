@@ -91,7 +91,7 @@ export const lesson: Lesson = {
       marks: [entryElement((run) => majorities(run)[0]?.entry)],
       goals: [
         {
-          says: 'Click client c2 and get `color`',
+          says: 'Click client c2 and send `GET color`',
           when: valueRead,
           show: [read],
           highlight: [SECOND_CLIENT],
@@ -118,7 +118,7 @@ export const lesson: Lesson = {
     {
       title: 'Challenge: a second crash',
       text: [
-        'Crash the new leader, too, and leave one server running. It asks for votes, gets no answer, and never leads. Restart one of the others, and read `color` again.',
+        'Crash the new leader, too, and leave one server running. It asks for votes, gets no answer, and never leads. Restart one of the others, and send `GET color` again.',
       ],
       source: 'Raft paper, section 5.2',
       goals: [
@@ -143,7 +143,7 @@ export const lesson: Lesson = {
           show: [restart],
           highlight: [serverElement(downServer)],
         },
-        { says: 'Get `color` again', when: valueRead, show: [read], highlight: [SECOND_CLIENT] },
+        { says: 'Send `GET color` again', when: valueRead, show: [read], highlight: [SECOND_CLIENT] },
       ],
       hint: 'Click a crashed server and choose Restart. Two of three are a majority again.',
       speed: 1 / 10,

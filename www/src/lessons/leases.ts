@@ -65,7 +65,7 @@ export const lesson: Lesson = {
     {
       title: 'Do I still lead?',
       text: [
-        'Set `harbor` to `open`, then read it. The leader has the value, but it could have been replaced without knowing. So it asks the others first: one round trip for every read.',
+        'Send `SET harbor open`, and then `GET harbor`. The leader has the value, but it could have been replaced without knowing. So it asks the others first: one round trip for every read.',
       ],
       source: 'Raft dissertation, section 6.4',
       endsOn: ['read-confirmed'],
@@ -90,7 +90,7 @@ export const lesson: Lesson = {
     {
       title: 'A lease',
       text: [
-        'Every server that hears from the leader waits 300 ms before it votes for another one. So the leader has a **lease**: until it ends, it can answer reads alone. The bars show the time that is left. Read `harbor` by lease.',
+        'Every server that hears from the leader waits 300 ms before it votes for another one. So the leader has a **lease**: until it ends, it can answer reads alone. The bars show the time that is left. Send `GET harbor` by lease.',
       ],
       source: 'Raft dissertation, section 6.4.1',
       endsOn: ['lease-read'],
@@ -205,7 +205,7 @@ export const lesson: Lesson = {
     {
       title: 'Challenge: read the past',
       text: [
-        'Set `harbor` to `open`. Then make the clocks wrong and get a **stale read**: a lease read that returns `open` after `closed` was acknowledged.',
+        'Send `SET harbor open`. Then make the clocks wrong and get a **stale read**: a lease read that returns `open` after `closed` was acknowledged.',
       ],
       source: 'Raft dissertation, section 6.4.1',
       open: { scenario: 'lesson-leases', at: 600_000 },
@@ -248,7 +248,7 @@ export const lesson: Lesson = {
           ],
         },
       ],
-      hint: "Set the leader's clock to −400,000 ppm and the others to +500,000. Isolate the leader, let c2 set `closed`, and read by lease from the old leader. An even slower leader notices that by its calendar clock, and gives no answer.",
+      hint: "Set the leader's clock to −400,000 ppm and the others to +500,000. Isolate the leader, let c2 send `SET harbor closed`, and read by lease from the old leader. An even slower leader notices that by its calendar clock, and gives no answer.",
       speed: 1 / 50,
     },
   ],

@@ -33,7 +33,7 @@ export const lesson: Lesson = {
     {
       title: 'Write to a leader that is cut off',
       text: [
-        'Isolate the leader, then set `boat` to `one` with client c1. c1 still reaches the old leader, which adds an entry to its log. But that entry reaches no other server.',
+        'Isolate the leader, then send `SET boat one` with client c1. c1 still reaches the old leader, which adds an entry to its log. But that entry reaches no other server.',
       ],
       source: 'Raft paper, section 5.3',
       logs: true,
@@ -72,7 +72,7 @@ export const lesson: Lesson = {
           highlight: [SECOND_CLIENT],
         },
       ],
-      hint: 'Click c2 and set `boat` to `two`.',
+      hint: 'Click c2 and send `SET boat two`.',
       speed: 1 / 20,
     },
     {

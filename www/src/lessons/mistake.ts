@@ -28,7 +28,7 @@ export const lesson: Lesson = {
     {
       title: 'Everything works',
       text: [
-        'Set `door` to `open` and read it back. Everything works. But these servers have one bug, and you are going to find it.',
+        'Send `SET door open`, and then `GET door`. Everything works. But these servers have one bug, and you are going to find it.',
       ],
       source: 'Raft dissertation, section 6.4',
       goals: [
@@ -73,7 +73,7 @@ export const lesson: Lesson = {
     {
       title: 'Change the value',
       text: [
-        'The new leader can commit writes. Set `door` to `closed` with client c2. From now on, every correct read returns `closed`.',
+        'The new leader can commit writes. Send `SET door closed` with client c2. From now on, every correct read returns `closed`.',
       ],
       source: 'Raft dissertation, section 6.4',
       goals: [
@@ -84,7 +84,7 @@ export const lesson: Lesson = {
           highlight: [SECOND_CLIENT],
         },
       ],
-      hint: 'Click c2, set `door` to `closed`, then play until it gets its answer.',
+      hint: 'Click c2, send `SET door closed`, then play until it gets its answer.',
       speed: 1 / 50,
     },
     {

@@ -56,7 +56,7 @@ export const lesson: Lesson = {
   steps: [
     {
       title: 'All five agree on red',
-      text: ['Set `color` to `red` and wait for the answer. Soon all five servers will have it.'],
+      text: ['Send `SET color red` and wait for the answer. Soon all five servers will have it.'],
       source: 'Raft paper, section 5.3',
       key: 'color',
       endsOn: ['applied'],
@@ -98,7 +98,7 @@ export const lesson: Lesson = {
     {
       title: 'Three carry on',
       text: [
-        'Three of five servers are a majority, so they elect a new leader. Set `color` to `blue` with client c3. If c3 asks the wrong side first, it soon tries another server.',
+        'Three of five servers are a majority, so they elect a new leader. Send `SET color blue` with client c3. If c3 asks the wrong side first, it soon tries another server.',
       ],
       source: 'Raft paper, section 5.2',
       key: 'color',
@@ -121,14 +121,14 @@ export const lesson: Lesson = {
     {
       title: 'Two stay silent',
       text: [
-        "The old leader still has `red`. Ask it for `color`. It reaches no majority, so it can't check that this is still right, and it steps down. It gives no value instead of an old one.",
+        "The old leader still has `red`. Send it `GET color`. It reaches no majority, so it can't check that this is still right, and it steps down. It gives no value instead of an old one.",
       ],
       source: 'Raft dissertation, section 6.4',
       key: 'color',
       endsOn: ['retries', 'quorum-lost'],
       goals: [
         {
-          says: 'Read `color` from a server on the smaller side',
+          says: 'Send `GET color` to a server on the smaller side',
           when: readSent,
           show: [
             act((run) => {

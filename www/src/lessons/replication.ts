@@ -32,7 +32,7 @@ export const lesson: Lesson = {
     {
       title: 'A write arrives',
       text: [
-        'Client c1 wants to write a value. Click it, and set the key `fruit` to anything you like. The leader adds your write to its **log** as a new entry.',
+        'Client c1 wants to write a value. Click it, and send `SET fruit pear`. The leader adds your write to its **log** as a new entry.',
       ],
       source: 'Raft paper, section 5.3',
       logs: true,

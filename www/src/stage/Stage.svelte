@@ -26,8 +26,8 @@ import {
   serverPlace,
   straightRoute,
 } from '../drawing/geometry';
-import { HIT_RADIUS, isHeartbeat } from '../drawing/kinds';
-import { readableLabels } from '../drawing/labels';
+import { HIT_RADIUS } from '../drawing/kinds';
+import { hasLabel, readableLabels } from '../drawing/labels';
 import { nearestMessage, placeMessages } from '../drawing/message-positions';
 import { noteBoxes, placeMajorities } from '../drawing/notes';
 import { cutOnRoute, dividingLine, partitionGroups, placeGroupLabels } from '../drawing/partition';
@@ -221,7 +221,7 @@ const placedMessages = $derived(
 const labels = $derived.by((): ReturnType<typeof readableLabels> => {
   const labelable = placeMessages(shown.messages, routeOf, shown.time)
     .map(({ message }) => message)
-    .filter(({ kind }) => !isHeartbeat(kind));
+    .filter(hasLabel);
   if (labelable.length > (narrow ? MAX_LABELS_ON_PHONES : MAX_LABELS)) return new Map();
   const others = [
     ...[...groupLabels, ...majorities].flatMap((label) => label?.box ?? []),

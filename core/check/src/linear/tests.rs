@@ -173,8 +173,8 @@ fn a_read_sees_what_was_written_before_it_began() {
     let answer = found.to_string();
     assert_eq!(
         answer,
-        "c1 set k to b (0.003000 s to 0.004000 s): written as version 2; \
-         c1 get k through the log (0.007000 s to 0.008000 s): found a"
+        "c1 SET k b (0.003000 s to 0.004000 s): written as version 2; \
+         c1 GET k through the log (0.007000 s to 0.008000 s): found a"
     );
 }
 
@@ -190,9 +190,9 @@ fn a_contradiction_contains_only_the_calls_it_needs() {
     let seen = script.run(get("k"), found("b")).expect("it is stale");
     assert_eq!(
         seen.to_string(),
-        "c2 get k through the log (0.008000 s to 0.009000 s): found b; \
-         c2 get k through the log (0.016000 s to 0.017000 s): found d; \
-         c3 get k through the log (0.019000 s to 0.020000 s): found b"
+        "c2 GET k through the log (0.008000 s to 0.009000 s): found b; \
+         c2 GET k through the log (0.016000 s to 0.017000 s): found d; \
+         c3 GET k through the log (0.019000 s to 0.020000 s): found b"
     );
 }
 

@@ -10,6 +10,7 @@
 
 mod action;
 mod application;
+mod as_command;
 pub(crate) mod described;
 mod exercise;
 mod links;
@@ -46,6 +47,7 @@ mod typescript {
 
 pub use action::{Action, Keep, ReadPath, TimedAction};
 pub use application::Application;
+pub use as_command::AsCommand;
 pub use described::{Field, FieldKind, Verb};
 pub use exercise::{Answer, Exercise, Question, Task, own_actions};
 pub use model::{DiskConfig, Expect, Scenario, bounds};

@@ -1,6 +1,6 @@
 //! The requests of clients, as a scenario writes them.
 
-use super::TimeSpan;
+use super::{AsCommand, TimeSpan};
 use super::action::{Action, ReadPath};
 use super::described::{self, FieldKind, FieldValue, Row, Unread, Written, described, table};
 use super::model::bounds;
@@ -545,7 +545,7 @@ impl From<&Operation> for flotilla_cache::Operation {
 
 impl core::fmt::Display for Operation {
     fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
-        flotilla_cache::Operation::from(self).fmt(f)?;
+        AsCommand(&self.into()).fmt(f)?;
         let Some((node, path)) = self.read() else {
             return Ok(());
         };
@@ -555,7 +555,7 @@ impl core::fmt::Display for Operation {
         match path {
             ReadPath::Quorum => Ok(()),
             ReadPath::Lease => f.write_str(" by lease"),
-            ReadPath::Stale => f.write_str(", stale allowed"),
+            ReadPath::Stale => f.write_str(", maybe stale"),
             ReadPath::Log => f.write_str(" through the log"),
         }
     }

@@ -22,12 +22,13 @@ const MAX_CHOICES: usize = 6;
 const MAX_MARKS: usize = 9;
 
 /// The kinds of events that a step can wait for, as the event log names them.
-const EVENTS: [&str; 24] = [
+const EVENTS: [&str; 25] = [
     "asks",
     "answered",
     "retries",
     "appended",
     "append-rejected",
+    "probe",
     "truncated",
     "write",
     "durable",

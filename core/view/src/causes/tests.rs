@@ -518,7 +518,7 @@ fn a_write_is_not_explained_by_the_writes_before_it() {
     };
     let why = why(&timeline, find(&steps, committed), 100).expect("there is such an event");
     let first = why.causes.last().expect("it has causes");
-    assert_eq!(first.short, "c1 asked: set key-30 to v30");
+    assert_eq!(first.short, "c1 asked: SET key-30 v30");
     assert!(!why.more);
 }
 
@@ -555,7 +555,7 @@ fn each_cause_is_told_in_a_few_words() {
         n3 received entry 3
         n1 stored entry 3
         n1 sent entry 3
-        c1 asked: set fruit to pear
+        c1 asked: SET fruit pear
         n1 answered c1"#]]
     .assert_eq(&short.join("\n"));
 }

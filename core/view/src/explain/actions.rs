@@ -391,7 +391,7 @@ fn work(application: Application) -> &'static str {
         Application::Workers => "waits for jobs",
         Application::CacheAside => "reads keys, and writes those that are absent",
         Application::Wakeups => "wakes connections that wait",
-        Application::Dialogues => "sends commands with known replies",
+        Application::Dialogues => "sends commands with known answers",
         Application::Groups => "reads a stream in a consumer group",
         Application::Discovery => "asks Sentinel for the leader",
         Application::Messages => "publishes and subscribes",
@@ -471,8 +471,8 @@ mod tests {
             ),
             (
                 "do = \"put\", client = 1, key = \"k\", value = \"a b c d\"",
-                "c1's request: set k to a b …",
-                "c1 asks: set k to a b c d",
+                "c1's request: SET k \"a b c …",
+                "c1 asks: SET k \"a b c d\"",
             ),
             (
                 r#"do = "send", client = 1, lines = ["MULTI", "SET a 1", "GET a", "EXEC"]"#,

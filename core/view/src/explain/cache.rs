@@ -6,6 +6,7 @@ use flotilla_cache::internal::{LogCommand, RemovalReason};
 use flotilla_cache::{Answer, Configure, Found, text};
 use flotilla_redis::Value;
 use flotilla_sim::OperationResult;
+use flotilla_sim::internal::AsCommand;
 use flotilla_types::{Instant, Level};
 
 pub(crate) fn command_text(command: &LogCommand) -> String {
@@ -13,7 +14,7 @@ pub(crate) fn command_text(command: &LogCommand) -> String {
         LogCommand::OpenSession => "open a session (needed before a client's first write)".into(),
         LogCommand::KeepAlive(session) => format!("keep session {session} open"),
         LogCommand::CloseSession(session) => format!("close session {session}"),
-        LogCommand::Apply(apply) => apply.operation.to_string(),
+        LogCommand::Apply(apply) => AsCommand(&apply.operation).to_string(),
         LogCommand::Advance => "advance the log's time".into(),
         LogCommand::Found(founding) if founding.level > Level::TWO => {
             format!("record that the cluster has level {}", founding.level)
@@ -43,8 +44,7 @@ pub(crate) fn command_text(command: &LogCommand) -> String {
 /// What a read found.
 pub(crate) fn found_text(found: &Found) -> String {
     match found {
-        Found::Value(None) => "no such key".into(),
-        Found::Value(Some(held)) => text(&held.value),
+        Found::Value(held) => value_answer(held.as_ref().map(|it| &it.value[..])),
         Found::Values(values) => found_of(values),
         Found::Page { keys: page, more } => {
             let more = if *more { ", and there are more" } else { "" };
@@ -66,35 +66,43 @@ pub(crate) fn found_text(found: &Found) -> String {
     }
 }
 
+/// The answer to GET, as `redis-cli` shows it.
+pub(crate) fn value_answer(value: Option<&[u8]>) -> String {
+    value.map_or("nil".into(), |it| format!("\"{}\"", text(it)))
+}
+
 /// The reply to any Redis command, or its beginning.
 pub(crate) fn reply_text(mut reply: &[u8]) -> String {
     match Value::decode(&mut reply) {
         Some(Value::Error(error)) => error,
         Some(Value::Array(all)) if all.len() > 4 => format!("a list of {}", all.len()),
         Some(value) => value.to_string(),
-        None => "a reply".into(),
+        None => "an answer".into(),
     }
 }
 
 /// What a client was told, in a word or two.
 pub(crate) fn told(result: &OperationResult) -> (String, Tone) {
-    let failure = |text: &str| (text.into(), Tone::Warn);
-    let text = match result {
-        OperationResult::Applied { answer, .. } => match answer {
-            Answer::Reply(reply) => return told_reply(reply),
-            Answer::NotSwapped { .. } | Answer::BatchNotDone { .. } => {
-                return failure("not written");
-            }
-            Answer::Written { .. } | Answer::Batch(_) => "OK".into(),
-            Answer::Counted { value, .. } => value.to_string(),
-            other => answer_text(other),
-        },
-        OperationResult::Refused(_) => return failure("refused"),
-        OperationResult::GivenUp { .. } => return failure("no reply"),
-        OperationResult::Found { value, .. } => value
-            .as_ref()
-            .map_or("no value".into(), |it| format!("\"{}\"", text(it))),
-        OperationResult::FoundMany { .. } | OperationResult::Listed { .. } => result_text(result),
+    match result {
+        OperationResult::Applied { answer, .. } => told_answer(answer),
+        OperationResult::Refused(_) => ("refused".into(), Tone::Warn),
+        OperationResult::GivenUp { .. } => ("no answer".into(), Tone::Warn),
+        OperationResult::Found { value, .. } => (value_answer(value.as_deref()), Tone::Plain),
+        OperationResult::FoundMany { .. } | OperationResult::Listed { .. } => (result_text(result), Tone::Plain),
+    }
+}
+
+/// What the same request gets from Redis, where that says enough.
+pub(crate) fn told_answer(answer: &Answer) -> (String, Tone) {
+    let text = match answer {
+        Answer::Reply(reply) => return told_reply(reply),
+        Answer::NotSwapped { .. } | Answer::BatchNotDone { .. } => return ("not written".into(), Tone::Warn),
+        Answer::Written { .. } | Answer::Batch(_) | Answer::Configured => "OK".into(),
+        Answer::Counted { value, .. } => value.to_string(),
+        Answer::Appended { bytes, .. } => bytes.to_string(),
+        Answer::Deleted { existed } | Answer::Touched { existed } => u8::from(*existed).to_string(),
+        Answer::Series(all) if all.len() == 1 => return told_answer(&all[0]),
+        other => answer_text(other),
     };
     (text, Tone::Plain)
 }
@@ -126,7 +134,7 @@ pub(crate) fn answer_text(answer: &Answer) -> String {
         Answer::SessionOpened(session) => format!("session {session} is open"),
         Answer::SessionKept => "the session stays open".into(),
         Answer::SessionClosed => "the session is closed".into(),
-        Answer::Written { version } => format!("written as entry {version}"),
+        Answer::Written { version } => format!("OK, written as entry {version}"),
         Answer::Deleted { existed: true } => "deleted".into(),
         Answer::Deleted { existed: false } | Answer::Touched { existed: false } => {
             "no such key".into()
@@ -138,10 +146,10 @@ pub(crate) fn answer_text(answer: &Answer) -> String {
             current: Some(version),
         } => format!("not written: its version is {version}"),
         Answer::Counted { value, version } => {
-            format!("it is {value} now, written as entry {version}")
+            format!("{value}, written as entry {version}")
         }
         Answer::Appended { bytes, version } => {
-            format!("it has {bytes} bytes now, written as entry {version}")
+            format!("{bytes} bytes, written as entry {version}")
         }
         Answer::Batch(answers) => match answers.len() {
             1 => "1 request done".into(),

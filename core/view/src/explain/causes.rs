@@ -158,7 +158,7 @@ pub(crate) fn short_message(message: &SentMessage, label: &str) -> String {
         MessageKind::Append => format!("{from} sent {}", label.replace("append", "entry")),
         MessageKind::AppendResponse => match label.strip_prefix("stored ") {
             Some(index) => format!("{from} stored entry {index}"),
-            None => format!("{from} rejected entries"),
+            None => format!("{from} rejected a message from {to}"),
         },
         MessageKind::Request => format!("{from} asked: {label}"),
         MessageKind::Response => format!("{from} answered {to}"),

@@ -33,7 +33,7 @@ pub(super) fn explain(event: &ConnectionEvent) -> Explanation {
             )),
         ),
         Traffic::Sent(words) => told("sends", Vec::from_iter(words.iter().map(text)).join(" ")),
-        Traffic::Reply(reply) => told("gets a reply", reply_text(reply)),
+        Traffic::Reply(reply) => told("gets an answer", reply_text(reply)),
         Traffic::Message(message) => told("gets a message", reply_text(message)),
         Traffic::InputEnded => (
             format!("{client} sends nothing more on {connection}."),

@@ -2,7 +2,7 @@
 
 use super::links;
 use super::{
-    Explanation, count, detail, dissertation, ends, entries, entry, known_bugs, leases, list,
+    Explanation, count, detail, dissertation, ends, ends_at, entries, entry, known_bugs, leases, list,
     membership, ms, number, paper, rejoin, span, story, trace,
 };
 use flotilla_raft::internal::Event;
@@ -119,7 +119,7 @@ pub(super) fn explain(node: NodeId, event: &Event) -> Explanation {
             format!("{node} rejects a message from {from}: term {term} is over."),
             None,
         )
-        .by("A lower term is refused", &paper("5.1")),
+        .by("A lower term is rejected", &paper("5.1")),
         Event::AppendRejected { leader, why } => rejected(node, *leader, why),
         Event::EntriesAppended {
             leader,
@@ -485,7 +485,7 @@ pub(super) fn refusal(
         } => (
             format!("it is already in term {own}"),
             format!("{candidate}'s election is for term {asked}, which has already begun."),
-            "A lower term is refused",
+            "A lower term is rejected",
             paper("5.1"),
         ),
         VoteRefusal::AlreadyVoted { term, voted_for } => (
@@ -620,11 +620,12 @@ fn follower(node: NodeId, term: Term, why: &FollowReason) -> Explanation {
 fn rejected(node: NodeId, leader: NodeId, why: &AppendRefusal) -> Explanation {
     let (because, reason) = match why {
         AppendRefusal::Missing { previous, last } => (
-            format!("it lacks entry {}, which comes before them", previous.index),
-            match last.0 {
-                0 => format!("{node}'s log is empty."),
-                _ => format!("{node}'s log ends at entry {last}."),
-            },
+            format!("it lacks entry {}", previous.index),
+            format!(
+                "The message continues {leader}'s log after entry {}, and {node}'s log {}. A log has no gaps.",
+                previous.index,
+                ends_at(*last)
+            ),
         ),
         AppendRefusal::TermConflict { previous, held } => (
             format!("its entry {} is from another term", previous.index),
@@ -636,7 +637,7 @@ fn rejected(node: NodeId, leader: NodeId, why: &AppendRefusal) -> Explanation {
     };
     detail(
         "append-rejected",
-        format!("{node} rejects {leader}'s entries: {because}."),
+        format!("{node} rejects {leader}'s message: {because}."),
         Some(reason),
     )
     .by("Consistency check", &paper("5.3"))

@@ -36,7 +36,7 @@ use flotilla_replica::internal::Event as ReplicaEvent;
 use flotilla_sim::ClientEvent;
 use flotilla_sim::internal::{SimEvent, SimEventKind};
 pub(crate) use flotilla_types::words::{count, ends, entries, entry, number, sentence};
-use flotilla_types::{Duration, Instant};
+use flotilla_types::{Duration, Index, Instant};
 
 /// The longest caption: it is read at a glance, while the run goes on.
 pub const CAPTION_WORDS: usize = 14;
@@ -185,6 +185,14 @@ pub(crate) fn size(bytes: u64) -> String {
         0 | 2..10_000 => format!("{bytes} bytes"),
         ..MIB => format!("{} KiB", bytes / KIB),
         _ => format!("{} MiB", bytes / MIB),
+    }
+}
+
+/// Of a log: `ends at 3`, `is empty`.
+pub(crate) fn ends_at(last: Index) -> String {
+    match last {
+        Index::ZERO => "is empty".into(),
+        _ => format!("ends at {last}"),
     }
 }
 

@@ -13,7 +13,7 @@ pub(crate) fn waits(client: ClientId) -> String {
 }
 
 pub(crate) fn reply(client: ClientId, encoded: &[u8]) -> String {
-    gets(client, "its reply", encoded)
+    gets(client, "its answer", encoded)
 }
 
 pub(crate) fn message(client: ClientId, encoded: &[u8]) -> String {

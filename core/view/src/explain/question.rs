@@ -53,7 +53,7 @@ fn of_raft(event: &Raft) -> Option<String> {
             FollowReason::QuorumLost { .. } | FollowReason::Removed => "step down".into(),
         },
         Raft::StaleTermRefused { from, .. } => format!("reject a message from {from}"),
-        Raft::AppendRejected { leader, .. } => format!("reject {leader}'s entries"),
+        Raft::AppendRejected { leader, .. } => format!("reject {leader}'s message"),
         Raft::EntriesAppended { first, last, .. } => {
             format!("add {}", entries(first.index, last.index))
         }

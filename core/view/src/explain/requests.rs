@@ -2,16 +2,17 @@
 
 use super::cache::told;
 use crate::model::RequestLabel;
-use flotilla_cache::{Operation, text};
+use flotilla_cache::text;
+use flotilla_sim::internal::AsCommand;
 use flotilla_sim::{Operation as Request, OperationResult};
 
-/// `set color`: without a value, a server or the kind of read.
+/// `SET color`: without a value, a server or the kind of read.
 pub(crate) fn short(request: &Request) -> String {
     match request {
         Request::Put { key, .. }
         | Request::PutWhen { key, .. }
-        | Request::CompareAndSwap { key, .. } => format!("set {key}"),
-        other => Operation::from(other).to_string(),
+        | Request::CompareAndSwap { key, .. } => format!("SET {key}"),
+        other => AsCommand(&other.into()).to_string(),
     }
 }
 

@@ -265,7 +265,7 @@ fn applied(node: NodeId, index: Index, command: &LogCommand, taken: Execution) -
         LogCommand::Apply(apply) => {
             let (session, number) = (apply.session, apply.sequence.0);
             let number = format!("It is request {number} of session {session}.");
-            (apply.operation.to_string(), Some(number))
+            (command_text(command), Some(number))
         }
         other => (command_text(other), None),
     };

@@ -1,6 +1,6 @@
 //! What happens around the servers, in words: messages, clients, the network, clocks.
 
-use super::cache::{answer_text, key_count};
+use super::cache::{answer_text, key_count, value_answer};
 use super::links;
 use super::operators;
 use super::recording;
@@ -8,7 +8,7 @@ use super::{
     Explanation, alerts, count, detail, dissertation, end, faults, list, moment, number, paper,
     quote, sentence, server, span, story, trace,
 };
-use flotilla_cache::{Answer, text};
+use flotilla_cache::text;
 use flotilla_replica::{DiskQueue, Staleness, WriteId};
 use flotilla_sim::internal::SimEventKind;
 use flotilla_sim::{
@@ -574,14 +574,7 @@ detail("asks", format!("{place} asks: {short}"), reason)
 
 fn answered(place: Place, answered: &Answered) -> Explanation {
     let after = span(answered.answered_at.since(answered.invoked_at));
-    let (mut what, staleness) = result(&answered.result);
-    if let OperationResult::Applied {
-        answer: Answer::Written { version },
-        ..
-    } = &answered.result
-    {
-        what = format!("{} as entry {version}", answered.operation);
-    }
+    let (what, staleness) = result(&answered.result);
     let (caption, whole) = match &answered.result {
         OperationResult::GivenUp { .. } => (format!("{place} gives up after {after}."), Some(what)),
         OperationResult::Refused(_) => (
@@ -621,20 +614,14 @@ fn result(of: &OperationResult) -> (String, Option<Staleness>) {
         OperationResult::Applied { answer, .. } => (answer_text(answer), None),
         OperationResult::Found {
             value, staleness, ..
-        } => {
-            let found = match value {
-                Some(value) => format!("found \"{}\"", text(value)),
-                None => "no value".into(),
-            };
-            (found, *staleness)
-        }
+        } => (value_answer(value.as_deref()), *staleness),
         OperationResult::FoundMany {
             values, staleness, ..
         } => {
             let (found, asked) = (values.iter().flatten().count(), values.len());
             let some = some(values.iter().map(|value| match value {
                 Some(value) => text(value),
-                None => "no value".into(),
+                None => "nil".into(),
             }));
             let found = format!("{found} of {}{some}", key_count(asked));
             (found, *staleness)

@@ -76,7 +76,7 @@ fn foreign_cache(world: &World, node: &Node, replica: &Replica) -> Option<LogRow
     })
 }
 
-/// `get new-2-2 from n3: no value`, if that is the last answer of a client.
+/// `GET new-2-2 from n3: nil`, if that is the last answer of a client.
 fn failed_read(world: &World, node: &Node) -> Option<String> {
     let mut answers = world.clients().iter().filter_map(Client::last_answer);
     let failed = answers.find(|last| {
@@ -84,7 +84,7 @@ fn failed_read(world: &World, node: &Node) -> Option<String> {
         asked == Some(node.id())
             && matches!(last.result, OperationResult::Found { value: None, .. })
     })?;
-    Some(format!("{}: no value", failed.operation))
+    Some(format!("{}: nil", failed.operation))
 }
 
 /// Goes back from the newest entry, each time to the nearest index at which something changes.

@@ -57,7 +57,7 @@ border! {
 
     #[non_exhaustive]
     pub struct RequestLabel {
-        /// `set color red`, `get color: red`.
+        /// `SET color red`, `GET color: red`.
         pub full: String,
         /// `set color`.
         pub short: String,

@@ -369,7 +369,7 @@ mod tests {
         );
         assert!(newest.contradictions.is_empty());
         let read = newest.operations.last().expect("the read");
-        assert_eq!((read.text.as_str(), read.writes), ("get k7", false));
+        assert_eq!((read.text.as_str(), read.writes), ("GET k7", false));
         assert_eq!(read.fate, FateView::Explained);
         assert!(read.point <= read.ended && read.point > Some(read.began));
         assert_eq!(read.place, Some(50), "it is the last of all");
@@ -408,9 +408,9 @@ mod tests {
             ..HistoryQuery::default()
         };
         let labels = at_the_end(text).labeled_history(&query).labels;
-        assert_eq!(labels[0].short, "set a to b");
+        assert_eq!(labels[0].short, "SET a to b");
         assert_eq!(labels[0].value.as_deref(), Some("c; d"));
-        assert_eq!(labels[1].full, "get a to b: c; d");
+        assert_eq!(labels[1].full, r#"GET "a to b": c; d"#);
     }
 
     #[test]

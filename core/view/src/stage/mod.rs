@@ -10,9 +10,10 @@ use crate::explain::requests::short;
 use crate::key::{Key, requests};
 use crate::model::{EventSubject, StageClient, StageEntry};
 use flotilla_cache::internal::{LogCommand, StampedCommand};
-use flotilla_cache::{Answer, Operation};
+use flotilla_cache::Operation;
 use flotilla_raft::{Entry, Payload};
-use flotilla_sim::{Client, Operation as Request, OperationResult, World};
+use flotilla_sim::internal::AsCommand;
+use flotilla_sim::{Client, Operation as Request, World};
 use flotilla_types::NodeId;
 pub(crate) use recent::Recent;
 
@@ -45,9 +46,9 @@ fn request_label(operation: &Operation) -> String {
     if let Operation::Batch(all) = operation
         && let [condition @ Operation::Expect { .. }, write] = &all[..]
     {
-        return format!("{write}, but {condition}");
+        return format!("{}, but {condition}", AsCommand(write));
     }
-    operation.to_string()
+    AsCommand(operation).to_string()
 }
 
 /// The same, with the server and the path of a read.
@@ -110,15 +111,6 @@ impl Recent {
         let answers = world.clients().iter().filter_map(Client::last_answer);
         let answer = answers
             .max_by_key(|it| it.answered_at)
-            .filter(|it| {
-                !matches!(
-                    it.result,
-                    OperationResult::Applied {
-                        answer: Answer::Written { .. },
-                        ..
-                    }
-                )
-            })
             .map(|it| EventSubject {
                 time: it.answered_at.0,
                 kind: "answered",

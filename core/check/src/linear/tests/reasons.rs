@@ -115,7 +115,7 @@ fn a_contradiction_names_the_unanswered_write_of_a_value() {
     let seen = script.run(get("k"), found("b"));
     assert_eq!(
         seen.expect("no client wrote b").to_string(),
-        "c1 set k to a (0.001000 s, without an answer); \
-         c1 get k through the log (0.005000 s to 0.006000 s): found b"
+        "c1 SET k a (0.001000 s, without an answer); \
+         c1 GET k through the log (0.005000 s to 0.006000 s): found b"
     );
 }

@@ -211,11 +211,11 @@ fn impossible_requests_are_refused_at_their_place() {
                   | ctions = [ { at = "2s", do = "batch", client = 1, operations = [{ do = "fly" }]
                   |                                                   ^
             { at = "2s", do = "batch", client = 1, operations = [{ do = "batch", operations = [{ do = "delete", key = "a" }] }] }
-                action 1: line 6, column 52: `operations` of `batch` is batch: delete a, but must be requests other than a batch
+                action 1: line 6, column 52: `operations` of `batch` is batch: DEL a, but must be requests other than a batch
                   | ctions = [ { at = "2s", do = "batch", client = 1, operations = [{ do = "batch",
                   |                                                   ^
             { at = "2s", do = "batch", client = 1, operations = [{ do = "get", key = "a", path = "lease" }] }
-                action 1: line 6, column 52: `operations` of `batch` is get a by lease, but must be reads without `node` and `path`, because the whole batch goes through the log
+                action 1: line 6, column 52: `operations` of `batch` is GET a by lease, but must be reads without `node` and `path`, because the whole batch goes through the log
                   | ctions = [ { at = "2s", do = "batch", client = 1, operations = [{ do = "get", ke
                   |                                                   ^
             { at = "2s", do = "configure_cache" }

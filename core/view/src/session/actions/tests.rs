@@ -66,7 +66,7 @@ fn a_scenario_lists_its_actions_and_those_by_hand() {
     let expected = [
         (1, 2_000_000, "n2 crashed"),
         (2, 3_000_000, "n2 restarted"),
-        (3, 4_000_000, "c1's request: set color to blue"),
+        (3, 4_000_000, "c1's request: SET color blue"),
         (4, 5_000_000, "n3 crashed"),
     ];
     assert_eq!(

@@ -48,7 +48,7 @@ fn it_tells_what_became_of_a_write_without_a_reply() {
         let session = &mut run(&actions, "[clients]\ndeadline = '500ms'");
         assert_eq!(
             history(at(session, 3_000))[1],
-            format!("INCR a|no reply|{outcome}")
+            format!("INCR a|no answer|{outcome}")
         );
     }
 }

@@ -23,10 +23,10 @@ impl Session {
                     return None;
                 }
                 let reply = reply.as_ref().map(|it| told_reply(&it.output.encoded));
-                reply.unwrap_or(("no reply".into(), Tone::Warn))
+                reply.unwrap_or(("no answer".into(), Tone::Warn))
             }
             _ if command.awaited(step) == Awaited::Reply => {
-                ("waits for the reply".into(), Tone::Plain)
+                ("waits for the answer".into(), Tone::Plain)
             }
             _ => ("waits for an element".into(), Tone::Plain),
         };

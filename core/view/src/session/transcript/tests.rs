@@ -182,7 +182,7 @@ fn the_caption_tells_what_the_client_sees() {
     skip(&mut session, 1);
     assert_eq!(caption(&session), "c1 finds no element, and waits for one.");
     skip(&mut session, 1);
-    assert_eq!(caption(&session), "c1 gets its reply: nil.");
+    assert_eq!(caption(&session), "c1 gets its answer: nil.");
 }
 
 #[test]
