@@ -220,11 +220,11 @@ test('a side of a partition can write only while it has a leader', () => {
     ]);
     return partitionGroups(nodes, cuts, time).map(({ share, can }) => `${share}: ${can}`);
   };
-  expect(side([], 4)).toEqual(['3 of 5: can elect a leader', "2 of 5: no majority"]);
+  expect(side([], 4)).toEqual(['3 of 5: can elect a leader', '2 of 5: no majority']);
   // n3 still sticks to its leader, and the election needs all three.
-  expect(side([], 4, 299)).toEqual(["3 of 5: can't elect yet", "2 of 5: no majority"]);
-  expect(side([], 1)).toEqual(['3 of 5: can write', "2 of 5: no majority"]);
-  expect(side([3], 1)).toEqual(["2 of 5 running: no majority", "2 of 5: no majority"]);
+  expect(side([], 4, 299)).toEqual(["3 of 5: can't elect yet", '2 of 5: no majority']);
+  expect(side([], 1)).toEqual(['3 of 5: can write', '2 of 5: no majority']);
+  expect(side([3], 1)).toEqual(['2 of 5 running: no majority', '2 of 5: no majority']);
 });
 
 test('each group of a split cluster has its label on its own side of the line, away from clients', () => {
@@ -239,7 +239,7 @@ test('each group of a split cluster has its label on its own side of the line, a
     for (const alone of [1, 2, 3]) {
       const others = [1, 2, 3].filter((id) => id !== alone);
       const groups = [
-        { servers: [alone], majority: false, share: '1 of 3', can: "no majority" },
+        { servers: [alone], majority: false, share: '1 of 3', can: 'no majority' },
         { servers: others, majority: true, share: '2 of 3', can: 'can elect a leader' },
       ];
       const stage = layoutStage(area, 3, 2);
@@ -288,7 +288,7 @@ test('what a side of a partition can do covers no server and no link of a side',
           servers: side,
           majority: side.length * 2 > servers,
           share: `${side.length} of ${servers}`,
-          can: "no majority",
+          can: 'no majority',
         }));
         const links = sides.flatMap((side) =>
           side.flatMap((from) => side.map((to) => [stage.nodes[from - 1], stage.nodes[to - 1]])),

@@ -39,9 +39,7 @@ test('while time runs, the caption names no other request than the client does',
   await play(page, 'Play').click();
   const pairs = await page.evaluate(async () => {
     const keyIn = (selector: string) =>
-      /INCR visits|SET \w+ [a-z]{3}/.exec(
-        document.querySelector(selector)?.textContent ?? '',
-      )?.[0];
+      /INCR visits|SET \w+ [a-z]{3}/.exec(document.querySelector(selector)?.textContent ?? '')?.[0];
     const seen: (string | undefined)[][] = [];
     while (new Set(seen.map(([client]) => client)).size < 4) {
       await new Promise(requestAnimationFrame);

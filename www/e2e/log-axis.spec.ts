@@ -1,7 +1,14 @@
 /** Where the log strip draws bars and entries. */
 import { expect, test } from '@playwright/test';
 import type { LogRow } from '../src/core/core';
-import { type Extent, GAP, logAxis, placeBars, placeCells } from '../src/drawing/log-axis';
+import {
+  commandAxis,
+  type Extent,
+  GAP,
+  logAxis,
+  placeBars,
+  placeCells,
+} from '../src/drawing/log-axis';
 
 function place(row: Pick<LogRow, 'bars' | 'entries'>, extent: Partial<Extent>, width = 714) {
   const all = { head: 48, far: 48, focus: undefined, shortestBar: row.bars[0]?.last, ...extent };
@@ -70,5 +77,20 @@ test('the axis holds every index in order, and has a cell for what differs', () 
       expect(single, told).toContain(focus ?? head);
       expect(axis.breakAt !== undefined, told).toBe(far === 1119 || focus !== undefined);
     }
+  }
+});
+
+test('a snapshot of another cluster leaves the cells their commands, and shows its value', () => {
+  const extent = { head: 4, far: 19, focus: undefined, shortestBar: undefined };
+  const bars = snapshot(19).map((bar) => ({ ...bar, look: 'foreign' as const }));
+  for (const width of [330, 818]) {
+    const axis = commandAxis(0, width, extent, 5);
+    if (axis === undefined) throw new Error(`no commands at ${width} px`);
+    const [bar] = placeBars({ bars } as LogRow, [], axis, () => 'color red');
+    expect([axis.newest >= 4, bar?.width, bar?.text]).toEqual([
+      true,
+      width - GAP,
+      'snapshot to 19: color red',
+    ]);
   }
 });

@@ -79,6 +79,11 @@ test('a lesson opens with the cluster, and Page Down goes through its steps', as
   await expect(lesson.getByRole('button', { name: 'Next' })).toBeVisible();
   await page.keyboard.press('PageDown');
   await expect(lesson).toHaveAttribute('data-step', '2');
+  await page.keyboard.press('PageDown');
+  await expect(server(page, 1)).toHaveAttribute('aria-pressed', 'true');
+  await page.keyboard.press('PageDown');
+  await expect(lesson.getByRole('button', { name: 'Next' })).toBeVisible();
+  await expect(page.locator('[data-kind="voteRequest"]').first()).toContainText('vote? my log');
   await page.keyboard.press('PageUp');
   await expect(lesson).toHaveAttribute('data-step', '1');
 });

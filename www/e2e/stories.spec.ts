@@ -77,6 +77,21 @@ test('on a phone, a question fits its sheet with all its answers', async ({ page
   await expect.poll(() => steps.evaluate((all) => all.scrollHeight - all.clientHeight)).toBe(0);
 });
 
+test('a phone draws the messages and the key that a step speaks of', async ({ page }) => {
+  await page.setViewportSize({ width: 390, height: 844 });
+  await openStory(page, 'story-catch-up');
+  for (const label of ['do you have 5?', 'no, my log ends at 3', 'append 4 and 5']) {
+    await button(page, 'Next').click();
+    await expect(page.locator('[data-message]').getByText(label)).toBeVisible();
+  }
+  await button(page, 'Next').click();
+  await expect(page.locator('[data-cached="color"] .value')).toHaveText(['blue', 'blue', 'blue']);
+  await button(page, 'Next').click();
+  await expect(page.locator('[data-cached] .value')).toHaveText(['3', '3']);
+  await page.setViewportSize({ width: 320, height: 568 });
+  await expect(page.locator('[data-key-line]')).toHaveText('visits: n1 3, n2 3');
+});
+
 test('a step that the reader has prevented says so, and offers the way back', async ({ page }) => {
   await openStory(page, 'story-write');
   await command(page, 'Crash the leader');
@@ -167,4 +182,8 @@ test('every server has room for a cache, on a laptop and on a phone', () => {
             JSON.stringify({ area, servers, clients }),
           )
           .toHaveLength(servers);
+  for (const width of [304, 344]) {
+    const aboveSheet = { ...laptop, width, height: 400, bottom: 200, narrow: true };
+    expect(arrangeStage(aboveSheet, 3, 2).caches, `${width} px`).toHaveLength(3);
+  }
 });

@@ -111,7 +111,7 @@ test('the leader of five is put on the smaller side of a partition', async ({ pa
   await page.getByRole('button', { name: 'Partition', exact: true }).click();
 
   const side = [id, other].sort().join(' ');
-  await expect(page.locator(`[data-part="${side}"]`)).toHaveText("2 of 5: no majority");
+  await expect(page.locator(`[data-part="${side}"]`)).toHaveText('2 of 5: no majority');
   expect(await counted('Partition')).toEqual({ clicks: 5, keys: 0 });
 });
 

@@ -100,7 +100,9 @@ pub mod internal {
     pub use crate::branch::{Branch, branch_point};
     pub use crate::nemesis::FaultKind;
     pub use crate::network::{Bandwidth, LinkLimits, Route, Sites};
-    pub use crate::scenario::{Action, AsCommand, Scenario, Story, TimedAction, WhatIf, own_actions};
+    pub use crate::scenario::{
+        Action, AsCommand, Scenario, Story, TimedAction, WhatIf, own_actions,
+    };
     pub use crate::step::{ActionRefusal, Cause, SimEvent, SimEventKind, Step};
     pub use crate::throttle::Throttle;
     pub use crate::timeline::{Observer, Replay, Timeline};

@@ -205,7 +205,10 @@ fn peer_detail(sent: &InFlight, message: &Message) -> (String, Vec<Field>) {
             fields.push(field("commit", m.commit));
             fields.push(field("round", m.round));
             match m.entries.as_slice() {
-                [] => format!("{from} tells {to} that it leads. The message follows entry {} of its log.", m.previous.index),
+                [] => format!(
+                    "{from} tells {to} that it leads. The message follows entry {} of its log.",
+                    m.previous.index
+                ),
                 [first, ..] => {
                     let first = first.position.index;
                     let last = first.plus(m.entries.len() as u64 - 1);

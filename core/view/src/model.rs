@@ -72,7 +72,8 @@ pub use server::{
 };
 pub use stage::{
     AppliedBy, EventSubject, FoundKeys, KeyHistory, KeyHistoryRow, KeyName, StageCache,
-    StageClient, StageCommit, StageEntry, StageKey, StageValue, StageView, ValueState,
+    StageClient, StageCommit, StageEntry, StageKey, StageSnapshot, StageValue, StageView,
+    ValueState,
 };
 pub use story::{StoryRun, StoryStepView, StoryView};
 pub use summary::{

@@ -66,7 +66,7 @@ export class Page {
   readonly recovery = new RecoverySteps(this.session, this.panel);
   readonly story = new Story(this.session, this.panel);
   readonly steps = new Steps(this.session, this.panel, this.recovery, this.story, this.lessons);
-  readonly keys = new Keys(this.session, this.panel, this.lessons);
+  readonly keys = new Keys(this.session, this.panel, this.lessons, this.story);
   readonly rules = new OwnRules(this.session, this.panel);
   readonly views = new Views();
   readonly incidents: Incidents = new Incidents(this);

@@ -121,7 +121,8 @@ function ready(input: HTMLInputElement): () => void {
           <p class="soft small">Waiting for the answer.</p>
         {/if}
         {#if event !== undefined}
-          {@const time = took === undefined ? '' : `The answer took ${Math.round(took / 1000)} ms. `}
+          {@const time =
+            took === undefined ? '' : `The answer took ${Math.round(took / 1000)} ms. `}
           <button
             class="quiet"
             data-tip="{time}See the servers that it passed"

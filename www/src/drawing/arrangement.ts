@@ -40,8 +40,11 @@ const SIZES: readonly CacheSize[] = [
 export const cacheHeight = (rows: number, hasTitle: boolean): number =>
   rows * CACHE.row + 2 * CACHE.padding + (hasTitle ? CACHE.title : 0);
 
-/** Cards stand in the corner that the ring of servers leaves free, or in a column or a row of their own. */
-type Clients = 'corner' | 'column' | 'row' | 'small';
+/**
+ * Cards stand in the corner that the ring of servers leaves free, or in a column or a row of their own.
+ * On the narrowest phones, that corner has their names.
+ */
+type Clients = 'corner' | 'column' | 'row' | 'small' | 'names';
 
 interface Plan {
   size: CacheSize;
@@ -71,10 +74,12 @@ function* plans({ narrow }: StageArea, plain: StageLayout): Generator<Plan> {
   // Smaller servers lose their words, so they come last.
   const readable = Math.min(plain.radius, narrow ? 30 : plain.nodes.length > 5 ? 35 : 41);
   const radii = [0.9, 0.78, 0.66].map((part) => Math.max(readable, plain.radius * part));
+  const smallest = [Math.max(20, readable * 0.8), 20];
   const rounds: [Clients[], number[]][] = [
     [cards, radii],
     [['small'], radii],
-    [['small'], [Math.max(20, readable * 0.8), 20]],
+    [['small'], smallest],
+    [narrow && plain.clients.length <= 2 ? ['names'] : [], [readable, ...smallest]],
   ];
   for (const [kinds, tried] of rounds)
     for (const size of sizes) {
@@ -105,6 +110,15 @@ function placeActors(area: StageArea, plan: Plan, servers: number, clients: numb
   const left = area.left + (plan.clients === 'column' ? CARD.width + GAP : 0);
   const stage = layoutWithRadius({ ...area, left, spare }, plan.radius, servers, 0);
   const room = roomOf(area);
+  if (plan.clients === 'names') {
+    const place = (at: number): Point => ({ x: room.left + 26 + at * 46, y: room.top + 14 });
+    return {
+      ...stage,
+      clients: Array.from({ length: clients }, (_, at) => place(at)),
+      clientSize: 'name',
+      clientRoom: { side: 22, above: 14, below: 14 },
+    };
+  }
   const [side, half] = [CARD.width / 2, CARD.height / 2];
   const first = Math.min(...stage.nodes.map(({ x }) => x)) - stage.radius;
   const before = plan.clients === 'column' ? plan.size.width + 2 * GAP : 2 * GAP;

@@ -1,6 +1,7 @@
 /** Labels of messages: their positions, and which ones have enough space. */
 import type { MessageView } from '../core/core';
 import { flightProgress } from './drag';
+import { widthOf } from './fit';
 import {
   around,
   type Box,
@@ -15,9 +16,9 @@ import { isHeartbeat } from './kinds';
 import { shorten, withoutPadding } from './words';
 
 const MAX_LETTERS = 28;
-/** Approximate, in pixels. */
-const LETTER_WIDTH = 7.4;
-const LINE_HEIGHT = 18;
+/** In pixels. */
+const FONT_SIZE = 14;
+export const LINE_HEIGHT = 18;
 /** From a message to the label beside it. */
 const BESIDE = 17;
 const HALF_SHAPE = 9;
@@ -28,7 +29,7 @@ const APART = 28;
 
 export interface Label {
   text: string;
-  /** Relative to the message. */
+  /** Of its last line, relative to the message. */
   x: number;
   y: number;
   anchor: 'start' | 'middle' | 'end';
@@ -38,12 +39,18 @@ export interface Label {
 export const hasLabel = ({ kind, label }: MessageView): boolean =>
   kind === 'heartbeat' ? label !== '' : !isHeartbeat(kind);
 
-/** The forms of a label, longest first: `no, my log ends at 3`, and `no`. */
+/** The forms of a label, widest first: `no, my log ends at 3` in one line, in two, and `no`. */
 export function labelTexts(label: string, letters: number): readonly [string, ...string[]] {
   const whole = withoutPadding(label);
   const start = /^[a-z][^,?]*(\?(?= )|(?=, ))/.exec(whole)?.[0];
   if (start === undefined) return [shorten(whole, letters)];
-  return whole.length > letters ? [shorten(start, letters)] : [whole, start];
+  return whole.length > letters
+    ? [shorten(start, letters)]
+    : [whole, whole.replace(/([,?]) /, '$1\n'), start];
+}
+function sizeOf(text: string): { width: number; height: number } {
+  const widths = text.split('\n').map((line) => widthOf(line, FONT_SIZE));
+  return { width: Math.max(...widths), height: widths.length * LINE_HEIGHT };
 }
 const textsOf = (message: MessageView): readonly [string, ...string[]] =>
   hasLabel(message) ? labelTexts(message.label, MAX_LETTERS) : [''];
@@ -58,13 +65,14 @@ function labelPlaces(
   direction: Point,
   { middle, left, right: end }: Pick<StageLayout, 'middle' | 'left' | 'right'>,
 ): readonly [Label, ...Label[]] {
-  const width = text.length * LETTER_WIDTH;
+  const { width, height } = sizeOf(text);
+  const below = 11 + height;
   const [first, last] = [left + width / 2 + EDGE, end - width / 2 - EDGE];
   const x = Math.max(first, Math.min(last, at.x)) - at.x;
   const above: Label = { text, x, y: -19, anchor: 'middle' };
   if (Math.abs(direction.y) < 0.3) {
     const shifted = [width / 3, -width / 3].map((by): Label => ({ ...above, x: x + by }));
-    return [above, { ...above, y: 29 }, ...shifted];
+    return [above, { ...above, y: below }, ...shifted];
   }
   const beside = (right: boolean, y: number): Label => ({
     text,
@@ -75,7 +83,13 @@ function labelPlaces(
   const outer =
     at.x >= middle ? at.x + BESIDE + width + EDGE <= end : at.x - BESIDE - width - EDGE < left;
   const others = [outer, !outer].flatMap((right) => [5, -5, 15, -15].map((y) => beside(right, y)));
-  return [beside(outer, 5), ...others];
+  // A long label has no room beside a short link.
+  const farther = [-19, below, -37].flatMap((y) =>
+    [x, first - at.x, last - at.x]
+      .filter((shift) => Math.abs(shift) <= width / 2 + BESIDE)
+      .map((shift): Label => ({ ...above, x: shift, y })),
+  );
+  return [beside(outer, 5), ...others, ...farther];
 }
 export const placeLabel = (
   message: MessageView,
@@ -98,7 +112,8 @@ export function readableLabels(
   const { nodes, clients, clientRoom, radius } = stage;
   const taken: Box[] = [
     ...others,
-    ...stage.caches,
+    // With the words on their lower edge.
+    ...stage.caches.map((box) => ({ ...box, bottom: box.bottom + 6 })),
     ...clients.map((at) => around(at, clientRoom.side, clientRoom.above, clientRoom.below)),
     // With a crown and a term.
     ...nodes.map((at) => around(at, radius * 0.4, radius * 1.4, radius + 12)),
@@ -125,10 +140,10 @@ export function readableLabels(
   for (const { message, at, direction } of placed) {
     const places = textsOf(message).flatMap((text) => labelPlaces(text, at, direction, stage));
     for (const label of places) {
-      const width = label.text.length * LETTER_WIDTH;
+      const { width, height } = sizeOf(label.text);
       const left = at.x + label.x - { start: 0, middle: width / 2, end: width }[label.anchor];
-      const top = at.y + label.y - 13;
-      const box = { left, right: left + width, top, bottom: top + LINE_HEIGHT };
+      const top = at.y + label.y + 5 - height;
+      const box = { left, right: left + width, top, bottom: top + height };
       const isOutside =
         box.left < stage.left || box.right > stage.right || box.bottom > stage.bottom;
       if (isOutside || !isFree(box)) continue;

@@ -76,25 +76,35 @@ export function logAxis(left: number, width: number, extent: Extent): LogAxis {
 /** From cell to cell, if they have their commands, in pixels. */
 const COMMAND_PITCH = { least: 128, most: 190 };
 const OLDER_WIDTH = { entries: 56, withBar: 124 };
+/** For a bar that goes far beyond all entries. */
+const FAR_WIDTH = 16;
 
-/** An axis of a few wide cells. Undefined if the entries from `first` on, in which the logs differ, need more. */
+/** An axis of a few wide cells, up to the head. Undefined if the entries from `first` on, in which the logs differ, need more. */
 export function commandAxis(
   left: number,
   width: number,
   extent: Extent,
   first: number,
 ): LogAxis | undefined {
-  const { far, shortestBar } = extent;
-  const reserved = shortestBar === undefined ? OLDER_WIDTH.entries : OLDER_WIDTH.withBar;
-  const cells = Math.floor((width - reserved) / COMMAND_PITCH.least);
-  const older = Math.max(0, far - cells);
-  if (cells < 2 || first <= older || (shortestBar ?? older) < older) return undefined;
-  const pitch = Math.min(COMMAND_PITCH.most, Math.floor((width - reserved) / cells));
-  const folded = older > 0 ? reserved : 0;
-  const end = (index: number): number =>
-    left +
-    (index < older ? (folded * Math.max(0, index)) / older : folded + (index - older) * pitch);
-  return { left, pitch, older, newest: older + cells, end, breakAt: undefined };
+  const { head, far } = extent;
+  const endsBar = extent.shortestBar !== undefined;
+  const reserved = endsBar ? OLDER_WIDTH.withBar : OLDER_WIDTH.entries;
+  const tail = far > head ? FAR_WIDTH : 0;
+  const room = width - reserved - tail;
+  const cells = Math.floor(room / COMMAND_PITCH.least);
+  const older = Math.max(0, head - cells);
+  if (cells < 2 || first <= older || (extent.shortestBar ?? older) < older) return undefined;
+  const pitch = Math.min(COMMAND_PITCH.most, Math.floor(room / cells));
+  const [folded, newest] = [older > 0 ? reserved : 0, older + cells];
+  const end = (index: number): number => {
+    if (index > newest) return left + width;
+    return (
+      left +
+      (index < older ? (folded * Math.max(0, index)) / older : folded + (index - older) * pitch)
+    );
+  };
+  const breakAt = far > newest ? left + width - INDEX_WIDTH - FAR_WIDTH : undefined;
+  return { left, pitch, older, newest, end, breakAt };
 }
 
 export const hasCommands = ({ pitch }: LogAxis): boolean => pitch >= COMMAND_PITCH.least;
@@ -145,7 +155,16 @@ export function placeCells(row: LogRow, axis: LogAxis): Cell[] {
     );
   });
   const after = Math.max(covered, axis.newest) + 1;
-  return [...fold(covered + 1, axis.older), ...single, ...fold(after, Number.POSITIVE_INFINITY)];
+  // The line of the commit index would cross the text of a single cell.
+  const split = hasCommands(axis)
+    ? Math.max(covered, Math.min(row.commit ?? 0, axis.older))
+    : covered;
+  return [
+    ...fold(covered + 1, split),
+    ...fold(split + 1, axis.older),
+    ...single,
+    ...fold(after, Number.POSITIVE_INFINITY),
+  ];
 }
 
 export interface Bar extends BarView {
@@ -160,16 +179,23 @@ export interface Bar extends BarView {
 /** The end of a hatched bar has its index. */
 export const INDEX_WIDTH = 44;
 
-export function placeBars(row: LogRow, cells: readonly Cell[], axis: LogAxis): Bar[] {
+export function placeBars(
+  row: LogRow,
+  cells: readonly Cell[],
+  axis: LogAxis,
+  holds?: (bar: BarView) => string | undefined,
+): Bar[] {
   return row.bars.map((bar) => {
     const { first, last, label, short, look } = bar;
+    const held = holds?.(bar);
+    const texts = [...(held ? [`${label}: ${held}`, `${short}: ${held}`] : []), label, short];
     const x = first <= 1 ? axis.left : axis.end(first - 1);
     const width = look === 'file' ? textWidth(label) + 20 : widthTo(last, x, axis);
     const free = Math.min(x + width, cells[0]?.x ?? Number.POSITIVE_INFINITY);
     const text =
       look === 'foreign'
-        ? fitting(width - INDEX_WIDTH - 12, label, short)
-        : fitting(free - x, label, short, `to ${last}`, `${last}`);
+        ? fitting(width - INDEX_WIDTH - 12, ...texts)
+        : fitting(free - x, ...texts, `to ${last}`, `${last}`);
     return { ...bar, x, width, text, free };
   });
 }

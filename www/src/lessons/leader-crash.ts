@@ -143,7 +143,12 @@ export const lesson: Lesson = {
           show: [restart],
           highlight: [serverElement(downServer)],
         },
-        { says: 'Send `GET color` again', when: valueRead, show: [read], highlight: [SECOND_CLIENT] },
+        {
+          says: 'Send `GET color` again',
+          when: valueRead,
+          show: [read],
+          highlight: [SECOND_CLIENT],
+        },
       ],
       hint: 'Click a crashed server and choose Restart. Two of three are a majority again.',
       speed: 1 / 10,

@@ -2,8 +2,8 @@
 import { getPage } from '../app/page.svelte';
 import { changeText, leaderOf, serverNames } from '../drawing/membership';
 
-/** A membership change, a handover or a shutdown in progress. */
-const { session } = getPage();
+/** A membership change, a handover or a shutdown in progress. A story tells these in its text. */
+const { session, story } = getPage();
 const leader = $derived(leaderOf(session.shown.nodes));
 const lines = $derived.by(() => {
   const texts: string[] = [];
@@ -21,7 +21,7 @@ const lines = $derived.by(() => {
 </script>
 
 <div class="changes" role="status" aria-label="Changes in progress">
-  {#each lines as line (line)}
+  {#each story.isShown ? [] : lines as line (line)}
     <p>{line}</p>
   {/each}
 </div>

@@ -51,6 +51,7 @@ const word = $derived.by((): string => {
   if (prompt?.isSubscribed) return 'listens';
   if (client.paused) return 'paused';
   if (says?.lock) return 'has lock';
+  if (says?.isOfOldCluster) return size === 'card' ? 'client of the old cluster' : 'old';
   return repeats ? `try ${client.attempts}` : 'client';
 });
 /** On phones, the server that is asked has a line of its own. */

@@ -29,8 +29,13 @@ const line = (text: string): string => cutTo(withoutPadding(text), ROOM, 13);
     {/if}
   {/if}
   {#if says.command}
-    <text class="doing" y="38">{line(says.command)}</text>
-    <text class="reply {says.tone}" class:waits={says.waits} y="56" data-told>
+    <text class="doing" class:waits={says.isOfOldCluster} y="38">{line(says.command)}</text>
+    <text
+      class="reply {says.tone}"
+      class:waits={says.waits || says.isOfOldCluster}
+      y="56"
+      data-told
+    >
       {line(says.told)}
     </text>
   {:else}

@@ -10,7 +10,7 @@ import {
   termClass,
 } from '../drawing/geometry';
 import { HIT_RADIUS, isHeartbeat, MESSAGE_SHAPES, TAIL_LENGTH } from '../drawing/kinds';
-import { type Label, placeLabel } from '../drawing/labels';
+import { type Label, LINE_HEIGHT, placeLabel } from '../drawing/labels';
 import { KIND_NAMES } from '../drawing/words';
 
 interface Props {
@@ -64,7 +64,11 @@ const color = $derived(termClass(message.term ?? 0));
     <path class="cross" d="M-6-6L6 6M6-6L-6 6" />
   {/if}
   {#if label.text !== ''}
-    <text class="over" x={label.x} y={label.y} text-anchor={label.anchor}>{label.text}</text>
+    {#each label.text.split('\n').toReversed() as line, row (row)}
+      <text class="over" x={label.x} y={label.y - row * LINE_HEIGHT} text-anchor={label.anchor}>
+        {line}
+      </text>
+    {/each}
   {/if}
 </g>
 

@@ -28,11 +28,17 @@ const rows = $derived(
     const text = withoutPadding(value.text);
     const [name, free] = [keyText(key), width - 2 * inset - 6];
     const short = cutTo(name, Math.max(free * 0.55, free - widthOf(text, size)), size);
-    return [
-      { ...value, key, name, short, shown: cutTo(text, free - widthOf(short, size) + 1, size) },
-    ];
+    const shown = cutTo(text, free - widthOf(short, size) + 1, size);
+    const ttlAt = inset + widthOf(short, size) + 6;
+    const ttlRoom = width - inset - widthOf(shown, size) - 4 - ttlAt;
+    const ttl =
+      value.timeLeft &&
+      value.state !== 'uncommitted' &&
+      [`TTL ${value.timeLeft}`, 'TTL'].find((one) => widthOf(one, 12) <= ttlRoom);
+    return [{ ...value, key, name, short, shown, ttl, ttlAt }];
   }),
 );
+const isEarly = $derived(rows.some(({ state }) => state === 'uncommitted'));
 const height = $derived(cacheHeight(Math.max(1, rows.length), hasTitle));
 /** With fewer keys than it has room for, it stays close to its server. */
 const top = $derived(Math.max(room.top, Math.min(room.bottom - height, server.y - height / 2)));
@@ -48,7 +54,7 @@ const cell = $derived({
 <g transform="translate({room.left} {top})" font-size={size} data-cache={cache.server}>
   <rect class="frame" {width} {height} rx="9" />
   {#if hasTitle}
-    <text x={inset} y="17" font-size="12">{cache.title}</text>
+    <text class:early={isEarly} x={inset} y="17" font-size="12">{cache.title}</text>
   {/if}
   {#each rows as row, at (at)}
     <g
@@ -57,7 +63,7 @@ const cell = $derived({
       role="button"
       tabindex="-1"
       aria-label="{row.name} on n{cache.server}: {row.text}, {row.state}"
-      data-tip="{row.name}: {row.text}"
+      data-tip="{row.name}: {row.text}{row.timeLeft ? `, expires in ${row.timeLeft}` : ''}"
       data-cached={row.name}
       data-value={row.state}
       onclick={() => onfollow(row.key)}
@@ -68,13 +74,17 @@ const cell = $derived({
       {/key}
       <text x={inset} y="16.5">{row.short}</text>
       <text class="value" class:exists={row.exists} x={width - inset} y="16.5">{row.shown}</text>
-      {#if row.percentLeft != null}
+      {#if row.ttl && row.percentLeft != null}
+        <text x={row.ttlAt} y="16.5" font-size="12" data-ttl>{row.ttl}</text>
         <path d="M{inset} 21.5h{((width - 2 * inset) * row.percentLeft) / 100}" />
       {/if}
     </g>
   {:else}
     <text x={inset} y={first + 16.5}>no writes yet</text>
   {/each}
+  {#if isEarly && !hasTitle}
+    <text class="early over" x={inset} y={height + 5}>not committed</text>
+  {/if}
 </g>
 
 <style>
@@ -100,6 +110,14 @@ text {
 .behind .ground {
   stroke: var(--soft);
   stroke-dasharray: 3 3;
+}
+.uncommitted .ground {
+  stroke: var(--warn);
+  stroke-width: 1.5;
+  stroke-dasharray: 3 3;
+}
+.early {
+  fill: var(--warn);
 }
 .wrong .ground {
   stroke: var(--bad);

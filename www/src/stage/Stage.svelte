@@ -37,6 +37,7 @@ import { pointIn } from '../ui/scale.svelte';
 import Client from './Client.svelte';
 import GesturePreview from './GesturePreview.svelte';
 import Holders from './Holders.svelte';
+import KeyLine from './KeyLine.svelte';
 import Links from './Links.svelte';
 import Majorities from './Majorities.svelte';
 import ManyMessages from './ManyMessages.svelte';
@@ -489,7 +490,7 @@ function onkeydown(event: KeyboardEvent): void {
         {#if node && server && room && !recovery.checks(node)}
           <ServerCache
             {cache}
-            keys={shown.stage?.keys ?? []}
+            keys={keys.shown}
             {room}
             maxRows={layout.cacheRows}
             {server}
@@ -497,6 +498,9 @@ function onkeydown(event: KeyboardEvent): void {
           />
         {/if}
       {/each}
+      {#if stage.caches.length === 0 && (story.isShown || lessons.key)}
+        <KeyLine keys={keys.shown} caches={shown.stage?.caches ?? []} {stage} />
+      {/if}
       {#if conflict && stage.clientSize === 'card'}
         {@const [one, other] = holders.map((id) => stage.clients[id - 1])}
         {#if one && other}

@@ -1,5 +1,5 @@
 <script lang="ts">
-import type { LogRow, StageEntry } from '../core/core';
+import type { BarView, LogRow, StageEntry } from '../core/core';
 import { cutTo } from '../drawing/fit';
 import { termClass } from '../drawing/geometry';
 import {
@@ -29,6 +29,8 @@ interface Props {
   hovered: number | undefined;
   entryText: (index: number) => string;
   carried: ((index: number, term: number) => StageEntry | undefined) | undefined;
+  /** A key with its value in a snapshot: `color red`. */
+  holds: (bar: BarView) => string | undefined;
   /** What a story talks about. */
   marks: readonly string[];
 }
@@ -42,11 +44,12 @@ let {
   hovered = $bindable(),
   entryText,
   carried,
+  holds,
   marks,
 }: Props = $props();
 
 const cells = $derived(placeCells(row, axis));
-const bars = $derived(placeBars(row, cells, axis));
+const bars = $derived(placeBars(row, cells, axis, holds));
 const baseline = $derived(height / 2 + 4.3);
 const radius = $derived(compact ? 4 : 5);
 </script>

@@ -2,7 +2,7 @@
 import { prefersReducedMotion } from 'svelte/motion';
 import { fly } from 'svelte/transition';
 import { getPage } from '../app/page.svelte';
-import type { LogRowKind, NodeView, LogRow as Row, StageEntry } from '../core/core';
+import type { BarView, LogRowKind, NodeView, LogRow as Row, StageEntry } from '../core/core';
 import { USUAL_SERVERS } from '../drawing/geometry';
 import {
   commandAxis,
@@ -20,7 +20,7 @@ import LogRow from './LogRow.svelte';
 /** What all servers have, aligned by index. For first visitors, dashed entries are explained. */
 let { explains = false }: { explains?: boolean } = $props();
 const page = getPage();
-const { session, panel, tool, recovery, story } = page;
+const { session, panel, tool, recovery, story, keys } = page;
 const hatch = $props.id();
 
 const ROW_NAMES: Record<LogRowKind, string> = {
@@ -104,17 +104,27 @@ const extent: Extent = $derived({
 /** Once the logs have been too far apart for commands, the cells stay narrow until time stands still. */
 let staysNarrow = false;
 const wideAxis = $derived.by((): LogAxis | undefined => {
-  const isPlain =
-    allRows.length === count &&
-    allRows.every((row) => !isForeign(row) && textWidth(row.note) < NOTES.short - 30);
-  const differences = allRows.flatMap((row) => [
+  // Data of another cluster has no cells, and an empty log is seen to be empty on any axis.
+  const own = allRows.filter((row) => !isForeign(row) && lastOf(row) > 0);
+  const isPlain = allRows.every(
+    (row) =>
+      (isForeign(row) ? row.entries.length === 0 : row.kind === 'own') &&
+      textWidth(row.note) < NOTES.short - 30,
+  );
+  const differences = own.flatMap((row) => [
     lastOf(row) + 1,
     ...row.entries.filter(({ differs }) => differs).map(({ first }) => first),
   ]);
   const mayBeWide =
     isPlain && !compact && !recovery.view && !(session.playback.playing && staysNarrow);
   const room = width - left - (hasNotes ? NOTES.short : 0);
-  const wide = mayBeWide ? commandAxis(left, room, extent, Math.min(...differences)) : undefined;
+  const ends = own.flatMap(({ bars }) => bars.flatMap(({ last }) => last || []));
+  const ofOwn = {
+    ...extent,
+    head: Math.max(0, ...own.map(lastOf)),
+    shortestBar: ends.length > 0 ? Math.min(...ends) : undefined,
+  };
+  const wide = mayBeWide ? commandAxis(left, room, ofOwn, Math.min(...differences)) : undefined;
   staysNarrow = session.playback.playing && wide === undefined && width > 0;
   return wide;
 });
@@ -122,6 +132,22 @@ const notesWidth = $derived(!hasNotes ? 0 : wideAxis ? NOTES.short : NOTES.long)
 const axis = $derived(wideAxis ?? logAxis(left, width - left - notesWidth, extent));
 const carried = (index: number, term: number): StageEntry | undefined =>
   session.shown.stage?.entries.find((one) => one.index === index && one.term === term);
+
+function heldIn(server: number, { isSnapshot, last, look }: BarView): string | undefined {
+  const snapshot = session.shown.stage?.snapshots.find(
+    (one) =>
+      (one.server === server || !one.isForeign) &&
+      one.last === last &&
+      one.isForeign === (look === 'foreign'),
+  );
+  const held = keys.shown.flatMap(({ key, rank }, at) => {
+    const value = snapshot?.values[at];
+    return value == null ? [] : [{ rank, text: `${key.name} ${value}` }];
+  });
+  return isSnapshot && look !== 'unusable'
+    ? held.toSorted((a, b) => a.rank - b.rank)[0]?.text
+    : undefined;
+}
 
 /** The known leaders, by term. */
 const leaders = $derived(
@@ -144,8 +170,13 @@ const ruler = $derived.by(() => {
       x: axis.end(Math.max(first - 1, axis.older)),
       text: `term ${term}${leaders.has(term) ? `, n${leaders.get(term)} ${term === session.shown.leader?.term ? 'leads' : 'led'}` : ''}`,
     }));
-  const cluster = { x: left, text: `this cluster: ${session.shown.logs?.cluster}` };
-  const all = allRows.some(isForeign) || page.isAboutRecovery ? [cluster, ...terms] : terms;
+  const cluster = `this cluster: ${session.shown.logs?.cluster}`;
+  const [first, ...later] = terms;
+  const named =
+    first && first.x < left + textWidth(cluster) + 8
+      ? [{ x: left, text: `${cluster}, ${first.text}` }, ...later]
+      : [{ x: left, text: cluster }, ...terms];
+  const all = allRows.some(isForeign) || page.isAboutRecovery ? named : terms;
   return all.filter(({ x, text }, at) => x + textWidth(text) < (all[at + 1]?.x ?? width));
 });
 
@@ -264,6 +295,7 @@ const slide = (kind: LogRowKind): { y: number; opacity: number; duration: number
                 {compact}
                 {hatch}
                 carried={row.kind === 'own' && !isForeign(row) ? carried : undefined}
+                holds={(bar) => heldIn(node.id, bar)}
                 marks={story.marks}
                 height={cell}
                 pale={node.status !== 'up' || row.kind === 'setAside'}
@@ -278,7 +310,8 @@ const slide = (kind: LogRowKind): { y: number; opacity: number; duration: number
             {:else if below && row.applied == null}
               <text class="soft small {row.tone}" x={left} y={cell + 13}>{below}</text>
             {:else if below}
-              <text class="soft small {row.tone}" x={left} y={cell + 13}>{name}</text>
+              {@const { tone } = place === 0 ? state : row}
+              <text class="soft small {tone}" x={left} y={cell + 13}>{name}</text>
             {/if}
           </g>
         {/each}
@@ -287,7 +320,7 @@ const slide = (kind: LogRowKind): { y: number; opacity: number; duration: number
     {#if axis.breakAt !== undefined}
       {#each servers.flatMap(({ rows }) => rows) as { y, row } (y)}
         {@const [x, from, long] = [axis.breakAt, y - 2.5, pitch]}
-        {#if hasNotes || lastOf(row) > axis.newest}
+        {#if (hasNotes && !wideAxis) || lastOf(row) > axis.newest}
           <g data-axis-break>
             <path class="gap" d="M{x} {from}v{long}h6v{-long}z" />
             <path

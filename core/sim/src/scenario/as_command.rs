@@ -16,12 +16,27 @@ pub struct AsCommand<'a>(pub &'a Operation);
 impl Display for AsCommand<'_> {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {
         match self.0 {
-            Operation::Put { key, value, ttl } => set(f, (key, value), Condition::Always, after(*ttl)),
-            Operation::PutWhen { key, value, when, expiry } => set(f, (key, value), *when, *expiry),
-            Operation::CompareAndSwap { key, expected: None, value, ttl } => {
-                set(f, (key, value), Condition::IfAbsent, after(*ttl))
+            Operation::Put { key, value, ttl } => {
+                set(f, (key, value), Condition::Always, after(*ttl))
             }
-            Operation::CompareAndSwap { key, expected: Some(version), value, ttl } => {
+            Operation::PutWhen {
+                key,
+                value,
+                when,
+                expiry,
+            } => set(f, (key, value), *when, *expiry),
+            Operation::CompareAndSwap {
+                key,
+                expected: None,
+                value,
+                ttl,
+            } => set(f, (key, value), Condition::IfAbsent, after(*ttl)),
+            Operation::CompareAndSwap {
+                key,
+                expected: Some(version),
+                value,
+                ttl,
+            } => {
                 set(f, (key, value), Condition::Always, after(*ttl))?;
                 write!(f, " if its version is {version}")
             }
@@ -30,7 +45,10 @@ impl Display for AsCommand<'_> {
             Operation::Increment { key, by: 1 } => command(f, "INCR", [key]),
             Operation::Increment { key, by } => command(f, "INCRBY", [key, &by.to_string().into()]),
             Operation::Touch { key, ttl: None } => command(f, "PERSIST", [key]),
-            Operation::Touch { key, ttl: Some(ttl) } => {
+            Operation::Touch {
+                key,
+                ttl: Some(ttl),
+            } => {
                 let (name, amount) = in_unit(ttl.0, ["EXPIRE", "PEXPIRE"]);
                 command(f, name, [key, &amount.to_string().into()])
             }
@@ -69,16 +87,29 @@ fn read(f: &mut Formatter<'_>, query: &Query) -> Result {
         Query::Count => f.write_str("DBSIZE"),
         Query::Settings => f.write_str("CONFIG GET cache.*"),
         Query::Scan { after, limit } => write!(f, "SCAN {} COUNT {limit}", after.0),
-        Query::Redis(_) | Query::List { .. } | Query::Describe { .. } | Query::Copies(_) => query.fmt(f),
+        Query::Redis(_) | Query::List { .. } | Query::Describe { .. } | Query::Copies(_) => {
+            query.fmt(f)
+        }
     }
 }
 
-fn command<'a>(f: &mut Formatter<'_>, name: &'static str, arguments: impl IntoIterator<Item = &'a Bytes>) -> Result {
-    let words = [name.into()].into_iter().chain(arguments.into_iter().cloned());
+fn command<'a>(
+    f: &mut Formatter<'_>,
+    name: &'static str,
+    arguments: impl IntoIterator<Item = &'a Bytes>,
+) -> Result {
+    let words = [name.into()]
+        .into_iter()
+        .chain(arguments.into_iter().cloned());
     RedisCommand::new(words.collect()).fmt(f)
 }
 
-fn set(f: &mut Formatter<'_>, (key, value): (&Bytes, &Bytes), when: Condition, expiry: Expiry) -> Result {
+fn set(
+    f: &mut Formatter<'_>,
+    (key, value): (&Bytes, &Bytes),
+    when: Condition,
+    expiry: Expiry,
+) -> Result {
     command(f, "SET", [key, value])?;
     f.write_str(match when {
         Condition::Always => "",
@@ -108,7 +139,12 @@ fn in_unit(micros: u64, [seconds, millis]: [&'static str; 2]) -> (&'static str, 
 
 fn several(f: &mut Formatter<'_>, all: &[Operation]) -> Result {
     for (place, one) in all.iter().take(MAX_REQUESTS).enumerate() {
-        write!(f, "{}{}", if place == 0 { "" } else { "; " }, AsCommand(one))?;
+        write!(
+            f,
+            "{}{}",
+            if place == 0 { "" } else { "; " },
+            AsCommand(one)
+        )?;
     }
     match all.len().saturating_sub(MAX_REQUESTS) {
         0 => Ok(()),

@@ -1,11 +1,11 @@
 //! The requests of clients, as a scenario writes them.
 
-use super::{AsCommand, TimeSpan};
 use super::action::{Action, ReadPath};
 use super::described::{self, FieldKind, FieldValue, Row, Unread, Written, described, table};
 use super::model::bounds;
 use super::validate::check_text;
 use super::value::Value;
+use super::{AsCommand, TimeSpan};
 use bytes::Bytes;
 use flotilla_cache::{
     Condition, DATABASES, EntryId, Expiry, Query, RedisCommand, Seen, TimeToLive,

@@ -470,9 +470,9 @@ mod tests {
                 "The leader changes the members. Voters: n1 and n2. Learners: none.",
             ),
             (
-                "do = \"put\", client = 1, key = \"k\", value = \"a b c d\"",
+                "do = \"put\", client = 1, key = \"k\", value = \"a b c d e\"",
                 "c1's request: SET k \"a b c …",
-                "c1 asks: SET k \"a b c d\"",
+                "c1 asks: SET k \"a b c d e\"",
             ),
             (
                 r#"do = "send", client = 1, lines = ["MULTI", "SET a 1", "GET a", "EXEC"]"#,
@@ -506,6 +506,43 @@ mod tests {
             let scenario = Scenario::parse(&text).expect("a scenario");
             let action = &scenario.actions[0].action;
             assert_eq!((&*label(action), &*sentence(action)), (short, long));
+        }
+    }
+
+    #[test]
+    fn a_request_is_written_as_its_redis_command() {
+        let table = [
+            ("'put', key = 'k', value = 'v', ttl = '2s'", "SET k v EX 2"),
+            (
+                "'put_when', key = 'k', value = 'v', exists = true",
+                "SET k v XX KEEPTTL",
+            ),
+            (
+                "'compare_and_swap', key = 'k', value = 'v', ttl = '1500us'",
+                "SET k v NX PX 2",
+            ),
+            (
+                "'compare_and_swap', key = 'k', value = 'v', expected = 7",
+                "SET k v if its version is 7",
+            ),
+            ("'increment', key = 'k'", "INCR k"),
+            ("'increment', key = 'k', add = -2", "INCRBY k -2"),
+            ("'touch', key = 'k'", "PERSIST k"),
+            ("'touch', key = 'k', ttl = '50ms'", "PEXPIRE k 50"),
+            ("'get_many', of = ['a', 'b'], node = 2", "MGET a b from n2"),
+            (
+                "'batch', operations = [{ do = 'delete', key = 'a' }, { do = 'count' }]",
+                "batch: DEL a; DBSIZE",
+            ),
+        ];
+        for (fields, command) in table {
+            let head = "flotilla = 3\nname = 'x'\nend = '5s'\nnodes = 3\n";
+            let text = format!("{head}actions = [{{ at = '1s', client = 1, do = {fields} }}]");
+            let scenario = Scenario::parse(&text).expect("a scenario");
+            assert_eq!(
+                sentence(&scenario.actions[0].action),
+                format!("c1 asks: {command}")
+            );
         }
     }
 }

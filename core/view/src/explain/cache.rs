@@ -88,7 +88,9 @@ pub(crate) fn told(result: &OperationResult) -> (String, Tone) {
         OperationResult::Refused(_) => ("refused".into(), Tone::Warn),
         OperationResult::GivenUp { .. } => ("no answer".into(), Tone::Warn),
         OperationResult::Found { value, .. } => (value_answer(value.as_deref()), Tone::Plain),
-        OperationResult::FoundMany { .. } | OperationResult::Listed { .. } => (result_text(result), Tone::Plain),
+        OperationResult::FoundMany { .. } | OperationResult::Listed { .. } => {
+            (result_text(result), Tone::Plain)
+        }
     }
 }
 
@@ -96,7 +98,9 @@ pub(crate) fn told(result: &OperationResult) -> (String, Tone) {
 pub(crate) fn told_answer(answer: &Answer) -> (String, Tone) {
     let text = match answer {
         Answer::Reply(reply) => return told_reply(reply),
-        Answer::NotSwapped { .. } | Answer::BatchNotDone { .. } => return ("not written".into(), Tone::Warn),
+        Answer::NotSwapped { .. } | Answer::BatchNotDone { .. } => {
+            return ("not written".into(), Tone::Warn);
+        }
         Answer::Written { .. } | Answer::Batch(_) | Answer::Configured => "OK".into(),
         Answer::Counted { value, .. } => value.to_string(),
         Answer::Appended { bytes, .. } => bytes.to_string(),

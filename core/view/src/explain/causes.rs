@@ -155,7 +155,15 @@ pub(crate) fn short_message(message: &SentMessage, label: &str) -> String {
         MessageKind::VoteRequest => format!("{from} asked {to} for its vote"),
         MessageKind::VoteResponse if granted => format!("{from} voted for {to}"),
         MessageKind::VoteResponse => format!("{from} refused {to} its vote"),
-        MessageKind::Append => format!("{from} sent {}", label.replace("append", "entry")),
+        MessageKind::Append => {
+            let indexes = label.trim_start_matches("append ");
+            let what = if indexes.contains(' ') {
+                "entries"
+            } else {
+                "entry"
+            };
+            format!("{from} sent {what} {indexes}")
+        }
         MessageKind::AppendResponse => match label.strip_prefix("stored ") {
             Some(index) => format!("{from} stored entry {index}"),
             None => format!("{from} rejected a message from {to}"),

@@ -2,8 +2,8 @@
 
 use super::links;
 use super::{
-    Explanation, count, detail, dissertation, ends, ends_at, entries, entry, known_bugs, leases, list,
-    membership, ms, number, paper, rejoin, span, story, trace,
+    Explanation, count, detail, dissertation, ends, ends_at, entries, entry, known_bugs, leases,
+    list, membership, ms, number, paper, rejoin, span, story, trace,
 };
 use flotilla_raft::internal::Event;
 use flotilla_raft::{

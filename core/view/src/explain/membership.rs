@@ -23,7 +23,7 @@ pub(crate) fn members(membership: &Membership) -> String {
     format!("{}{joint}{learners}{on_hold}", list(&membership.voters))
 }
 
-fn on_hold(membership: &Membership) -> Vec<NodeId> {
+pub(crate) fn on_hold(membership: &Membership) -> Vec<NodeId> {
     let waiting = membership.incarnations.iter().filter(|r| !r.has_vote);
     waiting.map(|r| r.address.node).collect()
 }

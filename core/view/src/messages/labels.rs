@@ -33,8 +33,15 @@ pub(super) fn label(world: &World, message: &InFlight) -> String {
 
 fn peer_label(message: &Message, receiver: Option<&Raft>) -> String {
     match message {
-        Message::PreVoteRequest(request) => format!("pre-vote? my log {}", ends_at(request.last.index)),
-        Message::PreVoteResponse(response) => if response.granted { "pre-vote" } else { "no pre-vote" }.into(),
+        Message::PreVoteRequest(request) => {
+            format!("pre-vote? my log {}", ends_at(request.last.index))
+        }
+        Message::PreVoteResponse(response) => if response.granted {
+            "pre-vote"
+        } else {
+            "no pre-vote"
+        }
+        .into(),
         Message::TimeoutNow(_) => "your turn".into(),
         Message::VoteRequest(request) => format!("vote? my log {}", ends_at(request.last.index)),
         Message::VoteResponse(response) => {
@@ -48,7 +55,10 @@ fn peer_label(message: &Message, receiver: Option<&Raft>) -> String {
             AppendOutcome::Storing => "storing".into(),
         },
         Message::SnapshotRequest(request) => {
-            let (sent, last) = (request.offset + request.data.len() as u64, request.covers.index);
+            let (sent, last) = (
+                request.offset + request.data.len() as u64,
+                request.covers.index,
+            );
             match request.offset == 0 && sent >= request.total {
                 true => format!("snapshot to {last}"),
                 false => format!("snapshot to {last}, {}%", sent * 100 / request.total.max(1)),
@@ -70,11 +80,15 @@ fn peer_label(message: &Message, receiver: Option<&Raft>) -> String {
 /// A heartbeat has a label only if it does more than reset its receiver's timer.
 fn append_label(request: &AppendRequest, receiver: Option<&Raft>) -> String {
     let previous = request.previous;
-    let (first, last) = (previous.index.next(), previous.index.plus(request.entries.len() as u64));
+    let (first, last) = (
+        previous.index.next(),
+        previous.index.plus(request.entries.len() as u64),
+    );
     let committed = request.commit.min(last);
     match (request.entries.len(), receiver) {
         (1, _) => format!("append {last}"),
-        (2.., _) => format!("append {first} to {last}"),
+        (2, _) => format!("append {first} and {last}"),
+        (3.., _) => format!("append {first} to {last}"),
         (0, Some(to)) if last > to.commit() && to.log().term_at(last) != Some(previous.term) => {
             format!("do you have {last}?")
         }
@@ -117,9 +131,36 @@ fn outcome_label(outcome: &Outcome) -> String {
         Outcome::Applied { answer, .. } => told_answer(answer).0,
         Outcome::Read { found, .. } => found_text(found),
         Outcome::Refused(_) => "refused".into(),
-        Outcome::NotLeader { leader: Some(leader) } => format!("not leader, ask {leader}"),
+        Outcome::NotLeader {
+            leader: Some(leader),
+        } => format!("not leader, ask {leader}"),
         Outcome::NotLeader { leader: None } => "not leader".into(),
         Outcome::Busy(_) => "busy".into(),
         Outcome::Unknown => "outcome unknown".into(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::rejection_label;
+    use flotilla_raft::Conflict;
+    use flotilla_types::{Index, Position, Term};
+
+    #[test]
+    fn a_rejection_has_the_number_that_decided_it() {
+        let at = |term, index| Position::new(Term(term), Index(index));
+        for (last, conflicting, label) in [
+            (0, None, "no, my log is empty"),
+            (3, None, "no, my log ends at 3"),
+            (7, Some(at(1, 4)), "no, my 5 is from term 1"),
+            (5, None, "no, I am in term 3"),
+        ] {
+            let conflict = Conflict {
+                previous: at(2, 5),
+                last: Index(last),
+                conflicting,
+            };
+            assert_eq!(rejection_label(&conflict, Term(3)), label);
+        }
     }
 }

@@ -25,6 +25,19 @@ border! {
         /// The last commit before the latest election.
         pub inherited: Option<StageCommit>,
         pub shadows: Vec<ShadowView>,
+        /// In a story, the newest that each server has taken.
+        pub snapshots: Vec<StageSnapshot>,
+    }
+
+    #[non_exhaustive]
+    pub struct StageSnapshot {
+        pub server: u32,
+        /// The last index that it covers.
+        pub last: u64,
+        /// It was taken in an earlier cluster.
+        pub is_foreign: bool,
+        /// One for each key. None if it lacks the key, or the value is not known.
+        pub values: Vec<Option<String>>,
     }
 
     #[derive(Default)]
@@ -59,6 +72,8 @@ border! {
         pub state: ValueState,
         /// What is left of the time until it expires.
         pub percent_left: Option<u64>,
+        /// The same as a time: `1.6 s`.
+        pub time_left: Option<String>,
     }
 
     #[derive(Copy)]
@@ -71,6 +86,8 @@ border! {
         Behind,
         /// A check has failed, and no entry that is still to come explains the difference.
         Wrong,
+        /// With a known bug, the server has applied it before its entry is committed.
+        Uncommitted,
     }
 
     #[non_exhaustive]
@@ -102,6 +119,8 @@ border! {
         pub previous: Option<String>,
         /// What it believes of the story's lock: `holds the lock`.
         pub lock: Option<String>,
+        /// The reply came from a cluster that another has replaced since.
+        pub is_of_old_cluster: bool,
     }
 
     /// The command of a recent event whose caption doesn't name it.

@@ -60,6 +60,10 @@ impl Session {
             subjects: recent.subjects(world),
             inherited: recent.inherited.clone(),
             shadows: crate::cache::shadows(world).unwrap_or_default(),
+            snapshots: match self.story {
+                Some(_) => recent.snapshots(keys.iter().map(|it| &it.0)),
+                None => Vec::new(),
+            },
         }
     }
 
@@ -73,8 +77,11 @@ impl Session {
             .story
             .as_ref()
             .and_then(|it| it.file.stage.lock.as_ref());
+        let answered = client.last_answer().filter(|_| client.current().is_none());
         StageClient {
             id: client.id().0,
+            is_of_old_cluster: answered
+                .is_some_and(|it| Some(it.answered_at) < observer.recent.recreated),
             lock: lock.and_then(|lock| observer.recent.lock(client, &Key::plain(lock))),
             ..self
                 .prompt_on_stage(client)

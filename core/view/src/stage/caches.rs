@@ -3,6 +3,7 @@
 use super::Recent;
 use crate::cache::value_text;
 use crate::explain::cache::removal_text;
+use crate::explain::span;
 use crate::key::Key;
 use crate::model::{StageCache, StageValue, ValueState};
 use flotilla_cache::Entry;
@@ -18,12 +19,18 @@ fn skips_entries(replica: &Replica) -> bool {
     replica.applied().index > replica.raft().log().last().index
 }
 
-/// The running server that has applied most.
+/// Only a known bug lets a server apply an entry of its log that is not committed.
+fn is_early(replica: &Replica) -> bool {
+    replica.applied().index > replica.raft().commit() && !skips_entries(replica)
+}
+
+/// The running server that has applied most, among those that have applied only committed entries.
 pub(crate) fn newest(world: &World) -> Option<&Replica> {
     let running = world.nodes().iter().filter_map(Node::replica);
     running.max_by_key(|it| {
         (
             !skips_entries(it),
+            !is_early(it),
             it.applied().index,
             world.leader() == Some(it.raft().id()),
         )
@@ -43,12 +50,11 @@ impl Caches<'_> {
         let replica = node.replica()?;
         let applied = replica.applied().index.0;
         let log_time = replica.log_time(node.clock().at(self.now));
-        let title = match self.newest.applied().index.0.saturating_sub(applied) {
+        let title = match applied {
             _ if skips_entries(replica) => format!("cache, claims entry {applied}"),
-            0 if applied == 0 => "cache".into(),
-            0 => format!("cache, to entry {applied}"),
-            1 => "cache, 1 entry behind".into(),
-            behind => format!("cache, {behind} behind"),
+            _ if is_early(replica) => "cache, not committed".into(),
+            0 => "cache, empty".into(),
+            _ => format!("cache, to entry {applied}"),
         };
         let values = keys.map(|key| self.value(replica, key, log_time));
         Some(StageCache {
@@ -68,6 +74,9 @@ impl Caches<'_> {
             .is_some_and(|it| changed_by > Some(it.from.0) && self.now.since(it.time) < NEW_FOR);
         let contents = |entry: &Entry| (entry.version, value_text(entry));
         let state = match held.map(contents) == key.get(self.newest.cache()).map(contents) {
+            _ if is_early(replica) && changed_by > Some(replica.raft().commit().0) => {
+                ValueState::Uncommitted
+            }
             true if is_new => ValueState::New,
             true => ValueState::Current,
             false if self.has_failed_check && applied >= self.newest.applied().index => {
@@ -91,6 +100,9 @@ impl Caches<'_> {
             exists: held.is_some(),
             state,
             percent_left,
+            time_left: held
+                .and_then(|it| it.expires)
+                .map(|end| span(Duration::micros(end.0.saturating_sub(log_time.0)))),
         }
     }
 }

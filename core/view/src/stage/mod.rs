@@ -6,15 +6,16 @@ pub(crate) mod caches;
 mod recent;
 
 use crate::explain::cache::{command_text, told};
+use crate::explain::membership::on_hold;
 use crate::explain::requests::short;
 use crate::key::{Key, requests};
-use crate::model::{EventSubject, StageClient, StageEntry};
-use flotilla_cache::internal::{LogCommand, StampedCommand};
+use crate::model::{EventSubject, StageClient, StageEntry, StageSnapshot};
 use flotilla_cache::Operation;
-use flotilla_raft::{Entry, Payload};
+use flotilla_cache::internal::{LogCommand, StampedCommand};
+use flotilla_raft::{Entry, Membership, Payload};
 use flotilla_sim::internal::AsCommand;
 use flotilla_sim::{Client, Operation as Request, World};
-use flotilla_types::NodeId;
+use flotilla_types::{Index, NodeId};
 pub(crate) use recent::Recent;
 
 const SHOWN_KEYS: usize = 3;
@@ -82,7 +83,9 @@ impl Recent {
                 term: entry.position.term.0,
                 text: match entry.payload {
                     Payload::Noop => format!("{leader} leads"),
-                    Payload::Membership(_) => "members".into(),
+                    Payload::Membership(ref members) => {
+                        self.members_label(entry.position.index, members)
+                    }
                     Payload::Command(_) => command.as_ref().map(label).unwrap_or_default(),
                 },
                 key: carried
@@ -94,6 +97,48 @@ impl Recent {
             }
         };
         self.entries.iter().map(view).collect()
+    }
+
+    /// What the entry at `index` changes, if that is a vote.
+    fn members_label(&self, index: Index, members: &Membership) -> String {
+        let mut earlier = self
+            .entries
+            .iter()
+            .rev()
+            .filter(|it| it.0.position.index < index);
+        let before = earlier.find_map(|it| match &it.0.payload {
+            Payload::Membership(before) => Some(on_hold(before)),
+            _ => None,
+        });
+        let (before, now) = (before.unwrap_or_default(), on_hold(members));
+        let held = now.iter().find(|it| !before.contains(it));
+        let restored = before
+            .iter()
+            .find(|it| !now.contains(it) && members.is_voter(**it));
+        match (held, restored) {
+            (Some(node), _) => format!("{node}: vote on hold"),
+            (_, Some(node)) => format!("{node}: vote counts"),
+            _ => "members".into(),
+        }
+    }
+
+    pub fn snapshots<'k>(&self, keys: impl Iterator<Item = &'k Key> + Clone) -> Vec<StageSnapshot> {
+        let views = self.snapshots.iter().map(|(server, snapshot)| {
+            let value = |key: &Key| {
+                snapshot
+                    .values
+                    .iter()
+                    .find(|it| it.0 == *key)
+                    .map(|it| it.1.clone())
+            };
+            StageSnapshot {
+                server: server.0,
+                last: snapshot.last.0,
+                is_foreign: Some(snapshot.time) < self.recreated,
+                values: keys.clone().map(value).collect(),
+            }
+        });
+        views.collect()
     }
 
     pub fn subjects(&self, world: &World) -> Vec<EventSubject> {

@@ -1,6 +1,7 @@
 //! What the stage has to remember of the recent past. It goes back in time with the run.
 
 use super::SHOWN_KEYS;
+use crate::cache::value_text;
 use crate::key::{Key, requests};
 use crate::model::StageCommit;
 use flotilla_cache::internal::RemovalReason;
@@ -13,6 +14,7 @@ use flotilla_sim::internal::{SimEventKind, Step};
 use flotilla_sim::{Answered, ClientEvent, Operation as Request, OperationResult, Place, World};
 use flotilla_types::{Index, Instant, LogTime, NodeId, Position, SmallMap};
 use std::collections::VecDeque;
+use std::sync::Arc;
 
 const KEPT_KEYS: usize = 16;
 /// More than the log strip has cells.
@@ -31,6 +33,10 @@ pub(crate) struct Recent {
     majority: Option<StageCommit>,
     pub inherited: Option<StageCommit>,
     pub(super) created: SmallMap<ClientId, Created>,
+    /// The newest that each server has taken, also in an earlier cluster.
+    pub(super) snapshots: SmallMap<NodeId, Arc<Snapshot>>,
+    /// When this cluster replaced an earlier one.
+    pub recreated: Option<Instant>,
     /// The newest entry whose keys are in `keys`.
     newest: Index,
 }
@@ -44,6 +50,14 @@ pub(super) struct ChangedKey {
     pub removed: Option<RemovalReason>,
     /// When its expiry was set, and when it expires.
     pub expiry: Option<(LogTime, LogTime)>,
+}
+
+#[derive(Debug)]
+pub(super) struct Snapshot {
+    pub last: Index,
+    pub time: Instant,
+    /// Of the keys that had changed last.
+    pub values: Vec<(Key, String)>,
 }
 
 /// The latest change of a server's applied index.
@@ -68,14 +82,20 @@ impl Recent {
         let mut server = None;
         for event in &step.events {
             match (event.place, &event.kind) {
-                (_, SimEventKind::ClusterRecreated { .. }) => *self = Recent::default(),
+                (_, SimEventKind::ClusterRecreated { .. }) => {
+                    *self = Recent {
+                        snapshots: core::mem::take(&mut self.snapshots),
+                        recreated: Some(step.time),
+                        ..Recent::default()
+                    }
+                }
                 (Place::Client(id), SimEventKind::Client(ClientEvent::Answered(it))) => {
                     self.on_answer(id, it)
                 }
                 (Place::Node(id), SimEventKind::Replica(event)) => {
                     server = world.node(id).replica();
                     if let Some(replica) = server {
-                        self.on_event(event, replica.cache(), known, step.time);
+                        self.on_event(event, replica, known, step.time);
                     }
                 }
                 // A leader has no event for an entry that it appends.
@@ -91,8 +111,19 @@ impl Recent {
         }
     }
 
-    fn on_event(&mut self, event: &Event, cache: &Cache, known: Index, now: Instant) {
+    fn on_event(&mut self, event: &Event, replica: &Replica, known: Index, now: Instant) {
+        let cache = replica.cache();
         match event {
+            Event::SnapshotTaken { covers, .. } if *covers == replica.applied() => {
+                let value =
+                    |it: &ChangedKey| Some((it.key.clone(), value_text(it.key.get(cache)?)));
+                let snapshot = Snapshot {
+                    last: covers.index,
+                    time: now,
+                    values: self.keys.iter().filter_map(value).collect(),
+                };
+                self.snapshots.insert(replica.id(), Arc::new(snapshot));
+            }
             Event::Applied {
                 index,
                 command,

@@ -17,12 +17,13 @@ pub(crate) fn at(session: &mut Session, ms: u64) -> &Session {
     session
 }
 
-/// `n1 red 1`, with values that are behind in parentheses, and wrong ones before an exclamation mark.
+/// `n1 red 1`, with values that are behind in parentheses. `!` follows wrong ones, and `?` uncommitted ones.
 pub(crate) fn caches(session: &Session) -> String {
     let lines = session.stage().caches.into_iter().map(|cache| {
         let values = cache.values.into_iter().map(|it| match it.state {
             ValueState::Behind => format!("({})", it.text),
             ValueState::Wrong => format!("{}!", it.text),
+            ValueState::Uncommitted => format!("{}?", it.text),
             _ => it.text,
         });
         format!("n{} {}", cache.server, Vec::from_iter(values).join(" "))
@@ -77,7 +78,11 @@ fn an_expiry_runs_down_and_the_key_is_seen_to_go() {
     let session = &mut run(&[(400, "SET user ada EX 1")], "");
     for cache in at(session, 920).stage().caches {
         assert!(
-            matches!(cache.values[0].percent_left, Some(45..=58)),
+            matches!(cache.values[0].percent_left, Some(45..=58))
+                && cache.values[0]
+                    .time_left
+                    .as_ref()
+                    .is_some_and(|it| it.ends_with(" ms")),
             "{cache:?}"
         );
     }

@@ -1,3 +1,4 @@
+use crate::messages::labeled;
 use crate::session::stage::tests::{at, caches};
 use crate::{Session, StoryRun};
 use core::fmt::Write;
@@ -47,11 +48,40 @@ fn tell(session: &mut Session, text: &mut String) {
                 .lock
                 .as_ref()
                 .map_or(String::new(), |it| format!(" ({it})"));
+            let old = if client.is_of_old_cluster {
+                " (old cluster)"
+            } else {
+                ""
+            };
             let _ = writeln!(
                 text,
-                "  c{} {}: {}{lock}",
+                "  c{} {}: {}{lock}{old}",
                 client.id, client.command, client.told
             );
+        }
+        for it in session.stage().snapshots {
+            let values = Vec::from_iter(it.values.iter().map(|it| it.as_deref().unwrap_or("-")));
+            let foreign = if it.is_foreign { " (old cluster)" } else { "" };
+            let _ = writeln!(
+                text,
+                "  n{}'s snapshot to {}: {}{foreign}",
+                it.server,
+                it.last,
+                values.join(" ")
+            );
+        }
+        let (world, now) = (session.timeline.world(), session.timeline.cursor());
+        for sent in world.network().in_flight() {
+            let label = labeled(world, sent).1;
+            let percent =
+                100 * (now.0 - sent.sent_at.0) / (sent.arrives_at.0 - sent.sent_at.0).max(1);
+            if !label.is_empty() {
+                let _ = writeln!(
+                    text,
+                    "  {} to {}, {percent}% of the way: {label}",
+                    sent.from, sent.to
+                );
+            }
         }
     }
 }

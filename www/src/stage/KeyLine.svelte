@@ -1,0 +1,38 @@
+<script lang="ts">
+import type { StageCache, StageKey } from '../core/core';
+import { cutTo } from '../drawing/fit';
+import type { StageLayout } from '../drawing/geometry';
+import { shorten, withoutPadding } from '../drawing/words';
+import { keyText } from '../keys/keys.svelte';
+
+/** Where caches have no room: the first key with its value on each server, in a line below them. */
+interface Props {
+  keys: readonly StageKey[];
+  caches: readonly StageCache[];
+  stage: StageLayout;
+}
+let { keys, caches, stage }: Props = $props();
+
+const at = $derived(keys.findIndex(({ rank }) => rank === 0));
+const key = $derived(keys[at]?.key);
+const held = $derived(
+  caches.map(
+    ({ server, values }) => `n${server} ${shorten(withoutPadding(values[at]?.text ?? ''), 8)}`,
+  ),
+);
+</script>
+
+{#if key && held.length > 0}
+  <text class="over" x={(stage.left + stage.right) / 2} y={stage.bottom - 1} data-key-line>
+    {cutTo(`${keyText(key)}: ${held.join(', ')}`, stage.right - stage.left - 12, 12)}
+  </text>
+{/if}
+
+<style>
+text {
+  font-size: 12px;
+  font-weight: 600;
+  fill: var(--ink);
+  text-anchor: middle;
+}
+</style>
