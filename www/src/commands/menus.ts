@@ -71,7 +71,10 @@ export const runMenu = (page: Page): MenuEntry[] => [
   {
     name: 'Stories',
     icon: BookOpen,
-    entries: FIRST_STORIES.map(({ id, name }) => ({ name, run: () => page.openScenario(id) })),
+    entries: FIRST_STORIES.map(({ id, name }) => ({
+      name,
+      run: () => page.openScenario(id).then(() => page.views.show('cluster')),
+    })),
   },
   {
     name: 'Other scenarios',

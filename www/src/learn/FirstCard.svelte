@@ -122,8 +122,19 @@ nav :global(svg) {
   text-decoration-color: var(--wire);
   text-underline-offset: 3px;
 }
+@media (max-height: 779px) {
+  h2.headline {
+    font-size: 26px;
+  }
+  p {
+    font-size: 15px;
+  }
+  nav {
+    margin-top: 6px;
+  }
+}
 /* Two stories in a row, and below them the button. */
-@media (max-width: 699px), (max-width: 999px) and (orientation: portrait), (max-height: 699px) {
+@media (max-width: 699px), (max-width: 999px) and (orientation: portrait), (max-height: 639px) {
   section {
     justify-content: space-between;
     row-gap: 10px;
@@ -153,6 +164,7 @@ nav :global(svg) {
     border-radius: 10px;
     background: var(--card);
     font-size: 14px;
+    text-wrap: balance;
   }
   button,
   .more {

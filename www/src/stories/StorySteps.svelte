@@ -68,6 +68,7 @@ function done(): void {
 /* It shares its line with Back. */
 button.next.wide {
   flex: 1 1 0;
+  padding-block: 6px;
   line-height: 1.2;
 }
 </style>
