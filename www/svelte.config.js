@@ -1,3 +1,11 @@
 import { vitePreprocess } from '@sveltejs/vite-plugin-svelte';
 
-export default { preprocess: vitePreprocess() };
+/** @type {import('svelte/compiler').PreprocessorGroup} */
+const codeIsNotTranslated = {
+  name: 'code-is-not-translated',
+  markup: ({ content }) => ({
+    code: content.replace(/<(code|kbd|pre)(?=[\s>])/g, '<$1 translate="no"'),
+  }),
+};
+
+export default { preprocess: [codeIsNotTranslated, vitePreprocess()] };

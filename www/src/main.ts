@@ -2,6 +2,7 @@ import './core/download';
 import './engine/start';
 import './style/tokens.css';
 import './style/base.css';
+import { followTranslation } from './ui/translation';
 
 async function start(target: HTMLElement): Promise<void> {
   const small = new URLSearchParams(location.search).has('embed');
@@ -10,6 +11,7 @@ async function start(target: HTMLElement): Promise<void> {
   show(target);
 }
 
+followTranslation(document.body);
 const target = document.getElementById('page');
 if (target === null) throw new Error('index.html has no element #page');
 // Otherwise browser.js has said what the page needs.

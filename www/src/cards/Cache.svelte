@@ -69,14 +69,19 @@ const expiryText = (left: number | null | undefined): string =>
           {@const hasMembers = collection && collection.len + collection.groups.length > 0}
           <tr data-key={entry.key} class:continues={hasMembers}>
             <td>
-              <button class="link" data-tip="Follow this key" onclick={() => keys.follow(row.key)}>
+              <button
+                class="link"
+                translate="no"
+                data-tip="Follow this key"
+                onclick={() => keys.follow(row.key)}
+              >
                 {keyLabel(row)}
               </button>
             </td>
             {#if collection}
               <td class="soft">{collectionText(collection)}</td>
             {:else}
-              <td class="value">{entry.value}</td>
+              <td class="value" translate="no">{entry.value}</td>
             {/if}
             <td>{entry.version}</td>
             <td>{entry.uses}</td>

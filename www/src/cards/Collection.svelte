@@ -8,7 +8,7 @@ const more = $derived(collection.len - collection.items.length);
 
 <ul aria-label="In {name}">
   {#each collection.items as { label, text }, place (place)}
-    <li>
+    <li translate="no">
       {#if label != null}
         <span class="soft">{label}</span>
       {/if}

@@ -137,7 +137,7 @@ function ready(input: HTMLInputElement): () => void {
       <p class="soft small">Send the command below, or type your own.</p>
     {:else if lines.length + ahead.length === 0}
       <p class="soft small">Type a Redis command, or try one:</p>
-      <div class="examples">
+      <div class="examples" translate="no">
         {#each EXAMPLES as example (example)}
           <button class="quiet mono" onclick={() => send(example)}>{example}</button>
         {/each}
@@ -157,7 +157,7 @@ function ready(input: HTMLInputElement): () => void {
         <code>{usage(row)}</code>
       {/if}
     {:else if names.length > 0}
-      <div class="names">
+      <div class="names" translate="no">
         {#each names as name (name)}
           <button class="quiet mono" tabindex="-1" onclick={() => complete(name)}>{name}</button>
         {/each}

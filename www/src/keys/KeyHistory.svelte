@@ -53,7 +53,7 @@ const reveal = (row: HTMLElement): void => row.scrollIntoView({ block: 'nearest'
               ? focus.select(row.event, row.time)
               : incidents.showCommand(row.sender, row)}
         >
-          <span>
+          <span translate="no">
             {#if row.client != null}
               <b>c{row.client}</b>
             {:else if row.sender != null}
@@ -61,7 +61,7 @@ const reveal = (row: HTMLElement): void => row.scrollIntoView({ block: 'nearest'
             {/if}
             {withoutPadding(row.command)}
           </span>
-          <b>{shorten(withoutPadding(row.reply), 14)}</b>
+          <b translate="no">{shorten(withoutPadding(row.reply), 14)}</b>
           <span class="when small {row.tone === 'plain' ? 'soft' : row.tone}">
             {[formatTime(row.time), row.outcome].filter(Boolean).join(', ')}
           </span>

@@ -199,7 +199,9 @@ function compare(id: number): void {
     {:else}
       <span data-present={event.kind}><b>{actor}</b><Words text={rest} /></span>
       {#if subject}
-        <span class="subject" data-subject>{shorten(withoutPadding(subject.command), 24)}</span>
+        <span class="subject" translate="no" data-subject
+          >{shorten(withoutPadding(subject.command), 24)}</span
+        >
       {/if}
     {/if}
   </p>

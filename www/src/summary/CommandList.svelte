@@ -132,6 +132,7 @@ function change(changes: Partial<SentQuery>): void {
               <td class="sender">
                 <button
                   class="link"
+                  translate="no"
                   data-tip="Only this connection"
                   onclick={() => incidents.list({ connection }, sender)}
                 >
@@ -144,6 +145,7 @@ function change(changes: Partial<SentQuery>): void {
               <td class="command">
                 <button
                   class="link"
+                  translate="no"
                   onclick={() => {
                     chosen = row.id;
                     void incidents.showCommand(sender, row);
@@ -165,11 +167,11 @@ function change(changes: Partial<SentQuery>): void {
                   </button>
                 {/if}
                 {#each row.calls as call, at (at)}
-                  <p class="call soft small">{call}</p>
+                  <p class="call soft small" translate="no">{call}</p>
                 {/each}
               </td>
               <td class="reply" class:warn={row.tone === 'warn'}>
-                {withoutPadding(row.reply)}
+                <span translate="no">{withoutPadding(row.reply)}</span>
                 <span class="outcome small" class:soft={row.tone !== 'warn'}>{row.outcome}</span>
               </td>
               <td

@@ -2,6 +2,7 @@
 import { getPage } from '../app/page.svelte';
 import { timeOfDay } from '../drawing/time-of-day';
 import { formatCount, formatTime } from '../drawing/words';
+import { press } from '../ui/press';
 import Progress from './Progress.svelte';
 import SlowestReplies from './SlowestReplies.svelte';
 
@@ -14,6 +15,11 @@ async function listAt(time: number): Promise<void> {
   incidents.list({});
 }
 </script>
+
+<!-- A button would split its sentence, for line breaks and for a translation. -->
+{#snippet link(text: string, onclick: () => void)}
+  <span class="link" role="button" tabindex="0" {onclick} onkeydown={press(onclick)}>{text}</span>
+{/snippet}
 
 {#if summary === undefined || incidents.isLoading}
   <Progress />
@@ -45,7 +51,7 @@ async function listAt(time: number): Promise<void> {
               </h3>
               {#each incident.lines as line, row (row)}
                 <!-- biome-ignore format: white space would show -->
-                <p>{#each line as { text, commands }, place (place)}{#if commands}<button class="link" onclick={() => incidents.listAffected(at, commands, text)}>{text}</button>{:else}{text.replace(/(\d) (?=m?s\b|connection)/g, '$1\u00a0')}{/if}{/each}</p>
+                <p>{#each line as { text, commands }, place (place)}{#if commands}{@render link(text, () => incidents.listAffected(at, commands, text))}{:else}{text.replace(/(\d) (?=m?s\b|connection)/g, '$1\u00a0')}{/if}{/each}</p>
               {/each}
             </div>
             <button
@@ -129,9 +135,10 @@ h3 {
   white-space: nowrap;
 }
 p .link {
-  text-align: left;
+  text-decoration: underline;
   text-decoration-color: currentColor;
-  white-space: normal;
+  text-underline-offset: 3px;
+  cursor: pointer;
 }
 @media (max-width: 699px), (max-height: 499px) {
   section {

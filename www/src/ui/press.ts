@@ -1,4 +1,4 @@
-/** Enter and Space click an SVG element, like a button. */
+/** Enter and Space click an element that is no button. */
 export const press =
   (onclick: () => void) =>
   (event: KeyboardEvent): void => {

@@ -40,10 +40,12 @@ const rows = $derived(slowestFirst ? operations.toSorted((a, b) => took(b) - too
       {#each rows as one (one.id)}
         <tr class:member={members.has(one.id)}>
           <td>c{one.client}</td>
-          <td><button class="link" onclick={() => onpick(one)}>{one.text}</button></td>
+          <td translate="no">
+            <button class="link" onclick={() => onpick(one)}>{one.text}</button>
+          </td>
           <td class="num">{formatTime(one.began)}</td>
           <td class="num">{one.ended == null ? '–' : formatDuration(took(one))}</td>
-          <td>{one.answer ?? outcomeText(one)}</td>
+          <td translate={one.answer == null ? 'yes' : 'no'}>{one.answer ?? outcomeText(one)}</td>
           <td>{one.place ?? '–'}</td>
         </tr>
       {/each}

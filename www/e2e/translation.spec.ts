@@ -1,0 +1,135 @@
+/** The page under a browser's translation. */
+import type { Page } from '@playwright/test';
+import { splitLiterals } from '../src/ui/literals';
+import { alone, command, expect, goTo, open, settled, title } from './cluster';
+
+/**
+ * Runs in the page. As Chrome does, it replaces each text node outside SVG by two nested fonts, and soon does so for
+ * new nodes. Its language is English with brackets.
+ */
+function translate(): void {
+  const replaceAll = (): void => {
+    const walker = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
+    const nodes: Node[] = [];
+    while (walker.nextNode()) nodes.push(walker.currentNode);
+    for (const node of nodes) {
+      const parent = node.parentElement;
+      if (!parent?.translate || parent.closest('svg, font') || !node.nodeValue?.trim()) continue;
+      const [outer, inner] = [document.createElement('font'), document.createElement('font')];
+      inner.textContent = `«${node.nodeValue}»`;
+      outer.append(inner);
+      parent.insertBefore(outer, node);
+      parent.removeChild(node);
+    }
+  };
+  let timer = 0;
+  const observer = new MutationObserver(() => {
+    clearTimeout(timer);
+    timer = window.setTimeout(replaceAll);
+  });
+  observer.observe(document.body, { subtree: true, childList: true });
+  replaceAll();
+  document.addEventListener('show-original', () => {
+    observer.disconnect();
+    clearTimeout(timer);
+    for (const font of document.querySelectorAll('font:has(font)'))
+      font.replaceWith(font.textContent?.slice(1, -1) ?? '');
+  });
+}
+
+const textOf = (page: Page): Promise<string> =>
+  page.evaluate(() => document.body.textContent?.replace(/[«»]/g, '').replace(/\s+/g, ' ') ?? '');
+
+const click = (page: Page, name: string): Promise<void> =>
+  page
+    .getByRole('button', { name: new RegExp(`^«?\\s*${name}\\s*»?$`) })
+    .first()
+    .click();
+
+/** Does the same in a translated page and in another, and after each action expects the same text in both. */
+async function expectSameTexts(
+  [page, original]: [Page, Page],
+  address: string,
+  actions: ((page: Page) => Promise<unknown>)[],
+): Promise<void> {
+  for (const one of [original, page]) await open(one, address);
+  await page.evaluate(translate);
+  for (const action of actions) {
+    const before = await textOf(original);
+    for (const one of [original, page]) {
+      await action(one);
+      await settled(one);
+    }
+    await expect.poll(() => textOf(original)).not.toBe(before);
+    await expect(async () => expect(await textOf(page)).toBe(await textOf(original))).toPass({
+      timeout: 10_000,
+    });
+  }
+  await expect(page.locator('[data-status]')).toContainText('«');
+  const wronglyTranslated = page.locator('font font', { hasText: /\b([nc]\d|SET|GET)\b/ });
+  await expect(wronglyTranslated).toHaveText([]);
+}
+
+const nextStep = (page: Page): Promise<void> => click(page, 'Next');
+
+/** `original` has a context of its own, because tabs of one context continue each other's run. */
+const test = alone.extend<{ original: Page }>({
+  reducedMotion: 'reduce',
+  original: async ({ browser }, use) => {
+    const original = await browser.newPage({ reducedMotion: 'reduce' });
+    await use(original);
+    await original.close();
+  },
+});
+
+test('a translated story stays true, and so does the next one', async ({ page, original }) => {
+  await expectSameTexts([page, original], '?scenario=story-crash', [
+    nextStep,
+    (one) => one.keyboard.press('End'),
+    async (one) => {
+      await one.keyboard.press('Control+k');
+      await one.getByRole('combobox').fill('A lock is lost');
+      await expect(one.getByRole('option').first()).toContainText('A lock is lost');
+      await one.keyboard.press('Enter');
+      await expect(title(one)).toContainText('A lock is lost');
+    },
+    (one) => one.keyboard.press('End'),
+  ]);
+  await expect(page.locator('[data-status]')).toHaveText('«Check failed»');
+  await page.evaluate(() => document.dispatchEvent(new Event('show-original')));
+  await goTo(page, 0);
+  await expect(page.locator('[data-status]')).toHaveText('Known bug is on');
+});
+
+test('a translated lesson stays true, and its sentences are whole', async ({ page, original }) => {
+  await expectSameTexts([page, original], '?lesson=election', [
+    async (one) => {
+      await click(one, 'Show me');
+      await nextStep(one);
+    },
+    (one) => click(one, 'Hint'),
+  ]);
+  await expect(page.locator('font font', { hasText: /says "pre-candidate"/ })).toBeVisible();
+});
+
+test('a translated summary stays true', async ({ page, original }) => {
+  await expectSameTexts([page, original], '?scenario=leader-failure-under-load', [
+    (one) => one.keyboard.press('End'),
+    (one) => command(one, 'Summary'),
+    (one) => click(one, 'Show the steps'),
+    nextStep,
+  ]);
+});
+
+test('names and commands are told from the words around them', () => {
+  const literals = (text: string): string[] =>
+    splitLiterals(text).flatMap((part) => (part.isLiteral ? [part.text] : []));
+  expect(literals('c1 sends SET color blue to n12.')).toEqual(['c1', 'SET color blue', 'n12']);
+  expect(literals('It gets OK for GET job:in, then SET a "b c".')).toEqual([
+    'OK',
+    'GET job:in',
+    'SET a "b c"',
+  ]);
+  expect(literals('The TTL ends in 5 ms.')).toEqual([]);
+  expect(literals('1.250 s')).toEqual(['1.250 s']);
+});
