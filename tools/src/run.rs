@@ -8,7 +8,7 @@ use flotilla_core::check::internal::Check;
 use flotilla_core::check::{self, Checker};
 use flotilla_core::sim::internal::{Scenario, Timeline};
 use flotilla_core::view::Weight;
-use flotilla_core::view::internal::{explain, sends_command};
+use flotilla_core::view::internal::explain;
 
 /// Returns false if an expectation was not met or a check failed.
 pub fn run(args: &RunArgs) -> Result<bool> {
@@ -27,9 +27,7 @@ pub fn run(args: &RunArgs) -> Result<bool> {
     }
     let end = scenario.end;
     let mut timeline = Timeline::new(scenario, Checker::default());
-    let mut has_commands = false;
     timeline.run_until(end, u64::MAX, &mut |_, step| {
-        has_commands |= sends_command(step);
         let explanation = step.events.iter().map(explain);
         for explanation in explanation.filter(|explanation| explanation.weight <= min_weight) {
             println!("{} {}", step.time, explanation.caption);
@@ -60,9 +58,6 @@ pub fn run(args: &RunArgs) -> Result<bool> {
             "{result}: {name} at step {step}: {} ({times} times)",
             first.seen
         );
-    }
-    if has_commands {
-        println!("not checked: the replies of Redis commands");
     }
     println!("fingerprint {:016x}", world.fingerprint());
     Ok(unexpected.is_empty() && expectations.iter().all(|one| one.met))

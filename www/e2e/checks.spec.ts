@@ -28,7 +28,7 @@ test('a check says what it means and how often it had something to check', async
   await drop(page, 'small.toml', SMALL);
   await expect(status(page)).toHaveText('All checks pass');
   await openChecks(page);
-  await expect(page.locator('[data-rule]')).toHaveCount(20);
+  await expect(page.locator('[data-rule]')).toHaveCount(21);
   const election = check(page, 'Election Safety');
   await expect(election).toHaveAttribute('data-standing', 'nothing');
   await election.click();
@@ -62,6 +62,23 @@ test('a failed check says what went wrong, and Show goes there', async ({ page }
   await page.keyboard.press('ArrowLeft');
   await expect(complete).not.toHaveAttribute('data-standing', /broken/);
   await expect(status(page)).not.toHaveText('Check failed');
+});
+
+test('a wrong reply fails a check, and Requests shows the commands that contradict each other', async ({
+  page,
+}) => {
+  await open(page, '?scenario=lost-lock');
+  await page.keyboard.press('End');
+  await expect(status(page)).toHaveText('Check failed');
+  await openChecks(page);
+  const replies = check(page, 'Replies are right');
+  await expect(replies).toContainText(/c2 gets OK for "SET lock c2.*after c1's "SET lock c1/);
+  await replies.getByRole('button', { name: 'Show the requests' }).click();
+  await expect(page.locator('.member[data-operation]')).toHaveCount(2);
+  await expect(page.locator('[data-fate="contradicted"]')).toHaveAttribute(
+    'data-tip',
+    /SET lock c2/,
+  );
 });
 
 test('an expectation that is not met heads the panel that it opens', async ({ page }) => {

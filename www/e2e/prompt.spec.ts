@@ -148,7 +148,7 @@ test('a line that waits for a reply is not sent at an earlier moment', async ({ 
   await expect(inputs(page)).toHaveText(['c1> BLPOP jobs 0']);
 });
 
-test('a run with applications opens with its text, and says what is not checked', async ({
+test('a run with applications opens with its text, and its replies are checked', async ({
   page,
 }) => {
   await open(page);
@@ -157,11 +157,13 @@ actions = [{ at = "1s", do = "run_application", client = 1, application = "jobs"
   await drop(page, 'jobs.toml', file);
   await expect(panel(page)).toContainText('Two workers get one job.');
   const status = page.locator('[data-status]');
-  await expect(status).toHaveText('All checks pass');
   await goTo(page, 2_000_000);
-  await expect(status).toHaveText('Checks pass, replies not checked');
+  await expect(status).toHaveText('All checks pass');
   await status.click();
-  await expect(panel(page)).toContainText('The replies of Redis commands are not checked');
+  await expect(page.locator('[data-rule="Replies are right"]')).toHaveAttribute(
+    'data-standing',
+    'holds',
+  );
 });
 
 test('commands go through the cluster, and are actions of the run', async ({ page }) => {

@@ -132,4 +132,8 @@ checks! {
         "A server stays within its configured limits for keys, sessions, log and snapshots.",
         "docs/storage.md and docs/cache.md",
         "measurements of a server";
+    [later] RepliesAreRight: "Replies are right", "Replies",
+        "A Redis command gets the reply of a single cache, in an order that agrees with real time.",
+        "Herlihy and Wing, Linearizability, TOPLAS 1990; stale reads, and reads of times or random members, are left out",
+        "replies to Redis commands";
 }

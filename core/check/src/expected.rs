@@ -3,6 +3,7 @@
 use super::checks::Check;
 use super::invariants::Checker;
 use flotilla_sim::{Expectation, World};
+use flotilla_types::internal::Release;
 
 /// All expectations of the scenario about the cluster and the checks. The checker may have seen later steps.
 #[must_use]
@@ -31,8 +32,13 @@ pub fn expectations(world: &World, checker: &Checker) -> Vec<Expectation> {
 
 /// The failed checks that the scenario does not expect to fail.
 pub fn unexpected(world: &World, checker: &Checker) -> Vec<Check> {
-    let expected = &world.current_scenario().expect.broken;
+    let scenario = world.current_scenario();
+    let expected = &scenario.expect.broken;
+    // A file of 0.3.0 that shows a failure on purpose can't name a check that came later.
+    let may_lack_later =
+        scenario.release == Release::V0_3 && (scenario.mutants.any() || !expected.is_empty());
     let seen = checker.failed().iter().map(|violation| violation.check);
+    let seen = seen.filter(|check| !(may_lack_later && *check == Check::RepliesAreRight));
     seen.filter(|check| !expected.iter().any(|name| name == check.name()))
         .collect()
 }

@@ -10,9 +10,11 @@ mod restarts;
 use super::answers::Answers;
 use super::bounds;
 use super::checks::{CHECKS, Check};
+use super::failure_search::applications::ScenarioApplications;
 use super::leases::Leases;
 use super::linear::{Contradiction, History, Record, Sent, Watch};
 use super::members::Members;
+use super::replies::Replies;
 use super::restarts::Acknowledged;
 pub(crate) use clients::read_at;
 use clients::{answer, sent_answer};
@@ -84,6 +86,10 @@ pub struct Checker {
     watch: Watch,
     /// Histories without a linearization, as many as are kept as violations.
     contradictions: List<Contradiction>,
+    pub(crate) replies: Replies,
+    pub(crate) applications: ScenarioApplications,
+    /// By step, as many as are kept as violations.
+    wrong_replies: List<(u64, Contradiction)>,
     pub(crate) violations: Convertible<List<Violation>>,
     /// The number of comparisons of each check.
     comparisons: [u64; CHECKS],
@@ -215,6 +221,7 @@ impl Observer for Checker {
         let (answers, wrong) = self.answers.observe(world, step);
         self.comparisons[Check::AnswersUsed as usize] += answers;
         failures.extend(wrong.map(|seen| (Check::AnswersUsed, Vec::new(), seen)));
+        self.compare_replies(world, step, &mut failures);
         self.compare_leases(world, step, &mut failures);
         self.forget();
         for (check, mut nodes, seen) in failures {
@@ -240,6 +247,14 @@ impl Observer for Checker {
 type Failures = Vec<(Check, Vec<NodeId>, String)>;
 
 impl Checker {
+    /// For a random run, which has stricter checks of its applications.
+    pub(crate) fn without_applications() -> Checker {
+        Checker {
+            applications: ScenarioApplications::ended(),
+            ..Checker::default()
+        }
+    }
+
     /// In order of time.
     #[must_use]
     #[doc(hidden)]
@@ -251,6 +266,13 @@ impl Checker {
     #[must_use]
     pub fn contradictions(&self) -> &List<Contradiction> {
         &self.contradictions
+    }
+
+    /// Redis commands whose replies contradict each other, with the step that has shown it, in order of time.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn wrong_replies(&self) -> &List<(u64, Contradiction)> {
+        &self.wrong_replies
     }
 
     /// How often the search for a linearization was given up. The checker claims nothing about
@@ -325,6 +347,8 @@ impl Checker {
             history: before.history.restart(),
             watch: before.watch,
             contradictions: before.contradictions,
+            applications: before.applications,
+            wrong_replies: before.wrong_replies,
             violations: before.violations,
             comparisons: before.comparisons,
             ..Checker::default()

@@ -4,8 +4,8 @@
 //! run. It sees every log, vote and answer, which no server does. A failed check is a bug of the
 //! core, whatever the network, the disks and the users did.
 //!
-//! Start with `checks.rs` (the list), then `invariants.rs`, `linear/` and `failure_search/`. `kv/` checks
-//! histories of other stores.
+//! Start with `checks.rs` (the list), then `invariants.rs`, `linear/`, `replies.rs` and `failure_search/`. `kv/`
+//! checks histories of other stores.
 
 mod answers;
 mod bounds;
@@ -24,6 +24,7 @@ mod members;
 )]
 #[allow(deprecated)]
 mod released;
+mod replies;
 mod restarts;
 mod rule_test;
 #[cfg(test)]
@@ -47,6 +48,7 @@ pub mod internal {
     pub use crate::checks::Check;
     pub use crate::expected::unexpected;
     pub use crate::invariants::Violation;
+    pub use crate::replies::is_command;
     pub use crate::rule_test::{Counterexample, RuleFailure, RuleTest, RuleVerdict, test_rules};
 
     pub mod failure_search {

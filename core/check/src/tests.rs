@@ -418,7 +418,10 @@ fn checks_count_their_comparisons() {
         ]",
     );
     for check in Check::ALL {
-        let may_be_idle = matches!(check, Check::LeaderAppendOnly | Check::MembersFollowLog);
+        let may_be_idle = matches!(
+            check,
+            Check::LeaderAppendOnly | Check::MembersFollowLog | Check::RepliesAreRight
+        );
         assert!(busy(check) > 0 || may_be_idle, "{}", check.name());
     }
     // 20 writes and one read.

@@ -98,6 +98,7 @@ pub use world::World;
 pub mod internal {
     pub use crate::alerts::RaisedAlert;
     pub use crate::branch::{Branch, branch_point};
+    pub use crate::client::shown::{WORD_BYTES, operation as shown_operation};
     pub use crate::nemesis::FaultKind;
     pub use crate::network::{Bandwidth, LinkLimits, Route, Sites};
     pub use crate::scenario::{

@@ -7,7 +7,7 @@ import Search from '@lucide/svelte/icons/search';
 import Share from '@lucide/svelte/icons/share';
 import TriangleAlert from '@lucide/svelte/icons/triangle-alert';
 import { moreMenu, runMenu } from '../commands/menus';
-import { passText, unmetExpectations } from '../drawing/checks';
+import { unmetExpectations } from '../drawing/checks';
 import { formatCount } from '../drawing/words';
 import { phone } from '../ui/phone';
 import { getPage } from './page.svelte';
@@ -32,13 +32,14 @@ const status = $derived.by(() => {
     return { says: formatCount(alerts, 'alert'), look: 'warn' };
   if (search.busy)
     return { says: `Searching (${formatCount(search.tally.runs, 'run')})`, look: 'soft' };
-  return { says: passText(session.shown.connections?.hasRedisCommands === true), look: 'good' };
+  return { says: 'All checks pass', look: 'good' };
 });
 </script>
 
 <header class:loading={isLoading}>
   <button
     class="name"
+    translate="no"
     aria-label="Flotilla: lessons and scenarios"
     disabled={isLoading}
     onclick={() => panel.toggle('home')}

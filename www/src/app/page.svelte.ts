@@ -162,7 +162,7 @@ export class Page {
     this.exercises.follow();
   }
 
-  /** No check of the page sees what went wrong for an application: only the text of its scenario says that. */
+  /** A search has more checks of applications than the page. The text of its scenario says what they saw. */
   async #tellOfApplications(): Promise<void> {
     const { session, panel } = this;
     const isTold =

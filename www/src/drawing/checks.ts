@@ -35,10 +35,6 @@ export const unmetExpectations = (run: {
   shown: { expectations: readonly Expectation[] };
 }): Expectation[] => (run.changedByHand ? [] : run.shown.expectations.filter((one) => !one.met));
 
-/** The verdict if no check has failed. */
-export const passText = (hasRedisCommands: boolean): string =>
-  hasRedisCommands ? 'Checks pass, replies not checked' : 'All checks pass';
-
 const STANDING_TEXTS: Record<Standing, string> = {
   nothing: 'nothing to check yet',
   holds: 'passes',

@@ -276,7 +276,7 @@ const OUTCOMES: Record<LabeledRequest['fate'], string> = {
   unknown: 'No answer came, so it may still take effect, or never',
   notApplied: 'It did not take effect',
   maybeStale: 'A stale read may find an old value, so this answer is not checked',
-  answered: 'The check looks for no order of such requests',
+  answered: 'The log gives it its place in the order',
   undecided: 'The check gave up before it reached this answer',
   contradicted: 'No order of the requests explains this answer',
 };

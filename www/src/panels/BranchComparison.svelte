@@ -1,7 +1,6 @@
 <script lang="ts">
 import { getPage } from '../app/page.svelte';
 import type { BranchComparison, ServerState, SideView } from '../core/core';
-import { passText } from '../drawing/checks';
 import { formatCount, formatTime } from '../drawing/words';
 
 /** Two branches side by side: where they split, why, and what came of it. */
@@ -45,9 +44,7 @@ const sides = $derived([
   { side: theirs, current: false },
 ]);
 const failed = ({ violations }: SideView): string =>
-  violations.length === 0
-    ? passText(session.branches.comparesRedisCommands)
-    : `${formatCount(violations.length, 'check')} failed`;
+  violations.length === 0 ? 'All checks pass' : `${formatCount(violations.length, 'check')} failed`;
 </script>
 
 <section aria-label="Comparison">

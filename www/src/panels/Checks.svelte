@@ -3,6 +3,7 @@ import Check from '@lucide/svelte/icons/check';
 import Minus from '@lucide/svelte/icons/minus';
 import X from '@lucide/svelte/icons/x';
 import { getPage } from '../app/page.svelte';
+import type { ViolationView } from '../core/core';
 import {
   type CheckResult,
   checkResults,
@@ -16,7 +17,7 @@ import { formatCount, formatTime, sourceText } from '../drawing/words';
 import PanelBody from '../ui/PanelBody.svelte';
 import PanelHeader from '../ui/PanelHeader.svelte';
 
-const { session, lessons, panel, rules } = getPage();
+const { session, lessons, panel, rules, views } = getPage();
 
 const all = $derived(
   checkResults(session.catalogue.checks, session.shown.rules, session.shown.violations),
@@ -49,6 +50,14 @@ const about = $derived.by(() => {
   return alerts.length > 0 ? `${result}, ${formatCount(alerts.length, 'alert')}` : result;
 });
 let opened = $state<string>();
+
+/** The view Requests marks the requests that these checks have found to contradict each other. */
+const OF_REQUESTS = ['Linearizable', 'Replies are right'];
+
+function showRequests({ time, step }: ViolationView): void {
+  void session.playback.goTo(time, step);
+  views.show('requests');
+}
 </script>
 
 {#snippet details(rule: CheckResult)}
@@ -95,6 +104,11 @@ let opened = $state<string>();
         {/if}
       </div>
       <p>{first ? failureText(first) : rule.info.description}</p>
+      {#if first && OF_REQUESTS.includes(rule.info.name)}
+        <button class="quiet requests" onclick={() => showRequests(first)}>
+          Show the requests
+        </button>
+      {/if}
       <details>
         <summary class="small soft">What this check means</summary>
         {@render details(rule)}
@@ -113,12 +127,12 @@ let opened = $state<string>();
       <p>Found: {one.found}</p>
     </section>
   {/each}
-  {#if session.shown.connections?.hasRedisCommands}
+  {#if session.shown.isReplay && session.shown.connections?.hasRedisCommands}
     <section class="note" aria-label="Not checked">
-      <b>The replies of Redis commands are not checked</b>
+      <b>The replies in a recording are not checked</b>
       <p>
-        Neither are the answers to other requests on their keys. The checks below do cover their log
-        entries. Find a failure also checks the replies, in its own runs.
+        A recording can begin in the middle of the log, or lack a server. The other checks do cover
+        the log entries of its commands.
       </p>
     </section>
   {/if}
@@ -205,6 +219,9 @@ let opened = $state<string>();
 }
 .note p {
   margin-top: 4px;
+}
+.requests {
+  margin-top: 8px;
 }
 summary {
   margin-top: 6px;

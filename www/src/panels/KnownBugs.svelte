@@ -76,10 +76,6 @@ function findRun(name: string): void {
         </button>
       {:else if search.found && search.found.toml === session.toml()}
         <p>{search.found.description}</p>
-      {:else if trial.report?.over && session.shown.connections?.hasRedisCommands}
-        <p>
-          No check fails in this scenario, but only a search checks the replies of Redis commands.
-        </p>
       {:else if trial.report?.over}
         <p>This scenario doesn't trigger the bug. Search for one that does.</p>
       {:else}

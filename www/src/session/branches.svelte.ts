@@ -12,8 +12,6 @@ export class Branches {
   list: readonly BranchView[] = $state.raw([]);
   /** The current branch and another one, at the moment at which they were compared. */
   comparison: BranchComparison | undefined = $state.raw();
-  /** Whether either of them has Redis commands, whose replies no check judges. */
-  comparesRedisCommands = $state(false);
   /** The branch that was just left, by an action in the past. */
   readonly left = $derived.by(() => this.list.find((branch) => branch.name === this.feedback.left));
 
@@ -81,7 +79,6 @@ export class Branches {
   async compare(id: number): Promise<void> {
     this.comparison = undefined;
     if (!(await this.playback.way('compare', id))) return;
-    this.comparesRedisCommands = (await this.queue.ask('comparesRedisCommands')) === true;
     const comparison = await this.queue.ask('branchComparison');
     if (comparison !== REPLACED) this.comparison = comparison;
   }

@@ -244,14 +244,16 @@ function menu(): MenuEntry[] {
   <ViewHeader
     explains={asList || requests.operations.length === 0
       ? ''
-      : `Bars last from request to answer; writes are filled.${requests.operations.every(({ fate }) => fate === 'answered') ? '' : `\n${thin ? 'Dots are' : 'The line joins'} the moments at which they took effect.`}`}
+      : `Bars last from request to answer; writes are filled.${requests.operations.every(({ point }) => point == null) ? '' : `\n${thin ? 'Dots are' : 'The line joins'} the moments at which they took effect.`}`}
   >
     <button
       class="lifted"
       aria-haspopup="menu"
       onclick={(event) => page.toggleMenu(event.currentTarget, 'Requests', menu())}
     >
-      <span class="key">{requests.key === '' ? 'All keys' : requests.key}</span>
+      <span class="key" translate={requests.key === '' ? 'yes' : 'no'}
+        >{requests.key === '' ? 'All keys' : requests.key}</span
+      >
       <ChevronDown />
     </button>
     <button

@@ -1,8 +1,10 @@
 //! Judges the applications of a run by what their clients have sent and seen, and by nothing else. It shares no code
 //! with the commands: it even reads the replies itself.
 //!
-//! `history.rs` turns the traffic into operations. Each other file is one check, which knows its keys by their names.
+//! `history.rs` turns the traffic into operations. `any_scenario.rs` says what holds outside random runs. Each other
+//! file is one check, which knows its keys by their names.
 
+mod any_scenario;
 mod dialogues;
 mod groups;
 mod history;
@@ -16,6 +18,8 @@ mod scans;
 mod tests;
 mod transfers;
 mod wakeups;
+
+pub(crate) use any_scenario::ScenarioApplications;
 
 use super::discovery::{Discovery, is_sentinel_message};
 use flotilla_replica::ClientId;
@@ -121,6 +125,19 @@ impl Applications {
     fn judge(&mut self, news: &News) -> Result<(), (&'static str, String)> {
         let (history, is_calm) = (&self.history, self.is_calm);
         named("Replies", progress::judge(history, news, is_calm))?;
+        if let News::Ended(op) = *news {
+            match history[op].topic {
+                Topic::Locks => named("Locks", locks::judge(history, &history[op], is_calm))?,
+                Topic::Shares if is_calm => named("Shares", progress::judge_shares(history))?,
+                _ => {}
+            }
+        }
+        self.judge_data(news)
+    }
+
+    /// Unless the run is calm, no time matters here.
+    fn judge_data(&mut self, news: &News) -> Result<(), (&'static str, String)> {
+        let (history, is_calm) = (&self.history, self.is_calm);
         named(
             "Numbered messages",
             self.messages.judge(history, news, is_calm),
@@ -139,10 +156,9 @@ impl Applications {
                     Topic::Accounts => named("Total", transfers::judge_total(op))?,
                     Topic::Jobs => named("Jobs", self.jobs.judge(history, op, is_calm))?,
                     Topic::Groups => named("Groups", self.groups.judge(history, op, is_calm))?,
-                    Topic::Locks => named("Locks", locks::judge(history, op, is_calm))?,
                     Topic::Scans => named("Scans", self.scans.judge(history, op))?,
-                    Topic::Shares if is_calm => named("Shares", progress::judge_shares(history))?,
-                    Topic::Shares
+                    Topic::Locks
+                    | Topic::Shares
                     | Topic::Wakeups
                     | Topic::Flags
                     | Topic::Messages

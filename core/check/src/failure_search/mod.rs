@@ -6,9 +6,8 @@
 //! came across), then read `run.rs` and `shrink.rs`. The other files are
 //! checks that are too slow for the page.
 
-mod applications;
+pub(crate) mod applications;
 mod clocks;
-mod commands;
 mod contents;
 mod coverage;
 mod departures;

@@ -2,7 +2,6 @@
 
 use super::applications::Applications;
 use super::clocks::Clocks;
-use super::commands::Commands;
 use super::contents::Contents;
 use super::departures::Departures;
 use super::disks::Disks;
@@ -41,7 +40,6 @@ pub struct CheckedRun {
     checker: Checker,
     pub(super) applications: Option<Applications>,
     clocks: Clocks,
-    commands: Commands,
     contents: Contents,
     departures: Departures,
     disks: Disks,
@@ -121,14 +119,13 @@ impl CheckedRun {
         CheckedRun {
             applications: Applications::of(mode),
             clocks: Clocks::default(),
-            commands: Commands::default(),
             contents: Contents::of(run.world().current_scenario()),
             lasting: mode
                 .filter(|mode| mode.has_lasting_faults())
                 .map(|_| Box::new(Lasting::of(run.world().current_scenario()))),
             run,
             mode,
-            checker: Checker::default(),
+            checker: Checker::without_applications(),
             departures: Departures::default(),
             disks: Disks::default(),
             snapshots: Snapshots::default(),
@@ -271,12 +268,6 @@ impl CheckedRun {
         let reads = self.reads.observe(world, step);
         let all = [
             ("Contents", self.contents.observe(world, step)),
-            (
-                "Commands",
-                (is_survivable && self.applications.is_none())
-                    .then(|| self.commands.observe(world, step))
-                    .flatten(),
-            ),
             ("Departures", self.departures.observe(world, step)),
             ("Restart", self.disks.observe(world, step, checker)),
             ("Snapshots", self.snapshots.observe(world, step, checker)),

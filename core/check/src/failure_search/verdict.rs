@@ -90,7 +90,11 @@ impl fmt::Display for Failure {
 
 /// If clocks drift beyond the bound, lease reads may be stale. No other check may fail.
 pub(super) fn is_allowed(mode: Option<RunMode>, check: Check) -> bool {
-    mode == Some(RunMode::ClocksBeyond) && matches!(check, Check::FreshReads | Check::Linearizable)
+    mode == Some(RunMode::ClocksBeyond)
+        && matches!(
+            check,
+            Check::FreshReads | Check::Linearizable | Check::RepliesAreRight
+        )
 }
 
 /// What must not happen in a cluster without faults: a request that times out, a session that

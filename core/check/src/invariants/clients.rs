@@ -1,7 +1,9 @@
-//! The answers that clients get: reads are fresh, acknowledged writes are committed, and one order explains all.
+//! The answers that clients get: reads are fresh, acknowledged writes are committed, one order explains all, and
+//! Redis commands get the right replies.
 
 use super::{Checker, Failures, MAX_VIOLATIONS};
 use crate::checks::Check;
+use crate::failure_search::applications::ScenarioApplications;
 use crate::linear::{Contradiction, Sent};
 use flotilla_cache::Answer;
 use flotilla_replica::{ClientId, Outcome, Response};
@@ -89,6 +91,29 @@ impl Checker {
             if self.contradictions.len() < MAX_VIOLATIONS {
                 self.contradictions.push_back(contradiction);
             }
+        }
+    }
+
+    pub(super) fn compare_replies(&mut self, world: &World, step: &Step, failures: &mut Failures) {
+        let compared = self.replies.observe(world, step, self.history.record());
+        self.comparisons[Check::RepliesAreRight as usize] += compared.count;
+        let Some(mut contradiction) = compared.contradiction else {
+            let seen = self.applications.observe(world, step);
+            return failures.extend(seen.map(|seen| (Check::RepliesAreRight, Vec::new(), seen)));
+        };
+        // They would tell the same again.
+        self.applications = ScenarioApplications::ended();
+        failures.push((
+            Check::RepliesAreRight,
+            Vec::new(),
+            contradiction.why.clone(),
+        ));
+        if let Some(wrong) = contradiction.calls.last() {
+            self.history.set_contradicted(wrong);
+        }
+        if self.wrong_replies.len() < MAX_VIOLATIONS {
+            contradiction.calls.sort_by_key(|call| call.began);
+            self.wrong_replies.push_back((step.number, contradiction));
         }
     }
 

@@ -79,6 +79,12 @@ impl History {
         &self.record
     }
 
+    /// For an answer that another check has judged.
+    pub(crate) fn set_contradicted(&mut self, call: &Call) {
+        self.record
+            .set_status(call.number(), OperationStatus::Contradicted);
+    }
+
     fn next_event(&mut self, time: Instant) -> EventTime {
         self.events += 1;
         EventTime {

@@ -8,7 +8,7 @@ use flotilla_client::{CallError, CallResult, Event, Reply};
 use flotilla_replica::{Consistency, Outcome, RequestBody};
 
 /// The rest of a longer word is not shown.
-const WORD_BYTES: usize = 256;
+pub const WORD_BYTES: usize = 256;
 
 /// `None` for an answer.
 pub(crate) fn event(event: Event) -> Option<ClientEvent> {
@@ -48,8 +48,9 @@ pub(crate) fn operations(body: &RequestBody) -> Vec<Operation> {
     }
 }
 
-/// What is no Redis command, as at level 1, is shown in words, and not checked.
-fn operation(of: &flotilla_cache::Operation) -> Operation {
+/// What is no Redis command, as at level 1, is shown in words.
+#[must_use]
+pub fn operation(of: &flotilla_cache::Operation) -> Operation {
     match of {
         flotilla_cache::Operation::Redis(command) => redis(command, ReadPath::Quorum),
         flotilla_cache::Operation::Batch(all) => Operation::Batch {

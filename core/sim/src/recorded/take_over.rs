@@ -62,7 +62,9 @@ impl World {
     }
 
     /// A server that starts applies the recorded scripts of its log again.
-    pub(crate) fn scripts(&self) -> Option<Arc<dyn ScriptEngine>> {
+    #[must_use]
+    #[doc(hidden)]
+    pub fn scripts(&self) -> Option<Arc<dyn ScriptEngine>> {
         match &self.playback {
             Some(playback) => playback.scripts.engine(),
             None if self.has(FormerBehavior::NoScripts) && self.config.level < Level::THREE => None,

@@ -114,7 +114,7 @@ border! {
         /// The check gave up.
         Undecided,
         Contradicted,
-        /// The check looks for no order of such requests. Redis commands are compared by their entries instead.
+        /// The check looks for no order of such requests. The log orders Redis commands, and another check has their replies.
         Answered,
     }
 

@@ -8,7 +8,7 @@ border! {
     pub struct ConnectionsView {
         /// The highest level that a running server knows of, and at least the scenario's.
         pub level: u8,
-        /// Whether a client has sent a Redis command until the moment shown. No check judges their replies.
+        /// Whether a client has sent a Redis command until the moment shown.
         pub has_redis_commands: bool,
         /// Of the clients that have connected or sent a command.
         pub prompts: Vec<PromptState>,

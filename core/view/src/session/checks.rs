@@ -108,13 +108,12 @@ impl Session {
     pub fn labeled_history(&mut self, query: &HistoryQuery) -> LabeledHistory {
         let shown = self.timeline.world().steps();
         let checker = &self.log.checks.checker_at(&self.timeline, shown);
-        let contradictions = contradictions(checker);
-        let contradiction = query.contradiction.and_then(|place| {
-            let all = checker.contradictions();
-            all.get(place as usize)
-        });
+        let found = contradictions(checker);
+        let contradiction = query
+            .contradiction
+            .and_then(|place| found.get(place as usize));
         let wanted = |one: &&Recorded| {
-            let is_member = contradiction.is_none_or(|it| is_part_of(it, &one.call));
+            let is_member = contradiction.is_none_or(|(_, it)| is_part_of(it, &one.call));
             let key = query.key.as_deref();
             is_member
                 && key.is_none_or(|key| {
@@ -149,10 +148,23 @@ impl Session {
             later: (fitting.len() - until) as u64,
             dropped: checker.record().dropped(),
             keys: keys(checker),
-            contradictions,
+            contradictions: found
+                .iter()
+                .map(|(step, it)| self.contradiction(*step, it))
+                .collect(),
             undecided: checker.undecided(),
         };
         LabeledHistory { history, labels }
+    }
+
+    fn contradiction(&self, step: u64, contradiction: &Contradiction) -> ContradictionView {
+        let calls = contradiction.calls.iter();
+        ContradictionView {
+            step,
+            time: self.timeline.time_of(step).0,
+            why: contradiction.why.clone(),
+            operations: calls.map(|call| call.began.number).collect(),
+        }
     }
 
     fn operation(&self, one: &Recorded) -> OperationView {
@@ -205,22 +217,18 @@ fn is_part_of(contradiction: &Contradiction, call: &Call) -> bool {
     calls.any(|one| one.began == call.began)
 }
 
-/// Each contradiction was found together with a violation, and both lists have the same order.
-fn contradictions(checker: &Checker) -> Vec<ContradictionView> {
+/// Of typed requests and of Redis commands, each with the step in which its check failed, in order of time.
+fn contradictions(checker: &Checker) -> Vec<(u64, &Contradiction)> {
+    // Each was found together with a violation, and both lists have the same order.
     let violations = checker.failed().iter();
     let noticed = violations.filter(|one| one.check == Check::Linearizable);
-    let all = checker.contradictions().iter().zip(noticed);
-    all.map(|(contradiction, noticed)| ContradictionView {
-        step: noticed.step,
-        time: noticed.time.0,
-        why: contradiction.why.clone(),
-        operations: contradiction
-            .calls
-            .iter()
-            .map(|call| call.began.number)
-            .collect(),
-    })
-    .collect()
+    let typed = noticed
+        .map(|one| one.step)
+        .zip(checker.contradictions().iter());
+    let replies = checker.wrong_replies().iter().map(|(step, it)| (*step, it));
+    let mut all = Vec::from_iter(typed.chain(replies));
+    all.sort_by_key(|(step, _)| *step);
+    all
 }
 
 /// Numbers the requests in the order that the linearizability check has found.
@@ -433,5 +441,36 @@ mod tests {
             .iter()
             .filter(|one| one.fate == FateView::Contradicted);
         assert_eq!(wrong.count(), 1);
+    }
+
+    #[test]
+    fn a_wrong_reply_is_shown_with_its_commands_from_its_moment_on_and_only_in_its_branch() {
+        let mut session = at_the_end(include_str!("../../../../tests/scenarios/lost-lock.toml"));
+        let end = session.timeline.cursor();
+        let contradicting = |session: &mut Session| {
+            let found = ask(session, HistoryQuery::default()).contradictions;
+            let violations = session.frame().violations.into_iter();
+            let failed = violations.filter(|one| one.check == "Replies are right");
+            let moments = found.iter().map(|one| (one.step, one.time));
+            assert!(moments.eq(failed.map(|one| (one.step, one.time))));
+            let query = HistoryQuery {
+                contradiction: Some(0),
+                ..HistoryQuery::default()
+            };
+            let members = ask(session, query).operations.into_iter();
+            let members = members.filter(|_| !found.is_empty());
+            Vec::from_iter(members.map(|one| (one.client, one.fate)))
+        };
+        let both = [(1, FateView::Answered), (2, FateView::Contradicted)];
+        assert_eq!(contradicting(&mut session), both);
+        session.seek(Instant(1_500_000), 0);
+        assert_eq!(contradicting(&mut session), []);
+        session.seek(Instant(2_500_000), u64::MAX);
+        assert_eq!(contradicting(&mut session), both);
+        // The followers get the first SET.
+        session.seek(Instant(1_005_000), 0);
+        session.carry_out(Action::Heal {}).expect("always possible");
+        session.run_until(end, u64::MAX);
+        assert_eq!(contradicting(&mut session), []);
     }
 }

@@ -1,19 +1,14 @@
 //! Recognizes the Redis commands among the requests of clients.
 
 use super::Session;
+use flotilla_check::internal::is_command;
 use flotilla_redis::keys_of;
 use flotilla_sim::internal::{SimEventKind, Step};
 use flotilla_sim::{ClientEvent, Operation};
 
-/// Whether a client sends a Redis command to the cluster in this step. The checker doesn't judge its reply.
+/// Whether a client sends a Redis command to the cluster in this step.
 #[must_use]
 pub fn sends_command(step: &Step) -> bool {
-    fn is_command(operation: &Operation) -> bool {
-        match operation {
-            Operation::Batch { operations } => operations.iter().any(is_command),
-            other => matches!(other, Operation::Redis { .. }),
-        }
-    }
     step.events.iter().any(|event| {
         matches!(&event.kind, SimEventKind::Client(ClientEvent::Invoked(it)) if is_command(it))
     })

@@ -133,7 +133,7 @@ impl Side {
 }
 
 impl Session {
-    /// Whether either of the compared branches has Redis commands after the branch point. No check judges their replies.
+    /// Whether either of the compared branches has Redis commands after the branch point.
     #[must_use]
     pub fn compares_redis_commands(&self) -> bool {
         let mut sides = self.comparison.iter().flat_map(|it| &it.sides);

@@ -5,6 +5,7 @@ use flotilla_replica::ClientId;
 use flotilla_sim::{ClosedBy, ConnectionEvent, Traffic};
 use flotilla_types::Instant;
 use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
 
 /// The number orders also what happens in one step.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -133,7 +134,8 @@ pub(super) enum News {
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct History {
-    ops: Vec<Op>,
+    /// Clones share them.
+    ops: Vec<Arc<Op>>,
     by_topic: BTreeMap<Topic, Vec<usize>>,
     pub open: BTreeMap<(ClientId, u32), Connection>,
     connections: usize,
@@ -325,12 +327,12 @@ impl History {
     /// Oldest first.
     pub fn of(&self, topic: Topic) -> impl DoubleEndedIterator<Item = &Op> + Clone {
         let ids = self.by_topic.get(&topic).into_iter().flatten();
-        ids.map(|id| &self.ops[*id])
+        ids.map(|id| &self[*id])
     }
 
     /// Those that its connection has sent before it, newest first.
     pub fn before<'a>(&'a self, op: &'a Op) -> impl Iterator<Item = &'a Op> {
-        let earlier = self.ops[..op.id].iter().rev();
+        let earlier = self.ops[..op.id].iter().rev().map(Arc::as_ref);
         earlier.filter(|other| other.connection == op.connection)
     }
 
@@ -364,7 +366,7 @@ impl History {
                 let news = Vec::from_iter(op.iter().map(|op| News::Sent(op.id)));
                 if let Some(op) = op {
                     self.by_topic.entry(op.topic).or_default().push(op.id);
-                    self.ops.push(op);
+                    self.ops.push(op.into());
                 }
                 news
             }
@@ -374,7 +376,7 @@ impl History {
                     None => vec![News::Unasked(Reply::of(bytes))],
                     Some(None) => Vec::new(),
                     Some(Some(id)) => {
-                        self.ops[id].end(Reply::of(bytes), now);
+                        Arc::make_mut(&mut self.ops[id]).end(Reply::of(bytes), now);
                         vec![News::Ended(id)]
                     }
                 }
@@ -387,7 +389,8 @@ impl History {
                 let ids = Vec::from_iter(open.pending.iter().flatten().copied());
                 self.open.remove(&key);
                 for id in &ids {
-                    (self.ops[*id].outcome, self.ops[*id].ended) = (Outcome::Unknown, Some(now));
+                    let op = Arc::make_mut(&mut self.ops[*id]);
+                    (op.outcome, op.ended) = (Outcome::Unknown, Some(now));
                 }
                 let (by, unanswered) = (*by, ids.first().copied());
                 let ended = ids.into_iter().map(News::Ended);

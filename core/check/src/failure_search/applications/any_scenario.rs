@@ -1,0 +1,95 @@
+//! The checks of applications in a scenario that anyone may have written or changed.
+//!
+//! Only those run that hold whatever the delays and clocks are. And they end when the applications can no longer rely on
+//! their keys, which a random run rules out when it draws its cluster.
+
+use super::super::discovery::is_sentinel_message;
+use super::history::{News, Topic};
+use super::{Applications, progress};
+use flotilla_cache::RemovalReason;
+use flotilla_replica::internal::Event;
+use flotilla_sim::World;
+use flotilla_sim::internal::{Action, Cause, SimEventKind, Step};
+use flotilla_types::Level;
+use std::sync::Arc;
+
+/// The checks keep all traffic, so they end after so many commands, replies and messages.
+const MAX_EVENTS: usize = 10_000;
+
+/// Cloning is cheap, but the next traffic then copies what the checks know.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct ScenarioApplications {
+    checks: Option<Arc<Applications>>,
+    events: usize,
+    has_ended: bool,
+}
+
+/// Whether keys may change in a way that no application expects.
+fn disturbs(step: &Step) -> bool {
+    let is_other_client = |action: &Action| {
+        action.operations() > 0 && !matches!(action, Action::RunApplication { .. })
+    };
+    matches!(&step.cause, Cause::Action(action) if is_other_client(action))
+        || step.events.iter().any(|event| match &event.kind {
+            SimEventKind::Replica(Event::KeysRemoved { removed, .. }) => {
+                removed.iter().any(|it| it.why != RemovalReason::Expired)
+            }
+            kind => matches!(kind, SimEventKind::ClusterRecreated { .. }),
+        })
+}
+
+impl ScenarioApplications {
+    pub(crate) fn ended() -> ScenarioApplications {
+        ScenarioApplications {
+            has_ended: true,
+            ..ScenarioApplications::default()
+        }
+    }
+
+    #[cfg(test)]
+    pub(crate) fn is_judging(&self) -> bool {
+        self.checks.is_some()
+    }
+
+    /// Returns what is wrong. That also ends the checks.
+    pub(crate) fn observe(&mut self, world: &World, step: &Step) -> Option<String> {
+        if self.has_ended {
+            return None;
+        }
+        // Below level 3, a full cache may stop a script between two writes.
+        let is_too_old = world.current_scenario().server.level < Level::THREE;
+        self.events += step.traffic().count();
+        let goes_on = match is_too_old || self.events > MAX_EVENTS || disturbs(step) {
+            true => Ok(false),
+            false => self.judge(step),
+        };
+        if goes_on != Ok(true) {
+            *self = ScenarioApplications::ended();
+        }
+        goes_on.err()
+    }
+
+    /// Returns whether later traffic can be judged.
+    fn judge(&mut self, step: &Step) -> Result<bool, String> {
+        for event in step.traffic().filter(|it| !is_sentinel_message(it)) {
+            let checks = Arc::make_mut(self.checks.get_or_insert_default());
+            // The replies that a dialogue expects depend on the settings.
+            if checks.dialogues.judge(event, false).is_some() {
+                continue;
+            }
+            for news in checks.history.add(step.time, event) {
+                // Under WATCH, a stale read may be older than what WATCH has seen.
+                let watches_stale = matches!(news, News::Sent(op) if {
+                    let op = &checks.history[op];
+                    op.may_be_stale && matches!(op.topic, Topic::Accounts | Topic::Flags)
+                });
+                // A limit of the scenario may refuse what applications send.
+                if watches_stale || progress::judge(&checks.history, &news, false).is_err() {
+                    return Ok(false);
+                }
+                checks.judge_data(&news).map_err(|(_, seen)| seen)?;
+            }
+        }
+        Ok(true)
+    }
+}

@@ -1,0 +1,145 @@
+//! Compares the replies to Redis commands with those of a single cache that applies the log. The log is then the order
+//! that makes them linearizable, if no reply comes from before an earlier one.
+//!
+//! It judges what the cluster answers. What a connection makes of that, it doesn't see: the checks of applications do.
+//!
+//! `single_cache.rs` knows the right replies, and `contradiction.rs` explains a wrong one.
+
+mod contradiction;
+mod single_cache;
+#[cfg(test)]
+mod tests;
+
+use crate::linear::{Contradiction, Record};
+use contradiction::Wrong;
+use flotilla_cache::Answer;
+use flotilla_replica::ClientId;
+use flotilla_sim::internal::{SimEventKind, Step};
+use flotilla_sim::{Answered, ClientEvent, Operation, OperationResult, Place, ReadPath, World};
+use flotilla_types::{Index, Instant, SmallMap};
+use single_cache::SingleCache;
+use std::sync::Arc;
+
+/// Cloning is cheap.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Replies {
+    /// It begins with the first command.
+    single: Option<SingleCache>,
+    /// Commands without a reply, and their number. Of those that a client sends at the same time, the first one counts.
+    open: SmallMap<(ClientId, Instant), (Known, u32)>,
+    newest: Option<Told>,
+}
+
+/// What had happened when a command was sent.
+#[derive(Clone, Debug)]
+struct Known {
+    applied: Index,
+    /// The reply from the latest entry.
+    newest: Option<Told>,
+}
+
+/// A reply, and the entry that it comes from.
+type Told = (Index, Arc<Answered>);
+
+/// What the replies of one step have shown.
+#[derive(Debug, Default)]
+pub(crate) struct Compared {
+    pub count: u64,
+    /// Its last call has the wrong reply.
+    pub contradiction: Option<Contradiction>,
+}
+
+/// Whether it is a Redis command, or a batch with one.
+#[must_use]
+pub fn is_command(operation: &Operation) -> bool {
+    match operation {
+        Operation::Batch { operations } => operations.iter().any(is_command),
+        other => matches!(other, Operation::Redis { .. }),
+    }
+}
+
+/// `None` for a stale read, and for what a server reads for itself, such as the versions for WATCH.
+fn reply(answered: &Answered) -> Option<(Index, &Answer)> {
+    let is_stale =
+        matches!(*answered.operation, Operation::Redis { path, .. } if path == ReadPath::Stale);
+    match &answered.result {
+        OperationResult::Applied { index, answer }
+            if !is_stale && !matches!(answer, Answer::Found(_)) =>
+        {
+            Some((Index(*index), answer))
+        }
+        _ => None,
+    }
+}
+
+impl Replies {
+    /// `record` has the answers of this step already.
+    pub(crate) fn observe(&mut self, world: &World, step: &Step, record: &Record) -> Compared {
+        let mut compared = Compared::default();
+        // A recording may lack entries and servers, and shows commands without their protocol.
+        if world.is_replay() {
+            return compared;
+        }
+        if let Some(single) = &mut self.single {
+            single.follow(world, || {
+                self.open.values().map(|(known, _)| known.applied).min()
+            });
+        }
+        for event in &step.events {
+            match (event.place, &event.kind) {
+                (Place::Client(client), SimEventKind::Client(ClientEvent::Invoked(operation)))
+                    if is_command(operation) =>
+                {
+                    self.begin(world, (client, step.time));
+                }
+                (Place::Client(client), SimEventKind::Client(ClientEvent::Answered(answered)))
+                    if is_command(&answered.operation) =>
+                {
+                    let known = self.end((client, answered.invoked_at));
+                    let Some(verdict) = known.and_then(|known| self.judge(answered, known)) else {
+                        continue;
+                    };
+                    compared.count += 1;
+                    if let Err(wrong) = verdict {
+                        compared.contradiction = Some(wrong.explain((client, answered), record));
+                        // Otherwise one lost write would make all later replies wrong.
+                        *self = Replies::default();
+                        break;
+                    }
+                }
+                _ => {}
+            }
+        }
+        compared
+    }
+
+    fn begin(&mut self, world: &World, command: (ClientId, Instant)) {
+        let single = self.single.get_or_insert_with(|| SingleCache::of(world));
+        let known = Known {
+            applied: single.applied(),
+            newest: self.newest.clone(),
+        };
+        self.open.get_or_insert_with(command, || (known, 0)).1 += 1;
+    }
+
+    fn end(&mut self, command: (ClientId, Instant)) -> Option<Known> {
+        let (known, others) = self.open.remove(&command)?;
+        if others > 1 {
+            self.open.insert(command, (known.clone(), others - 1));
+        }
+        Some(known)
+    }
+
+    /// `None` if the right reply is not known.
+    fn judge(&mut self, answered: &Arc<Answered>, known: Known) -> Option<Result<(), Wrong>> {
+        let (index, answer) = reply(answered)?;
+        if let Some(earlier) = known.newest.filter(|(seen, _)| *seen > index) {
+            return Some(Err(Wrong::Outdated { index, earlier }));
+        }
+        if self.newest.as_ref().is_none_or(|(seen, _)| *seen < index) {
+            self.newest = Some((index, Arc::clone(answered)));
+        }
+        let single = self.single.as_ref()?;
+        single.judge(&answered.operation, known.applied, (index, answer))
+    }
+}

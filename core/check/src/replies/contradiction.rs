@@ -1,0 +1,156 @@
+//! Says what is wrong with a reply, and finds the commands that it contradicts.
+
+use super::{Told, reply};
+use crate::linear::{Contradiction, Record, Recorded};
+use bytes::Bytes;
+use flotilla_cache::{Answer, Operation};
+use flotilla_redis::{Value, keys_of};
+use flotilla_replica::ClientId;
+use flotilla_sim::Answered;
+use flotilla_types::Index;
+use std::sync::Arc;
+
+/// Of the writes that a wrong reply contradicts, the latest ones are named.
+const MAX_WRITES: usize = 2;
+const REPLY_CHARACTERS: usize = 80;
+
+/// `index` is the entry that the reply comes from.
+#[derive(Debug)]
+pub(super) enum Wrong {
+    Differs {
+        index: Index,
+        /// As the cluster has got it.
+        operation: Operation,
+        right: Answer,
+    },
+    /// A client had a reply from a later entry when the command was sent.
+    Outdated {
+        index: Index,
+        earlier: Told,
+    },
+    NotInEntry {
+        index: Index,
+    },
+}
+
+impl Wrong {
+    /// The record may have dropped some of the commands.
+    pub(super) fn explain(
+        self,
+        (client, answered): (ClientId, &Arc<Answered>),
+        record: &Record,
+    ) -> Contradiction {
+        let got = reply(answered).map_or(String::new(), |(_, answer)| reply_text(answer));
+        let own = recorded(record, answered);
+        let (others, but) = match self {
+            Wrong::Differs {
+                index,
+                operation,
+                right,
+            } => {
+                let writes = writes_before(record, (index, &operation), answered);
+                let named = Vec::from_iter(writes.iter().map(|write| named(write)));
+                let after = match named.is_empty() {
+                    true => String::new(),
+                    false => format!(" after {},", named.join(" and ")),
+                };
+                let right = Some(reply_text(&right)).filter(|right| *right != got);
+                let right = right.unwrap_or("something else".into());
+                (writes, format!("But{after} a single cache answers {right}"))
+            }
+            Wrong::Outdated {
+                index,
+                earlier: (seen, earlier),
+            } => {
+                let earlier = recorded(record, &earlier);
+                let name = earlier.map_or("another command".into(), named);
+                let but = format!(
+                    "That comes from entry {index}, but {name} was already answered from entry {seen}"
+                );
+                (Vec::from_iter(earlier), but)
+            }
+            Wrong::NotInEntry { index } => {
+                (Vec::new(), format!("But entry {index} lacks that command"))
+            }
+        };
+        let command = &answered.operation;
+        let calls = others.into_iter().chain(own);
+        Contradiction {
+            calls: calls.map(|one| Arc::clone(&one.call)).collect(),
+            why: format!("{client} gets {got} for \"{command}\". {but}."),
+        }
+    }
+}
+
+fn recorded<'a>(record: &'a Record, answered: &Arc<Answered>) -> Option<&'a Recorded> {
+    let mut newest_first = record.iter().rev();
+    newest_first.find(|one| answer(one).is_some_and(|it| Arc::ptr_eq(it, answered)))
+}
+
+fn answer(recorded: &Recorded) -> Option<&Arc<Answered>> {
+    recorded.answer.as_ref().map(|(_, answered)| answered)
+}
+
+fn named(recorded: &Recorded) -> String {
+    let call = &recorded.call;
+    format!("{}'s \"{}\"", call.client, call.operation)
+}
+
+/// The latest writes up to an entry that may have changed the keys of an operation, oldest first.
+fn writes_before<'a>(
+    record: &'a Record,
+    (index, operation): (Index, &Operation),
+    except: &Arc<Answered>,
+) -> Vec<&'a Recorded> {
+    let wanted = keys(operation);
+    let entry_of = |one: &'a Recorded| {
+        let (answered, request) = (answer(one)?, &*one.call.operation);
+        let (entry, _) = reply(answered).filter(|(entry, _)| *entry <= index)?;
+        let written = keys(&request.into());
+        // FLUSHALL and scripts write keys that they don't name.
+        let may_share = match written.is_empty() {
+            true => request.redis_command().is_some(),
+            false => wanted.is_empty() || written.iter().any(|key| wanted.contains(key)),
+        };
+        (may_share && request.writes() && !Arc::ptr_eq(answered, except)).then_some((entry, one))
+    };
+    let mut writes = Vec::from_iter(record.iter().filter_map(entry_of));
+    writes.sort_by_key(|(entry, _)| *entry);
+    let earlier = writes.len().saturating_sub(MAX_WRITES);
+    writes.drain(earlier..).map(|(_, one)| one).collect()
+}
+
+/// With their databases.
+fn keys(operation: &Operation) -> Vec<(u8, Bytes)> {
+    match operation {
+        Operation::Batch(all) => all.iter().flat_map(keys).collect(),
+        Operation::Redis(command) => keys_of(command)
+            .map(|key| (command.database, key.clone()))
+            .collect(),
+        Operation::Unchanged { database, key, .. } => vec![(*database, key.clone())],
+        typed => typed.keys().into_iter().map(|key| (0, key)).collect(),
+    }
+}
+
+fn reply_text(answer: &Answer) -> String {
+    let whole = match answer {
+        Answer::Reply(bytes) => {
+            Value::decode(&mut &bytes[..]).map_or("no valid reply".into(), |it| it.to_string())
+        }
+        Answer::Batch(all) => {
+            let replies = all.iter().filter(|it| matches!(it, Answer::Reply(_)));
+            format!("[{}]", Vec::from_iter(replies.map(reply_text)).join(" "))
+        }
+        Answer::BatchNotDone { answer, .. } => match **answer {
+            Answer::Reply(_) | Answer::Refused(_) => reply_text(answer),
+            // A watched key has changed.
+            _ => Value::Nil.to_string(),
+        },
+        Answer::Refused(refusal) => format!("the refusal \"{refusal}\""),
+        _ => Value::OK.to_string(),
+    };
+    match whole.char_indices().nth(REPLY_CHARACTERS) {
+        Some((end, _)) => format!("{}…", &whole[..end]),
+        None => whole,
+    }
+}

@@ -1,0 +1,164 @@
+//! One cache without known bugs, which applies each entry when the first server has.
+
+use super::contradiction::Wrong;
+use flotilla_cache::internal::{Applier, LogCommand, StampedCommand};
+use flotilla_cache::{Answer, Cache, Keyspace, Operation, RedisCommand};
+use flotilla_raft::Payload;
+use flotilla_redis::{Flag, Run, execute, read};
+use flotilla_sim::internal::{WORD_BYTES, shown_operation};
+use flotilla_sim::{Node, Operation as Request, ReadPath, World};
+use flotilla_types::{Index, SmallMap};
+use std::sync::Arc;
+
+/// A client gets its reply soon after the entry was applied. One that comes later than this is not compared.
+const MAX_STATES: usize = 300;
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct SingleCache {
+    /// After the newest entry, and after those that an open command may be answered from.
+    states: SmallMap<Index, Arc<State>>,
+}
+
+#[derive(Debug)]
+struct State {
+    cache: Cache,
+    /// The operations of the entry, with their answers. `None` if the cache is a copy of a server's.
+    answers: Option<Vec<(Operation, Answer)>>,
+}
+
+/// When a client leaves, its server repeats the request with PING in the place of that client's pop.
+fn may_be_withdrawn(logged: &Operation) -> bool {
+    matches!(logged, Operation::Redis(command) if *command.words == ["PING"])
+}
+
+impl SingleCache {
+    pub(super) fn of(world: &World) -> SingleCache {
+        let mut single = SingleCache::default();
+        single.follow(world, || None);
+        single
+    }
+
+    pub(super) fn applied(&self) -> Index {
+        self.states.last().map_or(Index::ZERO, |(last, _)| *last)
+    }
+
+    #[cfg(test)]
+    pub(super) fn states(&self) -> usize {
+        self.states.len()
+    }
+
+    /// It begins with a copy of a server's cache, and again if that server's log lacks an entry. `oldest_needed` says
+    /// from which entry on it keeps states.
+    pub(super) fn follow(&mut self, world: &World, oldest_needed: impl Fn() -> Option<Index>) {
+        let replicas = world.nodes().iter().filter_map(Node::replica);
+        let Some(furthest) = replicas.max_by_key(|replica| replica.applied().index) else {
+            return;
+        };
+        let applied = furthest.applied().index;
+        while self.states.is_empty() || self.applied() < applied {
+            let next = self.states.last().and_then(|(last, before)| {
+                let entry = furthest.raft().log().get(last.next())?;
+                Some((last.next(), before.cache.clone(), entry))
+            });
+            // First, so that a cache that no state shares changes in place.
+            let oldest = oldest_needed();
+            while self.states.first().is_some_and(|(first, _)| {
+                oldest.is_none_or(|oldest| *first < oldest) || self.states.len() >= MAX_STATES
+            }) {
+                self.states.pop_first();
+            }
+            let (index, state) = match next {
+                Some((index, cache, entry)) => {
+                    (index, State::after(cache, (index, &entry.payload), world))
+                }
+                None => {
+                    let (cache, answers) = (furthest.cache().clone(), None);
+                    (applied, State { cache, answers })
+                }
+            };
+            self.states.insert(index, Arc::new(state));
+        }
+    }
+
+    /// `sent_after` was applied when the request was sent. `None` if the right reply is not known.
+    pub(super) fn judge(
+        &self,
+        request: &Request,
+        sent_after: Index,
+        (index, answer): (Index, &Answer),
+    ) -> Option<Result<(), Wrong>> {
+        let state = self.states.get(&index)?;
+        let operation = Operation::from(request);
+        let in_entry = match index > sent_after {
+            true => &state.answers.as_ref()?[..],
+            false => &[],
+        };
+        let is_same = |it: &Operation| *it == operation || shown_operation(it) == *request;
+        let mut with_this_answer = in_entry.iter().filter(|(_, it)| it == answer);
+        if with_this_answer.any(|(it, _)| is_same(it) || may_be_withdrawn(it)) {
+            return Some(Ok(()));
+        }
+        let logged = in_entry.iter().rfind(|(it, _)| is_same(it)).cloned();
+        // A connection's read is in the log if it was sent with writes. The request doesn't tell that.
+        let row = request.redis_command();
+        let found = match (&operation, request.read()) {
+            (Operation::Redis(command), Some((_, path))) if path != ReadPath::Log => {
+                let is_cut = command.words.iter().any(|word| word.len() == WORD_BYTES);
+                if is_cut || row?.flags.contains(&Flag::Varies) {
+                    return None;
+                }
+                Some(state.read(command))
+            }
+            // Only the log has the time and the random numbers with which a script ran.
+            _ if row.is_some_and(|row| row.name.ends_with("_ro")) => return None,
+            _ => None,
+        };
+        if found.as_ref() == Some(answer) {
+            return Some(Ok(()));
+        }
+        let needs_entry = matches!(operation, Operation::Batch(_))
+            || row.is_some_and(|row| matches!(row.run, Run::Write(_)));
+        match logged.or(found.map(|right| (operation, right))) {
+            Some((operation, right)) => Some(Err(Wrong::Differs {
+                index,
+                operation,
+                right,
+            })),
+            None => needs_entry.then_some(Err(Wrong::NotInEntry { index })),
+        }
+    }
+}
+
+impl State {
+    fn after(mut cache: Cache, (index, payload): (Index, &Payload), world: &World) -> State {
+        let mut answers = Vec::new();
+        if let Payload::Command(bytes) = payload
+            && let Ok(stamped) = StampedCommand::decode(bytes)
+        {
+            let scripts = world.scripts();
+            let interpreter = |keyspace: &mut Keyspace<'_>, command: &RedisCommand| {
+                execute(keyspace, command, scripts.as_deref())
+            };
+            let mut notices = Vec::new();
+            let mut applier = Applier::new(Some(&interpreter), &mut notices);
+            let applied = cache.apply_entry_with(index, &stamped, &mut applier);
+            cache.free_garbage();
+            if let LogCommand::Apply(apply) = stamped.command {
+                answers = match (apply.operation, applied.answer) {
+                    (Operation::Series(all), Answer::Series(answers)) => {
+                        all.into_iter().zip(answers).collect()
+                    }
+                    one => vec![one],
+                };
+            }
+        }
+        let answers = Some(answers);
+        State { cache, answers }
+    }
+
+    fn read(&self, command: &RedisCommand) -> Answer {
+        let (commands, now) = (std::slice::from_ref(command), self.cache.time());
+        let replied = self.cache.read(commands, now, now, 0, read);
+        Answer::Reply(replied.replies[0].concat().into())
+    }
+}
