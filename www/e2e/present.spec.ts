@@ -83,7 +83,7 @@ test('a lesson opens with the cluster, and Page Down goes through its steps', as
   await expect(server(page, 1)).toHaveAttribute('aria-pressed', 'true');
   await page.keyboard.press('PageDown');
   await expect(lesson.getByRole('button', { name: 'Next' })).toBeVisible();
-  await expect(page.locator('[data-kind="voteRequest"]').first()).toContainText('vote? my log');
+  await expect(page.locator('[data-kind="voteRequest"]').first()).toContainText('my log is empty');
   await page.keyboard.press('PageUp');
   await expect(lesson).toHaveAttribute('data-step', '1');
 });

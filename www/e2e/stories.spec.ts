@@ -80,7 +80,7 @@ test('on a phone, a question fits its sheet with all its answers', async ({ page
 test('a phone draws the messages and the key that a step speaks of', async ({ page }) => {
   await page.setViewportSize({ width: 390, height: 844 });
   await openStory(page, 'story-catch-up');
-  for (const label of ['do you have 5?', 'no, my log ends at 3', 'append 4 and 5']) {
+  for (const label of ['do you have 5?', 'my log ends at 3', 'append 4 and 5']) {
     await button(page, 'Next').click();
     await expect(page.locator('[data-message]').getByText(label)).toBeVisible();
   }
