@@ -6,7 +6,7 @@
 use super::super::discovery::is_sentinel_message;
 use super::history::{News, Topic};
 use super::{Applications, progress};
-use flotilla_cache::RemovalReason;
+use flotilla_cache::internal::RemovalReason;
 use flotilla_replica::internal::Event;
 use flotilla_sim::World;
 use flotilla_sim::internal::{Action, Cause, SimEventKind, Step};
