@@ -145,7 +145,7 @@ test('after a cut, one click shows what clients get, also when other events have
   expect(await write.boundingBox()).toEqual(place);
   await write.click();
   await expect(write).toHaveCount(0);
-  await expect(client).toHaveAccessibleName(/waiting for: set color/);
+  await expect(client).toHaveAccessibleName(/waiting for: SET color/);
   await expect(client).toHaveAccessibleName('c1, client');
   await expect(client.locator('[data-told]')).toHaveText('OK');
 });

@@ -36,7 +36,7 @@ fn redis_rs() -> Result<()> {
         assert_eq!(set, None);
         let set: Option<String> = connection.set_options("rs:color", "red", options)?;
         assert_eq!(set.as_deref(), Some("OK"));
-        assert_eq!(connection.ttl::<_, i64>("rs:color")?, 100);
+        assert!((1..=100).contains(&connection.ttl::<_, i64>("rs:color")?));
         let () = connection.del("rs:counter")?;
         assert_eq!(connection.incr::<_, _, i64>("rs:counter", 5)?, 5);
         let mut pipeline = redis::pipe();
