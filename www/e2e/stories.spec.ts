@@ -69,10 +69,12 @@ test('on a phone, a question fits its sheet with all its answers', async ({ page
   await page.setViewportSize({ width: 390, height: 844 });
   await openStory(page, 'story-reconcile');
   const right = panel(page).getByRole('button', { name: /^No, / });
-  while (!(await right.isVisible())) {
+  for (const before of ['1', '2']) {
+    await expect(current(page)).toHaveAttribute('data-phase', before);
+    await expect(current(page).locator('p')).toBeVisible();
     await button(page, 'Next').click();
-    await settled(page);
   }
+  await expect(right).toBeVisible();
   const steps = panel(page).getByRole('region', { name: 'Steps of the story' });
   await expect.poll(() => steps.evaluate((all) => all.scrollHeight - all.clientHeight)).toBe(0);
 });

@@ -10,6 +10,7 @@ import { on } from 'svelte/events';
 import type { RunSource } from '../engine/protocol';
 import { isExercise } from '../exercises/catalogue';
 import type { LessonPlace } from '../lessons/place';
+import { RUN_CLOSED } from '../session/session.svelte';
 import type { Page } from './page.svelte';
 
 /** The parameters of an address that say what is open. */
@@ -146,7 +147,7 @@ export class Address {
     const { session, lessons } = this.#page;
     const { shown, origin, changedByHand: changed } = session;
     const { time, step } = shown;
-    // While a command is under way, the parts below may be of two runs.
+    // While a command is in progress, the parts below may be of two runs.
     if (this.#isHome || session.queue.busy > 0) return;
     const lesson = lessons.progress && untrack(() => lessons.place);
     if (lessons.lesson && lesson === undefined) return;
@@ -206,6 +207,8 @@ export class Address {
     else if (location.hash !== '') await scenarios.openLink();
     else if (lesson !== null) await lessons.begin(lesson);
     else if (!(await this.#openNamed(query)) && run !== undefined) await this.#openFirstScreen();
+    // The browser's own buttons lead back to it.
+    if (session.feedback.notice === RUN_CLOSED) session.feedback.notice = '';
   }
 
   async #openFirstScreen(): Promise<void> {

@@ -57,7 +57,7 @@ function keepFocus({ detail, target }: MouseEvent): void {
       bind:this={next}
       onclick={() => (isAtEnd ? startAgain() : story.forward())}
     >
-      {isAtEnd ? 'Start again' : whatIf ? 'What if…' : 'Next'}
+      {isAtEnd ? 'Start again' : whatIf ? 'What if…' : story.asks ? 'Skip' : 'Next'}
     </button>
     <span class="push"><FullPageLink /></span>
   </footer>

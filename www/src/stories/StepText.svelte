@@ -22,7 +22,7 @@ const isChanged = $derived(story.view?.run === 'changed');
     {#if story.asks}
       <Choices {choices} onchoose={(chosen) => story.answer(ask, choices[chosen] ?? '')} />
     {:else if story.isReached}
-      <p class:good={answer === right} data-answer>
+      <p class={answer === undefined ? '' : answer === right ? 'good' : 'warn'} data-answer>
         {answer === undefined ? '' : `You said: ${answer}.`}
         {answer === right ? 'That is right.' : `The answer is: ${right}.`}
       </p>

@@ -15,8 +15,10 @@ const order = $derived.by(() => {
   return story.incident === undefined ? STORY_ORDER.indexOf(own?.id ?? '') : -1;
 });
 const next = $derived(scenarios.builtIn.find(({ id }) => id === STORY_ORDER[order + 1]));
-/** Small screens have one row for all buttons. */
-const isCrowded = $derived((phone.current || flat.current) && (whatIf || run === 'changed'));
+/** Small screens have one row for all buttons, and the way back from a "What if" has a long name. */
+const isCrowded = $derived(
+  run === 'whatIf' || ((phone.current || flat.current) && (whatIf || run === 'changed')),
+);
 
 function done(): void {
   if (story.incident !== undefined) views.show('summary');
@@ -50,7 +52,9 @@ function done(): void {
   {#snippet forward()}
     {#if !story.isOver}
       {#if !story.neverComes}
-        <button class={story.asks ? 'quiet' : 'solid'} onclick={() => story.forward()}>Next</button>
+        <button class={story.asks ? 'quiet' : 'solid'} onclick={() => story.forward()}>
+          {story.asks ? 'Skip' : 'Next'}
+        </button>
       {/if}
     {:else if order < 0}
       <button class="quiet" onclick={done}>Done</button>

@@ -35,6 +35,9 @@ button {
   text-align: left;
   white-space: normal;
 }
+button:not(.wrong) {
+  box-shadow: inset 0 0 0 1px var(--faint);
+}
 p {
   grid-column: 1 / -1;
 }

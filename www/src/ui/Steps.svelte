@@ -187,6 +187,7 @@ footer :global(.link:hover:not(:disabled)) {
   footer :global(.wide) {
     flex: 1;
     order: 1;
+    padding-inline: 6px;
     line-height: 1.2;
   }
   footer > :global(:last-child) {

@@ -167,7 +167,7 @@ pub(super) fn explain(node: NodeId, event: &Event) -> Explanation {
             conflicting,
         } => detail(
             "probe",
-            format!("{node} goes back to entry {next} to find where the logs match."),
+            format!("{node} goes back, and sends its entries from {next} on."),
             Some(match conflicting {
                 None => format!("{follower}'s log ends before {}.", entry(*refused)),
                 Some(held) => format!(
