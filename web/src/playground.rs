@@ -229,6 +229,17 @@ impl Playground {
         to_js(&self.0.switch_branch(id)?)
     }
 
+    #[wasm_bindgen(js_name = beginsAgainFor)]
+    #[must_use]
+    pub fn begins_again_for(&self, id: u32) -> bool {
+        self.0.begins_again_for(id)
+    }
+
+    #[wasm_bindgen(js_name = openAsBranch)]
+    pub fn open_as_branch(&mut self, text: &str, name: &str) -> Result<String, JsError> {
+        Ok(self.0.open_as_branch(text, name)?)
+    }
+
     #[wasm_bindgen(js_name = renameBranch)]
     pub fn rename_branch(&mut self, id: u32, name: &str) -> Result<(), JsError> {
         Ok(self.0.rename_branch(id, name)?)

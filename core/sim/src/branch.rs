@@ -10,6 +10,8 @@ pub struct Branch {
     pub(super) scenario: Arc<Scenario>,
     /// The ids of its actions, in the same order.
     pub(super) ids: Vec<u32>,
+    /// Higher ids were done by hand.
+    pub(super) last_opened: u32,
 }
 
 impl Branch {

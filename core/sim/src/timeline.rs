@@ -464,6 +464,7 @@ impl<O: Observer> Timeline<O> {
         Branch {
             scenario: Arc::clone(self.world().current_scenario()),
             ids: self.ids.clone(),
+            last_opened: self.last_opened,
         }
     }
 
@@ -482,7 +483,15 @@ impl<O: Observer> Timeline<O> {
         Branch {
             ids: ids.collect(),
             scenario: Arc::new(scenario),
+            last_opened: self.last_opened,
         }
+    }
+
+    /// Gives the actions the ids that they had on a branch of another timeline, which has this one's scenario.
+    pub fn number_as(&mut self, branch: &Branch) {
+        self.ids.clone_from(&branch.ids);
+        self.last_opened = branch.last_opened;
+        self.newest = self.ids.iter().copied().fold(self.last_opened, u32::max);
     }
 
     /// Switches to another branch. The part that both share stays explored. If the cursor lies

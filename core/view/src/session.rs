@@ -155,21 +155,17 @@ impl Session {
         Ok(())
     }
 
-    /// Starts the scenario again with other settings; its seed and actions stay. Pass settings that
-    /// depend on each other together.
+    /// Starts the scenario again with other settings, and keeps the former run as a branch. The seed and the actions
+    /// stay. Pass settings that depend on each other together.
     ///
     /// # Errors
     /// The first setting that is unknown or out of range. The run then stays as it is.
     pub fn configure(&mut self, changes: &[SettingChange]) -> Result<(), ConfigError> {
         self.check_not_fixed("the setting")?;
-        let pairs = changes.iter();
-        let pairs = pairs.map(|change| (change.path.as_str(), change.value.as_str()));
-        let scenario = self
-            .timeline
-            .world()
-            .current_scenario()
-            .with_settings(pairs)?;
-        self.restart(scenario);
+        let former = self.timeline.world().current_scenario();
+        let scenario = settings::changed(former, changes)?;
+        let name = settings::branch_name(&settings::differences(former, &scenario));
+        self.branch_with_settings(scenario, &name);
         Ok(())
     }
 

@@ -37,7 +37,9 @@ const ready = (field: HTMLInputElement): void => field.select();
 
 <PanelHeader title="Branches" />
 <PanelBody label="Branches">
-  <p class="soft">Change something in the past, and a new branch begins. The old one stays here.</p>
+  <p class="soft">
+    Change a setting or something in the past, and a new branch begins. The old one stays here.
+  </p>
   <ul>
     {#each list as branch (branch.id)}
       {@const head = branch.shown ? session.shown.headTime : branch.head}

@@ -73,7 +73,7 @@ function discard(event: KeyboardEvent): void {
         type="text"
         id="{base}-value"
         class:long={setting.kind === 'latency'}
-        inputmode={setting.unit === '' ? 'text' : 'numeric'}
+        inputmode={setting.kind === 'count' ? 'numeric' : 'text'}
         value={text}
         autocomplete="off"
         spellcheck="false"

@@ -2,6 +2,7 @@
 
 import type { BranchComparison, BranchView } from '../core/core';
 import { errorText } from '../core/error-text';
+import type { Update } from '../engine/protocol';
 import type { CommandQueue } from './command-queue.svelte';
 import type { Feedback } from './feedback.svelte';
 import type { Playback } from './playback.svelte';
@@ -23,6 +24,8 @@ export class Branches {
     private readonly queue: CommandQueue,
     private readonly playback: Playback,
     private readonly feedback: Feedback,
+    /** Shows a run from the core's first update of it. */
+    private readonly showNewRun: (first: Update) => Promise<void>,
   ) {}
 
   /** For another run. */
@@ -48,7 +51,14 @@ export class Branches {
     const { playback } = this;
     const { seeks } = playback;
     playback.playing = false;
-    const branch = await playback.go('switchBranch', id);
+    const branch = await this.queue.runCommand("That isn't possible", async () => {
+      const { engine } = this.queue;
+      const beginsAgain = await engine.ask('beginsAgainFor', id);
+      const update = await engine.go(playback.updateOptions(), 'switchBranch', id);
+      if (beginsAgain) await this.showNewRun(update);
+      else playback.show(update);
+      return update.result;
+    });
     if (branch === undefined) return;
     this.comparison = undefined;
     await this.refresh();

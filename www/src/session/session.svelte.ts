@@ -40,7 +40,13 @@ export class Session {
     (reason) => this.#onCoreStopped(reason),
   );
   readonly playback = new Playback(this.shown, this.queue, this.feedback);
-  readonly branches = new Branches(this.shown, this.queue, this.playback, this.feedback);
+  readonly branches: Branches = new Branches(
+    this.shown,
+    this.queue,
+    this.playback,
+    this.feedback,
+    (first) => this.#showNewRun(first, this.shown.selected),
+  );
   readonly actions = new Actions(
     this.shown,
     this.queue,
@@ -225,13 +231,14 @@ export class Session {
   }
 
   /**
-   * Runs the same scenario with other settings up to the moment shown. If the core refuses a setting,
-   * returns why, and the current run stays.
+   * Runs the same scenario with other settings up to the moment shown, and keeps the former run as a branch. If the
+   * core refuses a setting, returns why, and the current run stays.
    */
   async configure(changes: SettingChange[]): Promise<SettingRefusal | undefined> {
     const copy = withoutProxies(changes);
     const wanted = this.playback.target ?? this.shown.time;
     const done = await this.queue.runCommand("Can't use these settings", async () => {
+      const former = (await this.queue.engine.ask('branches')).find(({ shown }) => shown);
       const first = await this.queue.engine.go({ servers: 0 }, 'configure', copy);
       if (first.result !== undefined) return { refusal: first.result };
       const [{ playing }, { selected }] = [this.playback, this.shown];
@@ -239,6 +246,7 @@ export class Session {
       void this.playback.goTo(wanted);
       this.playback.playing = playing;
       this.feedback.notice = 'The scenario ran again with the new settings.';
+      await this.#offerWayBack(former?.name);
       return { refusal: undefined };
     });
     if (done) return done.refusal;
@@ -246,6 +254,27 @@ export class Session {
       path: changes[0]?.path ?? '',
       sentence: (this.panic ?? this.feedback.problem)?.text ?? '',
     };
+  }
+
+  /**
+   * Shows another scenario from its start, on a branch with this name.
+   * @throws Error with what is wrong in the text. The current run then stays.
+   */
+  openAsBranch(text: string, name: string): Promise<void> {
+    this.playback.halt();
+    return this.queue.enqueue(async () => {
+      const first = await this.queue.engine.go({ servers: 0 }, 'openAsBranch', text, name);
+      await this.#showNewRun(first, this.shown.selected);
+      await this.#offerWayBack(first.result);
+      if (this.feedback.left) this.feedback.notice = `The old run is now branch "${first.result}".`;
+    });
+  }
+
+  /** Within a command that has left the branch with this name, unless nothing has changed. */
+  async #offerWayBack(name: string | undefined): Promise<void> {
+    this.branches.list = await this.queue.engine.ask('branches');
+    if (this.branches.list.some((branch) => branch.name === name && !branch.shown))
+      this.feedback.left = name;
   }
 
   /** Runs the same scenario with these known bugs, up to the moment shown. */

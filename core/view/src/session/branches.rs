@@ -1,14 +1,17 @@
 //! Branches of a run: after an action in the past, the former history can still be opened.
 //!
-//! A branch keeps the scenario that makes its history again, not the history itself. Another seed,
-//! scenario or setting starts a run without branches. A saved file has only the current branch.
+//! A branch keeps the scenario that makes its history again, not the history itself. Other settings or another
+//! scenario give a branch with an [`Origin`] of its own. Another seed or known bug starts a run without branches. A saved
+//! file has only the current branch.
 
 use super::Session;
+use super::story::OpenStory;
 use crate::explain::ms;
 use crate::model::BranchView;
-use flotilla_sim::Place;
-use flotilla_sim::internal::{Branch, Cause, Step};
+use flotilla_sim::internal::{Branch, Cause, Scenario, Step, Story};
+use flotilla_sim::{Place, Recording, ScenarioError, World};
 use flotilla_types::{ConfigError, Instant};
+use std::sync::{Arc, OnceLock};
 
 /// Besides the current one. The oldest is deleted first.
 const MAX_KEPT: usize = 32;
@@ -21,6 +24,7 @@ const ORIGINAL: &str = "Original";
 pub(super) struct KeptBranch {
     pub(super) label: Label,
     pub(super) branch: Branch,
+    origin: Arc<Origin>,
     /// The moment shown when it was left, and its step.
     left: (Instant, u64),
     /// The latest moment simulated on it, and its step.
@@ -33,6 +37,13 @@ impl KeptBranch {
     pub(super) fn head(&self) -> Instant {
         self.head.0
     }
+}
+
+/// Branches share one if a timeline can switch between them. Otherwise the session begins again.
+#[derive(Debug, PartialEq)]
+struct Origin {
+    story: Option<Story>,
+    is_recorded: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -49,6 +60,10 @@ pub(super) struct Branches {
     kept: Vec<KeptBranch>,
     /// The highest id so far.
     newest: u32,
+    /// Of the current branch. Empty until it is first kept.
+    origin: OnceLock<Arc<Origin>>,
+    /// While a branch without it is shown.
+    pub(super) recording: Option<Arc<Recording>>,
 }
 
 impl Default for Branches {
@@ -59,6 +74,8 @@ impl Default for Branches {
             shown: Label { id, name, started },
             kept: Vec::new(),
             newest: id,
+            origin: OnceLock::new(),
+            recording: None,
         }
     }
 }
@@ -99,9 +116,14 @@ impl Branches {
 
     /// The id of the kept branch that is the same run.
     fn same_run(&self, branch: &Branch) -> Option<u32> {
-        let mut kept = self.kept.iter();
+        let mut kept = self.kept.iter().filter(|kept| self.shares_origin(kept));
         let same = kept.find(|kept| kept.branch.scenario() == branch.scenario());
         same.map(|kept| kept.label.id)
+    }
+
+    pub(super) fn shares_origin(&self, kept: &KeptBranch) -> bool {
+        let own = self.origin.get();
+        own.is_some_and(|own| Arc::ptr_eq(own, &kept.origin))
     }
 
     fn names(&self) -> impl Iterator<Item = (u32, &str)> {
@@ -149,9 +171,11 @@ impl Session {
     pub(super) fn current_branch(&self) -> KeptBranch {
         let timeline = &self.timeline;
         let head = timeline.replay_from(timeline.head_step());
+        let origin = self.branches.origin.get_or_init(|| Arc::new(self.origin()));
         KeptBranch {
             label: self.branches.shown.clone(),
             branch: timeline.branch(),
+            origin: Arc::clone(origin),
             left: (timeline.cursor(), timeline.world().steps()),
             head: (timeline.head(), timeline.head_step()),
             fingerprint: head.world().fingerprint(),
@@ -167,10 +191,112 @@ impl Session {
         let place = self.branches.place(id)?;
         let former = self.current_branch();
         let wanted = self.branches.kept.remove(place);
-        self.show(&wanted.branch);
+        if self.branches.shares_origin(&wanted) {
+            self.show(&wanted.branch);
+        } else {
+            self.begin_again_on(&wanted);
+        }
         self.branches.shown = wanted.label.clone();
         self.branches.keep(former);
         Ok(view(&wanted, true))
+    }
+
+    /// Whether the session begins again for this branch, as after [`Session::configure`]: its next update has everything.
+    #[must_use]
+    pub fn begins_again_for(&self, id: u32) -> bool {
+        let kept = self.branches.get(id);
+        kept.is_ok_and(|kept| !self.branches.shares_origin(kept))
+    }
+
+    /// Begins again with another scenario and its story, on a branch with this name. Returns the name of the former branch,
+    /// which is kept unless it is the same.
+    ///
+    /// # Errors
+    /// The text is wrong, or it or the current run is an exercise. The run then stays as it is.
+    pub fn open_as_branch(&mut self, text: &str, name: &str) -> Result<String, ScenarioError> {
+        self.check_not_fixed("the scenario")
+            .map_err(ScenarioError::Impossible)?;
+        let opened = Session::parse(text)?;
+        if opened.exercise.is_some() {
+            let accepted = "left out, or opened as a file";
+            let error = ConfigError::new("`[exercise]`", "in this scenario", accepted);
+            return Err(ScenarioError::Impossible(error));
+        }
+        let scenario = Scenario::clone(opened.timeline.world().current_scenario());
+        Ok(self.branch_off(scenario, opened.origin(), name))
+    }
+
+    /// The same for other settings, with which a story or a recording stays.
+    pub(super) fn branch_with_settings(&mut self, scenario: Scenario, name: &str) {
+        self.branch_off(scenario, self.origin(), name);
+    }
+
+    fn origin(&self) -> Origin {
+        Origin {
+            story: self.story.as_ref().map(|open| open.file.clone()),
+            is_recorded: self.timeline.world().recording().is_some(),
+        }
+    }
+
+    fn branch_off(&mut self, scenario: Scenario, origin: Origin, name: &str) -> String {
+        let former = self.current_branch();
+        let former_name = former.label.name.clone();
+        let is_same =
+            |kept: &KeptBranch| **kept.branch.scenario() == scenario && *kept.origin == origin;
+        if is_same(&former) {
+            self.begin_again_on(&former);
+        } else if let Some(place) = self.branches.kept.iter().position(is_same) {
+            let same = self.branches.kept.remove(place);
+            self.begin_again_on(&same);
+            self.branches.shown = same.label;
+            self.branches.keep(former);
+        } else {
+            self.begin_again(Arc::new(scenario), Arc::new(origin));
+            let letters = name.trim().chars().filter(|letter| !letter.is_control());
+            let name = String::from_iter(letters.take(MAX_NAME));
+            self.branches.start(former, Instant::ZERO, &name);
+        }
+        former_name
+    }
+
+    fn begin_again_on(&mut self, kept: &KeptBranch) {
+        self.begin_again(Arc::clone(kept.branch.scenario()), Arc::clone(&kept.origin));
+        self.timeline.number_as(&kept.branch);
+    }
+
+    fn begin_again(&mut self, scenario: Arc<Scenario>, origin: Arc<Origin>) {
+        let story = origin.story.clone();
+        let story = story.map(|file| OpenStory::new(file, &scenario));
+        let recording = self.latest_recording();
+        let world = self.first_world(scenario, &origin);
+        *self = Session {
+            branches: Branches {
+                recording: recording.filter(|_| !origin.is_recorded),
+                origin: origin.into(),
+                ..std::mem::take(&mut self.branches)
+            },
+            story,
+            keys: std::mem::take(&mut self.keys),
+            changes: self.changes + 1,
+            ..Session::of_world(world)
+        };
+    }
+
+    fn latest_recording(&self) -> Option<Arc<Recording>> {
+        let shown = self.timeline.world().recording();
+        shown.or(self.branches.recording.as_ref()).cloned()
+    }
+
+    fn first_world(&self, scenario: Arc<Scenario>, origin: &Origin) -> World {
+        match self.latest_recording().filter(|_| origin.is_recorded) {
+            Some(recording) => World::of_recording(scenario, recording),
+            None => World::of(scenario),
+        }
+    }
+
+    /// Before its first step.
+    pub(super) fn world_of(&self, kept: &KeptBranch) -> World {
+        self.first_world(Arc::clone(kept.branch.scenario()), &kept.origin)
     }
 
     /// Continues with a branch whose actions differ from `at` on, and keeps the current one, whose

@@ -7,9 +7,10 @@ use crate::explain::actions;
 use crate::model::{
     BranchComparison, EventView, OwnAction, ServerDifference, ServerState, SideView, Weight,
 };
-use crate::screen;
+use crate::{screen, settings};
 use flotilla_check::Checker;
-use flotilla_sim::internal::{Branch, Observer, Replay, Step, TimedAction, branch_point};
+use flotilla_sim::World;
+use flotilla_sim::internal::{Branch, Observer, Replay, Step, Timeline, branch_point};
 use flotilla_types::{ConfigError, Instant, SmallMap};
 use std::sync::Arc;
 
@@ -45,17 +46,27 @@ struct Side {
     has_commands: bool,
 }
 
+/// The settings and the actions that the other branch does not have.
+fn own_changes(own: &Branch, other: &Branch) -> Vec<OwnAction> {
+    let changes = settings::differences(other.scenario(), own.scenario());
+    let changes = changes.into_iter().map(|change| OwnAction {
+        time: 0,
+        sentence: format!("{} is {}.", settings::name(&change.path), change.value),
+    });
+    let actions = own.own_actions(other).into_iter().map(|timed| OwnAction {
+        time: timed.at.0,
+        sentence: actions::sentence(&timed.action),
+    });
+    changes.chain(actions).collect()
+}
+
 impl Side {
-    fn new(replay: Replay<RunObserver>, checker: Checker, actions: Vec<&TimedAction>) -> Side {
-        let actions = actions.into_iter().map(|timed| OwnAction {
-            time: timed.at.0,
-            sentence: actions::sentence(&timed.action),
-        });
+    fn new(replay: Replay<RunObserver>, checker: Checker, actions: Vec<OwnAction>) -> Side {
         Side {
             violations: checker.failed().len(),
             replay,
             checker,
-            actions: actions.collect(),
+            actions,
             events: Vec::new(),
             has_commands: false,
         }
@@ -161,7 +172,8 @@ impl Session {
             None => {
                 let simulated = self.timeline.head().max(branch.head());
                 let (label, theirs) = (branch.label.clone(), branch.branch.clone());
-                self.begin_comparison(label, [ours, theirs], simulated)
+                let apart = (!self.branches.shares_origin(branch)).then(|| self.world_of(branch));
+                self.begin_comparison(label, [ours, theirs], apart, simulated)
             }
         };
         let at = comparison.at;
@@ -174,18 +186,25 @@ impl Session {
         Ok(done)
     }
 
+    /// `apart` is the first world of the other branch, if this timeline can't switch to it.
     fn begin_comparison(
         &mut self,
         other: Label,
         branches: [Branch; 2],
+        apart: Option<World>,
         simulated: Instant,
     ) -> Comparison {
         let timeline = &self.timeline;
         let [ours, theirs] = &branches;
-        let other_replay = timeline.replay_branch(theirs);
+        let branch_point = branch_point(ours.scenario(), theirs.scenario());
+        let branch_point = branch_point.filter(|_| apart.is_none());
+        let branch_point =
+            Some(branch_point.unwrap_or(Instant::ZERO)).filter(|time| *time < Instant(u64::MAX));
+        let other_replay = match apart {
+            Some(world) => Timeline::of(world, RunObserver::default()).replay_from(0),
+            None => timeline.replay_branch(theirs),
+        };
         let common = other_replay.world().steps();
-        let branch_point = branch_point(ours.scenario(), theirs.scenario())
-            .filter(|time| *time < Instant(u64::MAX));
         let at = match branch_point {
             // All steps have different times, so the action may be 1 µs late.
             Some(time) if timeline.cursor().0 <= time.0 + 1 => simulated.max(time),
@@ -194,8 +213,8 @@ impl Session {
         let checker = self.log.checks.checker_at(timeline, common);
         let our_replay = timeline.replay_from(common);
         let sides = [
-            Side::new(our_replay, checker.clone(), ours.own_actions(theirs)),
-            Side::new(other_replay, checker, theirs.own_actions(ours)),
+            Side::new(our_replay, checker.clone(), own_changes(ours, theirs)),
+            Side::new(other_replay, checker, own_changes(theirs, ours)),
         ];
         Comparison {
             other,

@@ -25,6 +25,8 @@ impl Session {
             recording.extend(frames)?;
             self.timeline.set_recording(&Arc::new(recording));
             self.page.logs_read_at = None;
+        } else if let Some(kept) = &mut self.branches.recording {
+            Arc::make_mut(kept).extend(frames)?;
         }
         Ok(())
     }

@@ -183,10 +183,60 @@ fn another_run_starts_without_branches() {
     let (mut session, _) = branched();
     session.reseed(4).expect("a seed");
     assert_eq!(names(&session), ["Original"]);
+}
+
+fn set(session: &mut Session, path: &str, value: &str) -> Result<(), String> {
+    let (path, value) = (path.into(), value.into());
+    let done = session.configure(&[SettingChange { path, value }]);
+    done.map_err(|error| error.to_string())
+}
+
+#[test]
+fn a_changed_setting_keeps_the_former_run() {
     let (mut session, _) = branched();
-    let (path, value) = ("raft.heartbeat_interval".into(), "40ms".into());
-    session
-        .configure(&[SettingChange { path, value }])
-        .expect("possible");
-    assert_eq!(names(&session), ["Original"]);
+    let before = (session.fingerprint(), session.scenario());
+    set(&mut session, "network.loss_ppm", "2.5%").expect("possible");
+    assert_eq!(names(&session)[2], "Loss ppm 2.5%");
+    session.run_until(HEAD, u64::MAX);
+    assert!(session.compare(2, u64::MAX).expect("it is kept"));
+    let compared = session.branch_comparison().expect("it is done");
+    assert_eq!((compared.branched_at, compared.same), (Some(0), false));
+    assert_eq!(compared.theirs.actions[0].sentence, "Loss ppm is 0%.");
+
+    set(&mut session, "network.loss_ppm", "0").expect("as before");
+    session.run_until(HEAD, u64::MAX);
+    assert_eq!((session.fingerprint(), session.scenario()), before);
+    assert_eq!(session.branches().len(), 3);
+}
+
+#[test]
+fn a_size_may_have_a_unit() {
+    let (mut session, _) = branched();
+    set(&mut session, "cache.capacity_bytes", "1.5 MB").expect("a size");
+    assert!(session.toml().contains("capacity_bytes = 1572864\n"));
+    assert_eq!(
+        set(&mut session, "cache.capacity_bytes", "much").expect_err("no size"),
+        "cache.capacity_bytes is \"much\", but must be bytes, or a size with kb, mb or gb, such as 64mb"
+    );
+}
+
+#[test]
+fn a_branch_can_have_another_scenario_with_its_story() {
+    let (mut session, _) = branched();
+    let before = session.fingerprint();
+    let other = "flotilla = 2\nname = \"y\"\nend = \"1s\"\nnodes = 5\n\
+        [[steps]]\ntitle = \"One\"\ntext = \"A step.\"\nat = \"1ms\"\n";
+    assert!(session.open_as_branch("nodes = 5", "Edited").is_err());
+    let former = session.open_as_branch(other, "Edited");
+    assert_eq!(former.as_deref(), Ok("n1 crash at 2000 ms"));
+    let written = session.toml();
+    assert_eq!(written, Session::parse(other).expect("right").toml());
+
+    assert!(session.begins_again_for(2));
+    session.switch_branch(2).expect("it is kept");
+    session.run_until(HEAD, u64::MAX);
+    assert_eq!((session.fingerprint(), session.story()), (before, None));
+    assert!(!session.begins_again_for(1));
+    session.switch_branch(3).expect("it is kept");
+    assert_eq!(session.toml(), written);
 }
