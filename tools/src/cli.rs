@@ -4,6 +4,7 @@ use crate::history::Reading;
 use clap::{Args, Parser, Subcommand, ValueEnum};
 use flotilla_core::sim::{Endurance, RunMode, bounds};
 use flotilla_core::types::{Duration, KnownBug, Level};
+use flotilla_core::view::SettingChange;
 use std::num::NonZeroUsize;
 use std::ops::Range;
 use std::path::PathBuf;
@@ -38,6 +39,10 @@ pub enum Command {
     ///
     /// Exit code 0: it was printed. 2: the file can't be read.
     Summary(SummaryArgs),
+    /// Run a scenario or the incident of a recording with two settings, 20 seeds each, and print what differs
+    ///
+    /// Exit code 0: it was printed. 2: the file can't be read, or a setting is wrong.
+    Compare(CompareArgs),
     /// Print what a server's data directory contains, without changing it
     ///
     /// Exit code 0: the data is sound. 1: it is damaged, or can't be trusted. 2: it can't be read, or is
@@ -175,6 +180,25 @@ pub struct SummaryArgs {
 }
 
 #[derive(Debug, Args)]
+pub struct CompareArgs {
+    /// A scenario file, or a file of `flotilla record save`; `-` reads standard input
+    #[arg(value_name = "FILE")]
+    pub file: PathBuf,
+    /// A setting of B, such as raft.election_timeout=500ms or link.n1-n2.loss=5%; repeat for several
+    #[arg(long, value_name = "PATH=VALUE", value_parser = setting, required = true)]
+    pub set: Vec<SettingChange>,
+    /// The incident of a recording, by its number in `summary` [default: 1]
+    #[arg(long, value_name = "N")]
+    pub incident: Option<NonZeroUsize>,
+    /// Runs at the same time [default: one for each processor]
+    #[arg(long, value_name = "J")]
+    pub jobs: Option<NonZeroUsize>,
+    /// The page's address, for the link to the comparison
+    #[arg(long, value_name = "URL", default_value = "http://localhost:7878/")]
+    pub page: String,
+}
+
+#[derive(Debug, Args)]
 pub struct RunArgs {
     /// The scenario file; `-` reads standard input
     #[arg(value_name = "FILE")]
@@ -256,6 +280,13 @@ fn shard(text: &str) -> Result<Shard, String> {
     }
     let index = number - 1;
     Ok(Shard { index, of })
+}
+
+fn setting(text: &str) -> Result<SettingChange, String> {
+    let wrong = "write PATH=VALUE, for example raft.election_timeout=500ms";
+    let (path, value) = text.rsplit_once('=').ok_or(wrong)?;
+    let (path, value) = (path.trim().into(), value.into());
+    Ok(SettingChange { path, value })
 }
 
 fn known_bug(name: &str) -> Result<KnownBug, String> {

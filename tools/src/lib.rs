@@ -1,7 +1,7 @@
 //! Runs simulated clusters from the command line: `sweep` tries seeds until a check fails and shrinks
 //! that run; `mutants` tries seeds until each known bug is caught; `long` runs one cluster for days;
 //! `run` prints one scenario; `inspect` shows a data directory; `check-history` checks the answers of any store;
-//! `grade` grades the answers to an exercise; `summary` prints the incidents of a recording.
+//! `grade` grades the answers to an exercise; `summary` prints the incidents of a recording; `compare` runs two settings.
 //!
 //! Read `cli.rs` (the command line), `pool.rs` (many runs at once), `sweep.rs`,
 //! `mutants.rs`, `long.rs`, `report.rs` (what is printed), `link.rs` (how a scenario becomes a link to the page).
@@ -10,6 +10,7 @@
 
 mod check_history;
 mod cli;
+mod compare;
 mod decisions;
 mod file;
 mod grade;
@@ -45,6 +46,7 @@ pub fn main() -> ExitCode {
         Command::Long(args) => long::run(&args),
         Command::Run(args) => run::run(&args),
         Command::Summary(args) => summary::run(&args),
+        Command::Compare(args) => compare::run(&args),
         Command::Inspect(args) => inspect::run(&args),
         Command::CheckHistory(args) => check_history::run(&args),
         Command::Grade(args) => grade::run(&args),

@@ -6,6 +6,7 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use flate2::Compression;
 use flate2::write::DeflateEncoder;
 use flotilla_core::types::Instant;
+use flotilla_core::view::SettingChange;
 use std::io::Write;
 
 /// The longest link that the page accepts, in characters.
@@ -16,13 +17,29 @@ const MAX_CHARS: usize = 64 << 10;
 /// # Errors
 /// It is too long for a link.
 pub fn link(page: &str, toml: &str, at: Option<(Instant, u64)>) -> Result<String> {
-    let mut packed = DeflateEncoder::new(Vec::new(), Compression::best());
-    packed.write_all(toml.as_bytes()).context("packing")?;
-    let packed = packed.finish().context("packing")?;
-    let mut fragment = format!("#s1={}", URL_SAFE_NO_PAD.encode(packed));
+    let mut fragment = format!("#s1={}", packed(toml)?);
     if let Some((time, step)) = at {
         fragment += &format!("&t={}&n={step}", time.0);
     }
+    joined(page, &fragment)
+}
+
+/// The link that compares a scenario with other settings.
+///
+/// # Errors
+/// It is too long for a link.
+pub fn to_comparison(page: &str, toml: &str, changes: &[SettingChange]) -> Result<String> {
+    let changes = packed(&serde_json::to_string(changes)?)?;
+    joined(page, &format!("#s1={}&c={changes}", packed(toml)?))
+}
+
+fn packed(text: &str) -> Result<String> {
+    let mut packed = DeflateEncoder::new(Vec::new(), Compression::best());
+    packed.write_all(text.as_bytes()).context("packing")?;
+    Ok(URL_SAFE_NO_PAD.encode(packed.finish().context("packing")?))
+}
+
+fn joined(page: &str, fragment: &str) -> Result<String> {
     if fragment.len() > MAX_CHARS {
         bail!("the scenario is too long for a link; open the file in the page instead");
     }

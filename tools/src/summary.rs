@@ -12,7 +12,7 @@ use std::path::Path;
 /// Of one list.
 const MAX_COMMANDS: usize = 50;
 
-fn open(path: &Path) -> Result<Session> {
+pub fn open(path: &Path) -> Result<Session> {
     let bytes = file::bytes(path)?;
     if bytes.starts_with(b"FLOT")
         || path

@@ -9,6 +9,7 @@ use serde::Serialize;
 use wasm_bindgen::UnwrapThrowExt;
 use wasm_bindgen::prelude::{JsError, JsValue, wasm_bindgen};
 
+mod compare;
 mod exercise;
 pub mod failure_search;
 mod lists;

@@ -275,19 +275,18 @@ test('a recording opens on its summary, tells an incident in steps, and estimate
     .toBe(true);
 
   await page.getByRole('button', { name: 'What if…' }).click();
-  await panel(page).getByLabel('Election timeout min').fill('2s');
+  const compared = page.getByRole('region', { name: 'Comparison of two settings' });
+  await compared.getByLabel('Election timeout in B').fill('2s');
   await page.keyboard.press('Enter');
-  await expect(panel(page).getByRole('alert')).toContainText('election_timeout');
-  await panel(page).getByLabel('Election timeout max').fill('3s');
-  await page.keyboard.press('Enter');
-  await expect(panel(page).locator('li circle')).toHaveCount(11);
-  await expect(panel(page).getByRole('listitem')).toContainText([
-    /Real.* ms/,
-    /recorded.* ms/,
-    /your settings.* s to/,
-  ]);
-  await expect(panel(page)).toContainText('This is an estimate');
+  await expect(compared.getByRole('heading', { level: 2 })).toHaveText(/2s to 4s.*clients wait/);
+  const longest = compared.getByRole('listitem', { name: 'Longest wait' });
+  await expect(longest.locator('[data-line]')).toHaveText([/Real.* ms/s, /A.* ms/s, /B.* s/s]);
   await accessible(page);
+  await longest.getByRole('button').last().click();
+  await expect(notice(page)).toContainText('This is run B');
+  await command(page, 'Branches');
+  await panel(page).getByRole('button', { name: 'Show Original' }).click();
+  await expect(title(page)).toHaveText('Recording');
 });
 
 alone('the live view follows a real cluster, and crashes its servers', async ({ page }) => {

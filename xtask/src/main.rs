@@ -57,6 +57,7 @@ Usage: cargo xtask COMMAND
   check-history FILE
                   Say whether a history of any key-value store is linearizable
   summary FILE    Print the incidents of a recording or a scenario
+  compare FILE    Run a scenario or an incident with two settings, and print what differs
   grade EXERCISE FOLDER
                   Replay the students' answers to an exercise, and print their points
   bench           Measure what a write costs, the simulation and the page
@@ -95,7 +96,7 @@ Usage: cargo xtask COMMAND
   bless           Record the expected results and the generated tables again
   shots           Take the pictures in docs/ again
 
-`run`, `summary`, `sweep`, `mutants`, `long`, `soak`, `inspect`, `check-history`, `grade` and `bench hit-ratio` explain their options with --help.
+`run`, `summary`, `compare`, `sweep`, `mutants`, `long`, `soak`, `inspect`, `check-history`, `grade` and `bench hit-ratio` explain their options with --help.
 ";
 
 type Task = Box<dyn FnOnce(&Shell) -> Result<()>>;
@@ -128,7 +129,7 @@ fn run() -> Result<()> {
     let mut args = Arguments::from_env();
     let command = args.subcommand()?.unwrap_or_default();
     let task: Task = match command.as_str() {
-        "run" | "summary" | "inspect" | "check-history" | "grade" => {
+        "run" | "summary" | "compare" | "inspect" | "check-history" | "grade" => {
             return delegate("flotilla-tools", "quick", Some(command), args);
         }
         // These run for long, so the fastest code pays for its build.

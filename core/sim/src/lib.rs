@@ -13,6 +13,7 @@ mod actions;
 mod alerts;
 mod branch;
 mod capacity;
+mod carried;
 mod client;
 mod clock;
 mod connections;

@@ -10,6 +10,7 @@
 //! - `explain/` has the texts for events, `causes/` finds out why they happened.
 //! - `journal/` has the commands of clients, and finds the entry of each.
 //! - `summary/` finds the incidents of a whole run, and lists the commands of its clients.
+//! - `compare/` runs a scenario or an incident with two settings, and says whether they differ.
 //! - `diagram/` draws the run as a sequence diagram.
 //! - `failure_search.rs` searches random runs for failed checks, `rules.rs` tests a reader's own rule.
 //! - `saved.rs` makes a test of a run, `export.rs` and `record.rs` write its events.
@@ -19,6 +20,7 @@ pub mod record;
 
 mod cache;
 mod causes;
+mod compare;
 mod diagram;
 mod disk;
 mod explain;
@@ -47,6 +49,7 @@ mod settings;
 mod stage;
 mod summary;
 
+pub use compare::{Experiment, compare_report};
 pub use diagram::WindowQuery;
 pub use explain::{CAPTION_WORDS, Explanation};
 pub use failure_search::{FailureSearch, ScenarioRun, Shard, coverage, modes, mutants, shrink};

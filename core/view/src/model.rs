@@ -10,6 +10,7 @@ use serde::Serialize;
 mod cache;
 mod causes;
 mod checks;
+mod compare;
 mod diagram;
 mod disk;
 mod event;
@@ -37,6 +38,10 @@ pub use causes::{CauseView, CommitView, ExportView, ReasonKind, ReasonView, Vote
 pub use checks::{
     CheckInfo, CheckStanding, CheckState, CommandView, ContradictionView, FateView, HistoryQuery,
     HistoryView, KeyView, LabeledHistory, OperationView, RequestLabel,
+};
+pub use compare::{
+    CompareField, CompareReport, CompareSetup, CompareSubject, MeasureLine, MeasureRow, Measured,
+    RunDot, RunOutcome,
 };
 pub use diagram::{ArrowsView, BandRole, BandView, CutSpanView, MarksView, WindowView};
 pub use disk::{

@@ -3,7 +3,7 @@
 //! [`Session`] owns the timeline. Each subject has a file of its own: `page.rs` sends what changed on
 //! the screen, `event_log.rs` keeps events and marks, `search.rs` goes to the next event of a kind,
 //! `actions.rs` takes actions back, `branches.rs` keeps other histories of the run, `comparison.rs`
-//! compares two of them, `recovery.rs` has logs and recoveries, `exercise.rs` a student's task,
+//! compares two of them, `compared.rs` two settings, `recovery.rs` has logs and recoveries, `exercise.rs` a student's task,
 //! `connections.rs` the clients' connections, `transcript.rs` a client's prompt, `stage.rs` the keys on the stage,
 //! `key_history.rs` what happened to one of them, `story.rs` the steps of a story, `summary.rs` its incidents, and
 //! `checks.rs` has checks, clients' requests and known bugs.
@@ -28,6 +28,7 @@ mod branches;
 mod checked_run;
 pub(super) mod checks;
 mod commands;
+mod compared;
 mod comparison;
 mod connections;
 mod event_log;

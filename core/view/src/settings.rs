@@ -59,7 +59,13 @@ pub(crate) fn changed(
     };
     let values: Vec<String> = changes.iter().map(plain).collect::<Result<_, _>>()?;
     let paths = changes.iter().map(|change| change.path.as_str());
-    scenario.with_settings(paths.zip(values.iter().map(String::as_str)))
+    let mut scenario = scenario.with_settings(paths.zip(values.iter().map(String::as_str)))?;
+    if changes.iter().any(|change| change.path == "cache.policy") {
+        // A policy of level 4 would take its place.
+        let overrides = &mut scenario.overrides.from_level_three;
+        overrides.retain(|(name, _)| name != "policy");
+    }
+    Ok(scenario)
 }
 
 /// The units of Redis's settings.
@@ -138,8 +144,11 @@ pub(crate) fn differences(from: &Scenario, to: &Scenario) -> Vec<SettingChange> 
 
 /// `Heartbeat interval`, for `raft.heartbeat_interval`.
 pub(crate) fn name(path: &str) -> String {
-    let name = path.rsplit('.').next().unwrap_or(path).replace('_', " ");
-    let mut letters = name.chars();
+    capitalized(&path.rsplit('.').next().unwrap_or(path).replace('_', " "))
+}
+
+pub(crate) fn capitalized(text: &str) -> String {
+    let mut letters = text.chars();
     let first = letters.next().map(|first| first.to_ascii_uppercase());
     first.into_iter().chain(letters).collect()
 }

@@ -87,16 +87,21 @@ const asks = $derived(tool.fault !== undefined || feedback.problem !== undefined
 const offersSummary = $derived(
   !medium.current || session.shown.recording !== undefined || views.shown === 'summary',
 );
-/** The summary is about no single moment, nor is a recording's list until a command is chosen. */
+const isOfWholeRun = $derived(views.shown === 'summary' || views.shown === 'compare');
+/** A comparison has many runs, and needs the room. */
+const isComparing = $derived(views.shown === 'compare');
+const hasSmallSwitch = $derived(open || inLesson || flat.current || isComparing);
+const switchWidth = $derived((offersSummary ? 444 : 352) + (views.offersCompare ? 88 : 0));
+/** A summary or a comparison is about no single moment, nor is a recording's list until a command is chosen. */
 const isAboutMoment = $derived(
   views.shown === 'requests' && session.shown.isReplay && !phone.current
     ? page.incidents.caption !== undefined
-    : views.shown !== 'summary',
+    : !isOfWholeRun,
 );
 const hasCaption = $derived(isAboutMoment || asks || feedback.notice !== '' || playback.underway);
 /** Small screens have room for the logs only while a text is about them. */
 const showsLogs = $derived(
-  (!phone.current && !flat.current) ||
+  (!phone.current && !flat.current && !isComparing) ||
     panel.shown === 'recovery' ||
     (phone.current && panel.shown === 'story') ||
     (phone.current && lessons.step?.logs === true && panel.shown !== 'logs'),
@@ -220,7 +225,7 @@ function release(event: MouseEvent): void {
   aria-busy={startError === '' && (isLoading || session.queue.busy > 0)}
   bind:clientHeight={height}
   class:sheets={sheets.current}
-  style:--switch="{open || inLesson || flat.current ? 184 : offersSummary ? 444 : 352}px"
+  style:--switch="{hasSmallSwitch ? 184 : switchWidth}px"
   style:--sheet="{sheetHeight}px"
   style:--left="{covered.left}px"
   style:--right="{covered.right}px"
@@ -241,7 +246,7 @@ function release(event: MouseEvent): void {
         {/await}
       {/if}
     {:else}
-      <div class="view" class:whole={views.shown === 'summary' && !hasCaption && !brief}>
+      <div class="view" class:whole={isOfWholeRun && !hasCaption && !brief}>
         <View />
       </div>
     {/if}
@@ -258,7 +263,7 @@ function release(event: MouseEvent): void {
       !brief &&
       !(flat.current && (open || inLesson))}
       <div class="switch">
-        <ViewSwitch {offersSummary} small={open || inLesson || flat.current} />
+        <ViewSwitch {offersSummary} small={hasSmallSwitch} />
       </div>
     {/if}
     {#if logsOnStage}

@@ -2,6 +2,7 @@
 import { createContext, untrack } from 'svelte';
 import type { MenuEntry } from '../commands/menus';
 import { FaultTool } from '../commands/tool.svelte';
+import { Compare } from '../compare/compare.svelte';
 import type { NodeView } from '../core/core';
 import type { Point } from '../drawing/geometry';
 import type { FormValues } from '../drawing/operations';
@@ -70,6 +71,7 @@ export class Page {
   readonly rules = new OwnRules(this.session, this.panel);
   readonly views = new Views();
   readonly incidents: Incidents = new Incidents(this);
+  readonly compare: Compare = new Compare(this);
   readonly tool = new FaultTool(this.session, this.recovery);
   readonly zoom = new Zoom(this.session);
   readonly focus = new Focus(this.session);

@@ -14,7 +14,6 @@ export type PanelId =
   | 'task'
   | 'make-exercise'
   /** An incident of a recording with other settings. */
-  | 'what-if'
   | 'why'
   /** The steps of a recovery. */
   | 'recovery'
@@ -47,17 +46,9 @@ export const SECTIONS = [
 export type Section = (typeof SECTIONS)[number];
 
 /** What they tell is over once another run is open. */
-const OF_ONE_RUN: readonly PanelId[] = [
-  'why',
-  'what-if',
-  'about',
-  'story',
-  'key',
-  'events',
-  'messages',
-];
+const OF_ONE_RUN: readonly PanelId[] = ['why', 'about', 'story', 'key', 'events', 'messages'];
 
-const WIDE: readonly (PanelId | undefined)[] = ['branches', 'what-if', 'failure', 'rule'];
+const WIDE: readonly (PanelId | undefined)[] = ['branches', 'failure', 'rule'];
 
 export class Panel {
   #open: readonly PanelId[] = $state.raw([]);

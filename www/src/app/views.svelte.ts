@@ -6,7 +6,10 @@ export const VIEWS = [
   { id: 'charts', name: 'Charts' },
   { id: 'summary', name: 'Summary' },
 ] as const;
-type ViewId = (typeof VIEWS)[number]['id'];
+/** It is among the views only after a comparison was begun. */
+const COMPARE = { id: 'compare', name: 'Compare' } as const;
+type View = (typeof VIEWS)[number] | typeof COMPARE;
+type ViewId = View['id'];
 
 const PARAMETER = 'view';
 /** Names in old links. */
@@ -17,7 +20,7 @@ const OLD_NAMES: Readonly<Record<string, ViewId>> = {
 
 function findView(name: string | null | undefined): ViewId | undefined {
   const wanted = OLD_NAMES[name ?? ''] ?? name;
-  return VIEWS.find((view) => view.id === wanted)?.id;
+  return [...VIEWS, COMPARE].find((view) => view.id === wanted)?.id;
 }
 const viewInAddress = (): string | null => new URLSearchParams(location.search).get(PARAMETER);
 
@@ -25,6 +28,11 @@ export class Views {
   #shown: ViewId = $state(findView(viewInAddress()) ?? 'cluster');
   /** Charts compare the servers at the moment shown, instead of over time. */
   now = $state(false);
+
+  offersCompare = $state(false);
+  readonly offered: readonly View[] = $derived(
+    this.offersCompare || this.#shown === 'compare' ? [...VIEWS, COMPARE] : VIEWS,
+  );
 
   get shown(): ViewId {
     return this.#shown;
@@ -51,7 +59,7 @@ export class Views {
   }
 
   next(): void {
-    const at = VIEWS.findIndex((view) => view.id === this.#shown);
-    this.show(VIEWS[(at + 1) % VIEWS.length]?.id ?? 'cluster');
+    const at = this.offered.findIndex((view) => view.id === this.#shown);
+    this.show(this.offered[at + 1]?.id ?? 'cluster');
   }
 }

@@ -28,6 +28,7 @@ import Plus from '@lucide/svelte/icons/plus';
 import Presentation from '@lucide/svelte/icons/presentation';
 import Radar from '@lucide/svelte/icons/radar';
 import Rows from '@lucide/svelte/icons/rows-3';
+import Scale from '@lucide/svelte/icons/scale';
 import Search from '@lucide/svelte/icons/search';
 import Share from '@lucide/svelte/icons/share';
 import Shuffle from '@lucide/svelte/icons/shuffle';
@@ -150,6 +151,14 @@ export const COMMANDS: readonly Command[] = [
     run: ({ session }) => session.reseed(),
   },
   panelCommand('settings', 'Settings', Sliders, { key: ',', keywords: 'configure reset all' }),
+  {
+    id: 'compare-settings',
+    name: 'Compare two settings',
+    icon: Scale,
+    tip: 'Runs the same load and faults with another setting, 20 seeds each',
+    keywords: 'what if experiment seeds side by side timeout',
+    run: ({ compare }) => compare.open(),
+  },
   panelCommand('branches', 'Branches', GitBranch, {
     key: 'P',
     keywords: 'compare histories rename delete go back old',
@@ -403,9 +412,9 @@ export const COMMANDS: readonly Command[] = [
     id: 'what-if',
     name: 'What if…',
     icon: GitBranch,
-    tip: 'Estimates the waits with other settings',
-    keywords: 'recording estimate timeout',
-    run: ({ panel }) => panel.toggle('what-if'),
+    tip: 'Simulates an incident with other settings',
+    keywords: 'recording estimate timeout compare',
+    run: ({ compare }) => compare.open(),
     isDisabled: ({ session }) => !session.shown.isReplay,
   },
   {
@@ -415,7 +424,7 @@ export const COMMANDS: readonly Command[] = [
     tip: 'From this moment on, anything can be tried',
     keywords: 'recording what if',
     run: ({ session, views }) => {
-      if (views.shown === 'summary') views.show('cluster');
+      if (views.shown === 'summary' || views.shown === 'compare') views.show('cluster');
       return session.actions.act({ do: 'simulate' });
     },
     isDisabled: ({ session }) => !session.shown.isReplay,
@@ -546,7 +555,7 @@ export const nameWithKey = (id: string): string => {
 
 const OF_RECORDINGS: readonly string[] = ['simulate', 'what-if'];
 /** They need a scenario file. */
-const OF_SCENARIOS: readonly string[] = ['save', 'reseed', 'make-exercise'];
+const OF_SCENARIOS: readonly string[] = ['save', 'reseed', 'make-exercise', 'compare-settings'];
 const OF_REAL_SERVERS: readonly string[] = ['crash', 'pause'];
 const OF_SIMULATIONS: readonly string[] = [
   ...FAULTS.map(({ id }) => id),
@@ -557,6 +566,7 @@ const OF_SIMULATIONS: readonly string[] = [
 
 /** Menus and Find anything leave out what can't work in this run. */
 export function isOffered({ session }: Page, id: string): boolean {
+  if (id === 'compare-settings' && session.shown.exercise) return false;
   if (OF_RECORDINGS.includes(id)) return session.shown.isReplay;
   if (OF_REAL_SERVERS.includes(id) && session.actions.actOnCluster) return true;
   if (OF_SIMULATIONS.includes(id)) return !session.shown.isReplay;

@@ -3,7 +3,6 @@ import BookOpen from '@lucide/svelte/icons/book-open';
 import Play from '@lucide/svelte/icons/play';
 import Plus from '@lucide/svelte/icons/plus';
 import type { Page } from '../app/page.svelte';
-import { VIEWS } from '../app/views.svelte';
 import type { Action, ClientView, MessageView, NodeView, RecordingView } from '../core/core';
 import { KIND_GROUPS } from '../drawing/kinds';
 import { FIRST_STORIES } from '../stories/catalogue';
@@ -65,7 +64,7 @@ export const runMenu = (page: Page): MenuEntry[] => [
         { ...item(page, 'reseed'), before: `Seed ${page.session.shown.scenario?.seed ?? ''}` },
       ]),
   'line',
-  ...items(page, 'settings', 'branches', 'open', 'save'),
+  ...items(page, 'settings', 'compare-settings', 'branches', 'open', 'save'),
   'line',
   ...(page.session.former ? items(page, 'reopen') : []),
   {
@@ -189,11 +188,13 @@ export const goMenu = (page: Page, forward: boolean): MenuEntry[] =>
       );
 
 export const viewMenu = (page: Page, offersSummary = true): MenuEntry[] =>
-  VIEWS.filter(({ id }) => offersSummary || id !== 'summary').map(({ id, name }) => ({
-    name,
-    checked: page.views.shown === id,
-    run: () => page.views.show(id),
-  }));
+  page.views.offered
+    .filter(({ id }) => offersSummary || id !== 'summary')
+    .map(({ id, name }) => ({
+      name,
+      checked: page.views.shown === id,
+      run: () => page.views.show(id),
+    }));
 
 export function serverMenu(page: Page, node: NodeView): MenuEntry[] {
   const { session, tool } = page;

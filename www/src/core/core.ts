@@ -6,6 +6,7 @@ import init, {
   canSend,
   checks,
   commandWords,
+  compareReport,
   coverage,
   freshSeed,
   modes,
@@ -23,7 +24,13 @@ import init, {
 import { keepPanicMessages } from './panic';
 
 export type * from '../wasm/flotilla_web.js';
-export { FailureSearch, RuleSearch, ScenarioRun, shrink } from '../wasm/flotilla_web.js';
+export {
+  Experiment,
+  FailureSearch,
+  RuleSearch,
+  ScenarioRun,
+  shrink,
+} from '../wasm/flotilla_web.js';
 export { CorePanic, guard } from './panic';
 export { Playground };
 
@@ -44,6 +51,7 @@ export const LIBRARY = {
   commandWords,
   canSend,
   ruleError,
+  compareReport,
 };
 export type Library = typeof LIBRARY;
 

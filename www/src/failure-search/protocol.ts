@@ -1,10 +1,13 @@
-/** Messages between the page and a worker of the failure search. A worker does a single task. */
+/** Messages between the page and a worker of the failure search or of a comparison. A worker does a single task. */
 import type {
+  CompareSetup,
   FailureView,
   RuleDifference,
   RuleReport,
+  RunOutcome,
   ScenarioRunReport,
   SearchReport,
+  SettingChange,
   ShrinkView,
   ShrunkView,
 } from '../core/core';
@@ -16,12 +19,20 @@ export interface SearchOptions {
   firstSeed: number;
 }
 
+interface Compared {
+  subject: string;
+  changes: SettingChange[];
+}
+
 export type Task =
   /** Takes the part of worker `index` out of `count`. */
   | ({ do: 'search'; index: number; count: number } & SearchOptions)
   | { do: 'shrink'; found: FailureView; maxRuns: number }
   | { do: 'run'; toml: string }
-  | { do: 'rule'; name: string; text: string; maxRuns: number };
+  | { do: 'rule'; name: string; text: string; maxRuns: number }
+  /** Makes its part of the runs that are not `done`. */
+  | ({ do: 'compare'; done: RunOutcome[]; index: number; count: number } & Compared)
+  | ({ do: 'comparedRun'; side: number; seed: number } & Compared);
 
 /** The only message to a worker. */
 export interface Assignment {
@@ -37,5 +48,8 @@ export type Report =
   /** With `shrinks`, a run has failed, and only its shrinking is left. */
   | { ruleRuns: number; shrinks: boolean }
   | { ruleTested: RuleReport; difference: RuleDifference | undefined }
+  | { setup: CompareSetup }
+  | { outcome: RunOutcome }
+  | { encodedRun: string }
   /** The core panicked or refused the task. */
   | { error: string };

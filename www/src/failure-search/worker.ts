@@ -1,5 +1,13 @@
-/** Does one task of the failure search in a core of its own, until it is done or terminated. */
-import { FailureSearch, guard, load, RuleSearch, ScenarioRun, shrink } from '../core/core';
+/** Does one task of the failure search or of a comparison in a core of its own, until it is done or terminated. */
+import {
+  Experiment,
+  FailureSearch,
+  guard,
+  load,
+  RuleSearch,
+  ScenarioRun,
+  shrink,
+} from '../core/core';
 import { errorText } from '../core/error-text';
 import type { Assignment, Report, Task } from './protocol';
 
@@ -58,6 +66,24 @@ function testRule({ name, text, maxRuns }: Task & { do: 'rule' }): void {
   send({ ruleTested: ruleSearch.report(), difference: ruleSearch.difference() ?? undefined });
 }
 
+function compare({ subject, changes, done, index, count }: Task & { do: 'compare' }): void {
+  const experiment = new Experiment(subject, changes);
+  const setup = experiment.setup();
+  send({ setup });
+  let place = 0;
+  for (let seed = 1; seed <= setup.seeds; seed += 1) {
+    for (const side of setup.hasChange ? [0, 1] : [0]) {
+      if (done.some((run) => run.side === side && run.seed === seed)) continue;
+      if (place % count === index) send({ outcome: experiment.run(side, seed) });
+      place += 1;
+    }
+  }
+}
+
+function encodeRun({ subject, changes, side, seed }: Task & { do: 'comparedRun' }): void {
+  send({ encodedRun: new Experiment(subject, changes).encodedRun(side, seed) });
+}
+
 self.onmessage = async ({ data: { module, task } }: MessageEvent<Assignment>) => {
   try {
     await load(module);
@@ -65,6 +91,8 @@ self.onmessage = async ({ data: { module, task } }: MessageEvent<Assignment>) =>
       if (task.do === 'search') search(task);
       else if (task.do === 'shrink') shrinkFailure(task);
       else if (task.do === 'rule') testRule(task);
+      else if (task.do === 'compare') compare(task);
+      else if (task.do === 'comparedRun') encodeRun(task);
       else run(task);
     });
   } catch (error) {

@@ -1,4 +1,4 @@
-/** Workers of the failure search. Each has a core of its own, so the page stays responsive. */
+/** Workers of the failure search and of comparisons. Each has a core of its own, so the page stays responsive. */
 import { compiledCore } from '../core/download';
 import { errorText } from '../core/error-text';
 import type { Assignment, Report, SearchOptions, Task } from './protocol';

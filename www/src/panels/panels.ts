@@ -8,7 +8,6 @@ import KeyHistory from '../keys/KeyHistory.svelte';
 import Home from '../learn/Home.svelte';
 import WriteRule from '../rules/WriteRule.svelte';
 import StorySteps from '../stories/StorySteps.svelte';
-import WhatIf from '../summary/WhatIf.svelte';
 import About from './About.svelte';
 import Branches from './Branches.svelte';
 import Checks from './Checks.svelte';
@@ -30,7 +29,6 @@ export const PANELS: Record<PanelId, Component> = {
   task: Task,
   'make-exercise': MakeExercise,
   why: Why,
-  'what-if': WhatIf,
   recovery: RecoverySteps,
   events: Events,
   checks: Checks,

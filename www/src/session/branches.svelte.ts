@@ -1,6 +1,6 @@
 /** The branches of the run, and how two of them differ. The core keeps them. */
 
-import type { BranchComparison, BranchView } from '../core/core';
+import type { BranchComparison, BranchView, SettingChange } from '../core/core';
 import { errorText } from '../core/error-text';
 import type { Update } from '../engine/protocol';
 import type { CommandQueue } from './command-queue.svelte';
@@ -13,6 +13,8 @@ export class Branches {
   list: readonly BranchView[] = $state.raw([]);
   /** The current branch and another one, at the moment at which they were compared. */
   comparison: BranchComparison | undefined = $state.raw();
+  /** The other branch of that comparison, and how its settings differ. */
+  compared: { id: number; settings: SettingChange[] } | undefined = $state.raw();
   /** The branch that was just left, by an action in the past. */
   readonly left = $derived.by(() => this.list.find((branch) => branch.name === this.feedback.left));
 
@@ -90,6 +92,8 @@ export class Branches {
     this.comparison = undefined;
     if (!(await this.playback.way('compare', id))) return;
     const comparison = await this.queue.ask('branchComparison');
-    if (comparison !== REPLACED) this.comparison = comparison;
+    const settings = await this.queue.ask('settingsOfBranch', id);
+    if (comparison === REPLACED || settings === REPLACED) return;
+    [this.comparison, this.compared] = [comparison, { id, settings }];
   }
 }

@@ -261,9 +261,22 @@ export class Session {
    * @throws Error with what is wrong in the text. The current run then stays.
    */
   openAsBranch(text: string, name: string): Promise<void> {
+    return this.#openBranch('openAsBranch', text, name);
+  }
+
+  /** The same for a run of a comparison. */
+  openComparedRun(encoded: string, name: string): Promise<void> {
+    return this.#openBranch('openComparedRun', encoded, name);
+  }
+
+  #openBranch(
+    method: 'openAsBranch' | 'openComparedRun',
+    text: string,
+    name: string,
+  ): Promise<void> {
     this.playback.halt();
     return this.queue.enqueue(async () => {
-      const first = await this.queue.engine.go({ servers: 0 }, 'openAsBranch', text, name);
+      const first = await this.queue.engine.go({ servers: 0 }, method, text, name);
       await this.#showNewRun(first, this.shown.selected);
       await this.#offerWayBack(first.result);
       if (this.feedback.left) this.feedback.notice = `The old run is now branch "${first.result}".`;

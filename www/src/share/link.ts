@@ -1,6 +1,7 @@
 /**
  * A run as the fragment of a link: `#s1=<scenario, deflated, base64url>&t=<µs>&n=<step>`. In a lesson,
- * `&l=<its place as JSON, deflated with the scenario as dictionary, base64url>` follows.
+ * `&l=<its place as JSON, deflated with the scenario as dictionary, base64url>` follows. In a comparison,
+ * `&c=<the settings of B as JSON, deflated, base64url>` does.
  * The number after `s` is the version of this format; the scenario has a version of its own.
  */
 import {
@@ -11,6 +12,7 @@ import {
   strFromU8,
   strToU8,
 } from 'fflate';
+import type { SettingChange } from '../core/core';
 import { type LessonPlace, parsePlace } from '../lessons/place';
 import { checkSavable, kib, MAX_SCENARIO_BYTES } from './size';
 
@@ -21,6 +23,8 @@ interface SharedRun {
   time: number | undefined;
   step: number | undefined;
   lesson: LessonPlace | undefined;
+  /** The settings that it is compared with. */
+  changes?: SettingChange[];
 }
 
 /** Of the fragment, in characters. */
@@ -38,7 +42,8 @@ export function toFragment(shared: SharedRun): string {
     : '';
   const step = shared.step === undefined ? '' : `&n=${shared.step}`;
   const time = shared.time === undefined ? '' : `&t=${Math.floor(shared.time)}`;
-  const fragment = `#s${VERSION}=${text}${time}${step}${lesson}`;
+  const changes = shared.changes?.length ? `&c=${deflate(JSON.stringify(shared.changes))}` : '';
+  const fragment = `#s${VERSION}=${text}${time}${step}${lesson}${changes}`;
   if (fragment.length > MAX_LINK_LENGTH) {
     throw new Error(
       `this session is too long for a link (${kib(fragment.length)}, at most ${kib(MAX_LINK_LENGTH)}); save it as a file instead`,
@@ -74,7 +79,28 @@ export function fromFragment(fragment: string): SharedRun | undefined {
     time: parseWholeNumber('t', parameters.get('t')),
     step: parseWholeNumber('n', parameters.get('n')),
     lesson: parseLesson(parameters.get('l'), toml),
+    changes: parseChanges(parameters.get('c')),
   };
+}
+
+function parseChanges(text: string | null): SettingChange[] {
+  if (text === null) return [];
+  const json = inflate(decodeBase64(text));
+  try {
+    return (JSON.parse(json) as SettingChange[]).map(({ path, value }) => ({
+      path: path.trim(),
+      value: value.trim(),
+    }));
+  } catch {
+    throw new Error(DAMAGED);
+  }
+}
+
+export const isOfComparison = (fragment: string): boolean => fragment.includes('&c=');
+
+export function removeChangesFromAddress(): void {
+  if (isOfComparison(location.hash))
+    history.replaceState(history.state, '', location.hash.replace(/&c=[^&]*/, ''));
 }
 
 export const isInLesson = (fragment: string): boolean => fragment.includes('&l=');

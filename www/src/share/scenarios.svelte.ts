@@ -1,6 +1,6 @@
 /** Opens, saves and shares scenarios: built-in ones, links, files, and the run of the last visit. */
 
-import type { ScenarioInfo } from '../core/core';
+import type { ScenarioInfo, SettingChange } from '../core/core';
 import { errorText } from '../core/error-text';
 import { isExercise } from '../exercises/catalogue';
 import { exerciseText } from '../exercises/exercise-text';
@@ -8,7 +8,7 @@ import { lessonEntry } from '../lessons/catalogue';
 import type { Lessons } from '../lessons/lessons.svelte';
 import type { Session } from '../session/session.svelte';
 import { copy, saveToml, stem } from './files';
-import { fromFragment, isInLesson, toFragment } from './link';
+import { fromFragment, isInLesson, isOfComparison, toFragment } from './link';
 import { atNewestLevel, HEADER } from './newest-level';
 import { liveToken, openAnyFile, openLive } from './recordings';
 import { RunStorage, type SavedRun } from './saved-run';
@@ -24,6 +24,10 @@ const LONG_STORY_SPEED = 1 / 15;
 
 export class Scenarios {
   builtIn: readonly ScenarioInfo[] = $state.raw([]);
+  /** The settings with which the link that was opened last compares its run. */
+  linkedChanges: readonly SettingChange[] = $state.raw([]);
+  /** While a comparison is shown, links are of it. */
+  comparison: (() => { toml: string; changes: SettingChange[] } | undefined) | undefined;
   /** Where the run of the last visit continued, until something else is opened. */
   #continuedAt = $state<number | undefined>();
   readonly #session: Session;
@@ -57,9 +61,9 @@ export class Scenarios {
     this.#continuedAt = undefined;
   }
 
-  /** The run of the last visit, if there is one. It lacks the lesson, so a link into one goes first. */
+  /** The run of the last visit, if there is one. It lacks a lesson or a comparison, so a link to one goes first. */
   async find(): Promise<SavedRun | undefined> {
-    return isInLesson(location.hash) || liveToken(location.hash)
+    return isInLesson(location.hash) || isOfComparison(location.hash) || liveToken(location.hash)
       ? undefined
       : this.#storage.find(location.hash);
   }
@@ -153,6 +157,7 @@ count = 2
         lesson && lessonEntry(lesson.id)
           ? await this.#lessons.resume(lesson, toml, { time, step })
           : await this.#session.open(toml, found);
+      if (opened) this.linkedChanges = found.changes ?? [];
     });
     if (opened) this.dismiss();
     return opened;
@@ -203,7 +208,12 @@ count = 2
     this.#session.checkIsScenario();
     const { time, step } = this.#session.shown;
     const lesson = embed ? undefined : this.#lessons.place;
-    const fragment = toFragment({ toml: this.#session.toml(), time, step, lesson });
+    const compared = embed ? undefined : this.comparison?.();
+    const fragment = toFragment(
+      compared
+        ? { ...compared, time: undefined, step: undefined, lesson: undefined }
+        : { toml: this.#session.toml(), time, step, lesson },
+    );
     const query = new URLSearchParams(location.search);
     for (const name of ['embed', 'theme', 'home', 'scenario', 'exercise']) query.delete(name);
     if (embed) query.delete('lesson');

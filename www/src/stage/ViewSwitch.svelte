@@ -1,14 +1,13 @@
 <script lang="ts">
 import ChevronDown from '@lucide/svelte/icons/chevron-down';
 import { getPage } from '../app/page.svelte';
-import { VIEWS } from '../app/views.svelte';
 import { viewMenu } from '../commands/menus';
 
 /** One button while something else needs the room. */
 let { small, offersSummary }: { small: boolean; offersSummary: boolean } = $props();
 const page = getPage();
 const { views } = page;
-const shown = $derived(VIEWS.find(({ id }) => id === views.shown)?.name);
+const shown = $derived(views.offered.find(({ id }) => id === views.shown)?.name);
 </script>
 
 {#if small}
@@ -22,7 +21,7 @@ const shown = $derived(VIEWS.find(({ id }) => id === views.shown)?.name);
   </button>
 {:else}
   <div class="choice" role="group" aria-label="View">
-    {#each VIEWS.filter(({ id }) => offersSummary || id !== 'summary') as { id, name } (id)}
+    {#each views.offered.filter(({ id }) => offersSummary || id !== 'summary') as { id, name } (id)}
       <button aria-pressed={views.shown === id} onclick={() => views.show(id)}>{name}</button>
     {/each}
   </div>

@@ -15,6 +15,12 @@ const { views, session, incidents } = getPage();
   {:catch}
     {@render missing()}
   {/await}
+{:else if views.shown === 'compare'}
+  {#await import('../compare/CompareView.svelte') then { default: CompareView }}
+    <CompareView />
+  {:catch}
+    {@render missing()}
+  {/await}
 {:else if views.shown === 'summary'}
   {#await import('../summary/RunSummary.svelte') then { default: RunSummary }}
     <RunSummary />

@@ -1,12 +1,14 @@
 //! Plays commands and faults of a recording in a new simulated cluster.
 //!
-//! The cluster begins empty, so each seed draws its own timers. Its first leader takes the place of the recorded one.
+//! The cluster begins anew, so each seed draws its own timers. Its first leader takes the place of the recorded one.
 
 use crate::connections::Traffic;
-use crate::scenario::{Action, Scenario, TimedAction};
+use crate::scenario::{Action, MAX_CONNECTIONS, Scenario, TimedAction, bounds};
+use crate::step::{Cause, SimEvent, SimEventKind, Step};
 use crate::world::World;
 use flotilla_replica::ClientId;
 use flotilla_types::{Duration, Instant, NodeId, SmallMap};
+use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 use std::sync::Arc;
 
@@ -14,15 +16,24 @@ use std::sync::Arc;
 const SETTLING: Duration = Duration::millis(200);
 /// Settings can keep a cluster from ever answering.
 const MAX_STEPS: u64 = 1_200_000;
+const MAX_CLIENTS: u32 = 64;
+const FILLER: &str = "rest-of-the-cache";
+/// More than the memory of that key without its value, in bytes.
+const KEY_RESERVE: u64 = 256;
+
+/// A client, and the number of one of its connections.
+type Socket = (ClientId, u32);
 
 /// Its times count from its own beginning.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Rerun {
     commands: Vec<Command>,
-    faults: Vec<TimedAction>,
+    faults: Vec<(Instant, Action)>,
+    content: Vec<String>,
+    memory: u64,
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 struct Command {
     at: Instant,
     server: NodeId,
@@ -84,107 +95,207 @@ impl Rerun {
         });
     }
 
-    /// A kill, shutdown, restart, pause, resumption, isolation, healing or slow disk.
+    /// A fault, or its end.
     #[doc(hidden)]
     pub fn add_action(&mut self, at: Instant, action: Action) {
-        self.faults.push(TimedAction { at, action });
+        self.faults.push((at, action));
+    }
+
+    /// What the cache has before the first command: `lines` write some keys, and one more key takes the rest of `memory`.
+    #[doc(hidden)]
+    pub fn fill(&mut self, lines: Vec<String>, memory: u64) {
+        (self.content, self.memory) = (lines, memory);
     }
 
     /// `None` if the cluster elects no leader, or does not finish.
     #[must_use]
     #[doc(hidden)]
-    pub fn simulate(&self, mut scenario: Scenario, leader: NodeId) -> Option<RerunResult> {
+    pub fn simulate(&self, scenario: Scenario, leader: NodeId) -> Option<RerunResult> {
+        self.observe(scenario, leader, &mut |_, _| ()).1
+    }
+
+    /// The same, with each step from the first leader and the filled cache on. The scenario of the world that it returns
+    /// repeats the run.
+    #[doc(hidden)]
+    pub fn observe(
+        &self,
+        mut scenario: Scenario,
+        leader: NodeId,
+        observe_step: &mut dyn FnMut(&World, &Step),
+    ) -> (World, Option<RerunResult>) {
         scenario.actions.clear();
-        (scenario.clients.count, scenario.clients.connections) = (scenario.nodes, 0);
+        let sockets = self.sockets(scenario.nodes);
+        let clients = sockets.values().map(|(client, _)| client.0);
+        scenario.clients.count = clients.fold(scenario.nodes, u32::max);
+        scenario.clients.connections = 0;
         let mut world = World::of(Arc::new(scenario));
-        while world.leader().is_none() {
-            world.take_step().filter(|step| step.number < MAX_STEPS)?;
-        }
-        let (elected, zero) = (
-            world.leader()?,
-            (world.now() + SETTLING).since(Instant::ZERO),
-        );
-        let placed = |node| {
-            if node == leader {
-                elected
-            } else if node == elected {
-                leader
-            } else {
-                node
-            }
-        };
-        for TimedAction { at, mut action } in self.faults.iter().cloned() {
-            if let Action::Kill { node }
-            | Action::Restart { node }
-            | Action::Pause { node }
-            | Action::Resume { node }
-            | Action::ShutDown { node }
-            | Action::Isolate { node }
-            | Action::SlowDisk { node, .. } = &mut action
-            {
-                *node = placed(*node);
-            }
-            world.add_action(TimedAction {
-                at: at + zero,
-                action,
+        let result = self.play(&mut world, leader, &sockets, observe_step);
+        (world, result)
+    }
+
+    /// By connection. A server has one client, and further ones for more connections than an action can name.
+    fn sockets(&self, nodes: u32) -> SmallMap<u32, Socket> {
+        let (mut sockets, mut counts) = (SmallMap::new(), SmallMap::<NodeId, u32>::new());
+        let is_known = |it: &&Command| (1..=nodes).contains(&it.server.0);
+        for command in self.commands.iter().filter(is_known) {
+            sockets.get_or_insert_with(command.connection, || {
+                let count = counts.get_or_default(command.server);
+                let further = *count / MAX_CONNECTIONS % (MAX_CLIENTS / nodes);
+                let number = *count % MAX_CONNECTIONS + 1;
+                *count += 1;
+                (ClientId(command.server.0 + nodes * further), number)
             });
         }
-        let (mut connections, mut waits) = (SmallMap::<u32, Connection<'_>>::new(), Vec::new());
+        sockets
+    }
+
+    fn play(
+        &self,
+        world: &mut World,
+        leader: NodeId,
+        sockets: &SmallMap<u32, Socket>,
+        observe_step: &mut dyn FnMut(&World, &Step),
+    ) -> Option<RerunResult> {
+        while world.leader().is_none() {
+            next_step(world)?;
+        }
+        let elected = world.leader()?;
+        let placed = |node| match node {
+            _ if node == leader => elected,
+            _ if node == elected => leader,
+            _ => node,
+        };
+        self.fill_cache(world, (ClientId(leader.0), 1), elected)?;
+        let (zero, elections) = (world.now() + SETTLING, world.elections());
+        let zero = zero.since(Instant::ZERO);
+        self.add_faults(world, zero, &placed);
+        let (mut connections, mut waits) = (SmallMap::<Socket, Connection<'_>>::new(), Vec::new());
         let mut rest = &self.commands[..];
         let is_awaited = |it: &Connection<'_>| it.open.iter().any(Option::is_some);
         while !rest.is_empty() || connections.values().any(is_awaited) {
-            // An action that does nothing makes a step, at whose end the connections are served.
-            if let Some(at) = rest.first().map(|next| next.at + zero)
-                && world.next_time().is_none_or(|next| next > at)
+            if let [next, later @ ..] = rest
+                && world.next_time().is_none_or(|step| step > next.at + zero)
             {
-                world.add_action(TimedAction {
-                    at,
-                    action: Action::Simulate {},
-                });
-            }
-            let step = world.take_step().filter(|step| step.number < MAX_STEPS)?;
-            let now = step.time;
-            let mut touched = Vec::new();
-            for event in step.traffic() {
-                let open = &mut connections.get_or_default(event.connection).open;
-                let ended = match event.traffic {
-                    Traffic::Reply(_) => open.len().min(1),
-                    Traffic::Closed(_) => open.len(),
-                    _ => 0,
-                };
-                waits.extend(open.drain(..ended).flatten().map(|sent| now.since(sent)));
-                touched.push(event.connection);
-            }
-            while let [next, later @ ..] = rest
-                && next.at + zero <= now
-            {
-                connections
-                    .get_or_default(next.connection)
-                    .due
-                    .push_back(next);
-                touched.push(next.connection);
+                if let Some(socket) = sockets.get(&next.connection) {
+                    let connection = connections.get_or_default(*socket);
+                    connection.due.push_back(next);
+                    connection.send(world, *socket, next.at + zero, &placed);
+                }
                 rest = later;
+                continue;
             }
-            for connection in touched {
-                connections
-                    .get_or_default(connection)
-                    .send(&mut world, &placed);
+            let step = next_step(world)?;
+            observe_step(world, &step);
+            for (socket, replies) in ends(&step) {
+                let connection = connections.get_or_default(socket);
+                let ended = connection.open.drain(..replies.min(connection.open.len()));
+                waits.extend(ended.flatten().map(|sent| step.time.since(sent)));
+                connection.send(world, socket, step.time, &placed);
             }
         }
         Some(RerunResult {
             waits,
-            elections: world.elections() - 1,
+            elections: world.elections() - elections,
         })
+    }
+
+    fn add_faults(&self, world: &mut World, zero: Duration, placed: &dyn Fn(NodeId) -> NodeId) {
+        let nodes = world.nodes().len() as u32;
+        for (at, mut action) in self.faults.iter().cloned() {
+            for node in action.servers_mut() {
+                *node = placed(*node);
+            }
+            let at = at + zero;
+            if action.validate(nodes, 0).is_ok() {
+                world.add_action(TimedAction { at, action });
+            }
+        }
+    }
+
+    fn fill_cache(&self, world: &mut World, socket: Socket, leader: NodeId) -> Option<()> {
+        let write = |world: &mut World, lines: &[String]| {
+            world.add_action(sending(world.now(), socket, leader, lines));
+            let mut open = lines.len();
+            while open > 0 {
+                let step = next_step(world)?;
+                open = ends(&step).fold(open, |open, (_, replies)| open.saturating_sub(replies));
+            }
+            Some(())
+        };
+        for lines in self.content.chunks(bounds::AT_ONCE) {
+            write(world, lines)?;
+        }
+        // A value takes an eighth more memory than it has bytes, and its key some more. So each round stays below the goal.
+        let mut length = 0;
+        for reserve in [KEY_RESERVE, 0, 0, 0] {
+            let used = world.node(leader).replica()?.cache().memory();
+            let more = self.memory.saturating_sub(used + reserve) * 8 / 9;
+            if more == 0 {
+                break;
+            }
+            length += more;
+            write(world, &[format!("SETRANGE {FILLER} {} x", length - 1)])?;
+        }
+        Some(())
     }
 }
 
+fn next_step(world: &mut World) -> Option<Step> {
+    world.take_step().filter(|step| step.number < MAX_STEPS)
+}
+
+/// The connections on which commands have ended, each with how many at most.
+fn ends(step: &Step) -> impl Iterator<Item = (Socket, usize)> {
+    let is_refusal = |it: &SimEvent| matches!(it.kind, SimEventKind::ActionRefused { .. });
+    let refused = match &step.cause {
+        Cause::Action(action) if step.events.iter().any(is_refusal) => match **action {
+            Action::Send {
+                client, connection, ..
+            } => Some(((client, connection), usize::MAX)),
+            _ => None,
+        },
+        _ => None,
+    };
+    let replied = step.traffic().filter_map(|event| {
+        let socket = (event.client, event.connection);
+        match event.traffic {
+            Traffic::Reply(_) => Some((socket, 1)),
+            Traffic::Closed(_) => Some((socket, usize::MAX)),
+            _ => None,
+        }
+    });
+    replied.chain(refused)
+}
+
+fn sending(
+    at: Instant,
+    (client, connection): Socket,
+    server: NodeId,
+    lines: &[String],
+) -> TimedAction {
+    let action = Action::Send {
+        client,
+        lines: lines.to_vec(),
+        connection,
+        node: Some(server),
+    };
+    TimedAction { at, action }
+}
+
 impl Connection<'_> {
-    fn send(&mut self, world: &mut World, placed: &dyn Fn(NodeId) -> NodeId) {
+    /// No step comes before `at`.
+    fn send(
+        &mut self,
+        world: &mut World,
+        socket: Socket,
+        at: Instant,
+        placed: &dyn Fn(NodeId) -> NodeId,
+    ) {
         while let Some(&next) = self.due.front()
             && (self.open.is_empty() || !next.follows_reply)
         {
             self.due.pop_front();
-            let (server, at) = (placed(next.server), world.now());
+            let (server, at) = (placed(next.server), at.max(world.now()));
             if world.node(server).replica().is_none() {
                 continue;
             }
@@ -194,19 +305,7 @@ impl Connection<'_> {
                 (1..=next.lines.len())
                     .map(|line| (is_timed && line == next.lines.len()).then_some(at)),
             );
-            world.act_on_connection(
-                ClientId(server.0),
-                &Action::Send {
-                    client: ClientId(server.0),
-                    lines: next.lines.clone(),
-                    connection: next.connection,
-                    node: Some(server),
-                },
-            );
-            world.add_action(TimedAction {
-                at,
-                action: Action::Simulate {},
-            });
+            world.add_action(sending(at, socket, server, &next.lines));
         }
     }
 }

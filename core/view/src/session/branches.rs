@@ -231,6 +231,15 @@ impl Session {
         self.branch_off(scenario, self.origin(), name);
     }
 
+    /// The same for a simulation without a story.
+    pub(super) fn branch_with_scenario(&mut self, scenario: Scenario, name: &str) -> String {
+        let origin = Origin {
+            story: None,
+            is_recorded: false,
+        };
+        self.branch_off(scenario, origin, name)
+    }
+
     fn origin(&self) -> Origin {
         Origin {
             story: self.story.as_ref().map(|open| open.file.clone()),

@@ -9,7 +9,7 @@ use crate::model::{EstimatePlan, Waits};
 use bytes::Bytes;
 use flotilla_redis::{Family, Run, join_line};
 use flotilla_sim::internal::{Action, Scenario};
-use flotilla_sim::{Latency, Rerun, World};
+use flotilla_sim::{Latency, Rerun, World, bounds};
 use flotilla_types::{Duration, Instant, NodeId};
 
 /// What is played before an incident, and after its longest wait.
@@ -23,12 +23,12 @@ const LANES: usize = 64;
 /// It goes through the log, and changes nothing.
 const EMPTY_WRITE: &str = "DEL \"\"";
 
-struct Part<'a> {
-    from: Instant,
-    until: Instant,
+pub(super) struct Part<'a> {
+    pub from: Instant,
+    pub until: Instant,
     /// The incident goes on after it.
     is_cut: bool,
-    commands: Vec<&'a Command>,
+    pub commands: Vec<&'a Command>,
 }
 
 /// Commands about a connection or a server don't reach the cluster.
@@ -40,8 +40,20 @@ fn is_played(command: &Command) -> bool {
     })
 }
 
+/// A short command that takes as much memory as a `SET` of that many bytes.
+pub(super) fn string_of_length(key: &[u8], length: u64) -> String {
+    let last = length.saturating_sub(1).to_string();
+    join_line([&b"SETRANGE"[..], key, last.as_bytes(), b"x"].into_iter())
+}
+
 fn lines(command: &Command) -> Vec<String> {
-    let line = |words: &[Bytes]| join_line(words.iter().map(|it| &it[..]));
+    let line = |words: &[Bytes]| {
+        let line = join_line(words.iter().map(|it| &it[..]));
+        match line.len() {
+            1..=bounds::VALUE => line,
+            _ => EMPTY_WRITE.into(),
+        }
+    };
     if command
         .row()
         .is_some_and(|row| row.family != Family::Scripting)
@@ -65,7 +77,7 @@ fn lines(command: &Command) -> Vec<String> {
 
 impl Summary {
     /// Without such an incident, the first commands.
-    fn part(&self, incident: usize) -> Part<'_> {
+    pub(super) fn part(&self, incident: usize) -> Part<'_> {
         let all = &self.commands.all;
         let (began, ended) = match self.incidents.get(incident) {
             Some(it) => {
@@ -108,52 +120,50 @@ impl Summary {
     }
 
     pub fn plan(&self, incident: usize) -> EstimatePlan {
-        let Part {
-            from,
-            until,
-            is_cut,
-            commands,
-        } = self.part(incident);
-        let waits = Vec::from_iter(
-            commands
-                .iter()
-                .filter(|it| !it.blocks)
-                .map(|it| it.took(self.now)),
-        );
-        let elections = self
-            .faults
-            .elections
-            .iter()
-            .filter(|it| (from..=until).contains(&it.time))
-            .count();
-        let mut limits = vec![format!(
-            "It plays {} and the faults of that time on an empty cache, with syncs of about {} and the network of a quiet data center.",
-            counted(commands.len(), "command", "commands"),
-            span(self.faults.usual_sync()),
-        )];
-        if is_cut {
-            limits.insert(
-                0,
-                "Only this first part fits into a simulation, and all rows count only that part."
-                    .into(),
-            );
-        }
-        limits.push(match commands.iter().filter(|it| it.is_script()).count() {
-            0 => "No script ran in that time.".into(),
-            _ if self.commands.noted.is_empty() => {
-                "Scripts don't run: each is a write that changes nothing.".into()
-            }
-            _ => {
-                "Scripts don't run: the recorded calls of each are sent as one transaction.".into()
-            }
-        });
-        limits.push("Commands take no time, but a long one delays all servers as it did.".into());
+        let part = self.part(incident);
+        let (from, until) = (part.from, part.until);
+        let timed = part.commands.iter().filter(|it| !it.blocks);
+        let waits = Vec::from_iter(timed.map(|it| it.took(self.now)));
+        let elections = self.faults.elections.iter();
+        let elections = elections.filter(|it| (from..=until).contains(&it.time));
         EstimatePlan {
             from: from.0,
             until: until.0,
-            real: self.waits_of(&waits, elections as u64),
-            limits,
+            real: self.waits_of(&waits, elections.count() as u64),
+            limits: self.limits(&part, false),
         }
+    }
+
+    /// How the simulation differs from the real cluster.
+    pub(super) fn limits(&self, part: &Part<'_>, is_filled: bool) -> Vec<String> {
+        let commands = counted(part.commands.len(), "command", "commands");
+        let length = span(part.until.max(part.from).since(part.from));
+        let which = match part.is_cut {
+            true => "at the beginning of the incident, because no more fits into a simulation",
+            false => "around the incident",
+        };
+        let cache = match is_filled {
+            true => "a cache as full as the real one",
+            false => "an empty cache",
+        };
+        let mut limits = vec![
+            format!("All rows count the {commands} of {length} {which}."),
+            format!(
+                "The simulation begins with {cache}, and has syncs of about {} and the network of a quiet data center.",
+                span(self.faults.usual_sync()),
+            ),
+            "Commands take no time, but a long one delays all servers as it did.".into(),
+        ];
+        if part.commands.iter().any(|it| it.is_script()) {
+            limits.push(match self.commands.noted.is_empty() {
+                true => "Scripts don't run: each is a write that changes nothing.".into(),
+                false => {
+                    "Scripts don't run: the recorded calls of each are sent as one transaction."
+                        .into()
+                }
+            });
+        }
+        limits
     }
 
     /// The recorded settings, with disks like the recorded ones.
@@ -166,7 +176,14 @@ impl Summary {
     }
 
     pub fn estimate(&self, world: &World, incident: usize, scenario: Scenario) -> Option<Waits> {
-        let (part, mut rerun) = (self.part(incident), Rerun::default());
+        let (rerun, leader) = self.rerun(world, &self.part(incident), scenario.nodes);
+        let result = rerun.simulate(scenario, leader)?;
+        Some(self.waits_of(&result.waits, result.elections))
+    }
+
+    /// With the server that leads at its beginning.
+    pub(super) fn rerun(&self, world: &World, part: &Part<'_>, nodes: u32) -> (Rerun, NodeId) {
+        let mut rerun = Rerun::default();
         let mut replied_at = vec![Instant::ZERO; self.commands.connections.len()];
         for (number, command) in part.commands.iter().enumerate() {
             let (own, at) = (
@@ -191,13 +208,12 @@ impl Summary {
             }
             replied_at[command.connection] = at + command.took(self.now);
         }
-        self.add_faults(world, &part, &mut rerun);
+        self.add_faults(world, part, &mut rerun);
         let leader = self
             .faults
             .leader_at(part.from)
-            .filter(|it| (1..=scenario.nodes).contains(&it.0));
-        let result = rerun.simulate(scenario, leader.unwrap_or(NodeId(1)))?;
-        Some(self.waits_of(&result.waits, result.elections))
+            .filter(|it| (1..=nodes).contains(&it.0));
+        (rerun, leader.unwrap_or(NodeId(1)))
     }
 
     fn add_faults(&self, world: &World, part: &Part<'_>, rerun: &mut Rerun) {

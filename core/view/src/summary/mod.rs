@@ -9,6 +9,7 @@ mod faults;
 mod incidents;
 mod list;
 mod unfinished;
+mod what_if;
 mod words;
 
 use crate::journal::Reader;

@@ -1,0 +1,240 @@
+//! The five measures of one run.
+
+use super::roles::are_linked;
+use crate::journal::commands::{Command, Commands};
+use crate::model::Measured;
+use flotilla_raft::Standing;
+use flotilla_redis::Run;
+use flotilla_sim::internal::{SimEventKind, Step};
+use flotilla_sim::{ClientEvent, Node, Operation, OperationResult, Place, World};
+use flotilla_types::{Duration, Index, Instant, SmallSet};
+
+pub(super) const TOO_LONG: &str = "the simulation took too many steps, and was ended early";
+const STILL_BEHIND: &str =
+    "a server was still behind at the end, so its time to catch up is longer than shown";
+/// A server catches up in rounds, each to what was applied at its beginning. A round this short is the last
+/// (dissertation, section 4.2.1).
+const LAST_ROUND: Duration = Duration::millis(250);
+
+#[derive(Debug, Default)]
+pub(crate) struct Measures {
+    pub longest_wait: Option<Measured>,
+    pub usual_wait: Option<Measured>,
+    pub elections: Option<Measured>,
+    pub failed: Option<Measured>,
+    pub catch_up: Option<Measured>,
+}
+
+impl Measures {
+    /// As [`Measure::ALL`](super::verdict::Measure::ALL).
+    pub fn in_order(&self) -> Vec<Option<Measured>> {
+        vec![
+            self.longest_wait,
+            self.usual_wait,
+            self.elections,
+            self.failed,
+            self.catch_up,
+        ]
+    }
+}
+
+impl Measured {
+    pub(crate) fn at(moment: Instant, value: u64) -> Measured {
+        let moment = moment.0;
+        Measured { value, moment }
+    }
+}
+
+/// A transaction is one command, and what a server answers by itself is none.
+fn reaches_cluster(command: &Command) -> bool {
+    let is_own =
+        |row: &flotilla_redis::Command| matches!(row.run, Run::Server(_)) && row.name != "exec";
+    command.exec.is_none() && !command.row().is_some_and(is_own)
+}
+
+/// A client repeats a script that the server does not know by itself.
+fn has_failed(command: &Command) -> bool {
+    match &command.reply {
+        Some(reply) => reply.starts_with(b"-") && !reply.starts_with(b"-NOSCRIPT"),
+        None => command.ended.is_some() && !command.blocks,
+    }
+}
+
+/// The waits and failures of recorded or simulated commands. `now` ends the wait of an open one.
+pub(crate) fn of_commands<'a>(
+    commands: impl Iterator<Item = &'a Command>,
+    now: Instant,
+) -> Measures {
+    let counted = Vec::from_iter(commands.filter(|it| reaches_cluster(it)));
+    let timed = counted.iter().filter(|it| !it.blocks);
+    let mut waits = Vec::from_iter(timed.map(|it| Measured::at(it.sent, it.took(now).0)));
+    waits.sort_by_key(|wait| wait.value);
+    let failed = Vec::from_iter(counted.iter().filter(|it| has_failed(it)));
+    let first = failed.first().copied().or(counted.first());
+    Measures {
+        longest_wait: waits.last().copied(),
+        usual_wait: waits.get(waits.len() / 2).copied(),
+        failed: first.map(|first| Measured::at(first.sent, failed.len() as u64)),
+        ..Measures::default()
+    }
+}
+
+#[derive(Clone, Copy, Debug)]
+enum Server {
+    /// It is down, paused, cut off, or no member.
+    Out,
+    CatchesUp {
+        since: Instant,
+        round_began: Instant,
+        goal: Index,
+    },
+    In,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Meter {
+    commands: Commands,
+    /// The first step that it saw, and the elections until then.
+    began: Option<(Instant, u64)>,
+    elections: Option<Measured>,
+    servers: Vec<Server>,
+    applied: Index,
+    catch_up: Option<Measured>,
+    /// After the end: how many commands count, and which of them are open.
+    closed: Option<(usize, Vec<usize>)>,
+    remarks: SmallSet<String>,
+}
+
+fn applied(node: &Node) -> Option<Index> {
+    node.replica().map(|replica| replica.applied().index)
+}
+
+impl Meter {
+    /// `world` is the state after the step.
+    pub fn observe(&mut self, world: &World, step: &Step) {
+        self.follow_commands(world, step);
+        if let Some((_, open)) = &mut self.closed {
+            open.retain(|id| self.commands.all[*id].ended.is_none());
+            return;
+        }
+        let is_first = self.began.is_none();
+        let (_, before) = *self.began.get_or_insert((step.time, world.elections()));
+        let elections = world.elections() - before;
+        match &mut self.elections {
+            Some(known) if known.value > 0 || elections == 0 => known.value = elections,
+            _ => self.elections = Some(Measured::at(step.time, elections)),
+        }
+        self.follow_servers(world, is_first);
+    }
+
+    fn follow_commands(&mut self, world: &World, step: &Step) {
+        for event in &step.events {
+            let (Place::Client(client), SimEventKind::Client(what)) = (event.place, &event.kind)
+            else {
+                continue;
+            };
+            match what {
+                ClientEvent::Invoked(request) => {
+                    let is_of_connection = world.has_connected(client)
+                        && matches!(**request, Operation::Redis { .. } | Operation::Batch { .. });
+                    if !is_of_connection {
+                        self.commands.ask(step.time, client, request);
+                    }
+                }
+                ClientEvent::Answered(answer) => {
+                    let id = self.commands.answer(client, answer);
+                    if let (Some(id), OperationResult::Refused(_)) = (id, &answer.result) {
+                        self.commands.all[id].reply = None;
+                    }
+                }
+                _ => {}
+            }
+        }
+        self.commands.on_step(step);
+    }
+
+    fn follow_servers(&mut self, world: &World, is_first: bool) {
+        let (now, nodes) = (world.now(), world.nodes());
+        let Some(leader) = world.leader().and_then(|id| world.node(id).replica()) else {
+            for (node, server) in nodes.iter().zip(&mut self.servers) {
+                if node.replica().is_none() {
+                    *server = Server::Out;
+                }
+            }
+            return;
+        };
+        self.applied = leader.applied().index;
+        let new = if is_first { Server::In } else { Server::Out };
+        self.servers.resize(nodes.len(), new);
+        for (node, server) in nodes.iter().zip(&mut self.servers) {
+            let takes_part = !node.input_queue().is_paused()
+                && leader.raft().membership().standing(node.id()) != Standing::NonMember
+                && are_linked(world, leader.id(), node.id());
+            let round = |since| Server::CatchesUp {
+                since,
+                round_began: now,
+                goal: self.applied,
+            };
+            let Some(own) = applied(node).filter(|_| takes_part) else {
+                *server = Server::Out;
+                continue;
+            };
+            match *server {
+                Server::Out if own < self.applied => *server = round(now),
+                Server::Out | Server::In => *server = Server::In,
+                Server::CatchesUp {
+                    since,
+                    round_began,
+                    goal,
+                } => {
+                    let took = now.since(since).0;
+                    if self.catch_up.is_none_or(|longest| longest.value < took) {
+                        self.catch_up = Some(Measured::at(since, took));
+                    }
+                    if own >= self.applied || (own >= goal && now <= round_began + LAST_ROUND) {
+                        *server = Server::In;
+                    } else if own >= goal {
+                        *server = round(since);
+                    }
+                }
+            }
+        }
+    }
+
+    pub fn remark(&mut self, remark: String) {
+        self.remarks.insert(remark);
+    }
+
+    /// From now on, only the answers to earlier commands count.
+    pub fn close(&mut self) {
+        let all = self.commands.all.iter().enumerate();
+        let open = all.filter(|(_, it)| it.ended.is_none() && !it.blocks);
+        let open = open.map(|(id, _)| id).collect();
+        self.closed = Some((self.commands.all.len(), open));
+    }
+
+    pub fn awaits_answers(&self) -> bool {
+        self.closed.as_ref().is_some_and(|it| !it.1.is_empty())
+    }
+
+    /// With the remarks. A command that is still open has failed.
+    pub fn finish(mut self, world: &World) -> (Measures, Vec<String>) {
+        let now = world.now();
+        let counted = self.closed.as_ref().map_or(usize::MAX, |it| it.0);
+        self.commands.all.truncate(counted);
+        for command in &mut self.commands.all {
+            command.ended.get_or_insert(now);
+        }
+        let is_behind = |server: &Server| matches!(server, Server::CatchesUp { since, .. } if *since + LAST_ROUND < now);
+        if self.servers.iter().any(is_behind) {
+            self.remark(STILL_BEHIND.into());
+        }
+        let none = self.began.map(|(time, _)| Measured::at(time, 0));
+        let measures = Measures {
+            elections: self.elections,
+            catch_up: self.catch_up.or(none),
+            ..of_commands(self.commands.all.iter(), now)
+        };
+        (measures, self.remarks.iter().cloned().collect())
+    }
+}

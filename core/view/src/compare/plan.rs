@@ -1,0 +1,348 @@
+//! A scenario's actions in a form that means the same with any seed and settings.
+//!
+//! The scenario's own run shows what they mean: how long after the first election each one comes, and who leads then.
+
+use super::fields::LinkChange;
+use super::meter::{Meter, TOO_LONG};
+use super::roles::{Roles, ends_a_fault, servers, working_leader};
+use crate::explain::{actions::label, list, span};
+use flotilla_replica::ClientId;
+use flotilla_sim::internal::{Action, Route, Scenario, SimEventKind, Sites, Step, TimedAction};
+use flotilla_sim::{Workload, World, bounds};
+use flotilla_types::{Duration, Instant, NodeId};
+use std::sync::Arc;
+
+/// Of the scenario's own run. What comes later is not compared.
+const MAX_OWN_STEPS: u64 = 150_000;
+/// Of each compared run, which other settings can make much busier.
+const MAX_STEPS: u64 = 1_500_000;
+/// A run goes on after its last action for at least the first, and at most the second.
+const AFTER_LAST_ACTION: [Duration; 2] = [Duration::secs(2), Duration::secs(60)];
+/// At the end, open commands get so long to be answered.
+const LAST_ANSWERS: Duration = Duration::secs(5);
+/// An action waits for a leader for so many of the longest election timeouts.
+const PATIENCE: u64 = 20;
+/// The servers of a site that fail within this time fail as a site.
+const TOGETHER: Duration = Duration::millis(100);
+/// Requests per second, for a scenario without any.
+const ADDED_RATE: u64 = 50;
+/// Of the actions that are left out.
+const MAX_NAMED: usize = 5;
+
+#[derive(Clone, Debug)]
+pub(super) struct Plan {
+    /// Faults from before the first election. They keep their times and their servers.
+    early: Vec<TimedAction>,
+    /// `None` if the scenario's own run never has a leader.
+    elected: Option<(Instant, NodeId)>,
+    later: Vec<Planned>,
+    /// From the first election to the end.
+    length: Duration,
+    has_sites: bool,
+}
+
+#[derive(Clone, Debug)]
+struct Planned {
+    /// Since the first election.
+    after: Duration,
+    action: Action,
+    /// In the scenario's own run.
+    leader: Option<NodeId>,
+    was_refused: bool,
+    /// It is about a site, so it keeps its servers.
+    is_of_site: bool,
+}
+
+/// What the scenario's own run shows.
+struct OwnRun {
+    elected: Option<(Instant, NodeId)>,
+    /// For each action until `end`: who led, and whether it was refused.
+    actions: Vec<(Option<NodeId>, bool)>,
+    end: Instant,
+}
+
+fn refusal(step: &Step) -> bool {
+    let mut events = step.events.iter();
+    events.any(|event| matches!(event.kind, SimEventKind::ActionRefused { .. }))
+}
+
+fn is_load(action: &Action) -> bool {
+    action.operations() > 0 || matches!(action, Action::Workload(_))
+}
+
+fn is_of_client(action: &Action) -> bool {
+    is_load(action)
+        || matches!(
+            action,
+            Action::StopWorkload { .. } | Action::PauseClient { .. } | Action::Close { .. }
+        )
+}
+
+fn names_a_message(action: &Action) -> bool {
+    matches!(
+        action,
+        Action::Drop { .. }
+            | Action::Delay { .. }
+            | Action::Deliver { .. }
+            | Action::Duplicate { .. }
+    )
+}
+
+/// A link between sites, a partition along them, or the same fault for all servers of one.
+fn is_of_site(timed: &TimedAction, all: &[TimedAction], sites: &Sites) -> bool {
+    let named = servers(&timed.action);
+    match &timed.action {
+        _ if sites.is_empty() || is_of_client(&timed.action) => false,
+        Action::SetLink { .. } => true,
+        Action::Partition { groups } => sites.values().all(|site| {
+            let has = |group: &&Vec<NodeId>| site.iter().any(|node| group.contains(node));
+            groups.iter().filter(has).count() <= 1
+        }),
+        action => {
+            let first = all.partition_point(|other| other.at + TOGETHER < timed.at);
+            let near = all[first..].iter();
+            let near = near.take_while(|other| other.at <= timed.at + TOGETHER);
+            let alike = near.filter(|other| other.action.verb() == action.verb());
+            let hit = Vec::from_iter(alike.flat_map(|other| servers(&other.action)));
+            sites.values().any(|site| {
+                site.len() > 1
+                    && named.iter().any(|node| site.contains(node))
+                    && site.iter().all(|node| hit.contains(node))
+            })
+        }
+    }
+}
+
+impl OwnRun {
+    fn of(scenario: &Scenario) -> OwnRun {
+        let last = scenario.actions.last().map_or(Instant::ZERO, |it| it.at);
+        let [soonest, latest] = AFTER_LAST_ACTION.map(|after| last + after);
+        let mut run = OwnRun {
+            elected: None,
+            actions: Vec::new(),
+            end: scenario.end.clamp(soonest, latest),
+        };
+        let mut world = World::of(Arc::new(scenario.clone()));
+        while let Some(time) = world.next_time().filter(|time| *time <= run.end) {
+            if world.steps() >= MAX_OWN_STEPS {
+                run.end = world.now();
+                break;
+            }
+            let next = scenario.actions.get(world.actions_done());
+            let due = next.filter(|next| next.at <= time);
+            let leader = due.and_then(|_| working_leader(&world));
+            let step = world.take_step();
+            if world.actions_done() > run.actions.len() {
+                run.actions
+                    .push((leader, step.as_ref().is_some_and(refusal)));
+            }
+            run.elected = run.elected.or_else(|| Some((time, world.leader()?)));
+        }
+        run
+    }
+}
+
+impl Plan {
+    /// With sentences about what differs from the scenario.
+    pub fn of(scenario: &Scenario) -> (Plan, Vec<String>) {
+        let own = OwnRun::of(scenario);
+        let zero = own.elected.map_or(Instant::ZERO, |(time, _)| time);
+        let mut plan = Plan {
+            early: Vec::new(),
+            elected: own.elected,
+            later: Vec::new(),
+            length: own.end.since(zero),
+            has_sites: !scenario.sites.is_empty(),
+        };
+        let (mut notes, mut left_out) = (Vec::new(), Vec::new());
+        for (timed, (leader, was_refused)) in scenario.actions.iter().zip(own.actions) {
+            if names_a_message(&timed.action) {
+                left_out.push(format!("\"{}\"", label(&timed.action)));
+            } else if timed.at < zero && !is_of_client(&timed.action) {
+                plan.early.push(timed.clone());
+            } else {
+                plan.later.push(Planned {
+                    after: timed.at.max(zero).since(zero),
+                    action: timed.action.clone(),
+                    leader,
+                    was_refused,
+                    is_of_site: is_of_site(timed, &scenario.actions, &scenario.sites),
+                });
+            }
+        }
+        if !left_out.is_empty() {
+            let more = left_out.split_off(left_out.len().min(MAX_NAMED)).len();
+            left_out.extend((more > 0).then(|| format!("{more} more")));
+            notes.push(format!(
+                "Left out, because each run has other messages: {}.",
+                list(left_out)
+            ));
+        }
+        if !plan.later.iter().any(|it| is_load(&it.action)) {
+            plan.add_load();
+            notes.push(format!(
+                "The scenario has no requests, so c1 sends {ADDED_RATE} a second in each run, half of them writes."
+            ));
+        }
+        let last = scenario.actions.last().map_or(Instant::ZERO, |it| it.at);
+        if own.end < scenario.end.max(last) {
+            let compared = span(own.end.since(Instant::ZERO));
+            notes.push(format!(
+                "Only the scenario's first {compared} are compared."
+            ));
+        }
+        (plan, notes)
+    }
+
+    fn add_load(&mut self) {
+        let mut workload = Workload::new(ADDED_RATE, 100);
+        (workload.client, workload.reads_percent) = (Some(ClientId(1)), 50);
+        self.add_first(Action::Workload(workload));
+    }
+
+    fn add_first(&mut self, action: Action) {
+        let first = Planned {
+            after: Duration::ZERO,
+            action,
+            leader: self.elected.map(|(_, leader)| leader),
+            was_refused: false,
+            is_of_site: false,
+        };
+        self.later.insert(0, first);
+    }
+
+    /// A route that no action changes gets the new value from the beginning.
+    pub fn with_links(&self, changes: &[LinkChange]) -> Plan {
+        let mut plan = self.clone();
+        for change in changes {
+            let early = plan.early.iter_mut().map(|it| &mut it.action);
+            let all = early.chain(plan.later.iter_mut().map(|it| &mut it.action));
+            if all.fold(false, |any, action| any | change.alter(action)) {
+                continue;
+            }
+            let (at, action) = (Instant::ZERO, change.action());
+            match change.route {
+                // Without sites, only its roles tell one link from another.
+                Route::Link(..) if !plan.has_sites => plan.add_first(action),
+                Route::Link(..) | Route::Connection(..) => {
+                    plan.early.insert(0, TimedAction { at, action });
+                }
+            }
+        }
+        plan
+    }
+
+    /// `scenario` has the settings and the seed. That of the world that it returns repeats the run.
+    pub fn play(&self, mut scenario: Scenario, meter: &mut Meter) -> World {
+        let mut roles = Roles::default();
+        scenario.actions.clone_from(&self.early);
+        for timed in &self.early {
+            roles.carry(&timed.action);
+        }
+        let mut run = Run {
+            patience: Duration(PATIENCE * scenario.server.raft.election_timeout_max.0),
+            world: World::of(Arc::new(scenario)),
+            meter: None,
+        };
+        let mut zero = Instant::ZERO;
+        if let Some((elected, _)) = self.elected {
+            run.until(elected, |_| false);
+            zero = run.wait(elected, |world| world.leader().is_some());
+        }
+        run.meter = Some(&mut *meter);
+        for planned in &self.later {
+            let due = zero + planned.after;
+            run.until(due, |_| false);
+            if planned.needs_leader() {
+                let found = run.wait(due, |world| working_leader(world).is_some());
+                zero = zero + found.since(due);
+            }
+            if planned.is_of_site {
+                roles.reset();
+            } else if let Some((led, leads)) = planned.leader.zip(working_leader(&run.world)) {
+                roles.follow_leader(led, leads);
+            }
+            run.act(zero + planned.after, roles.carry(&planned.action), planned);
+        }
+        let end = zero + self.length;
+        run.until(end, |_| false);
+        let Run { mut world, .. } = run;
+        meter.close();
+        while meter.awaits_answers()
+            && let Some(step) = next_step(&mut world, end + LAST_ANSWERS)
+        {
+            meter.observe(&world, &step);
+        }
+        if world.steps() >= MAX_STEPS {
+            meter.remark(TOO_LONG.into());
+        }
+        world
+    }
+}
+
+impl Planned {
+    fn needs_leader(&self) -> bool {
+        let Some(leader) = self.leader else {
+            return false;
+        };
+        match &self.action {
+            Action::TransferLeadership { .. }
+            | Action::ChangeMembership { .. }
+            | Action::OrderMembers { .. }
+            | Action::ConfigureCache { .. } => true,
+            action if self.is_of_site || is_of_client(action) || ends_a_fault(action) => false,
+            action => servers(action).contains(&leader),
+        }
+    }
+}
+
+struct Run<'a> {
+    world: World,
+    /// From the first election on.
+    meter: Option<&'a mut Meter>,
+    patience: Duration,
+}
+
+fn next_step(world: &mut World, until: Instant) -> Option<Step> {
+    let until = until.min(Instant::ZERO + bounds::END);
+    let is_due = world.next_time()? <= until && world.steps() < MAX_STEPS;
+    is_due.then(|| world.take_step())?
+}
+
+impl Run<'_> {
+    fn step(&mut self, until: Instant) -> Option<Step> {
+        let step = next_step(&mut self.world, until)?;
+        if let Some(meter) = &mut self.meter {
+            meter.observe(&self.world, &step);
+        }
+        Some(step)
+    }
+
+    fn until(&mut self, time: Instant, is_done: impl Fn(&World) -> bool) {
+        while !is_done(&self.world) && self.step(time).is_some() {}
+    }
+
+    /// Returns when the wait has ended.
+    fn wait(&mut self, from: Instant, is_done: impl Fn(&World) -> bool) -> Instant {
+        if is_done(&self.world) {
+            return from;
+        }
+        self.until(from + self.patience, is_done);
+        self.world.now().max(from)
+    }
+
+    fn act(&mut self, at: Instant, action: Action, planned: &Planned) {
+        let done = self.world.actions_done();
+        self.world.plan_action(TimedAction { at, action });
+        while self.world.actions_done() == done
+            && let Some(step) = self.step(Instant(u64::MAX))
+        {
+            if let Some(meter) = &mut self.meter
+                && refusal(&step)
+                && !planned.was_refused
+            {
+                meter.remark(format!("\"{}\" was not possible", label(&planned.action)));
+            }
+        }
+    }
+}

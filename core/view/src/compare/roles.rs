@@ -1,0 +1,158 @@
+//! Which server of a run stands for which server of the scenario.
+//!
+//! Whenever an action comes, the server that leads in this run takes the place of the one that led in the scenario's own run.
+//! An action that changes or ends a lasting fault goes to the servers that have that fault.
+
+use flotilla_sim::internal::{Action, LinkLimits};
+use flotilla_sim::{Address, World, bounds};
+use flotilla_types::NodeId;
+
+/// For each server of the scenario, in the order of their ids.
+type Places = [NodeId; bounds::NODES as usize];
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Kind {
+    Down,
+    Paused,
+    Slow,
+    Throttled,
+    Cut,
+    Link,
+    SlowDisk,
+    HungDisk,
+    SmallDisk,
+    FailingSyncs,
+    Drift,
+    Calendar,
+    Mistyped,
+}
+
+#[derive(Debug)]
+struct Fault {
+    kind: Kind,
+    /// As the scenario names them.
+    servers: Vec<NodeId>,
+    places: Places,
+    is_over: bool,
+}
+
+#[derive(Debug)]
+pub(super) struct Roles {
+    places: Places,
+    faults: Vec<Fault>,
+}
+
+/// The kind of lasting fault that the action concerns, and whether it ends it.
+fn lasting(action: &Action) -> Option<(Kind, bool)> {
+    Some(match action {
+        Action::Crash { .. } | Action::Kill { .. } | Action::ShutDown { .. } => (Kind::Down, false),
+        Action::Restart { .. } => (Kind::Down, true),
+        Action::Pause { .. } => (Kind::Paused, false),
+        Action::Resume { .. } => (Kind::Paused, true),
+        Action::SlowServer { factor, .. } => (Kind::Slow, *factor == 1),
+        Action::Throttle { .. } => (Kind::Throttled, false),
+        Action::StopThrottling { .. } => (Kind::Throttled, true),
+        Action::Isolate { .. } | Action::Partition { .. } | Action::Cut { .. } => {
+            (Kind::Cut, false)
+        }
+        Action::Mend { .. } => (Kind::Cut, true),
+        Action::SetLink { .. } => {
+            let (_, limits) = super::fields::limits_of(action)?;
+            (Kind::Link, limits == LinkLimits::default())
+        }
+        Action::SlowDisk { factor, .. } => (Kind::SlowDisk, *factor == 1),
+        Action::HangDisk { .. } => (Kind::HungDisk, false),
+        Action::ResumeDisk { .. } => (Kind::HungDisk, true),
+        Action::ResizeDisk { bytes, .. } => (Kind::SmallDisk, bytes.is_none()),
+        Action::FailSyncs { count, .. } => (Kind::FailingSyncs, *count == 0),
+        Action::DriftClock { ppm, .. } => (Kind::Drift, *ppm == 0),
+        Action::SetCalendar { ahead, behind, .. } => (Kind::Calendar, ahead.or(*behind).is_none()),
+        Action::MistypeCluster { .. } => (Kind::Mistyped, false),
+        Action::CorrectCluster { .. } => (Kind::Mistyped, true),
+        _ => return None,
+    })
+}
+
+pub(super) fn ends_a_fault(action: &Action) -> bool {
+    lasting(action).is_some_and(|(_, ends)| ends)
+}
+
+pub(super) fn servers(action: &Action) -> Vec<NodeId> {
+    let mut action = action.clone();
+    action.servers_mut().into_iter().map(|it| *it).collect()
+}
+
+/// The leader, unless it is paused or reaches no majority. Then it is about to be replaced.
+pub(super) fn working_leader(world: &World) -> Option<NodeId> {
+    let leader = world.leader()?;
+    let node = world.node(leader);
+    let voters = &node.replica()?.raft().membership().voters;
+    let is_reached = |other: &&NodeId| {
+        let runs = |it: &flotilla_sim::Node| it.id() == **other && it.replica().is_some();
+        world.nodes().iter().any(runs) && are_linked(world, leader, **other)
+    };
+    let has_majority = 2 * voters.iter().filter(is_reached).count() > voters.len();
+    (has_majority && !node.input_queue().is_paused()).then_some(leader)
+}
+
+pub(super) fn are_linked(world: &World, one: NodeId, other: NodeId) -> bool {
+    let (network, one, other) = (world.network(), Address::Node(one), Address::Node(other));
+    !network.is_cut(one, other) && !network.is_cut(other, one)
+}
+
+fn unchanged() -> Places {
+    std::array::from_fn(|place| NodeId(place as u32 + 1))
+}
+
+impl Default for Roles {
+    fn default() -> Roles {
+        Roles {
+            places: unchanged(),
+            faults: Vec::new(),
+        }
+    }
+}
+
+impl Roles {
+    /// `leads` takes the place of `led`, and leaves its own place to the server that had that.
+    pub fn follow_leader(&mut self, led: NodeId, leads: NodeId) {
+        if let Some(place) = self.places.iter().position(|node| *node == leads) {
+            self.places.swap(place, led.0 as usize - 1);
+        }
+    }
+
+    /// Each server stands for itself again.
+    pub fn reset(&mut self) {
+        self.places = unchanged();
+    }
+
+    /// The action with the servers of this run.
+    pub fn carry(&mut self, action: &Action) -> Action {
+        let (named, mut places) = (servers(action), self.places);
+        if let Some((kind, ends)) = lasting(action) {
+            let is_same = |fault: &&Fault| {
+                let mut shared = named.iter().map(|node| fault.servers.contains(node));
+                fault.kind == kind
+                    && match kind {
+                        Kind::Cut => ends && !fault.is_over && shared.any(|it| it),
+                        _ => shared.all(|it| it),
+                    }
+            };
+            let known = self.faults.iter().rfind(is_same);
+            if let Some(known) = known.filter(|known| ends || !known.is_over) {
+                places = known.places;
+            }
+            self.faults.push(Fault {
+                kind,
+                servers: named,
+                places,
+                is_over: ends,
+            });
+        }
+        let mut action = action.clone();
+        for node in action.servers_mut() {
+            *node = places[node.0 as usize - 1];
+        }
+        action
+    }
+}

@@ -1,0 +1,253 @@
+use super::verdict::Verdict;
+use super::{Experiment, SEEDS, compare_report, decoded_run};
+use crate::model::{CompareSetup, Measured, RunOutcome};
+use crate::{Session, SettingChange};
+use flotilla_sim::World;
+use flotilla_sim::internal::{Action, Cause, SimEventKind};
+use flotilla_types::{Instant, NodeId};
+use std::cmp::Ordering;
+use std::sync::Arc;
+
+const LONGER: (&str, &str) = ("raft.election_timeout", "500");
+const LOAD: &str = r#"{ at = "400ms", do = "workload", rate = 20, keys = 5, reads_percent = 0 }"#;
+
+/// With this seed, n1 is the first leader of three.
+fn file(nodes: u32, actions: &str) -> String {
+    format!(
+        "flotilla = 2\nname = \"x\"\nseed = 11\nend = \"2s\"\nnodes = {nodes}\nactions = [{actions}]\n"
+    )
+}
+
+fn try_experiment(file: &str, changes: &[(&str, &str)]) -> Result<Experiment, String> {
+    let subject = Session::parse(file).expect("a scenario").compare_subject(0);
+    let changes = Vec::from_iter(changes.iter().map(|(path, value)| SettingChange {
+        path: (*path).into(),
+        value: (*value).into(),
+    }));
+    Experiment::new(&subject.expect("no exercise").encoded, &changes).map_err(|it| it.to_string())
+}
+
+fn experiment(file: &str, changes: &[(&str, &str)]) -> Experiment {
+    try_experiment(file, changes).expect("possible")
+}
+
+/// With the first `seeds` seeds.
+fn runs(experiment: &Experiment, seeds: u32) -> (CompareSetup, Vec<RunOutcome>) {
+    let setup = experiment.setup().clone();
+    let runs = (0..2).flat_map(|side| (1..=seeds).map(move |seed| experiment.run(side, seed)));
+    (CompareSetup { seeds, ..setup }, runs.collect())
+}
+
+fn crash() -> String {
+    let faults =
+        r#"{ at = "900ms", do = "crash", node = 1 }, { at = "2500ms", do = "restart", node = 1 }"#;
+    file(3, &format!("{LOAD}, {faults}"))
+}
+
+/// The actions of a run of B, each with the server that led before it. None of them is refused.
+fn actions_of(experiment: &Experiment, seed: u32) -> Vec<(Action, Option<NodeId>)> {
+    let scenario = decoded_run(&experiment.encoded_run(1, seed)).expect("just made");
+    let (count, mut found) = (scenario.actions.len(), Vec::new());
+    let mut world = World::of(Arc::new(scenario));
+    while found.len() < count {
+        let (leader, step) = (
+            world.leader(),
+            world.take_step().expect("an action is left"),
+        );
+        let mut events = step.events.iter();
+        assert!(!events.any(|it| matches!(it.kind, SimEventKind::ActionRefused { .. })));
+        if let Cause::Action(action) = step.cause {
+            found.push((*action, leader));
+        }
+    }
+    found
+}
+
+#[test]
+fn a_longer_timeout_costs_at_a_crash_and_only_finished_runs_say_so() {
+    let (setup, all) = runs(&experiment(&crash(), &[LONGER]), SEEDS);
+    let report = compare_report(&setup, &all);
+    let rows = report.rows.iter().map(|row| {
+        let [a, b] = [0, 1].map(|side| &row.lines[side].typical);
+        format!("{}: {a}, {b}. {}\n", row.name, row.verdict)
+    });
+    let text = format!("{}\n{}", report.headline, String::from_iter(rows));
+    expect_test::expect![[r#"
+        With election timeout 500ms to 1s, clients wait twice as long
+        Longest wait of a client: 520 ms, 1 s. B is longer for 19 of 20 seeds
+        Usual time to answer: 17 ms, 17 ms. No clear difference
+        Elections: 1, 1. The same
+        Commands that failed: 0, 0. The same
+        Time to catch up: 39 ms, 30 ms. No clear difference
+    "#]]
+    .assert_eq(&text);
+    let unfinished = compare_report(&setup, &all[1..]);
+    assert!(unfinished.headline.starts_with("What changes with"));
+    assert!(unfinished.rows.iter().all(|row| row.verdict.is_empty()));
+}
+
+#[test]
+fn equal_settings_give_no_claim() {
+    let experiment = experiment(&crash(), &[("raft.election_timeout", "150ms")]);
+    let (setup, all) = runs(&experiment, 4);
+    let report = compare_report(&setup, &all);
+    assert!(report.headline.ends_with("no clear difference"));
+    assert!(report.rows.iter().all(|row| row.verdict == "The same"));
+}
+
+#[test]
+fn a_claim_needs_enough_seeds_and_a_tenth() {
+    for (more, less, typical, expected) in [
+        (17, 3, [100.0, 111.0], Ordering::Greater),
+        (16, 4, [100.0, 300.0], Ordering::Equal),
+        (20, 0, [100.0, 109.0], Ordering::Equal),
+        (17, 3, [100.0, 80.0], Ordering::Equal),
+        (0, 8, [0.4, 0.0], Ordering::Less),
+        (0, 7, [0.35, 0.0], Ordering::Equal),
+        (0, 0, [0.0, 0.0], Ordering::Equal),
+    ] {
+        let verdict = Verdict {
+            more,
+            less,
+            pairs: 20,
+            typical,
+        };
+        assert_eq!(verdict.difference(), expected, "{verdict:?}");
+    }
+}
+
+#[test]
+fn a_crash_of_the_leader_hits_the_leader_of_each_run() {
+    let own = format!("{LOAD}, {{ at = \"900ms\", do = \"crash\", node = 1 }}");
+    let mut session = Session::parse(&file(3, &own)).expect("a scenario");
+    session.run_until(Instant(1_500_000), u64::MAX);
+    let second = session.timeline().world().leader().expect("a new one").0;
+    let faults = format!(
+        r#"{own}, {{ at = "1s", do = "restart", node = 1 }}, {{ at = "1500ms", do = "pause", node = {second} }},
+        {{ at = "4s", do = "resume", node = {second} }}"#
+    );
+    // The first election and the second one each take longer than the time until the next fault.
+    let experiment = experiment(&file(3, &faults), &[("raft.election_timeout", "1s")]);
+    let mut crashed = Vec::new();
+    for seed in 1..=8 {
+        for (action, leader) in actions_of(&experiment, seed) {
+            if let Action::Crash { node, .. } | Action::Pause { node } = action {
+                assert_eq!(Some(node), leader, "seed {seed}");
+                crashed.push(node);
+            }
+        }
+    }
+    assert!((1..=3).all(|node| crashed.contains(&NodeId(node))));
+}
+
+#[test]
+fn a_site_that_fails_keeps_its_servers() {
+    let crashes = (1..=3).map(|node| format!("{{ at = \"1s\", do = \"crash\", node = {node} }},"));
+    let file = file(5, &String::from_iter(crashes)) + "[sites]\neast = [1, 2, 3]\nwest = [4, 5]\n";
+    let experiment = experiment(&file, &[("connection.west-east.delay", "45")]);
+    assert_eq!(
+        experiment.setup().sides[1],
+        "Delay between east and west 45ms"
+    );
+    for seed in 1..=6 {
+        let actions = Vec::from_iter(actions_of(&experiment, seed).into_iter().map(|it| it.0));
+        assert!(matches!(actions[0], Action::SetConnection { .. }));
+        assert_eq!(actions[2..], [1, 2, 3].map(|id| Action::crash(NodeId(id))));
+    }
+}
+
+#[test]
+fn a_changed_link_keeps_its_other_values_its_end_and_its_role() {
+    let links = r#"{ at = "1s", do = "set_link", from = 2, to = 1, latency = "9ms", loss_ppm = 10 },
+        { at = "2s", do = "set_link", from = 2, to = 1 }"#;
+    let experiment = experiment(&file(3, links), &[("link.n1-n2.loss", "20")]);
+    assert_eq!(
+        experiment.setup().sides[0],
+        "As it is: loss between n1 and n2 0.001%"
+    );
+    for seed in 1..=4 {
+        let actions = actions_of(&experiment, seed);
+        let limits = |at: usize| super::fields::limits_of(&actions[at].0).expect("a link");
+        let [(route, flaky), (mended, usual)] = [1, 2].map(limits);
+        assert_eq!(
+            (flaky.loss_ppm, flaky.latency.is_some()),
+            (Some(200_000), true)
+        );
+        assert_eq!((mended, usual), (route, Default::default()));
+        assert!(matches!(actions[1], (Action::SetLink { to, .. }, leader) if leader == Some(to)));
+    }
+}
+
+#[test]
+fn what_is_not_carried_over_is_named() {
+    let actions = r#"{ at = "300ms", do = "drop", message = 12 }"#;
+    let experiment = experiment(&file(3, actions), &[LONGER]);
+    assert_eq!(
+        experiment.setup().notes,
+        [
+            "Left out, because each run has other messages: \"message #12 dropped\".",
+            "The scenario has no requests, so c1 sends 50 a second in each run, half of them writes."
+        ]
+    );
+}
+
+#[test]
+fn a_dot_opens_the_run_that_was_measured() {
+    let experiment = experiment(&crash(), &[LONGER]);
+    let longest = experiment.run(1, 7).measured[0].expect("it has commands");
+    let mut session = Session::parse(&crash()).expect("a scenario");
+    let opened = session.open_compared_run(&experiment.encoded_run(1, 7), "B, seed 7");
+    assert_eq!(opened.as_deref(), Ok("Original"));
+    let end = session.timeline().world().current_scenario().end;
+    session.run_until(end, u64::MAX);
+    let slowest = session.summary().bars.iter().map(|bar| bar.slowest).max();
+    assert_eq!(slowest, Some(longest.value));
+}
+
+#[test]
+fn commands_without_a_majority_fail() {
+    let crashes = r#"{ at = "1s", do = "crash", node = 1 }, { at = "1s", do = "crash", node = 2 }"#;
+    let experiment = experiment(&file(3, &format!("{LOAD}, {crashes}")), &[]);
+    let measured = experiment.run(0, 1).measured;
+    assert_eq!(measured[3].map(|failed| failed.value), Some(1));
+    assert!(measured[0].is_some_and(|longest| longest.value > 6_000_000));
+}
+
+#[test]
+fn a_simulation_that_is_unlike_its_recording_claims_nothing() {
+    let (mut setup, all) = runs(&experiment(&crash(), &[LONGER]), 1);
+    setup.real.clone_from(&all[0].measured);
+    assert_eq!(compare_report(&setup, &all).mismatch, None);
+    setup.real[2] = Some(Measured::at(Instant::ZERO, 0));
+    let report = compare_report(&setup, &all);
+    assert_eq!(
+        report.headline,
+        "The simulation doesn't match the recording"
+    );
+    let mismatch = report.mismatch.expect("it says how");
+    assert!(mismatch.starts_with("Elections: 0 in the recording, 1 in A."));
+    assert!(report.rows.iter().all(|row| !row.differs));
+}
+
+#[test]
+fn a_wrong_value_is_refused_with_what_would_be_right() {
+    let errors = [
+        ("raft.election_timeout", "soon"),
+        ("raft.election_timeout", "60ms"),
+        ("raft.heartbeat", "10ms"),
+        ("link.n1-n4.delay", "10ms"),
+        ("link.n1-n2.delay", "2h"),
+        ("link.n1-n2.loss", "101"),
+        ("link.n1-n2.bandwidth", "8 MB/s"),
+    ]
+    .map(|change| try_experiment(&crash(), &[change]).expect_err("wrong") + "\n");
+    expect_test::expect![[r#"
+        raft.election_timeout is "soon", but must be a time or a range, such as 500ms or 500ms to 800ms
+        raft.election_timeout_min is 60ms, but must be at least twice heartbeat_interval (50ms), or followers start elections against a working leader
+        raft.heartbeat is no setting, but must be a known name, perhaps break_ties
+        the setting is "link.n1-n4.delay", but must be the delay, bandwidth or loss between two servers or sites of the scenario, such as link.n1-n2.delay or connection.east-west.loss
+        link.n1-n2.delay is "2h", but must be a delay of up to an hour, such as 45ms or 40ms to 50ms
+        link.n1-n2.loss is "101", but must be 0% to 100%
+        link.n1-n2.bandwidth is "8 MB/s", but must be unlimited, or from 1 kbit/s to 1000 Gbit/s, such as 8 Mbit/s
+    "#]].assert_eq(&errors.concat());
+}

@@ -1,0 +1,131 @@
+//! Whether the runs of A and B show a difference, and whether those of A are like the real incident.
+//!
+//! The two runs with one seed are a pair. They show a difference if a two-sided sign test over the pairs gives p ≤ 0.01, and
+//! the typical values are a tenth apart in the same direction. With five measures, that makes a false claim in at most one
+//! comparison of twenty. Equal settings give equal pairs, and so never a claim.
+
+use crate::model::{Measured, RunOutcome};
+use std::cmp::Ordering;
+
+const SIGNIFICANCE: f64 = 0.01;
+const LEAST_RATIO: f64 = 1.1;
+/// A simulation is like the real incident within this factor.
+const ALIKE_RATIO: f64 = 2.0;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Measure {
+    LongestWait,
+    UsualWait,
+    Elections,
+    Failed,
+    CatchUp,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(super) struct Verdict {
+    /// In how many pairs B has more, and in how many less.
+    pub more: u32,
+    pub less: u32,
+    pub pairs: u32,
+    /// Of A and B.
+    pub typical: [f64; 2],
+}
+
+impl Measure {
+    pub const ALL: [Measure; 5] = [
+        Measure::LongestWait,
+        Measure::UsualWait,
+        Measure::Elections,
+        Measure::Failed,
+        Measure::CatchUp,
+    ];
+
+    pub fn is_count(self) -> bool {
+        matches!(self, Measure::Elections | Measure::Failed)
+    }
+
+    pub fn of(self, measured: &[Option<Measured>]) -> Option<Measured> {
+        *measured.get(self as usize)?
+    }
+
+    /// The seeds of one side with their values, the least first.
+    pub fn runs(self, outcomes: &[RunOutcome], side: usize) -> Vec<(u32, Measured)> {
+        let own = outcomes.iter().filter(|run| run.side == side);
+        let mut runs =
+            Vec::from_iter(own.filter_map(|run| Some((run.seed, self.of(&run.measured)?))));
+        runs.sort_by_key(|(seed, measured)| (measured.value, *seed));
+        runs
+    }
+
+    /// The median of times. Of counts it is the mean, because most of them are often 0.
+    pub fn typical(self, runs: &[(u32, Measured)]) -> Option<f64> {
+        let middle = runs.len().checked_sub(1)? / 2..=runs.len() / 2;
+        let runs = if self.is_count() { runs } else { &runs[middle] };
+        let sum: f64 = runs.iter().map(|(_, it)| it.value as f64).sum();
+        Some(sum / runs.len() as f64)
+    }
+
+    pub fn verdict(self, outcomes: &[RunOutcome]) -> Option<Verdict> {
+        let [a, b] = [0, 1].map(|side| self.runs(outcomes, side));
+        let mut verdict = Verdict {
+            more: 0,
+            less: 0,
+            pairs: 0,
+            typical: [self.typical(&a)?, self.typical(&b)?],
+        };
+        for (seed, own) in &b {
+            if let Some((_, other)) = a.iter().find(|(other, _)| other == seed) {
+                verdict.pairs += 1;
+                verdict.more += u32::from(own.value > other.value);
+                verdict.less += u32::from(own.value < other.value);
+            }
+        }
+        Some(verdict)
+    }
+
+    /// `runs` are those with the recorded settings.
+    pub fn is_like(self, real: u64, runs: &[(u32, Measured)]) -> bool {
+        let (Some(typical), [(_, least), ..], [.., (_, most)]) = (self.typical(runs), runs, runs)
+        else {
+            return true;
+        };
+        // Smaller differences come from what is not simulated, such as the time that a command takes.
+        let slack = match self {
+            Measure::Elections => return (typical - real as f64).abs() < 0.5,
+            Measure::LongestWait => 50_000.0,
+            Measure::UsualWait => 2_000.0,
+            Measure::Failed => 3.0,
+            Measure::CatchUp => 200_000.0,
+        };
+        let (low, high) = (typical.min(real as f64), typical.max(real as f64));
+        (least.value..=most.value).contains(&real) || high <= (low * ALIKE_RATIO).max(low + slack)
+    }
+}
+
+/// The chance that fair coins fall at least so unevenly.
+fn sign_test(heads: u32, tails: u32) -> f64 {
+    let throws = heads + tails;
+    let (mut ways, mut sum) = (1.0, 1.0);
+    for fewer in 1..=heads.min(tails) {
+        ways *= f64::from(throws + 1 - fewer) / f64::from(fewer);
+        sum += ways;
+    }
+    (0..throws).fold(2.0 * sum, |chance, _| chance / 2.0)
+}
+
+impl Verdict {
+    /// How B is compared with A. `Equal` if the runs show no difference.
+    pub fn difference(&self) -> Ordering {
+        let [a, b] = self.typical;
+        let direction = self.more.cmp(&self.less);
+        let is_large = match direction {
+            Ordering::Greater => b > a && b >= a * LEAST_RATIO,
+            Ordering::Less => a > b && a >= b * LEAST_RATIO,
+            Ordering::Equal => false,
+        };
+        match is_large && sign_test(self.more, self.less) <= SIGNIFICANCE {
+            true => direction,
+            false => Ordering::Equal,
+        }
+    }
+}

@@ -1,0 +1,111 @@
+//! Two settings side by side: what can be compared, how each run went, and the result.
+
+use super::border;
+use serde::{Deserialize, Serialize};
+
+border! {
+    /// A run or an incident, and the settings that a comparison of it can change.
+    #[non_exhaustive]
+    pub struct CompareSubject {
+        /// For `Experiment`. Its format is no promise.
+        pub encoded: String,
+        pub fields: Vec<CompareField>,
+        /// The paths of the fields that are most likely to matter.
+        pub offered: Vec<String>,
+        /// The scenario file. An incident of a recording has none.
+        pub toml: Option<String>,
+    }
+
+    #[non_exhaustive]
+    pub struct CompareField {
+        /// `raft.heartbeat_interval`, `link.n1-n2.delay`.
+        pub path: String,
+        pub name: String,
+        pub about: String,
+        /// As it is, and as one would type it.
+        pub value: String,
+        /// Empty unless it accepts only a few words.
+        pub choices: Vec<String>,
+    }
+
+    /// What is known of a comparison before its runs.
+    #[derive(Deserialize)]
+    #[non_exhaustive]
+    pub struct CompareSetup {
+        /// The settings of A and of B, in words.
+        pub sides: [String; 2],
+        pub has_change: bool,
+        pub seeds: u32,
+        /// The title of a recording's incident.
+        pub incident: Option<String>,
+        /// How that incident really went, as in `RunOutcome`.
+        pub real: Vec<Option<Measured>>,
+        pub notes: Vec<String>,
+    }
+
+    #[derive(Copy, Deserialize)]
+    #[non_exhaustive]
+    pub struct Measured {
+        /// Microseconds, or a count.
+        pub value: u64,
+        /// When what it measures begins in its run.
+        pub moment: u64,
+    }
+
+    #[derive(Deserialize)]
+    #[non_exhaustive]
+    pub struct RunOutcome {
+        /// 0 for A, 1 for B.
+        pub side: usize,
+        pub seed: u32,
+        /// In the order of the report's rows.
+        pub measured: Vec<Option<Measured>>,
+        /// What was special about it, each as the end of a sentence.
+        pub remarks: Vec<String>,
+    }
+
+    #[non_exhaustive]
+    pub struct CompareReport {
+        pub headline: String,
+        pub about: String,
+        /// How the simulation differs from the recording, if it does.
+        pub mismatch: Option<String>,
+        pub rows: Vec<MeasureRow>,
+        pub notes: Vec<String>,
+    }
+
+    #[non_exhaustive]
+    pub struct MeasureRow {
+        pub name: String,
+        pub about: String,
+        /// `B is longer in 20 of 20 seeds`. Empty until all runs are done.
+        pub verdict: String,
+        /// Whether the runs show a difference.
+        pub differs: bool,
+        /// The axis goes from 0 to this.
+        pub scale: u64,
+        /// At equal distances, from 0 to `scale`.
+        pub ticks: Vec<String>,
+        pub lines: Vec<MeasureLine>,
+    }
+
+    #[non_exhaustive]
+    pub struct MeasureLine {
+        /// `Real`, `A` or `B`.
+        pub label: String,
+        /// None for the real incident.
+        pub side: Option<usize>,
+        /// The median of times, the mean of counts.
+        pub typical: String,
+        /// By value.
+        pub dots: Vec<RunDot>,
+    }
+
+    #[non_exhaustive]
+    pub struct RunDot {
+        pub seed: u32,
+        pub value: u64,
+        pub text: String,
+        pub moment: u64,
+    }
+}

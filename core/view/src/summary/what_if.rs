@@ -1,0 +1,116 @@
+//! An incident of a recording as the subject of a comparison: with the cache's settings of that time, and how it really went.
+
+use super::Summary;
+use super::estimate::{Part, string_of_length};
+use super::faults::Kind;
+use crate::causes::RunObserver;
+use crate::compare::{self, ELECTION_TIMEOUT, Incident, Measures};
+use crate::model::{CompareSubject, Measured};
+use flotilla_cache::Cache;
+use flotilla_redis::join_line;
+use flotilla_sim::internal::{Scenario, Timeline};
+use flotilla_sim::{Rerun, World};
+use flotilla_types::{Instant, Settings};
+use std::cmp::Reverse;
+
+/// The largest strings of a full cache have their own names in the simulation, so that commands can delete them.
+const MAX_NAMED_KEYS: usize = 1_000;
+/// A value of up to so many bytes keeps them, because it may be a counter.
+const MAX_WHOLE: usize = 64;
+/// Each run writes the content of a full cache first. In bytes.
+const MAX_FILLED: u64 = 16 << 20;
+
+/// The cache of the server that has applied most.
+fn newest_cache(world: &World) -> Option<&Cache> {
+    let running = world.nodes().iter().filter_map(|node| node.replica());
+    Some(running.max_by_key(|it| it.applied().index)?.cache())
+}
+
+/// `CONFIG SET` may have changed them since the servers started.
+fn take_settings(scenario: &mut Scenario, cache: &Cache) {
+    let settings = cache.settings();
+    let added = settings.added.settings().into_iter();
+    let changed = added.filter(|it| it.given != it.default);
+    let mut overrides = Vec::from_iter(changed.map(|it| (it.name.into(), it.given)));
+    let policy = settings.policy();
+    if policy.is_later() {
+        overrides.push(("policy".into(), policy.name().into()));
+    }
+    scenario.overrides.from_level_three = overrides;
+    scenario.server.cache = settings.config;
+    scenario.server.level = cache.level().max(flotilla_types::Level::TWO);
+}
+
+fn fill(rerun: &mut Rerun, cache: &Cache) {
+    let entries = cache.iter().map(|(_, entry)| entry);
+    let strings = entries.filter(|it| it.database() == 0 && it.collection().is_none());
+    let mut strings = Vec::from_iter(strings);
+    strings.sort_by_key(|it| Reverse(it.value().len()));
+    let named = strings.into_iter().take(MAX_NAMED_KEYS);
+    let lines = named.map(|it| match it.value().len() {
+        ..=MAX_WHOLE => join_line([b"SET", it.key(), it.value()].into_iter()),
+        length => string_of_length(it.key(), length as u64),
+    });
+    rerun.fill(lines.collect(), cache.memory());
+}
+
+impl Summary {
+    /// `None` unless the run began as a recording.
+    pub fn subject(
+        &self,
+        timeline: &Timeline<RunObserver>,
+        incident: usize,
+    ) -> Option<CompareSubject> {
+        let world = timeline.world();
+        let (mut scenario, part) = (self.recorded_scenario(world)?, self.part(incident));
+        let known = self.incidents.get(incident);
+        let at = |time: Instant| timeline.replay_from(timeline.step_at(time));
+        let began = at(known.map_or(part.from, |it| it.fault.from));
+        if let Some(cache) = newest_cache(began.world()) {
+            take_settings(&mut scenario, cache);
+        }
+        let (mut rerun, leader) = self.rerun(world, &part, scenario.nodes);
+        let is_full = known.is_some_and(|it| it.fault.kind == Kind::FullCache);
+        let before = is_full.then(|| at(part.from));
+        let content = before.as_ref().and_then(|it| newest_cache(it.world()));
+        let content = content.filter(|cache| cache.memory() <= MAX_FILLED);
+        if let Some(cache) = content {
+            fill(&mut rerun, cache);
+        }
+        let offered: &[&str] = match known.map(|it| it.fault.kind) {
+            Some(Kind::FullCache) if scenario.server.cache.maxmemory > 0 => {
+                &["cache.maxmemory", "cache.policy"]
+            }
+            Some(Kind::FullCache) => &["cache.capacity_bytes", "cache.policy"],
+            Some(Kind::CatchUp) => &["raft.inflight_bytes"],
+            Some(Kind::Snapshot) => &["raft.snapshot_bytes_per_second"],
+            _ => &[ELECTION_TIMEOUT],
+        };
+        let incident = Incident {
+            title: known.map_or("The recording has no incident".into(), |it| {
+                self.incident_view(it, world).title
+            }),
+            rerun,
+            leader,
+            real: self.measures(&part).in_order(),
+            limits: self.limits(&part, content.is_some()),
+        };
+        Some(compare::subject(&scenario, Some(incident), offered))
+    }
+
+    fn measures(&self, part: &Part<'_>) -> Measures {
+        let is_within = |time: &Instant| (part.from..=part.until).contains(time);
+        let elections = self.faults.elections.iter().map(|it| it.time);
+        let elections = Vec::from_iter(elections.filter(is_within));
+        let first = elections.first().copied().unwrap_or(part.from);
+        let faults = self.incidents.iter().map(|it| &it.fault);
+        let catch_ups = faults
+            .filter(|it| matches!(it.kind, Kind::CatchUp | Kind::Snapshot) && is_within(&it.from))
+            .map(|it| Measured::at(it.from, it.until.unwrap_or(self.now).since(it.from).0));
+        Measures {
+            elections: Some(Measured::at(first, elections.len() as u64)),
+            catch_up: catch_ups.max_by_key(|it| it.value),
+            ..compare::of_commands(part.commands.iter().copied(), self.now)
+        }
+    }
+}

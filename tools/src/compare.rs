@@ -1,0 +1,87 @@
+//! `compare`: runs a scenario or the incident of a recording with two settings, and prints the page's result.
+
+use crate::cli::CompareArgs;
+use crate::{link, pool, summary};
+use anstream::println;
+use anyhow::{Context, Result, ensure};
+use flotilla_core::types::Instant;
+use flotilla_core::view::{CompareReport, Experiment, RunOutcome, compare_report};
+use std::num::NonZeroUsize;
+use std::sync::atomic::{AtomicU32, Ordering};
+use std::thread;
+
+pub fn run(args: &CompareArgs) -> Result<bool> {
+    let name = args.file.display();
+    let mut session = summary::open(&args.file).with_context(|| format!("can't read {name}"))?;
+    let incident = args.incident.map_or(0, |number| number.get() - 1);
+    let mut incidents = 0;
+    if session.recording().is_some() {
+        let end = session.frame().end_time;
+        session.seek(Instant(end), u64::MAX);
+        incidents = session.summary().incidents.len();
+    }
+    ensure!(
+        args.incident.is_none() || incident < incidents,
+        "--incident is {}, but must be one that `summary` prints for a recording: {name} has {incidents}",
+        incident + 1
+    );
+    let subject = session.compare_subject(incident)?;
+    let experiment = Experiment::new(&subject.encoded, &args.set)?;
+    let setup = experiment.setup();
+    let report = compare_report(setup, &outcomes(&experiment, args.jobs));
+    print(&report, &setup.sides);
+    // A scenario that is too long for a link still has its result.
+    let link = subject
+        .toml
+        .and_then(|toml| link::to_comparison(&args.page, &toml, &args.set).ok());
+    if let Some(link) = link {
+        println!("\n{link}");
+    }
+    Ok(true)
+}
+
+fn outcomes(experiment: &Experiment, threads: Option<NonZeroUsize>) -> Vec<RunOutcome> {
+    let runs = 2 * experiment.setup().seeds;
+    let threads = threads.or_else(|| thread::available_parallelism().ok());
+    let threads = threads.map_or(1, NonZeroUsize::get).min(runs as usize);
+    let (next, bar) = (AtomicU32::new(0), pool::bar(runs.into(), false));
+    let work = || {
+        let places = std::iter::repeat_with(|| next.fetch_add(1, Ordering::Relaxed));
+        let own = places.take_while(|place| *place < runs);
+        let done = own.map(|place| experiment.run(place as usize % 2, place / 2 + 1));
+        Vec::from_iter(done.inspect(|_| bar.inc(1)))
+    };
+    let all = thread::scope(|scope| {
+        let workers = Vec::from_iter((0..threads).map(|_| scope.spawn(work)));
+        let joined = workers.into_iter().map(thread::ScopedJoinHandle::join);
+        Vec::from_iter(
+            joined.flat_map(|own| own.unwrap_or_else(|it| std::panic::resume_unwind(it))),
+        )
+    });
+    bar.finish_and_clear();
+    all
+}
+
+fn print(report: &CompareReport, [a, b]: &[String; 2]) {
+    println!("{}\n{}", report.headline, report.about);
+    report.mismatch.iter().for_each(|text| println!("{text}"));
+    println!("\nA  {a}\nB  {b}");
+    for row in &report.rows {
+        println!("\n{}", format!("{}. {}", row.name, row.verdict).trim_end());
+        for line in &row.lines {
+            let range = match &line.dots[..] {
+                [] => "no commands".into(),
+                [least, .., most] if least.value < most.value => format!(
+                    "from {} (seed {}) to {} (seed {})",
+                    least.text, least.seed, most.text, most.seed
+                ),
+                _ => String::new(),
+            };
+            let text = format!("   {:<4} {:>8}  {range}", line.label, line.typical);
+            println!("{}", text.trim_end());
+        }
+    }
+    if !report.notes.is_empty() {
+        println!("\n{}", report.notes.join("\n"));
+    }
+}

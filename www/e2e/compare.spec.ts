@@ -1,0 +1,74 @@
+/** Two settings side by side. The core's tests have what the runs mean, and when they differ. */
+import type { Page } from '@playwright/test';
+import {
+  accessible,
+  alertOf,
+  alone,
+  command,
+  expect,
+  fits,
+  holdBack,
+  leader,
+  notice,
+  open,
+  panel,
+  scenario,
+  test,
+} from './cluster';
+
+const view = (page: Page) => page.getByRole('region', { name: 'Comparison of two settings' });
+const headline = (page: Page) => view(page).getByRole('heading', { level: 2 });
+const dots = (page: Page) =>
+  view(page).getByRole('listitem', { name: 'Longest wait' }).getByRole('button');
+const LONGER = /^With election timeout 1s to 2s, clients wait .* as long$/;
+
+alone('a comparison can be stopped, opens a run by its dot, and has a link', async ({ page }) => {
+  await open(page);
+  await scenario(page, 'leader-crash');
+  await command(page, 'Compare two settings');
+  await expect(dots(page)).toHaveCount(20);
+  const field = view(page).getByLabel('Election timeout in B');
+  await field.fill('soon');
+  await field.press('Enter');
+  await expect(alertOf(page)).toContainText('such as 500ms');
+
+  const release = await holdBack(page, /worker-[^/]*\.js$/);
+  await field.fill('1s');
+  await field.press('Enter');
+  await view(page).getByRole('button', { name: 'Stop' }).click();
+  await release();
+  await view(page).getByRole('button', { name: 'Continue' }).click();
+  await expect(headline(page)).toHaveText(LONGER);
+  await expect(dots(page)).toHaveCount(40);
+  await accessible(page);
+  const last = await dots(page).last().getAttribute('aria-label');
+
+  await dots(page).last().click();
+  await expect(notice(page)).toContainText(`This is run ${last?.split(':')[0]},`);
+  await expect(leader(page)).toHaveCount(1);
+  await page.getByRole('button', { name: 'Compare', exact: true }).click();
+  await view(page).getByRole('button', { name: 'Copy link' }).click();
+  await expect(view(page)).toContainText('Link copied');
+
+  await page.setViewportSize({ width: 390, height: 844 });
+  await page.reload();
+  await expect(headline(page)).toHaveText(LONGER);
+  await expect(dots(page).last()).toHaveAttribute('aria-label', last ?? '');
+  await fits(page);
+});
+
+test('a changed setting keeps the former run, and leads to a comparison with it', async ({
+  page,
+}) => {
+  await open(page);
+  await scenario(page, 'leader-crash');
+  await command(page, 'Settings');
+  const field = panel(page).locator('[data-setting="raft.election_timeout_max"] input');
+  await field.fill('2s');
+  await field.press('Enter');
+  await page.locator('.caption').getByRole('button', { name: 'Compare' }).click();
+  await expect(panel(page)).toContainText('Election timeout max is 300ms.');
+  await panel(page).getByRole('button', { name: 'Compare 20 seeds each' }).click();
+  await expect(view(page)).toContainText('As it is: election timeout 150ms to 300ms');
+  await expect(view(page)).toContainText('Election timeout 150ms to 2s');
+});
