@@ -40,6 +40,7 @@ pub const FILES: &[File] = files![
     "follower-recovery",
     "four-ways-to-read",
     "growing-and-shrinking",
+    "hanging-disk",
     "job-queue",
     "leader-crash",
     "leader-failure-under-load",
@@ -61,6 +62,7 @@ pub const FILES: &[File] = files![
     "model-repeats",
     "model-silent",
     "model-slow",
+    "never-catches-up",
     "older-disk",
     "one-way-partition",
     "partial-partition",
@@ -80,6 +82,7 @@ pub const FILES: &[File] = files![
     "story-write",
     "symmetric-partition",
     "transfer-under-load",
+    "two-data-centers",
     "wiped-disk",
 ];
 

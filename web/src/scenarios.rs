@@ -53,7 +53,7 @@ pub(crate) const ALL: &[File] = menu![
         "model-invents",
         "model-lies",
     ],
-    "Membership": ["growing-and-shrinking", "removing-the-leader", "rolling-restart"],
+    "Membership": ["growing-and-shrinking", "removing-the-leader", "distant-site", "rolling-restart"],
     "Disks that forget": [
         "wiped-disk",
         "older-disk",
@@ -68,6 +68,9 @@ pub(crate) const ALL: &[File] = menu![
         "lost-lock",
         "paused-lock-holder",
         "slow-disk-elections",
+        "hanging-disk",
+        "two-data-centers",
+        "never-catches-up",
     ],
     "Stories": ["story-write", "story-crash", "story-catch-up", "story-reconcile"],
     "Everything at once": ["rough-weather"],

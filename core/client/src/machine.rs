@@ -159,7 +159,8 @@ impl Client {
     }
 
     /// The cluster has got a server with this number.
-    pub(crate) fn add_server(&mut self, server: NodeId) {
+    #[doc(hidden)]
+    pub fn add_server(&mut self, server: NodeId) {
         self.servers = self.servers.max(server.0);
     }
 

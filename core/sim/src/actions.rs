@@ -1,7 +1,7 @@
 //! Carries out the actions of scenarios and of people.
 
 use super::client::Client;
-use super::network::{LinkLimits, MessageId, Route};
+use super::network::MessageId;
 use super::node::{Node, Status};
 use super::scenario::{Action, Keep, Operation, Workload};
 use super::step::{ActionRefusal, DuplicationReason, LossReason, Place, SimEventKind};
@@ -14,6 +14,9 @@ use flotilla_types::{Duration, Fingerprint, NodeId};
 use std::sync::Arc;
 
 pub(super) fn act(world: &mut World, action: &Action) {
+    if let Some(node) = world.awaited_server(action) {
+        return world.refuse(ActionRefusal::NotAdded { node });
+    }
     match action {
         Action::Crash { node, keep } => world.crash(*node, keep),
         Action::Restart { node } => world.restart(*node),
@@ -98,38 +101,14 @@ pub(super) fn act(world: &mut World, action: &Action) {
             }
         }
         Action::Mend { from, to } => world.mend(*from, *to),
-        Action::SetLink {
-            from,
-            to,
-            latency,
-            bandwidth,
-            loss_ppm,
-            one_way,
-        } => {
-            let (latency, bandwidth, loss_ppm) = (latency.clone(), *bandwidth, *loss_ppm);
-            let limits = LinkLimits {
-                latency,
-                bandwidth,
-                loss_ppm,
-            };
-            world.set_limits(Route::Link(*from, *to), limits, *one_way);
+        Action::SetLink { .. } | Action::SetConnection { .. } => {
+            action
+                .link_change()
+                .into_iter()
+                .for_each(|it| world.change_link(it));
         }
-        Action::SetConnection {
-            from,
-            to,
-            latency,
-            bandwidth,
-            loss_ppm,
-            one_way,
-        } => {
-            let (latency, bandwidth, loss_ppm) = (latency.clone(), *bandwidth, *loss_ppm);
-            let limits = LinkLimits {
-                latency,
-                bandwidth,
-                loss_ppm,
-            };
-            world.set_connection((from, to), limits, *one_way);
-        }
+        Action::SetSite { name, nodes } => world.set_site(name, nodes),
+        Action::AddServer { site, replaces } => world.add_server(site.as_deref(), *replaces),
         Action::OrderMembers { add, remove } => world.order_members(add, remove),
         Action::AlterState { node, key } => world.alter_state(*node, key),
         Action::Kill { node } => world.kill(*node),
@@ -228,26 +207,6 @@ impl World {
             return self.refuse(ActionRefusal::NotCut { from, to });
         }
         self.record(Place::World, SimEventKind::NetworkMended { from, to });
-    }
-
-    fn set_connection(
-        &mut self,
-        (from, to): (&String, &String),
-        limits: LinkLimits,
-        is_one_way: bool,
-    ) {
-        let sites = &self.current_scenario().sites;
-        match [from, to]
-            .into_iter()
-            .find(|site| !sites.contains_key(*site))
-        {
-            Some(site) => self.refuse(ActionRefusal::NoSuchSite { site: site.clone() }),
-            None => self.set_limits(
-                Route::Connection(from.clone(), to.clone()),
-                limits,
-                is_one_way,
-            ),
-        }
     }
 
     fn alter_state(&mut self, node: NodeId, key: &str) {
@@ -394,7 +353,7 @@ impl World {
         self.input(id, Input::Operator(command));
     }
 
-    fn ask_leader(&mut self, command: OperatorCommand) {
+    pub(super) fn ask_leader(&mut self, command: OperatorCommand) {
         match self.leader() {
             Some(leader) => self.operate(leader, command),
             None => self.refuse(ActionRefusal::NoLeader),

@@ -44,7 +44,7 @@ impl Branch {
     /// The time is beyond the longest run.
     pub fn put_back(&mut self, id: u32, timed: TimedAction) -> Result<(), ConfigError> {
         let scenario = Arc::make_mut(&mut self.scenario);
-        timed.validate(scenario.nodes, scenario.clients.count)?;
+        timed.validate(scenario.servers(), scenario.clients.count)?;
         let place = scenario
             .actions
             .partition_point(|known| known.at <= timed.at);

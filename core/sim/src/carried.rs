@@ -46,6 +46,7 @@ impl Action {
             | Action::Send { node, .. }
             | Action::RunApplication { node, .. }
             | Action::TransferLeadership { to: node }
+            | Action::AddServer { replaces: node, .. }
             | Action::Ask {
                 operation:
                     Operation::Get { node, .. }
@@ -80,6 +81,7 @@ impl Action {
             | Action::ModelService { .. }
             | Action::Simulate {}
             | Action::SetConnection { .. }
+            | Action::SetSite { .. }
             | Action::Close { .. } => Vec::new(),
         }
     }

@@ -318,6 +318,10 @@ impl Client {
         self.invoke(now, out);
     }
 
+    pub(super) fn add_server(&mut self, server: NodeId) {
+        self.protocol.add_server(server);
+    }
+
     pub(super) fn follow(&mut self, now: Instant, nodes: &[Node], out: &mut ClientOutput) {
         if self.paused.is_none() {
             self.call_protocol(

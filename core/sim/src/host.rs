@@ -155,7 +155,11 @@ impl World {
     pub(super) fn carry_out_effects(&mut self, id: NodeId, effects: Effects) {
         for event in effects.events {
             self.count_event(id, &event);
+            let is_throttled = self.is_late_by_throttle(id, &event);
             self.record(Place::Node(id), SimEventKind::Replica(event));
+            if is_throttled {
+                self.record(Place::Node(id), SimEventKind::LateByThrottle);
+            }
         }
         self.resume_clients();
         for write in effects.writes {

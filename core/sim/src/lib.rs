@@ -5,7 +5,7 @@
 //!
 //! Start with `scenario/` (what a run is made of) and `world.rs` (the order of events). The parts
 //! are `host.rs`, `network.rs`, `disk.rs` and `device.rs`, `clock.rs`, `input_queue.rs`, `client.rs`,
-//! `connections.rs` and `service.rs`. `actions.rs`, `faults.rs`, `operators.rs` and `timers.rs` carry out actions, and `step.rs`
+//! `connections.rs` and `service.rs`. `actions.rs`, `faults.rs`, `growth.rs`, `operators.rs` and `timers.rs` carry out actions, and `step.rs`
 //! declares the events. `timeline.rs` goes back in time, `expect.rs` compares a run with its
 //! expectations, and `nemesis/` draws faults from a seed. In `recorded/`, a world repeats what a real cluster did.
 
@@ -23,6 +23,7 @@ mod distinct;
 mod expect;
 mod faults;
 mod foreign_snapshot;
+mod growth;
 mod hit_history;
 mod host;
 mod input_queue;
@@ -101,9 +102,9 @@ pub mod internal {
     pub use crate::branch::{Branch, branch_point};
     pub use crate::client::shown::{WORD_BYTES, operation as shown_operation};
     pub use crate::nemesis::FaultKind;
-    pub use crate::network::{Bandwidth, LinkLimits, Route, Sites};
+    pub use crate::network::{Bandwidth, LinkLimits, LinkUsage, Route, Sites};
     pub use crate::scenario::{
-        Action, AsCommand, Scenario, Story, TimedAction, WhatIf, own_actions,
+        Action, AsCommand, LinkChange, Scenario, Story, TimedAction, WhatIf, own_actions,
     };
     pub use crate::step::{ActionRefusal, Cause, SimEvent, SimEventKind, Step};
     pub use crate::throttle::Throttle;

@@ -8,9 +8,11 @@ mod bandwidth;
 mod delivery;
 mod limits;
 mod queues;
+mod usage;
 
 pub use bandwidth::Bandwidth;
 pub use limits::{LinkLimits, Route, Sites};
+pub use usage::LinkUsage;
 
 use super::latency::Latency;
 use flotilla_replica::internal::{encoded_size, has_room_behind};
@@ -224,16 +226,34 @@ impl Network {
         self.limits.of(from, to).0
     }
 
-    /// Messages that have not left use the new bandwidth. Returns each with its old and its new time of arrival.
-    fn set_limits(
-        &mut self,
-        routes: Vec<Route>,
-        limits: &LinkLimits,
-        now: Instant,
-    ) -> Vec<(MessageId, Instant, Instant)> {
-        for route in routes {
-            Arc::make_mut(&mut self.limits).set(route, limits.clone());
-        }
+    /// As they are now.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn sites(&self) -> &Sites {
+        &self.limits.sites
+    }
+
+    pub(super) fn site_of(&self, node: NodeId) -> Option<&str> {
+        self.limits.site_of(node)
+    }
+
+    /// The directions that have limits of their own.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn limited_routes(&self) -> &SmallMap<Route, LinkLimits> {
+        &self.limits.routes
+    }
+
+    /// Of its busiest queue. `None` unless its bandwidth is limited, and was used since the limits last changed.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn usage(&self, route: &Route, now: Instant) -> Option<LinkUsage> {
+        self.queues.usage(route, now)
+    }
+
+    /// Follows a change of the limits: messages that have not left use the new bandwidth. Returns each with its old
+    /// and its new time of arrival.
+    fn requeue(&mut self, now: Instant) -> Vec<(MessageId, Instant, Instant)> {
         let unsent = self.queues.take(now);
         let unsent = Vec::from_iter(
             unsent

@@ -6,15 +6,14 @@ use super::device::Device;
 use super::disk::CrashReport;
 use super::input_queue::InputQueue;
 use super::operators::Setup;
-use super::scenario::Keep;
+use super::scenario::{Keep, Scenario};
 use super::start::LastStart;
 use super::throttle::Throttle;
 use flotilla_raft::CommittedConflict;
 use flotilla_replica::internal::Inputs;
 use flotilla_replica::{Replica, StartError, StopError};
 use flotilla_storage::{DiskError, Finding};
-use flotilla_types::Duration;
-use flotilla_types::{Incarnation, Index, Instant, NodeId};
+use flotilla_types::{Fingerprint, Incarnation, Index, Instant, NodeId, Rng};
 use std::sync::Arc;
 
 /// Cloning is cheap: the replica is shared until it changes.
@@ -92,7 +91,14 @@ impl From<StopError> for Failure {
 }
 
 impl Node {
-    pub(super) fn new(id: NodeId, device: Device, gather: Duration) -> Node {
+    /// It is down, and its disk is empty.
+    pub(super) fn of(scenario: &Scenario, id: NodeId) -> Node {
+        let stream = |purpose: &str| Rng::new(Fingerprint::of(&(scenario.seed, purpose, id.0)));
+        let device = Device::new(
+            scenario.disk.clone(),
+            stream("disk"),
+            stream("disk crashes"),
+        );
         let (status, recovery) = (Status::Down, Vec::new());
         Node {
             id,
@@ -101,7 +107,7 @@ impl Node {
             changes: 0,
             device,
             clock: Clock::default(),
-            input_queue: InputQueue::gathering(gather),
+            input_queue: InputQueue::gathering(scenario.network.gather),
             throttle: None,
             inputs: Inputs::default(),
             setup: Setup::default(),

@@ -71,6 +71,24 @@ impl Step {
             _ => None,
         })
     }
+
+    /// Whether the event only belongs to one of a throttled server's many pauses.
+    #[must_use]
+    pub fn is_of_throttle(&self, event: &SimEvent) -> bool {
+        use flotilla_raft::internal::Event::{ClockJumped, TimersContinued};
+        match event.kind {
+            SimEventKind::Paused | SimEventKind::Resumed { .. } => {
+                matches!(self.cause, Cause::Throttle(_))
+            }
+            SimEventKind::Replica(ReplicaEvent::Raft(
+                ClockJumped { .. } | TimersContinued { .. },
+            )) => self
+                .events
+                .iter()
+                .any(|it| it.kind == SimEventKind::LateByThrottle),
+            _ => false,
+        }
+    }
 }
 
 impl SimEvent {
@@ -385,6 +403,16 @@ open! {
             stands: Duration,
         },
         ThrottlingStopped,
+        /// Follows the event in which a throttled server finds that it woke up late.
+        LateByThrottle,
+        ServerAdded {
+            site: Option<String>,
+            replaces: Option<NodeId>,
+        },
+        SiteChanged {
+            name: String,
+            nodes: Vec<NodeId>,
+        },
     }
 }
 
@@ -498,5 +526,11 @@ open! {
         NoSuchSite { site: String },
         #[error("{node} has no string under the key {key}.")]
         NoSuchString { node: NodeId, key: String },
+        #[error("There is no {node} yet. Add a server first.")]
+        NotAdded { node: NodeId },
+        #[error("A run has at most {} servers, removed ones included.", crate::bounds::NODES)]
+        TooManyServers,
+        #[error("{node} is no member, so it can't be replaced.")]
+        NoMember { node: NodeId },
     }
 }

@@ -4,6 +4,9 @@
 
 use super::step::{ActionRefusal, Place, SimEventKind};
 use super::world::{Due, World};
+use flotilla_raft::ClockJump;
+use flotilla_raft::internal::Event as RaftEvent;
+use flotilla_replica::internal::Event;
 use flotilla_types::{Duration, Instant, NodeId};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -59,6 +62,18 @@ impl World {
             node.input_queue.pause_by_throttle(now);
             self.record(Place::Node(id), SimEventKind::Paused);
         }
+    }
+
+    pub(super) fn is_late_by_throttle(&self, id: NodeId, event: &Event) -> bool {
+        let Event::Raft(RaftEvent::ClockJumped {
+            jump: ClockJump::Forward { late },
+        }) = event
+        else {
+            return false;
+        };
+        self.node(id)
+            .throttle
+            .is_some_and(|it| *late < it.stands + it.runs)
     }
 
     fn remove_throttle(&mut self, id: NodeId) {

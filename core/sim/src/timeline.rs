@@ -431,7 +431,7 @@ impl<O: Observer> Timeline<O> {
         let waiting = kept.first().map_or(self.cursor, |timed| timed.at);
         let at = self.cursor.min(waiting);
         let timed = TimedAction { at, action };
-        timed.validate(scenario.nodes, scenario.clients.count)?;
+        timed.validate(self.world().nodes().len() as u32, scenario.clients.count)?;
         scenario.actions.push(timed);
         scenario.actions.extend(kept);
         check_totals(&scenario.actions)?;

@@ -14,7 +14,6 @@
 
 use super::client::{Client, ClientOutput};
 use super::connections::{ConnectionEvent, Served};
-use super::device::Device;
 use super::distinct::DistinctCounter;
 use super::faults::SavedDisk;
 use super::hit_history::{HitCount, HitHistory};
@@ -101,11 +100,6 @@ impl World {
     pub fn of(scenario: Arc<Scenario>) -> World {
         let seed = scenario.seed;
         let stream = |purpose: &str, id: u32| Rng::new(Fingerprint::of(&(seed, purpose, id)));
-        let disk = &scenario.disk;
-        let device = |id| {
-            let (latencies, crashes) = (stream("disk", id), stream("disk crashes", id));
-            Device::new(disk.clone(), latencies, crashes)
-        };
         let clients = (1..=scenario.clients.count).map(|id| {
             let stream = stream("client", id);
             Client::new(ClientId(id), &scenario.clients, scenario.nodes, stream)
@@ -118,7 +112,7 @@ impl World {
             scheduled: 0,
             next_action: 0,
             nodes: (1..=scenario.nodes)
-                .map(|id| Node::new(NodeId(id), device(id), scenario.network.gather))
+                .map(|id| Node::of(&scenario, NodeId(id)))
                 .collect(),
             network: Network::new(
                 scenario.network.clone(),

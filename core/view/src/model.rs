@@ -18,6 +18,7 @@ mod exercise;
 mod failure_search;
 mod logs;
 mod message;
+mod network;
 mod prompt;
 mod recovery;
 mod rules;
@@ -60,6 +61,9 @@ pub use logs::{
     ServerLog, Tone,
 };
 pub use message::{Field, MessageDetail, MessageView};
+pub use network::{
+    CatchUpView, LinkEnds, LinkValues, StageLink, StageNetwork, StageServer, StageSite,
+};
 pub use prompt::{ExchangeView, PromptView, RedisCommandInfo};
 pub use recovery::{ComparedView, RecoveryPhase, RecoveryView};
 pub use rules::{

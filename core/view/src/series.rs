@@ -76,8 +76,8 @@ impl Series {
         if self.span == Duration::ZERO {
             let wanted = world.current_scenario().end.0 / SPANS as u64;
             self.span = Duration::micros(wanted).max(MIN_SPAN);
-            self.counts.resize(world.nodes().len(), Counts::default());
         }
+        self.counts.resize(world.nodes().len(), Counts::default());
         // An event at the very end of a span still belongs to it.
         while self.ends() <= step.time {
             let row = world.nodes().iter().zip(&mut self.counts);
@@ -139,7 +139,7 @@ impl Series {
     /// How many messages a server has sent and received since the run began.
     fn messages(&self, node: NodeId) -> (u64, u64) {
         let place = node.0 as usize - 1;
-        let past = self.rows.iter().map(|row| row[place].counts);
+        let past = self.rows.iter().map(|row| Span::at(row, place).counts);
         let all: Counts = past.chain(self.counts.get(place).copied()).sum();
         (all.sent, all.received)
     }
@@ -152,8 +152,10 @@ impl Series {
     fn merge_pairs(&mut self) {
         let rows: Vec<Arc<[Span]>> = self.rows.iter().cloned().collect();
         let pairs = rows.chunks_exact(2).map(|pair| {
-            let both = pair[0].iter().zip(&*pair[1]);
-            both.map(|(first, second)| first.merge(second)).collect()
+            let later = pair[1].iter().enumerate();
+            later
+                .map(|(place, second)| Span::at(&pair[0], place).merge(second))
+                .collect()
         });
         self.rows = pairs.collect();
         self.span = Duration(self.span.0 * 2);
@@ -165,7 +167,7 @@ impl Series {
         let mut until: Vec<u64> = rows.map(|row| row * self.span.0).collect();
         until.push(now.0);
         let servers = world.nodes().iter().enumerate().map(|(place, node)| {
-            let past = self.rows.iter().map(|row| row[place]);
+            let past = self.rows.iter().map(|row| Span::at(row, place));
             let counts = self.counts.get(place).copied().unwrap_or_default();
             past.chain([Span::of(node, counts)]).collect()
         });
@@ -178,6 +180,11 @@ impl Series {
 }
 
 impl Span {
+    /// A row lacks the servers that were added after it.
+    fn at(row: &[Span], place: usize) -> Span {
+        row.get(place).copied().unwrap_or_default()
+    }
+
     fn of(node: &Node, counts: Counts) -> Span {
         let state = node.replica().map(State::of);
         Span { counts, state }

@@ -280,6 +280,15 @@ fn rare() -> Vec<SimEvent> {
             stands: Duration::millis(250),
         },
         SimEventKind::ThrottlingStopped,
+        SimEventKind::LateByThrottle,
+        SimEventKind::ServerAdded {
+            site: Some("East".into()),
+            replaces: Some(second),
+        },
+        SimEventKind::SiteChanged {
+            name: "East".into(),
+            nodes: vec![first, second],
+        },
         SimEventKind::DiskHangs,
         SimEventKind::Replica(replica::internal::Event::DisksProbed {
             index: Index(13),

@@ -65,6 +65,14 @@ impl Protocol {
         }
     }
 
+    pub(super) fn add_server(&mut self, server: NodeId) {
+        match self {
+            Protocol::Direct(client) => client.add_server(server),
+            // Its calls learn of members from its server.
+            Protocol::Through(through) => through.runs.push(None),
+        }
+    }
+
     pub(super) fn has_room(&self) -> bool {
         match self {
             Protocol::Direct(client) => client.has_room(),

@@ -240,6 +240,13 @@ impl Served {
         nodes: &[Node],
         events: &mut Vec<ConnectionEvent>,
     ) {
+        if let Some(serving) = &mut self.serving
+            && !self.runs.is_empty()
+        {
+            for added in nodes.iter().skip(self.runs.len()).map(Node::id) {
+                serving.connections.announce(added, announcement(added));
+            }
+        }
         self.runs.resize(nodes.len(), None);
         for (node, known) in nodes.iter().zip(&mut self.runs) {
             let before = std::mem::replace(known, run_of(node));

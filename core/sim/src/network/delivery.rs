@@ -1,13 +1,15 @@
 //! How the world sends messages, and what happens when they arrive.
 
 use super::queues::Traffic;
-use super::{Address, InFlight, LinkLimits, MessageId, Payload, Route, servers};
+use super::{Address, InFlight, Limits, MessageId, Payload, Route, servers};
 use crate::input_queue::WaitingInput;
-use crate::step::{DuplicationReason, LossReason, Place, SimEventKind};
+use crate::scenario::LinkChange;
+use crate::step::{ActionRefusal, DuplicationReason, LossReason, Place, SimEventKind};
 use crate::world::{Due, World};
 use flotilla_replica::internal::Input;
 use flotilla_types::{Duration, Instant, NodeId};
 use std::hash::Hash;
+use std::sync::Arc;
 
 impl World {
     pub(crate) fn send(&mut self, from: Address, to: Address, payload: Payload) {
@@ -76,12 +78,38 @@ impl World {
         }
     }
 
-    pub(crate) fn set_limits(&mut self, route: Route, limits: LinkLimits, is_one_way: bool) {
-        let mut routes = vec![route.clone()];
-        routes.extend((!is_one_way).then(|| route.reversed()));
-        for (id, before, after) in self.network.set_limits(routes, &limits, self.now()) {
+    pub(crate) fn change_limits(&mut self, change: impl FnOnce(&mut Limits)) {
+        change(Arc::make_mut(&mut self.network.limits));
+        for (id, before, after) in self.network.requeue(self.now()) {
             self.reschedule(id, before, after);
         }
+    }
+
+    pub(crate) fn set_site(&mut self, name: &str, nodes: &[NodeId]) {
+        self.change_limits(|limits| limits.set_site(name, nodes));
+        let (name, nodes) = (name.into(), nodes.to_vec());
+        self.record(Place::World, SimEventKind::SiteChanged { name, nodes });
+    }
+
+    pub(crate) fn change_link(&mut self, change: LinkChange) {
+        let LinkChange {
+            route,
+            limits,
+            is_one_way,
+        } = change;
+        if let Route::Connection(from, to) = &route
+            && let Some(site) = [from, to]
+                .into_iter()
+                .find(|it| !self.network.sites().contains_key(*it))
+        {
+            return self.refuse(ActionRefusal::NoSuchSite { site: site.clone() });
+        }
+        self.change_limits(|all| {
+            all.set(route.clone(), limits.clone());
+            if !is_one_way {
+                all.set(route.reversed(), limits.clone());
+            }
+        });
         let limits = Box::new(limits);
         self.record(
             Place::World,

@@ -35,9 +35,9 @@ pub struct LinkLimits {
 }
 
 #[derive(Clone, Debug, Default)]
-pub(super) struct Limits {
-    sites: Sites,
-    routes: SmallMap<Route, LinkLimits>,
+pub(crate) struct Limits {
+    pub(super) sites: Sites,
+    pub(super) routes: SmallMap<Route, LinkLimits>,
 }
 
 impl Limits {
@@ -57,12 +57,34 @@ impl Limits {
         };
     }
 
+    /// The connections of a site that is gone are forgotten.
+    pub(crate) fn set_site(&mut self, name: &str, nodes: &[NodeId]) {
+        for placed in self.sites.values_mut() {
+            placed.retain(|node| !nodes.contains(node));
+        }
+        let mut nodes = nodes.to_vec();
+        nodes.sort_unstable();
+        nodes.dedup();
+        self.sites.insert(name.into(), nodes);
+        self.sites.retain(|_, placed| !placed.is_empty());
+        self.routes.retain(|route, _| match route {
+            Route::Link(..) => true,
+            Route::Connection(from, to) => {
+                self.sites.contains_key(from) && self.sites.contains_key(to)
+            }
+        });
+    }
+
+    pub(super) fn site_of(&self, node: NodeId) -> Option<&str> {
+        let mut sites = self.sites.iter();
+        sites.find_map(|(name, nodes)| nodes.contains(&node).then_some(name.as_str()))
+    }
+
     fn connection(&self, from: NodeId, to: NodeId) -> Option<Route> {
-        let site = |node| {
-            let mut sites = self.sites.iter();
-            sites.find_map(|(name, nodes)| nodes.contains(&node).then(|| name.clone()))
-        };
-        Some(Route::Connection(site(from)?, site(to)?))
+        Some(Route::Connection(
+            self.site_of(from)?.into(),
+            self.site_of(to)?.into(),
+        ))
     }
 
     /// Also returns the route whose bandwidth the link uses.

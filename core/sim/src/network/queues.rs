@@ -1,5 +1,6 @@
 //! Messages that wait for a link whose bandwidth is limited. They leave in order, one after the other.
 
+use super::usage::{LinkUsage, Meter};
 use super::{Bandwidth, MessageId, Route};
 use flotilla_types::{Duration, Instant, NodeId, SmallMap};
 use std::collections::VecDeque;
@@ -31,6 +32,7 @@ struct Queue {
     waiting: VecDeque<(Unsent, Instant)>,
     /// Of each link that uses it.
     bytes: SmallMap<(NodeId, NodeId), u64>,
+    meter: Meter,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -73,13 +75,22 @@ impl Queues {
                 bandwidth,
                 waiting: VecDeque::new(),
                 bytes: SmallMap::new(),
+                meter: Meter::default(),
             });
         queue.advance(now);
         let begins = queue.waiting.back().map_or(now, |(_, left)| *left);
         let left = begins + bandwidth.time_for(message.bytes);
         queue.waiting.push_back((message, left));
         *queue.bytes.get_or_insert_with(message.link, || 0) += message.bytes;
+        queue.meter.add(message.link.1, now, begins..left);
         (begins, left)
+    }
+
+    pub(super) fn usage(&self, route: &Route, now: Instant) -> Option<LinkUsage> {
+        let queues = self.0.iter().filter(|((its, _), _)| its == route);
+        let all =
+            queues.map(|((_, traffic), queue)| queue.meter.read(queue.bandwidth, *traffic, now));
+        all.max_by_key(|it| (it.busy_percent, it.bytes))
     }
 
     /// Removes all messages, oldest first, each with the bytes that have not left.

@@ -314,6 +314,15 @@ described! {
         },
         /// Lets a throttled server run without pauses again.
         StopThrottling { node: NodeId },
+        /// Starts a new server with the next number and an empty disk. The leader makes it a voter once it has caught up.
+        AddServer {
+            /// A name in `[sites]`; the site of the replaced server if left out.
+            site: Option<String> = None,
+            /// The member that leaves when the new one becomes a voter.
+            replaces: Option<NodeId> = None,
+        },
+        /// Makes a site or changes its servers. They leave their other sites, and a site without servers is gone.
+        SetSite { name: String, nodes: Vec<NodeId> },
     }
 }
 

@@ -8,7 +8,7 @@ use super::described::{FieldError, Row, Written, described, shorten, table};
 use super::model::{Expect, Scenario, bounds};
 use super::parse::ScenarioError;
 use super::syntax::SyntaxError;
-use super::validate::{check_text, check_totals};
+use super::validate::{check_text, check_totals, servers_after};
 use super::value::{self, Table, Value};
 use super::write::add_table;
 use flotilla_redis::{Run, ServerCommand, find, split_line};
@@ -312,10 +312,11 @@ impl Task {
         let own = own_actions(&teachers.actions, handed_in);
         let mut given = teachers.actions.iter().peekable();
         let mut actions = Vec::new();
+        let servers = handed_in.iter().fold(teachers.nodes, servers_after);
         for (timed, number) in handed_in.iter().zip(1..) {
             if own.binary_search(&number).is_ok() {
                 self.check_allowed(timed.at, &timed.action)?;
-                timed.validate(teachers.nodes, teachers.clients.count)?;
+                timed.validate(servers, teachers.clients.count)?;
                 while let Some(earlier) = given.next_if(|one| one.at < timed.at) {
                     actions.push(earlier.clone());
                 }

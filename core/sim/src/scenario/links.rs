@@ -1,11 +1,12 @@
 //! The table `[sites]`, and the fields of the actions that change links.
 
+use super::action::Action;
 use super::described::{FieldError, FieldKind, FieldValue, Row, Unread, shorten};
 use super::model::{Scenario, bounds};
 use super::validate::check_text;
 use super::value::Value;
 use crate::latency::Latency;
-use crate::network::Bandwidth;
+use crate::network::{Bandwidth, LinkLimits, Route};
 use flotilla_types::{ConfigError, Duration, NodeId, SettingValue, check_range};
 
 impl Scenario {
@@ -51,18 +52,76 @@ impl Scenario {
     }
 }
 
-pub(super) fn check_limits(
-    latency: Option<&Latency>,
-    bandwidth: Option<Bandwidth>,
-    loss_ppm: Option<u32>,
-) -> Result<(), ConfigError> {
-    latency.map_or(Ok(()), |it| {
-        it.check("latency", Duration::ZERO..=Latency::MAX)
-    })?;
-    bandwidth.map_or(Ok(()), |it| {
-        check_range("bandwidth", it, Bandwidth::MIN, Bandwidth::MAX)
-    })?;
-    check_range("loss_ppm", loss_ppm.unwrap_or(0), 0, 1_000_000)
+/// What `set_link` and `set_connection` have in common.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct LinkChange {
+    pub route: Route,
+    pub limits: LinkLimits,
+    pub is_one_way: bool,
+}
+
+impl Action {
+    /// `None` unless it changes a link, or the connection between two sites.
+    #[must_use]
+    pub fn link_change(&self) -> Option<LinkChange> {
+        let route = match self {
+            Action::SetLink { from, to, .. } => Route::Link(*from, *to),
+            Action::SetConnection { from, to, .. } => Route::Connection(from.clone(), to.clone()),
+            _ => return None,
+        };
+        let (Action::SetLink {
+            latency,
+            bandwidth,
+            loss_ppm,
+            one_way,
+            ..
+        }
+        | Action::SetConnection {
+            latency,
+            bandwidth,
+            loss_ppm,
+            one_way,
+            ..
+        }) = self
+        else {
+            return None;
+        };
+        let limits = LinkLimits {
+            latency: latency.clone(),
+            bandwidth: *bandwidth,
+            loss_ppm: *loss_ppm,
+        };
+        Some(LinkChange {
+            route,
+            limits,
+            is_one_way: *one_way,
+        })
+    }
+}
+
+impl LinkChange {
+    pub(super) fn validate(
+        &self,
+        check_link: impl Fn(NodeId, NodeId) -> Result<(), ConfigError>,
+    ) -> Result<(), ConfigError> {
+        match &self.route {
+            Route::Link(from, to) => check_link(*from, *to)?,
+            Route::Connection(from, to) => {
+                check_text("from", from, 1, bounds::NAME)?;
+                check_text("to", to, 1, bounds::NAME)?;
+                if from == to {
+                    return Err(ConfigError::new("to", to, "another site than `from`"));
+                }
+            }
+        }
+        if let Some(latency) = &self.limits.latency {
+            latency.check("latency", Duration::ZERO..=Latency::MAX)?;
+        }
+        if let Some(bandwidth) = self.limits.bandwidth {
+            check_range("bandwidth", bandwidth, Bandwidth::MIN, Bandwidth::MAX)?;
+        }
+        check_range("loss_ppm", self.limits.loss_ppm.unwrap_or(0), 0, 1_000_000)
+    }
 }
 
 fn unread(field: &str, value: &Value, accepted: &str) -> Unread {

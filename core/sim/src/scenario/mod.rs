@@ -50,6 +50,7 @@ pub use application::Application;
 pub use as_command::AsCommand;
 pub use described::{Field, FieldKind, Verb};
 pub use exercise::{Answer, Exercise, Question, Task, own_actions};
+pub use links::LinkChange;
 pub use model::{DiskConfig, Expect, Scenario, bounds};
 pub use operation::Operation;
 pub use parse::{ScenarioError, VERSION};

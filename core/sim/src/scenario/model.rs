@@ -191,6 +191,12 @@ impl Scenario {
     /// # Errors
     /// The first field that is wrong, with its path.
     pub fn validate(&self) -> Result<(), ConfigError> {
+        self.check_settings()?;
+        self.check_expect()
+    }
+
+    /// All that its actions depend on.
+    pub(super) fn check_settings(&self) -> Result<(), ConfigError> {
         check_text("name", &self.name, 1, bounds::NAME)?;
         check_text("about", &self.about, 0, bounds::ABOUT)?;
         if self.seed >= bounds::SEED {
@@ -216,6 +222,11 @@ impl Scenario {
             let accepted = format!("at most cache.answers ({answers})");
             return Err(ConfigError::new("clients.window", window, accepted));
         }
+        Ok(())
+    }
+
+    /// It may name servers that actions add.
+    pub(super) fn check_expect(&self) -> Result<(), ConfigError> {
         if let Some(percent) = self.expect.hit_percent_at_least {
             check_range("expect.hit_percent_at_least", percent, 0, 100)?;
         }
@@ -228,7 +239,7 @@ impl Scenario {
             .map(|node| ("expect.voters", node));
         for (field, node) in named.chain(voters) {
             let action = Action::Restart { node: *node };
-            let named = action.validate(self.nodes, self.clients.count);
+            let named = action.validate(self.servers(), self.clients.count);
             named.map_err(|e| ConfigError {
                 field: field.into(),
                 ..e

@@ -93,8 +93,11 @@ impl Scenario {
             };
             read.map_err(wrong_in(name))?;
         }
-        scenario.validate().map_err(ScenarioError::Impossible)?;
+        scenario
+            .check_settings()
+            .map_err(ScenarioError::Impossible)?;
         scenario.read_actions(text, file.remove("actions"))?;
+        scenario.check_expect().map_err(ScenarioError::Impossible)?;
         scenario.notice = Vec::from_iter(notices).join(" ");
         Ok(scenario)
     }
@@ -215,7 +218,7 @@ impl Scenario {
             at: Instant::ZERO + at,
             action: Action::read(&fields)?,
         };
-        let valid = timed.validate(self.nodes, self.clients.count);
+        let valid = self.check_action(&timed);
         valid.map_err(|error| {
             let (field, given, accepted) = (error.field, error.given, error.accepted);
             let verb = timed.action.verb();

@@ -383,10 +383,10 @@ fn is_numbered(name: &str, prefix: &str, max: u32) -> bool {
 }
 
 fn is_actor(name: &str, scenario: &Scenario) -> bool {
-    is_numbered(name, "n", scenario.nodes) || is_numbered(name, "c", scenario.clients.count)
+    is_numbered(name, "n", scenario.servers()) || is_numbered(name, "c", scenario.clients.count)
 }
 
 fn actors(scenario: &Scenario) -> String {
-    let (servers, clients) = (scenario.nodes, scenario.clients.count);
+    let (servers, clients) = (scenario.servers(), scenario.clients.count);
     format!("a server up to \"n{servers}\" or a client up to \"c{clients}\"")
 }

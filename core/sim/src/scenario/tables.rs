@@ -68,7 +68,7 @@ impl Scenario {
 
     /// The actions must still be possible with the new number of clients.
     fn check_clients_asked(&self) -> Result<(), ConfigError> {
-        let (nodes, count) = (self.nodes, self.clients.count);
+        let (nodes, count) = (self.servers(), self.clients.count);
         for (timed, number) in self.actions.iter().zip(1..) {
             timed.validate(nodes, count).map_err(|error| {
                 let at = timed.at.since(Instant::ZERO);

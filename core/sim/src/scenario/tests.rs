@@ -683,6 +683,9 @@ fn fault() -> impl Strategy<Value = Action> {
             Action::Throttle { node, runs: Duration::millis(runs), stands: Duration::millis(stands) }
         }),
         node().prop_map(|node| Action::StopThrottling { node }),
+        (proptest::option::of(names()), proptest::option::of(node()))
+            .prop_map(|(site, replaces)| Action::AddServer { site, replaces }),
+        (names(), proptest::collection::vec(node(), 0..5)).prop_map(|(name, nodes)| Action::SetSite { name, nodes }),
         Just(Action::AlignTimers {}),
         Just(Action::SpreadTimers {}),
         (1u64..1 << 53).prop_map(|id| Action::Deliver { message: MessageId(id) }),

@@ -2,7 +2,6 @@
 //! the limits.
 
 use super::action::{Action, Keep, TimedAction};
-use super::links::check_limits;
 use super::model::{Scenario, bounds};
 use crate::clock::Clock;
 use crate::network::MessageId;
@@ -163,31 +162,26 @@ impl Action {
             }
             Action::Partition { groups } => check_groups(groups, server),
             Action::Cut { from, to } | Action::Mend { from, to } => link(*from, *to),
-            Action::SetLink {
-                from,
-                to,
-                latency,
-                bandwidth,
-                loss_ppm,
-                one_way: _,
-            } => {
-                link(*from, *to)?;
-                check_limits(latency.as_ref(), *bandwidth, *loss_ppm)
+            Action::SetLink { .. } | Action::SetConnection { .. } => {
+                self.link_change().map_or(Ok(()), |it| it.validate(link))
             }
-            Action::SetConnection {
-                from,
-                to,
-                latency,
-                bandwidth,
-                loss_ppm,
-                one_way: _,
+            Action::AddServer { site, replaces } => {
+                replaces.map_or(Ok(()), |node| server("replaces", node))?;
+                site.iter()
+                    .try_for_each(|site| check_text("site", site, 1, bounds::NAME))
+            }
+            Action::SetSite {
+                name,
+                nodes: placed,
             } => {
-                check_text("from", from, 1, bounds::NAME)?;
-                check_text("to", to, 1, bounds::NAME)?;
-                if from == to {
-                    return Err(ConfigError::new("to", to, "another site than `from`"));
-                }
-                check_limits(latency.as_ref(), *bandwidth, *loss_ppm)
+                check_text("name", name, 1, bounds::NAME)?;
+                check_range(
+                    "the number of servers in nodes",
+                    placed.len(),
+                    0,
+                    nodes as usize,
+                )?;
+                placed.iter().try_for_each(|node| server("nodes", *node))
             }
             Action::OrderMembers { add, remove } => {
                 let field = "the number of servers in add and remove";
@@ -303,6 +297,30 @@ impl TimedAction {
 }
 
 impl Scenario {
+    /// How many servers there are once its actions have added theirs.
+    #[must_use]
+    pub fn servers(&self) -> u32 {
+        self.actions.iter().fold(self.nodes, servers_after)
+    }
+
+    /// For an action that follows all of the scenario's.
+    pub(crate) fn check_action(&self, timed: &TimedAction) -> Result<(), ConfigError> {
+        let check = |servers| timed.validate(servers, self.clients.count);
+        // Counting the servers reads all actions.
+        check(self.nodes).or_else(|_| check(self.servers()))
+    }
+
+    /// The first action that names a server before it is added. A file with one can't be read.
+    #[must_use]
+    pub fn premature_action(&self) -> Option<&TimedAction> {
+        let mut servers = self.nodes;
+        self.actions.iter().find(|timed| {
+            let before = servers;
+            servers = servers_after(before, timed);
+            timed.validate(before, self.clients.count).is_err()
+        })
+    }
+
     /// Adds an action after all others of the same time. Nothing runs, so this also works for an
     /// action that made a run fail.
     ///
@@ -310,13 +328,18 @@ impl Scenario {
     /// If the action is impossible, or the scenario has too many actions.
     pub fn with_action(&self, at: Instant, action: Action) -> Result<Scenario, ConfigError> {
         let timed = TimedAction { at, action };
-        timed.validate(self.nodes, self.clients.count)?;
+        self.check_action(&timed)?;
         let mut scenario = self.clone();
         let place = scenario.actions.partition_point(|known| known.at <= at);
         scenario.actions.insert(place, timed);
         check_totals(&scenario.actions)?;
         Ok(scenario)
     }
+}
+
+pub(super) fn servers_after(before: u32, timed: &TimedAction) -> u32 {
+    let adds = matches!(timed.action, Action::AddServer { .. }) && before < bounds::NODES;
+    before + u32::from(adds)
 }
 
 pub(crate) fn check_totals(actions: &[TimedAction]) -> Result<(), ConfigError> {

@@ -5,6 +5,7 @@ mod catch_up;
 mod clocks;
 mod disks;
 mod faults;
+mod growth;
 mod hanging;
 mod links;
 mod orders;

@@ -169,7 +169,8 @@ impl Diagram {
         let Some(known) = known.filter(|known| !Arc::ptr_eq(known, now)) else {
             return;
         };
-        let upto = match branch_point(&known, now) {
+        // Another number of servers moves the lanes of the clients.
+        let upto = match branch_point(&known, now).filter(|_| known.servers() == now.servers()) {
             Some(time) => timeline.step_at(Instant(time.0.saturating_sub(1))),
             None => 0,
         };

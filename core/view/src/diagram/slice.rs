@@ -12,7 +12,7 @@ use flotilla_sim::{Address, MessageId, Node, Place, Status, World};
 use flotilla_types::{Index, Instant, SmallMap, SmallSet};
 use std::sync::Arc;
 
-/// The lanes in order: servers, clients, the model service.
+/// The lanes in order: servers, also those that are added later, clients, the model service.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Lanes {
     pub servers: u16,
@@ -22,7 +22,7 @@ pub(super) struct Lanes {
 impl Lanes {
     pub fn of(world: &World) -> Lanes {
         Lanes {
-            servers: world.nodes().len() as u16,
+            servers: world.current_scenario().servers() as u16,
             clients: world.clients().len() as u16,
         }
     }
@@ -123,6 +123,11 @@ pub(super) struct LaneState {
     pub term: u64,
 }
 
+const NOT_ADDED: LaneState = LaneState {
+    role: BandRole::Down,
+    term: 0,
+};
+
 impl LaneState {
     fn of(node: &Node) -> LaneState {
         let (role, term) = match node.status() {
@@ -177,7 +182,14 @@ impl Slice {
             begins: world.now(),
             ends: world.now(),
             earliest: world.now(),
-            states: world.nodes().iter().map(LaneState::of).collect(),
+            states: (0..lanes.servers)
+                .map(|lane| {
+                    world
+                        .nodes()
+                        .get(usize::from(lane))
+                        .map_or(NOT_ADDED, LaneState::of)
+                })
+                .collect(),
             cuts: cuts(lanes, world),
             arrows: Vec::new(),
             marks: Vec::new(),
@@ -267,7 +279,10 @@ impl Writer {
             time: step.time,
             lane: self.lanes.of_place(event.place),
             kind: explanation.kind,
-            weight: explanation.weight,
+            weight: match step.is_of_throttle(event) {
+                true => Weight::Trace,
+                false => explanation.weight,
+            },
             count: 1,
             commits,
         });

@@ -7,7 +7,7 @@ use super::{
 use crate::model::MarkerKind;
 use flotilla_cache::Configure;
 use flotilla_cache::internal::LogCommand;
-use flotilla_sim::internal::{Action, LinkLimits, Route, SimEventKind};
+use flotilla_sim::internal::{Action, SimEventKind};
 use flotilla_sim::{Application, Place};
 use flotilla_types::{Duration, NodeId};
 
@@ -35,6 +35,12 @@ pub(crate) fn label(action: &Action) -> String {
         Action::Heal {} => "network healed".into(),
         Action::SetLink { .. } => "link changed".into(),
         Action::SetConnection { .. } => "connection between sites changed".into(),
+        Action::SetSite { .. } => "site changed".into(),
+        Action::AddServer { replaces: None, .. } => "server added".into(),
+        Action::AddServer {
+            replaces: Some(node),
+            ..
+        } => format!("{node} replaced"),
         Action::OrderMembers { add, remove } => {
             format!("order to {}", operators::order(add, remove))
         }
@@ -123,47 +129,16 @@ pub(crate) fn sentence(action: &Action) -> String {
         Action::Cut { from, to } => format!("The link from {from} to {to} is cut."),
         Action::Mend { from, to } => format!("The link from {from} to {to} is healed."),
         Action::Heal {} => "The network is healed.".into(),
-        Action::SetLink {
-            from,
-            to,
-            latency,
-            bandwidth,
-            loss_ppm,
-            one_way,
-        } => {
-            let (latency, bandwidth, loss_ppm) = (latency.clone(), *bandwidth, *loss_ppm);
-            links::changed(
-                &Route::Link(*from, *to),
-                &LinkLimits {
-                    latency,
-                    bandwidth,
-                    loss_ppm,
-                },
-                *one_way,
-            )
-            .text()
-        }
-        Action::SetConnection {
-            from,
-            to,
-            latency,
-            bandwidth,
-            loss_ppm,
-            one_way,
-        } => {
-            let (latency, bandwidth, loss_ppm) = (latency.clone(), *bandwidth, *loss_ppm);
-            let route = Route::Connection(from.clone(), to.clone());
-            links::changed(
-                &route,
-                &LinkLimits {
-                    latency,
-                    bandwidth,
-                    loss_ppm,
-                },
-                *one_way,
-            )
-            .text()
-        }
+        Action::SetLink { .. } | Action::SetConnection { .. } => action
+            .link_change()
+            .map(|it| links::changed(&it.route, &it.limits, it.is_one_way).text())
+            .unwrap_or_default(),
+        Action::SetSite { name, nodes } => links::site_changed(name, nodes).text(),
+        Action::AddServer { replaces: None, .. } => "A new server joins the cluster.".into(),
+        Action::AddServer {
+            replaces: Some(node),
+            ..
+        } => format!("A new server replaces {node}."),
         Action::OrderMembers { add, remove } => format!(
             "An operator tells the leader to {}.",
             operators::order(add, remove)
@@ -372,6 +347,8 @@ pub(crate) fn place_and_marker(action: &Action) -> (Place, Option<MarkerKind>) {
         | Action::TransferLeadership { .. }
         | Action::ChangeMembership { .. }
         | Action::OrderMembers { .. }
+        | Action::AddServer { .. }
+        | Action::SetSite { .. }
         | Action::Workload(_) => (Place::World, None),
     }
 }

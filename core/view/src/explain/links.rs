@@ -48,6 +48,15 @@ pub(super) fn changed(route: &Route, limits: &LinkLimits, is_one_way: bool) -> E
     story("link-changed", format!("The {name} changes."), Some(reason))
 }
 
+pub(super) fn site_changed(name: &str, nodes: &[NodeId]) -> Explanation {
+    let name = quote(name.into(), 2).0;
+    let caption = match nodes {
+        [] => format!("The site {name} is gone."),
+        _ => format!("{name} now has {}.", list(nodes)),
+    };
+    story("link-changed", caption, None)
+}
+
 pub(super) fn queued(message: MessageId, bytes: u64, wait: Duration) -> Explanation {
     let caption = format!("Message {message} waits {} for its link.", span(wait));
     let reason = format!(

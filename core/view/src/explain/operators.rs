@@ -1,6 +1,6 @@
 //! What operators do to one machine, and what servers do about it from level 2 on, in words.
 
-use super::{Explanation, detail, list, sentence, story};
+use super::{Explanation, detail, list, quote, sentence, story};
 use flotilla_replica::{OrderRefusal, StopError};
 use flotilla_sim::Place;
 use flotilla_types::{ClusterId, Duration, Index, Level, NodeId};
@@ -57,6 +57,28 @@ pub(super) fn order(add: &[NodeId], remove: &[NodeId]) -> String {
     let parts = [("add", add), ("remove", remove)].into_iter();
     let parts = parts.filter(|(_, nodes)| !nodes.is_empty());
     Vec::from_iter(parts.map(|(verb, nodes)| format!("{verb} {}", list(nodes)))).join(", and ")
+}
+
+pub(super) fn server_added(
+    place: Place,
+    site: Option<&str>,
+    replaces: Option<NodeId>,
+) -> Explanation {
+    let site = site.map_or(String::new(), |it| format!(" in {}", quote(it.into(), 2).0));
+    let (purpose, leaves) = match replaces {
+        Some(node) => (
+            format!(", to replace {node}"),
+            format!(" Then {node} leaves the cluster."),
+        ),
+        None => Default::default(),
+    };
+    story(
+        "order",
+        format!("{place} starts{site} with an empty disk{purpose}."),
+        Some(format!(
+            "It joins as a learner, and gets its vote once it has caught up.{leaves}"
+        )),
+    )
 }
 
 pub(super) fn order_accepted(

@@ -302,6 +302,15 @@ pub(super) fn explain(place: Place, what: &SimEventKind) -> Explanation {
             format!("{place} runs without pauses again."),
             None,
         ),
+        SimEventKind::LateByThrottle => trace(
+            "server-slowed",
+            format!("{place} is late because it is throttled. Its clock is right."),
+            None,
+        ),
+        SimEventKind::ServerAdded { site, replaces } => {
+            operators::server_added(place, site.as_deref(), *replaces)
+        }
+        SimEventKind::SiteChanged { name, nodes } => links::site_changed(name, nodes),
         SimEventKind::ServerSlowed { factor: 1 } => story(
             "server-slowed",
             format!("{place} runs at normal speed again."),

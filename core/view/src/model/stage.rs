@@ -1,6 +1,6 @@
 //! What caches, entries and clients hold, and the history of one key.
 
-use super::{CacheRowView, ShadowView, Tone, border};
+use super::{CacheRowView, ShadowView, StageNetwork, StageServer, Tone, border};
 use serde::{Deserialize, Serialize};
 
 border! {
@@ -27,6 +27,9 @@ border! {
         pub shadows: Vec<ShadowView>,
         /// In a story, the newest that each server has taken.
         pub snapshots: Vec<StageSnapshot>,
+        /// All that there are at this moment.
+        pub servers: Vec<StageServer>,
+        pub network: StageNetwork,
     }
 
     #[non_exhaustive]

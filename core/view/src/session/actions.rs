@@ -3,7 +3,7 @@
 use super::Session;
 use crate::explain::actions;
 use crate::model::{ActionFacts, ActionView};
-use flotilla_sim::internal::TimedAction;
+use flotilla_sim::internal::{Branch, TimedAction};
 use flotilla_types::{ConfigError, Instant};
 
 impl Session {
@@ -44,11 +44,12 @@ impl Session {
     /// before it. To see the former moment as it is now, call [`Session::run_until`] with its time.
     ///
     /// # Errors
-    /// The current branch has no action with this id.
+    /// The current branch has no action with this id, or it adds a server that a later one names.
     pub fn remove_action(&mut self, id: u32) -> Result<String, ConfigError> {
         self.check_own(id)?;
         let mut branch = self.timeline.branch();
         let removed = branch.remove(id)?;
+        check_servers(&branch)?;
         let name = format!("Removed: {}", actions::label(&removed.action));
         Ok(self.change_to(&branch, removed.at, &name))
     }
@@ -68,8 +69,23 @@ impl Session {
         self.check_allowed(time, &action)?;
         let name = format!("Moved: {}", actions::label(&action));
         branch.put_back(id, TimedAction { at: time, action })?;
+        check_servers(&branch)?;
         Ok(Some(self.change_to(&branch, at.min(time), &name)))
     }
+}
+
+fn check_servers(branch: &Branch) -> Result<(), ConfigError> {
+    branch
+        .scenario()
+        .premature_action()
+        .map_or(Ok(()), |timed| {
+            let action = format!("the action \"{}\"", actions::label(&timed.action));
+            Err(ConfigError::new(
+                &action,
+                "before its server is added",
+                "taken back or moved first",
+            ))
+        })
 }
 
 #[cfg(test)]

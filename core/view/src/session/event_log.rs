@@ -55,6 +55,8 @@ pub(super) struct Recorded {
 #[derive(Clone, Debug)]
 enum Happened {
     Event(SimEvent),
+    /// See [`Step::is_of_throttle`]. There are too many of these to tell each.
+    OfThrottle(SimEvent),
     /// See [`untold`].
     Action(ClientId, Box<Action>),
 }
@@ -91,7 +93,10 @@ impl Recorded {
             step: step.number,
             time: step.time,
             place,
-            event: Happened::Event(event.clone()),
+            event: match step.is_of_throttle(event) {
+                true => Happened::OfThrottle(event.clone()),
+                false => Happened::Event(event.clone()),
+            },
         });
         events.chain(untold(step))
     }
@@ -100,6 +105,10 @@ impl Recorded {
         let at = (self.step, self.time);
         match &self.event {
             Happened::Event(event) => view(at, self.place, event),
+            Happened::OfThrottle(event) => EventView {
+                weight: Weight::Trace,
+                ..view(at, self.place, event)
+            },
             Happened::Action(client, action) => {
                 let client = Place::Client(*client);
                 told(at, self.place, client, actions::explain(action))
@@ -116,7 +125,9 @@ impl EventLog {
             return;
         }
         self.recorded = step.number;
-        let important = |event: &SimEvent| !matches!(weight(event), Weight::Trace);
+        let important = |event: &SimEvent| {
+            !matches!(weight(event), Weight::Trace) && !step.is_of_throttle(event)
+        };
         self.events.extend(Recorded::those(step, important));
         if self.events.len() > 2 * MAX_EVENTS {
             self.events.drain(..self.events.len() - MAX_EVENTS);
@@ -158,7 +169,9 @@ impl EventLog {
         }
         self.exchanges.observe(step);
         self.transcripts.observe(world, step);
-        let is_marked = |event: &SimEvent| event.kind.is_fault() && !is_about_message(&event.kind);
+        let is_marked = |event: &SimEvent| {
+            event.kind.is_fault() && !is_about_message(&event.kind) && !step.is_of_throttle(event)
+        };
         if let Some(place) = step.events.iter().position(is_marked) {
             self.faults.push(Recorded {
                 step: step.number,
@@ -240,9 +253,7 @@ pub(super) fn event_place(id: u64) -> Option<(u64, usize)> {
 }
 
 pub(crate) fn views(step: &Step) -> impl Iterator<Item = EventView> + '_ {
-    let events = step.events.iter().enumerate();
-    let events = events.map(|(place, event)| view((step.number, step.time), place, event));
-    events.chain(untold(step).map(|action| action.view()))
+    Recorded::all(step).map(|it| it.view())
 }
 
 fn view(at: (u64, Instant), place: usize, event: &SimEvent) -> EventView {
@@ -290,11 +301,7 @@ pub(crate) fn marker(step: &Step, event: &SimEvent) -> Option<Marker> {
         }
         SimEventKind::Crashed { .. } => (MarkerKind::Crash, format!("{place} crashed")),
         // They would fill the timeline.
-        SimEventKind::Paused | SimEventKind::Resumed { .. }
-            if matches!(step.cause, Cause::Throttle(_)) =>
-        {
-            return None;
-        }
+        _ if step.is_of_throttle(event) => return None,
         SimEventKind::DiskHangs => (MarkerKind::Disk, format!("{place}'s disk hung")),
         SimEventKind::DiskResumed { .. } => (MarkerKind::Disk, format!("{place}'s disk resumed")),
         SimEventKind::Paused => (MarkerKind::Crash, format!("{place} paused")),

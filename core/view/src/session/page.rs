@@ -104,6 +104,11 @@ impl PageState {
 impl Session {
     /// Everything that changed since the last update, with what else the page wants to know.
     pub fn update(&mut self, look: &Look) -> PageUpdate {
+        // The page forgets the servers that are not added yet.
+        let servers = self.timeline.world().nodes().len() as u32;
+        for sent in [&mut self.page.nodes, &mut self.page.details] {
+            sent.0.retain(|id, _| *id <= servers);
+        }
         let open = look.server.and_then(|id| id.checked_sub(1));
         let open = open.and_then(|place| self.detail(place as usize));
         let details = self.details(look.servers);

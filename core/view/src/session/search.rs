@@ -70,6 +70,7 @@ impl EventFilter {
                 let broken = checks.failed_in(step.number).next_back();
                 broken.map(|violation| words::broken(violation.check, &violation.seen))
             }
+            EventFilter::Fault if matches!(step.cause, Cause::Throttle(_)) => None,
             EventFilter::Fault => describe_first(step, |_, what| what.is_fault()),
             EventFilter::KeyEvent => {
                 let kinds = [

@@ -2,7 +2,7 @@
 
 use super::Session;
 use crate::key::{Key, requests};
-use crate::model::{FoundKeys, KeyName, StageClient, StageKey, StageView};
+use crate::model::{FoundKeys, KeyName, StageClient, StageKey, StageServer, StageView};
 use crate::stage::caches::{Caches, newest};
 use crate::{cache, stage};
 use flotilla_sim::{Client, Node};
@@ -38,14 +38,21 @@ impl Session {
         let of_story = self.story.iter().flat_map(|it| &it.file.stage.keys);
         let wanted = followed.iter().chain(of_lesson).cloned();
         let keys = recent.shown_keys(wanted.chain(of_story.map(|it| Key::plain(it))));
+        let now = self.timeline.cursor();
         let caches = newest(world).map(|newest| Caches {
             recent,
             newest,
-            now: self.timeline.cursor(),
+            now,
             has_failed_check: self.log.checks.violations(world.steps()).next().is_some(),
         });
         let cache = |node| caches.as_ref()?.view(node, keys.iter().map(|it| &it.0));
         let clients = world.clients().iter().take(MAX_CLIENTS);
+        let server = |node: &Node| StageServer {
+            id: node.id().0,
+            disk_hangs: node.device().hangs(),
+            is_throttled: node.throttle().is_some(),
+            catch_up: recent.catch_ups.view(world, node.id(), now),
+        };
         StageView {
             keys: keys
                 .iter()
@@ -64,6 +71,8 @@ impl Session {
                 Some(_) => recent.snapshots(keys.iter().map(|it| &it.0)),
                 None => Vec::new(),
             },
+            servers: world.nodes().iter().map(server).collect(),
+            network: stage::network::view(world, now),
         }
     }
 

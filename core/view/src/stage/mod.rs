@@ -1,8 +1,11 @@
 //! The data on the stage: a few keys of each cache, and the commands of entries and clients.
 //!
 //! It knows nothing of places and sizes. `recent.rs` follows the run, and `caches.rs` compares the servers.
+//! `network.rs` has sites and links, and `catch_up.rs` the progress of servers that are far behind.
 
 pub(crate) mod caches;
+mod catch_up;
+pub(crate) mod network;
 mod recent;
 
 use crate::explain::cache::{command_text, told};

@@ -1,6 +1,7 @@
 //! What the stage has to remember of the recent past. It goes back in time with the run.
 
 use super::SHOWN_KEYS;
+use super::catch_up::CatchUps;
 use crate::cache::value_text;
 use crate::key::{Key, requests};
 use crate::model::StageCommit;
@@ -37,6 +38,7 @@ pub(crate) struct Recent {
     pub(super) snapshots: SmallMap<NodeId, Arc<Snapshot>>,
     /// When this cluster replaced an earlier one.
     pub recreated: Option<Instant>,
+    pub catch_ups: CatchUps,
     /// The newest entry whose keys are in `keys`.
     newest: Index,
 }
@@ -109,6 +111,7 @@ impl Recent {
         if let Some(replica) = server {
             self.follow(replica, step.time);
         }
+        self.catch_ups.observe(world, step);
     }
 
     fn on_event(&mut self, event: &Event, replica: &Replica, known: Index, now: Instant) {

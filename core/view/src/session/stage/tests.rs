@@ -1,4 +1,4 @@
-use crate::{KeyName, Session, ValueState};
+use crate::{KeyName, Look, Session, ValueState, Weight, WindowQuery};
 use flotilla_types::Instant;
 
 /// With this seed, n1 leads first. Each action is a time in milliseconds, and a command of c1 or other fields.
@@ -29,6 +29,24 @@ pub(crate) fn caches(session: &Session) -> String {
         format!("n{} {}", cache.server, Vec::from_iter(values).join(" "))
     });
     Vec::from_iter(lines).join("; ")
+}
+
+/// The words at each pipe, and at each server whose disk hangs or that catches up.
+pub(crate) fn network(session: &Session) -> Vec<String> {
+    let stage = session.stage();
+    let links = stage.network.links.into_iter().map(|it| {
+        let full = it.filled_by.map(|what| format!("full: {what}"));
+        Vec::from_iter(it.words.into_iter().chain(full)).join(", ")
+    });
+    let servers = stage.servers.into_iter().flat_map(|it| {
+        let hangs = it.disk_hangs.then(|| "disk hangs".into());
+        let catch_up = it.catch_up.map(|it| format!("{} {}", it.what, it.text));
+        hangs
+            .into_iter()
+            .chain(catch_up)
+            .map(move |text: String| format!("n{}: {}", it.id, text.trim()))
+    });
+    links.chain(servers).collect()
 }
 
 fn keys(session: &Session) -> Vec<String> {
@@ -132,4 +150,79 @@ fn an_entry_names_each_of_its_keys_once() {
     for (server, index) in [(2, 0), (2, 1), (2, 99), (9, 3)] {
         assert_eq!(session.entry_keys(server, index), []);
     }
+}
+
+#[test]
+fn a_new_server_fills_its_link_and_shows_how_long_it_took() {
+    let fill = "do = 'workload', for = '500ms', rate = 40, gaps = 'constant', keys = 20, \
+                distribution = 'scan', reads_percent = 0, value_least = 10000, value_most = 10000";
+    let actions = [
+        (400, fill),
+        (1_000, "do = 'add_server'"),
+        (
+            1_000,
+            "do = 'set_link', from = 4, to = 1, latency = '1.5ms to 2ms', bandwidth = '1 Mbit/s'",
+        ),
+    ];
+    let session = &mut run(&actions, "");
+    let lines = [900, 2_000, 3_500, 8_000].map(|ms| network(at(session, ms)).join("; "));
+    expect_test::expect![[r#"
+
+        1500 us to 2 ms, 1 Mbit/s, full: entries for n4; n4: 10 entries behind
+        1500 us to 2 ms, 1 Mbit/s; n4: caught up in 1.5 s
+        1500 us to 2 ms, 1 Mbit/s"#]]
+    .assert_eq(&lines.join("\n"));
+}
+
+#[test]
+fn every_view_follows_a_server_that_is_added_and_going_back_takes_it_away() {
+    let session = &mut run(
+        &[
+            (1_000, "do = 'add_server', replaces = 2"),
+            (1_500, "do = 'crash', node = 4"),
+        ],
+        "",
+    );
+    let query = WindowQuery {
+        from: 0,
+        to: 2_000_000,
+        limit: 100,
+        without: Vec::new(),
+        traces: true,
+    };
+    for (ms, servers) in [(2_000, 4), (900, 3), (2_000, 4)] {
+        at(session, ms);
+        let sent = session.update(&Look::default()).frame.nodes;
+        assert_eq!(sent.last().map(|it| it.id), Some(servers));
+        assert_eq!(session.series().servers.len(), servers as usize);
+        assert_eq!(session.comparison().servers.len(), servers as usize);
+        assert_eq!(session.window(&query).servers, 4);
+    }
+    let needed = "the action \"n4 crashed\" is before its server is added, but must be taken back or moved first";
+    assert_eq!(
+        session
+            .remove_action(1)
+            .expect_err("n4 crashes")
+            .to_string(),
+        needed
+    );
+    assert!(session.move_action(1, Instant(1_600_000)).is_err());
+    assert!(session.remove_action(2).is_ok() && session.remove_action(1).is_ok());
+    assert_eq!(session.window(&query).servers, 3);
+}
+
+#[test]
+fn a_throttle_is_told_once_and_not_for_each_pause() {
+    let session = &mut run(
+        &[(
+            500,
+            "do = 'throttle', node = 2, runs = '75ms', stands = '100ms'",
+        )],
+        "",
+    );
+    at(session, 3_000);
+    let events = session.frame().events.into_iter();
+    let told = events.filter(|it| it.time >= 500_000 && it.weight != Weight::Trace);
+    assert_eq!(Vec::from_iter(told.map(|it| it.kind)), ["server-slowed"]);
+    assert_eq!(session.faults(100).len(), 1);
 }

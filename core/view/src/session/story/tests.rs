@@ -1,11 +1,11 @@
 use crate::messages::labeled;
-use crate::session::stage::tests::{at, caches};
+use crate::session::stage::tests::{at, caches, network};
 use crate::{Session, StoryRun};
 use core::fmt::Write;
 use flotilla_sim::internal::Action;
 use flotilla_types::{Instant, NodeId};
 
-const STORIES: [&str; 8] = [
+const STORIES: [&str; 11] = [
     "story-write",
     "story-crash",
     "story-catch-up",
@@ -14,6 +14,9 @@ const STORIES: [&str; 8] = [
     "paused-lock-holder",
     "partial-partition",
     "slow-disk-elections",
+    "hanging-disk",
+    "two-data-centers",
+    "never-catches-up",
 ];
 
 fn file(id: &str) -> String {
@@ -70,12 +73,15 @@ fn tell(session: &mut Session, text: &mut String) {
                 values.join(" ")
             );
         }
+        for line in network(session) {
+            let _ = writeln!(text, "  {line}");
+        }
         let (world, now) = (session.timeline.world(), session.timeline.cursor());
         for sent in world.network().in_flight() {
             let label = labeled(world, sent).1;
             let percent =
                 100 * (now.0 - sent.sent_at.0) / (sent.arrives_at.0 - sent.sent_at.0).max(1);
-            if !label.is_empty() {
+            if !label.is_empty() && !label.ends_with('%') {
                 let _ = writeln!(
                     text,
                     "  {} to {}, {percent}% of the way: {label}",

@@ -1,0 +1,73 @@
+//! Servers that are added during a run. Each gets the next number, and stays part of the world to its end.
+
+use super::node::Node;
+use super::scenario::{Action, bounds};
+use super::step::{ActionRefusal, Place, SimEventKind};
+use super::world::World;
+use flotilla_raft::MembershipChange;
+use flotilla_replica::OperatorCommand;
+use flotilla_types::NodeId;
+
+impl World {
+    /// The last server that the action names, if that is not there yet.
+    pub(super) fn awaited_server(&self, action: &Action) -> Option<NodeId> {
+        let (servers, clients) = (self.nodes.len() as u32, self.clients.len() as u32);
+        let needed = (servers..=bounds::NODES).find(|it| action.validate(*it, clients).is_ok())?;
+        (needed > servers).then_some(NodeId(needed))
+    }
+
+    pub(super) fn add_server(&mut self, site: Option<&str>, replaces: Option<NodeId>) {
+        let id = NodeId(self.nodes.len() as u32 + 1);
+        let change = match self.members_with(id, site, replaces) {
+            Ok(change) => change,
+            Err(why) => return self.refuse(why),
+        };
+        let former = replaces.and_then(|node| self.network.site_of(node));
+        let site = site.or(former).map(String::from);
+        if let Some(site) = &site {
+            let mut nodes = self.network.sites().get(site).cloned().unwrap_or_default();
+            nodes.push(id);
+            self.change_limits(|limits| limits.set_site(site, &nodes));
+        }
+        let node = Node::of(self.current_scenario(), id);
+        self.nodes.push(node);
+        for client in &mut self.clients {
+            client.add_server(id);
+        }
+        self.record(
+            Place::Node(id),
+            SimEventKind::ServerAdded { site, replaces },
+        );
+        self.start(id);
+        self.ask_leader(OperatorCommand::ChangeMembership(change));
+    }
+
+    /// A change that the leader has begun goes on.
+    fn members_with(
+        &self,
+        id: NodeId,
+        site: Option<&str>,
+        replaces: Option<NodeId>,
+    ) -> Result<MembershipChange, ActionRefusal> {
+        if id.0 > bounds::NODES {
+            return Err(ActionRefusal::TooManyServers);
+        }
+        if let Some(site) = site.filter(|it| !self.network.sites().contains_key(*it)) {
+            return Err(ActionRefusal::NoSuchSite { site: site.into() });
+        }
+        let leader = self.leader().and_then(|it| self.node(it).replica());
+        let members = leader.ok_or(ActionRefusal::NoLeader)?.raft().membership();
+        if let Some(node) = replaces.filter(|it| !members.members().contains(it)) {
+            return Err(ActionRefusal::NoMember { node });
+        }
+        let stays = |node: &NodeId| Some(*node) != replaces;
+        let wanted = members
+            .wanted
+            .as_ref()
+            .map_or(&members.voters, |it| &it.voters);
+        let voters = Vec::from_iter(wanted.iter().copied().filter(stays).chain([id]));
+        let learners = members.learners.iter().copied().filter(stays);
+        let learners = learners.filter(|it| !voters.contains(it)).collect();
+        Ok(MembershipChange { voters, learners })
+    }
+}

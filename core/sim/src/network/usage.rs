@@ -1,0 +1,79 @@
+//! How much a link with a limited bandwidth has carried lately. Nothing in a run depends on it.
+
+use super::Bandwidth;
+use super::queues::Traffic;
+use core::ops::Range;
+use flotilla_types::{Duration, Instant, NodeId, SmallMap};
+use std::collections::VecDeque;
+
+const SECOND: Duration = Duration::secs(1);
+/// Longer than the gaps that flow control leaves, and short enough to follow a transfer.
+const MOMENT: Duration = Duration::millis(250);
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct LinkUsage {
+    /// Of the last quarter of a second.
+    pub busy_percent: u64,
+    /// Those that got at least a fifth of that.
+    pub receivers: Vec<NodeId>,
+    /// It is what servers pass on for their clients.
+    pub is_of_requests: bool,
+    /// In the last second.
+    pub bytes: u64,
+    /// Of the messages of that second, and of those that still wait.
+    pub longest_wait: Duration,
+}
+
+#[derive(Clone, Debug)]
+struct Passage {
+    receiver: NodeId,
+    waited: Duration,
+    /// From its first byte to its last.
+    leaves: Range<Instant>,
+}
+
+/// The messages of one queue, oldest first.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Meter(VecDeque<Passage>);
+
+impl Passage {
+    /// In microseconds.
+    fn time_within(&self, span: Duration, now: Instant) -> u64 {
+        let from = self.leaves.start.0.max(now.0.saturating_sub(span.0));
+        self.leaves.end.0.min(now.0).saturating_sub(from)
+    }
+
+    fn is_past(&self, now: Instant) -> bool {
+        self.leaves.end + SECOND < now
+    }
+}
+
+impl Meter {
+    pub(super) fn add(&mut self, receiver: NodeId, now: Instant, leaves: Range<Instant>) {
+        self.0.drain(..self.0.partition_point(|it| it.is_past(now)));
+        let waited = leaves.start.since(now);
+        self.0.push_back(Passage {
+            receiver,
+            waited,
+            leaves,
+        });
+    }
+
+    pub(super) fn read(&self, bandwidth: Bandwidth, traffic: Traffic, now: Instant) -> LinkUsage {
+        let recent = || self.0.iter().filter(|it| !it.is_past(now));
+        let mut shares: SmallMap<NodeId, u64> = SmallMap::new();
+        for passage in recent() {
+            *shares.get_or_default(passage.receiver) += passage.time_within(MOMENT, now);
+        }
+        let busy: u64 = shares.values().sum();
+        shares.retain(|_, share| *share * 5 >= busy.max(1));
+        let second = recent().map(|it| it.time_within(SECOND, now)).sum();
+        LinkUsage {
+            busy_percent: busy * 100 / MOMENT.0,
+            receivers: shares.keys().copied().collect(),
+            is_of_requests: traffic == Traffic::Requests,
+            bytes: bandwidth.bytes_in(Duration::micros(second)),
+            longest_wait: recent().map(|it| it.waited).max().unwrap_or_default(),
+        }
+    }
+}

@@ -1,0 +1,79 @@
+//! Sites, links with limits of their own, and what the stage shows of each server's machine.
+
+use super::border;
+use serde::Serialize;
+
+border! {
+    #[non_exhaustive]
+    pub struct StageNetwork {
+        /// By their first servers.
+        pub sites: Vec<StageSite>,
+        /// The connection between each two sites, and the links that have limits of their own.
+        pub links: Vec<StageLink>,
+        /// What `[network]` says.
+        pub usual: LinkValues,
+    }
+
+    #[non_exhaustive]
+    pub struct StageSite {
+        pub name: String,
+        pub servers: Vec<u32>,
+    }
+
+    #[non_exhaustive]
+    pub struct StageLink {
+        pub ends: LinkEnds,
+        pub own: LinkValues,
+        /// The same in words: `45 ms`, `8 Mbit/s`.
+        pub words: Vec<String>,
+        /// The way back has other values.
+        pub is_one_way: bool,
+        /// Of its bandwidth, in the busier direction.
+        pub busy_percent: u64,
+        /// While it is full: `the snapshot for n5`.
+        pub filled_by: Option<String>,
+        /// What it has carried lately, in sentences. Empty without a bandwidth.
+        pub usage: String,
+    }
+
+    #[derive(Default)]
+    #[non_exhaustive]
+    pub struct LinkValues {
+        /// As in a file, with a space before each unit: `2 ms to 8 ms`.
+        pub latency: Option<String>,
+        /// Its median, in microseconds.
+        pub delay: Option<u64>,
+        /// In bits per second.
+        pub bandwidth: Option<u64>,
+        pub loss_ppm: Option<u32>,
+    }
+
+    #[non_exhaustive]
+    pub struct StageServer {
+        pub id: u32,
+        pub disk_hangs: bool,
+        pub is_throttled: bool,
+        pub catch_up: Option<CatchUpView>,
+    }
+
+    /// Of a server that is far behind.
+    #[non_exhaustive]
+    pub struct CatchUpView {
+        /// `3rd snapshot`; empty while it gets entries, and once it has caught up.
+        pub what: String,
+        /// `3.8 of 10 MB`, `123 entries behind`, `caught up in 10.6 s`.
+        pub text: String,
+        /// None once it has caught up.
+        pub percent: Option<u64>,
+        pub sentence: String,
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "typescript", derive(tsify::Tsify))]
+#[serde(untagged)]
+#[non_exhaustive]
+pub enum LinkEnds {
+    Servers { from: u32, to: u32 },
+    Sites { from: String, to: String },
+}

@@ -1,0 +1,137 @@
+//! Sites and links, with their values and how full they are.
+
+use super::catch_up::progress;
+use crate::explain::{list, span};
+use crate::model::{LinkEnds, LinkValues, StageLink, StageNetwork, StageSite};
+use flotilla_raft::ProgressState;
+use flotilla_sim::internal::{LinkLimits, LinkUsage, Route};
+use flotilla_sim::{Latency, World};
+use flotilla_types::{Duration, Instant};
+
+/// Flow control keeps a link's queue short, so a transfer leaves small gaps.
+const FULL_PERCENT: u64 = 80;
+
+pub(crate) fn view(world: &World, now: Instant) -> StageNetwork {
+    let (network, config) = (world.network(), &world.current_scenario().network);
+    let mut sites = Vec::from_iter(network.sites().iter().map(|(name, nodes)| StageSite {
+        name: name.clone(),
+        servers: nodes.iter().map(|it| it.0).collect(),
+    }));
+    sites.sort_by_key(|site| site.servers.iter().min().copied());
+    let connections = sites.iter().enumerate().flat_map(|(place, one)| {
+        let others = sites[place + 1..].iter();
+        others.map(|other| Route::Connection(one.name.clone(), other.name.clone()))
+    });
+    let limited = network.limited_routes();
+    let is_first = |route: &&Route| matches!(route, Route::Link(from, to) if from < to || !limited.contains_key(&route.reversed()));
+    let routes = connections.chain(limited.keys().filter(is_first).cloned());
+    let usual = LinkLimits {
+        latency: Some(config.latency.clone()),
+        bandwidth: None,
+        loss_ppm: Some(config.loss_ppm),
+    };
+    StageNetwork {
+        links: routes.map(|route| link(world, route, now)).collect(),
+        usual: values(&usual),
+        sites,
+    }
+}
+
+fn link(world: &World, route: Route, now: Instant) -> StageLink {
+    let (network, mut ways) = (world.network(), [route.reversed(), route]);
+    let limited = network.limited_routes();
+    if !limited.contains_key(&ways[1]) && limited.contains_key(&ways[0]) {
+        ways.reverse();
+    }
+    let usage = ways.iter().filter_map(|it| network.usage(it, now));
+    let usage = usage.max_by_key(|it| (it.busy_percent, it.bytes));
+    let [back, there] = ways
+        .each_ref()
+        .map(|it| limited.get(it).cloned().unwrap_or_default());
+    let own = values(&there);
+    let lost = |ppm: u32| format!("{}% lost", f64::from(ppm) / 10_000.0);
+    let words = [
+        own.latency.clone(),
+        there.bandwidth.map(|it| it.to_string()),
+        there.loss_ppm.filter(|it| *it > 0).map(lost),
+    ];
+    let [_, route] = ways;
+    StageLink {
+        ends: match route {
+            Route::Link(from, to) => LinkEnds::Servers {
+                from: from.0,
+                to: to.0,
+            },
+            Route::Connection(from, to) => LinkEnds::Sites { from, to },
+        },
+        own,
+        words: words.into_iter().flatten().collect(),
+        is_one_way: there != back,
+        busy_percent: usage.as_ref().map_or(0, |it| it.busy_percent),
+        filled_by: usage
+            .as_ref()
+            .filter(|it| it.busy_percent >= FULL_PERCENT)
+            .map(|it| load(world, it)),
+        usage: usage.as_ref().map(usage_text).unwrap_or_default(),
+    }
+}
+
+fn values(limits: &LinkLimits) -> LinkValues {
+    let median = |latency: &Latency| match latency {
+        Latency::Constant(delay) | Latency::LongTail { median: delay, .. } => delay.0,
+        Latency::Uniform(low, high) => low.0.midpoint(high.0),
+    };
+    LinkValues {
+        latency: limits.latency.as_ref().map(spaced),
+        delay: limits.latency.as_ref().map(median),
+        bandwidth: limits.bandwidth.map(|it| it.0),
+        loss_ppm: limits.loss_ppm,
+    }
+}
+
+fn spaced(latency: &Latency) -> String {
+    let word = |word: &str| match word.find(char::is_alphabetic) {
+        Some(unit @ 1..) if word != "99th" => format!("{} {}", &word[..unit], &word[unit..]),
+        _ => word.into(),
+    };
+    Vec::from_iter(latency.to_string().split(' ').map(word)).join(" ")
+}
+
+fn load(world: &World, usage: &LinkUsage) -> String {
+    let mut states = usage.receivers.iter().filter_map(|it| progress(world, *it));
+    let what = match states.any(|it| matches!(it.state, ProgressState::Snapshot(_))) {
+        _ if usage.is_of_requests => "requests",
+        true => "the snapshot",
+        false => "entries",
+    };
+    match &usage.receivers[..] {
+        few @ ([_] | [_, _]) => format!("{what} for {}", list(few)),
+        _ => what.into(),
+    }
+}
+
+fn usage_text(usage: &LinkUsage) -> String {
+    let (amount, unit) = decimal_unit(usage.bytes);
+    let waited = match usage.longest_wait {
+        Duration::ZERO => "No message had to wait.".into(),
+        longest => format!("A message waited up to {}.", span(longest)),
+    };
+    format!(
+        "In the last second, it carried {} {unit}. {waited}",
+        amount(usage.bytes)
+    )
+}
+
+/// The unit for so many bytes, in powers of ten as for bandwidths, and how to write an amount in it.
+pub(super) fn decimal_unit(bytes: u64) -> (impl Fn(u64) -> String, &'static str) {
+    let (size, name) = match bytes {
+        ..1_000 => (1, "bytes"),
+        1_000..1_000_000 => (1_000, "kB"),
+        _ => (1_000_000, "MB"),
+    };
+    let amount = move |part: u64| match part * 10 / size % 10 {
+        tenths @ 1.. if bytes < 100 * size => format!("{}.{tenths}", part / size),
+        _ => (part / size).to_string(),
+    };
+    (amount, name)
+}
