@@ -280,7 +280,7 @@ test.describe('a line', () => {
   });
 });
 
-test('a link has a button for each direction, and a menu', async ({ page }) => {
+test('a link has a button for each direction, a menu and a card', async ({ page }) => {
   const at = part(await center(page, 1), await center(page, 3), 0.5);
   await page.mouse.move(at.x, at.y);
   await page.locator('[data-way="1>3"]').click();
@@ -295,7 +295,7 @@ test('a link has a button for each direction, and a menu', async ({ page }) => {
   await choose(page, 'Heal n3 to n1');
   await expect(page.locator('[data-cut="1>3"]')).toBeVisible();
   await page.mouse.click(at.x, at.y);
-  await choose(page, 'Heal both ways');
+  await panel(page).getByRole('button', { name: 'Heal', exact: true }).click();
   await expect(cuts(page)).toHaveCount(0);
 });
 

@@ -1,7 +1,9 @@
 <script lang="ts">
 import { getPage } from '../app/page.svelte';
 import RecordedClient from '../summary/RecordedClient.svelte';
+import PanelHeader from '../ui/PanelHeader.svelte';
 import ClientCard from './ClientCard.svelte';
+import LinkCard from './LinkCard.svelte';
 import MessageCard from './MessageCard.svelte';
 import ModelCard from './ModelCard.svelte';
 import ServerCard from './ServerCard.svelte';
@@ -27,6 +29,12 @@ const client = $derived(
   {/key}
 {:else if selected && 'model' in selected && shown.service}
   <ModelCard service={shown.service} />
+{:else if selected && 'link' in selected && shown.stage}
+  {#key selected}
+    <LinkCard ends={selected.link} network={shown.stage.network} />
+  {/key}
+{:else if selected && 'node' in selected}
+  <PanelHeader title="n{selected.node}" about="not added yet" />
 {:else if selected && 'message' in selected}
   <MessageCard detail={shown.message} />
 {/if}

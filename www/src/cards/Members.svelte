@@ -1,5 +1,6 @@
 <script lang="ts">
 import { getPage } from '../app/page.svelte';
+import { command } from '../commands/commands';
 import type { NodeView } from '../core/core';
 import {
   changeBlocker,
@@ -12,7 +13,8 @@ import {
 import Facts from '../ui/Facts.svelte';
 
 let { node }: { node: NodeView } = $props();
-const { session } = getPage();
+const page = getPage();
+const { session } = page;
 
 const leader = $derived(leaderOf(session.shown.nodes));
 const membership = $derived(node.membership);
@@ -71,6 +73,7 @@ const list = (ids: readonly number[] | null | undefined): string | undefined =>
       {name}
     </button>
   {/each}
+  <button class="quiet" onclick={() => command('add-server').run(page)}>Add a server</button>
 </div>
 <p class="soft small">
   {blocker ??

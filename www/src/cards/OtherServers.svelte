@@ -28,11 +28,18 @@ function progressText(progress: ProgressView | undefined): string {
 <ul>
   {#each others as other (other.id)}
     <li>
-      <div>
+      <div class="row">
         <b>n{other.id}</b>
         <span class="soft"
           >{progressText(node.progress.find((progress) => progress.node === other.id))}</span
         >
+        <button
+          class="link small push"
+          aria-label="Link between n{node.id} and n{other.id}"
+          onclick={() => session.select({ link: { from: node.id, to: other.id } })}
+        >
+          Delay and bandwidth
+        </button>
       </div>
       <div class="ways">
         {#each [

@@ -1,8 +1,10 @@
 <script lang="ts">
 import Ellipsis from '@lucide/svelte/icons/ellipsis';
+import RefreshCw from '@lucide/svelte/icons/refresh-cw';
 import type { Component } from 'svelte';
 import { getPage } from '../app/page.svelte';
 import { SECTIONS, type Section } from '../app/panel-state.svelte';
+import { isRemoved, replaceServer } from '../commands/cluster';
 import { faultName, isIsolated, SERVER_FAULTS } from '../commands/faults';
 import { serverMenu } from '../commands/menus';
 import { SECTION_NAMES } from '../commands/search';
@@ -90,13 +92,15 @@ const values = $derived.by((): Partial<Record<Section, string>> => {
     cache: formatCount(node.keys, 'key'),
     disk: disk
       ? `${formatBytes(disk.used)}, ${
-          isDamaged(disk.files)
-            ? 'damaged'
-            : disk.unsyncedBytes === 0
-              ? 'all stored'
-              : node.durable < node.last
-                ? `storing ${node.last}`
-                : 'storing'
+          faultContext.machine?.diskHangs
+            ? 'hangs'
+            : isDamaged(disk.files)
+              ? 'damaged'
+              : disk.unsyncedBytes === 0
+                ? 'all stored'
+                : node.durable < node.last
+                  ? `storing ${node.last}`
+                  : 'storing'
         }`
       : '',
     recovery: detail?.recovery.length
@@ -167,6 +171,19 @@ const rows = $derived(
       {/if}
       {#if node.failure}
         <p class="bad" data-failure>{node.failure}</p>
+      {/if}
+      {#if !up && shown.leader && !shown.isReplay && !lessons.lesson && !isRemoved(session, node)}
+        <p>
+          <button class="quiet" onclick={() => replaceServer(session, node)}>
+            <RefreshCw /> Replace with a new server
+          </button>
+        </p>
+      {/if}
+      {#if faultContext.machine?.catchUp}
+        <p class="num">{faultContext.machine.catchUp.sentence}</p>
+      {/if}
+      {#if faultContext.machine?.isThrottled}
+        <p class="soft">n{node.id} is throttled: it runs and pauses in turn.</p>
       {/if}
       {#if up}
         <dl class="numbers">

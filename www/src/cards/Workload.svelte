@@ -1,5 +1,6 @@
 <script lang="ts">
 import { getPage } from '../app/page.svelte';
+import { writeTenMegabytes } from '../commands/cluster';
 import type { Action, EvictionPolicy } from '../core/core';
 import { formatCount } from '../drawing/words';
 import HitRate from './HitRate.svelte';
@@ -83,6 +84,7 @@ const busy = $derived(shown.clients.filter((client) => client.hasWorkload).lengt
   {#each PRESETS as preset (preset.name)}
     <button class="quiet" onclick={() => use(preset)}>{preset.name}</button>
   {/each}
+  <button class="quiet" onclick={() => writeTenMegabytes(session)}>Write 10 MB</button>
   {#if busy > 0}
     <button class="quiet" onclick={() => actions.act({ do: 'stop_workload' })}>Stop</button>
   {/if}

@@ -48,6 +48,7 @@ import type { ActionView, EventFilter } from '../core/core';
 import { openPrompt } from '../prompt/search';
 import { runUntilIdle, seekNext, seekPrevious } from '../session/seek';
 import type { Icon } from '../ui/icon';
+import { CLUSTER_COMMANDS } from './cluster';
 import { FAULTS } from './faults';
 
 export interface Command {
@@ -208,6 +209,7 @@ export const COMMANDS: readonly Command[] = [
     isDisabled: ({ session }) => session.former === undefined,
   },
   ...newClusterCommands,
+  ...CLUSTER_COMMANDS,
   {
     id: 'reconciliation',
     name: 'Snapshot reconciliation: watch a recovery',
@@ -558,7 +560,7 @@ const OF_RECORDINGS: readonly string[] = ['simulate', 'what-if'];
 const OF_SCENARIOS: readonly string[] = ['save', 'reseed', 'make-exercise', 'compare-settings'];
 const OF_REAL_SERVERS: readonly string[] = ['crash', 'pause'];
 const OF_SIMULATIONS: readonly string[] = [
-  ...FAULTS.map(({ id }) => id),
+  ...[...FAULTS, ...CLUSTER_COMMANDS].map(({ id }) => id),
   'heal',
   'align',
   'spread',

@@ -2,6 +2,7 @@
 import Camera from '@lucide/svelte/icons/camera';
 import Clock from '@lucide/svelte/icons/clock';
 import Copy from '@lucide/svelte/icons/copy';
+import Gauge from '@lucide/svelte/icons/gauge';
 import HardDrive from '@lucide/svelte/icons/hard-drive';
 import Hourglass from '@lucide/svelte/icons/hourglass';
 import OctagonX from '@lucide/svelte/icons/octagon-x';
@@ -10,11 +11,12 @@ import Power from '@lucide/svelte/icons/power';
 import Replace from '@lucide/svelte/icons/replace';
 import Scissors from '@lucide/svelte/icons/scissors';
 import SkipForward from '@lucide/svelte/icons/skip-forward';
+import Snowflake from '@lucide/svelte/icons/snowflake';
 import Split from '@lucide/svelte/icons/split';
 import Timer from '@lucide/svelte/icons/timer';
 import Trash from '@lucide/svelte/icons/trash';
 import Unplug from '@lucide/svelte/icons/unplug';
-import type { Action, CutView, MessageView, NodeDetail, NodeView } from '../core/core';
+import type { Action, CutView, MessageView, NodeDetail, NodeView, StageServer } from '../core/core';
 import type { Icon } from '../ui/icon';
 
 export interface Choice {
@@ -35,7 +37,17 @@ interface FaultType<On extends string, Id extends string> {
 }
 export type ServerFault = FaultType<
   'server',
-  'crash' | 'kill' | 'pause' | 'slow' | 'isolate' | 'clock' | 'disk' | 'foreign' | 'snapshot'
+  | 'crash'
+  | 'kill'
+  | 'pause'
+  | 'slow'
+  | 'throttle'
+  | 'isolate'
+  | 'clock'
+  | 'disk'
+  | 'hang'
+  | 'foreign'
+  | 'snapshot'
 >;
 export type MessageFault = FaultType<'message', 'drop' | 'delay' | 'duplicate' | 'deliver'>;
 export type NetworkFault = FaultType<'network', 'partition' | 'cut'>;
@@ -71,6 +83,13 @@ export const SERVER_FAULTS: readonly ServerFault[] = [
       { id: '1', name: 'normal speed' },
     ],
   },
+  {
+    id: 'throttle',
+    name: 'Throttle',
+    tip: 'As with a CPU limit: it runs for 75 ms, then pauses for 250 ms, again and again',
+    icon: Gauge,
+    on: 'server',
+  },
   { id: 'isolate', name: 'Isolate', key: 'I', icon: Unplug, on: 'server' },
   {
     id: 'clock',
@@ -99,6 +118,13 @@ export const SERVER_FAULTS: readonly ServerFault[] = [
       { id: 'slow', name: 'slow' },
       { id: 'normal', name: 'normal' },
     ],
+  },
+  {
+    id: 'hang',
+    name: 'Hang disk',
+    tip: 'No fsync returns, and none fails, until you resume the disk',
+    icon: Snowflake,
+    on: 'server',
   },
   {
     id: 'foreign',
@@ -138,6 +164,7 @@ export const FAULTS: readonly Fault[] = [...SERVER_FAULTS, ...NETWORK_FAULTS, ..
 export interface FaultContext {
   node: NodeView;
   detail?: NodeDetail | undefined;
+  machine?: StageServer | undefined;
   servers: number;
   cuts: readonly CutView[];
 }
@@ -152,6 +179,8 @@ export const isIsolated = (context: FaultContext): boolean =>
 export function faultName({ id, name }: ServerFault, context: FaultContext): string {
   if ((id === 'crash' || id === 'kill') && context.node.status !== 'up') return 'Restart';
   if (id === 'pause' && context.node.paused) return 'Resume';
+  if (id === 'throttle' && context.machine?.isThrottled) return 'Stop throttling';
+  if (id === 'hang' && context.machine?.diskHangs) return 'Resume disk';
   return id === 'isolate' && isIsolated(context) ? 'Heal its links' : name;
 }
 
@@ -163,7 +192,7 @@ export function serverActions(
   choice: string,
   context: FaultContext,
 ): Action[] | string {
-  const { node } = context;
+  const { node, machine } = context;
   const up = node.status === 'up';
   if (!up && needsRunning(fault)) return `n${node.id} is down. Restart it first.`;
   switch (fault.id) {
@@ -177,6 +206,11 @@ export function serverActions(
       return cutsAt(context).map(({ from, to }) => ({ do: 'mend', from, to }));
     case 'slow':
       return [{ do: 'slow_server', node: node.id, factor: Number(choice) }];
+    case 'throttle':
+      if (machine?.isThrottled) return [{ do: 'stop_throttling', node: node.id }];
+      return [{ do: 'throttle', node: node.id, runs: '75ms', stands: '250ms' }];
+    case 'hang':
+      return [{ do: machine?.diskHangs ? 'resume_disk' : 'hang_disk', node: node.id }];
     case 'clock':
       return [clockAction(node.id, choice)];
     case 'disk':

@@ -3,11 +3,20 @@ import BookOpen from '@lucide/svelte/icons/book-open';
 import Play from '@lucide/svelte/icons/play';
 import Plus from '@lucide/svelte/icons/plus';
 import type { Page } from '../app/page.svelte';
-import type { Action, ClientView, MessageView, NodeView, RecordingView } from '../core/core';
+import type {
+  Action,
+  ClientView,
+  LinkEnds,
+  MessageView,
+  NodeView,
+  RecordingView,
+} from '../core/core';
 import { KIND_GROUPS } from '../drawing/kinds';
+import { directionsOf, isBetweenSites, isCut, linkName } from '../drawing/links';
 import { FIRST_STORIES } from '../stories/catalogue';
 import type { Icon } from '../ui/icon';
 import { flat, phone } from '../ui/phone';
+import { memberItems, setCut } from './cluster';
 import { CLUSTER_SIZES, command, isOffered } from './commands';
 import {
   faultName,
@@ -66,6 +75,7 @@ export const runMenu = (page: Page): MenuEntry[] => [
   'line',
   ...items(page, 'settings', 'compare-settings', 'branches', 'open', 'save'),
   'line',
+  ...(page.session.shown.isReplay ? [] : [...items(page, 'add-server', 'sites'), 'line' as const]),
   ...(page.session.former ? items(page, 'reopen') : []),
   {
     name: 'Stories',
@@ -125,6 +135,9 @@ const VERBS: Readonly<Record<string, readonly Action['do'][]>> = {
   crash: ['crash', 'restart'],
   pause: ['pause', 'resume'],
   slow: ['slow_server'],
+  throttle: ['throttle', 'stop_throttling'],
+  hang: ['hang_disk', 'resume_disk'],
+  link: ['set_link', 'set_connection'],
   clock: ['drift_clock', 'jump_clock'],
   disk: ['corrupt', 'fail_syncs', 'resize_disk', 'slow_disk'],
   align: ['align_timers'],
@@ -149,11 +162,22 @@ export function breakMenu(page: Page): MenuEntry[] {
     return allowed.length > 0 ? [{ heading }, ...allowed] : [];
   };
   const left = [
-    ...group('Servers', 'crash', 'kill', 'pause', 'slow', 'isolate', 'clock', 'disk'),
+    ...group(
+      'Servers',
+      'crash',
+      'kill',
+      'pause',
+      'slow',
+      'throttle',
+      'isolate',
+      'clock',
+      'disk',
+      'hang',
+    ),
     ...group('Elections', 'align', 'spread'),
   ];
   const right = [
-    ...group('Network', 'partition', 'cut', 'heal'),
+    ...group('Network', 'partition', 'cut', 'link', 'heal'),
     ...group('Messages', 'drop', 'delay', 'duplicate', 'deliver'),
     ...(isAllowed('foreign') ? [{ ...item(page, 'foreign'), wide: true }] : []),
   ];
@@ -232,6 +256,7 @@ export function serverMenu(page: Page, node: NodeView): MenuEntry[] {
       disabled: !up || node.shuttingDown,
       run: act({ do: 'shut_down', node: node.id }),
     },
+    ...memberItems(page, node),
   ];
 }
 
@@ -253,31 +278,26 @@ export function messageMenu(page: Page, message: MessageView): MenuEntry[] {
   }));
 }
 
-export function linkMenu(page: Page, a: number, b: number): MenuEntry[] {
+export function linkMenu(page: Page, link: LinkEnds): MenuEntry[] {
   const { session } = page;
-  if (session.shown.isReplay) return simulationItems(page);
-  const isCut = (from: number, to: number): boolean =>
-    session.shown.cuts.some((cut) => cut.from === from && cut.to === to);
-  const directions = [
-    [a, b],
-    [b, a],
-  ] as const;
-  const setCut = (cut: boolean): Promise<boolean> => {
-    const changed = directions.filter(([from, to]) => isCut(from, to) !== cut);
-    return session.actions.act(
-      ...changed.map(([from, to]) => ({ do: cut ? 'cut' : 'mend', from, to }) as const),
-    );
-  };
-  const cut = directions.filter(([from, to]) => isCut(from, to)).length;
+  const { cuts, stage, isReplay } = session.shown;
+  if (isReplay) return simulationItems(page);
+  const directions = directionsOf(link, stage?.network);
+  const cut = directions.filter((one) => isCut(cuts, one)).length;
   return [
-    { heading: `n${a} and n${b}` },
-    { name: 'Cut both ways', disabled: cut === 2, run: () => setCut(true) },
-    { name: 'Heal both ways', disabled: cut === 0, run: () => setCut(false) },
+    { heading: linkName(link) },
+    {
+      name: 'Cut both ways',
+      disabled: cut === directions.length,
+      run: () => setCut(session, link, true),
+    },
+    { name: 'Heal both ways', disabled: cut === 0, run: () => setCut(session, link, false) },
     'line',
-    ...directions.map(([from, to]) => ({
-      name: `${isCut(from, to) ? 'Heal' : 'Cut'} n${from} to n${to}`,
-      run: () => session.actions.act({ do: isCut(from, to) ? 'mend' : 'cut', from, to }),
+    ...(isBetweenSites(link) ? [] : directions).map((one) => ({
+      name: `${isCut(cuts, one) ? 'Heal' : 'Cut'} n${one.from} to n${one.to}`,
+      run: () => session.actions.act({ do: isCut(cuts, one) ? 'mend' : 'cut', ...one }),
     })),
+    { name: 'Delay, bandwidth and loss', run: () => session.select({ link }) },
   ];
 }
 
@@ -351,7 +371,13 @@ export const sequenceMenu = (page: Page): MenuEntry[] => {
 export const stageMenu = (page: Page): MenuEntry[] => [
   ...(page.session.shown.isReplay
     ? simulationItems(page)
-    : [...items(page, 'partition', 'heal'), 'line' as const, ...items(page, 'align', 'spread')]),
+    : [
+        ...items(page, 'partition', 'heal'),
+        'line' as const,
+        ...items(page, 'align', 'spread'),
+        'line' as const,
+        ...items(page, 'add-server', 'sites'),
+      ]),
   'line',
   item(page, 'messages'),
 ];

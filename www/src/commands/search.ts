@@ -15,7 +15,9 @@ import { formatTime, settingName } from '../drawing/words';
 import { EXERCISES } from '../exercises/catalogue';
 import { GROUPS } from '../lessons/catalogue';
 import { withRedisCommand } from '../prompt/search';
+import { SCENARIO_KEYWORDS } from '../stories/keywords';
 import type { Icon } from '../ui/icon';
+import { clusterResults } from './cluster';
 import { COMMANDS, command, isOffered, takeBackName } from './commands';
 import { faultName, SERVER_FAULTS } from './faults';
 
@@ -65,7 +67,7 @@ function serverResults(page: Page, node: NodeView): SearchResult[] {
       const [verb, ...more] = fault.id === 'foreign' ? name.split(' ') : [name];
       return [
         {
-          name: [verb, `n${node.id}`, ...more].join(' '),
+          name: [verb, `${fault.id === 'hang' ? 'of ' : ''}n${node.id}`, ...more].join(' '),
           icon,
           key: own,
           keywords: `the ${leads}`,
@@ -190,7 +192,7 @@ function allResults(page: Page): SearchResult[] {
     name: `Scenario: ${one.name}`,
     icon: Play,
     about: one.about,
-    keywords: one.about,
+    keywords: `${SCENARIO_KEYWORDS[one.id] ?? ''} ${one.about}`.trim(),
     run: () => page.openScenario(one.id),
   }));
   const bugs = session.catalogue.mutants.map((one) => ({
@@ -223,6 +225,7 @@ function allResults(page: Page): SearchResult[] {
     model,
     ...lessonResults,
     ...builtIn,
+    ...(session.shown.isReplay ? [] : clusterResults(page)),
     ...exercises,
     ...events,
     ...takeBack,

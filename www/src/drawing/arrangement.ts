@@ -6,6 +6,7 @@
 import {
   around,
   type Box,
+  CARD,
   crownScale,
   distanceToBox,
   layoutStage,
@@ -17,13 +18,14 @@ import {
   type StageLayout,
 } from './geometry';
 import { noteBoxes } from './notes';
-import { crosses } from './partition';
+import { crosses, grow } from './partition';
+import { type Group, layoutSites } from './sites';
 
 /** The parts of a cache, in pixels. */
 export const CACHE = { title: 21, row: 24, padding: 3 };
-export const CARD = { width: 172, height: 66 };
 const MAX_CARDS = 4;
 const GAP = 12;
+const CARD_MARGIN = 28;
 
 interface CacheSize {
   width: number;
@@ -55,7 +57,13 @@ interface Plan {
   below: number;
 }
 
-export function arrangeStage(area: StageArea, servers: number, clients: number): StageLayout {
+export function arrangeStage(
+  area: StageArea,
+  servers: number,
+  clients: number,
+  groups: readonly Group[] = [],
+): StageLayout {
+  if (groups.length > 0) return layoutSites(area, groups, clients);
   const plain = layoutStage(area, servers, clients);
   if (area.notes && noteBoxes(plain).length === 0)
     return arrangeStage({ ...area, notes: false }, servers, clients);
@@ -181,7 +189,8 @@ function placeCaches(area: StageArea, stage: StageLayout, size: CacheSize): Box[
       ? around(at, 24, 14, 14)
       : around(at, clientRoom.side, clientRoom.above, clientRoom.below);
     if (clientSize === 'card' && !isFree(box, area.narrow ? 20 : 48)) return undefined;
-    taken.push(box);
+    // A cache that touches a card reads as that client's.
+    taken.push(clientSize === 'card' ? grow(box, area.narrow ? 4 : CARD_MARGIN) : box);
   }
   const caches: Box[] = [];
   for (const node of nodes) {

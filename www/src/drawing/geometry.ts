@@ -37,6 +37,8 @@ export interface StageLayout {
   noteRoom: number;
   nodes: readonly Point[];
   clients: readonly Point[];
+  /** The area of each site, and last that of the servers without one. Empty without sites. */
+  sites: readonly Box[];
   /** The room for each server's cache. Empty if there is none. */
   caches: readonly Box[];
   cacheRows: number;
@@ -66,6 +68,8 @@ const SMALL_CLIENT_WIDTH = 96;
 const CAPTION_HEIGHT = 68;
 /** The height of the crown above a server and the badge below it. */
 const CROWN_AND_BADGE = 30;
+/** Of a client. */
+export const CARD = { width: 172, height: 66 };
 /** Of the widest note. */
 export const NOTE = { width: 128, height: 21 };
 const MIN_RADIUS = 20;
@@ -112,7 +116,11 @@ const openHeight = ({ height, top, narrow }: StageArea): number => (narrow ? hei
 const clamp = (value: number, low: number, high: number): number =>
   Math.max(low, Math.min(high, value));
 
-export function overlaps({ nodes, radius, noteRoom }: StageLayout): boolean {
+export function overlaps({
+  nodes,
+  radius,
+  noteRoom,
+}: Pick<StageLayout, 'nodes' | 'radius' | 'noteRoom'>): boolean {
   const tall = 2 * radius + CROWN_AND_BADGE + noteRoom;
   return nodes.some((one, at) =>
     nodes.slice(at + 1).some((other) => {
@@ -183,6 +191,7 @@ export function layoutWithRadius(
     noteRoom,
     nodes,
     clients: side,
+    sites: [],
     caches: [],
     cacheRows: 0,
     clientSize,
@@ -312,6 +321,8 @@ export interface Route {
   direction: Point;
   /** The control point of a quadratic curve. */
   bend?: Point;
+  /** Instead of that, the two ends of the pipe between two sites. */
+  via?: readonly [Point, Point];
   /** Its link is cut here, from 0 to 1: messages are lost at this point. */
   cut?: number;
 }
@@ -326,6 +337,34 @@ export const straightRoute = (a: Place, b: Place): Route => ({
   to: edge(b, a.at),
   direction: directionTo(a.at, b.at),
 });
+
+export const routeThrough = (a: Place, b: Place, via: readonly [Point, Point]): Route => ({
+  from: edge(a, via[0], 0.9),
+  to: edge(b, via[1], 0.9),
+  direction: directionTo(...via),
+  via,
+});
+
+/** The straight piece of a route through a pipe on which a message is, and how far along that. */
+function pieceOf(
+  { from, to }: Route,
+  [first, last]: readonly [Point, Point],
+  part: number,
+): [Point, Point, number] {
+  const pieces = [
+    [from, first],
+    [first, last],
+    [last, to],
+  ] as const;
+  const lengths = pieces.map(([a, b]) => Math.hypot(b.x - a.x, b.y - a.y));
+  let left = part * lengths.reduce((sum, length) => sum + length);
+  for (const [at, [a, b]] of pieces.entries()) {
+    const length = lengths[at] ?? 0;
+    if (left < length) return [a, b, left / length];
+    left -= length;
+  }
+  return [last, to, 1];
+}
 
 /** How far a route bends, relative to its length. The first one that stays on the stage, away from all servers, is used. */
 const BENDS = [0.2, 0.1, 0, -0.15, -0.3, 0.4, 0.6, -0.5, 0.8, -0.7, 0.3, 0.5, -0.07, -0.22, -0.4];
@@ -378,20 +417,27 @@ export const isLost = ({ cut }: Route, progress: number): boolean =>
   cut !== undefined && progress >= cut;
 
 /** `progress` is 0 at the start of the route and 1 at its end. */
-export function pointOnRoute({ from, to, bend, cut = 1 }: Route, progress: number): Point {
+export function pointOnRoute(route: Route, progress: number): Point {
+  const { from, to, bend, via, cut = 1 } = route;
   const part = Math.min(progress, cut);
+  if (via) return interpolate(...pieceOf(route, via, part));
   return bend
     ? interpolate(interpolate(from, bend, part), interpolate(bend, to, part), part)
     : interpolate(from, to, part);
 }
 
-export function directionOnRoute({ from, to, direction, bend }: Route, part: number): Point {
+export function directionOnRoute(route: Route, part: number): Point {
+  const { from, to, direction, bend, via } = route;
+  if (via) {
+    const [a, b] = pieceOf(route, via, part);
+    return directionTo(a, b);
+  }
   if (!bend) return direction;
   return directionTo(interpolate(from, bend, part), interpolate(bend, to, part));
 }
 
-export const routePath = ({ from, to, bend }: Route): string =>
-  `M${from.x} ${from.y}${bend ? `Q${bend.x} ${bend.y} ` : 'L'}${to.x} ${to.y}`;
+export const routePath = ({ from, to, bend, via }: Route): string =>
+  `M${from.x} ${from.y}${via?.map(({ x, y }) => `L${x} ${y}`).join('') ?? ''}${bend ? `Q${bend.x} ${bend.y} ` : 'L'}${to.x} ${to.y}`;
 
 /** With a wide, round stroke, it is the area around these servers. */
 export const areaPath = (places: readonly Point[]): string =>

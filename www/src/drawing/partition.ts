@@ -235,7 +235,7 @@ export function cutOnRoute({ from, to }: Route, line: Line | undefined): number 
   return side(from) / (side(from) - side(to));
 }
 
-const grow = ({ left, right, top, bottom }: Box, by: number): Box => ({
+export const grow = ({ left, right, top, bottom }: Box, by: number): Box => ({
   left: left - by,
   right: right + by,
   top: top - by,

@@ -5,6 +5,9 @@ import type { Point } from './geometry';
 /** Two servers, by number, the lower first. */
 export type Link = readonly [number, number];
 
+/** The points at which the link between two servers bends. */
+export type Bends = (from: number, to: number) => readonly Point[] | undefined;
+
 export interface StrokeEffect {
   crossed: readonly Link[];
   /** All crossed links are cut already, in both directions: the stroke heals them. */
@@ -13,15 +16,18 @@ export interface StrokeEffect {
   groups: readonly (readonly number[])[];
 }
 
+const piecesOf = (points: readonly Point[]): [Point, Point][] =>
+  points.slice(1).map((point, at) => [points[at] ?? point, point]);
+
 /** The links between servers that a stroke crosses; the first server is number 1. */
-function crossedLinks(path: readonly Point[], servers: readonly Point[]): Link[] {
+function crossedLinks(path: readonly Point[], servers: readonly Point[], bends?: Bends): Link[] {
   const pairs: Link[] = [];
   servers.forEach((from, a) => {
     servers.slice(a + 1).forEach((to, b) => {
-      const meets = path.some((at, place) => {
-        const before = path[place - 1];
-        return before !== undefined && intersect(before, at, from, to);
-      });
+      const pieces = piecesOf([from, ...(bends?.(a + 1, a + b + 2) ?? []), to]);
+      const meets = piecesOf(path).some((one) =>
+        pieces.some((other) => intersect(...one, ...other)),
+      );
       if (meets) pairs.push([a + 1, a + b + 2]);
     });
   });
@@ -59,12 +65,15 @@ export function strokeEffect(
   path: readonly Point[],
   servers: readonly Point[],
   cuts: readonly CutView[],
+  bends?: Bends,
 ): StrokeEffect {
   const isCut = (from: number, to: number): boolean =>
     cuts.some((cut) => cut.from === from && cut.to === to);
   const enclosed = enclosedServers(path, servers);
   const encloses = enclosed.length > 0 && enclosed.length < servers.length;
-  const crossed = encloses ? linksBetween(enclosed, servers.length) : crossedLinks(path, servers);
+  const crossed = encloses
+    ? linksBetween(enclosed, servers.length)
+    : crossedLinks(path, servers, bends);
   const heals = crossed.length > 0 && crossed.every(([a, b]) => isCut(a, b) && isCut(b, a));
   const isCrossed = (a: number, b: number): boolean =>
     crossed.some((pair) => pair[0] === Math.min(a, b) && pair[1] === Math.max(a, b));

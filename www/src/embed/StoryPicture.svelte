@@ -1,6 +1,7 @@
 <script lang="ts">
 import { getPage } from '../app/page.svelte';
 import { arrangeStage } from '../drawing/arrangement';
+import { groupsOf } from '../drawing/sites';
 import Stage from '../stage/Stage.svelte';
 import LogStrip from '../time/LogStrip.svelte';
 
@@ -17,11 +18,16 @@ let width = $state(0);
 let height = $state(0);
 const servers = $derived(shown.nodes.length);
 const clients = $derived(shown.clients.length);
+/** As a text, so that only a change makes a new layout. */
+const groups = $derived(JSON.stringify(groupsOf(shown.stage?.network.sites ?? [], servers)));
 /** A story speaks of the caches, so the cluster is drawn smaller until they have room. */
 const scale = $derived(
   SCALES.find((by) => {
     const area = { width: width / by, height: height / by, narrow: true, ...inset };
-    return area.width >= MIN_WIDTH && arrangeStage(area, servers, clients).caches.length > 0;
+    return (
+      area.width >= MIN_WIDTH &&
+      arrangeStage(area, servers, clients, JSON.parse(groups)).caches.length > 0
+    );
   }) ?? 1,
 );
 </script>

@@ -2,7 +2,7 @@
 import type { MessageView } from '../core/core';
 import { type DragEffect, dragEffect, timelineDropEffect } from '../drawing/drag';
 import type { Point, Route } from '../drawing/geometry';
-import { type StrokeEffect, strokeEffect } from '../drawing/stroke';
+import { type Bends, type StrokeEffect, strokeEffect } from '../drawing/stroke';
 import { formatDuration, formatTime } from '../drawing/words';
 import type { Session } from './session.svelte';
 
@@ -39,7 +39,10 @@ export class Gesture {
   #pressedAt: { point: Point; on: PressedMessage | undefined } | undefined;
   #wasPlaying = false;
 
-  constructor(session: Session) {
+  constructor(
+    session: Session,
+    private readonly bends: Bends,
+  ) {
     this.#session = session;
   }
 
@@ -84,7 +87,10 @@ export class Gesture {
     if (last && this.stroke && Math.hypot(to.x - last.x, to.y - last.y) < MIN_POINT_DISTANCE)
       return;
     const longer = [...path, to];
-    this.stroke = { path: longer, effect: strokeEffect(longer, servers, this.#session.shown.cuts) };
+    this.stroke = {
+      path: longer,
+      effect: strokeEffect(longer, servers, this.#session.shown.cuts, this.bends),
+    };
   }
 
   /** Simulated time stands still during a drag. */

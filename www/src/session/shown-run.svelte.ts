@@ -10,6 +10,7 @@ import type {
   ExerciseView,
   Expectation,
   HitsView,
+  LinkEnds,
   LogsView,
   Marker,
   MessageDetail,
@@ -33,6 +34,7 @@ export type Selected =
   | { node: number }
   | { message: number }
   | { client: number }
+  | { link: LinkEnds }
   | { model: true }
   | undefined;
 /** More servers than a run can have. */
@@ -112,7 +114,8 @@ export class ShownRun {
   /** What the faults need to know of a server. */
   placeOf(node: NodeView): FaultContext {
     const detail = this.details.find((known) => known.id === node.id);
-    return { node, detail, servers: this.nodes.length, cuts: this.cuts };
+    const machine = this.stage?.servers[node.id - 1];
+    return { node, detail, machine, servers: this.nodes.length, cuts: this.cuts };
   }
 
   /** With `full`, the next update shows all details; otherwise time runs on, and most are left out. */
@@ -157,11 +160,13 @@ export class ShownRun {
     this.headTime = frame.headTime;
     this.endTime = frame.endTime;
     this.thinnedBefore = frame.thinnedBefore ?? undefined;
-    this.nodes = mergeById(this.nodes, frame.nodes);
+    this.#stageText = stage;
+    // Going back in time takes away the servers that were added.
+    const servers = this.stage?.servers.length;
+    this.nodes = mergeById(this.nodes, frame.nodes, servers);
     this.logs = logs ?? this.logs;
     this.clients = mergeById(this.clients, frame.clients);
     this.connections = connections ?? this.connections;
-    this.#stageText = stage;
     this.service = frame.service;
     this.found = frame.hits;
     this.messages = updateMessages(this.messages, frame);
@@ -171,7 +176,7 @@ export class ShownRun {
     if (frame.violations.length !== this.violations.length) this.violations = frame.violations;
     if (frame.expectations.length > 0 || this.expectations.length > 0)
       this.expectations = frame.expectations;
-    this.details = mergeById(this.details, details);
+    this.details = mergeById(this.details, details, servers);
     const selected = this.selected;
     const open = selected && 'message' in selected && message?.view.id === selected.message;
     this.message = open ? message : undefined;
@@ -182,9 +187,9 @@ export class ShownRun {
 function mergeById<T extends { id: number }>(
   known: readonly T[],
   changed: readonly T[],
+  lastId = Number.POSITIVE_INFINITY,
 ): readonly T[] {
-  if (changed.length === 0) return known;
-  if (known.length === 0) return changed;
-  const byId = new Map(changed.map((view) => [view.id, view]));
-  return known.map((view) => byId.get(view.id) ?? view);
+  if (changed.length === 0 && known.every(({ id }) => id <= lastId)) return known;
+  const byId = new Map([...known, ...changed].map((view) => [view.id, view]));
+  return [...byId.values()].filter(({ id }) => id <= lastId);
 }

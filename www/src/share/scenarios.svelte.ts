@@ -120,6 +120,10 @@ seed = 1
 end = "60s"
 nodes = ${servers}
 
+[raft]
+snapshot_chunk_bytes = 65536
+snapshot_inflight = 16
+
 [cache]
 model_scores = false
 

@@ -88,6 +88,8 @@ const summary = $derived.by(() => {
     return undefined;
   // A live write is played slowly, whatever the speed is.
   if (session.actions.actOnCluster && session.playback.playsTo !== undefined) return undefined;
+  const catchUp = shown.stage?.servers.find((server) => server.catchUp)?.catchUp;
+  if (catchUp) return catchUp.sentence;
   const commit = lastCommitted(shown.nodes);
   const committed = commit > 0 ? ` Entry ${commit} is committed.` : '';
   return `${leadersText(shown.nodes)}${committed}`;

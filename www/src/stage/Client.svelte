@@ -1,7 +1,6 @@
 <script lang="ts">
 import type { ClientView, PromptState, StageClient } from '../core/core';
-import { CARD } from '../drawing/arrangement';
-import type { Point, StageLayout } from '../drawing/geometry';
+import { CARD, type Point, type StageLayout } from '../drawing/geometry';
 import { shorten } from '../drawing/words';
 import { press } from '../ui/press';
 import ClientSays from './ClientSays.svelte';
@@ -12,6 +11,8 @@ interface Props {
   at: Point;
   size: StageLayout['clientSize'];
   says: StageClient | undefined;
+  /** Without a card, its reply takes the place of its request. */
+  showsReply: boolean;
   /** The color of a lock that another client holds too. */
   conflict: string | undefined;
   /** A story talks about it. */
@@ -30,6 +31,7 @@ let {
   at,
   size,
   says,
+  showsReply,
   conflict,
   marked,
   selected,
@@ -44,7 +46,8 @@ const command = $derived(prompt?.open?.input);
 const awaited = $derived(command ?? client.current);
 const from = $derived(!command && client.readsFrom ? [`from n${client.readsFrom}`] : []);
 const letters = $derived(from.length > 0 || (command && requestAt !== 'above') ? 12 : 16);
-const request = $derived([shorten(command ?? says?.short ?? '', letters), ...from]);
+const reply = $derived(showsReply && says?.command ? says.told : '');
+const request = $derived([shorten(command ?? (says?.short || reply), letters), ...from]);
 const repeats = $derived(client.current != null && client.attempts > 1);
 const word = $derived.by((): string => {
   if (prompt?.open && prompt.open.waitsFor !== 'reply') return 'waits';

@@ -1,7 +1,7 @@
 <script lang="ts">
 import type { StageClient } from '../core/core';
-import { CARD } from '../drawing/arrangement';
 import { cutTo } from '../drawing/fit';
+import { CARD } from '../drawing/geometry';
 import { withoutPadding } from '../drawing/words';
 
 /** The text of a client's card: its last command, and what it was told. */

@@ -15,13 +15,14 @@ let { part, word, radius }: Props = $props();
 const Icon = $derived(part === 'disk' ? HardDrive : Clock);
 /** A small server has room for the icon alone. */
 const worded = $derived(radius > 40);
-const x = $derived((part === 'disk' ? -1 : 1) * (radius + (worded ? 4 : 2)));
+const half = $derived(word.length > 4 ? 22 : 18);
+const x = $derived((part === 'disk' ? -1 : 1) * (radius + (worded ? half - 14 : 2)));
 </script>
 
 <g transform="translate({x} 0)" data-fault-badge="{part} {word}">
   <title>{capitalize(part)}: {word}</title>
   {#if worded}
-    <rect x="-18" y="-19" width="36" height="38" rx="9" />
+    <rect x={-half} y="-19" width={2 * half} height="38" rx="9" />
     <Icon x="-9" y="-16.5" size={18} />
     <text y="13">{word}</text>
   {:else}

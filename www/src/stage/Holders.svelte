@@ -1,6 +1,5 @@
 <script lang="ts">
-import { CARD } from '../drawing/arrangement';
-import type { Point } from '../drawing/geometry';
+import { CARD, type Point } from '../drawing/geometry';
 
 /** Joins the cards of two clients that both believe that they hold the lock. */
 let { one, other, color }: { one: Point; other: Point; color: string } = $props();

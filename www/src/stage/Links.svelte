@@ -2,7 +2,7 @@
 import { getPage } from '../app/page.svelte';
 import type { NodeView } from '../core/core';
 import type { Point } from '../drawing/geometry';
-import type { Link } from '../drawing/stroke';
+import type { Bends, Link } from '../drawing/stroke';
 
 /** The links between servers, and what is cut. */
 interface Props {
@@ -13,8 +13,14 @@ interface Props {
   /** Links that the current gesture would cut or heal. */
   crossed: readonly Link[];
   heals: boolean;
+  /** A link between two sites runs through their pipe. */
+  bends: Bends;
+  /** Those that are cut with all others of their pipe. */
+  isPipeCut: (one: number, other: number) => boolean;
+  /** Its card is open. */
+  selected: string | undefined;
 }
-let { servers, radius, divided, crossed, heals }: Props = $props();
+let { servers, radius, divided, crossed, heals, bends, isPipeCut, selected }: Props = $props();
 const { session } = getPage();
 
 interface Direction {
@@ -39,7 +45,12 @@ const links = $derived(
       ];
       const busy =
         !anyLeads || leads(session.shown.nodes[at]) || leads(session.shown.nodes[at + next + 1]);
-      return { key: `${one}-${other}`, one, other, a, b, directions, busy };
+      const pipe = bends(one, other);
+      const line = [a, ...(pipe ?? []), b].map(({ x, y }) => `${x},${y}`).join(' ');
+      // A single cut can't be shown in a pipe.
+      const isInPipe =
+        pipe !== undefined && (directions.every(({ cut }) => !cut) || isPipeCut(one, other));
+      return { key: `${one}-${other}`, one, other, a, b, directions, busy, line, isInPipe };
     }),
   ),
 );
@@ -77,7 +88,13 @@ const toggleCut = ({ from, to, cut }: Direction): void => {
 {#each links as link (link.key)}
   {@const [there, back] = link.directions}
   {@const both = there.cut && back.cut}
-  {#if there.cut !== back.cut}
+  {#if link.isInPipe}
+    <polyline
+      class="to-pipe"
+      points={link.line}
+      data-cut={both ? `${link.one}<>${link.other}` : undefined}
+    />
+  {:else if there.cut !== back.cut}
     {@const direction = there.cut ? back : there}
     {@const cut = there.cut ? there : back}
     {@const text = middle(cut, 26)}
@@ -107,36 +124,54 @@ const toggleCut = ({ from, to, cut }: Direction): void => {
     <g data-cut="{link.one}<>{link.other}"></g>
   {/if}
   {#if isCrossed(link.one, link.other)}
-    <line class="crossed" class:heals x1={link.a.x} y1={link.a.y} x2={link.b.x} y2={link.b.y} />
+    <polyline class="crossed" class:heals points={link.line} />
+  {:else if link.key === selected}
+    <polyline class="selected" points={link.line} />
   {/if}
-  <!-- The card of a server has the same as buttons, for keyboards. -->
-  <g class="reach" data-link={link.key}>
-    <line x1={link.a.x} y1={link.a.y} x2={link.b.x} y2={link.b.y} />
-    {#each link.directions as direction (direction.from)}
-      <g
-        class="way"
-        role="button"
-        tabindex="-1"
-        aria-label="{direction.cut ? 'Heal' : 'Cut'} n{direction.from} to n{direction.to}"
-        data-way="{direction.from}>{direction.to}"
-        transform={buttonPosition(direction)}
-        onclick={(event) => {
-          event.stopPropagation();
-          toggleCut(direction);
-        }}
-        onkeydown={(event) => event.key === 'Enter' && toggleCut(direction)}
-      >
-        <circle r="16" />
-        <path d={direction.cut ? 'M-4-4L4 4M4-4L-4 4' : 'M-5 0H5M1-4L5 0L1 4'} />
-      </g>
-    {/each}
-  </g>
+  {#if !link.isInPipe}
+    <!-- The card of a server has the same as buttons, for keyboards. -->
+    <g class="reach" data-link={link.key}>
+      <line x1={link.a.x} y1={link.a.y} x2={link.b.x} y2={link.b.y} />
+      {#each link.directions as direction (direction.from)}
+        <g
+          class="way"
+          role="button"
+          tabindex="-1"
+          aria-label="{direction.cut ? 'Heal' : 'Cut'} n{direction.from} to n{direction.to}"
+          data-way="{direction.from}>{direction.to}"
+          transform={buttonPosition(direction)}
+          onclick={(event) => {
+            event.stopPropagation();
+            toggleCut(direction);
+          }}
+          onkeydown={(event) => event.key === 'Enter' && toggleCut(direction)}
+        >
+          <circle r="16" />
+          <path d={direction.cut ? 'M-4-4L4 4M4-4L-4 4' : 'M-5 0H5M1-4L5 0L1 4'} />
+        </g>
+      {/each}
+    </g>
+  {/if}
 {/each}
 
 <style>
 .link {
   stroke: color-mix(in srgb, var(--ink) 12%, transparent);
   stroke-width: 1.5;
+}
+polyline {
+  fill: none;
+  stroke-linejoin: round;
+  pointer-events: none;
+}
+/* Several lie on each other, so it has no transparency. */
+.to-pipe {
+  stroke: var(--wire);
+  stroke-width: 1.5;
+}
+.selected {
+  stroke: var(--ink);
+  stroke-width: 2.5;
 }
 .link.busy {
   stroke: var(--wire);

@@ -1,7 +1,7 @@
 <script lang="ts">
 import { watchDownload } from '../core/download';
-import { arrangeStage, CARD } from '../drawing/arrangement';
-import { USUAL_SERVERS } from '../drawing/geometry';
+import { arrangeStage } from '../drawing/arrangement';
+import { CARD, USUAL_SERVERS } from '../drawing/geometry';
 
 /** Stands for `Stage` until a run is open. The servers' rings fill with the download of the core. */
 interface Props {

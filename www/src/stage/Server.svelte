@@ -1,5 +1,5 @@
 <script lang="ts">
-import type { DiskView, NodeView } from '../core/core';
+import type { DiskView, NodeView, StageServer } from '../core/core';
 import { diskFault } from '../drawing/disk';
 import { badgeOf, CROWN, crownScale, type Point, termClass } from '../drawing/geometry';
 import { nodeText, roleText } from '../drawing/words';
@@ -9,6 +9,7 @@ import FaultBadge from './FaultBadge.svelte';
 interface Props {
   node: NodeView;
   disk: DiskView | undefined;
+  machine: StageServer | undefined;
   /** What a lesson says about it. */
   note: string | undefined;
   at: Point;
@@ -27,6 +28,7 @@ interface Props {
 let {
   node,
   disk,
+  machine,
   note,
   at,
   radius,
@@ -78,17 +80,25 @@ const dots = $derived.by(() => {
     vote: votes.granted.includes(id) ? 'yes' : votes.refused.includes(id) ? 'no' : 'open',
   }));
 });
-const speed = $derived(node.paused ? 'paused' : node.slowness > 1 ? 'slow' : undefined);
+const speed = $derived(
+  node.paused ? 'paused' : node.slowness > 1 || machine?.isThrottled ? 'slow' : undefined,
+);
 const faults = $derived.by(() => {
   const { driftPpm } = node.clock;
   const words = [
-    ['disk', disk && diskFault(disk)],
+    ['disk', machine?.diskHangs ? 'hangs' : disk && diskFault(disk)],
     ['clock', driftPpm === 0 ? undefined : driftPpm > 0 ? 'fast' : 'slow'],
   ] as const;
   return words.flatMap(([part, word]) => (word === undefined ? [] : [{ part, word }]));
 });
 const label = $derived(
-  [nodeText(node, time), ...faults.map(({ part, word }) => `${part} ${word}`), note ?? []]
+  [
+    nodeText(node, time),
+    ...faults.map(({ part, word }) => `${part} ${word}`),
+    machine?.isThrottled ? 'throttled' : [],
+    machine?.catchUp?.text ?? [],
+    note ?? [],
+  ]
     .flat()
     .join(', '),
 );

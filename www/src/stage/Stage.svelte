@@ -12,10 +12,11 @@ import {
   serverMenu,
   stageMenu,
 } from '../commands/menus';
-import type { ClientView, MessageView, PromptState } from '../core/core';
-import { arrangeStage, CARD } from '../drawing/arrangement';
+import type { ClientView, LinkEnds, MessageView, PromptState } from '../core/core';
+import { arrangeStage } from '../drawing/arrangement';
 import {
   around,
+  CARD,
   cardPlace,
   layoutStage,
   type Place,
@@ -23,17 +24,28 @@ import {
   type Route,
   routeAround,
   routePath,
+  routeThrough,
   serverPlace,
   straightRoute,
 } from '../drawing/geometry';
 import { HIT_RADIUS } from '../drawing/kinds';
 import { hasLabel, readableLabels } from '../drawing/labels';
+import {
+  isBetweenSites,
+  isSameLink,
+  linkName,
+  pipeFontSize,
+  placePipes,
+  siteOf,
+} from '../drawing/links';
 import { nearestMessage, placeMessages } from '../drawing/message-positions';
 import { noteBoxes, placeMajorities } from '../drawing/notes';
 import { cutOnRoute, dividingLine, partitionGroups, placeGroupLabels } from '../drawing/partition';
+import { type Group, groupsOf, pipeBetween, pipeOfLink } from '../drawing/sites';
 import Marks from '../learn/Marks.svelte';
 import { Gesture } from '../session/gesture.svelte';
 import { pointIn } from '../ui/scale.svelte';
+import CatchUp from './CatchUp.svelte';
 import Client from './Client.svelte';
 import GesturePreview from './GesturePreview.svelte';
 import Holders from './Holders.svelte';
@@ -46,9 +58,11 @@ import Model from './Model.svelte';
 import Note from './Note.svelte';
 import PartitionLabels from './PartitionLabels.svelte';
 import Partitions from './Partitions.svelte';
+import Pipe from './Pipe.svelte';
 import RecoveryDisk from './RecoveryDisk.svelte';
 import Server from './Server.svelte';
 import ServerCache from './ServerCache.svelte';
+import Sites from './Sites.svelte';
 
 /** The cluster. `inset` is what covers the stage: the servers move into the rest. */
 interface Props {
@@ -61,7 +75,9 @@ interface Props {
 let { page, inset, narrow, explains = false }: Props = $props();
 const { session, tool, zoom, panel, lessons, recovery, story, keys } = untrack(() => page);
 const { shown } = session;
-const gesture = new Gesture(session);
+const bends = (from: number, to: number): [Point, Point] | undefined =>
+  pipeOfLink(groups, stage.sites, from, to);
+const gesture = new Gesture(session, bends);
 
 /** With more messages than this, each is only a shape. */
 const MAX_MESSAGES = 48;
@@ -104,27 +120,33 @@ const service = $derived(
 );
 const hasModel = $derived(service !== undefined);
 const area = $derived({ width, height, narrow, large: page.presenting.isOn, ...inset });
+const network = $derived(shown.stage?.network);
+/** As a text, so that only a change makes a new layout. */
+const groupsText = $derived(JSON.stringify(groupsOf(network?.sites ?? [], serverCount)));
+const groups: readonly Group[] = $derived(JSON.parse(groupsText));
+const hasSites = $derived(groups.length > 0);
 const arranged = $derived(
-  arrangeStage({ ...area, notes: hasNotes, model: hasModel }, serverCount, clientCount),
+  arrangeStage({ ...area, notes: hasNotes, model: hasModel }, serverCount, clientCount, groups),
 );
 const partition = $derived(partitionGroups(shown.nodes, shown.cuts, shown.time));
 /** They are new objects with each frame, and the search for places takes longer than one. */
 const partitionText = $derived(JSON.stringify(partition));
 const { layout, groupLabels } = $derived.by(() => {
+  if (hasSites) return { layout: arranged, groupLabels: [] };
   void partitionText;
-  const groups = untrack(() => partition);
+  const sides = untrack(() => partition);
   const room = {
     left: 8 + inset.left,
     right: width - inset.right - 8,
     top: inset.top + (!narrow ? VIEW_SWITCH_HEIGHT : inset.bottom === 0 ? CAPTION_HEIGHT : 8),
     bottom: height - inset.bottom - (narrow ? 8 : CAPTION_HEIGHT + NOTICE_HEIGHT),
   };
-  const labels = placeGroupLabels(groups, arranged, room, narrow);
+  const labels = placeGroupLabels(sides, arranged, room, narrow);
   // A story or a lesson says in its text what each side can do. Elsewhere, the caches give way to the labels.
-  if (story.isShown || lessons.lesson || groups.every(({ isDown }, at) => isDown || labels[at]))
+  if (story.isShown || lessons.lesson || sides.every(({ isDown }, at) => isDown || labels[at]))
     return { layout: arranged, groupLabels: labels };
   const plain = layoutStage(area, serverCount, clientCount);
-  return { layout: plain, groupLabels: placeGroupLabels(groups, plain, room, narrow) };
+  return { layout: plain, groupLabels: placeGroupLabels(sides, plain, room, narrow) };
 });
 // The servers make room for a panel at the same pace as it opens.
 const moving = new Tween(
@@ -134,7 +156,7 @@ const moving = new Tween(
 let drawnFor = '';
 $effect.pre(() => {
   const before = drawnFor;
-  drawnFor = [width, height, serverCount, clientCount, layout.caches.length].join();
+  drawnFor = [width, height, serverCount, clientCount, layout.caches.length, groupsText].join();
   const jumps = drawnFor !== before || prefersReducedMotion.current;
   void moving.set(layout, { duration: jumps ? 0 : 240 });
 });
@@ -163,7 +185,7 @@ const explanation = $derived.by(() => {
 });
 const cutNames = $derived(shown.cuts.map(({ from, to }) => `n${from}>n${to}`).join());
 const cutLinks = $derived(new Set(cutNames.split(',')));
-const divider = $derived(dividingLine(partition, stage));
+const divider = $derived(hasSites ? undefined : dividingLine(partition, stage));
 
 function place(address: string): Place | undefined {
   if (address === 'model') return { at: stage.model, radius: narrow ? 40 : 52 };
@@ -179,14 +201,18 @@ function findRoute(from: string, to: string): Route | undefined {
   const [a, b] = [place(from), place(to)];
   if (a === undefined || b === undefined) return undefined;
   if (from.startsWith('n') && to.startsWith('n')) {
-    const route = straightRoute(a, b);
+    const pipe = bends(Number(from.slice(1)), Number(to.slice(1)));
+    const route = pipe ? routeThrough(a, b, pipe) : straightRoute(a, b);
     return cutLinks.has(`${from}>${to}`) ? { ...route, cut: cutOnRoute(route, divider) } : route;
   }
   const others = stage.nodes.filter((node) => node !== a.at && node !== b.at);
   const cards =
     stage.clientSize === 'card' ? stage.clients.filter((at) => at !== a.at && at !== b.at) : [];
   const boxes = cards.map((at) => around(at, CARD.width / 2, CARD.height / 2, CARD.height / 2));
-  return routeAround(a, b, others, stage, [...stage.caches, ...boxes]);
+  // A client's way must not seem to lead through a pipe.
+  const [west, east] = stage.sites;
+  const pipeEnds = west && east ? pipeBetween(west, east).map((at) => around(at, 12, 12, 12)) : [];
+  return routeAround(a, b, others, stage, [...stage.caches, ...boxes, ...pipeEnds]);
 }
 /** Routes depend only on the layout and on cuts, so each is computed once. */
 const routeBetween = $derived.by(() => {
@@ -215,6 +241,12 @@ function clientRoute({ id, current, lastAnswer, target }: ClientView): Route | u
 
 const selected = $derived(shown.selected);
 const selectedMessage = $derived(selected && 'message' in selected ? selected.message : undefined);
+const selectedLink = $derived(selected && 'link' in selected ? selected.link : undefined);
+const pipes = $derived(placePipes(network, shown.cuts, groups, stage, selectedLink));
+function isPipeCut(one: number, other: number): boolean {
+  const [from = '', to = ''] = [one, other].map((id) => siteOf(network, id));
+  return pipes.some(({ link, isCut }) => isCut && isSameLink(link.ends, { from, to }));
+}
 const manyMessages = $derived(shown.messages.length > MAX_MESSAGES);
 const placedMessages = $derived(
   manyMessages ? placeMessages(shown.messages, routeOf, shown.time) : [],
@@ -227,6 +259,10 @@ const labels = $derived.by((): ReturnType<typeof readableLabels> => {
   const others = [
     ...[...groupLabels, ...majorities].flatMap((label) => label?.box ?? []),
     ...noteRooms.filter((_, at) => notes[at]),
+    ...pipes.flatMap(({ boxes }) => boxes),
+    ...stage.nodes
+      .filter((_, at) => shown.stage?.servers[at]?.catchUp)
+      .map((at) => around(at, 80, stage.radius + 32, 0)),
   ];
   return readableLabels(labelable, routeOf, shown.time, stage, others);
 });
@@ -260,12 +296,16 @@ function targetOf(event: MouseEvent): {
   message?: MessageView | undefined;
   node?: number;
   client?: number;
-  link?: [number, number];
+  link?: LinkEnds | undefined;
 } {
   const target = event.target instanceof Element ? event.target : undefined;
   const name = (kind: string): string | undefined =>
     target?.closest(`[data-${kind}]`)?.getAttribute(`data-${kind}`) ?? undefined;
-  const [node, client, message, link] = ['node', 'client', 'message', 'link'].map(name);
+  const [node, client, message, link, pipe] = ['node', 'client', 'message', 'link', 'pipe'].map(
+    name,
+  );
+  // The messages in a full pipe would leave no place to click it.
+  if (pipe) return { link: pipes[Number(pipe)]?.link.ends };
   if (message) return { message: shown.messages.find(({ id }) => id === Number(message)) };
   // Many messages are drawn as one element.
   const near = nearestMessage(placedMessages, pointOf(event), HIT_RADIUS);
@@ -273,8 +313,8 @@ function targetOf(event: MouseEvent): {
   if (node) return { node: Number(node) };
   if (client) return { client: Number(client) };
   if (link) {
-    const [a = 0, b = 0] = link.split('-').map(Number);
-    return { link: [a, b] };
+    const [from = 0, to = 0] = link.split('-').map(Number);
+    return { link: { from, to } };
   }
   return {};
 }
@@ -341,7 +381,7 @@ function onclick(event: MouseEvent): void {
     event.stopPropagation();
     if (!tool.clickMessage(message)) page.openMessage(message.id);
   } else if (link && !isButton(event)) {
-    openMenu(event);
+    session.select({ link });
   } else if (node === undefined && client === undefined && !isButton(event) && !fault) {
     panel.clear();
   }
@@ -359,7 +399,7 @@ function menuFor(event: MouseEvent): Omit<OpenMenu, 'at'> | undefined {
   if (message) return menu('Message', messageMenu(page, message));
   if (server) return menu(`n${server.id}`, serverMenu(page, server));
   if (shownClient) return menu(`c${shownClient.id}`, clientMenu(page, shownClient));
-  if (link) return menu(`n${link[0]} and n${link[1]}`, linkMenu(page, ...link));
+  if (link) return menu(linkName(link), linkMenu(page, link));
   return menu('Cluster', stageMenu(page));
 }
 
@@ -373,6 +413,7 @@ function onEscape(event: KeyboardEvent): void {
 const stops = $derived([
   ...session.shown.nodes.map(({ id }) => `[data-node="${id}"]`),
   ...clients.map(({ id }) => `[data-client="${id}"]`),
+  ...pipes.map((_, at) => `[data-pipe="${at}"]`),
   ...(service ? ['[data-model]'] : []),
 ]);
 let stop = $state('[data-node="1"]');
@@ -436,7 +477,9 @@ function onkeydown(event: KeyboardEvent): void {
           </radialGradient>
         {/each}
       </defs>
-      {#if partition.length > 0}
+      {#if hasSites}
+        <Sites {groups} areas={stage.sites} {partition} {narrow} />
+      {:else if partition.length > 0}
         <Partitions groups={partition} {stage} line={divider} />
       {/if}
       <Majorities {majorities} radius={stage.radius} part="areas" />
@@ -446,7 +489,22 @@ function onkeydown(event: KeyboardEvent): void {
         divided={divider !== undefined}
         crossed={gesture.stroke?.effect.crossed ?? []}
         heals={gesture.stroke?.effect.heals ?? false}
+        {bends}
+        {isPipeCut}
+        selected={selectedLink && !isBetweenSites(selectedLink)
+          ? [selectedLink.from, selectedLink.to].sort().join('-')
+          : undefined}
       />
+      {#each pipes as pipe, at (at)}
+        <Pipe
+          {pipe}
+          place={at}
+          fontSize={pipeFontSize(stage)}
+          selected={selectedLink !== undefined && isSameLink(selectedLink, pipe.link.ends)}
+          tabindex={tabindex(`[data-pipe="${at}"]`)}
+          onclick={() => session.select({ link: pipe.link.ends })}
+        />
+      {/each}
       {#if stage.clientSize === 'full' || stage.clientSize === 'card'}
         {#each clients as client (client.id)}
           {@const route = clientRoute(client)}
@@ -464,6 +522,7 @@ function onkeydown(event: KeyboardEvent): void {
           <Server
             {node}
             disk={shown.details.find(({ id }) => id === node.id)?.disk}
+            machine={shown.stage?.servers[at]}
             note={note?.text}
             at={here}
             radius={node.status === 'up' && node.standing === 'nonMember'
@@ -515,6 +574,7 @@ function onkeydown(event: KeyboardEvent): void {
             prompt={promptOf(client.id)}
             at={here}
             size={stage.clientSize}
+            showsReply={hasSites}
             says={shown.stage?.clients[at]}
             conflict={holders.includes(client.id) ? conflict : undefined}
             marked={story.marks.includes(`c${client.id}`)}
@@ -525,10 +585,11 @@ function onkeydown(event: KeyboardEvent): void {
               inset.right === 0 &&
               inset.left === 0 &&
               !narrow &&
+              (!hasSites || stage.clientSize === 'card') &&
               !page.presenting.isOn}
             requestAt={!narrow
               ? 'above'
-              : inset.bottom > 0
+              : inset.bottom > 0 || hasSites
                 ? 'stacked'
                 : clients.length < 3
                   ? 'beside'
@@ -560,6 +621,12 @@ function onkeydown(event: KeyboardEvent): void {
             readable={labels.get(message.id)}
             {stage}
           />
+        {/if}
+      {/each}
+      {#each shown.stage?.servers ?? [] as { id, catchUp } (id)}
+        {@const here = stage.nodes[id - 1]}
+        {#if catchUp && here && shown.leader?.id !== id}
+          <CatchUp {catchUp} server={id} at={here} {stage} />
         {/if}
       {/each}
       <Majorities {majorities} radius={stage.radius} part="names" />
@@ -636,7 +703,7 @@ svg :global(.shape.answer) {
   stroke: var(--edge);
   stroke-width: 3;
 }
-/* For `Partitions` and `PartitionLabels`. */
+/* For `Sites`, `Partitions` and `PartitionLabels`. */
 svg :global(.group) {
   --area: color-mix(in srgb, var(--ink) 4%, var(--stage));
 }

@@ -13,4 +13,7 @@ export const STORY_ORDER: readonly string[] = [
   'paused-lock-holder',
   'partial-partition',
   'slow-disk-elections',
+  'hanging-disk',
+  'two-data-centers',
+  'never-catches-up',
 ];

@@ -1,0 +1,147 @@
+/** Sites, the cards of links, and new servers. What is true of them is tested in `core/view`. */
+import { arrangeStage } from '../src/drawing/arrangement';
+import { around, distanceToBox, overlap } from '../src/drawing/geometry';
+import { groupsOf } from '../src/drawing/sites';
+import {
+  accessibleInBothThemes,
+  card,
+  choose,
+  command,
+  cuts,
+  drop,
+  expect,
+  goTo,
+  open,
+  panel,
+  SMALL,
+  server,
+  test,
+} from './cluster';
+
+test('a new server catches up over the connection between two sites, whose card sets its bandwidth', async ({
+  page,
+}) => {
+  await open(page);
+  const fill =
+    'do = "workload", for = "500ms", rate = 40, keys = 20, distribution = "scan", reads_percent = 0, value_least = 20000, value_most = 20000';
+  await drop(
+    page,
+    'small.toml',
+    `${SMALL}actions = [{ at = "500ms", ${fill} }, { at = "1500ms", do = "transfer_leadership", to = 1 }]`,
+  );
+  await goTo(page, 2_000_000);
+  await command(page, 'Split into two sites');
+  await expect(page.locator('[data-site]')).toHaveText(['West', 'East']);
+  const [pipe, bandwidth] = [
+    page.locator('[data-pipe]'),
+    panel(page).getByRole('textbox', { name: 'Bandwidth' }),
+  ];
+  await bandwidth.fill('1 MB/s');
+  await bandwidth.press('Enter');
+  await expect(panel(page)).toContainText('such as "8 Mbit/s"');
+  await bandwidth.fill('1');
+  await bandwidth.press('Enter');
+  await expect(pipe).toHaveAccessibleName('Connection between West and East, 45 ms, 1 Mbit/s');
+  await command(page, 'Add a server in East');
+  await goTo(page, 3_500_000);
+  await expect(pipe).toContainText('full: entries for n4');
+  await expect(page.locator('[data-catch-up="4"]')).toContainText('entries behind');
+  await accessibleInBothThemes(page);
+  await panel(page).getByRole('button', { name: 'Cut', exact: true }).click();
+  await expect(pipe).toHaveAttribute('data-state', 'cut');
+  await expect(cuts(page)).toHaveCount(4);
+  await goTo(page, 1_900_000);
+  await expect(page.locator('[data-node]')).toHaveCount(3);
+  await expect(page.locator('[data-site]')).toHaveCount(0);
+});
+
+test('a disk hangs, a server is throttled, and a crashed one is replaced', async ({ page }) => {
+  await open(page);
+  await drop(page, 'small.toml', SMALL);
+  await goTo(page, 1_000_000);
+  const id = Number(
+    await page.locator('[data-node][data-state="follower"]').first().getAttribute('data-node'),
+  );
+  await card(page, id);
+  for (const fault of ['Hang disk', 'Throttle']) {
+    await page.getByRole('button', { name: 'Break something' }).click();
+    await choose(page, fault);
+  }
+  await expect(server(page, id)).toHaveAccessibleName(/disk hangs, throttled/);
+  await panel(page).getByRole('button', { name: 'Crash' }).click();
+  await panel(page).getByRole('button', { name: 'Replace with a new server' }).click();
+  await goTo(page, 2_000_000);
+  await expect(server(page, 4)).toHaveAccessibleName(/^n4, follower/);
+});
+
+test('the words of the Raft paper and of operators find their scenarios', async ({ page }) => {
+  await open(page);
+  await page.keyboard.press('Control+k');
+  for (const [words, name] of [
+    ['lastApplied', 'A write is replicated'],
+    ['commitIndex', 'A write is replicated'],
+    ['stale snapshot', 'A snapshot is reconciled'],
+    ['slow follower', 'A follower never catches up'],
+    ['data center', 'Two data centers'],
+    ['replace a dead server', 'A new server at a distant site'],
+  ] as const) {
+    await page.getByRole('combobox', { name: 'Find anything' }).fill(words);
+    await expect(page.getByRole('option', { name: `Scenario: ${name}` }), words).toBeVisible();
+  }
+});
+
+const NO_INSET = { left: 0, right: 0, top: 0, bottom: 0 };
+const WIDE = { ...NO_INSET, width: 1248, height: 540, narrow: false };
+
+test('servers stand in their sites, and apart', () => {
+  const areas = [
+    WIDE,
+    { ...WIDE, right: 352 },
+    { ...NO_INSET, width: 390, height: 660, narrow: true },
+  ];
+  for (const area of areas)
+    for (const sizes of [
+      [3],
+      [2, 1],
+      [3, 2],
+      [5, 4],
+      [8, 1],
+      [2, 2, 1],
+      [3, 3, 3],
+      [2, 2, 2, 2],
+      Array(9).fill(1),
+    ]) {
+      let servers = 0;
+      const sites = sizes.map((length, at) => ({
+        name: `${at}`,
+        servers: Array.from({ length }, () => ++servers),
+      }));
+      const stage = arrangeStage(area, servers, 2, groupsOf(sites, servers));
+      const faults = stage.nodes.filter((node, at) => {
+        const site = stage.sites[sites.findIndex((one) => one.servers.includes(at + 1))];
+        const box = around(node, stage.radius, stage.radius, stage.radius);
+        return (
+          site === undefined ||
+          box.left < site.left ||
+          box.right > site.right ||
+          box.top < site.top ||
+          box.bottom > site.bottom ||
+          stage.nodes.some(
+            (other) =>
+              other !== node && Math.hypot(other.x - node.x, other.y - node.y) < 2 * stage.radius,
+          ) ||
+          stage.caches.some((cache) => distanceToBox(node, cache) < stage.radius)
+        );
+      });
+      expect(faults, `${sizes} in ${area.width - area.right} px`).toEqual([]);
+    }
+});
+
+test("no cache touches a client's card", () => {
+  const { caches, clients, clientRoom } = arrangeStage(WIDE, 5, 2);
+  const near = clients.map((at) =>
+    around(at, clientRoom.side + 20, clientRoom.above + 20, clientRoom.below + 20),
+  );
+  expect(caches).toHaveLength(5);
+  expect(caches.filter((cache) => near.some((box) => overlap(box, cache)))).toEqual([]);
+});
