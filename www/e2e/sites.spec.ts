@@ -23,7 +23,7 @@ test('a new server catches up over the connection between two sites, whose card 
 }) => {
   await open(page);
   const fill =
-    'do = "workload", for = "500ms", rate = 40, keys = 20, distribution = "scan", reads_percent = 0, value_least = 20000, value_most = 20000';
+    'do = "workload", for = "500ms", rate = 100, keys = 50, distribution = "scan", reads_percent = 0, value_least = 6000, value_most = 6000';
   await drop(
     page,
     'small.toml',

@@ -4,7 +4,7 @@
 //! committed at its start. After a round that is shorter than an election timeout, it has caught up.
 
 use super::network::decimal_unit;
-use crate::explain::{count, span};
+use crate::explain::span;
 use crate::model::CatchUpView;
 use flotilla_raft::internal::Event as RaftEvent;
 use flotilla_raft::{Progress, ProgressState, Raft, Role};
@@ -105,14 +105,10 @@ impl CatchUps {
         if let ProgressState::Snapshot(it) = &progress.state {
             return Some(catch_up.of_snapshot(node, (it.acknowledged, it.total), now));
         }
-        let text = format!(
-            "{} behind",
-            count(
-                last.0.saturating_sub(progress.matched.0),
-                "entry",
-                "entries"
-            )
-        );
+        let text = match last.0.saturating_sub(progress.matched.0) {
+            1 => "1 entry behind".into(),
+            lacking => format!("{lacking} entries behind"),
+        };
         Some(CatchUpView {
             what: String::new(),
             percent: Some(progress.matched.0 * 100 / last.0.max(1)),
